@@ -187,6 +187,10 @@ impl<T> SortedSet<T> {
     pub(crate) fn pop_first(&mut self) -> Option<T> {
         Some(self.0.pop_first_if(|_, ()| true)?.0)
     }
+
+    pub(crate) fn retain(&mut self, mut keeps: impl FnMut(&T) -> bool) {
+        self.0.retain(|value, ()| keeps(value));
+    }
 }
 
 impl<T: Ord> SortedSet<T> {

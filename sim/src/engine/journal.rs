@@ -103,13 +103,17 @@ pub(crate) fn add_failure<T: Serialize>(failure: impl FnOnce() -> Option<T>) {
 /// The runs that a process has not finished.
 pub(crate) fn unfinished_runs(folder: &Path) -> Vec<NotedRun<'static>> {
     let files = (0_u32..).map_while(|slot| fs::read(folder.join(slot.to_string())).ok());
-    files
-        .filter_map(|bytes| serde_json::from_slice(bytes.split(|byte| *byte == b'\n').next()?).ok())
-        .collect()
+    files.filter_map(|bytes| parse(bytes.split(|byte| *byte == b'\n').next()?)).collect()
 }
 
 /// The failures that a process has noted, in order.
 pub(crate) fn failures<T: DeserializeOwned>(folder: &Path) -> Vec<T> {
     let bytes = fs::read(folder.join(FAILURES)).unwrap_or_default();
-    bytes.split(|byte| *byte == b'\n').filter_map(|line| serde_json::from_slice(line).ok()).collect()
+    bytes.split(|byte| *byte == b'\n').filter_map(parse).collect()
+}
+
+/// What a process has noted; `None` if it was cut short.
+pub(crate) fn parse<T: DeserializeOwned>(line: &[u8]) -> Option<T> {
+    // With `from_slice`, the reader of scenarios would be compiled a second time.
+    serde_json::from_str(str::from_utf8(line).ok()?).ok()
 }

@@ -1,6 +1,7 @@
 //! The properties that a run or a sweep has not judged, and why.
 
 use crate::base::excuse::Excuse;
+use crate::base::sorted_map::SortedMap;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -67,9 +68,9 @@ impl NotJudged {
     /// The same as text, such as `catch_up, answer_rate (lost messages); availability (no working quorum)`. `None` if every
     /// property was judged.
     pub(crate) fn text(&self) -> Option<String> {
-        let mut groups: BTreeMap<Excuse, Vec<&str>> = BTreeMap::new();
+        let mut groups = SortedMap::<Excuse, Vec<&str>>::new();
         for (name, excuse) in self.never() {
-            groups.entry(excuse).or_default().push(name);
+            groups.get_or_default(excuse).push(name);
         }
         let group = |(excuse, names): (&Excuse, &Vec<&str>)| match names.len() {
             ..=NAMES_MAX => format!("{} ({})", names.join(", "), excuse.words()),

@@ -4,9 +4,10 @@
 //! loss without an acknowledgement, waits as TCP would, and then sends all that is left in one packet.
 
 use super::packet::{EndId, Packet, Payload};
+use crate::base::sorted_map::SortedSet;
 use crate::base::time::{Span, Time};
 use crate::interface::host::{Call, HostEvent, HostId, StreamError};
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 
 #[cfg(test)]
 mod tests;
@@ -27,7 +28,7 @@ pub(crate) struct Streams {
     ends: Vec<End>,
     /// The ends that programs have open, by their numbers there.
     open: BTreeMap<(HostId, u64), EndId>,
-    listeners: BTreeSet<(HostId, u16)>,
+    listeners: SortedSet<(HostId, u16)>,
     /// What the caller has to do next, in order.
     pub(crate) outputs: VecDeque<Output>,
 }

@@ -48,26 +48,30 @@ pub(super) fn run_parallel_while<T: Send>(
     let queue = Queue::new(total);
     let pause = COLLECTING_TIME / u32::try_from(jobs.get()).unwrap_or(u32::MAX);
     let jobs = u64::try_from(jobs.get()).unwrap_or(u64::MAX).min(total);
-    let (sender, receiver) = mpsc::channel();
+    // The channel only wakes the consumer, so that it is not compiled again for each type of result.
+    let (results, (sender, receiver)) = (Mutex::new(SortedMap::new()), mpsc::channel());
     std::thread::scope(|scope| {
         // Also after a panic of the consumer, so that the threads end.
         let _closing = CloseOnDrop(&queue);
         for job in 0..jobs {
             let sender = sender.clone();
-            let queue = &queue;
+            let (queue, results) = (&queue, &results);
             spawn_for_runs(scope, move || {
                 // A thread ends only if no number is left for the others either.
                 let _closing = CloseOnDrop(queue);
                 queue.wait_while_open(if job == 0 { Duration::ZERO } else { delay });
                 run_tasks(&|need| queue.take(need, may_start), &|index| {
-                    sender.send((index, work(index))).expect("the receiver lasts as long as the threads");
+                    let result = work(index);
+                    results.lock().expect(NEVER_POISONED).insert(index, result);
+                    sender.send(()).expect("the receiver lasts as long as the threads");
                 });
             });
         }
         drop(sender);
-        in_order(&receiver, pause, &mut |index, result| {
+        in_order(&receiver, pause, &mut |index| {
+            let result = results.lock().expect(NEVER_POISONED).remove(&index)?;
             queue.consumed(index + 1);
-            consume(index, result)
+            Some(consume(index, result))
         });
     });
 }
@@ -79,13 +83,12 @@ pub(crate) fn spawn_for_runs<'scope>(scope: &'scope Scope<'scope, '_>, work: imp
     builder.spawn_scoped(scope, work).expect("the operating system starts a thread");
 }
 
-/// Passes the results to `consume` in the order of their index.
-fn in_order<T>(
-    receiver: &mpsc::Receiver<(u64, T)>,
+/// Calls `consume` with each index in turn. While it returns `None`, that result has not come yet.
+fn in_order(
+    receiver: &mpsc::Receiver<()>,
     pause: Duration,
-    consume: &mut dyn FnMut(u64, T) -> ControlFlow<()>,
+    consume: &mut dyn FnMut(u64) -> Option<ControlFlow<()>>,
 ) {
-    let mut early = SortedMap::new();
     let mut next = 0;
     let wait = |consumed| {
         if COLLECTS_AFTER <= consumed {
@@ -94,10 +97,9 @@ fn in_order<T>(
         }
         receiver.recv()
     };
-    while let Ok((index, result)) = receiver.try_recv().or_else(|_| wait(next)) {
-        early.insert(index, result);
-        while let Some(result) = early.remove(&next) {
-            if consume(next, result).is_break() {
+    while receiver.try_recv().or_else(|_| wait(next)).is_ok() {
+        while let Some(flow) = consume(next) {
+            if flow.is_break() {
                 return;
             }
             next += 1;

@@ -4,7 +4,7 @@ use super::debugger;
 use super::hello::Hello;
 use super::input::{HELLO, RESET};
 use super::last_panic::last_panic;
-use super::line::{invalid, parse, quote, quote_line};
+use super::line::{invalid, quote, quote_line};
 use super::pipes::{LINE_BYTES_MAX, NoLine, Pipes};
 use crate::base::property::{Property, Violation};
 use crate::engine::breakpoint::NextStep;
@@ -97,7 +97,7 @@ impl Child {
     }
 
     pub(super) fn confirms_reset(&self, line: &str) -> bool {
-        parse::<Map<String, Value>>(line).is_ok_and(|fields| {
+        serde_json::from_str::<Map<String, Value>>(line).is_ok_and(|fields| {
             [self.field_of_nodes, "protocol", "error"].iter().all(|key| !fields.contains_key(*key))
         })
     }

@@ -8,6 +8,7 @@ use super::line::{quote, quote_line};
 use super::{Exchange, ProcessSystem};
 use crate::base::property::Violation;
 use crate::base::randomness::Randomness;
+use crate::base::sorted_map::{SortedMap, SortedSet};
 use crate::base::time::Span;
 use crate::base::version::Version;
 use crate::engine::report::RunReport;
@@ -16,7 +17,6 @@ use crate::scenarios::Scenario;
 use crate::scenarios::model::{Action, TimelineEvent, Workload};
 use crate::scenarios::scalar::Target;
 use serde_json::Value;
-use std::collections::{BTreeMap, BTreeSet};
 
 const RANDOMNESS: &str = "a second process gives another output. Does it use a clock, randomness that does not come from \
                           `seed`, or the order of a hash map?";
@@ -106,7 +106,7 @@ impl ProcessSystem {
 
     /// Gives the inputs of each start of a server's host to a further process.
     fn compare_starts(&self, transcript: &[Exchange]) -> Result<(), DeterminismFailure> {
-        let mut children = BTreeMap::new();
+        let mut children = SortedMap::new();
         for (position, exchange) in transcript.iter().enumerate() {
             let failure = |violation| DeterminismFailure::no_output("a second process", position, &violation);
             let input: Value = serde_json::from_str(&exchange.input).unwrap_or_default();
@@ -227,7 +227,7 @@ fn answered(mut transcript: Vec<Exchange>) -> Vec<Exchange> {
 fn compare_nodes_alone(child: &mut Child, transcript: &[Exchange]) -> Result<(), DeterminismFailure> {
     const PART: &str = "each node alone";
     let mut differences = Vec::new();
-    for node in BTreeSet::from_iter(transcript.iter().map(|exchange| exchange.node)).into_iter().rev() {
+    for node in SortedSet::from_iter(transcript.iter().map(|exchange| exchange.node)).iter().copied().rev() {
         child
             .reset()
             .map_err(|violation| DeterminismFailure::no_output(PART, 0, &child.with_stderr(violation)))?;

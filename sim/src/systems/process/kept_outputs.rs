@@ -1,6 +1,6 @@
 //! The outputs of failed runs. From them a sweep makes the trace and the history of a run, without asking the process again.
 
-use std::collections::BTreeMap;
+use crate::base::sorted_map::SortedMap;
 use std::sync::{Mutex, MutexGuard};
 
 /// The outputs of a longer run are not kept.
@@ -37,7 +37,7 @@ impl OutputLog {
 
 /// By the seed and the fingerprint of their run.
 #[derive(Default)]
-pub(super) struct KeptOutputs(Mutex<BTreeMap<(u64, u64), OutputLog>>);
+pub(super) struct KeptOutputs(Mutex<SortedMap<(u64, u64), OutputLog>>);
 
 impl KeptOutputs {
     pub(super) fn add(&self, run: (u64, u64), log: OutputLog) {
@@ -58,7 +58,7 @@ impl KeptOutputs {
         )
     }
 
-    fn logs(&self) -> MutexGuard<'_, BTreeMap<(u64, u64), OutputLog>> {
+    fn logs(&self) -> MutexGuard<'_, SortedMap<(u64, u64), OutputLog>> {
         self.0.lock().expect("nothing panics while it holds the lock")
     }
 }

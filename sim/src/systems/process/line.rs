@@ -14,17 +14,18 @@ const STACK_END_LINES: usize = 30;
 
 /// Reads a line. The error names the field.
 pub(super) fn parse<T: DeserializeOwned>(line: &str) -> Result<T, String> {
-    // Tracking the path costs time, so that it is done only for a line with a mistake.
-    serde_json::from_str(line).map_err(|_| {
-        let is_json = serde_json::from_str::<IgnoredAny>(line).is_ok();
-        match serde_path_to_error::deserialize::<_, T>(&mut serde_json::Deserializer::from_str(line)) {
-            Err(error) if is_json => {
-                let text = error.to_string();
-                text.split(" at line 1 column ").next().unwrap_or(&text).to_owned()
-            }
-            _ => "it is not one JSON value on one line; print debugging text to stderr".into(),
-        }
+    if serde_json::from_str::<IgnoredAny>(line).is_err() {
+        return Err("it is not one JSON value on one line; print debugging text to stderr".into());
+    }
+    serde_path_to_error::deserialize(&mut serde_json::Deserializer::from_str(line)).map_err(|error| {
+        let text = error.to_string();
+        text.split(" at line 1 column ").next().unwrap_or(&text).to_owned()
     })
+}
+
+/// The same for the lines of each step. It runs faster, but compiles a second reader of `T`.
+pub(super) fn parse_fast<T: DeserializeOwned>(line: &str) -> Result<T, String> {
+    serde_json::from_str(line).or_else(|_| parse(line))
 }
 
 /// The violation for a `line` that reports an error, or else has this `mistake`.

@@ -1,6 +1,6 @@
 //! A message between nodes: its JSON, which is delivered unchanged, and the fields that checkers read.
 
-use super::line::parse;
+use super::line::parse_fast;
 use super::opaque::opaque_text;
 use super::scanner::{Scan, Scanner, scan_fields};
 use super::shared_fields::{NodeCount, Number, or_default};
@@ -61,7 +61,7 @@ pub(super) struct Fields {
 impl<'de> Deserialize<'de> for SentMessage {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let json = Box::<RawValue>::deserialize(deserializer)?;
-        Ok(Self { fields: parse(json.get()).map_err(D::Error::custom)?, json: json.into() })
+        Ok(Self { fields: parse_fast(json.get()).map_err(D::Error::custom)?, json: json.into() })
     }
 }
 

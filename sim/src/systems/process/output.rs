@@ -1,7 +1,7 @@
 //! The lines that a Raft in another process prints.
 
 use super::annotations::{Annotations, FactJson};
-use super::line::{error_or_invalid, parse};
+use super::line::{error_or_invalid, parse_fast};
 use super::message::SentMessage;
 use super::own_properties::Unmet;
 use super::scanner::{Scan, Scanner, scan_fields};
@@ -104,7 +104,7 @@ impl Output {
     /// The one or more outputs on the `line` that answers `input`.
     pub(super) fn parse_all(input: &str, line: &str) -> Result<Vec<Self>, Violation> {
         let is_array = line.trim_start().starts_with('[');
-        let outputs = if is_array { parse(line) } else { parse::<Self>(line).map(|one| vec![one]) };
+        let outputs = if is_array { parse_fast(line) } else { parse_fast::<Self>(line).map(|one| vec![one]) };
         let mistake = match outputs {
             Ok(outputs) if outputs.is_empty() => "an array must have at least one output".into(),
             Ok(outputs) if outputs.iter().all(|output| output.error.is_none()) => return Ok(outputs),

@@ -3,6 +3,7 @@
 use super::{Stop, World};
 use crate::base::history::ClientId;
 use crate::base::randomness::Stream;
+use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::engine::event::Event;
 use crate::engine::host::{PendingRequest, Timer, position};
@@ -14,7 +15,6 @@ use crate::interface::replica::{Boot, Effects, Input, Replica};
 use seaworthy_core::Application;
 use seaworthy_core::state_machine::{Operation, Request};
 use seaworthy_core::types::{Instant, NodeId, Token};
-use std::collections::BTreeMap;
 
 /// No fault reaches it but those of its links, and its clock is right.
 pub(super) struct ClientHost<R: Replica> {
@@ -25,7 +25,7 @@ pub(super) struct ClientHost<R: Replica> {
     /// The node that it has last heard from, or was told to ask. Its facts and its lines of the trace count for that node.
     pub(super) peer: NodeId,
     /// The requests without a reply, each with the node that is asked.
-    requests: BTreeMap<Token, (NodeId, PendingRequest)>,
+    requests: SortedMap<Token, (NodeId, PendingRequest)>,
 }
 
 impl<R: Replica> World<'_, R> {
@@ -67,7 +67,7 @@ impl<R: Replica> World<'_, R> {
             known.peer = peer;
             return Ok(());
         }
-        let (inbox, timer, requests) = (Vec::new(), Timer::default(), BTreeMap::new());
+        let (inbox, timer, requests) = (Vec::new(), Timer::default(), SortedMap::new());
         self.servers().clients.insert(host, ClientHost { replica: None, inbox, timer, peer, requests });
         let design = self.servers().design.clone();
         let start = Machine::new(&design).start(host, &design, self.options.record);

@@ -19,6 +19,7 @@ use crate::base::property::{Property, Violation};
 use crate::base::randomness::Stream;
 use crate::base::server_design::ServerDesign;
 use crate::base::short_text::without_colors;
+use crate::base::sorted_map::SortedMap;
 use crate::base::time::Span;
 use crate::engine::breakpoint;
 use crate::engine::network::Owner;
@@ -31,7 +32,6 @@ use crate::interface::host::{Call, HostEvent, HostId};
 use crate::interface::replica::Replica;
 use clients::ClientHost;
 use seaworthy_core::types::NodeId;
-use std::collections::BTreeMap;
 
 /// The time in which a process handles one part of its backlog.
 const BACKLOG_STEP: Span = Span::micros(20);
@@ -42,7 +42,7 @@ pub(super) struct Servers<R: Replica> {
     /// By node.
     machines: Vec<Machine>,
     /// The hosts of the clients that have begun, and that of the operator.
-    clients: BTreeMap<HostId, ClientHost<R>>,
+    clients: SortedMap<HostId, ClientHost<R>>,
     streams: Streams,
     /// The links between the hosts of clients and of nodes that are cut, in both directions.
     client_cuts: Vec<(Owner, HostId, HostId)>,
@@ -63,7 +63,7 @@ impl<R: Replica> ServersIfAny<R> {
         Self(Some(Box::new(Servers {
             design: design.clone(),
             machines: (0..nodes).map(|_| Machine::new(design)).collect(),
-            clients: BTreeMap::new(),
+            clients: SortedMap::new(),
             streams: Streams::default(),
             client_cuts: Vec::new(),
             clogged: Vec::new(),

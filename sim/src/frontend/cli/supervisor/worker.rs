@@ -106,5 +106,5 @@ pub(super) fn begin() -> Option<PathBuf> {
 
 /// The run that this worker makes instead of its command, if any.
 pub(super) fn only_run(folder: &Path) -> Option<NotedRun<'static>> {
-    serde_json::from_slice(&fs::read(folder.join(ONLY_RUN)).ok()?).ok()
+    journal::parse(&fs::read(folder.join(ONLY_RUN)).ok()?)
 }

@@ -7,7 +7,7 @@ use crate::interface::host::Call;
 use crate::interface::replica::MessageName;
 use crate::systems::process::annotations::{Annotations, FactJson};
 use crate::systems::process::json_commands::Versions;
-use crate::systems::process::line::{error_or_invalid, invalid, parse};
+use crate::systems::process::line::{error_or_invalid, invalid, parse_fast};
 use crate::systems::process::own_properties::Unmet;
 use crate::systems::process::shared_fields::{Number, or_default};
 use serde::de::Error;
@@ -104,7 +104,7 @@ pub(super) struct MessageFields {
 impl NodeOutput {
     /// The output on the `line` that answers `input`.
     pub(in crate::systems::process) fn parse(input: &str, line: &str) -> Result<Self, Violation> {
-        let mistake = match parse::<Self>(line) {
+        let mistake = match parse_fast::<Self>(line) {
             _ if line.trim_start().starts_with('[') => "only a Raft may print an array of outputs".into(),
             Ok(output) if output.error.is_none() => return Ok(output),
             Ok(_) => "`error` must be a string".into(),
@@ -115,7 +115,7 @@ impl NodeOutput {
 
     /// The same for a server, whose `error` is the end of its process. That need not be a violation.
     pub(super) fn parse_for_server(input: &str, line: &str) -> Result<Self, Violation> {
-        parse(line).or_else(|mistake| {
+        parse_fast(line).or_else(|mistake| {
             let error = serde_json::from_str::<Value>(line).unwrap_or_default()["error"].clone();
             let only_error = serde_json::json!({"deadline": null, "error": error});
             let output = Self::deserialize(only_error).ok().filter(|output| output.error.is_some());
@@ -137,7 +137,7 @@ impl NodeOutput {
 impl<'de> Deserialize<'de> for Message {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let json = Box::<RawValue>::deserialize(deserializer)?;
-        Ok(Self { from: 0, fields: parse(json.get()).map_err(D::Error::custom)?, json })
+        Ok(Self { from: 0, fields: parse_fast(json.get()).map_err(D::Error::custom)?, json })
     }
 }
 

@@ -4,13 +4,14 @@
 
 use super::CheckResult::{self, Failed, Warning};
 use super::step::Step;
+use crate::base::sorted_map::{SortedMap, SortedSet};
 use crate::systems::process::ProcessSystem;
 use crate::systems::process::hello::ProcessFeature;
 use crate::systems::process::output::Record;
 use crate::systems::process::shared_fields::Number;
 use seaworthy_core::role::Role;
 use serde_json::json;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 pub(super) type Rule = fn(&ProcessSystem, &[Step]) -> Option<CheckResult>;
 
@@ -79,7 +80,7 @@ fn vote(system: &ProcessSystem, steps: &[Step]) -> Option<CheckResult> {
     let outputs = || steps.iter().flat_map(|step| step.outputs.iter().map(|output| (step.node, output)));
     let reports_votes = outputs().any(|(_, output)| node(output.vote).is_some());
     let leaders = outputs().filter(|(_, output)| output.role == Role::Leader);
-    let leaders = BTreeMap::from_iter(leaders.map(|(leader, output)| (output.term.0, leader)));
+    let leaders = SortedMap::from_iter(leaders.map(|(leader, output)| (output.term.0, leader)));
     let may_replace = system.description.declaration.design.leader_replaces_vote;
     incarnations(steps).find_map(|own| {
         let mut stored = (own[0].input["term"].as_u64()?, own[0].input["vote"].as_u64());
@@ -133,7 +134,7 @@ fn records(system: &ProcessSystem, steps: &[Step]) -> Option<CheckResult> {
 }
 
 fn data(_: &ProcessSystem, steps: &[Step]) -> Option<CheckResult> {
-    let (mut given, mut written) = (BTreeSet::from([json!("").to_string()]), BTreeMap::new());
+    let (mut given, mut written) = (BTreeSet::from([json!("").to_string()]), SortedMap::new());
     let mut warning = None;
     for step in steps {
         let log = step.input["log"].as_array().into_iter().flatten();
@@ -141,7 +142,7 @@ fn data(_: &ProcessSystem, steps: &[Step]) -> Option<CheckResult> {
         let has_proposal = step.appended().any(|(_, entry)| json!(entry.data) == step.input["data"]);
         for (id, entry) in step.appended().filter(|(_, entry)| entry.membership.is_none()) {
             let data = json!(entry.data).to_string();
-            let first = written.entry(id).or_insert_with(|| data.clone());
+            let first = written.get_or_insert_with(id, || data.clone());
             let is_unknown = !given.contains(&data);
             if *first != data && step.state().role != Role::Leader
                 || is_unknown && step.is("propose") && !has_proposal
@@ -163,7 +164,7 @@ fn late_proposals(system: &ProcessSystem, steps: &[Step]) -> Option<CheckResult>
     if system.description.declaration.design.late_proposals {
         return None;
     }
-    let (mut dropped, mut written) = (Vec::<&Step>::new(), BTreeSet::new());
+    let (mut dropped, mut written) = (Vec::<&Step>::new(), SortedSet::new());
     for step in steps.iter().filter(|step| step.is("propose") || step.state().role == Role::Leader) {
         let mut proposed = step.is("propose").then_some(step);
         for (_, entry) in step.appended().filter(|(id, _)| written.insert(*id)) {

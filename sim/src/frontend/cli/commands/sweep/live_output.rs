@@ -1,22 +1,22 @@
 //! What a sweep prints to stderr as its runs end, in any order: the progress, and the first failure of each cause.
 
+use crate::base::sorted_map::SortedMap;
 use crate::engine::report::headline;
 use crate::frontend::cli::formats::human_output::counted;
 use crate::frontend::cli::formats::progress::Progress;
 use crate::frontend::cli::terminal::output::{BAD, note};
 use crate::search::sweep::{Failure, Outcome, Summary};
-use std::collections::BTreeMap;
 
 pub(super) struct LiveOutput {
     progress: Progress,
     /// By the name of their cause.
-    announced: BTreeMap<String, Failure>,
+    announced: SortedMap<String, Failure>,
 }
 
 impl LiveOutput {
     /// `total` is `None` for a sweep that a time limit ends.
     pub(super) fn new(total: Option<u64>) -> Self {
-        Self { progress: Progress::new(total, "runs"), announced: BTreeMap::new() }
+        Self { progress: Progress::new(total, "runs"), announced: SortedMap::new() }
     }
 
     /// Counts one more run. `failed` is the number of failures so far.
@@ -26,7 +26,7 @@ impl LiveOutput {
 
     /// Prints one line about a failure, if its cause is new. The details are printed at the end.
     pub(super) fn announce(&mut self, failure: &Failure, outcome: &Outcome) {
-        self.announced.entry(failure.cause_name()).or_insert_with(|| {
+        self.announced.get_or_insert_with(failure.cause_name(), || {
             self.progress.print(&format!("{} seed {}: {}", failure.argument, failure.seed, verdict(outcome)));
             failure.clone()
         });
