@@ -3,6 +3,7 @@
 use arbitrary::Arbitrary;
 use seaworthy_sim::prelude::*;
 use seaworthy_sim::process::ProcessSystem;
+use seaworthy_sim::raft_replica::RaftReplica;
 use seaworthy_sim::run::Simulator;
 use seaworthy_sim::scenario::Scenario;
 use serde::{Deserialize, Serialize};
@@ -31,7 +32,7 @@ pub(crate) fn counter_violates(wanted: Property, bug: Option<&str>) -> Option<Pr
 }
 
 pub(crate) fn application_violates(mistake: Mistake) -> Option<Property> {
-    violated(&System::<Raft<Careless>>::new().commands(move |_, _| Ok(mistake)).simulator(), 1, None)
+    violated(&System::<RaftReplica<Careless>>::new().commands(move |_, _| Ok(mistake)).simulator(), 1, None)
 }
 
 pub(crate) fn garbled_process_violates() -> Option<Property> {

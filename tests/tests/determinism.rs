@@ -1,6 +1,10 @@
 //! A run depends on the binary, the scenario and the seed alone: not on other threads, on recording, on the process or
 //! on its environment. `.ci/determinism` also compares build profiles, and runs more seeds.
 
+#[path = "../amount.rs"]
+mod amount;
+
+use amount::short_or_full;
 use seaworthy_sim::injected_bug_search;
 use seaworthy_sim::report::VERSION;
 use seaworthy_sim::run::{run, run_recorded};
@@ -20,7 +24,7 @@ fn outcomes(jobs: usize, verify_determinism: bool) -> Vec<(usize, u64, Outcome)>
     let sources = bundled_sources(&Default::default()).expect("bundled scenarios are valid");
     let mut batches: Vec<Batch> =
         sources.into_iter().map(|source| Batch { source, seeds: (0..1).into() }).collect();
-    batches.push(Batch { source: Source::SWARM, seeds: SEEDS.into() });
+    batches.push(Batch { source: Source::SWARM, seeds: (0..short_or_full(6, SEEDS.end)).into() });
     let jobs = NonZeroUsize::new(jobs).expect("there is at least one thread");
     let options =
         Options { jobs, second_run: verify_determinism.then_some(&run), interrupt: &AtomicBool::new(false) };
@@ -42,7 +46,7 @@ fn a_run_is_the_same_when_it_is_repeated_and_on_several_threads() {
 
 #[test]
 fn a_run_is_the_same_when_it_is_recorded() {
-    for seed in SEEDS {
+    for seed in 0..short_or_full(6, SEEDS.end) {
         let scenario = swarm::generate(seed);
         let (recorded, recording) = run_recorded(&scenario, seed);
         assert!(!recording.trace.is_empty(), "seed {seed} leaves no trace");

@@ -1,5 +1,9 @@
 //! A system in Rust with two versions: the default sweep finds each mistake of its new version, and none in a compatible one.
 
+#[path = "../amount.rs"]
+mod amount;
+
+use amount::short_or_full;
 use seaworthy_sim::prelude::*;
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -156,7 +160,7 @@ fn report_of(sweep: Sweep<Node>) -> String {
 
 #[test]
 fn a_compatible_version_passes() {
-    Sweep::<Node>::random().assert_holds();
+    Sweep::<Node>::random().seeds(0..short_or_full(1, 10)).assert_holds();
 }
 
 #[test]

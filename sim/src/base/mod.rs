@@ -27,3 +27,6 @@ pub(crate) mod quorums;
 pub(crate) mod node_sets;
 pub(crate) mod excuse;
 pub(crate) mod health;
+
+#[cfg(test)]
+pub(crate) mod amount;

@@ -1,4 +1,5 @@
 use super::*;
+use crate::base::amount::short_or_full;
 use crate::base::capabilities::Shows;
 use crate::base::design::Design;
 use crate::base::fault::frozen::{FAULT_KINDS, FaultKind};
@@ -80,7 +81,7 @@ fn each_scenario_keeps_to_the_design_of_its_system() {
         system.declaration = system.declaration.with_design(any_design(number, true)).unwrap();
         let design = &system.declaration.design;
         for generator in GENERATORS {
-            for seed in number * 10..(number + 1) * 10 {
+            for seed in number * 10..number * 10 + short_or_full(2, 10) {
                 let scenario = generator.scenario(seed, &system);
                 assert_eq!(system.validate_scenario(&scenario), Ok(()), "{} for {design:?}", scenario.name);
                 assert_eq!(*design.in_force(&scenario), scenario, "{design:?}");
@@ -94,7 +95,11 @@ fn each_scenario_keeps_to_the_design_of_its_system() {
 fn each_scenario_is_valid_as_it_is_drawn() {
     for (number, system) in (0..).zip(systems()) {
         for generator in GENERATORS {
-            let count = if number < 5 && 0 < generator.shares.raft { 2_000 } else { 10 };
+            let count = if number < 5 && 0 < generator.shares.raft {
+                short_or_full(100, 2_000)
+            } else {
+                short_or_full(2, 10)
+            };
             for seed in number * count..(number + 1) * count {
                 let scenario = generator.scenario(seed, &system);
                 assert_eq!(

@@ -1,6 +1,7 @@
 //! `process check` accepts each legal design, and names each broken rule with the lines that show it.
 
 use super::{PYTHON, Seaworthy, broken};
+use crate::amount::short_or_full;
 
 fn design(hello: &str, classes: &str) -> String {
     let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/sim/process/raft_designs.py");
@@ -101,7 +102,7 @@ fn the_checks_go_on_after_a_failure() {
 
 #[test]
 fn a_broken_rule_is_named() {
-    for (statement, lines) in [
+    let mistakes = [
         (
             "if event['type'] == 'message': output['sends'] = []",
             &["FAILED   message: expected a VoteReply"][..],
@@ -118,7 +119,8 @@ fn a_broken_rule_is_named() {
             "if not output['sends']: del output['deadline']\nif event['type'] == 'start': output['deadline'] = node.deadline",
             &["FAILED   heartbeat", "cancels the timer", "FAILED   deadline"],
         ),
-    ] {
+    ];
+    for (statement, lines) in mistakes.into_iter().step_by(short_or_full(4, 1)) {
         check(&broken(statement), 1, lines);
     }
 }

@@ -18,15 +18,12 @@ fn bugs_prints_the_table_and_obeys_its_options() {
     let parts =
         ["found votes_twice at seed", "found by", "median", "monotonicity", "shrunk", "ok: 1 bug tested"];
     seaworthy.expect(&mistakes(), "bugs votes_twice --searches 1 --shrink --budget 1s", 0, &parts);
-    // The smallest study makes hundreds of runs.
-    if is_full() {
-        seaworthy.expect(
-            &mistakes(),
-            "bugs votes_twice --searches 1 --seeds 1 --study",
-            0,
-            &["83 runs", "| votes_twice |"],
-        );
+    // The other options take hundreds of runs.
+    if !is_full() {
+        return;
     }
+    let study = "bugs votes_twice --searches 1 --seeds 1 --study";
+    seaworthy.expect(&mistakes(), study, 0, &["83 runs", "| votes_twice |"]);
 
     let lines =
         json_lines(&seaworthy.expect(&mistakes(), "bugs votes_twice --searches 2 --format json", 0, &[]));

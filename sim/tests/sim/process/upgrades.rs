@@ -32,11 +32,12 @@ impl Seaworthy {
 #[test]
 fn the_default_sweep_finds_each_mistake_and_says_that_it_needs_both_versions() {
     let Some(seaworthy) = Seaworthy::with_python() else { return };
-    for (mistake, finding) in [
+    let mistakes = [
         ("stored_format", "started as the new version, from a disk that the old version had used"),
         ("message", "failed as the old version, on a message that n1 had sent as the new version"),
         ("meaning", "VIOLATION linearizability"),
-    ] {
+    ];
+    for (mistake, finding) in &mistakes[..short_or_full(1, 3)] {
         let alone = ["old", "new"].map(|it| {
             format!("With the {it} version alone and the same restarts, this seed and 4 others do not fail.")
         });

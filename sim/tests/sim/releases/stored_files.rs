@@ -1,5 +1,6 @@
 //! The files that releases have stored, in `tests/released`, open whole.
 
+use crate::amount::short_or_full;
 use crate::test_directory::{TestDirectory, json};
 use seaworthy_sim::artifact::{self, HistoryRecord, TraceRecord};
 use seaworthy_sim::link::Link;
@@ -91,7 +92,7 @@ fn assert_stored_exit_codes(release: &str) {
         let directory = TestDirectory::unpacked(release, name);
         let commands = directory.stored_commands();
         assert!(!commands.is_empty(), "{archive}");
-        for (code, arguments) in commands {
+        for (code, arguments) in commands.into_iter().step_by(short_or_full(4, 1)) {
             let result = directory.run(&arguments);
             let code = if arguments.ends_with(OUTDATED) { 1 } else { code };
             assert_eq!(result.code, code, "{archive}: {arguments}\n{}{}", result.stderr, result.stdout);

@@ -2,13 +2,16 @@
 
 use super::random_history::HistoryGenerator;
 use super::{Ending, Event, first_refused, observe_event};
+use crate::base::amount::short_or_full;
 use crate::base::time::Time;
 use crate::checking::linearizability::Checker;
 use seaworthy_core::kv::{Answer, Command};
 use seaworthy_core::types::Bytes;
 use std::collections::BTreeMap;
 
-const ROUNDS: u32 = 20_000;
+fn rounds() -> u32 {
+    short_or_full(4_000, 20_000)
+}
 
 fn refused(history: &[Event]) -> Option<usize> {
     first_refused(history).map(|(position, _)| position)
@@ -17,7 +20,7 @@ fn refused(history: &[Event]) -> Option<usize> {
 #[test]
 fn only_the_order_of_events_matters_not_their_times() {
     let mut generator = HistoryGenerator::new(2);
-    for _ in 0..ROUNDS {
+    for _ in 0..rounds() {
         let history = generator.history(8);
         let mut checker = Checker::default();
         let shifted = history.iter().enumerate().position(|(position, event)| {
@@ -30,7 +33,7 @@ fn only_the_order_of_events_matters_not_their_times() {
 #[test]
 fn the_numbers_of_clients_and_operations_do_not_matter() {
     let mut generator = HistoryGenerator::new(3);
-    for _ in 0..ROUNDS {
+    for _ in 0..rounds() {
         let history = generator.history(8);
         let mut renamed = history.clone();
         for event in &mut renamed {
@@ -45,7 +48,7 @@ fn the_numbers_of_clients_and_operations_do_not_matter() {
 #[test]
 fn operations_on_another_key_do_not_matter() {
     let mut generator = HistoryGenerator::new(4);
-    for _ in 0..ROUNDS {
+    for _ in 0..rounds() {
         let history = generator.history(8);
         let other = Bytes::from("elsewhere");
         let mut mixed = Vec::new();
@@ -70,7 +73,7 @@ fn operations_on_another_key_do_not_matter() {
 fn a_listing_of_one_key_means_the_same_as_exists() {
     let mut generator = HistoryGenerator::new(7);
     let mut listings = 0;
-    for _ in 0..ROUNDS {
+    for _ in 0..rounds() {
         let history = generator.history(8);
         let mut listed = history.clone();
         let mut keys = BTreeMap::new();
@@ -93,14 +96,14 @@ fn a_listing_of_one_key_means_the_same_as_exists() {
         }
         assert_eq!(refused(&listed), refused(&history), "{history:#?}");
     }
-    assert!(1_000 < listings, "{listings}");
+    assert!(rounds() / 20 < listings, "{listings}");
 }
 
 /// If some answers are missing, a violation may be found later, but never earlier.
 #[test]
 fn missing_answers_never_make_a_violation_appear_earlier() {
     let mut generator = HistoryGenerator::new(5);
-    for _ in 0..ROUNDS {
+    for _ in 0..rounds() {
         let history = generator.history(8);
         let mut vague = history.clone();
         for event in &mut vague {

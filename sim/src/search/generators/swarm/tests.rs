@@ -1,4 +1,5 @@
 use super::*;
+use crate::base::amount::short_or_full;
 use crate::base::fault::SWARM_FAULTS;
 use crate::in_tests::generate;
 use crate::interface::replica::MessageKind;
@@ -222,7 +223,11 @@ fn assert_short_and_effective(generate: fn(u64) -> Scenario, runs: u64, expected
 #[test]
 fn runs_of_message_orders_are_short_and_each_fault_has_an_effect_in_some() {
     let faults = ["crash", "isolate", "sever", "pause", "wipe", "slow_disk", "campaign"];
-    assert_short_and_effective(|seed| MESSAGE_ORDERS.scenario(seed, &FULL_RAFT), 1_000, &faults);
+    assert_short_and_effective(
+        |seed| MESSAGE_ORDERS.scenario(seed, &FULL_RAFT),
+        short_or_full(200, 1_000),
+        &faults,
+    );
 }
 
 #[test]

@@ -1,3 +1,4 @@
+use crate::base::amount::short_or_full;
 use crate::base::capabilities::Capabilities;
 use crate::base::declaration::Declaration;
 use crate::base::design::Design;
@@ -83,7 +84,7 @@ fn two_equal_versions_of_our_raft_pass() {
     let simulator = Simulator::new(system, |scenario, random, settings| {
         run_world::<RaftReplica<Store>>(&(), &Store::specification(), scenario, random, settings)
     });
-    let (mut upgrades, runs) = (0, 500);
+    let (mut upgrades, runs) = (0, short_or_full(100, 500));
     for seed in 0..runs {
         let scenario = UPGRADES.scenario(seed, simulator.system());
         let report = simulator.simulate(&scenario, seed);
