@@ -4,21 +4,10 @@ use crate::program::seaworthy;
 use std::path::Path;
 
 /// Written by `.ci/compatibility/record-verdicts`.
-const RELEASED: &str = include_str!("../../released/373902bf/check-verdicts.txt");
+const RELEASED: &str = include_str!("../../released/d74d3336/check-verdicts.txt");
 
 /// The files in their order, each with the exit code of the release and the right one. Each needs a line in the changelog.
-const CORRECTED: [(&str, i32, i32); 9] = [
-    ("all-inside-input.json", 2, 0),
-    ("fail-overruled.csv", 0, 1),
-    ("found-nothing.edn", 0, 1),
-    ("header-call-return.csv", 2, 0),
-    // The client is inside `input` in the first and the last, and the others have a setting `timeout`.
-    ("layouts/13.json", 2, 1),
-    ("layouts/18.edn", 4, 0),
-    ("layouts/22.jsonl", 4, 0),
-    ("layouts/29.jsonl", 2, 0),
-    ("timeout-setting.csv", 4, 1),
-];
+const CORRECTED: &[(&str, i32, i32)] = &[];
 
 #[test]
 fn no_verdict_of_the_last_release_changes_unnoticed() {
