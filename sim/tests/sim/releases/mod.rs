@@ -5,3 +5,4 @@ mod scripts;
 mod check_verdicts;
 mod former_names;
 mod former_programs;
+mod json_subset;

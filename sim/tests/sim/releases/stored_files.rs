@@ -1,5 +1,6 @@
 //! The files that releases have stored, in `tests/released`, open whole.
 
+use super::json_subset::assert_contains;
 use crate::amount::short_or_full;
 use crate::test_directory::{TestDirectory, json};
 use seaworthy_sim::artifact::{self, HistoryRecord, TraceRecord};
@@ -14,9 +15,14 @@ pub(super) const FIRST: &str = "6d33db6";
 const SECOND: &str = "2111e44";
 const THIRD: &str = "681aaf6e";
 const FOURTH: &str = "373902bf";
+const FIFTH: &str = "d74d3336";
 
 /// Its bug shows only if a snapshot is half sent at a fixed time, and snapshots are sent faster than it assumes.
 const OUTDATED: &str = "scenarios/planted/snapshots-mixed.json";
+
+/// The stored commands that have another result, each after its release and archive. Each needs a line in the changelog.
+const CORRECTED: &[(&str, &str, &str)] =
+    &[(FIRST, "scenarios", "run scenarios/planted/snapshots-mixed.json exits with 1")];
 
 fn releases() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released")
@@ -56,27 +62,28 @@ impl TestDirectory {
     }
 }
 
-/// Asserts that `now` has every value of `stored`. Objects may have more fields.
-#[track_caller]
-fn assert_contains(now: &Value, stored: &Value, place: &str) {
-    match (now, stored) {
-        (Value::Object(_), Value::Object(fields)) => {
-            for (key, value) in fields {
-                let field = now.get(key).unwrap_or_else(|| panic!("{place}.{key} is missing"));
-                assert_contains(field, value, &format!("{place}.{key}"));
-            }
-        }
-        (Value::Array(now), Value::Array(stored)) if now.len() == stored.len() => {
-            for (position, (now, stored)) in now.iter().zip(stored).enumerate() {
-                assert_contains(now, stored, &format!("{place}[{position}]"));
-            }
-        }
-        _ => assert_eq!(now, stored, "{place}"),
-    }
-}
-
 fn json_lines(text: &str) -> Value {
     text.lines().map(json).collect()
+}
+
+/// Runs every `step`th command of `expected.txt`. Its output must contain the same line of `texts.txt`, if that exists.
+fn changed_results(directory: &TestDirectory, step: usize) -> Vec<String> {
+    let commands = directory.stored_commands();
+    assert!(!commands.is_empty());
+    let texts = fs::read_to_string(directory.path("texts.txt")).unwrap_or_default();
+    let texts = texts.lines().chain(std::iter::repeat(""));
+    let changes = commands.iter().zip(texts).step_by(step).filter_map(|((code, arguments), text)| {
+        let result = directory.run(arguments);
+        assert!(!result.stdout.is_empty(), "{arguments}\n{}", result.stderr);
+        let change = match result.code == *code {
+            true if result.text().contains(text) => return None,
+            true => format!("{arguments} lacks {text}"),
+            false => format!("{arguments} exits with {}", result.code),
+        };
+        println!("{change}:\n{}", result.text());
+        Some(change)
+    });
+    changes.collect()
 }
 
 fn assert_stored_exit_codes(release: &str) {
@@ -89,16 +96,21 @@ fn assert_stored_exit_codes(release: &str) {
         if name == "process" && cfg!(not(unix)) {
             continue;
         }
-        let directory = TestDirectory::unpacked(release, name);
-        let commands = directory.stored_commands();
-        assert!(!commands.is_empty(), "{archive}");
-        for (code, arguments) in commands.into_iter().step_by(short_or_full(4, 1)) {
-            let result = directory.run(&arguments);
-            let code = if arguments.ends_with(OUTDATED) { 1 } else { code };
-            assert_eq!(result.code, code, "{archive}: {arguments}\n{}{}", result.stderr, result.stdout);
-            assert!(!result.stdout.is_empty(), "{archive}: {arguments}");
-        }
+        let mut changes = changed_results(&TestDirectory::unpacked(release, name), short_or_full(4, 1));
+        changes.retain(|change| !CORRECTED.contains(&(release, name, change.as_str())));
+        assert!(changes.is_empty(), "{release} {name}: {changes:#?}");
     }
+}
+
+#[test]
+fn another_exit_code_and_a_lost_text_are_noticed() {
+    let directory = TestDirectory::new();
+    fs::write(directory.path("expected.txt"), "0 run calm.json\n1 run calm.json\n0 run calm.json\n").unwrap();
+    fs::write(directory.path("texts.txt"), "ok\nok\nVIOLATION\n").unwrap();
+    assert_eq!(
+        changed_results(&directory, 1),
+        ["run calm.json exits with 0", "run calm.json lacks VIOLATION"]
+    );
 }
 
 #[test]
@@ -110,7 +122,7 @@ fn every_file_of_the_first_release_gives_its_stored_exit_code() {
 fn every_file_of_a_later_release_gives_its_stored_exit_code() {
     let mut later = names_in(&releases());
     later.retain(|name| name != FIRST && name != "README.md");
-    assert!([SECOND, THIRD, FOURTH].iter().all(|release| later.iter().any(|name| name == release)));
+    assert!([SECOND, THIRD, FOURTH, FIFTH].iter().all(|release| later.iter().any(|name| name == release)));
     later.iter().for_each(|release| assert_stored_exit_codes(release));
 }
 
@@ -122,13 +134,15 @@ fn every_record_of_a_saved_failure_is_read() {
         (SECOND, "missed-expectation"),
         (THIRD, "saved-failures"),
         (FOURTH, "saved-failures"),
+        (FIFTH, "saved-failures"),
+        (FIFTH, "harm"),
     ] {
         let directory = TestDirectory::unpacked(release, name);
         let mut replays = directory.stored_commands();
         replays.retain(|(_, arguments)| arguments.starts_with("replay "));
         assert!(!replays.is_empty(), "{release} {name}");
         for (_, arguments) in replays {
-            let folder = arguments.strip_prefix("replay ").unwrap();
+            let folder = arguments.rsplit(' ').next().unwrap();
             let place = format!("{release} {folder}");
             let file = |name: &str| format!("{folder}/{name}");
             let saved = artifact::read(&directory.path(folder), &Default::default()).unwrap();
@@ -146,6 +160,7 @@ fn every_record_of_a_saved_failure_is_read() {
             let same =
                 if result["verdict"] == "violation" { "same violation" } else { "same missed expectation" };
             let version = match release {
+                FIFTH => "0.1.3",
                 FOURTH => "0.1.2",
                 THIRD => "0.1.1",
                 _ => "0.1.0",
@@ -161,7 +176,10 @@ fn a_saved_trace_has_all_its_lines() {
     let first = [("votes-twice", 14), ("figure-8-commits", 59), ("stale-read", 1268)];
     let third = [("votes-twice", 14), ("stale-read", 4511), ("progress", 581), ("missed-expectation", 238)];
     let fourth = [("learner-promotes-itself", 261), ("new-leader-drops-reads", 44)];
-    for (release, traces) in [(FIRST, &first[..]), (SECOND, &first), (THIRD, &third), (FOURTH, &fourth)] {
+    let fifth = [("session", 294)];
+    for (release, traces) in
+        [(FIRST, &first[..]), (SECOND, &first), (THIRD, &third), (FOURTH, &fourth), (FIFTH, &fifth)]
+    {
         let directory = TestDirectory::unpacked(release, "saved-failures");
         for &(folder, lines) in traces {
             let saved = artifact::read(&directory.path(folder), &Default::default()).unwrap();
@@ -196,6 +214,7 @@ fn merged_shards_give_the_stored_totals() {
         (THIRD, ["1.json", "2.json"]),
         (THIRD, ["failed-1.json", "failed-2.json"]),
         (FOURTH, ["failed-1.json", "failed-2.json"]),
+        (FIFTH, ["not-judged-1.json", "not-judged-2.json"]),
     ] {
         let directory = TestDirectory::unpacked(release, "shards");
         let merged = json(&directory.run(&format!("merge {} --format json", files.join(" "))).stdout);
@@ -217,6 +236,22 @@ fn merged_shards_give_the_stored_totals() {
     let directory = TestDirectory::unpacked(SECOND, "shards-with-failures");
     let merged = json(&directory.run("merge 1.json 2.jsonl --format json").stdout);
     assert_contains(&merged, &json(&directory.read("merged.json")), "merged");
+}
+
+#[test]
+fn merged_shards_keep_their_excuses() {
+    let directory = TestDirectory::unpacked(FIFTH, "shards");
+    let merged = json(&directory.run("merge not-judged-1.json not-judged-2.json --format json").stdout);
+    let shards = ["not-judged-1.json", "not-judged-2.json"].map(|file| json(&directory.read(file)));
+    let mut sums = serde_json::json!({});
+    for (property, excuses) in shards.iter().flat_map(|shard| shard["not_judged"].as_object().unwrap()) {
+        for (excuse, runs) in excuses.as_object().unwrap() {
+            let sum = &mut sums[property][excuse];
+            *sum = (sum.as_u64().unwrap_or(0) + runs.as_u64().unwrap()).into();
+        }
+    }
+    assert!(sums["linearizability"]["no_answer"].is_u64());
+    assert_eq!(merged["not_judged"], sums);
 }
 
 #[test]
