@@ -27,20 +27,19 @@ const TAGS: [&str; 5] = ["type", "schema_version", "verdict", "cause", "property
 type Facts = BTreeSet<String>;
 
 /// Runs the commands of the last folder with `program` and those beside it, and compares them with the results in each
-/// folder. The folders are relative to the crate.
-pub(crate) fn assert_kept(folders: &[&str], program: &str) {
+/// folder. The folders are relative to the crate. `corrected` has the ends of the lines for facts that were wrong.
+pub(crate) fn assert_kept(folders: &[&str], program: &str, corrected: &[&str]) {
     let (current, last) = (tempfile::tempdir().unwrap(), folders.last().unwrap());
     let mut runner = Command::new(in_crate("../.ci/compatibility/run-commands"));
     runner.arg(Path::new(program).parent().unwrap()).arg(in_crate(last)).arg(current.path());
     assert!(runner.status().unwrap().success());
-    for folder in folders {
-        let lost = lost_facts(released_results(folder).path(), current.path());
-        assert!(
-            lost.is_empty(),
-            "{folder}: scripts rely on this, and it is no longer true:\n{}",
-            lost.join("\n")
-        );
+    let lost_from = |folder: &&str| lost_facts(released_results(folder).path(), current.path());
+    let mut lost = BTreeSet::from_iter(folders.iter().flat_map(lost_from));
+    for end in corrected {
+        assert!(lost.extract_if(.., |line| line.ends_with(end)).count() != 0, "this is still true: {end}");
     }
+    let lost = Vec::from_iter(lost).join("\n");
+    assert!(lost.is_empty(), "scripts rely on this, and it is no longer true:\n{lost}");
 }
 
 /// A folder per command, with its `command`, `exit`, `stdout` and `files`.
@@ -80,9 +79,9 @@ fn facts(result: &Path) -> Facts {
     }
     add_files(&mut facts, ".", &result.join("files"));
     // A shrunk scenario lists seeds only if the search has not got as far as a failure with any seed.
-    facts.retain(|fact| {
-        !fact.contains("shrink.scenario.seeds") && !fact.contains("scenario-HASH.json .seeds")
-    });
+    // The scenario that `harm` finds has whichever actions its search has tried.
+    let varying = ["shrink.scenario.seeds", "scenario-HASH.json .seeds", "harm.harm.scenario."];
+    facts.retain(|fact| !varying.iter().any(|place| fact.contains(place)));
     facts
 }
 
@@ -125,7 +124,11 @@ fn add_value(facts: &mut Facts, place: &str, value: &Value) {
             "a list"
         }
         Value::Object(fields) => {
-            fields.iter().for_each(|(key, field)| add_value(facts, &format!("{place}.{key}"), field));
+            // Which property has which excuse is a result, and no part of the format.
+            let has_results = place.trim_end_matches(".*").ends_with(".not_judged");
+            for (key, field) in fields {
+                add_value(facts, &format!("{place}.{}", if has_results { "*" } else { key }), field);
+            }
             "an object"
         }
         _ if place.rsplit_once('.').is_some_and(|(_, key)| TAGS.contains(&key)) => &value.to_string(),

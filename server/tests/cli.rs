@@ -486,5 +486,6 @@ fn flags_exit_codes_and_json_keys_are_those_of_the_release() {
     script_interface::assert_kept(
         &["tests/releases/681aaf6e/scripts"],
         env!("CARGO_BIN_EXE_seaworthy-server"),
+        &[],
     );
 }

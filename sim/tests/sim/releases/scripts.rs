@@ -8,16 +8,20 @@ mod script_interface;
 use crate::program::{CommandResult, PROGRAM, shell};
 use script_interface::{assert_kept, lost_facts, released_results};
 
-const FOLDERS: [&str; 2] = ["tests/released/681aaf6e/scripts", "tests/released/373902bf/scripts"];
+const FOLDERS: [&str; 3] =
+    ["tests/released/681aaf6e/scripts", "tests/released/373902bf/scripts", "tests/released/d74d3336/scripts"];
+
+/// The ends of the lines with which the test reports a result that was corrected. Each needs a line in the changelog.
+const CORRECTED: &[&str] = &[];
 
 #[test]
 fn flags_exit_codes_file_names_json_keys_and_runs_per_seed_are_those_of_the_release() {
-    assert_kept(&FOLDERS, PROGRAM);
+    assert_kept(&FOLDERS, PROGRAM, CORRECTED);
 }
 
-/// The facts that are lost if these commands edit the results of 0.1.2.
+/// The facts that are lost if these commands edit the results of 0.1.3.
 fn lost_by<'a>(edits: impl IntoIterator<Item = &'a str>) -> Vec<String> {
-    let [released, edited] = [FOLDERS[1]; 2].map(released_results);
+    let [released, edited] = [FOLDERS[2]; 2].map(released_results);
     for edit in edits {
         CommandResult::of(&mut shell(&edited, edit)).expect(0, "");
     }
@@ -40,6 +44,11 @@ fn each_kind_of_change_is_noticed() {
         ("sed -i.old s/program/binary/ */files/*/*/result.json", "result.json .program exists"),
         ("sed -i.old /monotonicity.vote/d */stdout", "stdout has the line monotonicity.vote"),
         ("sed -i.old s/any_seed/seeds/ */stdout", "shrink.any_seed exists"),
+        ("sed -i.old s/not_judged/excuses/g */stdout", "run.not_judged.*.* is a number"),
+        ("sed -i.old s/no_answer/silence/ */stdout", r#"stdout has the line "no_answer""#),
+        ("sed -i.old s/unsupported/lacks/g */stdout", "run.unsupported is a text"),
+        ("sed -i.old s/broken/first/ */stdout", "harm.broken exists"),
+        ("sed -i.old s/confirming_flags/same/ */stdout", "history.guesses[].confirming_flags exists"),
         ("rm */files/*/*/repro.txt", "./seaworthy.out/HASH/repro.txt exists"),
         ("rm */files/scenarios/regressions/*", "./scenarios/regressions/votes-twice.json exists"),
     ];
