@@ -9,8 +9,12 @@ HERE = Path(__file__).parent
 
 
 def test_survives_power_losses():
-    """A random run with all faults takes seconds. For those: seaworthy --system 'python3 node.py' sweep --for 10min"""
     sweep(HERE / "node.py", HERE / "scenarios/power-losses.json", seeds=10)
+
+
+def test_survives_random_faults():
+    """Each of these runs takes seconds. For a longer search: seaworthy --system 'python3 node.py' sweep --for 10min"""
+    sweep(HERE / "node.py", "servers", seeds=8)
 
 
 def test_kept_failures_are_fixed():
