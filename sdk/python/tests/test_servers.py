@@ -37,7 +37,7 @@ def test_a_server_sees_what_it_sees_on_linux(tmp_path):
         subprocess.run([PYTHON, HERE / "servers/like_linux.py", "real"], stdout=real, check=True, umask=0o022)
     code, output = simulate("like_linux.py", tmp_path / "real.json", duration="5s")
     assert code == 0, output[output.find("VIOLATION") :][:1000]
-    assert "n2 agrees in 7 programs" in output and "n3 agrees in 24 programs" in output
+    assert "n2 agrees in 7 programs" in output and "n3 agrees in 31 programs" in output
 
 
 def test_randomness_time_and_the_order_of_sets_depend_only_on_the_seed():
@@ -64,7 +64,8 @@ def test_randomness_time_and_the_order_of_sets_depend_only_on_the_seed():
         ("watched", [{"operate": {"command": "connect", "node": "leader"}}], 1, r'converge.*n3[^;]*\["10.0.1.0"]'),
         ("dropped_task", [], 1, r"no_panic at 0.*ValueError: it has gone wrong at hosts.py:\d+ in _fail"),
         ("held_task", [], 1, r"no_panic at 1.*ValueError: it has gone wrong at hosts.py:\d+ in _fail"),
-        ("own_handler", [], 0, "ignored it has gone wrong"),
+        ("own_handler", [], 1, r"no_panic at 1.*ValueError: it has gone wrong at hosts.py:\d+ in _fail"),
+        ("own_handler_of_faults", [], 0, "ignored.*Connect call failed"),
         ("broken_connection", [], 0, "never retrieved.*ConnectionRefusedError"),
         ("callback", [], 1, r"no_panic.*ZeroDivisionError: division by zero at hosts.py:\d+"),
         ("thread", [], 1, r"no_panic.*KeyError: 'key' at hosts.py:\d+"),

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from ..json_copy import json_copy
-from ..kernel import exceptions, step
+from ..kernel import exceptions, mistakes, step
 from ..lines import Settings
 
 
@@ -65,11 +65,11 @@ class Host(BaseHost):
 
     def watch_leader(self, leads: Callable[[], object]) -> None:
         """After each step, the function says whether faults that aim at the leader should hit this node."""
-        _watch("leads", lambda: bool(leads()))
+        _watch("leads", lambda: bool(mistakes.call(leads)))
 
     def watch_value(self, value: Callable[[], Any]) -> None:
         """After each step, the function gives the JSON that must become equal on all nodes. A list's order counts."""
-        _watch("value", lambda: json_copy(value()))
+        _watch("value", lambda: json_copy(mistakes.call(value)))
 
 
 class Client(BaseHost):

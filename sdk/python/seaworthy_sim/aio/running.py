@@ -5,7 +5,7 @@ import inspect
 from collections.abc import Awaitable, Callable, Coroutine, Mapping
 from typing import Any
 
-from ..kernel import disk, exceptions, orders, process, step
+from ..kernel import disk, exceptions, mistakes, orders, process, step
 from ..lines import Json
 from .hosts import Client, Host, Node
 from .operations import Operation, operation_of, reply_after, reply_with
@@ -70,5 +70,6 @@ async def _attempt(
     except _MISTAKES:
         raise
     except (Exception, asyncio.CancelledError) as error:
+        mistakes.report_if_internal(error)
         client.note(f"{name} has failed: {type(error).__name__}: {error}".removesuffix(": "))
         return None, error

@@ -6,14 +6,16 @@ so the state of the host is in variables of these modules.
 
 Each module imports only those above it:
 
+    step          the lines of the simulator, and the limits of their size
+    mistakes      internal errors
     patching      the ways to replace a function
-    step          the lines of the simulator
     scheduler     `wait`, the only call that blocks
-    clock, randomness, exceptions, threads, descriptors, orders
-    disk          the copy of the files; then `open_files` and `paths`
+    clock, randomness, exceptions, threads, descriptors, orders, signals, content
+    disk          the copy of the files; then `open_files`, `paths` and `preloading`
     network       addresses and ports; then `streams`, `datagrams` and `sockets`
     process       signals, output and exit
     limits        what ends a run as unsupported
+    guard         the same for system calls, which `system_calls` hands to it
     event_loop    exceptions of tasks
     launcher      forks the process of each start
 

@@ -12,21 +12,36 @@ _EPOCH = 1_735_689_600_000_000  # 1 January 2025
 
 
 def wall_ns() -> int:
-    return (_EPOCH + step.now) * 1000
+    """For this package. The other functions are for the program, which may poll them."""
+    return (_EPOCH + step.now + step.ahead) * 1000
+
+
+def _wall_microseconds() -> int:
+    scheduler.count_read_of_clock()
+    return _EPOCH + step.now + step.ahead
+
+
+def _monotonic_microseconds() -> int:
+    scheduler.count_read_of_clock()
+    return step.monotonic + step.ahead
 
 
 def wall() -> float:
-    return (_EPOCH + step.now) / 1e6
+    return _wall_microseconds() / 1e6
 
 
 def monotonic() -> float:
-    return step.monotonic / 1e6
+    return _monotonic_microseconds() / 1e6
+
+
+def _monotonic_ns() -> int:
+    return _monotonic_microseconds() * 1000
 
 
 def _clock_ns(clock: int) -> int:
     if clock in (time.CLOCK_PROCESS_CPUTIME_ID, time.CLOCK_THREAD_CPUTIME_ID):
         return 0
-    return wall_ns() if clock == time.CLOCK_REALTIME else step.monotonic * 1000
+    return _wall_microseconds() * 1000 if clock == time.CLOCK_REALTIME else _monotonic_ns()
 
 
 def _now_by_default(convert: Callable[[float], object]) -> Callable[..., object]:
@@ -39,8 +54,9 @@ def _utcnow(cls: type[datetime.datetime]) -> datetime.datetime:
 
 def install() -> None:
     asctime, strftime = time.asctime, time.strftime
-    replace(time, time=wall, time_ns=wall_ns, sleep=scheduler.sleep, monotonic=monotonic, perf_counter=monotonic)
-    replace(time, monotonic_ns=lambda: step.monotonic * 1000, perf_counter_ns=lambda: step.monotonic * 1000)
+    replace(time, time=wall, time_ns=lambda: _wall_microseconds() * 1000, sleep=scheduler.sleep)
+    replace(time, monotonic=monotonic, perf_counter=monotonic)
+    replace(time, monotonic_ns=_monotonic_ns, perf_counter_ns=_monotonic_ns)
     replace(time, process_time=lambda: 0.0, thread_time=lambda: 0.0, process_time_ns=lambda: 0)
     replace(time, thread_time_ns=lambda: 0, clock_gettime_ns=_clock_ns, clock_gettime=lambda id: _clock_ns(id) / 1e9)
     replace(time, **{name: _now_by_default(getattr(time, name)) for name in ["gmtime", "localtime", "ctime"]})

@@ -1,17 +1,21 @@
 """The table of open files and sockets, and the functions that take a descriptor of either kind."""
 
 import errno
+import importlib
 import itertools
+import operator
 import os
 import select
 from collections.abc import Callable, Iterable
 from typing import Any
 
-from . import scheduler, step
-from .patching import remove, replace
+from . import mistakes, scheduler, step
+from .patching import assign, remove, replace
 
 FIRST = 1000
 """Lower descriptors are real."""
+_NEVER_OPEN = (1 << 31) - 1
+_PART_MAX = 1 << 20
 
 
 def failure(code: int, *paths: object) -> OSError:
@@ -30,6 +34,10 @@ class Description:
 
     def is_writable(self) -> bool:
         return True
+
+    def events(self) -> int:
+        """The result of `poll`."""
+        return select.POLLIN * self.is_readable() | select.POLLOUT * self.is_writable()
 
     def read(self, size: int) -> bytes:
         raise NotImplementedError
@@ -69,16 +77,21 @@ def close(number: int) -> None:
 
 
 def number_of(file: Any) -> int:
-    return file if isinstance(file, int) else int(file.fileno())
+    if isinstance(file, int):
+        return file
+    return operator.index(mistakes.call(file.fileno) if hasattr(file, "fileno") else file)
 
 
 def replace_for_descriptors(module: object, **functions: Callable[..., Any]) -> None:
     """Each function gets the description. A real descriptor still goes to the real function."""
 
     def dispatcher(real: Callable[..., Any], simulated: Callable[..., Any]) -> Callable[..., Any]:
-        def dispatch(fd: Any, *arguments: Any) -> Any:
-            number = number_of(fd)
-            return real(fd, *arguments) if number < FIRST else simulated(find(number), *arguments)
+        simulated = mistakes.guarded(simulated, mistakes.probe_of(real, _NEVER_OPEN))
+
+        def dispatch(fd: Any, *arguments: Any, **keywords: Any) -> Any:
+            if (number := number_of(fd)) < FIRST:
+                return mistakes.call(real, fd, *arguments, **keywords)
+            return simulated(find(number), *arguments, **keywords)
 
         return dispatch
 
@@ -101,9 +114,27 @@ def _read_into(description: Description, buffer: Any) -> int:
 
 
 def _write(description: Description, data: Any) -> int:
-    if description.is_blocking and not description.is_writable():
-        scheduler.wait(description.is_writable)
-    return description.write(bytes(memoryview(data)))
+    whole, count = bytes(memoryview(data)), 0
+    while True:
+        if description.is_blocking and not description.is_writable():
+            scheduler.wait(description.is_writable)
+        try:
+            count += description.write(whole[count : count + _PART_MAX] if count else whole)
+        except OSError:
+            if count:
+                return count
+            raise
+        # A blocking write ends early only with an error.
+        if count == len(whole) or not description.is_blocking:
+            return count
+
+
+def _sendfile(out_fd: int, in_fd: int, offset: int | None, count: int) -> int:
+    position = os.lseek(in_fd, 0, os.SEEK_CUR) if offset is None else offset
+    sent = os.write(out_fd, os.pread(in_fd, min(count, _PART_MAX), position))
+    if offset is None:
+        os.lseek(in_fd, position + sent, os.SEEK_SET)
+    return sent
 
 
 def _select(
@@ -128,6 +159,52 @@ def _select(
     if not scheduler.wait(is_any_ready, timeout):
         return [], [], []
     return [file for file, is_ready in reads if is_ready()], [file for file, is_ready in writes if is_ready()], []
+
+
+class _Poll:
+    """Stands in for the result of `select.poll`."""
+
+    def __init__(self) -> None:
+        self._events: dict[int, int] = {}
+
+    def register(self, fd: Any, eventmask: int = select.POLLIN | select.POLLPRI | select.POLLOUT, /) -> None:
+        self._events[number_of(fd)] = eventmask
+
+    def modify(self, fd: Any, eventmask: int, /) -> None:
+        if number_of(fd) not in self._events:
+            raise failure(errno.ENOENT)
+        self.register(fd, eventmask)
+
+    def unregister(self, fd: Any, /) -> None:
+        mistakes.call(self._events.pop, number_of(fd))
+
+    def poll(self, timeout: float | None = None, /) -> list[tuple[int, int]]:
+        if any(number < FIRST for number in self._events):
+            step.unsupported("waiting for a real descriptor")
+        scheduler.wait(self._ready, None if timeout is None or timeout < 0 else timeout / 1000)
+        return self._ready()
+
+    def _ready(self) -> list[tuple[int, int]]:
+        ready = []
+        for number, wanted in self._events.items():
+            events = table[number].events() if number in table else select.POLLNVAL
+            if events := events & (wanted | select.POLLERR | select.POLLHUP | select.POLLNVAL):
+                ready.append((number, events))
+        return ready
+
+
+assign(_Poll, __name__="poll")
+
+
+def install_after_standard_library() -> None:
+    """Functions that `selectors`, `shutil` and `socket` would prefer, though the simpler ones are faster here."""
+    for name in ["shutil", "socket"]:
+        importlib.import_module(name)
+    selectors = importlib.import_module("selectors")
+    replace(os, sendfile=_sendfile)
+    replace(select, poll=_Poll)
+    events = {"_selector_cls": _Poll, "_EVENT_READ": select.POLLIN, "_EVENT_WRITE": select.POLLOUT}
+    assign(selectors, PollSelector=type("PollSelector", (selectors._PollLikeSelector,), events))
 
 
 def install() -> None:

@@ -3,14 +3,17 @@
 import binascii
 import errno
 import itertools
+import operator
 import os
 import stat
+from collections.abc import Callable
 
 from . import clock, scheduler, step
+from .content import BLOCK, Content, blocks_of
 from .descriptors import failure
 
 FOLDER = "/data"
-BLOCK = 4096
+FILE_SIZE_MAX = (1 << 44) - BLOCK  # That of ext4.
 _WRITE_MAX = 1 << 20
 
 
@@ -19,43 +22,28 @@ class Inode:
         self.number, self.mode = number, mode
         self.modified = clock.wall_ns()
         self.entries: dict[str, Inode] = {}
-        # Zeros follow the data, up to the size.
-        self.data, self.size = bytearray(), 0
+        self.content = Content()
         # It keeps its space while it has names or descriptions.
         self.names = self.uses = 0
 
     def is_directory(self) -> bool:
         return stat.S_ISDIR(self.mode)
 
-    def blocks(self) -> int:
-        return -(-len(self.data) // BLOCK)
-
-    def read(self, offset: int, size: int) -> bytes:
-        size = max(0, min(size, self.size - offset))
-        return bytes(self.data[offset : offset + size]).ljust(size, b"\0")
-
-    def store(self, offset: int, data: bytes) -> None:
-        global _used_blocks
-        _used_blocks -= self.blocks()
-        self.data += bytes(max(0, offset - len(self.data)))
-        self.data[offset : offset + len(data)] = data
-        self.size = max(self.size, len(self.data))
-        _used_blocks += self.blocks()
-
-    def cut(self, size: int) -> None:
-        global _used_blocks
-        _used_blocks -= self.blocks()
-        del self.data[size:]
-        self.size = size
-        _used_blocks += self.blocks()
+    def change(self, method: Callable[..., None], *arguments: object) -> None:
+        """Calls a method of the content, and keeps the totals of the disk."""
+        global _used_blocks, _written_bytes
+        blocks, written = self.content.allocated_blocks, self.content.written_bytes
+        method(self.content, *arguments)
+        _used_blocks += self.content.allocated_blocks - blocks
+        _written_bytes += self.content.written_bytes - written
 
     def stat(self) -> os.stat_result:
         seconds = self.modified // 10**9
         links = 2 + sum(child.is_directory() for child in self.entries.values()) if self.is_directory() else self.names
-        more: dict[str, float] = {"st_blksize": BLOCK, "st_blocks": self.blocks() * 8, "st_rdev": 0}
+        size, blocks = (BLOCK, 1) if self.is_directory() else (self.content.size, self.content.allocated_blocks)
+        more: dict[str, float] = {"st_blksize": BLOCK, "st_blocks": blocks * 8, "st_rdev": 0}
         for name in ["st_atime", "st_mtime", "st_ctime"]:
             more |= {name: self.modified / 1e9, f"{name}_ns": self.modified}
-        size = BLOCK if self.is_directory() else self.size
         return os.stat_result((self.mode, self.number, 1, links, 0, 0, size, seconds, seconds, seconds), more)
 
 
@@ -64,7 +52,7 @@ is_installing = False
 """While it holds, the disk has room and syncs take no time."""
 
 _next_file = 2
-_used_blocks = 0
+_used_blocks = _written_bytes = 0
 _is_full = False
 _sync_ids = itertools.count(1)
 _failed_by_sync: dict[int, bool] = {}
@@ -79,8 +67,8 @@ def boot() -> None:
         kind = stat.S_IFDIR if file["kind"] == "directory" else stat.S_IFREG
         inode = inodes.setdefault(file["file"], Inode(file["file"], kind | file["mode"]))
         for extent in file.get("extents", ()):
-            inode.store(extent["offset"], binascii.a2b_base64(extent["data"]))
-        inode.size = file.get("size", 0)
+            inode.change(Content.write, extent["offset"], binascii.a2b_base64(extent["data"]))
+        inode.change(Content.resize, file.get("size", 0))
     for file in host["files"]:
         for name, number in file.get("entries", {}).items():
             _attach(inodes[file["file"]], name, inodes[number])
@@ -131,7 +119,7 @@ def _detach(directory: Inode, name: str) -> None:
 
 def free_if_unused(inode: Inode) -> None:
     if inode.names == inode.uses == 0:
-        inode.cut(0)
+        inode.change(Content.resize, 0)
 
 
 def create(directory: Inode, name: str, mode: int) -> Inode:
@@ -170,33 +158,38 @@ def write(inode: Inode, offset: int, data: bytes) -> int:
     while count < len(data):
         while step.is_full():
             scheduler.sleep(1e-6)
-        room = (inode.blocks() + free_blocks()) * BLOCK - (offset + count)
-        if room <= 0:
+        size = min(len(data) - count, _WRITE_MAX, FILE_SIZE_MAX - offset - count)
+        if size <= 0 or not (room := inode.content.room(offset + count, size, free_blocks())):
             if count == 0:
-                raise failure(errno.ENOSPC)
+                raise failure(errno.EFBIG if size <= 0 else errno.ENOSPC)
             break
-        part = data[count : count + min(room, _WRITE_MAX)]
-        inode.store(offset + count, part)
+        part = data[count : count + room]
+        inode.change(Content.write, offset + count, part)
+        step.require_within("max_data", _written_bytes, "in its files")
+        # A program may divide by the time that a large write has taken.
+        step.ahead += room // BLOCK
         inode.modified = clock.wall_ns()
         _call("write", file=inode.number, offset=offset + count, data=part)
-        count += len(part)
+        count += room
     return count
 
 
 def resize(inode: Inode, size: int) -> None:
-    if size < 0:
-        raise failure(errno.EINVAL)
+    if not 0 <= (size := operator.index(size)) <= FILE_SIZE_MAX:
+        raise failure(errno.EINVAL if size < 0 else errno.EFBIG)
     inode.modified = clock.wall_ns()
-    if size != inode.size:
-        inode.cut(size)
+    if size != inode.content.size:
+        inode.change(Content.resize, size)
         _call("resize", file=inode.number, size=size)
 
 
-def reserve(inode: Inode, size: int) -> None:
-    if size > (inode.blocks() + free_blocks()) * BLOCK:
+def reserve(inode: Inode, offset: int, size: int) -> None:
+    if offset + size > FILE_SIZE_MAX:
+        raise failure(errno.EFBIG)
+    if inode.content.unallocated(blocks := blocks_of(offset, size)) > free_blocks():
         raise failure(errno.ENOSPC)
-    resize(inode, max(size, inode.size))
-    inode.store(size, b"")
+    resize(inode, max(offset + size, inode.content.size))
+    inode.change(Content.allocate, blocks)
 
 
 def set_mode(inode: Inode, mode: int) -> None:

@@ -1,8 +1,10 @@
 """The few changes to asyncio. Import this only when the rest of the kernel is installed."""
 
 import asyncio
+import functools
 import socket
 import weakref
+from collections.abc import Callable
 from typing import Any
 
 from . import exceptions
@@ -11,14 +13,36 @@ from .patching import assign
 # How long a task that the program still holds may keep an exception to itself.
 _RETRIEVAL_SECONDS = 1.0
 
-_log_exception, _init_task = asyncio.BaseEventLoop.default_exception_handler, asyncio.Task.__init__
+_init_loop, _init_task = asyncio.BaseEventLoop.__init__, asyncio.Task.__init__
 
 
-def _handle_exception(loop: asyncio.BaseEventLoop, context: dict[str, Any]) -> None:
-    # A handler of the program's own may pass an exception on, to have it logged.
-    if context.get("exception") and not loop.get_exception_handler():
-        exceptions.fail_if_bug(context["exception"])
-    _log_exception(loop, context)
+class _Reporter:
+    """The method `call_exception_handler`. It checks the exception before any code of the program can hide it."""
+
+    def __init__(self, method: Callable[..., None]) -> None:
+        self.method = method
+
+    def __get__(self, loop: Any, _: object = None) -> Callable[..., None]:
+        if loop is None:
+            return self.method
+        # The program may have wrapped what it has got here, so that is fixed now.
+        handle = vars(loop).get("_own_reporter") or functools.partial(self.method, loop)
+
+        def report(context: dict[str, Any]) -> None:
+            if isinstance(error := context.get("exception"), BaseException):
+                exceptions.fail_if_bug(error)
+            handle(context)
+
+        return report
+
+    def __set__(self, loop: Any, function: Callable[..., None]) -> None:
+        vars(loop)["_own_reporter"] = function
+
+
+def _init_watched_loop(loop: asyncio.BaseEventLoop) -> None:
+    """By now, the program has defined its subclass or patched the class."""
+    assign(type(loop), call_exception_handler=_Reporter(type(loop).call_exception_handler))
+    _init_loop(loop)
 
 
 def _init_watched_task(task: asyncio.Task[Any], *arguments: Any, **keywords: Any) -> None:
@@ -49,5 +73,5 @@ async def _getaddrinfo(_: asyncio.BaseEventLoop, host: Any, port: Any, **keyword
 
 
 def install() -> None:
-    assign(asyncio.BaseEventLoop, default_exception_handler=_handle_exception, getaddrinfo=_getaddrinfo)
+    assign(asyncio.BaseEventLoop, __init__=_init_watched_loop, getaddrinfo=_getaddrinfo)
     assign(asyncio.Task, __init__=_init_watched_task)

@@ -1,13 +1,26 @@
 """Exceptions that the program has not handled."""
 
+import traceback
 from typing import Any, NoReturn
 
 from ..errors import describe
-from . import step
+from . import mistakes, step
+from .patching import removed_part
 
 
 def fail(error: BaseException) -> NoReturn:
-    step.end(error=step.without_addresses(describe(_members(error)[0], step.short_path)))
+    error = _members(error)[0]
+    mistakes.report_if_internal(error)
+    if name := removed_part(error):
+        frames = reversed(traceback.extract_tb(error.__traceback__))
+        places = (f"{path}:{at.lineno} in {at.name}" for at in frames if (path := step.short_path(at.filename)))
+        step.end(unsupported=f"{name}, at {next(places, 'an unknown place')}")
+    try:
+        text = describe(error, step.short_path)
+    except Exception:
+        # Its `__str__` is the program's code.
+        text = f"{type(error).__name__}, whose message cannot be printed"
+    step.end(error=step.without_addresses(text))
 
 
 def fail_if_bug(error: BaseException) -> None:

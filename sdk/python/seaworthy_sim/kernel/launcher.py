@@ -7,6 +7,7 @@ share no state of the program.
 """
 
 import contextlib
+import functools
 import gc
 import importlib
 import json
@@ -15,6 +16,7 @@ import posix
 import signal
 import site
 import sys
+from collections.abc import Callable
 from importlib.machinery import SourceFileLoader
 from select import select
 from types import CodeType, ModuleType
@@ -28,11 +30,14 @@ from . import (
     disk,
     exceptions,
     limits,
+    mistakes,
     open_files,
     orders,
     paths,
+    preloading,
     process,
     randomness,
+    signals,
     sockets,
     step,
     streams,
@@ -41,7 +46,9 @@ from . import (
 from .patching import assign
 
 _ALWAYS_PRELOADED = ["seaworthy_sim.aio.running", "concurrent.futures.thread", "encodings.idna", "traceback"]
+_UNGUARDED_THREAD = "a file, a socket or a subprocess in a thread that code in C has started or that blocks all signals"
 _open_real = open
+_boot_guard: Callable[[], None]
 
 
 def main() -> NoReturn:
@@ -80,7 +87,10 @@ def _prepare(program: Json) -> None:
     for part in [randomness, clock, threads, descriptors, disk, open_files, paths, streams, datagrams, sockets]:
         part.install()
     orders.install()
+    signals.install()
+    descriptors.install_after_standard_library()
     limits.install()
+    _install_guard()
     from . import event_loop
 
     event_loop.install()
@@ -88,18 +98,34 @@ def _prepare(program: Json) -> None:
     site.main()
     process.install()
     sys.path[:], sys.argv[:] = program["path"], program["arguments"]
+    paths.find_code_folders()
+    # Its search would write to the real folder.
+    assign(importlib.import_module("tempfile"), tempdir=disk.FOLDER)
     try:
-        for name in _ALWAYS_PRELOADED + program["preload"]:
-            importlib.import_module(name)
-        # Those of the standard library and of `preload` that the program uses. A few are hidden here.
-        for name in program["loaded_modules"]:
-            with contextlib.suppress(ImportError):
+        with preloading.watch():
+            for name in _ALWAYS_PRELOADED + program["preload"]:
                 importlib.import_module(name)
+            # Those of the standard library and of `preload` that the program uses. A few are hidden here.
+            for name in program["loaded_modules"]:
+                with contextlib.suppress(ImportError):
+                    importlib.import_module(name)
+        assign(sys.modules["tempfile"], tempdir=None)
     except Exception as error:
         exceptions.fail(error)
     _compile_once([(name, path) for name, path in program["sources"] if name == "__main__" or name not in sys.modules])
     gc.collect()
     gc.freeze()
+
+
+def _install_guard() -> None:
+    global _boot_guard
+    try:
+        from . import guard
+
+        guard.install()
+        _boot_guard = guard.boot
+    except (ImportError, OSError) as error:
+        _boot_guard = functools.partial(mistakes.throw, OSError(str(error)))
 
 
 def _compile_once(sources: list[tuple[str, str]]) -> None:
@@ -117,7 +143,10 @@ def _end_shells_of_ended_hosts(shells: dict[int, int]) -> None:
     """The simulator sees only the shell. One that it has killed along with its host is gone, and its id is free."""
     while shells and (ended := posix.waitpid(-1, os.WNOHANG))[0]:
         shell, code = shells.pop(ended[0], None), os.waitstatus_to_exitcode(ended[1])
-        if shell and code != -signal.SIGKILL:
+        if shell and code == -signal.SIGSYS:
+            with contextlib.suppress(OSError), _open_real(f"/proc/{shell}/fd/4", "w") as outputs:
+                print(json.dumps({"unsupported": _UNGUARDED_THREAD, "deadline": None}), file=outputs)
+        elif shell and code != -signal.SIGKILL:
             with contextlib.suppress(ProcessLookupError):
                 posix.kill(shell, -code if code < 0 else signal.SIGTERM)
 
@@ -137,8 +166,15 @@ def _become_host(shell: int, program: Json) -> NoReturn:
 
 
 def _run_program(program: Json) -> None:
-    for part in [randomness, disk, paths, process, limits]:
-        part.boot()
+    try:
+        for part in [signals, randomness, disk, paths, preloading, process, limits]:
+            part.boot()
+        try:
+            _boot_guard()
+        except OSError as error:
+            step.add("notes", f"code in C can reach real files on this machine: {error}")
+    except Exception as error:
+        mistakes.report(error)
     module = sys.modules["__main__"] = ModuleType("__main__")
     module.__file__, module.__package__ = program["main"], program["package"]
     exec(SourceFileLoader("__main__", program["main"]).get_code("__main__") or "", vars(module))

@@ -1,7 +1,9 @@
-"""Ends the run when the program reaches past the simulator. Python announces most such calls as audit events."""
+"""Ends the run when the program reaches past the simulator. Python announces most such calls as audit events.
+
+These give the clearest names, and need nothing of Linux. The module `guard` stops the calls that have no event.
+"""
 
 import _posixsubprocess
-import importlib
 import os
 import select
 import signal
@@ -13,13 +15,13 @@ from . import descriptors, disk, paths, step
 from .patching import assign, hide_modules, replace
 
 _CHANGES_OF_FILES = "rmdir remove rename link truncate chmod chown utime setxattr removexattr".split()
-_WRITABLE_DEVICES = ("/dev/null", "/dev/stdout", "/dev/stderr")
+WRITABLE_DEVICES = ("/dev/null", "/dev/stdout", "/dev/stderr")
 # Their code in C has its own sockets, threads or files.
 _NATIVE_PACKAGES = ("grpc", "zmq", "lmdb", "plyvel", "rocksdict", "gevent")
 
 
 def _open(path: Any, _: object, flags: int) -> str | None:
-    if isinstance(path, int) or (path := os.fsdecode(path)) in _WRITABLE_DEVICES:
+    if isinstance(path, int) or (path := os.fsdecode(path)) in WRITABLE_DEVICES:
         return None
     if path in ("/dev/random", "/dev/urandom"):
         return f"the device {path}"
@@ -57,7 +59,8 @@ _CHECKS: dict[str, Callable[..., str | None]] = {
 
 
 def _audit(event: str, arguments: tuple[Any, ...]) -> None:
-    if event in _CHECKS and (name := _CHECKS[event](*arguments)):
+    # An empty path names no file.
+    if event in _CHECKS and arguments[:1] != ("",) and (name := _CHECKS[event](*arguments)):
         step.unsupported(name)
 
 
@@ -72,8 +75,7 @@ def install() -> None:
 
     hide_modules("uvloop", "aiodns")
     replace(signal, **{name: refuse(f"signal.{name}") for name in ["alarm", "setitimer", "pause", "sigwait"]})
-    # Libraries name epoll on import. `selectors` must not find it, since it tries what exists.
-    importlib.import_module("selectors")
+    # Libraries name epoll on import. `selectors` has not found it, which is as well, since it tries what exists.
     replace(select, epoll=refuse("epoll"))
     replace(os, mkfifo=refuse("a named pipe"), mknod=refuse("os.mknod"))
     # `multiprocessing` starts its processes without an audit event.

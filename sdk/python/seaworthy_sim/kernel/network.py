@@ -3,11 +3,12 @@
 import _socket
 import errno
 import os
+import select
 import stat
 from _socket import SO_REUSEADDR, SO_REUSEPORT, SOL_SOCKET
 from typing import Any
 
-from . import randomness, step
+from . import mistakes, randomness, step
 from .descriptors import Description, failure
 from .step import ip_of, name_of
 
@@ -15,6 +16,7 @@ Address = tuple[str, int]
 ANY, LOOPBACK = "0.0.0.0", "127.0.0.1"
 
 _EPHEMERAL_PORTS = range(32768, 61000)
+_TIME_WAIT = 60_000_000
 _DEFAULT_OPTIONS = {
     (SOL_SOCKET, _socket.SO_RCVBUF): 212992,
     (SOL_SOCKET, _socket.SO_SNDBUF): 212992,
@@ -23,6 +25,8 @@ _DEFAULT_OPTIONS = {
 
 # The sockets that have taken each port.
 _bound: dict[int, list["Endpoint"]] = {}
+# For each address and setting of SO_REUSEADDR: until when a connection that this side has closed first takes it.
+_time_waits: dict[tuple[Address, bool], int] = {}
 
 
 def own_ip() -> str:
@@ -42,9 +46,11 @@ def is_local(ip: str) -> bool:
 
 def resolve(name: str | bytes) -> str:
     """The IP address for a name or for an address in text."""
-    name = name if isinstance(name, str) else name.decode()
+    if not isinstance(name, (str, bytes, bytearray)):
+        mistakes.throw(TypeError(f"str, bytes or bytearray expected, not {type(name).__name__}"))
+    name = name if isinstance(name, str) else name.decode(errors="replace")
     try:
-        return _socket.inet_ntoa(_socket.inet_aton(name))
+        return _socket.inet_ntoa(mistakes.call(_socket.inet_aton, name))
     except OSError:
         pass
     known = {"": ANY, "<broadcast>": "255.255.255.255", "localhost": LOOPBACK, "operator": ip_of(step.OPERATOR)}
@@ -58,9 +64,9 @@ def resolve(name: str | bytes) -> str:
 
 def parse(address: Any) -> Address:
     if not isinstance(address, tuple) or len(address) != 2 or not isinstance(address[1], int):
-        raise TypeError(f"AF_INET address must be a pair (host, port), not {address!r}")
+        mistakes.throw(TypeError(f"AF_INET address must be a pair (host, port), not {address!r}"))
     if not 0 <= address[1] <= 65535:
-        raise OverflowError("port must be 0-65535.")
+        mistakes.throw(OverflowError("port must be 0-65535."))
     ip = resolve(address[0])
     if int(ip.partition(".")[0]) >= 224 or ip == "10.0.255.255":
         step.unsupported("multicast or broadcast")
@@ -99,6 +105,9 @@ class Endpoint(Description):
     def option(self, level: int, name: int) -> int:
         return self.options.get((level, name), 0)
 
+    def events(self) -> int:
+        return super().events() | (select.POLLERR if self.error else 0)
+
     def take_error(self) -> int:
         error, self.error = self.error, 0
         return error
@@ -123,9 +132,23 @@ class Endpoint(Description):
                 raise failure(errno.EADDRNOTAVAIL)
             while (port := randomness.source.choice(_EPHEMERAL_PORTS)) in _bound:
                 pass
+        elif self.kind == _socket.SOCK_STREAM:
+            self.require_no_time_wait(address)
         self.require_no_rival((ip, port))
         self.local = ip, port
         _bound.setdefault(port, []).append(self)
+
+    def begin_time_wait(self) -> None:
+        _time_waits[self.local, self.reuses_address()] = step.monotonic + _TIME_WAIT
+
+    def reuses_address(self) -> bool:
+        return bool(self.option(SOL_SOCKET, SO_REUSEADDR) or self.option(SOL_SOCKET, SO_REUSEPORT))
+
+    def require_no_time_wait(self, address: Address) -> None:
+        for ((ip, port), reuses), end in _time_waits.items():
+            if port == address[1] and address[0] in (ip, ANY) and step.monotonic < end:
+                if not (reuses and self.reuses_address()):
+                    raise failure(errno.EADDRINUSE)
 
     def require_no_rival(self, address: Address) -> None:
         for other in _bound.get(address[1], ()):

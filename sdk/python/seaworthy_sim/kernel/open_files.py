@@ -2,6 +2,7 @@
 
 import errno
 import fcntl
+import operator
 import os
 from collections.abc import Callable
 from typing import Any
@@ -9,6 +10,9 @@ from typing import Any
 from . import descriptors, disk, scheduler, step
 from .descriptors import Description, failure, replace_for_descriptors
 from .patching import replace
+
+_SECTOR = 512
+_FICLONE = 0x40049409
 
 
 class OpenFile(Description):
@@ -30,10 +34,11 @@ class OpenFile(Description):
             raise failure(errno.EISDIR)
         if size < 0 or offset < 0:
             raise failure(errno.EINVAL)
-        return self.inode.read(offset, size)
+        self._require_alignment(offset, size)
+        return self.inode.content.read(offset, size)
 
     def write(self, data: bytes) -> int:
-        offset = self.inode.size if self.flags & os.O_APPEND else self.position
+        offset = self.inode.content.size if self.flags & os.O_APPEND else self.position
         count = self.write_at(data, offset)
         self.position = offset + count
         return count
@@ -43,14 +48,22 @@ class OpenFile(Description):
         if offset < 0:
             raise failure(errno.EINVAL)
         # On Linux, O_APPEND also overrides the offset of pwrite.
-        count = disk.write(self.inode, self.inode.size if self.flags & os.O_APPEND else offset, bytes(data))
+        offset = self.inode.content.size if self.flags & os.O_APPEND else operator.index(offset)
+        self._require_alignment(offset, memoryview(data).nbytes)
+        count = disk.write(self.inode, offset, bytes(data))
         if self.flags & os.O_DSYNC:
             self.sync()
         return count
 
     def seek(self, offset: int, whence: int) -> int:
-        bases = {os.SEEK_SET: 0, os.SEEK_CUR: self.position, os.SEEK_END: self.inode.size}
-        if whence not in bases or bases[whence] + offset < 0:
+        content, offset = self.inode.content, operator.index(offset)
+        if whence in (os.SEEK_DATA, os.SEEK_HOLE):
+            found = content.next_data(offset) if whence == os.SEEK_DATA else content.next_hole(offset)
+            if found is None or not 0 <= offset < content.size:
+                raise failure(errno.ENXIO)
+            offset, whence = found, os.SEEK_SET
+        bases = {os.SEEK_SET: 0, os.SEEK_CUR: self.position, os.SEEK_END: content.size}
+        if whence not in bases or not 0 <= bases[whence] + offset <= disk.FILE_SIZE_MAX:
             raise failure(errno.EINVAL)
         self.position = bases[whence] + offset
         return self.position
@@ -60,8 +73,10 @@ class OpenFile(Description):
         disk.resize(self.inode, size)
 
     def allocate(self, offset: int, size: int) -> None:
+        if offset < 0 or size <= 0:
+            raise failure(errno.EINVAL)
         self._require_writing(errno.EBADF)
-        disk.reserve(self.inode, offset + size)
+        disk.reserve(self.inode, offset, size)
 
     def sync(self) -> None:
         disk.sync(self.inode.number)
@@ -86,16 +101,20 @@ class OpenFile(Description):
         self.inode.uses -= 1
         disk.free_if_unused(self.inode)
 
+    def _require_alignment(self, offset: int, size: int) -> None:
+        if self.flags & os.O_DIRECT and (offset % _SECTOR or size % _SECTOR):
+            raise failure(errno.EINVAL)
+
     def _require_writing(self, code: int) -> None:
         if self.flags & os.O_ACCMODE == os.O_RDONLY:
             raise failure(code)
 
 
 def _of_file(method: Callable[..., Any], code: int = errno.ESPIPE) -> Callable[..., Any]:
-    def call(description: Description, *arguments: Any) -> Any:
+    def call(description: Description, *arguments: Any, **keywords: Any) -> Any:
         if not isinstance(description, OpenFile):
             raise failure(code)
-        return method(description, *arguments)
+        return method(description, *arguments, **keywords)
 
     return call
 
@@ -105,6 +124,18 @@ def _fcntl(_: Description, command: int, argument: object = 0) -> int:
     if command not in (fcntl.F_GETFD, fcntl.F_SETFD):
         step.unsupported(f"the command {command} of fcntl")
     return fcntl.FD_CLOEXEC if command == fcntl.F_GETFD else 0
+
+
+def is_for_terminal(request: int) -> bool:
+    """Whether a request of `ioctl` asks for the settings or the size of a terminal."""
+    return request & 0xFFFF in (0x5401, 0x5413, 0x542A)
+
+
+def _ioctl(_: Description, request: int, *__: object) -> None:
+    # `shutil` first asks the file system to share the blocks of a copy, which ext4 cannot.
+    if request == _FICLONE or is_for_terminal(request):
+        raise failure(errno.ENOTTY)
+    step.unsupported(f"the request {request:#x} of ioctl")
 
 
 def install() -> None:
@@ -126,9 +157,4 @@ def install() -> None:
     # The locks of lockf exclude only other processes.
     replace_for_descriptors(os, lockf=lambda *_: None)
     replace_for_descriptors(fcntl, flock=_of_file(OpenFile.flock, errno.EINVAL), lockf=lambda *_: None, fcntl=_fcntl)
-    replace_for_descriptors(fcntl, ioctl=lambda *_: _refuse_ioctl())
-
-
-def _refuse_ioctl() -> None:
-    """`shutil` first asks the file system to share the blocks of a copy, which ext4 cannot."""
-    raise failure(errno.ENOTTY)
+    replace_for_descriptors(fcntl, ioctl=_ioctl)

@@ -9,20 +9,26 @@ import stat
 import sys
 import weakref
 from collections.abc import Callable, Iterator
+from types import FrameType
 from typing import Any
 
-from . import clock, descriptors, disk, step
+from . import clock, descriptors, disk, mistakes, step
+from .content import BLOCK
 from .descriptors import failure
 from .open_files import OpenFile
 from .patching import assign, replace
 
 file_objects: "weakref.WeakValueDictionary[int, Any]" = weakref.WeakValueDictionary()
 """What `open` has returned for the simulated disk, by descriptor."""
+early_lookups: dict[str, str] = {}
+"""The paths on the simulated disk that preloaded modules have asked for, and the place of each call."""
 
 _working_directory = disk.FOLDER
 # Folders with source code that happen to lie in a real folder of the same name.
 _code_folders: tuple[str, ...] = ()
-_UMASK = 0o022
+_has_code_in_data_folder = False
+_umask = 0o022
+_IMPORTERS = ("<frozen importlib", "<frozen zipimport")
 
 
 class Place:
@@ -77,15 +83,56 @@ def simulated(path: Any, dir_fd: int | None = None) -> str | None:
         file = descriptors.table.get(path)
         return file.path if isinstance(file, OpenFile) else None
     base = _working_directory if dir_fd is None else simulated(dir_fd)
-    if not step.start or base is None:
+    if base is None or not step.start and not os.fspath(path):
         return None
     if not (text := os.fsdecode(path)):
         raise failure(errno.ENOENT, path)
     if "\0" in text:
-        raise ValueError("embedded null byte")
-    full = os.path.join(base, text)
-    folder = os.path.normpath(full) + "/"
-    return full if folder.startswith(disk.FOLDER + "/") and not folder.startswith(_code_folders) else None
+        mistakes.throw(ValueError("embedded null byte"))
+    full = _from_data_folder(os.path.join(base, text))
+    if not is_simulated(normal := os.path.normpath(full)):
+        return None
+    if not step.start:
+        if normal != disk.FOLDER and (place := step.place(sys._getframe())):
+            early_lookups.setdefault(normal, place)
+        return None
+    return full
+
+
+def _from_data_folder(path: str) -> str:
+    """Leaves out the real folders through which an absolute path leads to the data folder."""
+    if "/." not in path and not path.startswith("//"):
+        return path
+    names, depth, first = path.split("/"), 0, 1
+    for position, name in enumerate(names):
+        if depth == 0 and f"/{name}" == disk.FOLDER:
+            first = position
+        depth = max(0, depth + (-1 if name == ".." else name not in ("", ".")))
+    return "/" + "/".join(names[first:])
+
+
+def absolute(path: Any) -> str:
+    return os.path.normpath(_from_data_folder(os.path.join(_working_directory, os.fsdecode(path))))
+
+
+def is_simulated(normal_path: str) -> bool:
+    folder = normal_path + "/"
+    return folder.startswith(disk.FOLDER + "/") and not folder.startswith(_code_folders)
+
+
+def exists(simulated_path: str) -> bool:
+    try:
+        return Place(simulated_path, simulated_path).inode is not None
+    except OSError:
+        return False
+
+
+def is_importing_from_data_folder() -> bool:
+    """Whether the program's modules lie directly in a real folder of that name, and an import makes this call."""
+    frame: FrameType | None = sys._getframe()
+    while frame and frame.f_code.co_filename.startswith(step.PACKAGE):
+        frame = frame.f_back
+    return _has_code_in_data_folder and frame is not None and frame.f_code.co_filename.startswith(_IMPORTERS)
 
 
 def _real(path: Any, dir_fd: int | None = None) -> Any:
@@ -97,14 +144,18 @@ def _real(path: Any, dir_fd: int | None = None) -> Any:
 
 
 def _with_path(real: Callable[..., Any], function: Callable[..., Any]) -> Callable[..., Any]:
+    in_place = mistakes.guarded(function, mistakes.probe_of(real, ""))
+    default: Any = "." if real.__name__ in ("listdir", "scandir", "listxattr") else None
+
     def dispatch(path: Any = None, *arguments: Any, **keywords: Any) -> Any:
-        path = "." if path is None else path if isinstance(path, int) else os.fspath(path)
+        path = default if path is None else path
+        path = path if isinstance(path, int) else os.fspath(path)
         if (full := simulated(path, keywords.get("dir_fd"))) is None:
-            return real(_real(path, keywords.get("dir_fd")), *arguments, **keywords)
+            return mistakes.call(real, _real(path, keywords.get("dir_fd")), *arguments, **keywords)
         for ignored in ["dir_fd", "follow_symlinks", "effective_ids"]:
             keywords.pop(ignored, None)
         try:
-            return function(Place(full, path), *arguments, **keywords)
+            return in_place(Place(full, path), *arguments, **keywords)
         except OSError as error:
             if function is _access:
                 return False
@@ -114,15 +165,17 @@ def _with_path(real: Callable[..., Any], function: Callable[..., Any]) -> Callab
 
 
 def _with_two_paths(real: Callable[..., Any], function: Callable[[Place, Place], None]) -> Callable[..., Any]:
+    in_places = mistakes.guarded(function, mistakes.probe_of(real, "", ""))
+
     def dispatch(src: Any, dst: Any, **keywords: Any) -> None:
         source, target = simulated(src, keywords.get("src_dir_fd")), simulated(dst, keywords.get("dst_dir_fd"))
         if source is None and target is None:
-            real(_real(src), _real(dst), **keywords)
+            mistakes.call(real, _real(src), _real(dst), **keywords)
             return
         try:
             if source is None or target is None:
                 raise failure(errno.EXDEV)
-            function(Place(source, src), Place(target, dst))
+            in_places(Place(source, src), Place(target, dst))
         except OSError as error:
             raise failure(error.errno or 0, os.fspath(src), os.fspath(dst)) from None
 
@@ -135,7 +188,7 @@ def _open(place: Place, flags: int, mode: int = 0o777) -> int:
     if flags & os.O_CREAT and flags & os.O_EXCL:
         place.require_free()
     if flags & os.O_CREAT and place.inode is None:
-        place.inode = disk.create(place.directory, place.name, stat.S_IFREG | mode & ~_UMASK)
+        place.inode = disk.create(place.directory, place.name, stat.S_IFREG | mode & ~_umask)
     if flags & os.O_DIRECTORY:
         place.existing_directory()
     if flags & (os.O_ACCMODE | os.O_CREAT):
@@ -152,7 +205,7 @@ def _access(place: Place, mode: int) -> bool:
 
 def _mkdir(place: Place, mode: int = 0o777) -> None:
     place.require_free()
-    disk.create(place.directory, place.name, stat.S_IFDIR | mode & ~_UMASK)
+    disk.create(place.directory, place.name, stat.S_IFDIR | mode & ~_umask)
 
 
 def _rmdir(place: Place) -> None:
@@ -204,7 +257,7 @@ def _utime(place: Place, times: tuple[float, float] | None = None, *, ns: tuple[
 def _statvfs(place: Place) -> os.statvfs_result:
     place.existing()
     free, inodes = disk.free_blocks(), 1 << 20
-    return os.statvfs_result((disk.BLOCK, disk.BLOCK, disk.total_blocks(), free, free, inodes, inodes, inodes, 0, 255))
+    return os.statvfs_result((BLOCK, BLOCK, disk.total_blocks(), free, free, inodes, inodes, inodes, 0, 255))
 
 
 def _listdir(place: Place) -> list[Any]:
@@ -264,6 +317,12 @@ def _chdir(path: Any) -> None:
     _working_directory = os.path.abspath(os.fsdecode(path))
 
 
+def _set_umask(mask: int, /) -> int:
+    global _umask
+    previous, _umask = _umask, mask & 0o777
+    return previous
+
+
 def _install_open() -> None:
     """The standard library has `open` in Python too. Its raw file calls `os`; the layers above can stay those in C."""
     python_io, real_open = importlib.import_module("_pyio"), io.open
@@ -272,7 +331,7 @@ def _install_open() -> None:
 
     def open_file(file: Any, *arguments: Any, **keywords: Any) -> Any:
         if not keywords.get("opener") and simulated(file) is None and file not in descriptors.table:
-            return real_open(_real(file), *arguments, **keywords)
+            return mistakes.call(real_open, _real(file), *arguments, **keywords)
         opened = python_io.open(file, *arguments, **keywords)
         file_objects[opened.fileno()] = opened
         return opened
@@ -281,10 +340,18 @@ def _install_open() -> None:
     replace(io, open=open_file, FileIO=python_io.FileIO)
 
 
-def boot() -> None:
-    global _code_folders
+def find_code_folders() -> None:
+    global _code_folders, _has_code_in_data_folder
     folders = [os.path.abspath(folder) + "/" for folder in [*sys.path, sys.prefix]]
     _code_folders = tuple(path for path in folders if path.startswith(disk.FOLDER) and path != disk.FOLDER + "/")
+    _has_code_in_data_folder = disk.FOLDER + "/" in folders
+
+
+def boot() -> None:
+    if not _has_code_in_data_folder:
+        # Servers put their working directory on `sys.path`, so each import looks there.
+        assign(sys.modules["_frozen_importlib_external"], _os=os)
+    replace(os, umask=_set_umask)
     replace(os, chdir=_chdir, getcwd=lambda: _working_directory, getcwdb=lambda: os.fsencode(_working_directory))
 
 

@@ -13,7 +13,7 @@ import time
 from collections.abc import Callable
 from typing import Any, NoReturn
 
-from . import descriptors, disk, exceptions, paths, randomness, scheduler, step, threads
+from . import descriptors, disk, exceptions, mistakes, paths, randomness, scheduler, step, threads
 from .descriptors import failure
 from .patching import replace
 
@@ -30,7 +30,7 @@ class _Log(io.RawIOBase):
     """Stdout or stderr."""
 
     def __init__(self, number: int) -> None:
-        self.number, self.name, self.partial_line = number, f"<std{'out' if number == 1 else 'err'}>", b""
+        self.number, self.name, self.partial_line = number, f"<std{'out' if number == 1 else 'err'}>", bytearray()
 
     def writable(self) -> bool:
         return True
@@ -39,9 +39,12 @@ class _Log(io.RawIOBase):
         return self.number
 
     def write(self, data: Any) -> int:
-        *lines, self.partial_line = (self.partial_line + bytes(data)).split(b"\n")
-        for line in lines:
+        *ends, rest = bytes(data).split(b"\n")
+        for end in ends:
+            line, self.partial_line = self.partial_line + end, bytearray()
             step.log(line.decode(errors="replace"))
+        self.partial_line += rest
+        step.require_room_in_log(len(self.partial_line))
         return len(data)
 
 
@@ -60,6 +63,13 @@ def run(main: Callable[[], object]) -> NoReturn:
         if not is_terminating or isinstance(error, Exception):
             exceptions.fail(error)
         code = 1
+    try:
+        _finalize(code)
+    except BaseException as error:
+        exceptions.fail(error)
+
+
+def _finalize(code: object) -> NoReturn:
     if not isinstance(code, int):
         print(code, file=sys.stderr)
     for stop_executor in reversed(vars(threading)["_threading_atexits"]):
@@ -87,7 +97,7 @@ def _raise(number: int) -> None:
         if _wakeup_descriptor != -1:
             with contextlib.suppress(OSError):
                 descriptors.find(_wakeup_descriptor).write(bytes([number]))
-        scheduler.interruptions.append(lambda: handler(number, sys._getframe()))
+        scheduler.interruptions.append(lambda: mistakes.call(handler, number, sys._getframe()))
     elif handler != signal.SIG_IGN and number not in _IGNORED_BY_DEFAULT:
         _exit(128 + number)
 

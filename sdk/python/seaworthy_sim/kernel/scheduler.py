@@ -2,15 +2,17 @@
 
 import math
 import random
-from _thread import allocate_lock
+from _thread import allocate_lock, get_ident
 from collections import deque
 from collections.abc import Callable
 
-from . import step
+from . import mistakes, step
 
 # Computing takes no time, so a program that polls would never reach the next step. After so many waits that have not
 # blocked, a millisecond passes. That repeats after far fewer, for as long as the polling goes on.
 _POLLS_AT_FIRST, _POLLS_LATER = 2000, 10
+# The same for reads of a clock, which cost far less.
+_READS_AT_FIRST, _READS_LATER = 100_000, 200
 _FOREVER = 1e9
 
 
@@ -20,6 +22,7 @@ class Turn:
     def __init__(self) -> None:
         self.is_ready: Callable[[], object] = lambda: True
         self.deadline: int | None = None
+        self.thread = get_ident()
         self.permission = allocate_lock()
         self.permission.acquire()
 
@@ -37,12 +40,15 @@ choices = random.Random(0)
 _main = _current = Turn()
 _turns = [_main]
 _polls_left = _POLLS_AT_FIRST
+_reads_left, _step_of_reads = _READS_AT_FIRST, 0
 
 
 def wait(is_ready: Callable[[], object], seconds: float | None = None) -> bool:
     """Returns False if the time has passed first. Any thread may evaluate `is_ready`."""
     own = _current
     deadline = None if seconds is None or seconds > _FOREVER else step.monotonic + math.ceil(seconds * 1e6)
+    if deadline is not None and deadline > step.monotonic:
+        deadline += step.ahead
     while True:
         own.is_ready, own.deadline = is_ready, deadline
         if (following := _choose()) is not own:
@@ -58,14 +64,33 @@ def wait(is_ready: Callable[[], object], seconds: float | None = None) -> bool:
 
 def sleep(seconds: float) -> None:
     if seconds < 0:
-        raise ValueError("sleep length must be non-negative")
+        mistakes.throw(ValueError("sleep length must be non-negative"))
     wait(lambda: False, seconds)
 
 
+def count_read_of_clock() -> None:
+    global _reads_left, _step_of_reads
+    if _step_of_reads != step.count:
+        _reads_left, _step_of_reads = _READS_AT_FIRST, step.count
+    _reads_left -= 1
+    if _reads_left < 0 and step.start and not step.is_exchanging and get_ident() == _current.thread:
+        sleep(0.001)
+        _reads_left, _step_of_reads = _READS_LATER, step.count
+
+
+def current_thread() -> int:
+    return _current.thread
+
+
 def add_thread() -> Turn:
-    """The new thread must acquire the `permission` of the result before it does anything else."""
+    """The new thread must pass the result to `begin_thread` before it does anything else."""
     _turns.append(Turn())
     return _turns[-1]
+
+
+def begin_thread(turn: Turn) -> None:
+    turn.permission.acquire()
+    turn.thread = get_ident()
 
 
 def end_thread() -> None:
@@ -74,6 +99,17 @@ def end_thread() -> None:
 
 
 def _choose() -> Turn:
+    try:
+        return _run_steps_until_ready()
+    except RecursionError:
+        raise
+    except MemoryError:
+        step.abandon(unsupported="more memory than Linux gives its process (raise `ulimit -v`)")
+    except Exception as error:
+        mistakes.report(error)
+
+
+def _run_steps_until_ready() -> Turn:
     global _polls_left
     _polls_left -= 1
     while not (ready := [turn for turn in _turns if turn.can_run()]) or _polls_left < 0:

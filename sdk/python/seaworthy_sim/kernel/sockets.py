@@ -6,9 +6,10 @@ import os
 import struct
 from _socket import AF_INET, AF_UNIX, SOCK_DGRAM, SOCK_STREAM, SOL_SOCKET
 from collections.abc import Callable, Iterable
+from types import FunctionType
 from typing import Any, TypeVar
 
-from . import descriptors, network, scheduler, step, streams
+from . import descriptors, mistakes, network, scheduler, step, streams
 from .datagrams import DatagramEndpoint
 from .descriptors import failure
 from .network import Address, Endpoint
@@ -166,6 +167,8 @@ class Socket:
 
     def recvfrom_into(self, buffer: Any, nbytes: int = 0, flags: int = 0) -> tuple[int, Address | None]:
         view = memoryview(buffer).cast("B")
+        if view.readonly or nbytes > len(view):
+            raise TypeError("the buffer must be writable") if view.readonly else ValueError("the buffer is too small")
         data, sender = self.__receive(nbytes or len(view), flags)
         view[: len(data)] = data
         return len(data), sender
@@ -247,6 +250,8 @@ def _getaddrinfo(host: Any, port: Any, family: int = 0, type: int = 0, proto: in
         raise _socket.gaierror(_socket.EAI_NONAME, "Name or service not known")
     ip = network.resolve(host) if host else network.ANY if flags & _socket.AI_PASSIVE else network.LOOPBACK
     port = os.fsdecode(port) if isinstance(port, bytes) else port or 0
+    if not isinstance(port, (int, str)):
+        raise OSError("Int or String expected")
     number = int(port) if isinstance(port, int) or port.isdecimal() else _socket.getservbyname(port)
     kinds = [(kind, each) for kind, each in _PROTOCOLS.items() if type in (0, kind) and proto in (0, each)]
     return [(AF_INET, kind, protocol, "", (ip, number)) for kind, protocol in kinds]
@@ -262,12 +267,26 @@ def _gethostbyaddr(name: str) -> tuple[str, list[str], list[str]]:
 
 
 def _getnameinfo(address: Address, flags: int, /) -> tuple[str, str]:
+    network.parse(address[:2])
     is_known = address[0].startswith("127.") or network.host_at(address[0]) is not None
     has_name = is_known and not flags & _socket.NI_NUMERICHOST
     return _gethostbyaddr(address[0])[0] if has_name else address[0], str(address[1])
 
 
+def _guard_methods(real: Any) -> None:
+    def probe_of(name: str) -> Callable[..., object]:
+        # A socket that is not initialized has neither a descriptor nor a family, so it reaches nothing.
+        return lambda _, *rest, **keywords: mistakes.call(getattr(real.__new__(real), name), *rest, **keywords)
+
+    for name, method in list(vars(Socket).items()):
+        if isinstance(method, FunctionType) and not name.startswith("_Socket"):
+            # The real `sendmsg` would reject the address before it looks at the data.
+            has_probe = not name.startswith("__") and name != "sendmsg"
+            setattr(Socket, name, mistakes.guarded(method, probe_of(name) if has_probe else None))
+
+
 def install() -> None:
+    _guard_methods(_socket.socket)
     assign(_socket, socket=Socket, SocketType=Socket, has_ipv6=False)
     replace(
         _socket,

@@ -4,6 +4,7 @@ import _socket
 import binascii
 import errno
 import itertools
+import select
 from _socket import IPPROTO_TCP, SOL_SOCKET
 from collections import deque
 
@@ -16,6 +17,8 @@ LINGER_RESETS = -1
 """The value of SO_LINGER that stands for a time of 0."""
 
 _ERRORS = {"refused": errno.ECONNREFUSED, "reset": errno.ECONNRESET, "timed_out": errno.ETIMEDOUT}
+# What the peer takes at once, before the buffer of the sender fills.
+_FIRST_WINDOW = 1 << 16
 _numbers = itertools.count(1, 2)
 # The connections to other hosts.
 _by_number: dict[int, "StreamEndpoint"] = {}
@@ -96,6 +99,12 @@ class StreamEndpoint(Endpoint):
     def is_writable(self) -> bool:
         return not self.is_connecting and (self.room > 0 or self.is_gone or self.sends_no_more)
 
+    def events(self) -> int:
+        is_over = self.is_gone or self.has_ended and self.sends_no_more or not self.link and not self.is_listening
+        events = super().events() | (select.POLLHUP if is_over else 0)
+        events |= select.POLLRDHUP if self.has_ended or self.is_gone else 0
+        return events & ~select.POLLOUT if self.is_listening else events
+
     def is_connected(self) -> bool:
         return bool(self.link) and not self.is_connecting and not self.is_gone
 
@@ -144,7 +153,7 @@ class StreamEndpoint(Endpoint):
             raise failure(self.take_error() or errno.EPIPE)
         if self.is_connecting or data and self.room == 0:
             raise failure(errno.EAGAIN)
-        count = min(len(data), self.room)
+        count = min(len(data), self.room, max(0, self.option(SOL_SOCKET, _socket.SO_SNDBUF)) + _FIRST_WINDOW)
         if count:
             self.room -= count
             self.link.send(data[:count])
@@ -168,9 +177,14 @@ class StreamEndpoint(Endpoint):
         if not self.link or not self.is_connected():
             raise failure(errno.ENOTCONN)
         if how != _socket.SHUT_RD and not self.sends_no_more:
-            self.sends_no_more = True
+            self.note_end_of_sending()
             self.link.shutdown()
         self.has_ended |= how != _socket.SHUT_WR
+
+    def note_end_of_sending(self) -> None:
+        if self.family != _socket.AF_UNIX and self.is_connected() and not self.has_ended and not self.sends_no_more:
+            self.begin_time_wait()
+        self.sends_no_more = True
 
     def fail(self, error: int) -> None:
         self.is_gone, self.is_connecting = True, False
@@ -198,6 +212,8 @@ class StreamEndpoint(Endpoint):
 
     def disconnect(self, resets: bool) -> None:
         if self.link and not self.is_gone:
+            if not resets:
+                self.note_end_of_sending()
             self.link.close(resets)
         self.is_gone = True
 

@@ -96,6 +96,11 @@ async def own_handler(host):
     await held_task(host)
 
 
+async def own_handler_of_faults(host):
+    asyncio.get_running_loop().set_exception_handler(lambda _, context: print("ignored", context["exception"]))
+    await broken_connection(host)
+
+
 async def broken_connection(host):
     asyncio.create_task(asyncio.open_connection("n2", 1))
 

@@ -8,11 +8,12 @@ import asyncio
 import json
 import sys
 
+import call_programs
 import dialogues
 import file_programs
 import task_programs
 
-PROGRAMS = [*dialogues.PROGRAMS, *file_programs.PROGRAMS, *task_programs.PROGRAMS]
+PROGRAMS = [*dialogues.PROGRAMS, *file_programs.PROGRAMS, *task_programs.PROGRAMS, *call_programs.PROGRAMS]
 
 
 async def observe(programs, *arguments):
