@@ -11,7 +11,7 @@ pub mod cpu;
 pub mod node_clock;
 pub(crate) mod disk;
 pub(crate) mod network;
-mod server;
+pub(crate) mod server;
 pub mod duration_sampler;
 pub mod workload;
 pub(crate) mod nemesis;

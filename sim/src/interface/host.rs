@@ -72,6 +72,11 @@ pub struct HostStart {
     pub keeps_log: bool,
     /// The bytes that the files may take. The program enforces it.
     pub disk_size: u64,
+    /// The most written bytes in the files, and the most in the calls of one step. Beyond it, the program calls
+    /// [`Call::Unsupported`].
+    pub max_data: u64,
+    /// The same for all that this start prints, whether or not the log is kept.
+    pub max_log: u64,
     /// See [`HostEvent::Disk`].
     pub is_full: bool,
     /// [`WINDOW`].
@@ -208,6 +213,9 @@ pub enum Call {
     /// The program needs something that cannot be simulated. The run ends undecided.
     #[serde(skip)]
     Unsupported { text: String },
+    /// The SDK has made a mistake of its own. No call of the step counts, and the run ends like a panic of the simulator.
+    #[serde(skip)]
+    InternalError { text: String },
 }
 
 /// What happens to a program on its host.

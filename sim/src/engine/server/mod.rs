@@ -1,6 +1,7 @@
 //! The state of the hosts of a server, as far as their operating system keeps it. `world/server` drives it.
 
 pub(crate) mod backlog;
+pub(crate) mod limits;
 pub(crate) mod packet;
 pub(crate) mod streams;
 
@@ -9,6 +10,7 @@ use crate::base::time::Time;
 use crate::engine::disk::DiskFailure;
 use crate::engine::disk::server_files::ServerFiles;
 use crate::interface::host::{HostEvent, HostId, HostStart, ROOT, WINDOW};
+use limits::ServerLimits;
 use packet::Packet;
 use streams::Alarm;
 
@@ -92,12 +94,14 @@ impl Machine {
 
     /// What a new process finds.
     pub(crate) fn start(&self, id: HostId, design: &ServerDesign, keeps_log: bool) -> HostStart {
-        let files = self.files.list();
+        let (files, limits) = (self.files.list(), ServerLimits::in_force());
         HostStart {
             id,
             is_blank: files.iter().all(|stored| stored.file == ROOT),
             keeps_log,
             disk_size: design.disk_size,
+            max_data: limits.data.bytes,
+            max_log: limits.log.bytes,
             is_full: self.is_full,
             window: WINDOW,
             next_file: self.files.next_file(),

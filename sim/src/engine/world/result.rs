@@ -1,6 +1,7 @@
 //! Runs a world to its end, and makes its report.
 
 use super::{Stop, World};
+use crate::base::internal_error;
 use crate::base::interruption::RunDeadline;
 use crate::base::property::Property;
 use crate::base::shared_sort::tree_of;
@@ -47,6 +48,7 @@ impl<R: Replica> World<'_, R> {
 
     /// Makes the report of a run that ended with `stop`.
     pub fn into_report(mut self, stop: Stop) -> (RunReport, Recording) {
+        self.effects.internal_error.iter().for_each(|text| internal_error::fail(text));
         // A step that has panicked was not observed.
         self.observe_marks_and_firings();
         let stop = until_panic(|| match stop {

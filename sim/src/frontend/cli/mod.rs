@@ -17,6 +17,7 @@ mod supervisor;
 mod debugger;
 mod commands;
 
+use crate::base::catch_panic::catch_panic;
 use crate::base::program::{program, set_program};
 use crate::base::safe_text::{path_argument, safe_text};
 use crate::engine::run::Simulator;
@@ -25,6 +26,7 @@ use crate::frontend::system::{Simulated, System};
 use crate::interface::replica::InjectedBug;
 use crate::output::artifact::{ArtifactError, shell_quoted};
 use crate::scenarios::SystemDescription;
+use crate::search::shrink::ShrinkError;
 use crate::search::sweep::{Source, SourceError, skipped_paths};
 use arguments::Arguments;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
@@ -60,9 +62,21 @@ pub(crate) enum Error {
     #[cfg(feature = "process")]
     #[error("{0}")]
     ProcessFailed(String),
+    /// The simulator has panicked, or an SDK has reported a mistake of its own.
+    #[error("{0}")]
+    Internal(String),
     /// The results could not be written.
     #[error("cannot write the output: {0}")]
     Io(#[from] io::Error),
+}
+
+impl From<ShrinkError> for Error {
+    fn from(error: ShrinkError) -> Self {
+        match error {
+            ShrinkError::Panics { .. } => Self::Internal(error.to_string()),
+            _ => Self::Input(error.to_string()),
+        }
+    }
 }
 
 /// Number of threads: `jobs`, or one per core.
@@ -107,7 +121,9 @@ impl Simulator {
                     .unwrap_or_else(|| name + &arguments.system.as_options())
                     + &arguments.system.upgrade_option();
                 set_program(name + &arguments.without.as_options());
-                commands::dispatch(self, arguments).unwrap_or_else(|error| report_error(&error))
+                catch_panic(|| commands::dispatch(self, arguments))
+                    .unwrap_or_else(|panic| Err(Error::Internal(panic.to_string())))
+                    .unwrap_or_else(|error| report_error(&error))
             }
             Err(mut error) => {
                 let option = error.get(ContextKind::InvalidArg).map(ToString::to_string).unwrap_or_default();
@@ -216,6 +232,6 @@ fn report_error(error: &Error) -> Exit {
         Error::NotDeterministic(_) => Exit::NotDeterministic,
         #[cfg(feature = "process")]
         Error::ProcessFailed(_) => Exit::Failed,
-        Error::Io(_) => Exit::Internal,
+        Error::Internal(_) | Error::Io(_) => Exit::Internal,
     }
 }

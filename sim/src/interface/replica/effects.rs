@@ -4,7 +4,7 @@ use super::Replica;
 use super::fault_points::{FaultPoints, Firing};
 use super::marks::Marks;
 use crate::base::observation::View;
-use crate::base::property::Violation;
+use crate::base::property::{Property, Violation};
 use crate::interface::host::Call;
 use seaworthy_core::Application;
 use seaworthy_core::journal::DiskOperation;
@@ -38,6 +38,8 @@ pub struct Effects<R: Replica> {
     pub(crate) is_recorded: bool,
     /// A mistake that the replica has found in the system behind it. It ends the run before any effect.
     pub(crate) violation: Option<Violation>,
+    /// The text of a [`Call::InternalError`].
+    pub(crate) internal_error: Option<String>,
     /// The last write of the node before this step.
     pub(crate) written: WriteSeq,
     /// The marks of the whole run.
@@ -97,7 +99,10 @@ impl<R: Replica> Effects<R> {
 
     /// Makes a call on the [host](crate::host) of a server. Any other system has no sockets or files, and must not use it.
     pub fn call(&mut self, call: Call) {
-        self.calls.push(call);
+        let Call::InternalError { text } = call else { return self.calls.push(call) };
+        // The violation only stops the run, which gets no report.
+        self.violation = Some(Violation::new(Property::NoPanic, text.clone()));
+        self.internal_error.get_or_insert(text);
     }
 
     /// Shows the checkers the state of a Raft after the effects so far, as if its step ended here. A node that becomes
@@ -186,6 +191,7 @@ impl<R: Replica> Default for Effects<R> {
             logged: Vec::new(),
             is_recorded: false,
             violation: None,
+            internal_error: None,
             written: WriteSeq::ZERO,
             marks: Marks::default(),
             fault_points: FaultPoints::default(),

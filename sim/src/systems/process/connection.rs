@@ -5,6 +5,7 @@ use super::child::Child;
 use super::hello::Hello;
 use super::input::InputLine;
 use super::kept_outputs::OutputLog;
+use super::line::internal_error_in;
 use super::pool::Pool;
 use super::shared_fields::NodeCount;
 use crate::base::property::{Property, Violation};
@@ -66,6 +67,8 @@ pub(super) struct Connection {
     pub(super) stderr: Vec<String>,
     placement: Placement,
     has_failed_in_batch: bool,
+    /// A mistake that an SDK has reported of itself. It has stopped the run like a violation.
+    pub(super) internal_error: Option<String>,
     /// All outputs so far, if they are wanted and none is missing.
     pub(super) log: Option<OutputLog>,
     /// The outputs of the same run, which take the place of any process.
@@ -113,6 +116,7 @@ impl Connection {
             stderr: Vec::new(),
             placement: if hello.server.is_some() { Placement::ProcessPerStart } else { placement },
             has_failed_in_batch: false,
+            internal_error: None,
             log: None,
             kept_outputs: None,
             transcript: Vec::new(),
@@ -192,6 +196,9 @@ impl Connection {
             if let Some(log) = &mut self.log {
                 log.push(line);
             }
+            if internal_error_in(line).is_some() {
+                return Err(failure_in_batch());
+            }
             // Only a violation needs the text of the input.
             parse("", line).or_else(|_| parse(&input.text(), line))
         };
@@ -241,7 +248,11 @@ impl Connection {
             _ => self.log = None,
         }
         let has_line = line.is_ok();
-        let outputs = line.and_then(|line| parse(input, &line));
+        let outputs = line.and_then(|line| {
+            let Some(text) = internal_error_in(&line) else { return parse(input, &line) };
+            let detail = format!("the SDK reported an internal error: {}", self.internal_error.insert(text));
+            Err(Violation::new(Property::ProcessProtocol, detail))
+        });
         if let Err(violation) = &outputs {
             let is_usable = has_line && violation.property == Property::NoPanic && child.reset().is_ok();
             if is_usable {

@@ -4,7 +4,7 @@ use super::batch::exchange_batch;
 use super::child::Child;
 use super::connection::Placement;
 use super::input::{RESET, append_to_batch};
-use super::line::{quote, quote_line};
+use super::line::{internal_error_in, quote, quote_line};
 use super::{Exchange, ProcessSystem};
 use crate::base::property::Violation;
 use crate::base::randomness::Randomness;
@@ -60,8 +60,9 @@ impl DeterminismCheck for ProcessSystem {
 
     fn first_difference(&self, scenario: &Scenario, seed: u64, settings: Settings<'_>) -> Option<String> {
         self.programs().zip([Version::New, Version::Old]).find_map(|(program, version)| {
-            let failure =
-                program.compare(&answered(self.transcript_with(version, scenario, seed, settings))).err()?;
+            let failure = program
+                .compare(&answered(self.run_with_transcript(version, scenario, seed, settings).2))
+                .err()?;
             Some(self.naming(program, failure).into_text())
         })
     }
@@ -216,9 +217,9 @@ impl ProcessSystem {
     }
 }
 
-/// The transcript without a last input that got no output. Each replay would wait for that again.
+/// The transcript without a last input that got no output, for which each replay would wait again, or an internal error.
 fn answered(mut transcript: Vec<Exchange>) -> Vec<Exchange> {
-    transcript.pop_if(|last| last.output.is_none());
+    transcript.pop_if(|last| last.output.as_ref().is_none_or(|line| internal_error_in(line).is_some()));
     transcript
 }
 

@@ -3,8 +3,10 @@
 use super::opaque::without_payloads;
 use crate::base::property::{Property, Violation};
 use crate::base::short_text::printable;
+use memchr::memmem::Finder;
 use serde::de::{DeserializeOwned, IgnoredAny};
 use serde_json::Value;
+use std::sync::LazyLock;
 
 /// The most characters of a line that a report quotes.
 pub(super) const QUOTED_MAX: usize = 300;
@@ -40,6 +42,13 @@ pub(super) fn error_or_invalid(mistake: &str, input: &str, line: &str) -> Violat
         }
         None => invalid(mistake, input, line),
     }
+}
+
+/// The text of the field `internal_error`, if a line has it.
+pub(super) fn internal_error_in(line: &str) -> Option<String> {
+    static KEY: LazyLock<Finder<'_>> = LazyLock::new(|| Finder::new("\"internal_error\""));
+    KEY.find(line.as_bytes())?;
+    serde_json::from_str::<Value>(line).ok()?["internal_error"].as_str().map(message_and_stack)
 }
 
 /// The message of an error, and below it the lines of its stack, with their relative indentation.

@@ -42,6 +42,7 @@ pub(crate) mod debugger;
 mod determinism;
 pub mod conformance;
 
+use crate::base::internal_error;
 use crate::base::property::{Property, Violation};
 use crate::base::randomness::Randomness;
 use crate::base::time::Time;
@@ -162,9 +163,7 @@ impl ProcessSystem {
                 && settings.options.details
                 && matches!(settings.process_use, ProcessUse::NewToRecord);
             let placement = if is_new { Placement::NewProcess } else { Placement::OneProcess };
-            let connection = system.connect(scenario, placement);
-            let (report, recording, _) = system.run(connection, scenario, random, settings);
-            (report, recording)
+            system.run(system.connect(scenario, placement), scenario, random, settings)
         });
         simulator.with_determinism_check(self.clone())
     }
@@ -172,18 +171,21 @@ impl ProcessSystem {
     /// The lines of a run, without `hello` and `reset`. A transcript ends early after 256 MiB, and has no line of an
     /// old program.
     pub(crate) fn transcript_of(&self, scenario: &Scenario, seed: u64) -> Vec<Exchange> {
-        self.transcript_with(Version::New, scenario, seed, Settings::of(&self.description))
+        self.run_with_transcript(Version::New, scenario, seed, Settings::of(&self.description)).2
     }
 
-    fn transcript_with(
+    /// An internal error ends such a run as a violation.
+    fn run_with_transcript(
         &self,
         version: Version,
         scenario: &Scenario,
         seed: u64,
         settings: Settings<'_>,
-    ) -> Vec<Exchange> {
+    ) -> (RunReport, Recording, Vec<Exchange>) {
         let connection = self.connect(scenario, Placement::OneProcess).with_transcript(version);
-        self.run(connection, scenario, &mut Randomness::seeded(seed), settings).2
+        let connection = Rc::new(RefCell::new(connection));
+        let (report, recording) = self.run_on(&connection, scenario, &mut Randomness::seeded(seed), settings);
+        (report, recording, connection.borrow_mut().take_transcript())
     }
 
     /// The repetition of a failed run without a process, if it is asked for and the outputs were kept.
@@ -196,7 +198,7 @@ impl ProcessSystem {
         let ProcessUse::KeptOutputs { seed, fingerprint } = settings.process_use else { return None };
         let lines = self.pool.kept_outputs.take((seed, fingerprint))?;
         let connection = self.connect(scenario, Placement::OneProcess).with_kept_outputs(lines);
-        let (report, recording, _) = self.run(connection, scenario, &mut random.clone(), settings);
+        let (report, recording) = self.run(connection, scenario, &mut random.clone(), settings);
         (report.fingerprint == fingerprint).then_some((report, recording))
     }
 
@@ -217,7 +219,7 @@ impl ProcessSystem {
             return None;
         }
         let connection = self.connect(scenario, Placement::OneProcess).in_batches();
-        let (report, recording, _) = self.run(connection, scenario, &mut random.clone(), settings);
+        let (report, recording) = self.run(connection, scenario, &mut random.clone(), settings);
         let has_failed =
             report.violation.as_ref().is_some_and(|found| found.property == Property::ProcessProtocol);
         (!has_failed).then_some((report, recording))
@@ -237,16 +239,28 @@ impl ProcessSystem {
         scenario: &Scenario,
         random: &mut Randomness,
         settings: Settings<'_>,
-    ) -> (RunReport, Recording, Vec<Exchange>) {
+    ) -> (RunReport, Recording) {
         // The outputs of a server lack its log, unless the run is recorded.
         let keeps =
             matches!(settings.process_use, ProcessUse::KeepOutputs { .. }) && self.hello.server.is_none();
         connection.log = keeps.then(Default::default);
         let connection = Rc::new(RefCell::new(connection));
+        let result = self.run_on(&connection, scenario, random, settings);
+        connection.borrow().internal_error.iter().for_each(|text| internal_error::fail(text));
+        result
+    }
+
+    fn run_on(
+        &self,
+        connection: &Rc<RefCell<Connection>>,
+        scenario: &Scenario,
+        random: &mut Randomness,
+        settings: Settings<'_>,
+    ) -> (RunReport, Recording) {
         let (mut report, recording) = match &self.kind {
-            Kind::Raft(store) => run_world::<ProcessReplica>(&connection, store, scenario, random, settings),
+            Kind::Raft(store) => run_world::<ProcessReplica>(connection, store, scenario, random, settings),
             Kind::Other(commands) => {
-                run_world::<AnyReplica>(&connection, commands, scenario, random, settings)
+                run_world::<AnyReplica>(connection, commands, scenario, random, settings)
             }
         };
         let mut connection = connection.borrow_mut();
@@ -262,6 +276,6 @@ impl ProcessSystem {
         {
             self.pool.kept_outputs.add((seed, report.fingerprint), log);
         }
-        (report, recording, connection.take_transcript())
+        (report, recording)
     }
 }

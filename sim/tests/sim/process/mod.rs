@@ -8,6 +8,7 @@ mod facts_and_properties;
 mod conformance;
 mod harm;
 mod known_causes;
+mod limits;
 mod opaque_messages_and_stacks;
 mod odd_text;
 mod other_systems;

@@ -24,6 +24,7 @@ use crate::base::time::Span;
 use crate::engine::breakpoint;
 use crate::engine::network::Owner;
 use crate::engine::report::Cutoff;
+use crate::engine::server::limits::ServerLimits;
 use crate::engine::server::packet::Packet;
 use crate::engine::server::streams::Streams;
 use crate::engine::server::{Machine, ServerEvent, backlog};
@@ -39,6 +40,7 @@ const BACKLOG_STEP: Span = Span::micros(20);
 /// The hosts of a server.
 pub(super) struct Servers<R: Replica> {
     design: ServerDesign,
+    limits: ServerLimits,
     /// By node.
     machines: Vec<Machine>,
     /// The hosts of the clients that have begun, and that of the operator.
@@ -62,6 +64,7 @@ impl<R: Replica> ServersIfAny<R> {
         let Some(design) = design.filter(|_| !Self::IS_RAFT) else { return Self(None) };
         Self(Some(Box::new(Servers {
             design: design.clone(),
+            limits: ServerLimits::in_force(),
             machines: (0..nodes).map(|_| Machine::new(design)).collect(),
             clients: SortedMap::new(),
             streams: Streams::default(),

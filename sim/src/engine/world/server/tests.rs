@@ -1,4 +1,5 @@
 use super::toy_server::ToyServer;
+use crate::base::catch_panic::catch_panic;
 use crate::base::property::Property;
 use crate::base::randomness::Randomness;
 use crate::engine::report::{RunReport, Verdict, headline};
@@ -166,6 +167,13 @@ fn what_cannot_be_simulated_is_named_and_is_no_violation() {
         text.ends_with("steps: the operator needs what cannot be simulated: fork at main.rs:7"),
         "{text}"
     );
+}
+
+#[test]
+fn a_mistake_of_the_sdk_gives_no_verdict() {
+    let run = || with_timeline("", &[("1s", r#"{"operate": {"command": "stumble", "node": 1}}"#)], 1).0;
+    let message = catch_panic(run).unwrap_err().message;
+    assert!(message.starts_with("internal error") && message.ends_with("no such descriptor"), "{message}");
 }
 
 #[test]

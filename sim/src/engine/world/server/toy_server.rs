@@ -39,7 +39,7 @@ impl Replica for ToyServer {
     type DurableState = ();
 
     fn design() -> Design {
-        let commands = ["greet", "fork", "quit"];
+        let commands = ["greet", "fork", "quit", "stumble"];
         Design::new().server(commands.into_iter().fold(ServerDesign::new(), ServerDesign::operator_command))
     }
 
@@ -89,6 +89,7 @@ impl Replica for ToyServer {
                 HostEvent::Terminate => effects.call(Call::Exit { text: "goodbye".into() }),
                 HostEvent::Operate { command, to } => effects.call(match command.as_str() {
                     "fork" => Call::Unsupported { text: "fork at main.rs:7".into() },
+                    "stumble" => Call::InternalError { text: "no such descriptor".into() },
                     _ => Call::Datagram { to, port: PORT, from_port: 1, data: command.into() },
                 }),
                 HostEvent::Datagram { data, .. } if data == b"quit" => {

@@ -65,7 +65,7 @@ pub(crate) fn harm(
             match shrink_within(&by_harms, &NamedRun { scenario, seed }, &premise, &limits, interrupted) {
                 Ok(shrunk) => shrunk,
                 Err(ShrinkError::Stopped) if is_interrupted() => return Ok(Exit::Interrupted),
-                Err(error) => return Err(Error::Input(error.to_string())),
+                Err(error) => return Err(error.into()),
             };
         let broken = search.same_rule_in(&shrunk.scenario, shrunk.seed);
         let rules = search.rules_in(&shrunk.scenario, shrunk.seed);
@@ -95,7 +95,7 @@ fn refusal(why: NoBrokenRule, seed: u64) -> Error {
     Error::Input(match why {
         NoBrokenRule::Passes(Verdict::Cutoff) => nothing("exceeds a limit"),
         NoBrokenRule::Passes(_) => nothing("violates no property"),
-        NoBrokenRule::Panics(panic) => nothing(&format!("panics: {panic}")),
+        NoBrokenRule::Panics(panic) => return Error::Internal(nothing(&format!("panics: {panic}"))),
         NoBrokenRule::IsHarm(found) => {
             format!("this failure is a harm already: it violates {}; `shrink` makes it small", name(&found))
         }

@@ -28,6 +28,7 @@ use super::output_file::OutputKind;
 use super::terminal::output;
 use super::{Error, Exit, Output, debugger};
 use crate::engine::run::Simulator;
+use crate::engine::server::limits::ServerLimits;
 
 /// Runs the command of `arguments`.
 pub(super) fn dispatch(simulator: &Simulator, arguments: Arguments) -> Result<Exit, Error> {
@@ -35,6 +36,7 @@ pub(super) fn dispatch(simulator: &Simulator, arguments: Arguments) -> Result<Ex
     #[cfg(unix)]
     super::terminal::interrupt::keep_exit_statuses();
     check_output_file(&arguments.command)?;
+    ServerLimits::of_environment().map_err(Error::Input)?;
     let break_at = debugger::set_breakpoint(&arguments);
     let system = (simulator.clone(), sweep::FurtherProcesses::default());
     #[cfg(feature = "process")]

@@ -44,7 +44,7 @@ pub(crate) fn shrink(
         Err(ShrinkError::FailsWithoutBug { .. }) => {
             return Err(other_failure(&arguments.failure.out, &failure));
         }
-        Err(error) => return Err(Error::Input(error.to_string())),
+        Err(error) => return Err(error.into()),
     };
     let saved =
         saved_shrink_result::save(simulator, &arguments.failure, &failure, &shrunk, &arguments.limits);

@@ -3,7 +3,6 @@
 use super::{CheckResult, Results};
 use crate::base::fault::FaultKind;
 use crate::base::property::Property;
-use crate::base::randomness::Randomness;
 use crate::base::version::Version;
 use crate::engine::report::RunReport;
 use crate::engine::run::Settings;
@@ -133,9 +132,7 @@ impl ShortRun {
     fn new(system: &ProcessSystem, scenario: &Scenario) -> Self {
         let mut settings = Settings::of(&system.description);
         settings.options.record = true;
-        let connection = system.connect(scenario, Placement::OneProcess).with_transcript(Version::New);
-        let (report, recording, transcript) =
-            system.run(connection, scenario, &mut Randomness::seeded(0), settings);
+        let (report, recording, transcript) = system.run_with_transcript(Version::New, scenario, 0, settings);
         let found = report.violation.as_ref();
         let found =
             found.filter(|found| matches!(found.property, Property::ProcessProtocol | Property::NoPanic));
