@@ -1,3 +1,9 @@
 module seaworthy/go
 
-go 1.24
+// From 1.21 on, Go would raise the go line of each module that uses this one, and so change the meaning of its loops
+// and its GODEBUG defaults. Each file asks for go1.24 with a build constraint instead.
+go 1.20
+
+toolchain go1.24.0
+
+godebug default=go1.24

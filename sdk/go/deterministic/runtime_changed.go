@@ -1,4 +1,4 @@
-//go:build seaworthy
+//go:build go1.24 && seaworthy
 
 package deterministic
 

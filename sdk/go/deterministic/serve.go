@@ -1,3 +1,5 @@
+//go:build go1.24
+
 // Package deterministic runs nodes of ordinary Go in the simulator: with goroutines, channels, mutexes, sleeps, maps,
 // random numbers and package variables. Build the program with `seaworthy go build`.
 //

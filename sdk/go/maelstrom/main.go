@@ -1,3 +1,5 @@
+//go:build go1.24
+
 // Package maelstrom runs a solution for Maelstrom in the simulator. `seaworthy go maelstrom` builds it into that program.
 //
 // Node 1 of the simulator is the hub. It stands for Maelstrom itself: it initializes the nodes, passes on the requests

@@ -1,3 +1,5 @@
+//go:build go1.24
+
 // Package protocol is the lower interface of the SDK for a Raft: a node gets each line of the process protocol as a
 // value, and makes its outputs itself. That suits the adapter of a library that has its own timers and queues its
 // inputs. For timers, marks, facts and systems other than Raft, see the package seaworthy.

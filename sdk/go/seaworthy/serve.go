@@ -1,3 +1,5 @@
+//go:build go1.24
+
 // Package seaworthy runs the nodes of a replicated system in Seaworthy, a deterministic simulator.
 //
 // A program calls [Serve], or [ServeRaft] for a Raft. For each start of a node, it gets a [Node] or a [RaftNode], and

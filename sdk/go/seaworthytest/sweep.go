@@ -1,3 +1,5 @@
+//go:build go1.24
+
 // Package seaworthytest runs sweeps of Seaworthy in `go test`.
 package seaworthytest
 

@@ -1,3 +1,5 @@
+//go:build go1.24
+
 // Package server runs an unchanged server in Seaworthy, with its own sockets, files, clients and main function. Build
 // the program with `seaworthy go build`, on Linux.
 //

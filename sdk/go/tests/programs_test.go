@@ -1,3 +1,5 @@
+//go:build go1.24
+
 // Package tests uses the SDK from other programs and modules.
 package tests
 

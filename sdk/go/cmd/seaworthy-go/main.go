@@ -1,3 +1,5 @@
+//go:build go1.24
+
 // Command seaworthy-go is `seaworthy go`. The program seaworthy builds and runs it, with these variables:
 //
 //	SEAWORTHY          the path of that program

@@ -1,3 +1,5 @@
+//go:build go1.24
+
 // Package gomod finds the Go module that a folder belongs to.
 package gomod
 

@@ -1,3 +1,5 @@
+//go:build go1.24
+
 // Package kernel is a small Linux for one start of one host. It answers the system calls of the process, and turns them
 // into the calls of the protocol of servers. The simulator has TCP and the disk; the kernel has what a process can see
 // without waiting: descriptors, buffers, loopback, and its own copy of the files.

@@ -1,3 +1,5 @@
+//go:build go1.24
+
 // Package overlay builds a program with the deterministic runtime. It changes the standard library and the user's
 // packages only for the compiler, with `go build -overlay`.
 package overlay

@@ -1,3 +1,5 @@
+//go:build go1.24
+
 package overlay
 
 // inServer runs the code with the variable kernel, in the bubble of a host.

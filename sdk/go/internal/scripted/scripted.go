@@ -1,3 +1,5 @@
+//go:build go1.24
+
 // Command scripted is the scripted node that sdk/conformance/README.md describes. Its argument is "raft" or "other".
 package main
 

@@ -1,3 +1,5 @@
+//go:build go1.24
+
 package server
 
 // Machine is the kernel of a host, which has its own fields in inputs and outputs.

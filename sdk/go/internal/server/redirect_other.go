@@ -1,4 +1,4 @@
-//go:build !linux
+//go:build go1.24 && !linux
 
 package server
 

@@ -1,3 +1,5 @@
+//go:build go1.24
+
 // Package server is the loop that answers the lines of the simulator: hello, batches, the life of nodes, and errors.
 package server
 

@@ -1,3 +1,5 @@
+//go:build go1.24
+
 // Package shell writes commands for sh.
 package shell
 

@@ -1,3 +1,5 @@
+//go:build go1.24
+
 // Package settings has what `seaworthy go lab` and the program of a solution tell each other, as JSON.
 package settings
 

@@ -1,3 +1,5 @@
+//go:build go1.24
+
 // Package source copies a solution of the lab into a module that builds it with the stand-ins of the kit.
 package source
 
