@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 )
@@ -79,6 +80,9 @@ func (b Build) Run() (shared []string, err error) {
 	}
 	// The runtime knows the own packages by their folders.
 	arguments := []string{"-trimpath=false", "-buildvcs=false", "-ldflags=" + linkerFlags(kernelPackages)}
+	if runtime.GOOS == "linux" {
+		arguments = append(arguments, unixRenames)
+	}
 	if b.Output != "" {
 		arguments = append(arguments, "-o", b.Output)
 	}

@@ -9,7 +9,7 @@ func inServer(code string) string {
 
 // toKernel must read the bounds of the stack before anything can move it.
 func toKernel(arguments string) string {
-	return "if low, high := bubbles.ServerStack(); low != 0 { return serverCall(low, high, trap, " + arguments + ") }"
+	return "if low, high := serverStack(trap); low != 0 { return serverCall(low, high, trap, " + arguments + ") }"
 }
 
 const (
@@ -17,7 +17,14 @@ const (
 	signalFile = "runtime/sigqueue.go"
 	// The context of a descriptor must not be 0.
 	polled = "int(pd.runtimeCtx) - 1"
+
+	reportFatal = "if IsServer { systemstack(func() { serverReportFatal(s) }) }"
 )
+
+// unixRenames is a flag of `go build`, since no overlay can change a library in the module cache. It renames functions
+// in the assembly of golang.org/x/sys/unix, so that those of _std/syscall take their places.
+const unixRenames = "-asmflags=golang.org/x/sys/unix=" +
+	"-D=·SyscallNoError=·realCall -D=·RawSyscallNoError=·realRawCall -D=·gettimeofday=·realTimeOfDay"
 
 // serverPatches act only in the process of a host, so that all programs share one compiled standard library.
 var serverPatches = []patch{
@@ -45,9 +52,17 @@ var serverPatches = []patch{
 	prepend("runtime/proc.go", "Gosched", "if CurrentServer() != nil { "+channelPoint+" }"),
 	replace("runtime/proc.go", "//go:nosplit\nfunc Gosched(", "//go:noinline\nfunc Gosched("),
 
+	// The place of a step that the simulator gives up, and fatal errors that are not the user's.
+	prepend("runtime/signal_unix.go", "sighandler", "if IsServer && sig == _SIGWINCH "+
+		"{ c := sigctxt{info, ctxt}; serverPrintPlace(c.sigpc(), c.sigsp(), c.siglr(), gp); return }"),
+	prepend("runtime/panic.go", "throw", reportFatal),
+	prepend("runtime/panic.go", "fatal", reportFatal),
+
 	// System calls, also those of golang.org/x/sys.
 	prepend("syscall/syscall_linux.go", "Syscall", toKernel("a1, a2, a3, 0, 0, 0")),
 	prepend("syscall/syscall_linux.go", "Syscall6", toKernel("a1, a2, a3, a4, a5, a6")),
+	prepend("syscall/syscall_linux.go", "AllThreadsSyscall", toKernel("a1, a2, a3, 0, 0, 0")),
+	prepend("syscall/syscall_linux.go", "AllThreadsSyscall6", toKernel("a1, a2, a3, a4, a5, a6")),
 	replace("syscall/syscall_linux.go", "//go:linkname RawSyscall6\nfunc RawSyscall6(", "//\nfunc ServerRealCall("),
 	replace("syscall/zsyscall_linux_amd64.go", "rawSyscallNoError(", "serverCallNoError("),
 	replace("syscall/zsyscall_linux_arm64.go", "rawSyscallNoError(", "serverCallNoError("),

@@ -90,11 +90,15 @@ func bubbleCheckWait(reason waitReason) {
 	}
 }
 
-// bubbleCheckStack is called by newstack, which must have no write barrier.
+// bubbleCheckStack is called by newstack, which must have no write barrier. A server has the limit of Go.
 //
 //go:yeswritebarrierrec
 func bubbleCheckStack(gp *g, size uintptr) {
-	if b := runningBubble; b != nil && 64<<20 < size {
+	limit := uintptr(64 << 20)
+	if IsServer {
+		limit = min(maxstacksize, maxstackceiling)
+	}
+	if b := runningBubble; b != nil && limit < size {
 		b.haltedBy, b.haltCause = gp, "stack overflow"
 		goyield_m(gp)
 	}

@@ -55,6 +55,16 @@ func ServerStack() (low, high uintptr) {
 	return getg().stack.lo, getg().stack.hi
 }
 
+// DeclaringStack returns the bounds of the stack in the process that only declares a server, unless it has just forked.
+//
+//go:nosplit
+func DeclaringStack() (low, high uintptr) {
+	if serverPackages == "" || getg().stackguard0 == stackFork {
+		return 0, 0
+	}
+	return getg().stack.lo, getg().stack.hi
+}
+
 // ServerHalt stops all goroutines of the host for good.
 func ServerHalt() { runningBubble.Halt() }
 
