@@ -66,7 +66,7 @@ func NewBubble(seed uint64, options Options) *Bubble {
 // After that, and after Close, it does nothing.
 func (b *Bubble) Run(now time.Duration, f func()) {
 	if running != nil {
-		panic("Run inside of a bubble")
+		server.Blame("Run inside of a bubble")
 	} else if b.hasEnded {
 		return
 	}
@@ -87,9 +87,35 @@ func (b *Bubble) Run(now time.Duration, f func()) {
 	if culprit, cause := b.group.Halted(); culprit != 0 {
 		// The kernel of a server halts it without a failure when it exits.
 		if b.hasEnded = true; cause != "" || b.failure != "" {
-			panic(b.describeFailure(culprit, cause))
+			b.reportFailure(culprit, cause)
 		}
 	}
+}
+
+// reportFailure gets the goroutine that has halted the bubble. In a server, a cause is a stack overflow.
+func (b *Bubble) reportFailure(culprit uint64, cause string) {
+	var mistake string
+	if server.Host != nil && cause != "" {
+		b.group.Goroutines(func(id uint64, _ string, stack []uintptr) {
+			if id == culprit {
+				mistake = server.DescribeEndlessRecursion(stack[:len(stack)-1])
+			}
+		})
+	}
+	if mistake != "" {
+		server.Host.FailInternally(mistake)
+	} else {
+		b.failNode(b.describeFailure(culprit, cause))
+	}
+}
+
+// failNode is called between two calls of Run. It returns only in a server, whose step keeps its output.
+func (b *Bubble) failNode(text string) {
+	if server.Host == nil {
+		panic(text)
+	}
+	b.hasEnded = true
+	server.Host.Fail(text)
 }
 
 func (b *Bubble) afterInits(inits []func(), f func()) func() {

@@ -2,7 +2,12 @@
 
 package deterministic
 
-import "time"
+import (
+	"fmt"
+	"time"
+
+	"seaworthy/go/internal/server"
+)
 
 // The clock stands still while a goroutine runs, so a loop that polls would never see what it waits for. After some
 // work without a pause, a goroutine is therefore put to sleep. A unit of work is a scheduling point, or 64 iterations.
@@ -14,6 +19,9 @@ const (
 	workMax               = 4_000_000
 	readyMax              = 50_000
 	heapGrowthMax         = 1 << 30
+	// After sleepsMax sleeps, a server sleeps only about as long as its work would take. A long loop would look like a
+	// node that is stuck otherwise.
+	shortSleep = 100 * time.Microsecond
 )
 
 // work counts what the goroutines do in one Run.
@@ -40,6 +48,10 @@ func (h *host) Loop(isCounted bool) {
 
 func (h *host) countTotal() {
 	switch h.total++; {
+	case server.Host != nil: // The simulator limits its time and its memory. Garbage is collected only between steps.
+		if workUntilSleepPolling <= h.total && h.heapAtStart+heapGrowthMax < h.group.HeapBytes() {
+			time.Sleep(time.Microsecond)
+		}
 	case workMax < h.total:
 		h.failBusy("the goroutines of the node never come to rest")
 	case h.total < workUntilSleepPolling:
@@ -69,10 +81,17 @@ func (h *host) countWork() {
 		return
 	}
 	// It may spin on an atomic that a stalled goroutine is about to change.
-	if sleepsMax <= sleeps && !h.options.AllowPolling && (h.interleaver == nil || h.interleaver.stalled == 0) {
+	switch isTooLong := sleepsMax <= sleeps && !h.options.AllowPolling && (h.interleaver == nil || h.interleaver.stalled == 0); {
+	case !isTooLong:
+		time.Sleep(h.pollInterval)
+	case server.Host == nil:
 		h.failBusy("a goroutine runs on and on without waiting for a timer or an input")
+	case sleeps < server.PointsMax/workUntilSleep:
+		time.Sleep(min(h.pollInterval, shortSleep))
+	default:
+		const format = "a loop that passes more than %d million scheduling points without waiting (raise SEAWORTHY_MAX_POINTS_MILLIONS)"
+		server.Host.Exceed(fmt.Sprintf(format, server.PointsMax/1_000_000))
 	}
-	time.Sleep(h.pollInterval)
 	add(&h.sleeps, goroutine, sleeps+1)
 }
 

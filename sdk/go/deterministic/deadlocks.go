@@ -43,8 +43,8 @@ func (n *node) watchForDeadlock() {
 	}
 	w.lastLook, w.isContended = now, len(n.bubble.awaited) > 0
 	longest := n.bubble.longestContended(passed)
-	if n.patience() <= longest.contended && n.bubble.waitsInCircle(longest.goroutine) {
-		panic("deadlock: goroutines wait for mutexes that they hold themselves or for each other" +
+	if !n.bubble.hasEnded && n.patience() <= longest.contended && n.bubble.waitsInCircle(longest.goroutine) {
+		n.bubble.failNode("deadlock: goroutines wait for mutexes that they hold themselves or for each other" +
 			n.bubble.describeGoroutines(n.bubble.goroutines()))
 	}
 	// A library may well keep a mutex locked while it waits for a peer.

@@ -42,17 +42,20 @@ type host struct {
 
 // BeforeLock gets the address of the call, and that of the mutex.
 func (h *host) BeforeLock(pc, mutex uintptr) {
+	defer server.CatchMistake()
 	h.Point(pc)
 	h.locks.await(mutex, h.group.Current(), pc)
 }
 
 // AfterLock is called when the goroutine has the mutex.
 func (h *host) AfterLock(_, _ uintptr) {
+	defer server.CatchMistake()
 	h.locks.acquire(h.group.Current())
 }
 
 // AfterUnlock is called when the mutex is free.
 func (h *host) AfterUnlock(pc, mutex uintptr) {
+	defer server.CatchMistake()
 	h.locks.release(mutex, h.group.Current())
 	h.Point(pc)
 }
@@ -85,6 +88,9 @@ func (h *host) Preempt(pc uintptr) {
 
 // Fail is called for a panic that nothing recovers, and for other things that would end the process.
 func (h *host) Fail(kind string, cause any) {
+	if server.Host != nil && server.IsMistake(cause) {
+		server.Host.FailInternally(kind + ": " + server.DescribeMistake(cause))
+	}
 	h.failure = fmt.Sprint(kind, ": ", cause)
 	h.group.Halt()
 }
@@ -139,7 +145,7 @@ func (h *host) swapStdio() {
 // goes to the trace like stderr.
 func Redirect(stdin io.Reader, stdout io.Writer) {
 	if running == nil {
-		panic("Redirect outside of a node")
+		server.Blame("Redirect outside of a node")
 	}
 	running.stdin, running.stdout = stdin, stdout
 }

@@ -34,6 +34,7 @@ type firing struct {
 
 // pointOfServer is any scheduling point of a server. It has a process of its own, so those in libraries repeat too.
 func (h *host) pointOfServer(pc uintptr) {
+	defer server.CatchMistake()
 	i := h.interleaver
 	if !server.Host.HasPoints() || h.group.Current() == i.exempt {
 		return

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"os"
 	"slices"
+	"strconv"
 
 	"seaworthy/go/deterministic"
 	lines "seaworthy/go/internal/server"
@@ -18,9 +19,26 @@ import (
 // The runtime lets this one variable through to a host. It has the Variables as JSON.
 const variablesName = "SEAWORTHY_VARIABLES"
 
+// pointsVariable raises lines.PointsMax. It reaches a host among the Variables.
+const pointsVariable = "SEAWORTHY_MAX_POINTS_MILLIONS"
+
+func parsePointsMax(millions string) int {
+	number, err := strconv.ParseUint(millions, 10, 32)
+	if err != nil || number == 0 {
+		exit(fmt.Sprintf("%s must be a whole number above 0, not %q", pointsVariable, millions))
+	}
+	return int(number) * 1_000_000
+}
+
 func serve(s Server) {
 	if current != nil {
 		current.run(s)
+	}
+	if millions := os.Getenv(pointsVariable); millions != "" {
+		parsePointsMax(millions)
+		variables := map[string]string{}
+		maps.Copy(variables, s.Variables)
+		variables[pointsVariable], s.Variables = millions, variables
 	}
 	lines.Declaration = struct {
 		OperatorCommands []string `json:"operator_commands,omitempty"`

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"sync"
 
+	lines "seaworthy/go/internal/server"
 	"seaworthy/go/seaworthy"
 )
 
@@ -88,7 +89,7 @@ func outcome(op Operation, guarantee seaworthy.Guarantee, answer any, err error)
 	}
 	text, err := json.Marshal(answer)
 	if err != nil {
-		panic(fmt.Sprintf("the answer of Perform is no JSON: %v", err))
+		lines.Blame(fmt.Sprintf("the answer of Perform is no JSON: %v", err))
 	}
 	return `"answer":` + string(text)
 }

@@ -74,11 +74,15 @@ func setEnvironment(host int) {
 	variables := map[string]string{"HOME": "/root", "HOSTNAME": kernel.Name(host), "PATH": "/usr/bin:/bin", "USER": "root"}
 	var declared map[string]string
 	seaworthy.Value(os.Getenv(variablesName)).Decode(&declared)
+	if millions, isSet := declared[pointsVariable]; isSet {
+		lines.PointsMax = parsePointsMax(millions)
+		delete(declared, pointsVariable)
+	}
 	maps.Copy(variables, declared)
 	os.Clearenv()
 	for _, name := range slices.Sorted(maps.Keys(variables)) {
 		if err := os.Setenv(name, variables[name]); err != nil {
-			panic(fmt.Sprintf("the variable %q cannot be set: %v", name, err))
+			lines.Blame(fmt.Sprintf("the variable %q cannot be set: %v", name, err))
 		}
 	}
 	os.Args[0] = kernel.Executable
@@ -103,7 +107,7 @@ func (p *process) install() {
 		return
 	}
 	if err := p.server.Install(&p.host); err != nil {
-		panic(fmt.Sprintf("Install has failed: %v", err))
+		lines.Blame(fmt.Sprintf("Install has failed: %v", err))
 	}
 }
 
@@ -125,7 +129,9 @@ func (p *process) OnRequest(request seaworthy.Request) {
 func (p *process) operate(command string, to int) {
 	go func() {
 		<-p.isServing
-		if err := p.server.OperatorCommands[command](&p.client, p.node(to)); err != nil {
+		if perform := p.server.OperatorCommands[command]; perform == nil {
+			lines.Blame(fmt.Sprintf("the operator command %q has no function", command))
+		} else if err := perform(&p.client, p.node(to)); err != nil {
 			p.client.Note(command, " at ", p.node(to).Name, " has failed: ", err)
 		}
 	}()

@@ -35,7 +35,7 @@ func TestAServerSeesWhatItSeesOnLinux(t *testing.T) {
 	start(t, "testdata/linux", "go", "build", "-o", filepath.Join(folder, "real")).expect(0)
 	t.Setenv("SEEN", start(t, folder, "./real", "real").expect(0, "HTTP/2.0 200 OK").output)
 	buildServer(t, "testdata/linux").simulate(t, "", "run", scenarioWith(t, ""), "--trace").
-		expect(0, "n1 agrees in 26 programs", "n2 agrees in 5 programs", "n3 agrees in 5 programs")
+		expect(0, "n1 agrees in 33 programs", "n2 agrees in 5 programs", "n3 agrees in 5 programs")
 }
 
 func timeline(actions ...string) string {
@@ -47,6 +47,9 @@ func timeline(actions ...string) string {
 
 func TestServerHosts(t *testing.T) {
 	s := buildServer(t, "testdata/hosts")
+	t.Setenv("SEAWORTHY_MAX_LOG_MIB", "1")
+	t.Setenv("SEAWORTHY_MAX_DATA_MIB", "48")
+	const isDone = "it is done"
 	const restart, setAtLeader = `{"restart": [1]}`, `{"operate": {"command": "set", "node": "leader"}}`
 	for _, row := range []struct {
 		name, program, scenario string
@@ -69,12 +72,46 @@ func TestServerHosts(t *testing.T) {
 		{"a subprocess", "subprocess", "", 3, `the subprocess git, by exec.\(\*Cmd\).Run at main.go:\d+`},
 		{"a raw socket", "raw-socket", "", 3, `a socket of the family 2 and the type 3, by net.ListenPacket at main.go:\d+`},
 		{"a profile", "profile", "", 3, `a CPU profile, by pprof.StartCPUProfile at main.go:\d+`},
+		{"a hole in a file", "punch", "", 3, `fallocate with the mode 3, by syscall.Fallocate at limits.go:\d+`},
+		{"a file without a name", "temporary", "", 3, `O_TMPFILE\), by syscall.Open at limits.go:\d+`},
+		{"sendfile without another way", "sendfile", "", 3, `by syscall.Sendfile at limits.go:\d+`},
+		{"a resource limit that is reached", "few-files", "", 3, `RLIMIT_NOFILE, by os.Open at limits.go:\d+`},
+		{"O_DIRECT needs alignment", "direct", "", 0, `3 bytes: [^\n]*invalid argument.*512 bytes: [^\n]*invalid argument.*4096 bytes: <nil>`},
+		{"a long loop with locks", "locks", "", 0, isDone},
+		{"a long loop that counts", "counts", "", 0, isDone},
+		{"many goroutines", "goroutines", "", 0, isDone},
+		{"much garbage at one instant", "garbage", "", 0, isDone},
+		{"a deep recursion", "deep", "", 0, isDone},
+		{"holes take neither space nor memory", "holes", "", 0, isDone},
+		{"a flood of lines", "flood", "", 3, `1 MiB of log \(raise SEAWORTHY_MAX_LOG_MIB\), at limits.go:\d+`},
+		{"much data", "much-data", "", 3, `in its files \(raise SEAWORTHY_MAX_DATA_MIB\), at limits.go:\d+`},
+		{"a panic keeps the log of its step", "last-words", "", 1, `a note.*a whole line.*and half a line.*VIOLATION`},
+		{"a nil host", "nil-host", "", 1, `no_panic.*nil pointer.*failures.go`},
+		{"a fact that is no JSON", "wrong-fact", "", 1, `no_panic.*unsupported type.*failures.go`},
+		{"a panic in a method that the SDK calls", "callback", "", 1, `no_panic.*it is no JSON`},
+		{"a panic in a watcher", "watcher", "", 1, `no_panic.*it does not know`},
+		{"a watcher from the standard library", "standard-watcher", "", 1, `no_panic.*nil pointer`},
+		{"an unlock too many", "unlock", "", 1, `no_panic.*unlock of unlocked mutex`},
+		{"a nil mutex", "nil-mutex", "", 1, `no_panic.*nil pointer`},
 		{"a stub for cgo", "cgo-stub", "", 3, `UNDECIDED.*cgo, after the message ".*Binary was compiled`},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			s.simulate(t, row.program, "run", scenarioWith(t, row.scenario), "--trace").expect(row.code, row.pattern)
 		})
 	}
+	t.Run("the limit of scheduling points can be raised", func(t *testing.T) {
+		t.Setenv("SEAWORTHY_MAX_POINTS_MILLIONS", "1")
+		for _, program := range []string{"spin", "polls"} {
+			s.simulate(t, program, "run", scenarioWith(t, "")).expect(3, `1 million scheduling.*raise SEAWORTHY_MAX_POINTS_MILLIONS\), at limits.go:\d+`)
+		}
+		t.Setenv("SEAWORTHY_MAX_POINTS_MILLIONS", "2")
+		s.simulate(t, "polls", "run", scenarioWith(t, ""), "--trace").expect(0, isDone)
+		t.Setenv("SEAWORTHY_MAX_POINTS_MILLIONS", "many")
+		s.simulate(t, "polls", "run", scenarioWith(t, "")).expect(2, "must be a whole number")
+	})
+	t.Run("a step that never ends has its place", func(t *testing.T) {
+		s.simulate(t, "endless-count", "--system-timeout", "2s", "run", scenarioWith(t, "")).expect(3, `limits.go:\d+`, "--system-timeout")
+	})
 	t.Run("addresses and collections repeat, with and without a trace", func(t *testing.T) {
 		scenario := scenarioWith(t, timeline(`{"crash": [1]}`, restart))
 		traced := s.simulate(t, "repeats", "run", scenario, "--trace").expect(0, `after [2-9] collections`)

@@ -8,7 +8,6 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
-	"unsafe"
 )
 
 // Operator is the number of the operator's host. Nodes are below it, and client K is K above it.
@@ -87,23 +86,35 @@ func decodeAddress(family int, raw []byte) (address, error) {
 	return address{ip: netip.AddrFrom4([4]byte(raw[4:])), port: int(binary.BigEndian.Uint16(raw[2:]))}, nil
 }
 
-// encode writes as much as fits into the length, and sets that to the full one.
-func (a address) encode(family int, target *byte, length *uint32) {
-	if target == nil {
-		return
+// addressAt takes the address and the length of a sockaddr.
+func (a *arguments) addressAt(family int, raw uintptr, length int) (address, error) {
+	const storageSize = 128
+	if length < 0 || storageSize < length {
+		return address{}, syscall.EINVAL
 	}
+	return decodeAddress(family, a.bytesAt(raw, uintptr(length), loads))
+}
+
+// giveAddress writes as much of a sockaddr as fits into the length, and sets that to the full one.
+func (a *arguments) giveAddress(raw []byte, target uintptr, length *uint32) error {
+	if int32(*length) < 0 {
+		return syscall.EINVAL
+	}
+	copy(a.bytesAt(target, uintptr(min(int(*length), len(raw))), stores), raw)
+	*length = uint32(len(raw))
+	return nil
+}
+
+func (a address) encode(family int) []byte {
 	raw := binary.NativeEndian.AppendUint16(make([]byte, 0, syscall.SizeofSockaddrAny), uint16(family))
 	switch {
 	case family == syscall.AF_INET:
 		ip := a.ip.As4()
-		raw = append(binary.BigEndian.AppendUint16(raw, uint16(a.port)), ip[:]...)[:syscall.SizeofSockaddrInet4]
+		return append(binary.BigEndian.AppendUint16(raw, uint16(a.port)), ip[:]...)[:syscall.SizeofSockaddrInet4]
 	case family == syscall.AF_NETLINK:
-		raw = raw[:syscall.SizeofSockaddrNetlink]
+		return raw[:syscall.SizeofSockaddrNetlink]
 	case a.path == "" || a.isAbstract():
-		raw = append(raw, a.path...)
-	default:
-		raw = append(append(raw, a.path...), 0)
+		return append(raw, a.path...)
 	}
-	copy(unsafe.Slice(target, *length), raw)
-	*length = uint32(len(raw))
+	return append(append(raw, a.path...), 0)
 }

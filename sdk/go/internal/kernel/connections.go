@@ -80,12 +80,24 @@ func (k *Kernel) accept4(s *socket, d *description, a arguments) (int, error) {
 	}
 	accepted := s.backlog[0]
 	s.backlog = slices.Delete(s.backlog, 0, 1)
-	accepted.remote.encode(s.family, at[byte](&a, 1), at[uint32](&a, 2))
-	return k.openSocket(accepted, a.int(3)), nil
+	number := -1
+	defer func() {
+		if number < 0 { // A bad address loses the connection.
+			accepted.close()
+		}
+	}()
+	if !a.isNil(1) {
+		if err := a.giveAddress(accepted.remote.encode(s.family), a.values[1], at[uint32](&a, 2, stores)); err != nil {
+			return 0, err
+		}
+	}
+	accepted.holdPort()
+	number = k.openSocket(accepted, a.int(3))
+	return number, nil
 }
 
 func (k *Kernel) connect(s *socket, d *description, a arguments) (int, error) {
-	to, err := decodeAddress(s.family, a.bytes(1))
+	to, err := a.addressAt(s.family, a.values[1], a.int(2))
 	if err == nil {
 		err = k.bindIfNeeded(s)
 	}
@@ -117,6 +129,7 @@ func (k *Kernel) connectLocally(s, listener *socket, to address, kind localKind)
 	}
 	accepted := listener.arrive(to, s.local)
 	s.remote = to
+	s.holdPort()
 	s.stream, accepted.stream = newLocalStreams(kind, k.window, &s.readiness, &accepted.readiness)
 	return nil
 }
@@ -132,6 +145,7 @@ func (k *Kernel) connectRemotely(s *socket, d *description, to address) error {
 	k.nextStream += 2
 	k.addRemoteStream(s, id)
 	s.remote = to
+	s.holdPort()
 	k.output.add(k.output.call("connect").id("stream", id).number("to", host).number("port", to.port).number("from_port", s.local.port))
 	for !s.stream.isConnected && !s.stream.isGone {
 		if !d.waitsAfter(syscall.EAGAIN, writing) {
@@ -145,12 +159,14 @@ func (k *Kernel) shutdown(s *socket, _ *description, a arguments) (int, error) {
 	how := a.int(1)
 	if how < syscall.SHUT_RD || syscall.SHUT_RDWR < how {
 		return 0, syscall.EINVAL
+	} else if s.isListening || !s.isStream() && s.isConnected() {
+		k.Unsupported("a shutdown of a listener or of a socket for datagrams")
 	} else if !s.isStream() || !s.isConnected() {
 		return 0, syscall.ENOTCONN
 	}
 	stream := s.stream
 	if how != syscall.SHUT_RD && !stream.sendsNoMore && !stream.isGone {
-		stream.sendsNoMore = true
+		stream.sendsNoMore, stream.hasEndedFirst = true, !stream.hasEnded
 		stream.link.shutdown()
 	}
 	stream.readsNoMore = stream.readsNoMore || how != syscall.SHUT_WR

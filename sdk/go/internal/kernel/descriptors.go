@@ -3,14 +3,15 @@
 package kernel
 
 import (
+	"fmt"
 	"slices"
 	"syscall"
-	"unsafe"
 )
 
 // file is what a descriptor reads and writes. A method returns EAGAIN instead of waiting.
 type file interface {
-	read(buffer []byte) (int, error)
+	// If peeks holds, a later read gets the same bytes, except for a datagram.
+	read(buffer []byte, peeks bool) (int, error)
 	write(data []byte) (int, error)
 	stat(*syscall.Stat_t)
 	close()
@@ -38,6 +39,7 @@ func (k *Kernel) addDescriptor(d *description, first int, closesOnExec bool) int
 	for number < len(k.descriptors) && k.descriptors[number] != nil {
 		number++
 	}
+	k.checkResource(syscall.RLIMIT_NOFILE, "RLIMIT_NOFILE", int64(number)+1)
 	if missing := number + 1 - len(k.descriptors); missing > 0 {
 		k.descriptors = append(k.descriptors, make([]*descriptor, missing)...)
 	}
@@ -59,7 +61,12 @@ func (k *Kernel) descriptor(number int) (*descriptor, error) {
 	return k.descriptors[number], nil
 }
 
-func (d *description) isReadable() bool { return d.flags&syscall.O_ACCMODE != syscall.O_WRONLY }
+// A descriptor with this flag only names a file.
+const openPath = 0x200000
+
+func (d *description) isReadable() bool {
+	return d.flags&syscall.O_ACCMODE != syscall.O_WRONLY && d.flags&openPath == 0
+}
 
 func (d *description) isWritable() bool { return d.flags&syscall.O_ACCMODE != syscall.O_RDONLY }
 
@@ -67,75 +74,72 @@ func (d *description) isWritable() bool { return d.flags&syscall.O_ACCMODE != sy
 func (d *description) waitsAfter(err error, side side) bool {
 	if err != syscall.EAGAIN || d.flags&syscall.O_NONBLOCK != 0 {
 		return false
+	} else if s, ok := d.file.(*socket); ok && s.timeout(side) > 0 {
+		return d.readiness[side].waitAtMost(s.timeout(side))
 	}
 	d.readiness[side].wait()
 	return true
 }
 
-func (k *Kernel) read(a arguments) (int, error) { return k.readInto(a.int(0), a.bytes(1)) }
-
-func (k *Kernel) readv(a arguments) (int, error) {
-	parts := unsafe.Slice(at[syscall.Iovec](&a, 1), a.int(2))
-	buffer := gather(parts)
-	count, err := k.readInto(a.int(0), buffer)
-	scatter(parts, buffer[:count])
-	return count, err
+// checkTransfer comes before a read or a write at an offset.
+func (d *description) checkTransfer(side side, b buffer, offset int64) error {
+	_, isFile := d.file.(*openFile)
+	switch {
+	case side == reading && !d.isReadable() || side == writing && !d.isWritable():
+		return syscall.EBADF
+	case isFile && d.flags&syscall.O_DIRECT != 0 && b.length > 0 && (b.isUnaligned || offset%sectorSize != 0):
+		return syscall.EINVAL
+	}
+	return nil
 }
 
-func (k *Kernel) readInto(number int, buffer []byte) (int, error) {
-	d, err := k.descriptor(number)
-	if err != nil || !d.isReadable() {
-		return 0, syscall.EBADF
+// offset returns where the next read or write of a file begins.
+func (d *description) offset(side side) int64 {
+	if f, ok := d.file.(*openFile); !ok {
+		return 0
+	} else if side == writing && d.flags&syscall.O_APPEND != 0 {
+		return f.size
+	} else {
+		return f.offset
+	}
+}
+
+func (k *Kernel) read(d *description, b buffer, _ arguments) (int, error) {
+	if err := d.checkTransfer(reading, b, d.offset(reading)); err != nil {
+		return 0, err
 	}
 	for {
-		if count, err := d.read(buffer); !d.waitsAfter(err, reading) {
-			return count, err
+		if count, err := d.read(b.bytes, b.isBad); !d.waitsAfter(err, reading) {
+			return b.afterRead(count, err)
 		}
 	}
 }
 
-func (k *Kernel) write(a arguments) (int, error) {
-	// A log would take a large share of the stalls.
-	if a.int(0) > syscall.Stderr {
-		schedulingPoint(a.number)
+func (k *Kernel) write(d *description, b buffer, _ arguments) (int, error) {
+	if err := d.checkTransfer(writing, b, d.offset(writing)); err != nil {
+		return 0, err
+	} else if target, ok := d.file.(device); ok && target.sink == nil {
+		return int(b.length), nil
 	}
-	return k.writeFrom(a.int(0), a.bytes(1))
+	return d.writeAll(b, true, d.write)
 }
 
-func (k *Kernel) writev(a arguments) (int, error) {
-	return k.writeFrom(a.int(0), gather(unsafe.Slice(at[syscall.Iovec](&a, 1), a.int(2))))
-}
-
-func (k *Kernel) writeFrom(number int, data []byte) (total int, err error) {
-	k.output.awaitRoom()
-	d, err := k.descriptor(number)
-	if err != nil || !d.isWritable() {
-		return 0, syscall.EBADF
+// writeAll goes on until all is written, unless the call must not wait.
+func (d *description) writeAll(b buffer, mayWait bool, write func([]byte) (int, error)) (total int, err error) {
+	if b.isBad {
+		return 0, syscall.EFAULT
 	}
 	for {
-		count, err := d.write(data[total:])
-		if total += count; err == nil && total < len(data) && d.readiness != nil {
+		count, err := write(b.bytes[total:])
+		if total += count; err == nil && total < len(b.bytes) && d.readiness != nil {
 			err = syscall.EAGAIN
 		}
-		if d.waitsAfter(err, writing) {
+		if mayWait && d.waitsAfter(err, writing) {
 			continue
 		} else if total > 0 {
 			return total, nil
 		}
 		return 0, err
-	}
-}
-
-func gather(parts []syscall.Iovec) (all []byte) {
-	for _, part := range parts {
-		all = append(all, unsafe.Slice(part.Base, part.Len)...)
-	}
-	return all
-}
-
-func scatter(parts []syscall.Iovec, data []byte) {
-	for _, part := range parts {
-		data = data[copy(unsafe.Slice(part.Base, part.Len), data):]
 	}
 }
 
@@ -205,9 +209,11 @@ func (k *Kernel) fcntl(a arguments) (int, error) {
 		const changeable = syscall.O_APPEND | syscall.O_NONBLOCK | syscall.O_DIRECT | syscall.O_NOATIME
 		d.flags = d.flags&^changeable | a.int(2)&changeable
 	case slices.Contains(lockCommands, command):
-		return onFile((*Kernel).lockRange)(k, a)
+		return onFile((*Kernel).lockRange, nil)(k, a)
+	case command == syscall.F_SETPIPE_SZ: // The package net tries this before a splice.
+		return 0, syscall.EPERM
 	default:
-		return 0, syscall.EINVAL
+		k.Unsupported(fmt.Sprintf("the command %d of fcntl", command))
 	}
 	return 0, nil
 }
@@ -215,15 +221,19 @@ func (k *Kernel) fcntl(a arguments) (int, error) {
 func (k *Kernel) fstat(a arguments) (int, error) {
 	d, err := k.descriptor(a.int(0))
 	if err == nil {
-		d.stat(at[syscall.Stat_t](&a, 1))
+		d.stat(at[syscall.Stat_t](&a, 1, stores))
 	}
 	return 0, err
 }
 
-// ioctl mostly asks whether a descriptor is a terminal.
+// ioctl answers only whether a descriptor is a terminal.
 func (k *Kernel) ioctl(a arguments) (int, error) {
 	if _, err := k.descriptor(a.int(0)); err != nil {
 		return 0, err
+	}
+	const getAttributes2 = 0x802c542a
+	if request := uint32(a.int(1)); request != getAttributes2 && (request < syscall.TCGETS || syscall.TIOCSWINSZ < request || request == syscall.TIOCOUTQ) {
+		k.Unsupported(fmt.Sprintf("the ioctl %#x", request))
 	}
 	return 0, syscall.ENOTTY
 }

@@ -15,9 +15,9 @@ type disk struct {
 	root, workingDirectory *inode
 	nextFile, nextVolatile uint64
 	totalBlocks            int64
-	usedBlocks             int64
-	isFull                 bool
-	isBlank, isInstalling  bool
+	usage
+	isFull                bool
+	isBlank, isInstalling bool
 
 	nextSync uint64
 	// The result of each sync that has ended, until its goroutine takes it.
@@ -44,6 +44,8 @@ type inode struct {
 
 	locks    []lock
 	unlocked condition
+	// A large write takes several steps. unlocked is signaled at its end.
+	isBeingWritten bool
 }
 
 func (n *inode) kind() uint32 { return n.mode & syscall.S_IFMT }
@@ -74,7 +76,7 @@ func (k *Kernel) mount(state *hostState) {
 			n.writeAt(extent.Data, extent.Offset, math.MaxInt64)
 		}
 		n.size, inodes[stored.File] = stored.Size, n
-		k.usedBlocks += n.usedBlocks()
+		k.account(n, usage{})
 	}
 	for _, stored := range state.Files {
 		for name, number := range stored.Entries {
@@ -188,14 +190,17 @@ func (k *Kernel) detach(p place) {
 
 func (k *Kernel) freeIfUnused(n *inode) {
 	if n.names == 0 && n.uses == 0 {
-		k.account(n, -n.usedBlocks())
+		before := n.usage()
 		n.content = content{}
+		k.account(n, before)
 	}
 }
 
-func (k *Kernel) account(n *inode, blocks int64) {
-	if !n.isVolatile {
-		k.usedBlocks += blocks
+// account comes after a change of the content of a file.
+func (k *Kernel) account(n *inode, before usage) {
+	now := n.usage()
+	if k.dataBytes += now.dataBytes - before.dataBytes; !n.isVolatile {
+		k.usedBlocks += now.usedBlocks - before.usedBlocks
 	}
 }
 
@@ -211,16 +216,27 @@ func (k *Kernel) freeBlocks(n *inode) int64 {
 // The largest file of ext4.
 const fileSizeMax = 1 << 44
 
+func (n *inode) awaitWriter() {
+	for n.isBeingWritten {
+		n.unlocked.wait()
+	}
+}
+
 func (k *Kernel) writeFile(n *inode, data []byte, offset int64) (int, error) {
 	if len(data) == 0 {
 		return 0, nil
 	} else if fileSizeMax-int64(len(data)) < offset {
 		return 0, syscall.EFBIG
 	}
+	k.checkResource(syscall.RLIMIT_FSIZE, "RLIMIT_FSIZE", offset+int64(len(data)))
 	total := 0
 	for part := range slices.Chunk(data, bytesPerStep) {
 		if total > 0 {
+			n.isBeingWritten = true
+			time.Sleep(time.Microsecond)
 			k.output.awaitRoom()
+			n.isBeingWritten = false
+			n.unlocked.signal()
 		}
 		count := k.store(n, part, offset+int64(total), k.freeBlocks(n))
 		n.mirror.writeAt(part[:count], offset+int64(total))
@@ -236,9 +252,10 @@ func (k *Kernel) writeFile(n *inode, data []byte, offset int64) (int, error) {
 }
 
 func (k *Kernel) store(n *inode, data []byte, offset, freeBlocks int64) int {
-	blocksBefore, knownSize := n.usedBlocks(), n.size
+	before, knownSize := n.usage(), n.size
 	count := n.writeAt(data, offset, freeBlocks)
-	k.account(n, n.usedBlocks()-blocksBefore)
+	k.account(n, before)
+	k.checkData()
 	// The simulator needs no blocks that stay zero.
 	start := offset
 	recordUpTo := func(end int64) {
@@ -269,24 +286,25 @@ func (k *Kernel) resizeFile(n *inode, size int64) error {
 	} else if fileSizeMax < size {
 		return syscall.EFBIG
 	}
+	if n.size < size {
+		k.checkResource(syscall.RLIMIT_FSIZE, "RLIMIT_FSIZE", size)
+	}
 	if n.touch(); size != n.size {
 		k.recordSize(n, size)
 	}
-	before := n.usedBlocks()
+	before := n.usage()
 	n.resize(size)
 	n.mirror.resize(size)
-	k.account(n, n.usedBlocks()-before)
+	k.account(n, before)
 	return nil
 }
 
-func (k *Kernel) reserveSpace(n *inode, size int64) error {
-	blocks := max(n.reservedBlocks, blocksFor(size))
-	needed := blocks + n.writtenFrom(blocks) - n.usedBlocks()
-	if k.freeBlocks(n) < needed {
+func (k *Kernel) reserveSpace(n *inode, blocks span) error {
+	before := n.usage()
+	if !n.reserve(blocks, k.freeBlocks(n)) {
 		return syscall.ENOSPC
 	}
-	n.reserve(blocks)
-	k.account(n, needed)
+	k.account(n, before)
 	return nil
 }
 

@@ -27,6 +27,13 @@ type hostState struct {
 	Window   int          `json:"window"`
 	NextFile uint64       `json:"next_file"`
 	Files    []storedFile `json:"files"`
+	limits
+}
+
+// limits are those of the simulator, in bytes.
+type limits struct {
+	MaxData int64 `json:"max_data"`
+	MaxLog  int64 `json:"max_log"`
 }
 
 type storedFile struct {

@@ -3,6 +3,7 @@
 package kernel
 
 import (
+	"cmp"
 	"math/rand/v2"
 	"syscall"
 )
@@ -15,6 +16,7 @@ type Kernel struct {
 	id       int
 	nodes    []int
 	isBooted bool
+	limits   limits
 
 	input       input
 	output      output
@@ -29,8 +31,11 @@ type Kernel struct {
 func (k *Kernel) Boot() {
 	k.id, k.nodes, k.output.keepsLog = k.input.Node, k.input.Nodes, k.input.Host.KeepsLog
 	k.network = network{window: k.input.Host.Window, streams: map[uint64]*socket{}, nextStream: 1, nextPort: rand.N(ephemeralPorts)}
+	k.portUses = map[portUser]*portUse{}
 	// Each start has another one, as a program that keeps it in a file expects.
 	k.pid, k.umask = 2+rand.N(1<<15), 0o022
+	k.limits = limits{cmp.Or(k.input.Host.MaxData, 128<<20), cmp.Or(k.input.Host.MaxLog, 64<<20)}
+	k.resetResourceLimits()
 	k.mount(&k.input.Host)
 	k.addSystemFiles()
 	for _, name := range []string{"stdin", "stdout", "stderr"} {

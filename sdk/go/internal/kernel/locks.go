@@ -96,7 +96,7 @@ const getOwnLock, setOwnLock, awaitOwnLock = 36, 37, 38
 var lockCommands = []int{syscall.F_GETLK, syscall.F_SETLK, syscall.F_SETLKW, getOwnLock, setOwnLock, awaitOwnLock}
 
 func (k *Kernel) lockRange(f *openFile, a arguments) (int, error) {
-	command, request := a.int(1), at[syscall.Flock_t](&a, 2)
+	command, request := a.int(1), at[syscall.Flock_t](&a, 2, access(a.int(1) == syscall.F_GETLK || a.int(1) == getOwnLock))
 	start, err := f.position(request.Start, int(request.Whence))
 	wanted := lock{ownerProcess, span{start + min(0, request.Len), start + max(0, request.Len)}, request.Type == syscall.F_WRLCK}
 	if request.Len == 0 {

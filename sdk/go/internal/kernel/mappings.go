@@ -48,8 +48,9 @@ func resultOf(value uintptr, errno syscall.Errno) (int, error) {
 }
 
 func (k *Kernel) mmap(a arguments) (int, error) {
+	const fixedNoReplace = 0x100000
 	length, protection, flags := a.values[1], a.values[2], a.values[3]
-	if flags&syscall.MAP_FIXED != 0 {
+	if flags&(syscall.MAP_FIXED|fixedNoReplace) != 0 {
 		k.Unsupported("mmap with MAP_FIXED")
 	}
 	// Without the other flags, the result does not depend on the memory of the machine.
@@ -62,7 +63,9 @@ func (k *Kernel) mmap(a arguments) (int, error) {
 		return 0, err
 	}
 	f, ok := d.file.(*openFile)
-	if !ok || f.isDirectory() {
+	if _, isDevice := d.file.(device); isDevice {
+		k.Unsupported("mmap of a device")
+	} else if !ok || f.isDirectory() {
 		return 0, syscall.ENODEV
 	}
 	m := mapping{inode: f.inode, isShared: flags&syscall.MAP_SHARED != 0}
@@ -155,16 +158,32 @@ func (k *Kernel) mprotect(a arguments) (int, error) {
 
 // madvise passes on the one advice that changes what the program reads.
 func (k *Kernel) madvise(a arguments) (int, error) {
-	if a.int(2) != syscall.MADV_DONTNEED {
-		return 0, nil
+	if a.int(2) == syscall.MADV_REMOVE {
+		k.Unsupported("madvise with MADV_REMOVE")
+	} else if a.int(2) != syscall.MADV_DONTNEED {
+		return 0, checkMapped(a.values[0], a.values[1])
 	}
 	return resultOf(realSystemCall(syscall.SYS_MADVISE, a.values[0], a.values[1], a.values[2], 0, 0, 0))
 }
 
+// checkMapped has the errors for an address that is not aligned or not mapped. This real call has no other effect.
+func checkMapped(address, length uintptr) error {
+	_, err := resultOf(realSystemCall(syscall.SYS_MSYNC, address, length, syscall.MS_ASYNC, 0, 0, 0))
+	return err
+}
+
+func (k *Kernel) mlock(a arguments) (int, error) {
+	inPage := a.values[0] % uintptr(syscall.Getpagesize())
+	return 0, checkMapped(a.values[0]-inPage, a.values[1]+inPage)
+}
+
 // msync syncs whole files, of which Linux would promise only the span.
 func (k *Kernel) msync(a arguments) (int, error) {
-	if a.values[0]%uintptr(syscall.Getpagesize()) != 0 {
+	const both = syscall.MS_SYNC | syscall.MS_ASYNC
+	if a.int(2)&^(both|syscall.MS_INVALIDATE) != 0 || a.int(2)&both == both {
 		return 0, syscall.EINVAL
+	} else if err := checkMapped(a.values[0], a.values[1]); err != nil {
+		return 0, err
 	}
 	for _, m := range slices.Clone(k.mappings) {
 		if a.int(2)&syscall.MS_SYNC != 0 && m.isShared && m.overlaps(spanOf(a.values[0], a.values[1])) {

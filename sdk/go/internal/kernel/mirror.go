@@ -8,6 +8,8 @@ import (
 	"math"
 	"syscall"
 	"unsafe"
+
+	"seaworthy/go/internal/server"
 )
 
 // mirror is a copy of a mapped file in real, anonymous memory. The mappings of the program are real mappings of it, so
@@ -23,7 +25,7 @@ type mirror struct {
 
 func must(result uintptr, errno syscall.Errno) uintptr {
 	if errno != 0 {
-		panic(fmt.Sprintf("the memory for a mapped file is not available: %v", errno))
+		server.Host.Exceed(fmt.Sprintf("memory for a mapped file: %v (raise ulimit -v and -n)", errno))
 	}
 	return result
 }
@@ -35,7 +37,9 @@ func newMirror(c *content) *mirror {
 	m := &mirror{descriptor: must(realSystemCall(sysMemfdCreate, uintptr(unsafe.Pointer(&mirrorName)), 0, 0, 0, 0, 0))}
 	m.resize(c.size)
 	for index, block := range c.blocks {
-		copy(m.view[index*blockSize:c.size], block[:])
+		if block != &zeroBlock {
+			copy(m.view[index*blockSize:c.size], block[:])
+		}
 	}
 	return m
 }
@@ -47,9 +51,9 @@ func (m *mirror) resize(size int64) {
 	must(realSystemCall(syscall.SYS_FTRUNCATE, m.descriptor, uintptr(size), 0, 0, 0, 0))
 	if m.size = size; int64(len(m.view)) < size {
 		m.unmapView()
-		length := uintptr(2 * size)
+		length := uintptr(size + min(size, 1<<30))
 		address := must(realSystemCall(syscall.SYS_MMAP, 0, length, syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_SHARED, m.descriptor, 0))
-		m.view = unsafe.Slice((*byte)(unsafe.Add(nil, address)), length)
+		m.view = unsafe.Slice((*byte)(pointerTo(address)), length)
 	}
 }
 
@@ -76,7 +80,6 @@ func (m *mirror) release() {
 
 // nextData returns the first bytes from an offset on that may not be zeros.
 func (m *mirror) nextData(offset int64) (data span, isFound bool) {
-	const seekData, seekHole = 3, 4
 	start, errno := realSystemCall(syscall.SYS_LSEEK, m.descriptor, uintptr(offset), seekData, 0, 0, 0)
 	if errno != 0 {
 		return span{}, false

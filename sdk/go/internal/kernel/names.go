@@ -10,6 +10,9 @@ const openTemporary = 0x400000
 
 func (k *Kernel) openat(a arguments) (int, error) {
 	flags := a.int(2)
+	if flags&openPath != 0 {
+		flags &= openPath | syscall.O_CLOEXEC | syscall.O_DIRECTORY | syscall.O_NOFOLLOW
+	}
 	creates, writes := flags&syscall.O_CREAT != 0, flags&syscall.O_ACCMODE != syscall.O_RDONLY
 	isExclusive := creates && flags&syscall.O_EXCL != 0
 	p, err := k.resolveAt(&a, 0, flags&syscall.O_NOFOLLOW == 0 && !isExclusive)
@@ -17,7 +20,7 @@ func (k *Kernel) openat(a arguments) (int, error) {
 	switch {
 	case err != nil:
 	case flags&openTemporary != 0:
-		err = syscall.EOPNOTSUPP
+		k.Unsupported("a file without a name (O_TMPFILE)")
 	case creates && p.wantsDirectory:
 		err = syscall.EISDIR
 	case isExclusive || creates && n == nil:
@@ -26,6 +29,7 @@ func (k *Kernel) openat(a arguments) (int, error) {
 		err = syscall.ENOENT
 	case flags&syscall.O_DIRECTORY != 0 && !n.isDirectory():
 		err = syscall.ENOTDIR
+	case flags&openPath != 0:
 	case n.kind() == syscall.S_IFLNK:
 		err = syscall.ELOOP
 	case n.kind() == syscall.S_IFSOCK:
@@ -73,17 +77,26 @@ func (k *Kernel) symlinkat(a arguments) (int, error) {
 }
 
 func (k *Kernel) readlinkat(a arguments) (int, error) {
+	if a.int(3) <= 0 {
+		return 0, syscall.EINVAL
+	}
 	n, err := existing(k.resolveAt(&a, 0, false))
 	if err != nil {
 		return 0, err
 	} else if n.kind() != syscall.S_IFLNK {
 		return 0, syscall.EINVAL
 	}
-	return n.readAt(a.bytes(2), 0), nil
+	return n.readAt(a.bytesAt(a.values[2], uintptr(min(n.size, int64(a.int(3)))), stores), 0), nil
 }
 
 func (k *Kernel) linkat(a arguments) (int, error) {
-	n, err := existing(k.resolveAt(&a, 0, a.int(4)&atFollow != 0))
+	flags := a.int(4)
+	if flags&^(atFollow|atEmptyPath) != 0 {
+		return 0, syscall.EINVAL
+	} else if flags&atFollow == 0 {
+		flags |= atNoFollow
+	}
+	n, err := k.findAt(&a, 0, flags)
 	if err != nil {
 		return 0, err
 	}
@@ -92,7 +105,7 @@ func (k *Kernel) linkat(a arguments) (int, error) {
 		return 0, err
 	case to.inode != nil:
 		return 0, syscall.EEXIST
-	case to.wantsDirectory || to.directory.names == 0:
+	case to.wantsDirectory || to.directory.names == 0 || n.names == 0:
 		return 0, syscall.ENOENT
 	case n.isVolatile != to.directory.isVolatile:
 		return 0, syscall.EXDEV
@@ -132,7 +145,7 @@ func (k *Kernel) renameat(a arguments) (int, error) {
 }
 
 func (k *Kernel) renameat2(a arguments) (int, error) {
-	const noReplace = 1
+	const noReplace, exchange, whiteout = 1, 2, 4
 	from, err := k.resolveAt(&a, 0, false)
 	if err != nil {
 		return 0, err
@@ -141,6 +154,8 @@ func (k *Kernel) renameat2(a arguments) (int, error) {
 	switch {
 	case err != nil:
 		return 0, err
+	case a.int(4) == exchange || a.int(4)&^noReplace == whiteout:
+		k.Unsupported("a rename with RENAME_EXCHANGE or RENAME_WHITEOUT")
 	case a.int(4)&^noReplace != 0:
 		return 0, syscall.EINVAL
 	case !from.isEntry() || !to.isEntry():

@@ -5,6 +5,7 @@ package kernel
 import (
 	"cmp"
 	"encoding/binary"
+	"fmt"
 	"hash/fnv"
 	"io"
 	"maps"
@@ -23,34 +24,32 @@ type openFile struct {
 	listing []string
 }
 
-// onFile is for a call whose first argument must be such a file.
-func onFile(h func(*Kernel, *openFile, arguments) (int, error)) handler {
+// onFile is for a call whose first argument must be such a file. For other descriptors it has the error otherwise; nil
+// stands for a call that Linux would carry out.
+func onFile(h func(*Kernel, *openFile, arguments) (int, error), otherwise error) handler {
 	return func(k *Kernel, a arguments) (int, error) {
 		d, err := k.descriptor(a.int(0))
 		if err != nil {
 			return 0, err
+		} else if f, ok := d.file.(*openFile); ok {
+			return h(k, f, a)
+		} else if otherwise == nil {
+			k.Unsupported(fmt.Sprintf("the system call %d on a pipe, a socket or a device", a.number))
 		}
-		f, ok := d.file.(*openFile)
-		if !ok {
-			return 0, syscall.ESPIPE
-		}
-		return h(k, f, a)
+		return 0, otherwise
 	}
 }
 
-func (f *openFile) read(buffer []byte) (int, error) {
+func (f *openFile) read(buffer []byte, peeks bool) (int, error) {
 	count, err := f.readFrom(buffer, f.offset)
-	f.offset += int64(count)
+	if !peeks {
+		f.offset += int64(count)
+	}
 	return count, err
 }
 
 func (f *openFile) readFrom(buffer []byte, offset int64) (int, error) {
-	switch {
-	case offset < 0:
-		return 0, syscall.EINVAL
-	case !f.description.isReadable():
-		return 0, syscall.EBADF
-	case f.isDirectory():
+	if f.isDirectory() {
 		return 0, syscall.EISDIR
 	}
 	f.kernel.collectStoresOf(f.inode)
@@ -58,24 +57,11 @@ func (f *openFile) readFrom(buffer []byte, offset int64) (int, error) {
 }
 
 func (f *openFile) write(data []byte) (int, error) {
-	if f.description.flags&syscall.O_APPEND != 0 {
-		f.offset = f.size
-	}
+	f.awaitWriter()
+	f.offset = f.description.offset(writing)
 	count, err := f.kernel.writeFile(f.inode, data, f.offset)
 	f.offset += int64(count)
 	return f.syncIfAsked(count, err)
-}
-
-func (f *openFile) writeTo(data []byte, offset int64) (int, error) {
-	switch f.kernel.output.awaitRoom(); {
-	case offset < 0:
-		return 0, syscall.EINVAL
-	case !f.description.isWritable():
-		return 0, syscall.EBADF
-	case f.description.flags&syscall.O_APPEND != 0:
-		offset = f.size
-	}
-	return f.syncIfAsked(f.kernel.writeFile(f.inode, data, offset))
 }
 
 func (f *openFile) syncIfAsked(count int, err error) (int, error) {
@@ -94,28 +80,66 @@ func (f *openFile) close() {
 	f.kernel.freeIfUnused(f.inode)
 }
 
-func (k *Kernel) pread(f *openFile, a arguments) (int, error) {
-	return f.readFrom(a.bytes(1), a.long(3))
+// isSeekable is false for stdout and stderr, which are like pipes.
+func (d *description) isSeekable() bool {
+	target, isDevice := d.file.(device)
+	return d.readiness == nil && !(isDevice && target.isStream)
 }
 
-func (k *Kernel) pwrite(f *openFile, a arguments) (int, error) {
-	return f.writeTo(a.bytes(1), a.long(3))
+func (d *description) checkTransferAt(side side, b buffer, offset int64) error {
+	if offset < 0 {
+		return syscall.EINVAL
+	} else if !d.isSeekable() {
+		return syscall.ESPIPE
+	}
+	return d.checkTransfer(side, b, offset)
 }
 
-func (k *Kernel) preadv(f *openFile, a arguments) (int, error) {
-	parts := unsafe.Slice(at[syscall.Iovec](&a, 1), a.int(2))
-	buffer := gather(parts)
-	count, err := f.readFrom(buffer, a.long(3))
-	scatter(parts, buffer[:count])
-	return count, err
+func (k *Kernel) pread(d *description, b buffer, a arguments) (int, error) {
+	if err := d.checkTransferAt(reading, b, a.long(3)); err != nil {
+		return 0, err
+	} else if f, ok := d.file.(*openFile); ok {
+		return b.afterRead(f.readFrom(b.bytes, a.long(3)))
+	}
+	return k.read(d, b, a)
 }
 
-func (k *Kernel) pwritev(f *openFile, a arguments) (int, error) {
-	return f.writeTo(gather(unsafe.Slice(at[syscall.Iovec](&a, 1), a.int(2))), a.long(3))
+func (k *Kernel) pwrite(d *description, b buffer, a arguments) (int, error) {
+	offset := a.long(3)
+	f, isFile := d.file.(*openFile)
+	if err := d.checkTransferAt(writing, b, offset); err != nil {
+		return 0, err
+	} else if !isFile {
+		return k.write(d, b, a)
+	} else if b.isBad {
+		return 0, syscall.EFAULT
+	}
+	if f.awaitWriter(); d.flags&syscall.O_APPEND != 0 {
+		offset = f.size
+	}
+	return f.syncIfAsked(k.writeFile(f.inode, b.bytes, offset))
 }
 
-func (k *Kernel) lseek(f *openFile, a arguments) (int, error) {
-	offset, err := f.position(a.long(1), a.int(2))
+const seekData, seekHole = 3, 4
+
+func (k *Kernel) lseek(a arguments) (int, error) {
+	d, err := k.descriptor(a.int(0))
+	if err != nil {
+		return 0, err
+	} else if !d.isSeekable() {
+		return 0, syscall.ESPIPE
+	}
+	f, isFile := d.file.(*openFile)
+	if !isFile {
+		return 0, nil
+	}
+	var offset int64
+	if whence := a.int(2); whence == seekData || whence == seekHole {
+		k.collectStoresOf(f.inode)
+		offset, err = f.seekExtent(a.long(1), whence == seekData)
+	} else {
+		offset, err = f.position(a.long(1), whence)
+	}
 	if err == nil {
 		f.offset = offset
 	}
@@ -151,17 +175,26 @@ func (k *Kernel) fallocate(f *openFile, a arguments) (int, error) {
 	switch {
 	case a.long(2) < 0 || a.long(3) <= 0:
 		return 0, syscall.EINVAL
-	case mode&^keepsSize != 0:
-		return 0, syscall.EOPNOTSUPP
 	case !f.description.isWritable():
 		return 0, syscall.EBADF
+	case mode&^keepsSize != 0:
+		k.Unsupported(fmt.Sprintf("fallocate with the mode %d", mode))
 	case end < 0 || fileSizeMax < end:
 		return 0, syscall.EFBIG
 	}
-	if err := k.reserveSpace(f.inode, end); err != nil || mode == keepsSize || end <= f.size {
+	if err := k.reserveSpace(f.inode, span{a.long(2) / blockSize, blocksFor(end)}); err != nil || mode == keepsSize || end <= f.size {
 		return 0, err
 	}
 	return 0, k.resizeFile(f.inode, end)
+}
+
+// syncFileRange makes nothing durable.
+func (k *Kernel) syncFileRange(_ *openFile, a arguments) (int, error) {
+	const allFlags = 7
+	if a.long(1) < 0 || a.long(2) < 0 || a.int(3)&^allFlags != 0 {
+		return 0, syscall.EINVAL
+	}
+	return 0, nil
 }
 
 func (k *Kernel) fsync(a arguments) (int, error) {
@@ -172,11 +205,20 @@ func (k *Kernel) fsync(a arguments) (int, error) {
 	f, ok := d.file.(*openFile)
 	if !ok {
 		return 0, syscall.EINVAL
+	} else if d.flags&openPath != 0 {
+		return 0, syscall.EBADF
 	}
 	return 0, k.sync(f.inode, f.number)
 }
 
 func (k *Kernel) syncAll(arguments) (int, error) { return 0, k.sync(k.root, 0) }
+
+func (k *Kernel) syncfs(a arguments) (int, error) {
+	if _, err := k.descriptor(a.int(0)); err != nil {
+		return 0, err
+	}
+	return k.syncAll(a)
+}
 
 func (k *Kernel) getdents(f *openFile, a arguments) (int, error) {
 	const headerSize = int(unsafe.Offsetof(syscall.Dirent{}.Name))
@@ -187,18 +229,18 @@ func (k *Kernel) getdents(f *openFile, a arguments) (int, error) {
 	} else if f.offset == 0 {
 		f.listing = append([]string{".", ".."}, k.namesIn(f.inode)...)
 	}
-	buffer, count := a.bytes(1), 0
+	room, count := int(uint32(a.int(2))), 0
 	for ; f.offset < int64(len(f.listing)); f.offset++ {
 		name := f.listing[f.offset]
 		child, length := f.child(name), (headerSize+len(name)+8)&^7
 		if child == nil {
 			continue
-		} else if len(buffer) < count+length && count == 0 {
+		} else if room < count+length && count == 0 {
 			return 0, syscall.EINVAL
-		} else if len(buffer) < count+length {
+		} else if room < count+length {
 			break
 		}
-		entry := buffer[count : count+length]
+		entry := a.bytesAt(a.values[1]+uintptr(count), uintptr(length), stores)
 		clear(entry)
 		binary.NativeEndian.PutUint64(entry, child.number)
 		binary.NativeEndian.PutUint64(entry[8:], uint64(f.offset+1))

@@ -18,11 +18,15 @@ type output struct {
 	unsent  []byte
 	// The field that ends the host, with a comma before it.
 	ending []byte
+	// The step has passed a limit, so its calls and its log may be too large.
+	isDropped bool
 
 	keepsLog bool
 	// The last prints explain an exit. The final partialLine bytes are not in the log yet.
 	lastPrints  []byte
 	partialLine int
+	// Of the whole process. A line counts at least lineCostMin.
+	printedBytes int64
 }
 
 // object is JSON that ends inside of an object, after a field.
@@ -50,7 +54,7 @@ func (o *output) flushSend() {
 	}
 }
 
-// A line of the protocol has at most 16 MiB.
+// It keeps the lines of the protocol short.
 const bytesPerStep = 4 << 20
 
 // awaitRoom lets a program that writes much go on in the next step.
@@ -66,11 +70,12 @@ func (k *Kernel) Reply(token uint64, outcome string) {
 	k.output.replies = append(append(append(reply, ','), outcome...), '}')
 }
 
-const lastPrintsMax, lastLinesMax, lineMax = 4 << 10, 12, 64 << 10
+const lastPrintsMax, lastLinesMax, lineMax, lineCostMin = 4 << 10, 12, 64 << 10, 100
 
 func (o *output) print(text []byte) {
 	for line := range bytes.Lines(text) {
 		o.lastPrints, o.partialLine = append(o.lastPrints, line...), o.partialLine+len(line)
+		o.printedBytes += int64(len(line))
 		if line[len(line)-1] == '\n' || lineMax < o.partialLine {
 			o.endLine()
 		}
@@ -79,6 +84,7 @@ func (o *output) print(text []byte) {
 
 func (o *output) endLine() {
 	line := o.lastPrints[len(o.lastPrints)-o.partialLine:]
+	o.printedBytes += int64(max(0, lineCostMin-len(line)))
 	o.log, o.partialLine = appendText(append(o.log, ','), bytes.TrimSuffix(line, []byte{'\n'})), 0
 	if excess := len(o.lastPrints) - lastPrintsMax; lastPrintsMax < excess {
 		o.lastPrints = append(o.lastPrints[:0], o.lastPrints[excess:]...)
@@ -94,6 +100,9 @@ func (o *output) lastLines() []byte {
 func (o *output) moveInto(b []byte) []byte {
 	if o.flushSend(); o.ending != nil && o.partialLine > 0 {
 		o.endLine()
+	}
+	if o.isDropped {
+		o.calls, o.log = nil, nil
 	}
 	b = append(b[:len(b)-1], o.ending...)
 	b = moveList(moveList(b, "calls", &o.calls), "replies", &o.replies)

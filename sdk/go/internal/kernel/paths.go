@@ -3,6 +3,7 @@
 package kernel
 
 import (
+	"fmt"
 	"strings"
 	"syscall"
 )
@@ -96,7 +97,7 @@ func existing(p place, err error) (*inode, error) {
 // resolveAt takes the descriptor of a directory from an argument, and the path from the next one.
 func (k *Kernel) resolveAt(a *arguments, i int, follows bool) (place, error) {
 	start, path := k.workingDirectory, a.text(i+1)
-	if a.int(i) != atWorkingDirectory && !strings.HasPrefix(path, "/") {
+	if a.int(i) != atWorkingDirectory && path != "" && !strings.HasPrefix(path, "/") {
 		d, err := k.descriptor(a.int(i))
 		if err != nil {
 			return place{}, err
@@ -108,6 +109,24 @@ func (k *Kernel) resolveAt(a *arguments, i int, follows bool) (place, error) {
 		start = f.inode
 	}
 	return k.resolve(start, path, follows)
+}
+
+// findAt is like resolveAt for a file that exists. With atEmptyPath, an empty path stands for the descriptor itself.
+func (k *Kernel) findAt(a *arguments, i, flags int) (*inode, error) {
+	if flags&atEmptyPath == 0 || !a.isNil(i+1) && a.text(i+1) != "" {
+		return existing(k.resolveAt(a, i, flags&atNoFollow == 0))
+	} else if a.int(i) == atWorkingDirectory {
+		return k.workingDirectory, nil
+	}
+	d, err := k.descriptor(a.int(i))
+	if err != nil {
+		return nil, err
+	}
+	f, ok := d.file.(*openFile)
+	if !ok {
+		k.Unsupported(fmt.Sprintf("the system call %d on a pipe, a socket or a device", a.number))
+	}
+	return f.inode, nil
 }
 
 func (k *Kernel) chdir(a arguments) (int, error) {
@@ -140,8 +159,8 @@ func (k *Kernel) getcwd(a arguments) (int, error) {
 			}
 		}
 	}
-	if path = "/" + strings.TrimPrefix(path, "/") + "\x00"; len(a.bytes(0)) < len(path) {
+	if path = "/" + strings.TrimPrefix(path, "/") + "\x00"; a.values[1] < uintptr(len(path)) {
 		return 0, syscall.ERANGE
 	}
-	return copy(a.bytes(0), path), nil
+	return copy(a.bytesAt(a.values[0], uintptr(len(path)), stores), path), nil
 }

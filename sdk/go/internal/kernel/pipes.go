@@ -10,22 +10,28 @@ type pipeEnd struct{ stream *stream }
 const pipeBytes = 64 << 10
 
 func (k *Kernel) pipe2(a arguments) (int, error) {
+	if a.int(1)&^(syscall.O_CLOEXEC|syscall.O_NONBLOCK|syscall.O_DIRECT) != 0 {
+		return 0, syscall.EINVAL
+	} else if a.int(1)&syscall.O_DIRECT != 0 {
+		k.Unsupported("a pipe of packets")
+	}
+	ends := at[[2]int32](&a, 0, stores)
 	reader, writer := newLocalStreams(localPipe, pipeBytes, new(readiness), new(readiness))
-	*at[[2]int32](&a, 0) = [2]int32{
+	*ends = [2]int32{
 		int32(k.open(pipeEnd{reader}, reader.readiness, syscall.O_RDONLY|a.int(1))),
 		int32(k.open(pipeEnd{writer}, writer.readiness, syscall.O_WRONLY|a.int(1))),
 	}
 	return 0, nil
 }
 
-func (p pipeEnd) read(buffer []byte) (int, error) { return p.stream.receive(buffer, false) }
+func (p pipeEnd) read(buffer []byte, peeks bool) (int, error) { return p.stream.receive(buffer, peeks) }
 
 func (p pipeEnd) write(data []byte) (int, error) {
 	const atomicBytesMax = 4096
 	if len(data) <= atomicBytesMax && p.stream.room < len(data) && !p.stream.isGone {
 		return 0, syscall.EAGAIN
 	}
-	return p.stream.send(data)
+	return p.stream.send(data, p.stream.room)
 }
 
 func (pipeEnd) stat(s *syscall.Stat_t) {

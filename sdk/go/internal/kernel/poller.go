@@ -6,6 +6,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"seaworthy/go/internal/server"
 )
 
 // condition is something for which goroutines wait. They must look again when they wake up.
@@ -23,6 +25,16 @@ func (noLock) Unlock() {}
 func (c *condition) wait() {
 	c.waiters.L = noLock{}
 	c.waiters.Wait()
+}
+
+// waitAtMost reports whether a signal has come in time.
+func (c *condition) waitAtMost(timeout time.Duration) bool {
+	changes, deadline := c.changes, time.Now().Add(timeout)
+	defer time.AfterFunc(timeout, c.waiters.Broadcast).Stop()
+	for c.changes == changes && time.Now().Before(deadline) {
+		c.wait()
+	}
+	return c.changes != changes
 }
 
 func (c *condition) signal() {
@@ -71,6 +83,7 @@ func sideOf(mode int) side {
 
 // PollOpen returns an error number if a descriptor cannot be polled.
 func (k *Kernel) PollOpen(number int) int {
+	defer server.CatchMistake()
 	d, err := k.descriptor(number)
 	if err != nil {
 		return int(syscall.EBADF)
@@ -91,6 +104,7 @@ func (k *Kernel) polled(number int) *descriptor {
 
 // PollPrepare comes before a read or a write.
 func (k *Kernel) PollPrepare(number, mode int) int {
+	defer server.CatchMistake()
 	d := k.polled(number)
 	if d == nil {
 		return pollReady
@@ -110,6 +124,7 @@ func (p *polledDescriptor) check(side side) int {
 
 // PollWait comes after EAGAIN.
 func (k *Kernel) PollWait(number, mode int) int {
+	defer server.CatchMistake()
 	d := k.polled(number)
 	if d == nil {
 		return pollClosing
@@ -136,6 +151,7 @@ func (k *Kernel) PollWait(number, mode int) int {
 
 // PollDeadline gets nanoseconds from now, or 0 for no deadline. The mode is 'r', 'w' or their sum.
 func (k *Kernel) PollDeadline(number, mode int, delay int64) {
+	defer server.CatchMistake()
 	d := k.polled(number)
 	var deadline time.Time
 	if delay != 0 {
@@ -151,6 +167,7 @@ func (k *Kernel) PollDeadline(number, mode int, delay int64) {
 
 // PollEvict ends all waits, before the descriptor is closed.
 func (k *Kernel) PollEvict(number int) {
+	defer server.CatchMistake()
 	if d := k.polled(number); d != nil {
 		d.polled.isEvicted = true
 		d.readiness.signalBoth()

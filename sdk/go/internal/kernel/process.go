@@ -3,8 +3,6 @@
 package kernel
 
 import (
-	"bytes"
-	"fmt"
 	"math/rand/v2"
 	"path"
 	"slices"
@@ -16,6 +14,8 @@ import (
 type process struct {
 	pid   int
 	umask uint32
+
+	resourceLimits [resourceCount]syscall.Rlimit
 
 	dispositions   [signalCount]byte
 	pendingSignals []syscall.Signal
@@ -40,17 +40,6 @@ func (k *Kernel) exitGroup(a arguments) (int, error) {
 	return 0, nil
 }
 
-// Exit ends the process.
-func (k *Kernel) Exit(code int) {
-	text := k.output.lastLines()
-	// Libraries that need C, such as go-sqlite3, have a stub that fails with these words.
-	if code != 0 && bytes.Contains(text, []byte("CGO_ENABLED=0")) {
-		k.Unsupported(fmt.Sprintf("cgo, after the message %q", text[bytes.LastIndexByte(text, '\n')+1:]))
-	}
-	k.output.ending = append(appendText(fmt.Appendf(nil, `,"exit":{"code":%d,"text":`, code&0xff), text), '}')
-	halt()
-}
-
 // Libraries run these programs to learn about the machine, and can do without them.
 var optionalPrograms = []string{"ip", "route", "ifconfig", "getconf", "lsb_release", "uname"}
 
@@ -71,15 +60,26 @@ func (k *Kernel) SetSignal(signal uint32, disposition byte) {
 // sigaction lets a server restore the default action of a signal, or ignore it. Only the runtime can have a handler.
 func (k *Kernel) sigaction(a arguments) (int, error) {
 	const defaultHandler, ignoringHandler = 0, 1
-	switch signal, handler := uint32(a.int(0)), at[uintptr](&a, 1); {
-	case handler == nil || a.pointer(2) != nil || ignoringHandler < *handler:
-		k.Unsupported("the handler of a signal")
-	case signal == 0 || signalCount <= signal:
+	const actionSize, maskSize = 32, 8
+	if a.values[3] != maskSize {
 		return 0, syscall.EINVAL
-	case *handler == defaultHandler:
-		k.SetSignal(signal, 0)
+	}
+	var handler uintptr
+	if !a.isNil(1) {
+		handler = at[[actionSize / 8]uintptr](&a, 1, loads)[0]
+	}
+	switch signal := syscall.Signal(uint32(a.int(0))); {
+	case signal == 0 || signalCount <= signal || !a.isNil(1) && (signal == syscall.SIGKILL || signal == syscall.SIGSTOP):
+		return 0, syscall.EINVAL
+	case !a.isNil(2) && !isAccessible(a.values[2], actionSize, stores):
+		return 0, syscall.EFAULT
+	case !a.isNil(2) || ignoringHandler < handler:
+		k.Unsupported("the handler of a signal")
+	case a.isNil(1):
+	case handler == defaultHandler:
+		k.SetSignal(uint32(signal), 0)
 	default:
-		k.SetSignal(signal, signalIgnored)
+		k.SetSignal(uint32(signal), signalIgnored)
 	}
 	return 0, nil
 }
@@ -100,12 +100,17 @@ func (k *Kernel) AwaitSignal() uint32 {
 }
 
 // A Go program ignores the other signals by default.
-var fatalSignals = []syscall.Signal{syscall.SIGHUP, syscall.SIGINT, syscall.SIGQUIT, syscall.SIGABRT, syscall.SIGTERM}
+var fatalSignals = []syscall.Signal{
+	syscall.SIGHUP, syscall.SIGINT, syscall.SIGQUIT, syscall.SIGABRT, syscall.SIGTERM,
+	syscall.SIGILL, syscall.SIGTRAP, syscall.SIGBUS, syscall.SIGFPE, syscall.SIGSEGV, syscall.SIGSTKFLT, syscall.SIGSYS,
+}
 
 func (k *Kernel) raise(signal syscall.Signal) {
 	switch disposition := k.dispositions[signal]; {
 	case signal == syscall.SIGKILL:
 		k.Exit(128 + int(signal))
+	case signal == syscall.SIGSTOP:
+		k.Unsupported("the signal SIGSTOP")
 	case disposition == signalNotifies:
 		k.pendingSignals = append(k.pendingSignals, signal)
 		k.signaled.signal()
@@ -125,7 +130,7 @@ func (k *Kernel) kill(a arguments) (int, error) {
 }
 
 func (k *Kernel) uname(a arguments) (int, error) {
-	fields := bytesOf(at[syscall.Utsname](&a, 0))
+	fields := bytesOf(at[syscall.Utsname](&a, 0, stores))
 	clear(fields)
 	for i, text := range []string{"Linux", Name(k.id), "6.1.0", "#1 SMP", processor, "(none)"} {
 		copy(fields[i*len(syscall.Utsname{}.Sysname):], text)
@@ -136,55 +141,16 @@ func (k *Kernel) uname(a arguments) (int, error) {
 const memoryBytes = 8 << 30
 
 func (k *Kernel) sysinfo(a arguments) (int, error) {
-	*at[syscall.Sysinfo_t](&a, 0) = syscall.Sysinfo_t{Totalram: memoryBytes, Freeram: memoryBytes / 2, Procs: 1, Unit: 1}
-	return 0, nil
-}
-
-func (k *Kernel) getrusage(a arguments) (int, error) {
-	*at[syscall.Rusage](&a, 1) = syscall.Rusage{}
-	return 0, nil
-}
-
-func (k *Kernel) getrlimit(a arguments) (int, error) {
-	*at[syscall.Rlimit](&a, 1) = limitOf(a.int(0))
-	return 0, nil
-}
-
-func (k *Kernel) prlimit(a arguments) (int, error) {
-	if previous := at[syscall.Rlimit](&a, 3); previous != nil {
-		*previous = limitOf(a.int(1))
+	*at[syscall.Sysinfo_t](&a, 0, stores) = syscall.Sysinfo_t{
+		Uptime: int64(time.Since(bootTime).Seconds()), Totalram: memoryBytes, Freeram: memoryBytes / 2, Procs: 1, Unit: 1,
 	}
 	return 0, nil
 }
 
-func limitOf(resource int) syscall.Rlimit {
-	if resource == syscall.RLIMIT_NOFILE {
-		return syscall.Rlimit{Cur: descriptorsMax, Max: descriptorsMax}
-	}
-	return syscall.Rlimit{Cur: ^uint64(0), Max: ^uint64(0)}
+func (k *Kernel) getrandom(a arguments) (int, error) {
+	b := k.buffer(&a, 0, stores)
+	return b.afterRead(readRandom(b.bytes))
 }
-
-func (k *Kernel) gettimeofday(a arguments) (int, error) {
-	*at[syscall.Timeval](&a, 0) = syscall.NsecToTimeval(time.Now().UnixNano())
-	return 0, nil
-}
-
-// clockGettime has one time for all clocks, except that computing takes none.
-func (k *Kernel) clockGettime(a arguments) (int, error) {
-	const processTime, threadTime = 2, 3
-	now := at[syscall.Timespec](&a, 1)
-	if *now = syscall.NsecToTimespec(time.Now().UnixNano()); a.int(0) == processTime || a.int(0) == threadTime {
-		*now = syscall.Timespec{}
-	}
-	return 0, nil
-}
-
-func (k *Kernel) nanosleep(a arguments) (int, error) {
-	time.Sleep(time.Duration(at[syscall.Timespec](&a, 0).Nano()))
-	return 0, nil
-}
-
-func (k *Kernel) getrandom(a arguments) (int, error) { return readRandom(a.bytes(0)) }
 
 func readRandom(buffer []byte) (int, error) {
 	for i := range buffer {

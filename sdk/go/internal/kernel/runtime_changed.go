@@ -5,15 +5,22 @@ package kernel
 import (
 	"runtime"
 	"syscall"
+
+	"seaworthy/go/internal/server"
 )
 
 // OnHostStart must be called by an init function. If the process is the start of a host, it then runs main, whose
 // argument initializes all other packages and calls the main function of the program.
 func OnHostStart(main func(program func())) { runtime.ServerMain = main }
 
-func attach(k *Kernel) { runtime.Server = k }
+func attach(k *Kernel) { runtime.Server, runtime.ServerAnswers = k, server.Answers }
 
-func halt() { runtime.ServerHalt() }
+// halt returns only outside of the bubble.
+func halt() {
+	if runtime.CurrentServer() != nil {
+		runtime.ServerHalt()
+	}
+}
 
 func schedulingPoint(systemCall uintptr) { runtime.CurrentBubbleHost().Point(systemCall) }
 

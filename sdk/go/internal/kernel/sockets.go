@@ -14,6 +14,7 @@ type network struct {
 	// The sockets that have taken a port or an abstract name.
 	bound    []*socket
 	nextPort int
+	portUses map[portUser]*portUse
 	// The connections to other hosts.
 	streams    map[uint64]*socket
 	nextStream uint64
@@ -33,6 +34,7 @@ type socket struct {
 	isListening bool
 	backlog     []*socket
 	stream      *stream
+	portUse     *portUse // Of a TCP connection.
 	mailbox
 }
 
@@ -88,7 +90,7 @@ func (k *Kernel) openSocket(s *socket, flags int) int {
 }
 
 func (k *Kernel) socketpair(a arguments) (int, error) {
-	kind := a.int(1) &^ socketFlags
+	kind, ends := a.int(1)&^socketFlags, at[[2]int32](&a, 3, stores)
 	first, second := k.newSocket(syscall.AF_UNIX, kind), k.newSocket(syscall.AF_UNIX, kind)
 	switch {
 	case a.int(0) != syscall.AF_UNIX:
@@ -100,12 +102,12 @@ func (k *Kernel) socketpair(a arguments) (int, error) {
 	default:
 		k.Unsupported(fmt.Sprintf("a pair of sockets of the type %d", kind))
 	}
-	*at[[2]int32](&a, 3) = [2]int32{int32(k.openSocket(first, a.int(1))), int32(k.openSocket(second, a.int(1)))}
+	*ends = [2]int32{int32(k.openSocket(first, a.int(1))), int32(k.openSocket(second, a.int(1)))}
 	return 0, nil
 }
 
 func (k *Kernel) bind(s *socket, _ *description, a arguments) (int, error) {
-	local, err := decodeAddress(s.family, a.bytes(1))
+	local, err := a.addressAt(s.family, a.values[1], a.int(2))
 	switch {
 	case err != nil || s.family == syscall.AF_NETLINK:
 		return 0, err
@@ -128,7 +130,8 @@ func (k *Kernel) bindPort(s *socket, local address) error {
 		sharesIP := other.local.ip == local.ip || other.local.ip == anyIP || local.ip == anyIP
 		return other.kind == s.kind && other.local.port == local.port && sharesIP
 	}
-	if local.port != 0 && slices.ContainsFunc(k.bound, func(other *socket) bool { return isRival(other) && !s.mayShare(other) }) {
+	isInTheWay := func(other *socket) bool { return isRival(other) && !s.mayShare(other) }
+	if local.port != 0 && (slices.ContainsFunc(k.bound, isInTheWay) || k.hasConnectionAt(s, local)) {
 		return syscall.EADDRINUSE
 	}
 	for tries := 0; local.port == 0; tries++ {
@@ -229,16 +232,14 @@ func (k *Kernel) route(from, to address) (address, address) {
 }
 
 func (k *Kernel) getsockname(s *socket, _ *description, a arguments) (int, error) {
-	s.local.encode(s.family, at[byte](&a, 1), at[uint32](&a, 2))
-	return 0, nil
+	return 0, a.giveAddress(s.local.encode(s.family), a.values[1], at[uint32](&a, 2, stores))
 }
 
 func (k *Kernel) getpeername(s *socket, _ *description, a arguments) (int, error) {
 	if !s.isConnected() {
 		return 0, syscall.ENOTCONN
 	}
-	s.remote.encode(s.family, at[byte](&a, 1), at[uint32](&a, 2))
-	return 0, nil
+	return 0, a.giveAddress(s.remote.encode(s.family), a.values[1], at[uint32](&a, 2, stores))
 }
 
 func (s *socket) isConnected() bool {
@@ -248,8 +249,8 @@ func (s *socket) isConnected() bool {
 	return s.peer != nil || s.remote.ip.IsValid()
 }
 
-func (s *socket) read(buffer []byte) (int, error) {
-	count, _, err := s.receive(buffer, 0)
+func (s *socket) read(buffer []byte, peeks bool) (int, error) {
+	count, _, err := s.receive(buffer, peeks && s.isStream())
 	return min(count, len(buffer)), err
 }
 
@@ -270,6 +271,8 @@ func (s *socket) close() {
 	if s.isListening {
 		k.stopListening(s)
 	} else if s.stream != nil {
-		s.stream.close(s.option(syscall.SOL_SOCKET, syscall.SO_LINGER) == lingerResets)
+		resets := s.option(syscall.SOL_SOCKET, syscall.SO_LINGER) == lingerResets
+		s.releasePort(resets)
+		s.stream.close(resets)
 	}
 }

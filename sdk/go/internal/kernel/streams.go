@@ -19,6 +19,7 @@ type stream struct {
 	hasEnded    bool // The peer sends no more.
 	// From shutdown.
 	readsNoMore, sendsNoMore bool
+	hasEndedFirst            bool
 	isGone                   bool
 	// Why it is gone, until a call has reported that.
 	failure error
@@ -56,16 +57,17 @@ func (s *stream) receive(buffer []byte, peeks bool) (int, error) {
 	return 0, syscall.EAGAIN
 }
 
-func (s *stream) send(data []byte) (int, error) {
+// send takes at most room bytes.
+func (s *stream) send(data []byte, room int) (int, error) {
 	switch {
 	case s.failure != nil:
 		return 0, s.takeFailure()
 	case s.isGone || s.sendsNoMore:
 		return 0, syscall.EPIPE
-	case !s.isConnected || s.room == 0 && len(data) > 0:
+	case !s.isConnected || room == 0 && len(data) > 0:
 		return 0, syscall.EAGAIN
 	}
-	count := min(len(data), s.room)
+	count := min(len(data), room)
 	if s.room -= count; count > 0 {
 		s.link.send(data[:count])
 	}

@@ -4,6 +4,7 @@ package kernel
 
 import (
 	"fmt"
+	"strings"
 	"syscall"
 
 	"seaworthy/go/internal/server"
@@ -14,10 +15,10 @@ type handler func(*Kernel, arguments) (int, error)
 
 // handlers has all that the kernel supports, by the number of the call.
 var handlers = [...]handler{
-	syscall.SYS_READ:     point((*Kernel).read),
-	syscall.SYS_WRITE:    (*Kernel).write,
-	syscall.SYS_READV:    point((*Kernel).readv),
-	syscall.SYS_WRITEV:   point((*Kernel).writev),
+	syscall.SYS_READ:     point(withBuffer(stores, (*Kernel).read)),
+	syscall.SYS_WRITE:    pointUnlessPrint(withRoom(withBuffer(loads, (*Kernel).write))),
+	syscall.SYS_READV:    point(withBuffer(stores, (*Kernel).read)),
+	syscall.SYS_WRITEV:   point(withRoom(withBuffer(loads, (*Kernel).write))),
 	syscall.SYS_CLOSE:    point((*Kernel).close),
 	syscall.SYS_DUP:      (*Kernel).dup,
 	syscall.SYS_DUP3:     (*Kernel).dup3,
@@ -26,8 +27,8 @@ var handlers = [...]handler{
 	syscall.SYS_FSTAT:    (*Kernel).fstat,
 	syscall.SYS_IOCTL:    (*Kernel).ioctl,
 	syscall.SYS_PIPE2:    (*Kernel).pipe2,
-	syscall.SYS_SPLICE:   refuse(syscall.EINVAL),
-	syscall.SYS_SENDFILE: refuse(syscall.EINVAL),
+	syscall.SYS_SPLICE:   refuseShortcut,
+	syscall.SYS_SENDFILE: refuseShortcut,
 	sysCopyFileRange:     refuse(syscall.ENOSYS),
 
 	syscall.SYS_OPENAT:     point((*Kernel).openat),
@@ -39,44 +40,44 @@ var handlers = [...]handler{
 	syscall.SYS_SYMLINKAT:  point((*Kernel).symlinkat),
 	syscall.SYS_READLINKAT: (*Kernel).readlinkat,
 	syscall.SYS_CHDIR:      (*Kernel).chdir,
-	syscall.SYS_FCHDIR:     onFile((*Kernel).fchdir),
+	syscall.SYS_FCHDIR:     onFile((*Kernel).fchdir, syscall.ENOTDIR),
 	syscall.SYS_GETCWD:     (*Kernel).getcwd,
 	sysFstatat:             point((*Kernel).fstatat),
 	syscall.SYS_FACCESSAT:  (*Kernel).faccessat,
 	syscall.SYS_FCHMODAT:   (*Kernel).fchmodat,
-	syscall.SYS_FCHMOD:     onFile((*Kernel).fchmod),
+	syscall.SYS_FCHMOD:     onFile((*Kernel).fchmod, nil),
 	syscall.SYS_FCHOWNAT:   (*Kernel).fchownat,
-	syscall.SYS_FCHOWN:     ignore,
+	syscall.SYS_FCHOWN:     onlyCheckDescriptor,
 	syscall.SYS_UTIMENSAT:  (*Kernel).utimensat,
 	syscall.SYS_TRUNCATE:   point((*Kernel).truncate),
 	syscall.SYS_STATFS:     (*Kernel).statfs,
-	syscall.SYS_FSTATFS:    onFile((*Kernel).fstatfs),
+	syscall.SYS_FSTATFS:    onFile((*Kernel).fstatfs, nil),
 	sysFaccessat2:          refuse(syscall.ENOSYS),
 	sysFchmodat2:           refuse(syscall.ENOSYS),
 	sysOpenat2:             refuse(syscall.ENOSYS),
 	sysStatx:               refuse(syscall.ENOSYS),
-	syscall.SYS_GETXATTR:   refuse(syscall.ENOTSUP),
-	syscall.SYS_LGETXATTR:  refuse(syscall.ENOTSUP),
-	syscall.SYS_FGETXATTR:  refuse(syscall.ENOTSUP),
-	syscall.SYS_LISTXATTR:  refuse(syscall.ENOTSUP),
+	syscall.SYS_GETXATTR:   (*Kernel).getxattr,
+	syscall.SYS_LGETXATTR:  (*Kernel).getxattr,
+	syscall.SYS_FGETXATTR:  (*Kernel).getxattr,
+	syscall.SYS_LISTXATTR:  (*Kernel).listxattr,
 
-	syscall.SYS_PREAD64:    point(onFile((*Kernel).pread)),
-	syscall.SYS_PWRITE64:   point(onFile((*Kernel).pwrite)),
-	syscall.SYS_PREADV:     point(onFile((*Kernel).preadv)),
-	syscall.SYS_PWRITEV:    point(onFile((*Kernel).pwritev)),
-	syscall.SYS_LSEEK:      onFile((*Kernel).lseek),
-	syscall.SYS_GETDENTS64: point(onFile((*Kernel).getdents)),
-	syscall.SYS_FTRUNCATE:  point(onFile((*Kernel).ftruncate)),
-	syscall.SYS_FALLOCATE:  point(onFile((*Kernel).fallocate)),
-	syscall.SYS_FLOCK:      point(onFile((*Kernel).flock)),
+	syscall.SYS_PREAD64:    point(withBuffer(stores, (*Kernel).pread)),
+	syscall.SYS_PWRITE64:   point(withRoom(withBuffer(loads, (*Kernel).pwrite))),
+	syscall.SYS_PREADV:     point(withBuffer(stores, (*Kernel).pread)),
+	syscall.SYS_PWRITEV:    point(withRoom(withBuffer(loads, (*Kernel).pwrite))),
+	syscall.SYS_LSEEK:      (*Kernel).lseek,
+	syscall.SYS_GETDENTS64: point(onFile((*Kernel).getdents, syscall.ENOTDIR)),
+	syscall.SYS_FTRUNCATE:  point(onFile((*Kernel).ftruncate, syscall.EINVAL)),
+	syscall.SYS_FALLOCATE:  point(onFile((*Kernel).fallocate, syscall.ESPIPE)),
+	syscall.SYS_FLOCK:      point(onFile((*Kernel).flock, nil)),
 	syscall.SYS_FSYNC:      point((*Kernel).fsync),
 	syscall.SYS_FDATASYNC:  point((*Kernel).fsync),
 	syscall.SYS_SYNC:       point((*Kernel).syncAll),
-	sysSyncfs:              point((*Kernel).syncAll),
+	sysSyncfs:              point((*Kernel).syncfs),
 	// These are hints, and promise nothing.
-	syscall.SYS_SYNC_FILE_RANGE: ignore,
-	syscall.SYS_FADVISE64:       ignore,
-	syscall.SYS_READAHEAD:       ignore,
+	syscall.SYS_SYNC_FILE_RANGE: onFile((*Kernel).syncFileRange, syscall.ESPIPE),
+	syscall.SYS_FADVISE64:       onlyCheckDescriptor,
+	syscall.SYS_READAHEAD:       onlyCheckDescriptor,
 
 	syscall.SYS_MMAP:       (*Kernel).mmap,
 	syscall.SYS_MUNMAP:     (*Kernel).munmap,
@@ -84,8 +85,8 @@ var handlers = [...]handler{
 	syscall.SYS_MPROTECT:   (*Kernel).mprotect,
 	syscall.SYS_MADVISE:    (*Kernel).madvise,
 	syscall.SYS_MSYNC:      point((*Kernel).msync),
-	syscall.SYS_MLOCK:      ignore,
-	syscall.SYS_MUNLOCK:    ignore,
+	syscall.SYS_MLOCK:      (*Kernel).mlock,
+	syscall.SYS_MUNLOCK:    (*Kernel).mlock,
 	syscall.SYS_MLOCKALL:   ignore,
 	syscall.SYS_MUNLOCKALL: ignore,
 
@@ -100,9 +101,9 @@ var handlers = [...]handler{
 	syscall.SYS_GETPEERNAME: onSocket((*Kernel).getpeername),
 	syscall.SYS_SETSOCKOPT:  onSocket((*Kernel).setsockopt),
 	syscall.SYS_GETSOCKOPT:  onSocket((*Kernel).getsockopt),
-	syscall.SYS_SENDTO:      point(onSocket((*Kernel).sendto)),
+	syscall.SYS_SENDTO:      point(withRoom(onSocket((*Kernel).sendto))),
 	syscall.SYS_RECVFROM:    point(onSocket((*Kernel).recvfrom)),
-	syscall.SYS_SENDMSG:     point(onSocket((*Kernel).sendmsg)),
+	syscall.SYS_SENDMSG:     point(withRoom(onSocket((*Kernel).sendmsg))),
 	syscall.SYS_RECVMSG:     point(onSocket((*Kernel).recvmsg)),
 
 	syscall.SYS_GETPID:        (*Kernel).getpid,
@@ -125,7 +126,7 @@ var handlers = [...]handler{
 	syscall.SYS_GETRUSAGE:     (*Kernel).getrusage,
 	syscall.SYS_GETRLIMIT:     (*Kernel).getrlimit,
 	syscall.SYS_PRLIMIT64:     (*Kernel).prlimit,
-	syscall.SYS_SETRLIMIT:     ignore,
+	syscall.SYS_SETRLIMIT:     (*Kernel).setrlimit,
 	syscall.SYS_GETTIMEOFDAY:  (*Kernel).gettimeofday,
 	syscall.SYS_CLOCK_GETTIME: (*Kernel).clockGettime,
 	syscall.SYS_NANOSLEEP:     (*Kernel).nanosleep,
@@ -141,7 +142,14 @@ var handlers = [...]handler{
 const sysPidfdOpen, sysOpenat2, sysFaccessat2, sysFchmodat2 = 434, 437, 439, 452
 
 // SystemCall returns the result of a call, or its negated error number. The stack was between low and high at the call.
-func (k *Kernel) SystemCall(number uintptr, values [6]uintptr, low, high uintptr) int {
+func (k *Kernel) SystemCall(number uintptr, values [6]uintptr, low, high uintptr) (result int) {
+	defer func() {
+		if cause := recover(); cause == (badAddress{}) {
+			result = -int(syscall.EFAULT)
+		} else if cause != nil {
+			k.FailInternally(server.DescribeMistake(cause))
+		}
+	}()
 	if uintptr(len(handlers)) <= number || handlers[number] == nil {
 		k.Unsupported(fmt.Sprintf("the system call %d", number))
 	}
@@ -152,19 +160,43 @@ func (k *Kernel) SystemCall(number uintptr, values [6]uintptr, low, high uintptr
 	return result
 }
 
-// Unsupported ends the run without a verdict.
-func (k *Kernel) Unsupported(what string) {
-	frame, callee := server.UserFrame()
-	k.output.ending = object(nil).text("unsupported", fmt.Sprintf("%s, by %s at %s", what, callee, server.DescribeFrame(frame)))
-	halt()
-}
-
 // point lets other goroutines go first.
 func point(h handler) handler {
 	return func(k *Kernel, a arguments) (int, error) {
 		schedulingPoint(a.number)
 		return h(k, a)
 	}
+}
+
+// pointUnlessPrint spares the log, which would take a large share of the stalls.
+func pointUnlessPrint(h handler) handler {
+	return func(k *Kernel, a arguments) (int, error) {
+		if a.int(0) > syscall.Stderr {
+			schedulingPoint(a.number)
+		}
+		return h(k, a)
+	}
+}
+
+// withRoom is for a call that adds data to the output.
+func withRoom(h handler) handler {
+	return func(k *Kernel, a arguments) (int, error) {
+		k.output.awaitRoom()
+		return h(k, a)
+	}
+}
+
+// refuseShortcut makes the packages net and os copy the data themselves. Other callers may have no such way.
+func refuseShortcut(k *Kernel, a arguments) (int, error) {
+	if _, callee := server.UserFrame(); strings.HasPrefix(callee, "syscall.") || strings.HasPrefix(callee, "unix.") {
+		k.Unsupported(fmt.Sprintf("the system call %d", a.number))
+	}
+	return 0, syscall.EINVAL
+}
+
+func onlyCheckDescriptor(k *Kernel, a arguments) (int, error) {
+	_, err := k.descriptor(a.int(0))
+	return 0, err
 }
 
 // refuse is for calls whose callers have another way, or can do without.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"path"
+	"strings"
 	"syscall"
 )
 
@@ -38,14 +39,14 @@ func (k *Kernel) addSystemFiles() {
 		clear(buffer)
 		return len(buffer), nil
 	}
-	discard := func([]byte) {}
-	k.addDevice("null", readNothing, discard)
-	k.addDevice("zero", readZeros, discard)
-	k.addDevice("random", readRandom, discard)
-	k.addDevice("urandom", readRandom, discard)
-	k.addDevice("stdin", readNothing, discard)
-	k.addDevice("stdout", readNothing, k.output.print)
-	k.addDevice("stderr", readNothing, k.output.print)
+	mixIn := func([]byte) {}
+	k.addDevice("null", readNothing, nil)
+	k.addDevice("zero", readZeros, nil)
+	k.addDevice("random", readRandom, mixIn)
+	k.addDevice("urandom", readRandom, mixIn)
+	k.addDevice("stdin", readNothing, nil)
+	k.addDevice("stdout", readNothing, k.print)
+	k.addDevice("stderr", readNothing, k.print)
 }
 
 // addSystemFile returns nil if the disk has a file of that name, or lacks its directory.
@@ -56,6 +57,7 @@ func (k *Kernel) addSystemFile(name string, mode uint32, text string) *inode {
 	}
 	n := k.createVolatile(p, mode)
 	n.writeAt([]byte(text), 0, math.MaxInt64)
+	k.account(n, usage{})
 	return n
 }
 
@@ -75,18 +77,19 @@ const namedClients = 32
 
 // device is a file in /dev.
 type device struct {
-	inode  *inode
-	source func([]byte) (int, error)
-	sink   func([]byte)
+	inode    *inode
+	source   func([]byte) (int, error)
+	sink     func([]byte) // nil if a write does not even look at its data.
+	isStream bool
 }
 
 func (k *Kernel) addDevice(name string, source func([]byte) (int, error), sink func([]byte)) {
 	if n := k.addSystemFile(path.Join("/dev", name), syscall.S_IFCHR|0o666, ""); n != nil {
-		n.device = device{n, source, sink}
+		n.device = device{n, source, sink, strings.HasPrefix(name, "std")}
 	}
 }
 
-func (d device) read(buffer []byte) (int, error) { return d.source(buffer) }
+func (d device) read(buffer []byte, _ bool) (int, error) { return d.source(buffer) }
 
 func (d device) write(data []byte) (int, error) {
 	d.sink(data)

@@ -12,6 +12,12 @@ type Machine interface {
 	Deliver()
 	// HasPoints reports whether goroutines may be interrupted yet.
 	HasPoints() bool
+	// Exceed ends the run without a verdict, at a limit of the SDK. The text says how to raise that.
+	Exceed(limit string)
+	// Fail ends the process for a panic of the user's code. All that its step has done and printed still counts.
+	Fail(text string)
+	// FailInternally ends the run for a mistake of the SDK. In the bubble, none of these three returns.
+	FailInternally(text string)
 	// Complete adds fields to an output.
 	Complete(output []byte) []byte
 }
@@ -27,6 +33,12 @@ var (
 	// Host is set in the process of a host.
 	Host Machine
 )
+
+// PointsMax is how many scheduling points a goroutine of a host may pass without waiting.
+var PointsMax = 10_000_000
+
+// Answers is the descriptor of the pipe to the simulator.
+var Answers uintptr
 
 func appendHello(b []byte, system any) []byte {
 	if b = appendJSON(b, system); Declaration == nil {

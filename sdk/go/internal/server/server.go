@@ -38,6 +38,9 @@ func Serve[Input, Node any](system System[Input, Node]) error {
 		return fmt.Errorf("sending stdout to stderr: %w", err)
 	}
 	defer stdout.giveBack()
+	if Answers = uintptr(stdout); Host != nil {
+		defer reportMistake(stdout)
+	}
 	s := server[Input, Node]{system, map[uint64]map[uint64]Node{}}
 	lines := bufio.NewScanner(stdin)
 	lines.Buffer(make([]byte, 64<<10), math.MaxInt)
@@ -47,7 +50,9 @@ func Serve[Input, Node any](system System[Input, Node]) error {
 		if err == nil && Host != nil {
 			err = Host.Read(lines.Bytes())
 		}
-		if err != nil {
+		if err != nil && Host != nil {
+			panic(fmt.Sprintf("decoding an input: %v", err))
+		} else if err != nil {
 			return fmt.Errorf("decoding an input: %w", err)
 		}
 		if unwritten = s.appendAnswer(unwritten, header, in); Host != nil {
@@ -64,6 +69,17 @@ func Serve[Input, Node any](system System[Input, Node]) error {
 	return lines.Err()
 }
 
+// reportMistake answers for a host that has failed outside of a step.
+func reportMistake(stdout pipe) {
+	if cause := recover(); cause != nil {
+		_ = stdout.writeAll(append(appendMistake(nil, cause), '\n')) // Without the simulator, no report is needed.
+	}
+}
+
+func appendMistake(b []byte, cause any) []byte {
+	return appendJSON(b, map[string]any{"deadline": nil, "internal_error": DescribeMistake(cause)})
+}
+
 type server[Input, Node any] struct {
 	System[Input, Node]
 	runs map[uint64]map[uint64]Node
@@ -71,7 +87,9 @@ type server[Input, Node any] struct {
 
 func (s *server[Input, Node]) appendAnswer(b []byte, header Header, in Input) (withAnswer []byte) {
 	defer func() {
-		if cause := recover(); cause != nil {
+		if cause := recover(); cause != nil && Host != nil { // A host runs the user's code only in its bubble.
+			withAnswer = appendMistake(b, cause)
+		} else if cause != nil {
 			withAnswer = appendJSON(b, map[string]string{"error": s.Describe(cause)})
 		}
 	}()

@@ -16,9 +16,12 @@ const framesMax = 40
 // address matches a pointer into the heap, as the package fmt prints it. It differs from run to run.
 var address = regexp.MustCompile(`\b0x[0-9a-f]{9,12}\b`)
 
+// WithoutAddresses hides them in the text of a failure.
+func WithoutAddresses(text string) string { return address.ReplaceAllString(text, "0x…") }
+
 // DescribeWithStack returns the message of a panic, then the calls outside of the SDK, from the innermost on.
 func DescribeWithStack(cause any) string {
-	text := address.ReplaceAllString(fmt.Sprint(cause), "0x…")
+	text := WithoutAddresses(fmt.Sprint(cause))
 	var callers [framesMax]uintptr
 	frames := runtime.CallersFrames(callers[:runtime.Callers(1, callers[:])])
 	for {
@@ -27,7 +30,7 @@ func DescribeWithStack(cause any) string {
 		if !more || strings.HasPrefix(name, "seaworthy/go/internal/server.Serve[") {
 			return text
 		}
-		if !strings.HasPrefix(name, "seaworthy/go/") && !strings.HasPrefix(name, "runtime.") {
+		if !isOfSDK(frame) && !strings.HasPrefix(name, "runtime.") {
 			text += fmt.Sprintf("\n  at %s:%d in %s", path.Base(frame.File), frame.Line, name)
 		}
 	}
@@ -42,8 +45,7 @@ var StandardFolder = func() string {
 
 // IsUserFrame reports whether a call is outside of the standard library and the SDK.
 func IsUserFrame(frame runtime.Frame) bool {
-	return frame.File != "" && !strings.HasPrefix(frame.File, StandardFolder) &&
-		!strings.HasPrefix(frame.Function, "seaworthy/go/")
+	return frame.File != "" && !strings.HasPrefix(frame.File, StandardFolder) && !isOfSDK(frame)
 }
 
 // DescribeFrame has neither folders nor addresses, which differ between machines.
