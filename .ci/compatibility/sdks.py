@@ -24,7 +24,7 @@ LISTERS: dict[str, list[str | Path]] = {
 
 def check(language: str) -> None:
     today = statements(language, ROOT / "sdk" / language)
-    for number, release in enumerate(release for release in RELEASES if release.has_sdks):
+    for release in (release for release in RELEASES if release.has_sdks):
         with tempfile.TemporaryDirectory() as folder:
             release.extract(Path(folder), f"sdk/{language}")
             sources = Path(folder, "sdk", language)
@@ -33,7 +33,7 @@ def check(language: str) -> None:
                 lines = "".join(f"broken: {statement}\n" for statement in broken)
                 sys.exit(f"{lines}programs that were written against sdk/{language} of {release} would break")
             print(f"{len(released)} statements about sdk/{language} of {release} hold")
-            if number == 0:
+            if release is RELEASES[-1]:
                 control(language, sources, released)
 
 

@@ -3,7 +3,7 @@
 Usage: list_python.py FOLDER
 """
 
-import importlib
+import importlib.util
 import inspect
 import re
 import sys
@@ -12,12 +12,12 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 # Each module for users, with its names if it has no `__all__`.
-MODULES = {"seaworthy_sim": [], "seaworthy_sim.testing": ["sweep"]}
+MODULES = {"seaworthy_sim": [], "seaworthy_sim.aio": [], "seaworthy_sim.testing": ["sweep"]}
 
 
 def of_type(place: str, annotation: Any) -> Iterator[str]:
     """A `Literal` has a line per value, so that it may get more. A class may move to another module."""
-    text = re.sub(r"\b(seaworthy_sim\.\w+|typing|collections\.abc)\.", "", inspect.formatannotation(annotation))
+    text = re.sub(r"\b(seaworthy_sim(\.\w+)+|typing|collections\.abc)\.", "", inspect.formatannotation(annotation))
     literal = re.compile(r"Literal\[(.*?)]")
     yield f"{place} has the type {literal.sub('Literal', text)}"
     for values in literal.findall(text):
@@ -47,6 +47,8 @@ def of_class(place: str, item: Any) -> Iterator[str]:
     if typing.is_typeddict(item):
         yield f"{place} requires only {sorted(item.__required_keys__)}"
         return
+    if issubclass(item, Exception):
+        yield f"{place} is an Exception"
     yield f"a subclass of {place} must define only {sorted(getattr(item, '__abstractmethods__', []))}"
     for name, member in inspect.getmembers(item):
         if not name.startswith("_") or name == "__init__":
@@ -67,6 +69,8 @@ def main() -> None:
     sys.dont_write_bytecode = True
     sys.path.insert(0, sys.argv[1])
     for module_name, names in MODULES.items():
+        if not importlib.util.find_spec(module_name):
+            continue
         module = importlib.import_module(module_name)
         for name in getattr(module, "__all__", names):
             if hasattr(module, name):

@@ -12,7 +12,7 @@ import (
 	"seaworthy/go/lab/settings"
 )
 
-// These tests have the commands, flags and defaults of 0.1.2, on which scripts rely. Add cases, and change none.
+// These tests have the commands, flags and defaults of 0.1.2 and 0.1.3, on which scripts rely. Add cases, and change none.
 
 func TestTheHelpHasTheReleasedFlags(t *testing.T) {
 	for command, patterns := range map[string][]string{
@@ -23,7 +23,7 @@ func TestTheHelpHasTheReleasedFlags(t *testing.T) {
 			"--part <", "--prints ", "--timeouts <", "--odd-clusters ", "--no-late-calls ", "--no-interleavings ",
 			"--snapshot-every <", "--like-course ",
 		},
-		"maelstrom": {"--workload <", "--nodes <", "--faults <", "--prints "},
+		"maelstrom": {"--workload <", "--nodes <", "--faults <", "--prints ", "--arg <"},
 	} {
 		tool(t, "", strings.Fields(command+" --help")...).expect(0, patterns...)
 	}
@@ -93,6 +93,15 @@ func TestMaelstromKeepsItsFlagsAndDefaults(t *testing.T) {
 	} {
 		o, err := parseMaelstromOptions(strings.Fields(". " + arguments))
 		if got := fmt.Sprintf("%s %d %s %t", o.workload, o.nodes, o.faults, o.prints); got != want || o.others != nil || err != nil {
+			t.Errorf("%q gives %s, leaves %q, and has the error %v", arguments, got, o.others, err)
+		}
+	}
+}
+
+func TestMaelstromKeepsTheArgumentsOfASolution(t *testing.T) {
+	for arguments, want := range map[string]string{"": "[]", "--arg serve --arg=--fast": `["serve" "--fast"]`} {
+		o, err := parseMaelstromOptions(strings.Fields(". --workload g-set " + arguments))
+		if got := fmt.Sprintf("%q", o.arguments); got != want || o.others != nil || err != nil {
 			t.Errorf("%q gives %s, leaves %q, and has the error %v", arguments, got, o.others, err)
 		}
 	}
