@@ -46,4 +46,5 @@ fn the_scenarios_and_the_failure_of_the_gossip_set_give_their_verdicts() {
 fn flags_json_keys_and_runs_per_seed_are_those_of_the_release() {
     let folders = ["tests/released/681aaf6e/scripts", "tests/released/373902bf/scripts"];
     script_interface::assert_kept(&folders, env!("CARGO_BIN_EXE_bank"), &[]);
+    script_interface::assert_kept(&["tests/released/d74d3336/scripts"], env!("CARGO_BIN_EXE_bank"), &[]);
 }
