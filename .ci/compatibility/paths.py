@@ -20,6 +20,8 @@ AMBIGUOUS = {"E0282", "E0283", "E0284", "E0790"}
 CONTROLS = [
     "item seaworthy_executor::Missing",
     "item seaworthy_executor::executor",
+    "item seaworthy_tokio::kernel",
+    "value seaworthy_tokio::net::TcpStream::missing",
     "value seaworthy_executor::mpsc::Sender::missing",
     "value seaworthy_core::role::Role::Missing",
     "value seaworthy_core::Application::missing",

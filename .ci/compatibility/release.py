@@ -8,6 +8,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 CRATES = ["seaworthy-core", "seaworthy-executor", "seaworthy-history", "seaworthy-server", "seaworthy-sim"]
 CRATES_WITH_FEATURES = ["seaworthy-core", "seaworthy-server", "seaworthy-sim"]
+TOKIO = "seaworthy-tokio"
 
 
 @dataclass(frozen=True, order=True)
@@ -46,6 +47,10 @@ class Release:
     def folder(self) -> Path:
         return Path(__file__).resolve().with_name(self.name)
 
+    @property
+    def crates(self) -> list[str]:
+        return sorted({*CRATES, *self.crates_with_features})
+
     def paths(self) -> list[PublicPath]:
         lines = (self.folder / "paths.txt").read_text().splitlines()
         return [PublicPath.parse(line) for line in lines if not line.startswith("#")]
@@ -71,4 +76,5 @@ RELEASES = [
     ),
     Release("681aaf6e", "681aaf6ea8f04f771cae34c8ebcf945d6dab3619", CRATES_WITH_FEATURES, has_sdks=False),
     Release("373902bf", "373902bf47608bb83d2e1f2ed014bc149c1b9ae8", CRATES_WITH_FEATURES),
+    Release("d74d3336", "d74d3336523dd3c926eb462d31e65f98eeb197cb", [*CRATES_WITH_FEATURES, TOKIO]),
 ]

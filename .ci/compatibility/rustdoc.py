@@ -39,7 +39,9 @@ class Crate:
             # The members of an item of another crate are listed with that crate.
             targets = self.items([export["id"]])
             if export.get("is_glob"):
-                yield from self.exports_of(targets[0], path)
+                # The names in a module of another crate are not known here.
+                for target in targets:
+                    yield from self.exports_of(target, path)
             else:
                 yield f"{path}::{export['name']}", export["id"]
                 if targets and "module" in targets[0]["inner"]:

@@ -105,6 +105,7 @@ jobs:
           - { release: "2111e44", program: seaworthy-server }
           - { release: 681aaf6e, program: seaworthy-server }
           - { release: 373902bf, program: seaworthy-server }
+          - { release: d74d3336, program: seaworthy-server }
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     permissions:
