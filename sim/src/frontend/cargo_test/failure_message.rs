@@ -41,9 +41,11 @@ pub(super) fn failure_message(
     // A test may run in another folder than its reader.
     let folder = run.folder().map(|folder| folder.canonicalize().unwrap_or_else(|_| folder.to_owned()));
     let mut lines = Vec::new();
-    if let (Outcome::Finished(report), Some(recording)) = (&run.outcome, &run.recording) {
+    if let Outcome::Finished(report) = &run.outcome {
         let (word, rest) = headline(report);
         lines.extend([format!("{word} {rest}"), run_identity(report)]);
+    }
+    if let (Outcome::Finished(report), Some(recording)) = (&run.outcome, &run.recording) {
         let violated = folder.as_ref().filter(|_| report.verdict == Verdict::Violation);
         let shrunk = violated
             .and_then(|folder| save_shrunk(simulator, (&source.scenario(seed), seed), recording, folder));

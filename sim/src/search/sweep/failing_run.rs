@@ -8,7 +8,7 @@ use super::{
 use crate::base::program::{program, test_command};
 use crate::base::safe_text::path_argument;
 use crate::engine::journal;
-use crate::engine::report::{RunReport, Verdict, run_identity};
+use crate::engine::report::{RunReport, Verdict, headline, run_identity};
 use crate::engine::run::{ProcessUse, Simulator};
 use crate::engine::trace::{Recording, RecordingLimit};
 use crate::output::artifact::{ArtifactError, compare_traces, is_repetition, next_commands, write_sparing};
@@ -23,13 +23,15 @@ pub(crate) struct ExaminedRun<'a> {
     pub(crate) simulator: &'a Simulator,
     pub(crate) source: &'a Source,
     pub(crate) seed: u64,
-    /// If the repetition differed or panicked, that is the outcome.
+    /// If the repetition differed or panicked, that is the outcome, unless `has_differed` is set.
     pub(crate) outcome: Outcome,
     /// Trace and history of the run, if it was repeated.
     pub(crate) recording: Option<Recording>,
     /// The folder of a failing run, or why it could not be saved.
     pub(crate) artifact: Option<Result<PathBuf, ArtifactError>>,
     failure: Option<Failure>,
+    /// Whether the repetition differed, and the failure was kept because the system [shares state](shares_state).
+    has_differed: bool,
     explained: OnceLock<Explanation>,
 }
 
@@ -63,6 +65,7 @@ impl<'a> ExaminedRun<'a> {
             recording: None,
             artifact: None,
             failure,
+            has_differed: false,
             explained: OnceLock::new(),
         }
     }
@@ -89,6 +92,13 @@ impl<'a> ExaminedRun<'a> {
                 (self.recording, self.explained) = (Some(recording), OnceLock::new());
             }
             Ok((second, _)) if second.is_interrupted() => {}
+            Ok((second, recording)) if fails(report) && shares_state(self.simulator) => {
+                if (second.verdict, second.violated()) == (report.verdict, report.violated()) {
+                    self.replace_outcome(Outcome::Finished(second));
+                    self.recording = Some(recording);
+                }
+                self.has_differed = true;
+            }
             Ok((second, _)) => self.replace_outcome(Outcome::Differed {
                 first: Box::new(report.clone()),
                 second: Box::new(second),
@@ -144,7 +154,7 @@ impl<'a> ExaminedRun<'a> {
     /// The commands with which to examine the failure. If the run panicked or was not deterministic, that comes first.
     pub(crate) fn advice(&self) -> Vec<String> {
         let Self { simulator, source, .. } = self;
-        match (&self.outcome, self.folder()) {
+        let mut lines = match (&self.outcome, self.folder()) {
             (Outcome::Finished(report), Some(folder)) => {
                 let commands = next_commands(folder, report).into_iter();
                 let replay = format!("{} replay {}", program(), path_argument(folder));
@@ -155,8 +165,21 @@ impl<'a> ExaminedRun<'a> {
             (Outcome::Finished(_), None) => vec![replay_line(source, self.seed)],
             (Outcome::Differed { first, second }, _) => not_deterministic(simulator, source, first, second),
             (Outcome::Panicked(panic), _) => panic_report(source, self.seed, panic),
+        };
+        if self.has_differed {
+            lines.insert(0, format!("This run does not repeat, so a replay may differ. {SHARED_STATE}"));
         }
+        lines
     }
+}
+
+const SHARED_STATE: &str =
+    "All runs share state that cannot be reset, such as each `static` and the seeds of hashbrown and ahash.";
+
+/// Whether the system is a server in this process. Its libraries were not written for a simulator.
+fn shares_state(simulator: &Simulator) -> bool {
+    let declaration = &simulator.system().declaration;
+    declaration.is_linked && declaration.server.is_some()
 }
 
 fn fails(report: &RunReport) -> bool {
@@ -195,6 +218,11 @@ fn not_deterministic(
 ) -> Vec<String> {
     let seed = first.seed;
     let mut lines = vec![format!("NOT DETERMINISTIC: {}", difference(first, second)), run_identity(first)];
+    if shares_state(simulator) {
+        let failed = [first, second].into_iter().find(|report| fails(report));
+        lines.extend(failed.map(headline).map(|(word, rest)| format!("{word} {rest}")));
+        lines.push(SHARED_STATE.to_owned());
+    }
     let scenario = source.scenario(seed);
     let compare = || {
         let [one, other] =
