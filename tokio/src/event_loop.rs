@@ -1,9 +1,11 @@
 //! The runtime of one start of a host, which runs only during a step.
 
-use crate::environment::{self, Environment, seed};
+use crate::environment::{self, Ending, Environment, Machine, seed};
 use crate::kernel::SharedKernel;
 use std::cell::{Cell, RefCell};
 use std::future::poll_fn;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+use std::path::Path;
 use std::rc::Rc;
 use std::task::{Poll, Waker};
 use std::time::Duration;
@@ -17,8 +19,8 @@ const TICK: Duration = Duration::from_millis(1);
 const ROUNDS_MAX: u32 = 200;
 
 pub(crate) struct EventLoop {
-    /// `None` only while it is dropped.
-    runtime: Option<LocalRuntime>,
+    /// `None` only while it is dropped. The box stays in its place if a step that borrows it is abandoned.
+    runtime: Option<Box<LocalRuntime>>,
     environment: Environment,
     kernel: SharedKernel,
     progress: Rc<Progress>,
@@ -36,25 +38,34 @@ struct Progress {
     waker: RefCell<Option<Waker>>,
 }
 
+/// What the environment sees of the host.
+struct Parts {
+    progress: Rc<Progress>,
+    kernel: SharedKernel,
+}
+
 impl EventLoop {
     /// The error says what cannot be simulated.
     pub(crate) fn new(kernel: SharedKernel, seed: u64, now: Duration) -> Result<Self, String> {
         environment::prepare()?;
+        environment::abandoned().map_or(Ok(()), Err)?;
         let progress = Rc::new(Progress::default());
-        let environment = Environment::new(seed, {
-            let (progress, kernel) = (Rc::clone(&progress), kernel.clone());
-            move |sleep| progress.end_round(&kernel, sleep)
-        });
+        let environment =
+            Environment::new(seed, Parts { progress: Rc::clone(&progress), kernel: kernel.clone() });
+        seed::thread_generators(seed);
         environment.now.set(now);
         let mut builder = seed::builder(&environment)?;
         // With its driver for I/O, tokio sleeps in `epoll_wait`, whose argument tells its next timer.
         let runtime = environment.enter(|| builder.enable_all().build_local(LocalOptions::default()));
         let runtime = runtime.map_err(|error| format!("one more runtime of tokio: {error}"))?;
-        Ok(Self { runtime: Some(runtime), environment, kernel, progress, start: now })
+        Ok(Self { runtime: Some(Box::new(runtime)), environment, kernel, progress, start: now })
     }
 
     /// Calls `begin`, and runs the tasks until all of them wait. Returns the time of the next timer.
     pub(crate) fn step(&self, now: Duration, begin: impl FnOnce()) -> Option<Duration> {
+        if environment::abandoned().is_some() {
+            return None;
+        }
         self.environment.now.set(now);
         self.progress.rounds.set(0);
         let mut begin = Some(begin);
@@ -65,27 +76,33 @@ impl EventLoop {
             }
             self.progress.sleep.take().map_or(Poll::Pending, Poll::Ready)
         });
-        let sleep = self.in_host(|| self.runtime().block_on(until_idle))?;
+        let sleep = self.in_host(|| self.runtime().block_on(until_idle))??;
         Some(self.start + Duration::from_millis((now - self.start).as_millis() as u64) + sleep)
     }
 
-    /// Calls code of the host between its steps.
-    pub(crate) fn enter<T>(&self, work: impl FnOnce() -> T) -> T {
-        let _context = self.runtime().enter();
-        self.in_host(work)
+    /// Calls code of the host between its steps. `None` if that has not returned, and the run must end without a verdict.
+    pub(crate) fn enter<T>(&self, work: impl FnOnce() -> T) -> Option<T> {
+        self.in_host(|| {
+            let _context = self.runtime().enter();
+            work()
+        })
     }
 
-    /// The first refusal and the first panic since the last call, each with its place.
-    pub(crate) fn take_failures(&self) -> (Option<String>, Option<String>) {
-        (self.environment.refusal.take(), self.environment.panic.take())
+    /// Why the host must end, if that has become known since the last call.
+    pub(crate) fn take_ending(&self) -> Option<Ending> {
+        self.environment.take_ending()
     }
 
     fn runtime(&self) -> &LocalRuntime {
         self.runtime.as_ref().expect("it is not being dropped")
     }
 
-    fn in_host<T>(&self, work: impl FnOnce() -> T) -> T {
-        self.environment.enter(|| self.kernel.enter(work))
+    fn in_host<T>(&self, work: impl FnOnce() -> T) -> Option<T> {
+        match catch_unwind(AssertUnwindSafe(|| self.kernel.enter(|| self.environment.run(work)))) {
+            Ok(result) => result,
+            Err(_) if self.environment.is_excused() => None,
+            Err(panic) => resume_unwind(panic),
+        }
     }
 }
 
@@ -93,18 +110,32 @@ impl Drop for EventLoop {
     /// The destructors of the tasks run, but nothing reads their calls: the process has ended.
     fn drop(&mut self) {
         let runtime = self.runtime.take();
-        self.in_host(|| drop(runtime));
+        if environment::abandoned().is_some() {
+            std::mem::forget(runtime);
+        } else {
+            self.in_host(|| drop(runtime));
+        }
+        environment::restore_hook();
     }
 }
 
-impl Progress {
+impl Machine for Parts {
     /// Takes the place of `epoll_wait`. So sockets become ready together with the timers that are due, as on Linux.
-    fn end_round(&self, kernel: &SharedKernel, sleep: Option<Duration>) {
-        let is_idle = !kernel.wake_tasks() && sleep != Some(Duration::ZERO);
-        self.rounds.set(self.rounds.get() + 1);
-        if is_idle || ROUNDS_MAX <= self.rounds.get() {
-            self.sleep.set(Some(if is_idle { sleep } else { Some(TICK) }));
-            self.waker.borrow().iter().for_each(Waker::wake_by_ref);
+    fn sleep(&self, length: Option<Duration>) {
+        let Progress { rounds, sleep, waker } = &*self.progress;
+        let is_idle = !self.kernel.wake_tasks() && length != Some(Duration::ZERO);
+        rounds.set(rounds.get() + 1);
+        if is_idle || ROUNDS_MAX <= rounds.get() {
+            sleep.set(Some(if is_idle { length } else { Some(TICK) }));
+            waker.borrow().iter().for_each(Waker::wake_by_ref);
         }
+    }
+
+    fn has_file(&self, path: &Path) -> bool {
+        self.kernel.lock_if_free().is_some_and(|mut kernel| kernel.status_at(path).is_ok())
+    }
+
+    fn is_in_kernel(&self) -> bool {
+        self.kernel.lock_if_free().is_none()
     }
 }

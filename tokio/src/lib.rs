@@ -14,8 +14,9 @@
 //! Each start of a host gets a runtime with one thread. A step of the simulator runs its tasks until all of them wait.
 //!
 //! The crate replaces a few functions of the C library. While a host runs, they give it its clock and its random numbers,
-//! tell the simulator for how long tokio wants to sleep, and refuse threads, real sockets and writes to real files. At any
-//! other time, they call the original. This needs Linux with glibc.
+//! tell the simulator for how long tokio wants to sleep, and refuse threads. At any other time, they call the original.
+//! A seccomp filter on the thread of a run keeps hosts from real sockets and files, and a watchdog ends a step that does
+//! not return. This needs Linux with glibc, on x86-64 or arm64.
 
 #![deny(unsafe_code)]
 
@@ -33,18 +34,23 @@ pub use tokio::*;
 pub mod task {
     pub use tokio::task::*;
 
-    /// Calls the function in an ordinary task. It takes no time, and must not wait for another task.
+    use crate::environment::may_block;
+    use std::panic::Location;
+
+    /// Calls the function in an ordinary task. It takes no time, and a wait for another task ends the run undecided.
     #[track_caller]
     pub fn spawn_blocking<F, R>(function: F) -> JoinHandle<R>
     where
         F: FnOnce() -> R + Send + 'static,
         R: Send + 'static,
     {
-        spawn(async move { function() })
+        let call = Location::caller();
+        spawn(async move { may_block(call, function) })
     }
 
-    /// Calls the function. It takes no time, and must not wait for another task.
+    /// Calls the function. It takes no time, and a wait for another task ends the run undecided.
+    #[track_caller]
     pub fn block_in_place<F: FnOnce() -> R, R>(function: F) -> R {
-        function()
+        may_block(Location::caller(), function)
     }
 }

@@ -1,85 +1,222 @@
-//! What the code of a host gets from the C library and from the panic hook.
+//! What the code of a host gets from the C library, from Linux and from the panic hook.
 #![allow(unsafe_code, reason = "the C library has no safe interface")]
 #![cfg_attr(not(all(target_os = "linux", target_env = "gnu")), allow(dead_code))]
 
-#[cfg(all(target_os = "linux", target_env = "gnu"))]
-mod c_library;
+#[cfg_attr(
+    not(all(target_os = "linux", target_env = "gnu", any(target_arch = "x86_64", target_arch = "aarch64"))),
+    path = "elsewhere.rs"
+)]
+mod linux;
+mod panics;
+mod place;
 pub(crate) mod seed;
 
-use std::backtrace::Backtrace;
+pub(crate) use panics::{may_block, panic_of_server, restore_hook};
+
 use std::cell::{Cell, RefCell};
-use std::panic::{self, PanicHookInfo};
+use std::panic::Location;
+use std::path::Path;
 use std::ptr;
-use std::sync::OnceLock;
+use std::sync::{LazyLock, Once};
 use std::time::Duration;
+
+/// The variable with the most seconds of CPU time for a step.
+const STEP_LIMIT: &str = "SEAWORTHY_MAX_STEP_SECONDS";
+
+static STEP_SECONDS: LazyLock<Result<u32, String>> = LazyLock::new(|| {
+    let Some(value) = std::env::var_os(STEP_LIMIT).filter(|value| !value.is_empty()) else { return Ok(10) };
+    let seconds = value.to_str().and_then(|text| text.parse().ok()).filter(|seconds| 0 < *seconds);
+    seconds.ok_or_else(|| format!("{STEP_LIMIT}={value:?}; it must be a whole number above 0"))
+});
+
+/// How often a step may read the clock or yield its thread, per second of its limit. Unlike CPU time, this count ends a
+/// loop soon, and at the same place in each run.
+const POLLS_PER_SECOND: u64 = 1_000_000;
+
+/// The same after a refusal. A step that ends by itself leaks nothing, but a loop may wait for what was refused.
+const POLLS_AFTER_REFUSAL: u64 = 100_000;
 
 thread_local! {
     /// It has no destructor, because allocators read the clock while a thread begins and ends.
     static CURRENT: Cell<*const Environment> = const { Cell::new(ptr::null()) };
     /// Whether a host has drawn random numbers on this thread.
     static HAS_DRAWN: Cell<bool> = const { Cell::new(false) };
+    /// See [`abandoned`].
+    static ABANDONED: RefCell<Option<String>> = const { RefCell::new(None) };
 }
 
-/// The clock and the random numbers of a host, and the reasons for which it must stop.
+/// The clock and the random numbers of a host, and the reason for which it must end.
 pub(crate) struct Environment {
     pub(crate) now: Cell<Duration>,
     random: Cell<u64>,
+    machine: Box<dyn Machine>,
+    polls_left: Cell<u64>,
+    /// The call of `spawn_blocking` or `block_in_place` whose function is running.
+    blocking_call: Cell<Option<&'static Location<'static>>>,
+    ending: RefCell<Option<Ending>>,
+    _hooks: panics::KeptHooks,
+}
+
+/// What an environment asks of the rest of its host.
+pub(crate) trait Machine {
     /// Called instead of a sleep of tokio, with its length. `None` stands for no limit.
-    on_sleep: Box<dyn Fn(Option<Duration>)>,
-    /// The first thing that was refused, with its place.
-    pub(crate) refusal: RefCell<Option<String>>,
-    /// The message and the place of the first panic.
-    pub(crate) panic: RefCell<Option<String>>,
+    fn sleep(&self, _length: Option<Duration>) {}
+
+    /// Whether the simulated disk has this path.
+    fn has_file(&self, _path: &Path) -> bool {
+        false
+    }
+
+    /// Whether its kernel is in the middle of an operation.
+    fn is_in_kernel(&self) -> bool {
+        false
+    }
+}
+
+/// Why a host cannot go on. Each text has the place.
+pub(crate) enum Ending {
+    /// The server has panicked.
+    Panic(String),
+    /// The server needs what cannot be simulated. What follows, such as an exit or a panic, is not its fault.
+    Refusal(String),
+    /// This crate has panicked.
+    InternalError(String),
 }
 
 impl Environment {
-    pub(crate) fn new(seed: u64, on_sleep: impl Fn(Option<Duration>) + 'static) -> Self {
+    pub(crate) fn new(seed: u64, machine: impl Machine + 'static) -> Self {
         Self {
             now: Cell::default(),
             random: Cell::new(seed),
-            on_sleep: Box::new(on_sleep),
-            refusal: RefCell::default(),
-            panic: RefCell::default(),
+            machine: Box::new(machine),
+            polls_left: Cell::new(u64::MAX),
+            blocking_call: Cell::new(None),
+            ending: RefCell::default(),
+            _hooks: panics::KeptHooks::new(),
         }
     }
 
-    /// Calls code of the host.
+    /// Calls code of tokio, which neither waits nor loops.
     pub(crate) fn enter<T>(&self, work: impl FnOnce() -> T) -> T {
         with_current(self, work)
+    }
+
+    /// Calls code of the server. `None` if it was [`abandoned`].
+    pub(crate) fn run<T>(&self, work: impl FnOnce() -> T) -> Option<T> {
+        self.polls_left.set(u64::from(step_seconds()) * POLLS_PER_SECOND);
+        // The outer call restores the variable if the inner one never returns.
+        outside_of_host(|| linux::run(|| self.enter(work)))
+    }
+
+    /// Whether the run must end without a verdict.
+    pub(crate) fn is_excused(&self) -> bool {
+        matches!(*self.ending.borrow(), Some(Ending::Refusal(_) | Ending::InternalError(_)))
+    }
+
+    /// The ending since the last call.
+    pub(crate) fn take_ending(&self) -> Option<Ending> {
+        abandoned().map(Ending::Refusal).or_else(|| self.ending.take())
     }
 
     /// The next number of SplitMix64.
     fn draw(&self) -> u64 {
         HAS_DRAWN.set(true);
         self.random.set(self.random.get().wrapping_add(0x9e37_79b9_7f4a_7c15));
-        let mix = |word: u64, shift: u32, factor: u64| (word ^ word >> shift).wrapping_mul(factor);
-        mix(mix(mix(self.random.get(), 30, 0xbf58_476d_1ce4_e5b9), 27, 0x94d0_49bb_1331_11eb), 31, 1)
+        mix(self.random.get())
+    }
+
+    /// Without line tables, a backtrace lacks the functions that were inlined.
+    fn place(&self, backtrace: &str) -> Option<String> {
+        let call = self.blocking_call.get().map(ToString::to_string);
+        place::caller(backtrace).or_else(|| Some(place::without_registry(&call?).to_owned()))
     }
 
     fn refuse(&self, what: &str, advice: &str) {
-        self.refusal.borrow_mut().get_or_insert_with(|| {
-            let backtrace = with_current(ptr::null(), || Backtrace::force_capture().to_string());
-            let place = caller(&backtrace).map(|function| format!(" in {function}")).unwrap_or_default();
-            format!("{what}{place}; {advice}")
+        self.refuse_with(|place| describe(what, place, advice));
+    }
+
+    /// Only the first refusal counts. `text` gets its place.
+    fn refuse_with(&self, text: impl FnOnce(Option<String>) -> String) {
+        if !self.is_excused() {
+            let refusal = outside_of_host(|| text(self.place(&backtrace())));
+            self.ending.replace(Some(Ending::Refusal(refusal)));
+            self.polls_left.set(POLLS_AFTER_REFUSAL);
+        }
+        self.count_poll();
+    }
+
+    fn count_poll(&self) {
+        match self.polls_left.get().checked_sub(1) {
+            Some(left) => self.polls_left.set(left),
+            None => self.abandon(
+                "a loop that polls without `await`",
+                &format!("time passes only while all tasks wait; if the loop ends, raise {STEP_LIMIT}"),
+            ),
+        }
+    }
+
+    /// Refuses, and never returns to the code of the server.
+    fn abandon(&self, what: &str, advice: &str) {
+        outside_of_host(|| {
+            // A signal may have interrupted a change of the ending.
+            let text = match self.ending.try_borrow().as_deref() {
+                Ok(Some(Ending::Refusal(first))) => first.clone(),
+                _ => describe(what, self.place(&backtrace()), advice),
+            };
+            ABANDONED.set(Some(text));
+            linux::abandon();
         });
     }
 }
 
-/// Prepares this process for hosts. The error says why it cannot run any.
-pub(crate) fn prepare() -> Result<(), &'static str> {
-    static RESULT: OnceLock<Result<(), &str>> = OnceLock::new();
-    *RESULT.get_or_init(|| {
-        // tokio catches the panic of a task, and the place is known only here.
-        let previous = panic::take_hook();
-        panic::set_hook(Box::new(move |info| {
-            in_host(|host| _ = host.panic.borrow_mut().get_or_insert_with(|| describe(info)));
-            previous(info);
-        }));
-        cfg_select! {
-            all(target_os = "linux", target_env = "gnu") => c_library::prepare(),
-            _ => Err("this operating system; seaworthy-tokio needs Linux with glibc"),
-        }
-    })
+/// Prepares this process and this thread for hosts. The error says why they cannot run any.
+pub(crate) fn prepare() -> Result<(), String> {
+    static HOOK: Once = Once::new();
+    STEP_SECONDS.clone()?;
+    linux::prepare()?;
+    HOOK.call_once(restore_hook);
+    Ok(())
+}
+
+/// Why code of a host on this thread was left in the middle, because it would not return.
+///
+/// tokio then takes the thread to be inside that runtime forever. So no runtime may be run or dropped on it.
+pub(crate) fn abandoned() -> Option<String> {
+    ABANDONED.with_borrow(Clone::clone)
+}
+
+/// Ends the run undecided, because the host that is running has passed a limit.
+pub(crate) fn refuse_excess(bytes: u64, what: &str, variable: &str) {
+    in_host(|host| {
+        host.refuse_with(|place| {
+            let place = place.map(|place| format!(", at {place}")).unwrap_or_default();
+            format!("more than {} MiB {what} (raise {variable}){place}", bytes >> 20)
+        });
+    });
+}
+
+fn step_seconds() -> u32 {
+    *STEP_SECONDS.as_ref().expect("`prepare` has checked it")
+}
+
+fn describe(what: &str, place: Option<String>, advice: &str) -> String {
+    format!("{what}{}; {advice}", place.map(|place| format!(" in {place}")).unwrap_or_default())
+}
+
+fn backtrace() -> String {
+    // The names are read from files, and a C library blocks all signals while it starts a thread.
+    linux::unblock_signals();
+    outside_of_host(|| std::backtrace::Backtrace::force_capture().to_string())
+}
+
+/// The output function of SplitMix64.
+fn mix(word: u64) -> u64 {
+    let round = |word: u64, shift: u32, factor: u64| (word ^ word >> shift).wrapping_mul(factor);
+    round(round(round(word, 30, 0xbf58_476d_1ce4_e5b9), 27, 0x94d0_49bb_1331_11eb), 31, 1)
+}
+
+fn outside_of_host<T>(work: impl FnOnce() -> T) -> T {
+    with_current(ptr::null(), work)
 }
 
 fn with_current<T>(environment: *const Environment, work: impl FnOnce() -> T) -> T {
@@ -97,32 +234,4 @@ fn with_current<T>(environment: *const Environment, work: impl FnOnce() -> T) ->
 fn in_host<T>(work: impl FnOnce(&Environment) -> T) -> Option<T> {
     // SAFETY: The pointer is set only during `enter`, which borrows the environment.
     unsafe { CURRENT.get().as_ref() }.map(work)
-}
-
-fn describe(panic: &PanicHookInfo<'_>) -> String {
-    let location = panic.location().map(ToString::to_string).unwrap_or_default();
-    let message = panic.payload_as_str().unwrap_or("a panic without a message");
-    format!("it panicked at {}: {message}", without_registry(&location))
-}
-
-/// The path of a downloaded crate differs between machines up to its name.
-fn without_registry(path: &str) -> &str {
-    let in_crate = path.split_once("/registry/src/").and_then(|(_, rest)| rest.split_once('/'));
-    in_crate.map_or(path, |(_, rest)| rest)
-}
-
-/// The innermost function in a backtrace that belongs to the server or its libraries, with its line if that is known.
-fn caller(backtrace: &str) -> Option<String> {
-    const RUNTIME: [&str; 7] = ["std", "core", "alloc", "tokio", "mio", "socket2", "seaworthy_tokio"];
-    let mut lines = backtrace.lines().map(str::trim);
-    let function = lines.find_map(|line| {
-        let (_, function) = line.split_once(": ").filter(|_| !line.starts_with("at "))?;
-        let (start, _) = function.split_once("::")?;
-        // In `<T as std::Trait>::method`, it is the last word.
-        let library = start.rsplit(['<', '&', ' ', '(']).next()?;
-        (!RUNTIME.contains(&library)).then_some((library, function))
-    });
-    let (_, function) = function.filter(|(library, _)| *library != "seaworthy_sim")?;
-    let place = lines.next().and_then(|line| line.strip_prefix("at "));
-    Some(place.map_or(function.to_owned(), |place| format!("{function} ({})", without_registry(place))))
 }

@@ -1,26 +1,28 @@
-//! Seeds the random choices of tokio, such as the branch of a `select!`.
+//! Seeds the generators that libraries would seed from a counter of the process: those of tokio, `futures` and `fastrand`.
 //!
-//! tokio offers that only with `--cfg tokio_unstable`, which a library cannot set, and which `cargo fuzz` drops. By itself,
-//! it hashes a counter of the process with the keys of a new hash map. We choose those keys, so we can compute that seed,
-//! find the bytes of a `Builder` that hold it, and overwrite them. If tokio changes this, none are found, and no host starts.
+//! Only `fastrand` has a function for that. tokio has one with `--cfg tokio_unstable`, which a library cannot set, and which
+//! `cargo fuzz` drops. `futures` has none. So we find the integers that hold their state, and overwrite them:
+//! - We search a [copy that Linux has made](memory::copy), so no Rust code reads padding or other uninitialized bytes.
+//! - We write only to integers, for which any value is valid, and while no reference to them exists.
+//! - A place counts only if it has the 64 bits that we have computed for it. If a library changes its method, none is found,
+//!   and nothing is written. No interface promises these methods, and that cannot be helped here.
 
-use super::{Environment, HAS_DRAWN};
+use super::linux::memory;
+use super::{Environment, HAS_DRAWN, Machine, mix};
+use futures_util::FutureExt;
+use futures_util::future::ready;
 use std::hash::{BuildHasher, RandomState};
-use std::hint::black_box;
-use std::sync::OnceLock;
+use std::sync::LazyLock;
 use std::thread;
 use tokio::runtime::Builder;
-
-const WORDS: usize = size_of::<Builder>() / size_of::<u32>();
 
 /// The most runtimes and threads that may have drawn a seed before the first host starts.
 const COUNTER_MAX: u32 = 1 << 20;
 
 /// The builder of a runtime with one thread. The error says why its choices could not repeat.
 pub(crate) fn builder(host: &Environment) -> Result<Builder, &'static str> {
-    static POSITIONS: OnceLock<Vec<usize>> = OnceLock::new();
-    let positions = POSITIONS.get_or_init(find_positions);
-    if positions.is_empty() {
+    static POSITIONS: LazyLock<Vec<usize>> = LazyLock::new(|| positions_in_builder().unwrap_or_default());
+    if POSITIONS.is_empty() {
         return Err("the random choices of this version of tokio; run `cargo update tokio --precise 1.54.1`");
     }
     // The first hash map of a thread draws the keys of all later ones.
@@ -30,31 +32,74 @@ pub(crate) fn builder(host: &Environment) -> Result<Builder, &'static str> {
     }
     // tokio's generator must not begin with zero.
     let seed = [host.draw() as u32 | 1, host.draw() as u32 | 1];
-    for position in positions {
+    for position in &*POSITIONS {
         // SAFETY: In each builder, these bytes are the two integers of the seed, or a stale copy of them in unused space.
         unsafe { (&raw mut builder).cast::<u32>().add(*position).cast::<[u32; 2]>().write(seed) };
     }
     Ok(builder)
 }
 
+/// Seeds the generators that `fastrand` and `futures` keep for this thread.
+pub(crate) fn thread_generators(seed: u64) {
+    static POSITION: LazyLock<Option<usize>> = LazyLock::new(position_in_thread_locals);
+    // It is unrelated to what the host draws.
+    let seed = mix(!seed);
+    fastrand::seed(seed);
+    // Without the position, only a server that uses `futures::select!` fails to repeat, so the others may run.
+    if let (Some(position), Some((start, _))) = (*POSITION, memory::thread_locals()) {
+        // The first draw of a thread would overwrite the state.
+        draw_in_futures();
+        // SAFETY: In each thread, these bytes are the generator's `Cell` of an integer. It must not be zero.
+        unsafe { start.add(position).cast::<u64>().write_volatile(seed | 1) };
+    }
+}
+
 /// The positions of the words in a builder at which the two halves of its seed begin.
-fn find_positions() -> Vec<usize> {
+///
+/// tokio hashes its counter with the keys of a new hash map. We choose those keys, so we can compute the seed.
+fn positions_in_builder() -> Option<Vec<usize>> {
     let keys = with_fixed_keys(RandomState::new);
-    let words = with_fixed_keys(|| {
-        let mut builder = Builder::new_current_thread();
-        // SAFETY: The builder is so large. After `black_box`, the compiler must assume that its padding has been written.
-        unsafe { black_box(&raw mut builder).cast::<[u32; WORDS]>().read_volatile() }
-    });
+    let bytes = with_fixed_keys(|| {
+        let builder = Builder::new_current_thread();
+        memory::copy((&raw const builder).cast(), size_of::<Builder>())
+    })?;
+    let words = Vec::from_iter(bytes.as_chunks().0.iter().copied().map(u32::from_ne_bytes));
     let positions = |counter: u32| {
         let seed = keys.hash_one(counter);
         let (high, low) = ((seed >> 32) as u32, seed as u32);
         let is_seed = |at: &usize| [[high, low], [low, high]].contains(&[words[*at], words[at + 1]]);
-        Vec::from_iter((0..WORDS - 1).filter(is_seed))
+        Vec::from_iter((0..words.len() - 1).filter(is_seed))
     };
-    (0..COUNTER_MAX).map(positions).find(|found| !found.is_empty()).unwrap_or_default()
+    (0..COUNTER_MAX).map(positions).find(|found| !found.is_empty())
 }
 
 /// Calls `work` on a new thread, whose first hash map gets the same keys each time.
 fn with_fixed_keys<T: Send + 'static>(work: fn() -> T) -> T {
-    thread::spawn(move || Environment::new(0, |_| ()).enter(work)).join().expect("it does not panic")
+    struct NoMachine;
+    impl Machine for NoMachine {}
+    thread::spawn(move || Environment::new(0, NoMachine).enter(work)).join().expect("it does not panic")
+}
+
+/// The position of the bytes that take one step of xorshift* when `futures` draws a number.
+fn position_in_thread_locals() -> Option<usize> {
+    let (start, length) = memory::thread_locals()?;
+    let [before, after] = [(); 2].map(|()| {
+        draw_in_futures();
+        let bytes = memory::copy(start, length)?;
+        Some(Vec::from_iter(bytes.as_chunks().0.iter().copied().map(u64::from_ne_bytes)))
+    });
+    let is_step = |(mut state, next): (u64, u64)| {
+        state ^= state >> 12;
+        state ^= state << 25;
+        state != 0 && state ^ state >> 27 == next
+    };
+    before?.into_iter().zip(after?).position(is_step).map(|word| word * size_of::<u64>())
+}
+
+#[inline(never)]
+fn draw_in_futures() {
+    let choice = async {
+        futures_util::select! { () = ready(()) => 0, () = ready(()) => 1 }
+    };
+    std::hint::black_box(choice.now_or_never());
 }

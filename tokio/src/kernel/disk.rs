@@ -1,7 +1,9 @@
 //! The kernel's copy of the files, and the operations on an open one.
 
+use super::calls::DATA_LIMIT;
 use super::content::{BLOCK, Content};
 use super::{Event, Kernel, fail};
+use crate::environment::refuse_excess;
 use seaworthy_sim::host::{Call, FileKind, HostStart, StoredFile};
 use std::collections::BTreeMap;
 use std::io;
@@ -9,12 +11,15 @@ use std::io;
 /// The largest file of ext4.
 const FILE_MAX: u64 = 1 << 44;
 
+#[derive(Default)]
 pub(super) struct Disk {
     pub(super) files: BTreeMap<u64, Inode>,
     pub(super) next_file: u64,
     pub(super) is_full: bool,
     total_blocks: u64,
     used_blocks: u64,
+    /// The simulator's limit on the bytes in the used blocks.
+    max_data: u64,
     /// Whether each sync that has ended has failed, until its task takes the result.
     sync_results: BTreeMap<u64, bool>,
 }
@@ -49,6 +54,7 @@ impl Disk {
             next_file: start.next_file,
             is_full: start.is_full,
             total_blocks: start.disk_size / BLOCK as u64,
+            max_data: start.max_data,
             sync_results: BTreeMap::new(),
         }
     }
@@ -102,7 +108,12 @@ impl Kernel {
             return fail(libc::EFBIG);
         }
         let free_blocks = self.disk.free_blocks();
-        let count = self.disk.change(file, |content| content.write(*offset, data, free_blocks));
+        let allowed_blocks = (self.disk.max_data / BLOCK as u64).saturating_sub(self.disk.used_blocks);
+        let count =
+            self.disk.change(file, |content| content.write(*offset, data, free_blocks.min(allowed_blocks)));
+        if count < data.len() && allowed_blocks < free_blocks {
+            refuse_excess(self.disk.max_data, "in its files", DATA_LIMIT);
+        }
         if 0 < count {
             self.calls.push(Call::Write { file, offset: *offset, data: data[..count].to_vec() });
         }

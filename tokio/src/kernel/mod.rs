@@ -9,14 +9,16 @@ mod datagrams;
 pub(crate) mod disk;
 mod names;
 mod content;
+mod calls;
 
+use calls::Calls;
 use datagrams::Mailbox;
 use disk::Disk;
 use listeners::Listener;
-use seaworthy_sim::host::{Call, HostEvent, HostId, HostStart};
+use seaworthy_sim::host::{HostEvent, HostId, HostStart};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, TryLockError};
 use std::task::{Context, Poll, Waker, ready};
 use std::{fmt, io};
 use streams::Stream;
@@ -28,8 +30,7 @@ thread_local! {
 pub(crate) struct Kernel {
     pub(crate) id: HostId,
     pub(crate) nodes: Vec<HostId>,
-    /// For the simulator, in order.
-    pub(crate) calls: Vec<Call>,
+    pub(crate) calls: Calls,
     waiting: BTreeMap<Event, Vec<Waker>>,
     /// The tasks whose events have happened since tokio has last looked.
     woken: Vec<Waker>,
@@ -55,11 +56,12 @@ pub(crate) enum Event {
 pub(crate) struct SharedKernel(Arc<Mutex<Kernel>>);
 
 impl SharedKernel {
+    /// Its disk must be [mounted](Kernel::mount) next.
     pub(crate) fn new(start: &HostStart, nodes: Vec<HostId>) -> Self {
-        let mut kernel = Kernel {
+        let kernel = Kernel {
             id: start.id,
             nodes,
-            calls: Vec::new(),
+            calls: Calls::new(start),
             waiting: BTreeMap::new(),
             woken: Vec::new(),
             last_number: 1,
@@ -67,11 +69,8 @@ impl SharedKernel {
             streams: BTreeMap::new(),
             listeners: BTreeMap::new(),
             mailboxes: BTreeMap::new(),
-            disk: Disk::new(start),
+            disk: Disk::default(),
         };
-        if start.is_blank {
-            kernel.install_directories();
-        }
         Self(Arc::new(Mutex::new(kernel)))
     }
 
@@ -96,6 +95,15 @@ impl SharedKernel {
 
     pub(crate) fn lock(&self) -> MutexGuard<'_, Kernel> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// `None` during an operation.
+    pub(crate) fn lock_if_free(&self) -> Option<MutexGuard<'_, Kernel>> {
+        match self.0.try_lock() {
+            Ok(kernel) => Some(kernel),
+            Err(TryLockError::Poisoned(error)) => Some(error.into_inner()),
+            Err(TryLockError::WouldBlock) => None,
+        }
     }
 
     /// Tries an operation, and wakes the task at `event` if it must wait.
@@ -148,6 +156,13 @@ impl fmt::Debug for SharedKernel {
 }
 
 impl Kernel {
+    pub(crate) fn mount(&mut self, start: &HostStart) {
+        self.disk = Disk::new(start);
+        if start.is_blank {
+            self.install_directories();
+        }
+    }
+
     /// Handles an event of a socket or of the disk.
     pub(crate) fn handle(&mut self, event: HostEvent) {
         match event {

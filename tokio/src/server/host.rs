@@ -134,7 +134,7 @@ impl io::Write for Log {
     fn write(&mut self, text: &[u8]) -> io::Result<usize> {
         let Ok(kernel) = SharedKernel::current() else { return io::stderr().write(text) };
         let lines = String::from_utf8_lossy(text);
-        kernel.lock().calls.extend(lines.lines().map(|line| Call::Print { line: line.to_owned() }));
+        lines.lines().for_each(|line| kernel.lock().calls.push(Call::Print { line: line.to_owned() }));
         Ok(text.len())
     }
 

@@ -85,7 +85,9 @@ pub trait Server: Default + 'static {
     /// Carries out an [operator command](ServerDesign::operator_command) at `node`, on the operator's host. An error goes
     /// to the trace.
     async fn operate(&self, _operator: &Host, _node: Node, command: &str) -> Result<(), Error> {
-        panic!("the operator command {command:?} needs `Server::operate`")
+        crate::environment::panic_of_server(format!(
+            "the operator command {command:?} needs `Server::operate`"
+        ))
     }
 
     /// Its timeouts, by which faults and the limits for progress scale, and its numbers of nodes.

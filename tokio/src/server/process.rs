@@ -2,11 +2,13 @@
 
 use super::host::{Host, Node, Shared, Statements};
 use super::{Failure, Server, with_causes};
+use crate::environment::{self, Ending};
 use crate::event_loop::EventLoop;
 use crate::kernel::SharedKernel;
 use seaworthy_sim::host::{Call, HostEvent, HostId};
 use seaworthy_sim::prelude::*;
 use seaworthy_sim::replica::ReplyOf;
+use seaworthy_sim::sweep::catch_panic;
 use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -37,7 +39,7 @@ impl<S: Server> Process<S> {
     /// often than a replay, and each new map changes the order of all later ones.
     pub fn inspect<T>(&self, look: impl FnOnce(&S) -> T) -> T {
         let Running { event_loop, server } = self.running.as_ref().expect("the run has not ended");
-        event_loop.enter(|| look(server))
+        event_loop.enter(|| look(server)).expect("the function that `inspect` calls must not wait or fail")
     }
 
     /// Takes a step, which `begin` opens.
@@ -46,19 +48,32 @@ impl<S: Server> Process<S> {
         let next_timer = event_loop.step(Duration::from_nanos(now.0), || begin(server, &self.host));
         let next_timer = next_timer.and_then(|time| u64::try_from(time.as_nanos()).ok());
         self.deadline = next_timer.map_or(Instant::NEVER, Instant);
-        if self.host.node().0.node().is_some() {
+        if self.host.node().0.node().is_some() && environment::abandoned().is_none() {
             // Also if the run is not recorded, so that it makes the same hash maps.
-            (self.leads, self.state_text) = event_loop.enter(|| (server.leads(), server.state_text()));
+            (self.leads, self.state_text) =
+                event_loop.enter(|| (server.leads(), server.state_text())).unwrap_or_default();
         }
-        let Statements { marks, facts } = std::mem::take(&mut *self.host.statements());
-        marks.into_iter().for_each(|name| effects.mark(name));
-        facts.into_iter().for_each(|(key, value)| effects.fact(key, format_args!("{value}")));
-        effects.replies.append(&mut self.replies.borrow_mut());
-        let (refusal, panic) = event_loop.take_failures();
-        // What follows from a refusal, such as an exit or a panic, is not the fault of the server.
-        refusal.into_iter().for_each(|text| effects.call(Call::Unsupported { text }));
-        self.host.0.kernel.lock().calls.drain(..).for_each(|call| effects.call(call));
-        panic.into_iter().for_each(|text| effects.call(Call::Exit { text }));
+        let ending = event_loop.take_ending();
+        if let None | Some(Ending::Panic(_)) = ending {
+            let Statements { marks, facts } = std::mem::take(&mut *self.host.statements());
+            marks.into_iter().for_each(|name| effects.mark(name));
+            facts.into_iter().for_each(|(key, value)| effects.fact(key, format_args!("{value}")));
+            effects.replies.append(&mut self.replies.borrow_mut());
+            self.host.0.kernel.lock().calls.take().for_each(|call| effects.call(call));
+        }
+        ending.into_iter().for_each(|ending| effects.call(last_call(ending)));
+    }
+}
+
+impl<S: Server> Running<S> {
+    fn new(kernel: SharedKernel, seed: u64, now: Instant) -> Result<Self, Ending> {
+        let event_loop = catch_panic(|| EventLoop::new(kernel, seed, Duration::from_nanos(now.0)))
+            .map_err(|panic| Ending::InternalError(panic.to_string()))?
+            .map_err(Ending::Refusal)?;
+        match event_loop.enter(|| Rc::new(S::default())) {
+            Some(server) => Ok(Self { event_loop, server }),
+            None => Err(event_loop.take_ending().expect("code that does not return has an ending")),
+        }
     }
 }
 
@@ -97,9 +112,10 @@ impl<S: Server> Replica for Process<S> {
             signal: Default::default(),
             statements: Default::default(),
         }));
-        let running = EventLoop::new(kernel, boot.config.seed, Duration::from_nanos(now.0))
-            .map(|event_loop| Running { server: Rc::new(event_loop.enter(S::default)), event_loop })
-            .map_err(|text| effects.call(Call::Unsupported { text }))
+        let running = catch_panic(|| kernel.lock().mount(start))
+            .map_err(|panic| Ending::InternalError(panic.to_string()))
+            .and_then(|()| Running::new(kernel, boot.config.seed, now))
+            .map_err(|ending| effects.call(last_call(ending)))
             .ok();
         let (replies, deadline) = (Rc::default(), Instant::NEVER);
         let mut process = Self { running, host, replies, deadline, leads: false, state_text: None };
@@ -108,6 +124,8 @@ impl<S: Server> Replica for Process<S> {
                 spawn_local(main(Rc::clone(server), host.clone()));
             }
         });
+        // Most servers set their panic hook at once.
+        environment::restore_hook();
         process
     }
 
@@ -177,9 +195,19 @@ impl<S: Server> Replica for Process<S> {
 impl<S: Server> Drop for Process<S> {
     /// The destructors of the server may need its runtime and its clock.
     fn drop(&mut self) {
-        if let Some(Running { event_loop, server }) = self.running.take() {
-            event_loop.enter(|| drop(server));
+        match self.running.take() {
+            Some(Running { server, .. }) if environment::abandoned().is_some() => std::mem::forget(server),
+            Some(Running { event_loop, server }) => _ = event_loop.enter(|| drop(server)),
+            None => {}
         }
+    }
+}
+
+fn last_call(ending: Ending) -> Call {
+    match ending {
+        Ending::Panic(text) => Call::Exit { text },
+        Ending::Refusal(text) => Call::Unsupported { text },
+        Ending::InternalError(text) => Call::InternalError { text },
     }
 }
 

@@ -32,8 +32,10 @@ fn tonic_streams_between_hosts() {
 }
 
 #[test]
-fn the_bug_of_the_starter_is_found() {
-    Sweep::random().system(starter::system()).assert_violates(Property::Linearizability);
+fn the_search_in_the_test_of_the_starter_finds_its_bug() {
+    let test = include_str!("../../../sim/included/template/server.rs");
+    assert!(test.contains("\n    Sweep::random().system(system()).seeds(0..1).assert_holds();"), "{test}");
+    Sweep::random().system(starter::system()).seeds(0..1).assert_violates(Property::Linearizability);
 }
 
 #[test]

@@ -1,8 +1,24 @@
 //! Programs on simulated hosts. Each is a "bug" of one server, because each server compiles the simulator's world again.
 
+/// Defines a program for each attempt, and `CAUSES`: their names, each with the cause for which its run is undecided.
+macro_rules! undecided {
+    ($($name:ident: $attempt:expr => $cause:expr,)*) => {
+        $(
+            pub(crate) async fn $name(_: &Host) -> Result<Transcript, Error> {
+                Ok(vec![format!("{:?}", $attempt)])
+            }
+        )*
+
+        const CAUSES: &[(&str, &str)] = &[$((stringify!($name), $cause)),*];
+    };
+}
+
 mod like_tokio;
 mod runtime;
 mod guards;
+mod hooks;
+mod waiting;
+mod limits;
 mod libraries;
 mod documentation;
 #[path = "../../starter/lib.rs"]
@@ -35,9 +51,18 @@ programs! {
     like_tokio::random_files, like_tokio::tcp_on_loopback, like_tokio::tcp_between_hosts, like_tokio::udp_on_loopback,
     like_tokio::files_across_a_crash, like_tokio::small_disk,
     runtime::random_choices, runtime::long_sleep, runtime::busy_wait, runtime::panicking_task, runtime::failing_start,
-    runtime::graceful_stop,
+    runtime::graceful_stop, runtime::cores, runtime::shared_counter, runtime::panic_in_first_run,
     guards::std_socket, guards::tokio_socket, guards::std_lookup, guards::std_thread, guards::tokio_file,
-    guards::std_file, guards::std_sleep, guards::subprocess,
+    guards::std_file, guards::std_sleep, guards::subprocess, guards::c_open, guards::c_openat, guards::c_stat,
+    guards::c_syscall, guards::direct_open, guards::direct_statx, guards::path_exists, guards::std_read, guards::std_list,
+    guards::std_directory, guards::relative_path, guards::indirect_path, guards::simulated_file, guards::unknown_call,
+    guards::real_input,
+    hooks::silent_hook, hooks::exiting_hook, hooks::late_hook, hooks::default_hook, hooks::chained_hook,
+    hooks::unchained_hook, hooks::hook_with_a_channel, hooks::confused_kernel,
+    waiting::blocking_recv, waiting::block_on, waiting::std_channel, waiting::std_channel_with_timeout,
+    waiting::condition_variable, waiting::condition_variable_with_timeout, waiting::clock_loop, waiting::sleeping_loop,
+    waiting::endless_loop, waiting::block_on_in_a_task,
+    limits::growing_file, limits::rewritten_file, limits::flood_of_lines, limits::huge_hole,
     libraries::health_check,
 }
 
@@ -84,6 +109,32 @@ fn scenario(program: &str, timeline: &str) -> String {
 fn run(program: &str, seed: u64) -> RunReport {
     let simulator = System::<Process<Programs>>::new().simulator();
     simulator.run(&simulator.system().parse("test", &scenario(program, "")).unwrap().0, seed)
+}
+
+/// Returns the report as text. Its place must be the program, or a line of these tests.
+#[track_caller]
+fn assert_undecided(program: &str, cause: &str) -> String {
+    let report = run(program, 0);
+    let text = format!("{report:?}");
+    assert_eq!(report.verdict, Verdict::Cutoff, "{program}: {text}");
+    assert!(text.contains(&format!("needs what cannot be simulated: {cause}")), "{program}: {text}");
+    assert!(text.contains(&format!("::{program}")) || text.contains("tests/hosts/"), "{program}: {text}");
+    text
+}
+
+/// Runs the current test in a new process with these variables, and calls `body` only there.
+fn in_own_process(variables: &[(&str, &str)], body: impl FnOnce()) {
+    const IS_CHILD: &str = "TEST_IN_OWN_PROCESS";
+    if std::env::var_os(IS_CHILD).is_some() {
+        return body();
+    }
+    let mut command = std::process::Command::new(std::env::current_exe().unwrap());
+    command.args(["--exact", std::thread::current().name().unwrap()]);
+    let out = tempfile::tempdir().unwrap();
+    command.envs(variables.iter().copied()).env(IS_CHILD, "1").env("SEAWORTHY_OUT", out.path());
+    let output = command.output().unwrap();
+    let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+    assert!(output.status.success() && text.contains("1 passed"), "{}\n{text}", output.status);
 }
 
 fn take_transcripts(program: &'static str) -> [Transcript; 2] {

@@ -1,0 +1,182 @@
+//! A thread that ends the steps which do not return: those that compute for too long, and those that wait for a task.
+//!
+//! A thread may also wait for a lock that another run holds, such as that of a `static`. So a wait counts only while no
+//! other run is in the middle of a long step. Neither limit counts the time in which a thread waits for a core.
+
+use super::registers::instruction;
+use crate::environment::{STEP_LIMIT, in_host, step_seconds};
+use libc::{c_int, c_long, c_void, clockid_t, pid_t, siginfo_t};
+use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering::SeqCst};
+use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::time::Duration;
+use std::{fs, io, mem, thread};
+
+/// Debuggers pass it on without a stop.
+pub(super) const SIGNAL: c_int = libc::SIGVTALRM;
+
+/// A wait may last for one tick per second of the limit for steps, and at least for [`WAITS_MIN`] ticks.
+const TICK: Duration = Duration::from_millis(100);
+const WAITS_MIN: u32 = 10;
+
+/// So many signals try to find a busy thread outside of the C library, where it may hold the lock of the allocator.
+const SIGNALS_MAX: u32 = 1_000;
+
+static WATCHED: Mutex<Vec<Watch>> = Mutex::new(Vec::new());
+
+thread_local! {
+    static THIS_THREAD: Arc<RunThread> = RunThread::register();
+}
+
+/// What the thread of a run shares with the watchdog.
+#[derive(Default)]
+struct RunThread {
+    id: pid_t,
+    cpu_clock: clockid_t,
+    /// Counts the beginnings and the ends of steps, so it is odd during one.
+    step: AtomicU64,
+    /// The step that must end.
+    overdue: AtomicU64,
+    is_waiting: AtomicBool,
+    signals: AtomicU32,
+}
+
+/// What the watchdog has seen of a thread.
+#[derive(Default)]
+struct Watch {
+    thread: Weak<RunThread>,
+    step: u64,
+    /// Its CPU time when that step was first seen, and at the last tick.
+    first_cpu_time: Duration,
+    cpu_time: Duration,
+    /// Whether it has been in that step since the last tick, and does not wait.
+    is_busy: bool,
+    /// The number of ticks for which it has waited.
+    waits: u32,
+}
+
+/// The watchdog watches this thread while the value lives.
+pub(super) struct Step(());
+
+impl Step {
+    pub(super) fn begin() -> Self {
+        THIS_THREAD.with(|thread| thread.step.fetch_add(1, SeqCst));
+        Self(())
+    }
+}
+
+impl Drop for Step {
+    fn drop(&mut self) {
+        THIS_THREAD.with(|thread| thread.step.fetch_add(1, SeqCst));
+    }
+}
+
+pub(super) fn start() -> io::Result<()> {
+    let watch = || {
+        loop {
+            thread::sleep(TICK);
+            overdue_threads().iter().for_each(|thread| thread.interrupt());
+        }
+    };
+    thread::Builder::new().name("seaworthy-watchdog".to_owned()).spawn(watch).map(drop)
+}
+
+pub(super) unsafe extern "C" fn on_signal(_: c_int, _: *mut siginfo_t, context: *mut c_void) {
+    unsafe extern "C" {
+        // The linker puts them around the code of the program, without its shared libraries.
+        static __executable_start: u8;
+        static etext: u8;
+    }
+    let program = (&raw const __executable_start).addr()..(&raw const etext).addr();
+    // SAFETY: Linux passes a valid context.
+    let is_in_program = program.contains(&instruction(unsafe { &*context.cast() }));
+    in_host(|host| {
+        THIS_THREAD.with(|thread| {
+            if !thread.is_overdue() {
+            } else if thread.is_waiting.load(SeqCst) {
+                host.abandon(
+                    "a wait that blocks the thread",
+                    "all tasks share one thread, so use tokio::sync",
+                );
+            } else if is_in_program || SIGNALS_MAX < thread.signals.fetch_add(1, SeqCst) {
+                let what = format!("more than {} s of CPU time at one instant", step_seconds());
+                host.abandon(&what, &format!("if that work ends, raise {STEP_LIMIT}"));
+            }
+        });
+    });
+}
+
+fn overdue_threads() -> Vec<Arc<RunThread>> {
+    let mut watches = WATCHED.lock().unwrap_or_else(PoisonError::into_inner);
+    watches.retain_mut(|watch| watch.thread.upgrade().map(|thread| watch.update(&thread)).is_some());
+    if watches.iter().any(|watch| watch.is_busy) {
+        watches.iter_mut().for_each(|watch| watch.waits = 0);
+    }
+    let overdue = watches.iter().filter_map(|watch| {
+        let is_waiting = step_seconds().max(WAITS_MIN) <= watch.waits;
+        let is_slow =
+            u64::from(step_seconds()) <= watch.cpu_time.saturating_sub(watch.first_cpu_time).as_secs();
+        let thread = watch.thread.upgrade().filter(|_| is_waiting || is_slow)?;
+        thread.is_waiting.store(is_waiting, SeqCst);
+        thread.overdue.store(watch.step, SeqCst);
+        Some(thread)
+    });
+    overdue.collect()
+}
+
+impl Watch {
+    fn update(&mut self, thread: &RunThread) {
+        let (step, cpu_time) = (thread.step.load(SeqCst), thread.cpu_time());
+        if step != self.step || step.is_multiple_of(2) {
+            (self.step, self.first_cpu_time, self.is_busy, self.waits) = (step, cpu_time, false, 0);
+        } else {
+            self.is_busy = cpu_time != self.cpu_time || !thread.is_blocked();
+            self.waits += 1;
+        }
+        self.cpu_time = cpu_time;
+    }
+}
+
+impl RunThread {
+    fn register() -> Arc<Self> {
+        let mut cpu_clock = 0;
+        // SAFETY: The calls only write to the variable.
+        let id = unsafe {
+            libc::pthread_getcpuclockid(libc::pthread_self(), &raw mut cpu_clock);
+            libc::syscall(libc::SYS_gettid) as pid_t
+        };
+        let thread = Arc::new(Self { id, cpu_clock, ..Self::default() });
+        let watch = Watch { thread: Arc::downgrade(&thread), ..Watch::default() };
+        WATCHED.lock().unwrap_or_else(PoisonError::into_inner).push(watch);
+        thread
+    }
+
+    /// Zero if the thread has ended.
+    fn cpu_time(&self) -> Duration {
+        // SAFETY: Zeros are a valid time, and the call only writes to it.
+        let time = unsafe {
+            let mut time = mem::zeroed();
+            libc::clock_gettime(self.cpu_clock, &raw mut time);
+            time
+        };
+        Duration::new(time.tv_sec as u64, time.tv_nsec as u32)
+    }
+
+    /// Whether it is in a system call. A write does not count: it waits for the reader of our output.
+    fn is_blocked(&self) -> bool {
+        let state = fs::read_to_string(format!("/proc/self/task/{}/syscall", self.id)).unwrap_or_default();
+        let number = state.split(' ').next().and_then(|word| word.parse::<c_long>().ok());
+        number.is_some_and(|number| 0 <= number && ![libc::SYS_write, libc::SYS_writev].contains(&number))
+    }
+
+    fn is_overdue(&self) -> bool {
+        self.overdue.load(SeqCst) == self.step.load(SeqCst)
+    }
+
+    fn interrupt(&self) {
+        for _ in (0..=SIGNALS_MAX).take_while(|_| self.is_overdue()) {
+            // SAFETY: The handler of the signal ignores it unless its thread is overdue.
+            unsafe { libc::syscall(libc::SYS_tgkill, libc::getpid(), self.id, SIGNAL) };
+            thread::sleep(Duration::from_millis(1));
+        }
+    }
+}
