@@ -281,7 +281,7 @@ fn a_mistake_is_reported_with_its_place_and_a_correction() {
           INFO jepsen.util - 3 :invoke :write [1«»
         2:1: this line is not an operation [write a process, a type, an operation and a value, such as `3 :invoke :write 7`]
           «3» ok :read nil
-        2:12: only some events have a time [write the time of all events, or of none: then the order of the lines counts]
+        2:12: only some events have a time [write the time of all events, or order them by their lines with `--order lines`]
           1,ok,read,5«»
         2:13: the operation ends before it starts [take all times from one clock that never goes back; --unit NAME=ms gives the unit of a field, and --column duration=NAME says that it has the time since the start]
           1,ok,read,5,«11»

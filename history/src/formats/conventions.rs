@@ -1,9 +1,11 @@
 //! Applies the conventions that all formats share, and notes which of them a file makes use of.
 
-use super::event::{Event, EventKind, Function, Visit};
+use super::event::{Event, EventKind, Function, Process, Visit};
 use super::jepsen_signs::JepsenSigns;
 use super::mistake::Mistake;
+use super::model_commands::no_flag;
 use super::names::Names;
+use super::origins::Origins;
 use super::parsed_value::Data;
 use super::role::Role;
 use super::unit::{Unit, same_date};
@@ -35,6 +37,8 @@ pub(crate) struct Observed {
     pub(crate) has_latin_1: bool,
     /// The time of the last event that had one.
     pub(crate) last_time: Option<u64>,
+    /// The earliest and the latest time.
+    pub(crate) times: Option<(u64, u64)>,
     /// Whether an event had the same time as the one before it.
     pub(crate) has_equal_times: bool,
     /// Whether an event had an earlier time than the one before it.
@@ -67,6 +71,8 @@ pub(crate) enum Doubt {
     NilWord(String),
     /// The fields of the starts and of the ends may have these units.
     Units([(String, Unit); 2]),
+    /// This field has something else than a time, so the lines order the events.
+    NoTime(String),
     /// This field may have an answer or a condition that the model lacks.
     Unchecked { field: String, function: Function },
 }
@@ -82,6 +88,8 @@ pub(super) struct Sample {
     has_other_than_pairs: bool,
     locks_have_owners: bool,
     lacks_times: bool,
+    /// Whether a start or an answer has a time such as -1, which says that it has none.
+    pub(super) has_unset_times: bool,
     last_time: Option<u64>,
     has_unsorted_times: bool,
 }
@@ -89,8 +97,10 @@ pub(super) struct Sample {
 impl Sample {
     pub(super) fn add(&mut self, event: &Event<'_>) {
         self.has_appends |= event.function == Function::Append;
-        self.lacks_times |= event.time.is_none();
-        self.has_unsorted_times |= event.time < std::mem::replace(&mut self.last_time, event.time);
+        match event.time {
+            Some(time) => self.has_unsorted_times |= Some(time) < self.last_time.replace(time),
+            None => self.lacks_times |= !event.kind.is_without_answer(),
+        }
         if event.kind != EventKind::Invoke {
             return;
         }
@@ -131,12 +141,19 @@ pub(crate) struct Conventions {
     locks_have_owners: bool,
     pub(super) writes_nil: bool,
     pub(super) observed: Observed,
+    /// `None` unless several files are joined.
+    pub(crate) origins: Option<Origins>,
 }
 
 impl Conventions {
     pub(super) fn new(format: Format, options: &ReadOptions, sample: Sample) -> Self {
         let is_of_jepsen = sample.jepsen.is_evident(format);
-        let needs_times = sample.has_unsorted_times && !sample.lacks_times;
+        let uses_times = match format {
+            _ if is_of_jepsen => false,
+            _ if sample.has_unset_times => sample.has_unsorted_times,
+            Format::Edn => sample.has_unsorted_times && !sample.lacks_times,
+            _ => true,
+        };
         let are_pairs_keys = !(sample.writes_lists && sample.has_other_than_pairs);
         Self {
             are_pairs_keys,
@@ -144,12 +161,13 @@ impl Conventions {
             may_nil_be_unknown: options
                 .is_nil_unknown
                 .unwrap_or(matches!(format, Format::Edn | Format::JepsenLog)),
-            uses_times: options.uses_times.unwrap_or(!is_of_jepsen && (format != Format::Edn || needs_times)),
+            uses_times: options.uses_times.unwrap_or(uses_times),
             orders_same_time: options.orders_same_time,
             are_digits_text: options.are_digits_text,
             has_appends: sample.has_appends,
             locks_have_owners: sample.locks_have_owners,
             writes_nil: false,
+            origins: None,
             observed: Observed {
                 has_keys: are_pairs_keys && sample.has_pairs,
                 is_of_jepsen,
@@ -185,7 +203,16 @@ impl Conventions {
         {
             self.observed.has_constraining_answers |= self.observed.words.apply(event);
         }
-        visit(event)?;
+        if matches!(event.function, Function::Acquire | Function::Release)
+            && !self.locks_have_owners
+            && ends_with_unknown_word(event)
+        {
+            return Err(no_flag("a lock", event));
+        }
+        match &mut self.origins {
+            None => visit(event)?,
+            Some(origins) => origins.pass(event, visit)?,
+        }
         self.observed.answered += usize::from(event.kind == EventKind::Ok);
         self.observed.has_failures |= event.kind.is_without_answer();
         if !self.observed.has_constraining_answers {
@@ -197,6 +224,8 @@ impl Conventions {
     #[inline(always)]
     fn apply(&mut self, event: &mut Event<'_>) {
         if let Some(time) = event.time {
+            let (first, last) = self.observed.times.unwrap_or((time, time));
+            self.observed.times = Some((first.min(time), last.max(time)));
             if let Some(last) = self.observed.last_time.replace(time)
                 && time <= last
             {
@@ -286,6 +315,15 @@ impl Conventions {
 #[inline(always)]
 fn is_answer_of_read(event: &Event<'_>) -> bool {
     event.kind == EventKind::Ok && matches!(event.function, Function::Read | Function::Transaction)
+}
+
+/// Whether the answer is a word, and neither the name of the client nor a token, which has digits.
+fn ends_with_unknown_word(event: &Event<'_>) -> bool {
+    let Some(answer @ Data::Text(word)) = &event.value else { return false };
+    event.kind == EventKind::Ok
+        && answer.is_other_text_than_ok()
+        && !word.contains(|letter: char| letter.is_ascii_digit())
+        && !matches!(&event.process, Process::Name(name) if name == word)
 }
 
 /// Turns the argument of a compare-and-set into a pair if it is a map such as `{"from": 1, "to": 2}`.

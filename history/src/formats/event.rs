@@ -217,6 +217,14 @@ functions! {
     Command = "command";
 }
 
+impl Function {
+    /// Whether its answer may be yes or no.
+    pub(super) fn answers_with_flag(self) -> bool {
+        use Function::{Acquire, Add, CompareAndSet, Contains, Release, Remove};
+        matches!(self, CompareAndSet | Acquire | Release | Add | Remove | Contains)
+    }
+}
+
 #[cold]
 pub(super) fn unknown_kind(name: &str, at: u32) -> Mistake {
     let help = "a type is `invoke`, `ok`, `fail` (no effect) or `info` (outcome unknown); --outcome TYPE=WORD explains \

@@ -65,6 +65,11 @@ impl<R: Read> Input<R> {
         self.text().as_bytes()
     }
 
+    /// The line of the next byte, from 1.
+    pub(super) fn line(&self) -> u64 {
+        self.lines + memchr_iter(b'\n', &self.buffer.as_bytes()[..self.start]).count() as u64 + 1
+    }
+
     /// Whether neither a field nor an event ends after this position in the next bytes.
     pub(super) fn is_in_last_field(&self, at: usize, separator: u8) -> bool {
         self.rest().iter().skip(at).all(|byte| !matches!(byte, b',' | b';' | b'}') && *byte != separator)

@@ -55,8 +55,11 @@ impl LogReader {
             (Some(_), Some(name)) if has_prefix || !self.has_prefixes => {
                 is_kind(name) || function.is_empty() || function.starts_with(':')
             }
-            (Some(_), Some(name)) => is_kind(name) && function.starts_with(':'),
-            (None, Some(name)) => is_kind(name) && is_function && !process.starts_with([':', '{', '[', '(']),
+            (Some(_), Some(name)) => (is_kind(name) || is_function) && function.starts_with(':'),
+            (None, Some(_)) if process.starts_with([':', '{', '[', '(']) => false,
+            // An event with one unknown word is a mistake, and not another message.
+            (None, Some(name)) if function.starts_with(':') => is_function || name == "invoke",
+            (None, Some(name)) => is_kind(name) && is_function,
             (_, None) => false,
         };
         if is_event {
@@ -118,7 +121,8 @@ fn event(
     let process = Process::parse(Cow::Borrowed(process));
     let (kind, kind_at) = columns.next();
     let kind = kind.strip_prefix(':').unwrap_or(kind);
-    let mut kind = EventKind::parse(kind, kind_at).map_err(|mistake| columns.in_last_word(mistake))?;
+    let kind = words.chosen_kind(kind).map_or_else(|| EventKind::parse(kind, kind_at), Ok);
+    let mut kind = kind.map_err(|mistake| columns.in_last_word(mistake))?;
     let (function, function_at) = columns.next();
     let name = function.strip_prefix(':').unwrap_or(function);
     let function = words.function(name).ok_or_else(|| unknown_function(name, function_at));

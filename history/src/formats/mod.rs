@@ -30,9 +30,11 @@ mod jepsen_log;
 mod csv;
 mod usual_spelling;
 mod recognition;
+mod origins;
 mod conventions;
 mod encoding;
 mod input;
+mod joining;
 mod model_commands;
 mod same_time;
 mod operations_from_events;
@@ -47,6 +49,8 @@ pub(crate) use names::KnownField;
 pub use operations_from_events::{History, read_history};
 pub(crate) use operations_from_events::{Interpreter, Static, read_history_in_batches};
 pub use options::ReadOptions;
+pub(crate) use origins::Origins;
+pub use origins::Place;
 pub use parsed_value::Data;
 pub use role::Role;
 pub use unit::Unit;
@@ -94,13 +98,25 @@ impl Format {
 
 /// Reads the events of a file in one pass. It keeps at most a few megabytes of it in memory.
 pub struct Events<R> {
-    input: Input<R>,
-    reader: Reader,
+    /// One, unless several files are joined.
+    sources: Vec<Source<R>>,
+    format: Format,
     conventions: Conventions,
-    /// Whether nothing was read.
-    is_at_start: bool,
     cut_off: Option<Box<FormatError>>,
 }
+
+/// One file.
+struct Source<R> {
+    /// Empty unless several files are joined.
+    name: String,
+    input: Input<R>,
+    reader: Reader,
+    /// Whether nothing was read.
+    is_at_start: bool,
+}
+
+/// The syntax of a file, its first chunk, and whether its last event ends with that.
+type Start<'a> = (&'a Syntax, (&'a str, bool));
 
 /// The number of events that decide what holds for all events of a file, such as the unit of their times.
 const SAMPLE_EVENTS: usize = 1_000;
@@ -151,42 +167,53 @@ impl<R: Read> Events<R> {
     /// # Errors
     /// If the file cannot be read, or its format is not recognised.
     pub fn with_options(reader: R, options: &ReadOptions) -> Result<Self, ReadError> {
-        let mut input = Input::new(reader)?;
-        let (reader, title) = Reader::new(input.text(), options)?;
-        input.skip(title);
-        let (reader, sample) = reader.prepared(input.chunk());
-        let conventions = Conventions::new(reader.records.format, options, sample);
-        Ok(Self { input, reader, conventions, is_at_start: true, cut_off: None })
+        let mut source = Source::new(reader, options)?;
+        let (reader, sample) = source.reader.clone().prepared(&[source.start()], Sample::default());
+        let format = reader.records.format;
+        source.reader = reader;
+        let conventions = Conventions::new(format, options, sample);
+        Ok(Self { sources: vec![source], format, conventions, cut_off: None })
     }
 
     /// The format of the file.
     pub fn format(&self) -> Format {
-        self.reader.records.format
+        self.format
     }
 
     /// What the events that were read have had.
     pub(crate) fn observed(&self) -> Observed {
-        Observed {
-            has_spaces: matches!(&self.reader.syntax, Syntax::Table(table) if table.has_spaces),
-            has_latin_1: self.input.has_latin_1,
-            names: self.reader.records.names.clone(),
-            states_result_of_reads: self.reader.records.states_result_of_reads(),
-            written_nil_cell: self.reader.records.nil_cell.clone().filter(|_| self.conventions.writes_nil),
-            doubts: self
-                .reader
-                .records
-                .doubts
-                .iter()
-                .cloned()
-                .chain(self.reader.records.doubt_about_units())
-                .collect(),
-            ..self.conventions.observed.clone()
+        let mut observed = self.conventions.observed.clone();
+        observed.names = self.sources[0].reader.records.names.clone();
+        observed.states_result_of_reads = true;
+        for Source { input, reader: Reader { syntax, records, .. }, .. } in &self.sources {
+            observed.has_spaces |= matches!(syntax, Syntax::Table(table) if table.has_spaces);
+            observed.has_latin_1 |= input.has_latin_1;
+            observed.names.absorb(&records.names);
+            observed.states_result_of_reads &= records.states_result_of_reads();
+            if self.conventions.writes_nil && observed.written_nil_cell.is_none() {
+                observed.written_nil_cell.clone_from(&records.nil_cell);
+            }
+            for doubt in records.doubts.iter().cloned().chain(records.doubt_about_units()) {
+                observed.doubts.extend((!observed.doubts.contains(&doubt)).then_some(doubt));
+            }
         }
+        observed
+    }
+
+    /// The earliest and the latest time, in a form that can be compared with those of other files.
+    pub(crate) fn comparable_times(&self) -> Option<[u128; 2]> {
+        let (first, last) = self.conventions.observed.times?;
+        Some([first, last].map(|time| self.sources[0].reader.records.comparable_time(time)))
+    }
+
+    /// Where the operations that were read come from, if several files are joined.
+    pub(crate) fn take_origins(&mut self) -> Option<Origins> {
+        self.conventions.origins.take()
     }
 
     /// Whether [`find`](Self::find) sees all events.
     pub(crate) fn is_in_memory(&self) -> bool {
-        self.input.is_complete
+        self.sources.iter().all(|source| source.input.is_complete)
     }
 
     /// Whether the times of the events order them, if they have some.
@@ -202,14 +229,17 @@ impl<R: Read> Events<R> {
 
     /// The first result of `find` for an event in the first megabyte of the file. The events remain to be read.
     pub fn find<T>(&self, mut find: impl FnMut(&Event<'_>) -> Option<T>) -> Option<T> {
-        let (mut reader, mut conventions) = (self.reader.clone(), self.conventions.clone());
-        let mut found = None;
-        reader.read_chunk(self.input.chunk(), &mut conventions, &mut |event| {
-            found = find(event);
-            // Only a mistake stops the reader.
-            if found.is_some() { Err(Mistake::new(0, "", "")) } else { Ok(()) }
-        });
-        found
+        let mut conventions = self.conventions.clone();
+        conventions.origins = None;
+        self.sources.iter().find_map(|source| {
+            let mut found = None;
+            source.reader.clone().read_chunk(source.input.chunk(), &mut conventions, &mut |event| {
+                found = find(event);
+                // Only a mistake stops the reader.
+                if found.is_some() { Err(Mistake::new(0, "", "")) } else { Ok(()) }
+            });
+            found
+        })
     }
 
     /// Passes all events to `visit`, in the order of the file.
@@ -220,8 +250,41 @@ impl<R: Read> Events<R> {
         &mut self,
         visit: &mut dyn FnMut(&mut Event<'_>) -> Result<(), Mistake>,
     ) -> Result<(), ReadError> {
+        for source in &mut self.sources {
+            self.conventions
+                .origins
+                .iter_mut()
+                .for_each(|origins| origins.begin(&source.name, source.input.line()));
+            match (source.read(&mut self.conventions, visit)?, &mut self.conventions.origins) {
+                (Some(cut_off), Some(origins)) => origins.add_cut_off(cut_off.line),
+                (cut_off, _) => self.cut_off = cut_off,
+            }
+        }
+        Ok(())
+    }
+}
+
+impl<R: Read> Source<R> {
+    /// Recognises the format. The reader is not yet [prepared](Reader::prepared).
+    fn new(reader: R, options: &ReadOptions) -> Result<Self, ReadError> {
+        let mut input = Input::new(reader)?;
+        let (reader, title) = Reader::new(input.text(), options)?;
+        input.skip(title);
+        Ok(Self { name: String::new(), input, reader, is_at_start: true })
+    }
+
+    fn start(&self) -> Start<'_> {
+        (&self.reader.syntax, self.input.chunk())
+    }
+
+    /// Passes all events to `visit`. Returns the last one if the file ends within it.
+    fn read(
+        &mut self,
+        conventions: &mut Conventions,
+        visit: &mut Visit<'_>,
+    ) -> Result<Option<Box<FormatError>>, ReadError> {
         loop {
-            let (length, stop) = self.reader.read_chunk(self.input.chunk(), &mut self.conventions, visit);
+            let (length, stop) = self.reader.read_chunk(self.input.chunk(), conventions, visit);
             self.is_at_start &= length == 0;
             self.input.skip(length);
             let is_last = self.input.is_complete;
@@ -239,7 +302,7 @@ impl<R: Read> Events<R> {
             let start = (self.input.rest().len() - rest.len()) as u32;
             let mistake = match stop {
                 Stop::Mistake(mistake) => *mistake,
-                Stop::Incomplete if is_last && rest.is_empty() => return Ok(()),
+                Stop::Incomplete if is_last && rest.is_empty() => return Ok(None),
                 Stop::Incomplete if self.input.is_too_long() => {
                     let help = "close its bracket or quote; of a large value, record only a hash";
                     let mistake = Mistake::new(start, "this event is longer than the limit of 32 MiB", help);
@@ -255,8 +318,7 @@ impl<R: Read> Events<R> {
             };
             let error = Box::new(self.input.error(mistake));
             if is_last && reaches_end && !self.is_at_start && memchr(b'\n', rest).is_none() {
-                self.cut_off = Some(error);
-                return Ok(());
+                return Ok(Some(error));
             }
             return Err(ReadError::Format(error));
         }
@@ -287,20 +349,25 @@ impl Reader {
         Ok((Self { syntax, records, has_usual_names }, layout.title))
     }
 
-    /// Looks at the first events of a file. The very first one does not tell: many programs write `0` before `0.25`.
-    fn prepared(mut self, (text, ends): (&str, bool)) -> (Self, Sample) {
+    /// Adds the first events of some files to a sample, and learns their habits. The very first event does not tell: many
+    /// programs write `0` before `0.25`.
+    fn prepared(mut self, starts: &[Start<'_>], earlier: Sample) -> (Self, Sample) {
         loop {
-            let (mut ahead, mut sample, mut at, mut events) = (self.clone(), Sample::default(), 0, 0);
+            let (mut ahead, mut sample) = (self.clone(), earlier);
             ahead.records.is_learning = true;
             ahead.records.clock.ranges = [None; 2];
-            while events < SAMPLE_EVENTS
-                && let Ok(length) = ahead.read_any(&text[at..], ends, &mut |event| {
-                    sample.add(event);
-                    events += 1;
-                    Ok(())
-                })
-            {
-                at += length;
+            for &(syntax, (text, ends)) in starts {
+                let (mut at, mut events) = (0, 0);
+                ahead.syntax = syntax.clone();
+                while events < SAMPLE_EVENTS
+                    && let Ok(length) = ahead.read_any(&text[at..], ends, &mut |event| {
+                        sample.add(event);
+                        events += 1;
+                        Ok(())
+                    })
+                {
+                    at += length;
+                }
             }
             if let Some(setting) = ahead.records.timeouts.setting() {
                 self.records.names.dismiss(ahead.records.names.name(setting));
@@ -309,6 +376,8 @@ impl Reader {
             if ahead.records.has_operations == Some(false) {
                 sample.jepsen = ahead.records.jepsen;
             }
+            sample.has_unset_times = ahead.records.has_unset_times;
+            self.records.written = ahead.records.written;
             self.records.has_operations = ahead.records.has_operations;
             self.has_usual_names &=
                 ahead.records.has_operations != Some(true) && !ahead.records.habits.has_nameless_ends;
@@ -348,10 +417,14 @@ impl Reader {
                 Some(length) => conventions.pass(&mut event, visit).map(|()| length).map_err(Stop::from),
                 None => self.read_any(&text[at..], ends, &mut |event| conventions.pass(event, visit)),
             };
-            match length {
-                Ok(length) => at += length,
+            let length = match length {
+                Ok(length) => length,
                 Err(stop) => return (at, stop),
+            };
+            if let Some(origins) = &mut conventions.origins {
+                origins.advance(&text.as_bytes()[at..at + length]);
             }
+            at += length;
         }
     }
 

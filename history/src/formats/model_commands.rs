@@ -3,6 +3,7 @@
 use super::event::{Event, Function};
 use super::mistake::Mistake;
 use super::parsed_value::Data;
+use super::words::help_for_flag;
 use crate::models::{
     Access, Counter, CounterCommand, Hash, HashAnswer, HashCommand, Keyed, KeyedCommand, ListAccess, Lists,
     ListsAnswer, Lock, LockAnswer, LockCommand, Queue, QueueAnswer, QueueCommand, Register, RegisterAnswer,
@@ -75,10 +76,7 @@ impl Recorded for Register {
                 // Some tests repeat the two values.
                 None | Some(Data::Nil | Data::List(_) | Data::Boolean(true)) => Ok(Some(RegisterAnswer::Ok)),
                 Some(Data::Boolean(false)) => Ok(Some(RegisterAnswer::Differs)),
-                Some(_) => {
-                    let help = "write true if the value was replaced, and false if it was another one";
-                    Err(Mistake::new(event.places.value, "a compare-and-set has no such answer", help))
-                }
+                Some(_) => Err(no_flag("a compare-and-set", event)),
             },
             (RegisterCommand::Write(value), Function::Write, Some(answer @ Data::Boolean(false)))
                 if !answer.is(value) =>
@@ -106,8 +104,7 @@ impl Recorded for Lock {
         match (command, event.function) {
             (LockCommand::Acquire(_), Function::Acquire) | (LockCommand::Release(_), Function::Release) => {
                 if event.value.as_ref().is_some_and(may_mean_no) {
-                    let help = "write true if it succeeded, and false if it was refused";
-                    return Err(Mistake::new(event.places.value, "a lock has no such answer", help));
+                    return Err(no_flag("a lock", event));
                 }
                 let is_refused = event.value == Some(Data::Boolean(false));
                 Ok(Some(if is_refused { LockAnswer::Refused } else { LockAnswer::Ok }))
@@ -150,16 +147,14 @@ impl Recorded for Set {
                 SetCommand::Contains(_),
                 Function::Contains,
                 Some(Data::Integer(_) | Data::Text(_) | Data::List(_)),
-            ) => {
-                Err(Mistake::new(event.places.value, "`contains` has no such answer", "write true or false"))
-            }
+            ) => Err(no_flag("`contains`", event)),
             // Redis answers with 1 or 0. That cannot be told from a repeated member if the member is 1 or 0.
             (SetCommand::Add(member), Function::Add, Some(answer))
             | (SetCommand::Remove(member), Function::Remove, Some(answer))
-                if (matches!(answer.to_any_value(), Value::Integer(_)) || may_mean_no(answer))
+                if (matches!(answer, Data::Integer(_)) || answer.is_other_text_than_ok())
                     && !answer.is(member) =>
             {
-                let help = "write true or false for whether the set changed, or repeat the member";
+                let help = format!("for whether the set changed, {}", help_for_flag(&answer.word()));
                 Err(Mistake::new(event.places.value, "this answer is not the member", help))
             }
             (SetCommand::Add(_), Function::Add, answer)
@@ -449,6 +444,13 @@ fn value(event: &Event<'_>) -> Result<Value, Mistake> {
         ));
     };
     Ok(value.to_any_value())
+}
+
+/// The mistake of an answer that must be yes or no.
+#[cold]
+pub(super) fn no_flag(subject: &str, event: &Event<'_>) -> Mistake {
+    let help = help_for_flag(&event.value.as_ref().map(Data::word).unwrap_or_default());
+    Mistake::new(event.places.value, format!("{subject} has no such answer"), help)
 }
 
 #[cold]

@@ -62,6 +62,12 @@ impl KnownField {
         &self.name[self.own_start..]
     }
 
+    fn remember(&mut self, data: &Data<'_>) {
+        if self.values.len() < VALUES_MAX && self.values.iter().all(|value| value != data) {
+            self.values.push(data.clone().into_owned());
+        }
+    }
+
     /// Whether it may tell apart objects that have the same key.
     pub(crate) fn may_be_part_of_key(&self) -> bool {
         const SCOPES: &str = "table bucket namespace ns db database keyspace collection tenant shard partition group column \
@@ -318,13 +324,28 @@ impl Names {
             Data::List(_) => &Data::Nil,
             _ => data,
         };
-        if known.values.len() < VALUES_MAX && known.values.iter().all(|value| value != data) {
-            known.values.push(data.clone().into_owned());
-        }
+        known.remember(data);
     }
 
     fn met_fields(&self) -> impl Iterator<Item = &KnownField> + Clone {
         self.known.iter().map(|(_, known)| known).filter(|known| known.is_met)
+    }
+
+    /// The names of the fields that the records had.
+    pub(super) fn all(&self) -> impl Iterator<Item = &str> {
+        self.met_fields().map(|known| known.name.trim())
+    }
+
+    /// Adds what another file has had. No further record may be read then: the numbers of its fields mean nothing here.
+    pub(super) fn absorb(&mut self, other: &Self) {
+        for (field, theirs) in &other.known {
+            let Some((_, known)) = self.known.iter_mut().find(|(_, known)| known.name == theirs.name) else {
+                self.known.push((*field, theirs.clone()));
+                continue;
+            };
+            (known.is_met, known.uses) = (known.is_met || theirs.is_met, known.uses | theirs.uses);
+            theirs.values.iter().for_each(|value| known.remember(value));
+        }
     }
 
     /// The fields of which some value was not used.

@@ -2,6 +2,7 @@
 
 use super::event::{Event, EventKind, Function, Process};
 use super::mistake::{FormatError, Mistake, ReadError};
+use super::origins::Origins;
 use super::parsed_value::Data;
 use super::same_time::order_by_lines;
 use super::{EventSource, Events, Recorded};
@@ -23,6 +24,8 @@ pub struct History<C, A> {
     pub cut_off: Option<Box<FormatError>>,
     /// The processes that have names instead of numbers.
     names: IndexSet<String, FxBuildHasher>,
+    /// If several files are joined, each operation has its index as its process, so that reports can name its line.
+    origins: Option<Origins>,
 }
 
 /// Processes with names have numbers from here on.
@@ -31,6 +34,9 @@ const FIRST_NAMED: u64 = 1 << 63;
 impl<C, A> History<C, A> {
     /// The number or name of a process, as it is written in the file. Characters that could control a terminal are replaced.
     pub fn process_name(&self, process: u64) -> String {
+        if let Some(origins) = &self.origins {
+            return origins.describe(process as usize);
+        }
         let is_hidden = |character: char| {
             character.is_control() || matches!(character, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
         };
@@ -50,7 +56,8 @@ impl<C, A> History<KeyedCommand<C>, A> {
             Operation { process, command: command.command, outcome, call, end, position }
         };
         let operations = self.operations.into_iter().map(without_key).collect();
-        Ok(History { operations, abandoned: self.abandoned, cut_off: self.cut_off, names: self.names })
+        let Self { abandoned, cut_off, names, origins, .. } = self;
+        Ok(History { operations, abandoned, cut_off, names, origins })
     }
 }
 
@@ -121,12 +128,13 @@ pub(crate) fn read_history_in_batches<M: Interpreter>(
     // Knossos takes nil for an unknown answer in registers. In sets and transactions it says that there is nothing.
     let is_nil_known = events.conventions().is_nil_unknown.is_none() && model.reads_lists();
     let orders_same_time = events.conventions().orders_same_time;
-    if orders_same_time {
+    if orders_same_time || events.conventions().origins.is_some() {
         limit = usize::MAX;
     }
     let cut_off = events.read_all(&mut |event| {
-        if event.time.is_some() != *has_times.get_or_insert(event.time.is_some()) {
-            let help = "write the time of all events, or of none: then the order of the lines counts";
+        let needs_time = event.time.is_some() || !event.kind.is_without_answer();
+        if needs_time && event.time.is_some() != *has_times.get_or_insert(event.time.is_some()) {
+            let help = "write the time of all events, or order them by their lines with `--order lines`";
             // Leaving out a line with an answer could hide a violation.
             let has_answer = event.kind == EventKind::Ok && event.value.is_some();
             let mistake = Mistake::new(event.places.time, "only some events have a time", help);
@@ -143,6 +151,10 @@ pub(crate) fn read_history_in_batches<M: Interpreter>(
                 None => FIRST_NAMED + names.insert_full(name.to_string()).0 as u64,
             },
         };
+        if !needs_time && has_times == Some(true) {
+            // An operation without an answer constrains no other one by its end.
+            event.time = recorder.open(process).map(|open| open.call);
+        }
         if event.kind != EventKind::Invoke {
             return end(model, &mut recorder, process, event);
         }
@@ -165,7 +177,11 @@ pub(crate) fn read_history_in_batches<M: Interpreter>(
     if orders_same_time {
         order_by_lines(&mut operations);
     }
-    Ok(History { operations, abandoned, cut_off, names })
+    let origins = events.conventions().origins.clone();
+    if origins.is_some() {
+        operations.iter_mut().zip(0..).for_each(|(operation, index)| operation.process = index);
+    }
+    Ok(History { operations, abandoned, cut_off, names, origins })
 }
 
 /// Ends the open operation of a process. After a mistake, the history is as before.

@@ -27,7 +27,7 @@ pub struct ReadOptions {
     /// Whether the outcome is unknown if a record states a failure, and also a timeout or a lost connection. Usually it
     /// is, unless the `type` of the event is `fail`.
     pub is_failed_timeout_unknown: Option<bool>,
-    /// Words of tables and maps that stand for these types. `*` is every word whose meaning is unknown or in doubt.
+    /// Words that stand for these types. In tables and maps, `*` is every word whose meaning is unknown or in doubt.
     pub outcomes: Vec<(EventKind, String)>,
     /// Words that stand for these operations.
     pub operations: Vec<(Function, String)>,

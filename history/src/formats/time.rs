@@ -21,6 +21,11 @@ impl TimeUnit {
         self.fraction_digits != 0
     }
 
+    /// What a time of 1 is in billionths of a number in the file.
+    pub(super) fn billionths(self) -> u128 {
+        10_u128.pow(FRACTION_DIGITS_MAX - u32::from(self.fraction_digits))
+    }
+
     /// Reads the time at this position. The first fraction is a mistake, since earlier times were read in another unit. The
     /// unit is then the right one for reading the file again.
     #[inline]

@@ -56,8 +56,19 @@ impl ValueWords {
         event.visit_values(self.has_pairs, &mut |data, usage| match self.meaning(data, usage) {
             ValueMeaning::Nil => (*data, reads_nil) = (Data::Nil, reads_nil || usage == ValueUse::Read),
             ValueMeaning::Unknown => is_unknown = true,
-            ValueMeaning::Text => {}
+            ValueMeaning::Text | ValueMeaning::True | ValueMeaning::False => {}
         });
+        if event.kind == EventKind::Ok
+            && event.function.answers_with_flag()
+            && let Some(answer) = &mut event.value
+        {
+            let mut meanings =
+                self.chosen.iter().filter(|(_, word)| answer.is(word)).map(|(meaning, _)| *meaning);
+            is_unknown |= meanings.clone().any(|meaning| meaning == ValueMeaning::Unknown);
+            if let Some(flag) = meanings.find_map(ValueMeaning::to_flag).or(answer.quoted_flag()) {
+                *answer = Data::Boolean(flag);
+            }
+        }
         if is_unknown && event.kind == EventKind::Ok {
             event.kind = EventKind::Info;
         }
@@ -66,7 +77,8 @@ impl ValueWords {
     }
 
     fn meaning(&mut self, data: &Data<'_>, usage: ValueUse) -> ValueMeaning {
-        if let Some((meaning, _)) = self.chosen.iter().find(|(_, word)| data.is(word)) {
+        let mut chosen = self.chosen.iter().filter(|(meaning, _)| meaning.to_flag().is_none());
+        if let Some((meaning, _)) = chosen.find(|(_, word)| data.is(word)) {
             return *meaning;
         }
         let word = match data {

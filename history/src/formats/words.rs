@@ -2,6 +2,7 @@
 
 use super::event::{EventKind, Function};
 use super::parsed_value::Data;
+use crate::safe_text::shell_quoted;
 
 /// What a word in the place of a value stands for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -13,12 +14,22 @@ pub enum ValueMeaning {
     Text,
     /// It is an error, so the outcome of the operation is unknown.
     Unknown,
+    /// It means yes in a field such as `swapped`, or as the answer of a compare-and-set, a lock or a set.
+    True,
+    /// It means no there.
+    False,
 }
 
 impl ValueMeaning {
     /// All meanings, with the names that a user writes.
     pub fn named() -> impl Iterator<Item = (Self, &'static str)> {
-        [(Self::Nil, "nil"), (Self::Text, "text"), (Self::Unknown, "unknown")].into_iter()
+        let values = [(Self::Nil, "nil"), (Self::Text, "text"), (Self::Unknown, "unknown")];
+        values.into_iter().chain([(Self::True, "true"), (Self::False, "false")])
+    }
+
+    /// Yes or no, if it is one of them.
+    pub(crate) fn to_flag(self) -> Option<bool> {
+        matches!(self, Self::True | Self::False).then_some(self == Self::True)
     }
 }
 
@@ -126,15 +137,32 @@ impl Words {
 
     /// The meaning that the user has given to a word.
     pub(super) fn chosen(&self, word: &str) -> Option<Meaning> {
-        self.outcomes
-            .iter()
-            .find(|(_, chosen)| chosen.eq_ignore_ascii_case(word))
-            .map(|(kind, _)| (*kind).into())
+        self.chosen_kind(word).map(Meaning::from)
+    }
+
+    /// The same as the type of an event.
+    pub(super) fn chosen_kind(&self, word: &str) -> Option<EventKind> {
+        self.outcomes.iter().find(|(_, chosen)| chosen.eq_ignore_ascii_case(word)).map(|(kind, _)| *kind)
     }
 
     /// Whether the user has said that a word is a value like any other.
     pub(super) fn is_text(&self, word: &str) -> bool {
         self.values.iter().any(|(meaning, chosen)| *meaning == ValueMeaning::Text && chosen == word)
+    }
+
+    /// Yes or no, if the user has said that a word means one of them.
+    pub(super) fn chosen_flag(&self, word: &str) -> Option<bool> {
+        self.values.iter().filter(|(_, chosen)| chosen == word).find_map(|(meaning, _)| meaning.to_flag())
+    }
+
+    /// Yes or no, be it in a usual word or not.
+    pub(super) fn flag(&self, data: &Data<'_>) -> Option<bool> {
+        self.chosen_flag(&data.word()).or_else(|| data.to_flag())
+    }
+
+    /// Whether the user has said that a word in the place of an answer is an error.
+    pub(super) fn is_error(&self, word: &str) -> bool {
+        self.values.iter().any(|(meaning, chosen)| *meaning == ValueMeaning::Unknown && chosen == word)
     }
 
     /// The operation with this name, be it a usual one or not.
@@ -149,6 +177,12 @@ impl Words {
             }
         })
     }
+}
+
+/// How to explain a word that stands where yes or no is expected.
+pub(super) fn help_for_flag(word: &str) -> String {
+    let word = shell_quoted(word);
+    format!("write true or false, or say what it means with --value true={word} or --value false={word}")
 }
 
 /// The letters and digits of a name in lower case: `Client ID` and `client_id` are the same name.
@@ -212,8 +246,19 @@ pub(crate) fn means_no_value(text: &str) -> bool {
 }
 
 impl Data<'_> {
+    /// True or false, if it is one of them in quotes. A table cannot tell that from the same without quotes.
+    pub(super) fn quoted_flag(&self) -> Option<bool> {
+        let Self::Text(text) = self else { return None };
+        if let Data::Boolean(flag) = Data::of_word(text) { Some(flag) } else { None }
+    }
+
+    /// Whether it is a text other than a usual word for a success.
+    pub(super) fn is_other_text_than_ok(&self) -> bool {
+        matches!(self, Self::Text(text) if !text.is_empty() && Meaning::of(text) != Some(Meaning::Ok))
+    }
+
     /// Whether programs print this text in a field that they do not use.
-    pub(super) fn is_placeholder(&self) -> bool {
+    pub(crate) fn is_placeholder(&self) -> bool {
         let Self::Text(text) = self else { return false };
         matches!(&**text, r"\N" | "-") || is_among(text, &NULL_WORDS) || is_among(text, &["na", "nan", "nat"])
     }

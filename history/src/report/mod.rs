@@ -11,6 +11,7 @@ mod unknown_initial;
 mod timeline;
 
 pub use file::dependence::Dependence;
+pub use file::several_files::{NamedFile, check_joined, notice_shared_runs};
 pub use file::{CheckCommands, Convention, FileError, FileOptions, FileReport, KEPT_MAX, check_file};
 pub use long_history::check_while_reading;
 pub use standard_model::{CheckOptions, StandardModel, Workload, check_events};

@@ -193,3 +193,20 @@ fn the_mistake_of_a_missing_field_is_on_the_line_of_its_map() {
         assert_error("line 2, column 1:", &format!("{first}\n{second}\n"));
     }
 }
+
+#[test]
+fn a_written_value_as_an_output_is_no_word_for_an_outcome() {
+    let file = "op,input,output,start,end\nput,b,a,3,4\nput,a,,1,2\nput,c,b,5,6\nget,,c,7,8\n";
+    assert_eq!(result(file), "ok register");
+}
+
+#[test]
+fn no_flag_is_said_to_confirm_a_guess_if_it_changes_the_verdict() {
+    // `--outcome ok=-1` would make the answer of the last read an outcome.
+    let file = "op,key,input,output,start,end\nput,x,a,-1,1,2\nget,x,,a,3,4\nput,y,-1,,5,6\nget,y,,-1,7,8\n";
+    let report = read(file, &FileOptions::default()).0.unwrap();
+    assert_eq!(
+        (&*report.dependences[0].flag, &*report.dependences[0].confirmation),
+        ("--outcome fail=-1", "")
+    );
+}

@@ -2,8 +2,11 @@
 
 mod guesses;
 mod recorders;
+mod several_files;
 mod units;
+mod unknown_words;
 mod value_words;
+mod weak_histories;
 
 use seaworthy_history::formats::Role;
 use seaworthy_history::report::{FileOptions, ReportedVerdict, check_file};

@@ -6,7 +6,7 @@ use seaworthy_history::report::{FileOptions, check_file};
 use std::io::Cursor;
 
 /// Operations in a row with these columns, as a table and as maps, each whole and as two events. A map lacks empty cells.
-fn in_each_layout(header: &str, rows: &[&str]) -> Vec<String> {
+pub(super) fn in_each_layout(header: &str, rows: &[&str]) -> Vec<String> {
     let mut whole = format!("client,start_ns,end_ns,{header}\n");
     let mut events = format!("client,event,{header}\n");
     for (number, row) in rows.iter().enumerate() {

@@ -1,6 +1,6 @@
 //! Times in different units are compared as what they stand for.
 
-use super::{assert_error, result, result_with};
+use super::{assert_error, result, result_with, warnings};
 use seaworthy_history::formats::Unit;
 use seaworthy_history::report::FileOptions;
 
@@ -76,4 +76,60 @@ fn a_unit_that_changes_far_into_a_file_is_a_mistake() {
     };
     assert_error("--unit time_us=us", &(part("time_ms", 1) + &part("time_us", 2)));
     assert_error("another unit", &(part("time", 1_700_000_000) + &part("time", 1_700_000_001_000)));
+}
+
+/// Writes of `a` and `b` and a read as events with these times, as a table, JSON and EDN.
+fn events(times: [&str; 6], read: &str) -> [String; 3] {
+    let events = [("write", "a"), ("write", "b"), ("read", read)]
+        .map(|(f, value)| [("invoke", f, value), ("ok", f, value)]);
+    let lines = |line: fn(&str, &str, &str, &str) -> String| {
+        String::from_iter(
+            events
+                .as_flattened()
+                .iter()
+                .zip(times)
+                .map(|((kind, f, value), time)| line(kind, f, value, time) + "\n"),
+        )
+    };
+    [
+        lines(|kind, f, value, time| format!("1,{kind},{f},{value},{time}")),
+        lines(|kind, f, value, time| {
+            format!(r#"{{"process":1,"type":"{kind}","f":"{f}","value":"{value}","time":{time}}}"#)
+        }),
+        lines(|kind, f, value, time| {
+            format!(r#"{{:process 1, :type :{kind}, :f :{f}, :value "{value}", :time {time}}}"#)
+        }),
+    ]
+}
+
+#[test]
+fn a_time_that_is_not_set_is_read_alike_in_all_formats() {
+    for unset in ["-1", "-1.0", r#""-1""#, r#""N/A""#, r#""0001-01-01T00:00:00Z""#] {
+        for times in [[unset; 6], ["1", "2", unset, unset, "5", "6"]] {
+            assert_eq!(events(times, "b").map(result), ["ok register"; 3], "{times:?}");
+            assert_eq!(events(times, "a").map(result), ["violation register"; 3], "{times:?}");
+        }
+        for file in events(["5", "6", unset, unset, "1", "2"], "a") {
+            assert_error("only some events have a time", &file);
+        }
+        for file in events(["1", "2", "3", unset, "5", "6"], "a") {
+            let lines = file
+                .lines()
+                .enumerate()
+                .map(|(number, line)| line.replace("ok", if number == 3 { "info" } else { "ok" }) + "\n");
+            assert_eq!(result(String::from_iter(lines)), "ok register");
+        }
+        assert_eq!(
+            files("start,end", &format!("1,2; 3,{}; 5,6", unset.trim_matches('"')), "a").map(result),
+            ["ok register"; 3]
+        );
+    }
+}
+
+#[test]
+fn a_time_that_cannot_be_read_is_never_passed_over_silently() {
+    let [table, json, edn] = events([r#""noon""#; 6], "b");
+    assert_error("--order lines", &table);
+    assert_error("--order lines", &json);
+    assert!(warnings(&edn).concat().contains("--order lines"));
 }

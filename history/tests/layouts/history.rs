@@ -6,7 +6,7 @@ use seaworthy_history::{Budget, Operation, Outcome, Value, Verdict, check};
 
 pub(crate) type RegisterOperation = Operation<RegisterCommand, RegisterAnswer>;
 
-const CLIENTS: usize = 3;
+pub(crate) const CLIENTS: usize = 3;
 
 pub(crate) struct RandomHistory {
     /// For each key its first value and its operations.

@@ -64,6 +64,8 @@ pub(crate) struct Layout {
     cas: [&'static str; 2],
     /// A field that means nothing.
     extra: &'static str,
+    /// Whether a write and a compare-and-set return a value, which the model does not check.
+    pub(crate) returns_values: bool,
 }
 
 impl Layout {
@@ -80,6 +82,7 @@ impl Layout {
             nil: Some("null"),
             cas: ["expected", "swapped"],
             extra: "",
+            returns_values: false,
         }
     }
 
@@ -104,6 +107,7 @@ impl Layout {
             ),
             cas: [pick(random, &["expected", "old", "old", "from"]), pick(random, &["swapped", "exchanged"])],
             extra: pick(random, &["", "", "node", "attempt", "cached", "timeout"]),
+            returns_values: false,
         }
     }
 
@@ -150,9 +154,16 @@ impl Layout {
     }
 
     pub(crate) fn write(&self, history: &RandomHistory) -> String {
+        self.write_clients(history, |_| true)
+    }
+
+    /// The file that has only the operations of some clients.
+    pub(crate) fn write_clients(&self, history: &RandomHistory, is_wanted: impl Fn(u64) -> bool) -> String {
         let mut records = Vec::new();
         for (key, (_, operations)) in ["x", "y"].into_iter().zip(&history.keys) {
-            operations.iter().for_each(|operation| self.add_records(key, operation, &mut records));
+            for operation in operations.iter().filter(|operation| is_wanted(operation.process)) {
+                self.add_records(key, operation, &mut records);
+            }
         }
         records.sort_by_key(|(order, _)| *order);
         let records = Vec::from_iter(records.into_iter().map(|(_, fields)| fields));
@@ -217,6 +228,13 @@ impl Layout {
     }
 
     fn answer(&self, operation: &RegisterOperation) -> Fields {
+        let is_change = operation.command != RegisterCommand::Read && operation.outcome.is_certain();
+        let returned = (self.returns_values && is_change && self.answer != "value")
+            .then(|| (self.answer, word(&format!("v{}", operation.call % 7))));
+        self.checked_answer(operation).into_iter().chain(returned).collect()
+    }
+
+    fn checked_answer(&self, operation: &RegisterOperation) -> Fields {
         match (&operation.command, operation.outcome.answer(), self.nil) {
             (_, Some(RegisterAnswer::Value(Value::Nil)), Some(nil)) => {
                 vec![(self.answer, word(nil))]

@@ -2,15 +2,19 @@
 //!
 //! `cargo test -p seaworthy-history --test layouts -- --nocapture` prints the shares of the results.
 
+mod flags;
 mod history;
 mod layout;
 #[path = "../random_histories/random.rs"]
 mod random;
 
-use history::RandomHistory;
+use flags::with_flags;
+use history::{CLIENTS, RandomHistory};
 use layout::Layout;
 use random::Random;
-use seaworthy_history::report::{FileOptions, ReportedVerdict, check_file};
+use seaworthy_history::report::{
+    FileError, FileOptions, FileReport, NamedFile, ReportedVerdict, check_file, check_joined,
+};
 use std::io::Cursor;
 
 const LAYOUTS_PER_HISTORY: usize = 10;
@@ -23,7 +27,14 @@ fn strict_verdict(file: &str, mut options: FileOptions) -> Result<Option<bool>, 
         .reading
         .columns
         .retain(|(_, name)| name.rsplit('.').next().is_some_and(|name| has_word(file, name)));
-    let result = check_file(&mut || Ok(Box::new(Cursor::new(file.to_owned()))), true, &options);
+    firm_verdict(check(file, &options))
+}
+
+fn check(file: &str, options: &FileOptions) -> Result<FileReport, FileError> {
+    check_file(&mut || Ok(Box::new(Cursor::new(file.to_owned()))), true, options)
+}
+
+fn firm_verdict(result: Result<FileReport, FileError>) -> Result<Option<bool>, String> {
     let result = result.map_err(|error| error.to_string())?;
     Ok(match result.report.verdict {
         _ if result.rests_on_guess || result.answered == 0 => None,
@@ -83,6 +94,76 @@ fn no_layout_gets_a_wrong_verdict() {
         "{files} files: {right} % right ({violations} % violations), {undecided} % undecided, {refused} % refused"
     );
     assert!(20 <= right && 5 <= violations, "too few files are decided");
+}
+
+/// The flags are added one by one and all together, and then those of the guesses that this brings up.
+#[test]
+fn a_flag_that_confirms_a_guess_keeps_the_verdict() {
+    let passes = |result: &FileReport| matches!(result.report.verdict, ReportedVerdict::Linearizable);
+    let (mut wrong, mut confirmed, mut unconfirmed) = (Vec::new(), 0, 0);
+    for seed in seeds() {
+        let random = &mut Random(seed);
+        let history = RandomHistory::new(random);
+        for number in 0..LAYOUTS_PER_HISTORY {
+            let mut layout = Layout::new(random);
+            layout.returns_values = number % 2 == 0;
+            let (file, mut options) = (layout.write(&history), FileOptions::default());
+            options.is_strict = true;
+            let Ok(mut result) = check(&file, &options) else { continue };
+            let (expected, mut given) = (passes(&result), Vec::new());
+            loop {
+                let offered = result.dependences.iter().map(|dependence| dependence.confirmation.clone());
+                let (lacking, mut sets): (Vec<_>, Vec<_>) = offered.partition(String::is_empty);
+                (confirmed, unconfirmed) = (confirmed + sets.len(), unconfirmed + lacking.len());
+                if sets.is_empty() {
+                    break;
+                }
+                let all = sets.join(" ");
+                assert!(!given.contains(&all), "seed {seed}: {all} confirms nothing\n{file}");
+                sets.extend((1 < sets.len()).then(|| all.clone()));
+                for flags in &sets {
+                    match check(&file, &with_flags(options.clone(), flags)) {
+                        Ok(other) if passes(&other) == expected && 0 < other.answered => result = other,
+                        _ => wrong.push(format!("seed {seed}: {flags} after {given:?}\n{file}")),
+                    }
+                }
+                options = with_flags(options, &all);
+                given.push(all);
+                if !wrong.is_empty() {
+                    break;
+                }
+            }
+        }
+    }
+    assert_none(wrong);
+    println!("{confirmed} guesses have a flag that confirms them, and {unconfirmed} have none");
+    assert!(100 < confirmed && 10 * unconfirmed < confirmed, "too few guesses can be confirmed");
+}
+
+#[test]
+fn the_joined_files_of_the_clients_get_no_wrong_verdict() {
+    let (mut wrong, mut right, mut options) = (Vec::new(), 0, FileOptions::default());
+    options.is_strict = true;
+    for seed in seeds() {
+        let random = &mut Random(seed);
+        let history = RandomHistory::new(random);
+        for _ in 0..LAYOUTS_PER_HISTORY {
+            let layout = Layout::new(random);
+            let texts =
+                (0..CLIENTS as u64).map(|client| layout.write_clients(&history, |other| other == client));
+            let texts = Vec::from_iter(texts);
+            let mut files = Vec::from_iter(
+                texts.iter().map(|text| NamedFile::new("client", || Ok(Box::new(Cursor::new(text.clone()))))),
+            );
+            match firm_verdict(check_joined(&mut files, &options)) {
+                Ok(Some(verdict)) if verdict == history.is_linearizable() => right += 1,
+                Ok(Some(verdict)) => wrong.push(format!("seed {seed}: {verdict}\n{}", texts.join("\n"))),
+                Ok(None) | Err(_) => {}
+            }
+        }
+    }
+    assert_none(wrong);
+    assert!(seeds().count() * LAYOUTS_PER_HISTORY <= 5 * right, "only {right} histories are decided");
 }
 
 #[test]

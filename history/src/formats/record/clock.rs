@@ -2,12 +2,14 @@
 
 use super::RecordReader;
 use super::parts::{Part, Record};
+use crate::formats::Format;
 use crate::formats::conventions::Doubt;
+use crate::formats::event::EventKind;
 use crate::formats::mistake::Mistake;
 use crate::formats::names::Field;
 use crate::formats::parsed_value::Data;
 use crate::formats::role::Role;
-use crate::formats::time::{nanoseconds_since_1970, not_a_time};
+use crate::formats::time::{TimeUnit, nanoseconds_since_1970, not_a_time};
 use crate::formats::unit::{DAY, Unit, same_date, with_units};
 use crate::formats::words::ANY;
 use crate::safe_text::shell_quoted;
@@ -24,6 +26,8 @@ pub(in crate::formats) struct Clock {
     /// Whether all times become nanoseconds.
     pub(in crate::formats) converts: bool,
     first_unit: Option<Unit>,
+    /// Whether a field such as `unit` had the name of a unit. Otherwise it may be about something else than times.
+    has_unit_field: bool,
     /// The whole part of the last time.
     last_number: u64,
     /// A date that was written in two units. Without one, the size of a number does not tell its unit: the nanoseconds
@@ -47,7 +51,45 @@ struct Tick {
     slack: u64,
 }
 
+impl Data<'_> {
+    /// Whether programs write this for a time that they have not set.
+    pub(super) fn is_unset_time(&self) -> bool {
+        match self {
+            Self::Text(text) => {
+                matches!(&**text, "" | "-1" | "-1.0")
+                    || text.starts_with("0001-01-01")
+                    || self.is_placeholder()
+            }
+            data => *data == Self::Integer(-1),
+        }
+    }
+}
+
 impl RecordReader {
+    /// The time of a record that is one event, if it has one.
+    pub(super) fn time_of_event(
+        &mut self,
+        record: &Record<'_>,
+        role: Role,
+        kind: EventKind,
+    ) -> Result<Option<u64>, Mistake> {
+        let Some(part) = record.part(role) else { return Ok(None) };
+        if part.data.is_unset_time() {
+            self.has_unset_times |= !kind.is_without_answer() && !part.data.word().is_empty();
+            return Ok(None);
+        }
+        match (self.time(record, role, kind != EventKind::Invoke), self.uses_times) {
+            (_, Some(false)) => Ok(None),
+            (Err(_), None) if self.jepsen.is_evident(self.format) => Ok(None),
+            // In EDN the lines order the events if the times cannot.
+            (Err(_), None) if self.format == Format::Edn => {
+                self.doubt(Doubt::NoTime(self.names.name(part.field).to_owned()));
+                Ok(None)
+            }
+            (time, _) => time,
+        }
+    }
+
     /// The time of a start, or the latest possible one of an end.
     pub(super) fn time(
         &mut self,
@@ -79,8 +121,17 @@ impl RecordReader {
         let (clock, name) = (&mut self.clock, self.names.name(part.field));
         let chosen =
             |name: &str| Some(clock.chosen.iter().rfind(|(chosen, _)| chosen.eq_ignore_ascii_case(name))?.1);
-        let stated = chosen(name).or(self.names.unit(part.field)).or(record.unit(part.field)).or(chosen(ANY));
+        let beside = record.unit(part.field);
+        let unit_beside = beside.and_then(|beside| Unit::of_name(&beside.data.word()));
+        let stated = chosen(name).or(self.names.unit(part.field)).or(unit_beside).or(chosen(ANY));
         let stated = date.map(|_| Unit::NANOSECOND).or(stated);
+        clock.has_unit_field |= unit_beside.is_some();
+        if let Some(beside) = beside.filter(|_| clock.has_unit_field && stated.is_none() && span.is_none()) {
+            let help =
+                "write s, ms, us or ns, or name the unit of all times that state none, such as --unit '*=ms'";
+            let message = format!("unknown unit in the field {:?}", self.names.name(beside.field));
+            return Err(Mistake::new(beside.at, message, help));
+        }
         let last = std::mem::replace(&mut clock.last_number, number);
         if last.min(number) < last.max(number) / SUSPECT_RATIO {
             clock.date = clock.date.or(same_date(last, number));
@@ -117,6 +168,15 @@ impl RecordReader {
         let (unit, text) = (unit.ok_or_else(|| mistake("is not known"))?, part.data.word());
         let time = unit.convert(&text).ok_or_else(|| mistake("makes this time too large"))?;
         Ok(Tick { time, slack: if text.contains(['.', ',', 'e', 'E']) { 0 } else { unit.nanoseconds - 1 } })
+    }
+
+    /// The time of an event in billionths of a nanosecond, or of a number in the file if that states no unit.
+    pub(in crate::formats) fn comparable_time(&self, time: u64) -> u128 {
+        let (times, unit) = match self.clock.converts {
+            true => (TimeUnit::default(), None),
+            false => (self.times, self.clock.first_unit),
+        };
+        (u128::from(time) * times.billionths()).saturating_mul(unit.map_or(1, |unit| unit.nanoseconds.into()))
     }
 
     /// The doubt that the starts and the ends have one unit.

@@ -3,6 +3,7 @@
 mod parts;
 mod clock;
 mod outcome;
+mod written_texts;
 mod values;
 
 pub(super) use parts::Record;
@@ -17,14 +18,16 @@ use super::names::{Field, Names};
 use super::parsed_value::Data;
 use super::role::Role;
 use super::time::TimeUnit;
-use super::words::{Meaning, Words};
+use super::words::{Meaning, Words, help_for_flag};
 use super::{Format, ReadOptions};
 use crate::safe_text::shell_quoted;
 use clock::Clock;
 use outcome::Timeouts;
+use parts::Part;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use values::Content;
+use written_texts::WrittenTexts;
 
 /// What the readers of tables and of maps know about their file.
 #[derive(Clone, Debug)]
@@ -42,11 +45,15 @@ pub(super) struct RecordReader {
     pub(super) doubts: Vec<Doubt>,
     /// The first word in a table that was read as nil, such as `None`.
     pub(super) nil_cell: Option<String>,
+    pub(super) written: WrittenTexts,
+    /// See [`Sample::has_unset_times`](super::conventions::Sample::has_unset_times).
+    pub(super) has_unset_times: bool,
     /// Whether it only learns the habits. It then passes over mistakes, which a later record may resolve.
     pub(super) is_learning: bool,
     /// The open operation of each process, if [`Habits::has_nameless_ends`].
     open: BTreeMap<String, Function>,
-    ignores_times: bool,
+    /// See [`ReadOptions::uses_times`].
+    uses_times: Option<bool>,
     has_failed_cas_compared: bool,
     is_failed_timeout_unknown: Option<bool>,
 }
@@ -68,6 +75,8 @@ pub(super) struct Habits {
     confirms_writes: bool,
     /// For each function the output that has confirmed it, with a word such as `OK`, a count of 1, or a status of HTTP.
     confirming_outputs: [Option<Field>; Function::NAMES.len()],
+    /// Whether `swapped` has been false, so that an empty one does not stand for that.
+    denies_swaps: bool,
     writes_maps: bool,
     /// Whether a word such as `ok` or `pending` is written as a value.
     writes_outcome_words: bool,
@@ -91,9 +100,11 @@ impl RecordReader {
             timeouts: Timeouts::default(),
             doubts: Vec::new(),
             nil_cell: None,
+            written: WrittenTexts::default(),
+            has_unset_times: false,
             is_learning: false,
             open: BTreeMap::new(),
-            ignores_times: options.uses_times == Some(false),
+            uses_times: options.uses_times,
             has_failed_cas_compared: options.has_failed_cas_compared,
             is_failed_timeout_unknown: options.is_failed_timeout_unknown,
         }
@@ -153,12 +164,7 @@ impl RecordReader {
             let own_time = if is_call { Role::Start } else { Role::End };
             let has_own_times = self.names.has_met(Role::Start) && self.names.has_met(Role::End);
             let time = if has_own_times { record.either(Role::Time, own_time) } else { Role::Time };
-            event.time = match self.time(record, time, !is_call) {
-                _ if self.ignores_times => None,
-                // In EDN the lines order the events if the times cannot.
-                Err(_) if self.format == Format::Edn => None,
-                time => time?,
-            };
+            event.time = self.time_of_event(record, time, event.kind)?;
         }
         fill(&mut event, record, content, Role::Time)?;
         event.key = self.key(record);
@@ -177,11 +183,9 @@ impl RecordReader {
         let end_role =
             if has_durations && self.names.has_met(Role::Duration) { Role::Duration } else { Role::End };
         let end = match record.get(end_role) {
-            // What programs write for a time that they have not set.
-            Some(Data::Integer(-1 | i64::MAX)) => None,
+            Some(Data::Integer(i64::MAX)) => None,
             Some(Data::Integer(0)) if Some(0) < start && end_role == Role::End => None,
-            Some(data) if data.is_placeholder() => None,
-            Some(Data::Text(text)) if text.is_empty() || text.starts_with("0001-01-01") => None,
+            Some(data) if data.is_unset_time() => None,
             _ => self.time(record, end_role, true)?,
         };
         let is_row_cut = self.format == Format::Csv && !record.has(end_role) && record.labels.is_empty();
@@ -232,10 +236,44 @@ impl RecordReader {
             }
             (meaning, _) => kind_of(meaning),
         };
+        let kind = if kind == EventKind::Ok { self.read_flag(record, function)? } else { kind };
         if kind == EventKind::Ok {
             return Ok((kind, self.answer(record, function)));
         }
         Ok((kind, (self.with_pair(record.get(Role::Value).cloned(), function), Role::Value)))
+    }
+
+    /// Replaces the word in `swapped` or `found` by true or false, if the answer depends on it. Returns `info` if the word
+    /// stands for an error, and else `ok`.
+    fn read_flag(&mut self, record: &mut Record<'_>, function: Function) -> Result<EventKind, Mistake> {
+        let role = match function {
+            Function::CompareAndSet => Role::Swapped,
+            Function::Read | Function::Dequeue | Function::HashGet | Function::Contains => Role::Found,
+            _ => return Ok(EventKind::Ok),
+        };
+        let Some(part) = record.slot(role).as_mut() else { return Ok(EventKind::Ok) };
+        let flag = self.words.flag(&part.data);
+        if self.words.is_error(&part.data.word()) {
+            return Ok(EventKind::Info);
+        }
+        if flag.is_none()
+            && part.data.word().is_empty()
+            && !(role == Role::Swapped && self.habits.denies_swaps)
+        {
+            return Ok(EventKind::Ok);
+        }
+        self.habits.denies_swaps |= role == Role::Swapped && flag == Some(false);
+        part.data = Data::Boolean(flag.ok_or_else(|| self.unknown_flag(part))?);
+        Ok(EventKind::Ok)
+    }
+
+    /// The mistake of a word in a field that says yes or no.
+    fn unknown_flag(&self, part: &Part<'_>) -> Mistake {
+        let (name, word) = (self.names.name(part.field), part.data.word());
+        let help = format!("{}; or give the field another role with --column", help_for_flag(&word));
+        let is_prefix = ["true", "false"].iter().any(|flag| flag.starts_with(&*word));
+        let problem = if word.is_empty() { "is empty" } else { "has an unknown word" };
+        Mistake::new(part.at, format!("the field {name:?} {problem}"), help).cut_if(is_prefix)
     }
 
     fn function_of_event(&mut self, record: &Record<'_>, is_call: bool) -> Result<Function, Mistake> {

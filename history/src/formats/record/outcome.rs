@@ -59,19 +59,23 @@ impl RecordReader {
     /// What a label says; `None` if its word is unknown.
     fn meaning(&self, label: &Part<'_>) -> Option<Meaning> {
         let word = label.data.word();
-        if word == "ok" && self.words.is_empty() {
+        let is_flag = matches!(label.field.role, Some(Role::Failed | Role::Unknown));
+        if word == "ok" && self.words.is_empty() && !is_flag {
             return Some(Meaning::Ok);
         }
+        let flag = if is_flag { self.words.flag(&label.data) } else { label.data.to_flag() };
         let is_code =
             || ["status", "code"].iter().any(|part| letters(self.names.name(label.field)).contains(part));
-        let usual = match (label.field.role, label.data.to_flag()) {
+        let usual = match (label.field.role, flag) {
             _ if word.is_empty() => return Some(Meaning::Return),
             (Some(Role::Failed), None) if label.data.is_placeholder() => Some(Meaning::Return),
             (Some(Role::Failed), Some(true)) => Some(Meaning::Refused),
             (Some(Role::Unknown), Some(true)) => Some(Meaning::Info),
-            (Some(Role::Failed | Role::Error), Some(false)) | (Some(Role::Unknown), _) => {
+            (Some(Role::Failed | Role::Error | Role::Unknown), Some(false)) => return Some(Meaning::Return),
+            (Some(Role::Unknown), None) if label.data.is_placeholder() || self.is_time_limit(label) => {
                 return Some(Meaning::Return);
             }
+            (Some(Role::Unknown), None) => return self.words.chosen(&word),
             // A field such as `errors` has a list of them.
             (Some(Role::Error), None) if word == "[]" && self.names.name(label.field).ends_with('s') => {
                 return Some(Meaning::Return);
@@ -92,14 +96,23 @@ impl RecordReader {
             (_, None) => Meaning::of_status(&word),
         };
         // A meaning for `true` is that of a field such as `failed`, and not of `ok` or `timeout` beside it.
-        if label.field.role != Some(Role::Failed)
-            && self.names.has_met(Role::Failed)
-            && label.data.to_flag() == Some(true)
-        {
+        if label.field.role != Some(Role::Failed) && self.names.has_met(Role::Failed) && flag == Some(true) {
             return usual;
         }
         let is_open = matches!(usual, None | Some(Meaning::Error | Meaning::Refused));
         self.words.chosen(&word).or_else(|| self.words.chosen(ANY).filter(|_| is_open)).or(usual)
+    }
+
+    fn is_named_timeout(&self, label: &Part<'_>) -> bool {
+        label.field.role == Some(Role::Unknown)
+            && self.names.own_name(label.field).eq_ignore_ascii_case("timeout")
+    }
+
+    /// Whether a label says how long the client would wait, as in `timeout: 30` or `timeout: 5s`.
+    fn is_time_limit(&self, label: &Part<'_>) -> bool {
+        let is_word =
+            matches!(&label.data, Data::Text(text) if !text.contains(|letter: char| letter.is_ascii_digit()));
+        self.is_named_timeout(label) && !is_word
     }
 
     /// What the labels of a record that is no call say together.
@@ -111,11 +124,7 @@ impl RecordReader {
     ) -> Result<Meaning, Mistake> {
         let stated = self.stated_type(record);
         if self.is_learning && has_returned && !self.names.is_chosen(Role::Unknown) {
-            let is_timeout = |label: &&Part<'_>| {
-                label.field.role == Some(Role::Unknown)
-                    && self.names.own_name(label.field).eq_ignore_ascii_case("timeout")
-            };
-            self.timeouts.add(record.labels.iter().find(is_timeout));
+            self.timeouts.add(record.labels.iter().find(|label| self.is_named_timeout(label)));
         }
         let is_timeout = |label: &Part<'_>| {
             label.field.role == Some(Role::Error)
@@ -146,6 +155,9 @@ impl RecordReader {
                     continue;
                 }
                 Some(meaning) if !(is_error && says_ok && Meaning::Absent < meaning) => meaning,
+                None if matches!(label.field.role, Some(Role::Failed | Role::Unknown)) => {
+                    return Err(self.unknown_flag(label));
+                }
                 _ if says_ok => {
                     self.doubt_word(label.field, &label.data.word(), EventKind::Ok);
                     continue;
@@ -217,8 +229,13 @@ impl RecordReader {
 
     /// Notes that a word was taken for an outcome, and may stand for another one.
     pub(super) fn doubt_word(&mut self, field: Field, word: &str, taken: EventKind) {
-        let word = if self.doubts.len() < DOUBTS_MAX { word } else { ANY };
-        self.doubt(Doubt::Word { field: self.names.name(field).to_owned(), word: word.to_owned(), taken });
+        let doubt = |word: &str| Doubt::Word {
+            field: self.names.name(field).to_owned(),
+            word: word.to_owned(),
+            taken,
+        };
+        let has_room = self.doubts.len() < DOUBTS_MAX || self.doubts.contains(&doubt(word));
+        self.doubt(doubt(if has_room { word } else { ANY }));
     }
 
     pub(super) fn doubt(&mut self, doubt: Doubt) {

@@ -15,8 +15,8 @@ pub(in crate::formats) struct Record<'a> {
     pub(super) labels: Vec<Part<'a>>,
     /// The other parts of a key for which the user has named several fields.
     further_keys: Vec<Part<'a>>,
-    /// The units in fields such as `unit` or `end_unit`, and the roles that their names mention.
-    units: Vec<(Role, Unit)>,
+    /// Fields such as `unit` or `end_unit`, and the roles that their names mention.
+    units: Vec<(Role, Part<'a>)>,
     /// Where it starts.
     pub(in crate::formats) start: u32,
     /// The place of the parts that it lacks.
@@ -31,13 +31,13 @@ pub(super) struct Part<'a> {
 }
 
 impl Part<'_> {
-    /// The role and the unit, if this is a field such as `unit` or `end_unit`.
-    fn to_unit(&self, names: &mut Names) -> Option<(Role, Unit)> {
+    /// The role of the times whose unit it states, if this is a field such as `unit` or `end_unit`.
+    fn subject_of_unit(&self, names: &mut Names) -> Option<Role> {
         let name = names.own_name(self.field).trim_end_matches(['s', 'S']);
         let (subject, end) = name.split_at_checked(name.len().checked_sub("unit".len())?)?;
-        let unit = end.eq_ignore_ascii_case("unit").then(|| Unit::of_name(&self.data.word()))??;
-        let subject = letters(subject);
-        Some((if subject.is_empty() { Role::Time } else { names.peek(&subject)? }, unit))
+        let subject =
+            (end.eq_ignore_ascii_case("unit") && !self.data.word().is_empty()).then(|| letters(subject))?;
+        if subject.is_empty() { Some(Role::Time) } else { names.peek(&subject) }
     }
 
     /// The time of which this part has the seconds, and another one the rest, as in `start_sec` and `start_nsec`.
@@ -87,18 +87,21 @@ impl<'a> Record<'a> {
                 free => return *free = Some(part),
             },
             None => {
-                if let Some(unit) = part.to_unit(names) {
-                    names.note_use(field, Some(unit.0));
-                    return self.units.push(unit);
+                if let Some(subject) = part.subject_of_unit(names) {
+                    match Unit::of_name(&part.data.word()) {
+                        Some(_) => names.note_use(field, Some(subject)),
+                        None => names.ignore(field, &part.data),
+                    }
+                    return self.units.push((subject, part));
                 }
             }
         }
         names.ignore(part.field, &part.data);
     }
 
-    /// The unit that another field states for this one.
-    pub(super) fn unit(&self, field: Field) -> Option<Unit> {
-        let of = |wanted| self.units.iter().find(|(role, _)| *role == wanted).map(|(_, unit)| *unit);
+    /// The part that states the unit of this field.
+    pub(super) fn unit(&self, field: Field) -> Option<&Part<'a>> {
+        let of = |wanted| self.units.iter().find(|(role, _)| *role == wanted).map(|(_, part)| part);
         of(field.role?).or(of(Role::Time))
     }
 

@@ -106,7 +106,13 @@ impl RecordReader {
         match &output.data {
             Data::Nil | Data::List(_) => false,
             _ if word.is_empty() => false,
+            _ if function.answers_with_flag() && self.words.chosen_flag(&word).is_some() => false,
+            // A read that succeeded has its answer there, unless another field has it.
+            _ if is_read(function) && self.words.chosen(&word) == Some(Meaning::Ok) => {
+                record.is_filled(Role::Value) || !self.written.contains(&word)
+            }
             _ if self.words.chosen(&word).is_some() => true,
+            data if function.answers_with_flag() && data.quoted_flag().is_some() => false,
             _ if self.habits.has_outcome_in_output && is_read(function) => true,
             Data::Integer(_) => false,
             _ if is_echo(record) => false,
@@ -138,6 +144,9 @@ impl RecordReader {
                 let meaning = Meaning::of_status(&word).filter(|_| word.parse::<u16>().is_err());
                 self.habits.confirms_writes |= meaning == Some(Meaning::Ok);
                 // A write may also return the value before it.
+                if meaning.is_none() && self.written.contains(&word) {
+                    return false;
+                }
                 let is_outcome = self.habits.has_outcome_in_output
                     || self.words.chosen(ANY).is_some()
                     || (meaning.is_some()
@@ -159,6 +168,7 @@ impl RecordReader {
     pub(super) fn outcome_by_output(&mut self, record: &Record<'_>, function: Function) -> Meaning {
         if !is_write(function) && !matches!(function, Function::CompareAndSet | Function::Acquire)
             || is_echo(record)
+            || (function.answers_with_flag() && self.words.chosen_flag(&record.word(Role::Output)).is_some())
         {
             return Meaning::Return;
         }
@@ -203,6 +213,16 @@ impl RecordReader {
 
     /// The argument of an operation. It is taken out of the record.
     pub(super) fn argument<'a>(&mut self, record: &mut Record<'a>, function: Function) -> Content<'a> {
+        let (argument, role) = self.take_argument(record, function);
+        let is_needed =
+            self.is_learning || self.names.has_met(Role::Output) || self.names.has_met(Role::Expected);
+        if is_needed && (is_write(function) || function == Function::CompareAndSet) {
+            argument.iter().for_each(|argument| self.written.add(argument));
+        }
+        (argument, role)
+    }
+
+    fn take_argument<'a>(&mut self, record: &mut Record<'a>, function: Function) -> Content<'a> {
         let roles = match self.has_operations {
             Some(true) => [Role::Input, Role::Value, Role::New],
             _ => [Role::Value, Role::Input, Role::New],
@@ -243,9 +263,19 @@ impl RecordReader {
             Function::CompareAndSet if self.names.has_met(Role::Expected) => {
                 let is_unused = |output: &&Data<'_>| output.word().is_empty();
                 let answer = output.filter(|output| !is_unused(output));
-                let flag =
-                    record.get(Role::Value).filter(|value| !is_whole && matches!(value, Data::Boolean(_)));
-                return (answer.or(flag).cloned(), Role::Output);
+                // The end may repeat the new value. Another text is its answer.
+                let is_answer = |value: &&Data<'_>| {
+                    matches!(value, Data::Boolean(_))
+                        || (value.is_other_text_than_ok() && self.written.lacks(&value.word()))
+                };
+                return match record
+                    .get(Role::Value)
+                    .filter(|_| answer.is_none() && !is_whole)
+                    .filter(is_answer)
+                {
+                    Some(value) => (Some(value.clone()), Role::Value),
+                    None => (answer.cloned(), Role::Output),
+                };
             }
             _ if is_read(function) => return self.answer_of_read(record),
             // These have an argument and an answer, which one value cannot both be.

@@ -2,7 +2,8 @@
 
 use super::choice::Choice;
 use super::guesses::{Guess, guesses};
-use super::{FileError, FileOptions, Open, Pass};
+use super::pass::{Pass, Settled};
+use super::{FileError, FileOptions, Open};
 use crate::Budget;
 use crate::formats::{Role, ValueMeaning};
 use crate::report::Detail;
@@ -23,7 +24,8 @@ pub struct Dependence {
     pub convention: String,
     /// The options of `seaworthy check` that assume something else.
     pub flag: String,
-    /// The options that say that the assumption is right.
+    /// The options that say that the assumption is right. They keep the verdict, also together with those of the other
+    /// dependences. Empty if the only such options would also change how something else is read, and so the verdict.
     pub confirmation: String,
     /// Whether the file was checked with that option and had the other verdict. Otherwise it may have it.
     pub is_certain: bool,
@@ -55,6 +57,8 @@ pub(super) struct Trials<'a, 'b> {
     open: Option<&'a mut Open<'b>>,
     pass: &'a Pass,
     options: &'a FileOptions,
+    /// The options as the user gave them.
+    given: &'a FileOptions,
     are_times_open: bool,
     readings: usize,
     /// Sets of guesses that decide the verdict, each with whether that is certain.
@@ -64,11 +68,10 @@ pub(super) struct Trials<'a, 'b> {
 impl<'a, 'b> Trials<'a, 'b> {
     pub(super) fn new(
         open: Option<&'a mut Open<'b>>,
-        pass: &'a Pass,
-        options: &'a FileOptions,
-        are_times_open: bool,
+        Settled { pass, options, are_times_open, .. }: &'a Settled,
+        given: &'a FileOptions,
     ) -> Self {
-        Self { open, pass, options, are_times_open, readings: 0, found: Vec::new() }
+        Self { open, pass, options, given, are_times_open: *are_times_open, readings: 0, found: Vec::new() }
     }
 
     /// The smallest sets of guesses that decide the verdict, and whether the search was complete. A reading with another
@@ -188,16 +191,37 @@ impl<'a, 'b> Trials<'a, 'b> {
         })
     }
 
-    fn dependences(&self) -> Vec<Dependence> {
+    /// Whether the verdict stays if the user adds these options.
+    fn keeps_verdict(&mut self, choices: &[Choice]) -> bool {
+        let Some(open) = &mut self.open else { return true };
+        if choices.iter().all(|choice| matches!(choice, Choice::Confirm(_))) {
+            return true;
+        }
+        let mut options = self.given.clone();
+        choices.iter().for_each(|choice| choice.apply(&mut options));
+        Settled::new(open, true, &options, Detail::Verdict).is_ok_and(|Settled { pass, .. }| {
+            0 < pass.observed.answered && pass.is_linearizable() == self.pass.is_linearizable()
+        })
+    }
+
+    fn dependences(&mut self) -> Vec<Dependence> {
         let flags = |choices: Vec<&Choice>| Vec::from_iter(choices.iter().map(ToString::to_string)).join(" ");
-        let dependence = |(set, is_certain): &(Vec<Guess>, bool)| Dependence {
-            convention: Vec::from_iter(set.iter().map(|guess| &*guess.convention)).join(", and "),
-            flag: flags(set.iter().flat_map(|guess| &guess.instead).collect()),
+        let (mut dependences, mut confirmed) = (Vec::new(), Vec::new());
+        for (set, is_certain) in std::mem::take(&mut self.found) {
             // The later guesses may belong to another reading, and matter only together with the first one.
-            confirmation: flags(set[0].confirmation.iter().collect()),
-            is_certain: *is_certain,
-            would_pass: self.pass.is_linearizable() == Some(false),
-        };
-        self.found.iter().map(dependence).collect()
+            let own = &set[0].confirmation;
+            // A flag applies to the whole file, so it can also change the meaning of another field.
+            let all = [&confirmed[..], own].concat();
+            let confirms = self.keeps_verdict(own) && (confirmed.is_empty() || self.keeps_verdict(&all));
+            confirmed = if confirms { all } else { confirmed };
+            dependences.push(Dependence {
+                convention: Vec::from_iter(set.iter().map(|guess| &*guess.convention)).join(", and "),
+                flag: flags(set.iter().flat_map(|guess| &guess.instead).collect()),
+                confirmation: flags(own.iter().filter(|_| confirms).collect()),
+                is_certain,
+                would_pass: self.pass.is_linearizable() == Some(false),
+            });
+        }
+        dependences
     }
 }

@@ -1,8 +1,10 @@
 //! The guesses that one reading of a file has made, as far as they could have caused its verdict.
 
 use super::choice::Choice;
-use super::survey::{SHOWN_MAX, is_blank};
-use super::{Convention, FileOptions, Pass};
+use super::evidence::SHOWN_MAX;
+use super::pass::Pass;
+use super::survey::is_blank;
+use super::{Convention, FileOptions};
 use crate::Value;
 use crate::formats::{
     ANY, Doubt, EventKind, Format, KnownField, Role, ValueMeaning, ValueUse, is_error_text,
@@ -54,6 +56,9 @@ pub(super) fn guesses(pass: &Pass, options: &FileOptions, are_times_open: bool) 
     guesses.of_initial_value(workload);
     guesses.of_values(workload);
     guesses.of_words();
+    if (are_times_open && pass.observed.has_unsorted_times) || pass.origins.is_some() {
+        guesses.of_same_time();
+    }
     if are_times_open {
         guesses.of_order();
     }
@@ -102,7 +107,11 @@ impl<'a> Guesses<'a> {
     }
 
     fn is_open_word(&self, word: &str) -> bool {
-        self.options.reading.values.iter().all(|(_, chosen)| chosen != word)
+        self.options
+            .reading
+            .values
+            .iter()
+            .all(|(meaning, chosen)| chosen != word || meaning.to_flag().is_some())
     }
 
     fn of_doubt(&mut self, doubt: &Doubt) {
@@ -317,15 +326,18 @@ impl<'a> Guesses<'a> {
         nils.iter().for_each(|word| self.add_word(word, ValueMeaning::Text, ValueMeaning::Nil));
     }
 
-    fn of_order(&mut self) {
-        let Pass { observed, survey, uses_times, format, .. } = self.pass;
+    fn of_same_time(&mut self) {
         let is_same_time_open = !self.options.reading.orders_same_time
             && !self.options.confirmed.contains(&Convention::SameTimeIsConcurrent);
-        if is_same_time_open && survey.has_same_time && self.is_linearizable && observed.has_unsorted_times {
+        if is_same_time_open && self.pass.survey.has_same_time && self.is_linearizable {
             let convention =
                 "operations of one client that end and start at the same time count as concurrent";
             self.add_convention(convention, Convention::SameTimeIsConcurrent).is_one_way = true;
         }
+    }
+
+    fn of_order(&mut self) {
+        let Pass { observed, uses_times, format, .. } = self.pass;
         let convention = match (uses_times, observed.has_unsorted_times) {
             (true, true) if *format == Format::Edn || observed.may_be_of_jepsen => {
                 "the times order the events"

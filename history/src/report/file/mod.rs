@@ -1,24 +1,27 @@
 //! Checks a file as `seaworthy check` does: within limits of memory, and with the conventions on which the verdict depends.
 
+mod evidence;
+mod extent;
 mod survey;
+mod pass;
 mod choice;
 mod guesses;
 pub(super) mod dependence;
+pub(super) mod several_files;
 
-use super::long_history::Reading;
-use super::standard_model::{check_workload, usual_initial};
-use super::unknown_initial::check_with_unknown_initial;
-use super::{CheckOptions, Detail, Report, ReportedVerdict, StandardModel, Workload};
+use super::{Detail, Report, ReportedVerdict, ShownOperation, Workload};
 use crate::formats::{
-    Doubt, Events, Format, Function, Observed, ReadError, ReadOptions, Role, ValueMeaning, means_no_value,
+    Doubt, Events, Format, Function, Observed, Origins, Place, ReadError, ReadOptions, Role,
 };
 use crate::safe_text::shell_quoted;
 use crate::{Budget, Value};
 use choice::Choice;
 use dependence::{Dependence, Trials};
+use extent::Extent;
+use pass::{Pass, Settled};
+use std::collections::BTreeMap;
 use std::io::{self, Cursor, Read};
 use std::rc::Rc;
-use survey::{Survey, Surveyed};
 
 /// The most operations that [`check_file`] keeps in memory, unless [`FileOptions::in_memory`] is set.
 pub const KEPT_MAX: usize = 4_000_000;
@@ -29,7 +32,7 @@ const PIPE_MAX: u64 = 16 << 20;
 /// A longer history is checked again with other guesses only if [`FileOptions::is_strict`]: that multiplies the time.
 const RECHECKED_MAX: usize = 200_000;
 
-/// Checks the commands of a store whose model this crate does not have. The number is [`CheckOptions::in_memory_max`].
+/// Checks the commands of a store whose model this crate does not have. The number is [`in_memory_max`](super::CheckOptions::in_memory_max).
 pub type CheckCommands = fn(&mut Events<Box<dyn Read>>, Budget, usize) -> Result<Report, ReadError>;
 
 /// How [`check_file`] reads and checks a file.
@@ -40,7 +43,7 @@ pub struct FileOptions {
     pub reading: ReadOptions,
     /// The model. Usually it is recognised.
     pub workload: Option<Workload>,
-    /// See [`CheckOptions::initial`]. It is also the number with which counters start.
+    /// See [`CheckOptions::initial`](super::CheckOptions::initial). It is also the number with which counters start.
     pub initial: Option<Value>,
     /// Whether each register had some value before the recording. It replaces `initial`, and keeps all operations in memory.
     pub is_initial_unknown: bool,
@@ -96,6 +99,11 @@ pub struct FileReport {
     pub dependences: Vec<Dependence>,
     /// Signs that the file is meant in a way for which there is no option, each as a clause.
     pub warnings: Vec<String>,
+    /// For joined files: the place of each of the operations of the counterexample.
+    pub places: Vec<Place>,
+    /// For joined files: the last events that are cut off, in place of [`Report::cut_off`].
+    pub cut_offs: Vec<Place>,
+    extent: Extent,
 }
 
 /// Why a file has no verdict.
@@ -124,10 +132,25 @@ pub enum FileError {
     /// [`FileOptions::is_initial_unknown`] is set, and the file is no history of registers.
     #[error("--unknown-initial applies only to the model `register`")]
     InitialMustBeKnown,
+    /// Of several files that are joined, the one with this name cannot be read, or has a wrong event.
+    #[error("{0}: {1}")]
+    InFile(String, ReadError),
+    /// The files cannot be one history, for this reason.
+    #[error("the files cannot be joined: {0}")]
+    CannotJoin(String),
+}
+
+impl FileError {
+    fn in_file(name: &str, error: ReadError) -> Self {
+        Self::InFile(name.to_owned(), error)
+    }
 }
 
 /// Opens a file at its start.
-type Open<'a> = dyn FnMut() -> io::Result<Box<dyn Read>> + 'a;
+type OpenFile<'a> = dyn FnMut() -> io::Result<Box<dyn Read>> + 'a;
+
+/// Starts to read a history from its start.
+type Open<'a> = dyn FnMut(&ReadOptions) -> Result<Events<Box<dyn Read>>, FileError> + 'a;
 
 /// Checks a file. If that takes guesses, it is checked with the other ones, too. `open` is called for each reading, and
 /// only once unless the file `can_be_opened_again`.
@@ -139,83 +162,64 @@ pub fn check_file(
     can_be_opened_again: bool,
     options: &FileOptions,
 ) -> Result<FileReport, FileError> {
+    let (mut open, can_be_opened_again) = reopenable(open, can_be_opened_again).map_err(ReadError::Io)?;
+    let mut open = |reading: &ReadOptions| Ok(Events::with_options(open().map_err(ReadError::Io)?, reading)?);
+    judge(&mut open, can_be_opened_again, options)
+}
+
+/// Keeps the start of a pipe. Returns what opens the file, and whether that can be done more than once.
+fn reopenable<'a>(
+    open: &'a mut OpenFile<'_>,
+    can_be_opened_again: bool,
+) -> io::Result<(Box<OpenFile<'a>>, bool)> {
     if can_be_opened_again {
-        return judge(open, true, options);
+        return Ok((Box::new(open), true));
     }
-    let (mut pipe, mut start) = (open().map_err(ReadError::Io)?, Vec::new());
-    let length = pipe.by_ref().take(PIPE_MAX).read_to_end(&mut start).map_err(ReadError::Io)?;
+    let (mut pipe, mut start) = (open()?, Vec::new());
+    let length = pipe.by_ref().take(PIPE_MAX).read_to_end(&mut start)?;
     let (start, mut pipe): (Rc<[u8]>, _) = (start.into(), Some(pipe));
     let is_whole = (length as u64) < PIPE_MAX;
-    let mut open = || -> io::Result<Box<dyn Read>> {
+    let open = move || -> io::Result<Box<dyn Read>> {
         let rest = pipe.take().filter(|_| !is_whole).unwrap_or_else(|| Box::new(io::empty()));
         Ok(Box::new(Cursor::new(start.clone()).chain(rest)))
     };
-    judge(&mut open, is_whole, options)
+    Ok((Box::new(open), is_whole))
 }
 
 fn judge(
     open: &mut Open<'_>,
     can_be_opened_again: bool,
-    options: &FileOptions,
+    given: &FileOptions,
 ) -> Result<FileReport, FileError> {
-    let mut options = options.clone();
-    options.reading.guesses_nil = true;
-    if let Some(Value::Text(initial)) = &options.initial
-        && means_no_value(initial)
-    {
-        options.reading.values.push((ValueMeaning::Text, String::from(&**initial)));
-    }
-    let mut pass = Pass::over(open, &options, Detail::Counterexample)?;
-    if options.is_initial_unknown && pass.workload != Some(Workload::Standard(StandardModel::Register)) {
-        return Err(FileError::InitialMustBeKnown);
-    }
-    let unmatched =
-        Vec::from_iter(pass.observed.names.unmatched().filter(|_| 0 < pass.report.operations).cloned());
-    // The same flags may serve for several files, of which only some have a field that is to be ignored.
-    let unmatched = Vec::from_iter(unmatched.into_iter().filter(|(role, _)| *role != Role::Ignored));
-    if let Some((role, name)) = unmatched.first().filter(|_| options.is_strict) {
-        return Err(FileError::UnmatchedColumn(*role, name.clone()));
-    }
-    let written_words = pass.observed.words.written.clone();
-    if can_be_opened_again && pass.observed.words.wrong_guesses().next().is_some() {
-        options.reading.values.extend(written_words.iter().map(|word| (ValueMeaning::Text, word.clone())));
-        pass = Pass::over(open, &options, Detail::Counterexample)?;
-    }
-    let are_times_open =
-        options.reading.uses_times.is_none() || unmatched.iter().any(|(role, _)| *role == Role::Time);
-    let needs_times = pass.observed.has_unsorted_times && !pass.observed.is_of_jepsen;
-    if can_be_opened_again && are_times_open && needs_times && !pass.uses_times {
-        // The times go back only after the first events. If they cannot order the events, the lines do.
-        let reading = ReadOptions { uses_times: Some(true), ..options.reading.clone() };
-        let by_time = FileOptions { reading, ..options.clone() };
-        if let Ok(again) = Pass::over(open, &by_time, Detail::Counterexample) {
-            (pass, options) = (again, by_time);
-        }
-    }
-    if matches!(pass.report.verdict, ReportedVerdict::NeedsWholeHistory) {
-        if KEPT_MAX < pass.report.operations {
-            return Err(FileError::TooLong(pass.report.operations));
-        }
-        if can_be_opened_again {
-            options.in_memory = true;
-            pass = Pass::over(open, &options, Detail::Counterexample)?;
-        }
-    }
-    pass.observed.words.written = written_words;
-    let is_read_again = can_be_opened_again && (options.is_strict || pass.report.operations <= RECHECKED_MAX);
-    let (dependences, is_complete) =
-        Trials::new(is_read_again.then_some(open), &pass, &options, are_times_open).run()?;
+    let settled = Settled::new(open, can_be_opened_again, given, Detail::Counterexample)?;
+    let is_read_again =
+        can_be_opened_again && (given.is_strict || settled.pass.report.operations <= RECHECKED_MAX);
+    let (dependences, is_complete) = Trials::new(is_read_again.then_some(open), &settled, given).run()?;
+    let Settled { pass, options, unmatched, .. } = settled;
     let untried = "too many guesses to try them in all combinations; name the fields that do not matter with --column \
                    ignored=NAME";
     let guesses = signs_of_misreading(&pass, &options)
         .filter(|_| dependences.is_empty())
         .or((!is_complete).then(|| untried.to_owned()));
     let rests_on_guess = !dependences.is_empty() || guesses.is_some();
-    let warnings = unmatched.iter().map(|(role, name)| unmatched_column(*role, name));
-    let warnings = warnings.chain(guesses).chain(unchecked_fields(&pass)).collect();
     let is_constraining = pass.observed.has_constraining_answers
         || (pass.observed.has_nil_reads && !pass.is_nil_unknown(&options));
-    let Pass { format, workload, report, observed: Observed { answered, has_latin_1, names, .. }, .. } = pass;
+    let weakness =
+        pass.survey.evidence.weakness().filter(|_| is_constraining && pass.is_linearizable() == Some(true));
+    let of_files = pass.origins.iter().flat_map(Origins::warnings);
+    let warnings = unmatched.iter().map(|(role, name)| unmatched_column(*role, name));
+    let warnings =
+        warnings.chain(guesses).chain(unchecked_fields(&pass)).chain(weakness).chain(of_files).collect();
+    let extent = pass.survey.extent(pass.times);
+    let Pass {
+        format,
+        workload,
+        mut report,
+        origins,
+        observed: Observed { answered, has_latin_1, names, .. },
+        ..
+    } = pass;
+    let places = origins.as_ref().map(|origins| places(&mut report, origins)).unwrap_or_default();
     Ok(FileReport {
         format,
         workload,
@@ -228,7 +232,25 @@ fn judge(
         rests_on_guess,
         dependences,
         warnings,
+        places,
+        cut_offs: origins.map(|origins| origins.cut_offs).unwrap_or_default(),
+        extent,
     })
+}
+
+/// The places of the operations of a counterexample. The names of their processes have them too, and lose them here.
+fn places(report: &mut Report, origins: &Origins) -> Vec<Place> {
+    let ReportedVerdict::NotLinearizable(found) = &mut report.verdict else { return Vec::new() };
+    let mut indices = BTreeMap::from_iter(found.operations.iter().map(|shown| (shown.process.clone(), 0)));
+    for operation in 0..origins.operations() {
+        indices.entry(origins.describe(operation)).and_modify(|index| *index = operation);
+    }
+    let place = |shown: &mut ShownOperation| {
+        let index = indices[&shown.process];
+        shown.process = origins.client(index);
+        origins.place(index)
+    };
+    found.operations.iter_mut().map(place).collect()
 }
 
 fn unmatched_column(role: Role, name: &str) -> String {
@@ -237,7 +259,16 @@ fn unmatched_column(role: Role, name: &str) -> String {
 
 /// The warning that the recorder may have caused the verdict in a way that no flag undoes.
 fn signs_of_misreading(pass: &Pass, options: &FileOptions) -> Option<String> {
-    if !pass.is_linearizable()? {
+    let is_linearizable = pass.is_linearizable()?;
+    for doubt in pass.observed.doubts.iter().filter(|_| !pass.observed.is_of_jepsen) {
+        if let Doubt::NoTime(field) = doubt {
+            return Some(format!(
+                "the field {field:?} has something else than times, so the lines order the events; correct it, or say \
+                 `--order lines`"
+            ));
+        }
+    }
+    if !is_linearizable {
         return pass.survey.other_spelling(&pass.initial).filter(|_| !options.is_initial_unknown);
     }
     pass.observed.doubts.iter().find_map(|doubt| match doubt {
@@ -259,70 +290,4 @@ fn unchecked_fields(pass: &Pass) -> impl Iterator<Item = String> {
         )),
         _ => None,
     })
-}
-
-/// Whether each read returns a value that one write has written.
-fn reads_single_values(workload: Workload) -> bool {
-    use StandardModel::{Hash, Queue, Register, Transactions};
-    matches!(workload, Workload::Standard(Register | Hash | Queue | Transactions))
-}
-
-/// One reading of a file with its verdict.
-struct Pass {
-    format: Format,
-    workload: Option<Workload>,
-    report: Report,
-    observed: Observed,
-    survey: Survey,
-    initial: Value,
-    uses_times: bool,
-}
-
-impl Pass {
-    fn over(open: &mut Open<'_>, options: &FileOptions, detail: Detail) -> Result<Self, ReadError> {
-        let mut events = Events::with_options(open()?, &options.reading)?;
-        let (in_memory_max, kept_max) = match options.in_memory {
-            true => (usize::MAX, usize::MAX),
-            false => (CheckOptions::default().in_memory_max, KEPT_MAX),
-        };
-        let has_commands = events.find(|event| Some(event.function == Function::Command)) == Some(true);
-        let initial = options.initial.clone().unwrap_or_else(|| usual_initial(&events));
-        let mut survey = Survey::default();
-        let (workload, report) = match options.commands.filter(|_| has_commands && options.workload.is_none())
-        {
-            Some(check) => (None, check(&mut events, options.budget, in_memory_max)?),
-            None => {
-                let workload = options.workload.unwrap_or_else(|| Workload::recognise(&events));
-                let reading = Reading { budget: options.budget, in_memory_max, kept_max, detail };
-                survey = Survey::new(RECHECKED_MAX, reads_single_values(workload));
-                let events = &mut Surveyed(&mut events, &mut survey);
-                let report = match workload {
-                    Workload::Standard(StandardModel::Register) if options.is_initial_unknown => {
-                        check_with_unknown_initial(events, reading)
-                    }
-                    _ => check_workload(events, workload, initial.clone(), reading),
-                };
-                (Some(workload), report?)
-            }
-        };
-        let (format, observed, uses_times) = (events.format(), events.observed(), events.uses_times());
-        Ok(Self { format, workload, report, observed, survey, initial, uses_times })
-    }
-
-    /// `None` if that is not decided.
-    fn is_linearizable(&self) -> Option<bool> {
-        match self.report.verdict {
-            ReportedVerdict::Linearizable => Some(true),
-            ReportedVerdict::NotLinearizable(_) => Some(false),
-            ReportedVerdict::Undecided(_) | ReportedVerdict::NeedsWholeHistory => None,
-        }
-    }
-
-    /// Whether a read of nil counts as one whose answer is not known.
-    fn is_nil_unknown(&self, options: &FileOptions) -> bool {
-        let has_single_values =
-            matches!(self.workload, Some(Workload::Standard(StandardModel::Register) | Workload::Counter));
-        let is_of_jepsen = matches!(self.format, Format::Edn | Format::JepsenLog);
-        options.reading.is_nil_unknown.unwrap_or(is_of_jepsen && has_single_values)
-    }
 }

@@ -1,5 +1,7 @@
 //! Looks at the events of a file while they are checked, for signs that the recorder has caused a violation.
 
+use super::evidence::{Evidence, SHOWN_MAX};
+use super::extent::{Extent, sample};
 use crate::Value;
 use crate::formats::{
     Conventions, Event, EventKind, EventSource, FormatError, Function, Process, ReadError, ValueUse, Visit,
@@ -9,9 +11,6 @@ use crate::report::standard_model::answer_of_read;
 use indexmap::IndexMap;
 use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
 use std::hash::BuildHasher;
-
-/// The most characters of a value in a warning.
-pub(super) const SHOWN_MAX: usize = 60;
 
 /// What the first events of a file have had. Keys, values and clients are remembered by their hashes.
 #[derive(Default)]
@@ -40,6 +39,11 @@ pub(super) struct Survey {
     /// Keys with values that no line before them has written: how each was used first, and when.
     seen: IndexMap<(u64, Value), (ValueUse, u64), FxBuildHasher>,
     reads_written_value: bool,
+    /// Whether a client started an operation before its last one had ended.
+    overlaps_itself: bool,
+    has_changes: bool,
+    /// It sees all events.
+    pub(super) evidence: Evidence,
 }
 
 /// The events of a file, which a survey sees after the model.
@@ -50,6 +54,7 @@ impl EventSource for Surveyed<'_> {
         self.0.read_all(&mut |event| {
             visit(event)?;
             self.1.events += 1;
+            self.1.evidence.add(event);
             if !self.1.is_partial() {
                 self.1.add(event);
             }
@@ -63,8 +68,13 @@ impl EventSource for Surveyed<'_> {
 }
 
 impl Survey {
-    pub(super) fn new(operations_max: usize, has_values: bool) -> Self {
-        Self { events_max: 2 * operations_max, has_values, ..Self::default() }
+    pub(super) fn new(operations_max: usize, has_values: bool, initial: Value) -> Self {
+        Self {
+            events_max: 2 * operations_max,
+            has_values,
+            evidence: Evidence::new(initial),
+            ..Self::default()
+        }
     }
 
     /// Whether the file has events that it has not looked at.
@@ -81,7 +91,9 @@ impl Survey {
         if event.kind == EventKind::Invoke {
             *key = event.key.as_ref().map_or(0, |key| FxBuildHasher.hash_one(key.to_any_value()));
             self.has_same_time |= last_end.is_some() && *last_end == event.time;
-            self.repeats_a_key = self.repeats_a_key || (event.key.is_some() && !self.keys.insert(*key));
+            self.overlaps_itself |= event.time.is_some() && event.time < *last_end;
+            self.has_changes |= event.function != Function::Read;
+            self.repeats_a_key |= !self.keys.insert(*key) && event.key.is_some();
         } else {
             *last_end = event.time;
         }
@@ -152,6 +164,20 @@ impl Survey {
     pub(super) fn unwritten(&self, wanted: ValueUse) -> impl Iterator<Item = &Value> {
         let seen = self.seen.iter().filter(move |(_, (usage, _))| *usage == wanted);
         seen.map(|((_, value), _)| value).filter(|value| !self.is_written(value) && !self.is_composed(value))
+    }
+
+    /// What the file covers, with these [times](Extent::times).
+    pub(super) fn extent(&self, times: Option<[u128; 2]>) -> Extent {
+        let unwritten = self.unwritten(ValueUse::Read).filter(|value| !is_blank(value));
+        Extent {
+            clients: sample(self.clients.keys().copied()),
+            is_one_client: self.clients.len() == 1 && !self.overlaps_itself,
+            has_changes: self.has_changes,
+            keys: sample(self.keys.iter().copied()),
+            times,
+            written: sample(self.written.keys().copied()),
+            unwritten: sample(unwritten.map(|value| FxBuildHasher.hash_one(value))),
+        }
     }
 
     /// The warning that reads and writes seem to spell their values differently, as `b'a'` and `a`.

@@ -1,0 +1,196 @@
+//! Where the operations of joined files come from: their file, line and client.
+
+use super::event::{Event, EventKind, Process, Visit};
+use super::mistake::Mistake;
+use super::unit::Unit;
+use crate::safe_text::is_unprintable;
+use indexmap::IndexSet;
+use memchr::memchr_iter;
+use rustc_hash::FxBuildHasher;
+
+/// A line of one of several files.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Place {
+    /// The name of the file.
+    pub file: String,
+    /// The line, from 1.
+    pub line: u64,
+}
+
+/// The times of two files have other units or origins if one starts and ends this many times as late as the other one ends.
+const OTHER_CLOCK_RATIOS: (u64, u64) = (50, 500);
+
+/// The time between two files is suspect if it is this many times as long as both files.
+const GAP_RATIO: u64 = 100;
+
+/// What the files have had so far.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Origins {
+    /// The files up to the one that is being read.
+    files: Vec<JoinedFile>,
+    /// The number of the file, and the name in it.
+    clients: IndexSet<(usize, String), FxBuildHasher>,
+    /// For each operation its client and its line.
+    calls: Vec<(usize, u64)>,
+    /// The line on which the text of the current record begins, and where in that text an operation has started.
+    line: u64,
+    call_at: Option<u32>,
+    /// The last events that their files end within.
+    pub(crate) cut_offs: Vec<Place>,
+}
+
+#[derive(Clone, Debug)]
+struct JoinedFile {
+    name: String,
+    /// The earliest and the latest time.
+    times: Option<(u64, u64)>,
+    has_keys: bool,
+}
+
+impl Origins {
+    /// Begins the next file, whose first record is on this line.
+    pub(super) fn begin(&mut self, name: &str, line: u64) {
+        self.files.push(JoinedFile { name: name.to_owned(), times: None, has_keys: false });
+        (self.line, self.call_at) = (line, None);
+    }
+
+    /// The name of the file that is being read.
+    pub(crate) fn current_file(&self) -> Option<&str> {
+        self.files.last().map(|file| &*file.name)
+    }
+
+    /// Passes an event to `visit`, with a process that no other file has.
+    pub(super) fn pass(&mut self, event: &mut Event<'_>, visit: &mut Visit<'_>) -> Result<(), Mistake> {
+        if event.time.is_none() && !event.kind.is_without_answer() {
+            let help = "only times can order the events of several files; record them from one clock, or name their \
+                        field with --column time=NAME";
+            let has_answer = event.kind == EventKind::Ok && event.value.is_some();
+            return Err(Mistake::new(event.places.time, "this event has no time", help).cut_if(!has_answer));
+        }
+        let name = match &event.process {
+            Process::Number(number) => number.to_string(),
+            Process::Name(name) if name.is_empty() => self.files.len().to_string(),
+            Process::Name(name) => name.to_string(),
+        };
+        let (client, _) = self.clients.insert_full((self.files.len() - 1, name));
+        event.process = Process::Number(client as u64);
+        visit(event)?;
+        let file = self.files.last_mut().expect("a file has begun");
+        file.has_keys |= event.key.is_some();
+        if let Some(time) = event.time {
+            let (first, last) = file.times.unwrap_or((time, time));
+            file.times = Some((first.min(time), last.max(time)));
+        }
+        if event.kind == EventKind::Invoke {
+            self.calls.push((client, self.line));
+            self.call_at = Some(event.places.process.min(event.places.function));
+        }
+        Ok(())
+    }
+
+    /// Moves behind the text of a record that was read.
+    pub(super) fn advance(&mut self, text: &[u8]) {
+        let newlines = |text| memchr_iter(b'\n', text).count() as u64;
+        if let Some((at, (_, line))) = self.call_at.take().zip(self.calls.last_mut()) {
+            *line += newlines(text.get(..at as usize).unwrap_or_default());
+        }
+        self.line += newlines(text);
+    }
+
+    pub(super) fn add_cut_off(&mut self, line: u64) {
+        self.cut_offs.push(Place { file: self.current_file().unwrap_or_default().to_owned(), line });
+    }
+
+    pub(crate) fn operations(&self) -> usize {
+        self.calls.len()
+    }
+
+    /// The client of the operation with this index, and its place: `3 (a.csv:7)`.
+    pub(crate) fn describe(&self, operation: usize) -> String {
+        let (client, line) = self.calls[operation];
+        let (file, name) = &self.clients[client];
+        format!("{name} ({}:{line})", self.files[*file].name).replace(is_unprintable, "\u{fffd}")
+    }
+
+    pub(crate) fn place(&self, operation: usize) -> Place {
+        let (client, line) = self.calls[operation];
+        Place { file: self.files[self.clients[client].0].name.clone(), line }
+    }
+
+    /// The name of the client of an operation. If another file has that name too, the number of its file follows: `3#2`.
+    pub(crate) fn client(&self, operation: usize) -> String {
+        let (file, name) = &self.clients[self.calls[operation].0];
+        let is_shared = (0..self.files.len())
+            .any(|other| other != *file && self.clients.contains(&(other, name.clone())));
+        let name = name.replace(is_unprintable, "\u{fffd}");
+        if is_shared { format!("{name}#{}", file + 1) } else { name }
+    }
+
+    /// The files with operations, each with its earliest and its latest time, by the first of these.
+    fn by_time(&self) -> Vec<(u64, u64, &JoinedFile)> {
+        let mut files = Vec::from_iter(
+            self.files.iter().filter_map(|file| file.times.map(|(first, last)| (first, last, file))),
+        );
+        files.sort_by_key(|(first, ..)| *first);
+        files
+    }
+
+    /// Each file that starts after all earlier ones have ended, behind the one of them that ends last.
+    fn gaps(&self) -> Vec<[(u64, u64, &JoinedFile); 2]> {
+        let (files, mut gaps) = (self.by_time(), Vec::new());
+        let Some(mut latest) = files.first().copied() else { return gaps };
+        for file in files {
+            gaps.extend((latest.1 < file.0).then_some([latest, file]));
+            latest = if latest.1 < file.1 { file } else { latest };
+        }
+        gaps
+    }
+
+    /// Why the files cannot be one history. With `has_units`, the user has named the units of their times.
+    pub(crate) fn misfit(&self, has_units: bool) -> Option<String> {
+        let files = self.by_time();
+        let with_keys =
+            |has_keys| files.iter().find(|(.., file)| file.has_keys == has_keys).map(|(.., file)| &file.name);
+        if let Some((with, without)) = with_keys(true).zip(with_keys(false)) {
+            return Some(format!(
+                "{with} has keys, and {without} has none; name their fields with --column key=NAME"
+            ));
+        }
+        let is_other_clock = |[(_, end, _), (first, last, _)]: &[(u64, u64, &JoinedFile); 2]| {
+            let is_date = Unit::of_date(*first) == Some(Unit::NANOSECOND);
+            (is_date || !has_units)
+                && *end < first / OTHER_CLOCK_RATIOS.0
+                && *end < last / OTHER_CLOCK_RATIOS.1
+        };
+        let [(.., early), (.., late)] = self.gaps().into_iter().find(is_other_clock)?;
+        Some(format!(
+            "the times of {} are hundreds of times as large as those of {}; take all from one clock, or name their \
+             units with --unit",
+            late.name, early.name
+        ))
+    }
+
+    /// The signs that a file is incomplete or does not belong to the others.
+    pub(crate) fn warnings(&self) -> impl Iterator<Item = String> {
+        let empty = self.files.iter().filter(|file| file.times.is_none());
+        empty.map(|file| format!("{} has no operations", file.name)).chain(self.sign_of_several_clocks())
+    }
+
+    fn sign_of_several_clocks(&self) -> Option<String> {
+        let files = self.by_time();
+        let is_wide = |[(first, end, _), (start, last, _)]: &[(u64, u64, &JoinedFile); 2]| {
+            (end - first).saturating_add(last - start).max(1) < (start - end) / GAP_RATIO
+        };
+        let sign = match self.gaps().into_iter().find(is_wide) {
+            Some([(.., early), (.., late)]) => {
+                format!("{} starts long after {} has ended", late.name, early.name)
+            }
+            None if 1 < files.len() && files.iter().all(|(first, ..)| *first == 0) => {
+                "each file starts at the time 0".to_owned()
+            }
+            None => return None,
+        };
+        Some(format!("{sign}; the verdict holds only if all times come from one clock"))
+    }
+}

@@ -1,0 +1,34 @@
+//! The texts that operations have written. As an output, such a text is a value, and no word for an outcome.
+
+use crate::formats::parsed_value::Data;
+use rustc_hash::{FxBuildHasher, FxHashSet};
+use std::hash::BuildHasher;
+
+/// The most texts that are remembered.
+const TEXTS_MAX: usize = 1 << 20;
+
+/// The hashes of the texts.
+#[derive(Clone, Debug, Default)]
+pub(in crate::formats) struct WrittenTexts(FxHashSet<u64>);
+
+impl WrittenTexts {
+    /// Adds a text, or those of a compare-and-set.
+    pub(super) fn add(&mut self, argument: &Data<'_>) {
+        match argument {
+            Data::Text(_) if self.0.len() < TEXTS_MAX => {
+                _ = self.0.insert(FxBuildHasher.hash_one(argument.word()))
+            }
+            Data::List(pair) if pair.len() == 2 => pair.iter().for_each(|value| self.add(value)),
+            _ => {}
+        }
+    }
+
+    pub(super) fn contains(&self, word: &str) -> bool {
+        self.0.contains(&FxBuildHasher.hash_one(word))
+    }
+
+    /// Whether it is certain that no operation so far has written this text.
+    pub(super) fn lacks(&self, word: &str) -> bool {
+        self.0.len() < TEXTS_MAX && !self.contains(word)
+    }
+}

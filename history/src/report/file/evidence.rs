@@ -1,0 +1,128 @@
+//! Finds out whether a history that has passed could have shown a fault at all.
+
+use crate::Value;
+use crate::formats::{Data, Event, EventKind, Function, ValueUse};
+use crate::report::shortened;
+
+/// The most characters of a value in a warning.
+pub(super) const SHOWN_MAX: usize = 60;
+
+/// What the events so far have had.
+#[derive(Default)]
+pub(super) struct Evidence {
+    initial: Value,
+    events: u64,
+    answers: u64,
+    /// The first value that was written, after its key.
+    first_write: Option<(Option<Value>, Value)>,
+    /// Whether that value was written to that key again.
+    repeats_write: bool,
+    /// Whether a value was written that is not [empty](is_empty).
+    has_values: bool,
+    /// Whether another value than that was written, or some operation does more than to replace a value.
+    has_other_changes: bool,
+    /// Whether some answer differs from that of a system that stores nothing.
+    shows_state: bool,
+    /// The earliest end of an answered operation, and the latest start of any.
+    first_end: Option<u64>,
+    last_start: u64,
+}
+
+impl Evidence {
+    pub(super) fn new(initial: Value) -> Self {
+        Self { initial, ..Self::default() }
+    }
+
+    #[inline]
+    pub(super) fn add(&mut self, event: &mut Event<'_>) {
+        if !(self.shows_state && self.has_values && self.has_other_changes && self.has_order()) {
+            self.look_at(event);
+        }
+    }
+
+    fn look_at(&mut self, event: &mut Event<'_>) {
+        self.events += 1;
+        let time = event.time.unwrap_or(self.events);
+        match event.kind {
+            EventKind::Invoke => {
+                self.last_start = time.max(self.last_start);
+                self.has_other_changes |= !matches!(event.function, Function::Read | Function::Write);
+                self.has_values |= matches!(event.function, Function::Add | Function::Acquire);
+                let key = event.key.as_ref().map(Data::to_any_value);
+                event.visit_values(false, &mut |data, usage| {
+                    if usage == ValueUse::Written {
+                        self.has_values |= !is_empty(data);
+                        self.add_write((key.clone(), data.to_any_value()));
+                    }
+                });
+            }
+            EventKind::Ok => {
+                self.answers += 1;
+                self.first_end = Some(self.first_end.map_or(time, |first| first.min(time)));
+                self.shows_state |= event.position.is_some() || self.is_about_state(event);
+            }
+            EventKind::Fail | EventKind::Info => {}
+        }
+    }
+
+    fn add_write(&mut self, write: (Option<Value>, Value)) {
+        let Some(first) = &self.first_write else { return self.first_write = Some(write) };
+        self.has_other_changes |= write.1 != first.1;
+        self.repeats_write |= write == *first;
+    }
+
+    /// Whether an answer can depend on what other operations have stored.
+    fn is_about_state(&self, event: &Event<'_>) -> bool {
+        let is_stored = |data: &Data<'_>| !is_empty(data) && data.to_any_value() != self.initial;
+        match (event.function, &event.value) {
+            (Function::CompareAndSet | Function::Acquire | Function::Release, _) => true,
+            (Function::Add | Function::Remove, answer) => matches!(answer, Some(Data::Boolean(_))),
+            (Function::Contains, answer) => *answer == Some(Data::Boolean(true)),
+            (Function::Read | Function::Dequeue | Function::HashGet | Function::HashGetAll, Some(answer)) => {
+                is_stored(answer)
+            }
+            (Function::Transaction, Some(Data::List(accesses))) => {
+                (accesses.iter().filter_map(Data::to_access))
+                    .any(|(function, _, value)| function == Function::Read && is_stored(value))
+            }
+            _ => false,
+        }
+    }
+
+    /// Whether some operation was answered before another one started.
+    fn has_order(&self) -> bool {
+        self.first_end.is_some_and(|end| end < self.last_start)
+    }
+
+    /// The warning that the pass says little or nothing. The shortest histories, which only try a format, get none.
+    pub(super) fn weakness(&self) -> Option<String> {
+        let only_value = self.first_write.as_ref().filter(|_| self.repeats_write && !self.has_other_changes);
+        Some(if self.first_write.is_some() && !self.has_values {
+            "no written value was recorded, so any system would pass; record the values, or name their field with \
+             --column value=NAME"
+                .to_owned()
+        } else if 1 < self.answers && !self.shows_state {
+            "no read returned a written value, so a system that stores nothing would pass".to_owned()
+        } else if let Some((_, value)) = only_value {
+            let value = shortened(&value.to_string(), SHOWN_MAX);
+            format!(
+                "all writes have the value {value}, so a stale read would pass; write each value only once"
+            )
+        } else if 2 < self.answers && !self.has_order() {
+            "no operation ended before another one started, so a stale read would pass; take the times from a finer clock"
+                .to_owned()
+        } else {
+            return None;
+        })
+    }
+}
+
+/// Whether it is nil, the empty text, a text such as `N/A`, or a list with nothing else.
+fn is_empty(data: &Data<'_>) -> bool {
+    match data {
+        Data::Nil => true,
+        Data::Text(text) => text.is_empty() || data.is_placeholder(),
+        Data::List(items) => items.iter().all(is_empty),
+        Data::Boolean(_) | Data::Integer(_) => false,
+    }
+}

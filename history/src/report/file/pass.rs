@@ -1,0 +1,164 @@
+//! Reads a history and checks it: once, or as often as it takes to learn how it must be read.
+
+use super::survey::{Survey, Surveyed};
+use super::{FileError, FileOptions, KEPT_MAX, Open, RECHECKED_MAX};
+use crate::Value;
+use crate::formats::{Format, Function, Observed, Origins, ReadOptions, Role, ValueMeaning, means_no_value};
+use crate::report::long_history::Reading;
+use crate::report::standard_model::{check_workload, usual_initial};
+use crate::report::unknown_initial::check_with_unknown_initial;
+use crate::report::{CheckOptions, Detail, Report, ReportedVerdict, StandardModel, Workload};
+
+/// The reading that gives a history its verdict.
+pub(super) struct Settled {
+    pub(super) pass: Pass,
+    /// The options of the user, and what earlier readings have shown.
+    pub(super) options: FileOptions,
+    /// The columns that the user has named, and that match no field.
+    pub(super) unmatched: Vec<(Role, String)>,
+    /// Whether the user has not said what orders the events.
+    pub(super) are_times_open: bool,
+}
+
+impl Settled {
+    pub(super) fn new(
+        open: &mut Open<'_>,
+        can_be_opened_again: bool,
+        options: &FileOptions,
+        detail: Detail,
+    ) -> Result<Self, FileError> {
+        let mut options = options.clone();
+        options.reading.guesses_nil = true;
+        if let Some(Value::Text(initial)) = &options.initial
+            && means_no_value(initial)
+        {
+            options.reading.values.push((ValueMeaning::Text, String::from(&**initial)));
+        }
+        let mut pass = Pass::over(open, &options, detail)?;
+        if options.is_initial_unknown && pass.workload != Some(Workload::Standard(StandardModel::Register)) {
+            return Err(FileError::InitialMustBeKnown);
+        }
+        let unmatched =
+            Vec::from_iter(pass.observed.names.unmatched().filter(|_| 0 < pass.report.operations).cloned());
+        // The same flags may serve for several files, of which only some have a field that is to be ignored.
+        let unmatched = Vec::from_iter(unmatched.into_iter().filter(|(role, _)| *role != Role::Ignored));
+        if let Some((role, name)) = unmatched.first().filter(|_| options.is_strict) {
+            return Err(FileError::UnmatchedColumn(*role, name.clone()));
+        }
+        let written_words = pass.observed.words.written.clone();
+        if can_be_opened_again && pass.observed.words.wrong_guesses().next().is_some() {
+            options
+                .reading
+                .values
+                .extend(written_words.iter().map(|word| (ValueMeaning::Text, word.clone())));
+            pass = Pass::over(open, &options, detail)?;
+        }
+        let are_times_open =
+            options.reading.uses_times.is_none() || unmatched.iter().any(|(role, _)| *role == Role::Time);
+        let needs_times = pass.observed.has_unsorted_times && !pass.observed.is_of_jepsen;
+        if can_be_opened_again && are_times_open && needs_times && !pass.uses_times {
+            // The times go back only after the first events. If they cannot order the events, the lines do.
+            let reading = ReadOptions { uses_times: Some(true), ..options.reading.clone() };
+            let by_time = FileOptions { reading, ..options.clone() };
+            if let Ok(again) = Pass::over(open, &by_time, detail) {
+                (pass, options) = (again, by_time);
+            }
+        }
+        if matches!(pass.report.verdict, ReportedVerdict::NeedsWholeHistory) {
+            if KEPT_MAX < pass.report.operations {
+                return Err(FileError::TooLong(pass.report.operations));
+            }
+            if can_be_opened_again {
+                options.in_memory = true;
+                pass = Pass::over(open, &options, detail)?;
+            }
+        }
+        pass.observed.words.written = written_words;
+        Ok(Self { pass, options, unmatched, are_times_open })
+    }
+}
+
+/// Whether each read returns a value that one write has written.
+fn reads_single_values(workload: Workload) -> bool {
+    use StandardModel::{Hash, Queue, Register, Transactions};
+    matches!(workload, Workload::Standard(Register | Hash | Queue | Transactions))
+}
+
+/// One reading of a file with its verdict.
+pub(super) struct Pass {
+    pub(super) format: Format,
+    pub(super) workload: Option<Workload>,
+    pub(super) report: Report,
+    pub(super) observed: Observed,
+    pub(super) survey: Survey,
+    pub(super) initial: Value,
+    pub(super) uses_times: bool,
+    /// See [`Events::comparable_times`](crate::formats::Events::comparable_times).
+    pub(super) times: Option<[u128; 2]>,
+    /// `None` unless several files are joined.
+    pub(super) origins: Option<Origins>,
+}
+
+impl Pass {
+    pub(super) fn over(
+        open: &mut Open<'_>,
+        options: &FileOptions,
+        detail: Detail,
+    ) -> Result<Self, FileError> {
+        let mut events = open(&options.reading)?;
+        let (in_memory_max, kept_max) = match options.in_memory {
+            true => (usize::MAX, usize::MAX),
+            false => (CheckOptions::default().in_memory_max, KEPT_MAX),
+        };
+        let has_commands = events.find(|event| Some(event.function == Function::Command)) == Some(true);
+        let initial = options.initial.clone().unwrap_or_else(|| usual_initial(&events));
+        let mut survey = Survey::default();
+        let (workload, report) = match options.commands.filter(|_| has_commands && options.workload.is_none())
+        {
+            Some(check) => (None, check(&mut events, options.budget, in_memory_max)),
+            None => {
+                let workload = options.workload.unwrap_or_else(|| Workload::recognise(&events));
+                let reading = Reading { budget: options.budget, in_memory_max, kept_max, detail };
+                survey = Survey::new(RECHECKED_MAX, reads_single_values(workload), initial.clone());
+                let events = &mut Surveyed(&mut events, &mut survey);
+                let report = match workload {
+                    Workload::Standard(StandardModel::Register) if options.is_initial_unknown => {
+                        check_with_unknown_initial(events, reading)
+                    }
+                    _ => check_workload(events, workload, initial.clone(), reading),
+                };
+                (Some(workload), report)
+            }
+        };
+        let origins = events.take_origins();
+        let report = report.map_err(|error| match origins.as_ref().and_then(Origins::current_file) {
+            Some(name) => FileError::in_file(name, error),
+            None => error.into(),
+        })?;
+        if let Some(misfit) =
+            origins.as_ref().and_then(|origins| origins.misfit(!options.reading.units.is_empty()))
+        {
+            return Err(FileError::CannotJoin(misfit));
+        }
+        let times = events.comparable_times();
+        let (format, observed, uses_times) = (events.format(), events.observed(), events.uses_times());
+        Ok(Self { format, workload, report, observed, survey, initial, uses_times, times, origins })
+    }
+
+    /// `None` if that is not decided.
+    pub(super) fn is_linearizable(&self) -> Option<bool> {
+        match self.report.verdict {
+            ReportedVerdict::Linearizable => Some(true),
+            ReportedVerdict::NotLinearizable(_) => Some(false),
+            ReportedVerdict::Undecided(_) | ReportedVerdict::NeedsWholeHistory => None,
+        }
+    }
+
+    /// Whether a read of nil counts as one whose answer is not known.
+    pub(super) fn is_nil_unknown(&self, options: &FileOptions) -> bool {
+        let has_single_values =
+            matches!(self.workload, Some(Workload::Standard(StandardModel::Register) | Workload::Counter));
+        let is_of_jepsen = matches!(self.format, Format::Edn | Format::JepsenLog);
+        options.reading.is_nil_unknown.unwrap_or(is_of_jepsen && has_single_values)
+    }
+}
