@@ -116,7 +116,7 @@ fn a_skipped_file_is_named() {
 }
 
 /// The files in `saved-files`, each with its exit code and a part of its output.
-const SAVED_FILES: [(&str, i32, &str); 39] = [
+const SAVED_FILES: [(&str, i32, &str); 43] = [
     ("edn-initial.edn", 1, "`--initial 0` would make it pass"),
     ("txn-nil.edn", 1, "read 4 nil of process 1 is impossible"),
     ("set-nil.csv", 1, "read [] of process 1 is impossible"),
@@ -156,6 +156,10 @@ const SAVED_FILES: [(&str, i32, &str); 39] = [
     ("same-time.csv", 0, "`--same-time lines` would make it fail"),
     ("log-without-operations.log", 4, "no operations"),
     ("unconnected-explanation.edn", 1, "\n  T2 is append \"x\" 1"),
+    ("returned-values.jsonl", 0, "6 operations (register)\n"),
+    ("swapped-word.csv", 2, "--value true=ok or --value false=ok"),
+    ("time-minus-one.jsonl", 0, "2 operations (register)\n"),
+    ("no-values.csv", 0, "no written value was recorded"),
 ];
 
 #[test]
@@ -188,10 +192,25 @@ fn each_flag_changes_the_verdict_that_depends_on_it() {
         ("outcome-ignored.csv --operation write=get", 0),
         ("same-time.csv --same-time lines", 1),
         ("counter.edn --model set", 2),
+        ("swapped-word.csv --value true=ok", 0),
+        ("swapped-word.csv --value false=ok", 1),
     ];
     for (arguments, code) in cases {
         let output = seaworthy(&folder).arg("check").args(arguments.split(' ')).output().unwrap();
         assert_eq!(output.status.code(), Some(code), "{arguments}: {output:?}");
+    }
+}
+
+#[test]
+fn the_options_for_simulated_runs_are_accepted_but_not_listed_and_have_no_effect() {
+    let folder = folder();
+    let run = |arguments: &[&str]| as_text(&seaworthy(folder.path()).args(arguments).output().unwrap());
+    let check = ["check", "all/bad.csv"];
+    for option in [&["--without", "linearizability"][..], &["--harms-only"], &["--upgrade-from", "./old"]] {
+        let expected = format!("{}warning: {} has no effect on `check`\n", run(&check), option[0]);
+        assert_eq!(run(&[&check, option].concat()), expected);
+        assert_eq!(run(&[option, &check].concat()), expected);
+        assert!(!run(&["check", "--help"]).contains(option[0]));
     }
 }
 

@@ -78,3 +78,51 @@ fn strict_decides_a_file_that_leaves_no_doubt_or_is_described() {
         assert!(actual == code && !text.contains("warning"), "{arguments}\n{text}");
     }
 }
+
+#[test]
+fn the_files_of_one_run_get_no_ok_until_they_are_joined_or_said_to_be_separate() {
+    insta::assert_snapshot!(check("file-per-client --strict --quiet").1, @r"
+        UNDECIDED file-per-client/client-1.json: 3 operations (register); its pass may rest on a guess
+        warning: file-per-client/client-1.json: it is checked alone, but seems to be from the same run as file-per-client/client-2.json; `--join` might make it fail, and `--separate` confirms the guess
+        UNDECIDED file-per-client/client-2.json: 2 operations (register); its pass may rest on a guess
+        warning: file-per-client/client-2.json: it is checked alone, but seems to be from the same run as file-per-client/client-1.json; `--join` might make it fail, and `--separate` confirms the guess
+        2 UNDECIDED: 2 histories: 2 undecided
+    ");
+    for (flags, code, has_warning) in [
+        ("", 0, true),
+        ("--strict", 3, true),
+        ("--strict --separate", 0, false),
+        ("--strict --join", 1, false),
+        ("--join --order lines", 2, false),
+    ] {
+        let (actual, text) = check(&format!("file-per-client {flags}"));
+        assert_eq!((actual, text.contains("warning")), (code, has_warning), "{flags}\n{text}");
+    }
+}
+
+#[test]
+fn the_report_about_joined_files_names_each_file_and_line() {
+    insta::assert_snapshot!(check("file-per-client --join").1, @r#"
+        VIOLATION file-per-client: not linearizable after 5 of 5 operations in 2 files (register)
+          read as process=client_id operation=input.type key=input.key start=call end=return_time input=input.value output=output.value outcome=output.status; ignored nothing
+          "k": read "a" of process 1 (file-per-client/client-1.json:3) is impossible:
+          "k": write "a" of process 1 (file-per-client/client-1.json:1) came first, then
+          "k": read "b" of process 2 (file-per-client/client-2.json:2), and nothing
+          since then leads to this answer
+
+          process 1  "k": write "a"  ├──┤                    file-per-client/client-1.json:1
+          process 2  "k": write "b"        ├──┤              file-per-client/client-2.json:1
+          process 2  "k": read "b"               ├──┤        file-per-client/client-2.json:2
+          process 1  "k": read "a"                     ├──┤  file-per-client/client-1.json:3
+    "#);
+    let report = check_as_json("file-per-client ./file-per-client/client-1.json --join");
+    let files = json!(["file-per-client/client-1.json", "file-per-client/client-2.json"]);
+    assert_eq!((&report["joined_files"], &report["operations"]), (&files, &json!(5)));
+    let last = report["violation"]["operations"].as_array().unwrap().last().unwrap();
+    assert_eq!([&last["process"], &last["file"], &last["line"]], [&json!("1"), &files[0], &json!(3)]);
+    let (code, text) = check("file-per-client set-nil.csv --join");
+    assert!(
+        code == 2 && text.contains("this event has no time") && text.contains("set-nil.csv:2:"),
+        "{text}"
+    );
+}

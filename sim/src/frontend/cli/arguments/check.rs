@@ -29,6 +29,7 @@ Examples:
   seaworthy check history.csv
   seaworthy check history.csv --column key=account --outcome fail=busy
   seaworthy check histories/ --strict --format json
+  seaworthy check client-1.csv client-2.csv --join
   seaworthy check history.edn --html history.html";
 
 #[derive(Debug, Args)]
@@ -37,6 +38,12 @@ pub(crate) struct CheckArguments {
     /// Files, folders of them, or "-" for standard input
     #[arg(value_name = "FILE", required = true)]
     pub(crate) files: Vec<String>,
+    /// The files are from the clients of one run: check them as one history
+    #[arg(long)]
+    pub(crate) join: bool,
+    /// Each file is a history of its own, even if it seems to be a part of one
+    #[arg(long, conflicts_with = "join")]
+    pub(crate) separate: bool,
     /// Format of the files [default: recognised]
     #[arg(long, value_name = "FORMAT")]
     pub(crate) input: Option<InputFormat>,
@@ -62,7 +69,8 @@ pub(crate) struct CheckArguments {
     /// Word of the files that means read, write or another operation
     #[arg(long, value_name = "NAME=WORD", value_parser = operation)]
     operation: Vec<(Function, String)>,
-    /// Word in the place of a value that means nil, text (itself) or unknown (an error)
+    /// Word in the place of a value that means nil, text (itself) or unknown (an error); or word for true or false, as in a
+    /// field "swapped"
     #[arg(long, value_name = "AS=WORD", value_parser = value)]
     value: Vec<(ValueMeaning, String)>,
     /// Unit of a field with times: s, ms, us or ns; * is every field that states none
@@ -101,6 +109,32 @@ pub(crate) struct CheckArguments {
     /// Output format
     #[arg(long, default_value = "human")]
     pub(crate) format: CheckFormat,
+    #[command(flatten)]
+    pub(crate) unused: UnusedArguments,
+}
+
+/// The global options that apply only to simulated runs. Scripts may pass them, so they are accepted. Each field has the name
+/// of the global one, which it hides from the help.
+#[derive(Debug, Args)]
+pub(crate) struct UnusedArguments {
+    #[arg(long = "without", value_name = "PROPERTY", hide = true)]
+    properties: Vec<String>,
+    #[arg(long, hide = true)]
+    harms_only: bool,
+    #[arg(long, value_name = "OLD", hide = true)]
+    upgrade_from: Option<String>,
+}
+
+impl UnusedArguments {
+    /// Those that were given.
+    pub(crate) fn flags(&self) -> impl Iterator<Item = &'static str> {
+        let flags = [
+            ("--without", !self.properties.is_empty()),
+            ("--harms-only", self.harms_only),
+            ("--upgrade-from", self.upgrade_from.is_some()),
+        ];
+        flags.into_iter().filter_map(|(flag, is_given)| is_given.then_some(flag))
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -134,6 +168,11 @@ choices! {
 }
 
 impl CheckArguments {
+    /// Whether the flags let the lines order the events, and not the times.
+    pub(crate) fn orders_by_lines(&self) -> bool {
+        self.order == Some(Order::Lines)
+    }
+
     /// How each file is read and checked.
     pub(crate) fn options(&self) -> FileOptions {
         let mut options = FileOptions::default();
@@ -221,7 +260,7 @@ fn value(text: &str) -> Result<(ValueMeaning, String), &'static str> {
     };
     text.split_once('=')
         .and_then(find)
-        .ok_or("write AS=WORD, such as nil=-1; the meanings are nil, text, unknown")
+        .ok_or("write AS=WORD, such as nil=-1; the meanings are nil, text, unknown, true, false")
 }
 
 /// Reads a value of `--unit`.

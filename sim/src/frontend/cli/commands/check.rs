@@ -1,5 +1,6 @@
 //! `seaworthy check`: judges histories that were recorded from any system.
 
+use crate::base::short_text::printable;
 use crate::checking::linearizability::Store;
 use crate::frontend::cli::arguments::check::{CheckArguments, CheckFormat};
 use crate::frontend::cli::formats::check_output;
@@ -14,41 +15,123 @@ use crate::frontend::cli::{Error, Exit, Output};
 use crate::output::viewer;
 use crate::scenarios::Diagnostics;
 use seaworthy_history::formats::{Events, ReadError};
-use seaworthy_history::report::{FileError, ReportedVerdict, check_file, check_while_reading};
+use seaworthy_history::report::{
+    FileError, NamedFile, ReportedVerdict, check_file, check_joined, check_while_reading, notice_shared_runs,
+};
+use std::collections::BTreeSet;
 
-/// Checks each file. A mistake in one does not keep the others from being checked.
+/// The most arguments by which a joined history is named.
+const NAMES_MAX: usize = 3;
+
+/// Checks each file, or all of them as one history.
 pub(crate) fn check(arguments: &CheckArguments, output: &mut Output) -> Result<Exit, Error> {
+    for flag in arguments.unused.flags() {
+        stderr_line!("{}warning:{:#} {flag} has no effect on `check`", output::UNSURE, output::UNSURE);
+    }
     let files = find_histories(&arguments.files)?;
+    let tally = match arguments.join {
+        true => check_together(arguments, &files, output)?,
+        false => check_each(arguments, &files, output)?,
+    };
+    output.flush()?;
+    Ok(Exit::from(&tally))
+}
+
+/// A mistake in one file does not keep the others from being checked.
+fn check_each(arguments: &CheckArguments, files: &[InputFile], output: &mut Output) -> Result<Tally, Error> {
     if arguments.html.is_some() && files.iter().filter(|file| may_be_history(arguments, file)).count() > 1 {
-        return Err(Error::Input("--html shows a single history: name only one file".to_owned()));
+        return Err(Error::Input(
+            "--html shows a single history: name only one file, or add --join".to_owned(),
+        ));
     }
     let mut tally = Tally::default();
-    for file in &files {
-        match checked(arguments, file) {
-            Ok(Some(history)) => {
-                tally.count(history.verdict());
-                match arguments.format {
-                    CheckFormat::Human => check_output::human(output, &history)?,
-                    CheckFormat::Json => json_output::history(output, &history)?,
+    // No verdict is final until it is known whether another file belongs to the same run.
+    for files in files.chunks(if arguments.separate { 1 } else { usize::MAX }) {
+        let mut results = Vec::from_iter(files.iter().map(|file| checked(arguments, file)));
+        let histories = results.iter_mut().flatten().flatten();
+        notice_shared_runs(&mut Vec::from_iter(
+            histories.map(|history| (&*history.file, &mut history.result)),
+        ));
+        for (file, result) in files.iter().zip(results) {
+            match result.transpose() {
+                Some(result) => report(arguments, &file.name(), result, &mut tally, output)?,
+                None => {
+                    tally.others += 1;
+                    name_skipped(file);
                 }
-                write_page(arguments, &history)?;
-            }
-            Ok(None) => {
-                tally.others += 1;
-                name_skipped(file);
-            }
-            Err(error) => {
-                tally.unreadable += 1;
-                report_error(&file.name(), error);
             }
         }
-        output.flush()?;
     }
     if arguments.format == CheckFormat::Human && 1 < files.len() {
         check_output::summary(output, &tally)?;
     }
-    output.flush()?;
-    Ok(Exit::from(&tally))
+    Ok(tally)
+}
+
+fn check_together(
+    arguments: &CheckArguments,
+    files: &[InputFile],
+    output: &mut Output,
+) -> Result<Tally, Error> {
+    if arguments.orders_by_lines() {
+        return Err(Error::Input(
+            "only times can order the events of several files: leave out `--order lines`".into(),
+        ));
+    }
+    let (options, mut parts, mut paths) = (arguments.options(), Vec::new(), BTreeSet::new());
+    // A file that is named twice would repeat its operations.
+    for file in files.iter().filter(|file| paths.insert(file.canonical_path())) {
+        let is_other =
+            |reader| matches!(Events::with_options(reader, &options.reading), Err(ReadError::UnknownFormat));
+        if file.is_beside_history
+            || (file.is_in_folder && file.can_be_read_again() && file.open().is_ok_and(is_other))
+        {
+            name_skipped(file);
+            continue;
+        }
+        let mut part = NamedFile::new(file.name(), || file.open());
+        part.can_be_opened_again = file.can_be_read_again();
+        parts.push(part);
+    }
+    let names = Vec::from_iter(arguments.files.iter().map(|name| printable(name, usize::MAX)));
+    let name = match &names[..] {
+        [first, .., last] if NAMES_MAX < names.len() => format!("{first} + … + {last}"),
+        _ => names.join(" + "),
+    };
+    let result = check_joined(&mut parts, &options).map(|result| CheckedHistory {
+        file: name.clone(),
+        parts: parts.into_iter().map(|part| part.name).collect(),
+        result,
+        is_strict: arguments.strict,
+    });
+    let mut tally = Tally::default();
+    report(arguments, &name, result, &mut tally, output)?;
+    Ok(tally)
+}
+
+/// Counts and prints the result for the history with this name.
+fn report(
+    arguments: &CheckArguments,
+    name: &str,
+    result: Result<CheckedHistory, FileError>,
+    tally: &mut Tally,
+    output: &mut Output,
+) -> Result<(), Error> {
+    match result {
+        Ok(history) => {
+            tally.count(history.verdict());
+            match arguments.format {
+                CheckFormat::Human => check_output::human(output, &history)?,
+                CheckFormat::Json => json_output::history(output, &history)?,
+            }
+            write_page(arguments, &history)?;
+        }
+        Err(error) => {
+            tally.unreadable += 1;
+            report_error(name, error);
+        }
+    }
+    Ok(output.flush()?)
 }
 
 /// Whether a file was named itself, or has events that no other file repeats.
@@ -70,9 +153,12 @@ fn checked(arguments: &CheckArguments, file: &InputFile) -> Result<Option<Checke
         Some(|events, budget, in_memory_max| check_while_reading(&Store, events, budget, in_memory_max));
     match check_file(&mut file.opener(), file.can_be_read_again(), &options) {
         Err(FileError::Read(ReadError::UnknownFormat)) if file.is_in_folder => Ok(None),
-        result => {
-            Ok(Some(CheckedHistory { file: file.name(), result: result?, is_strict: arguments.strict }))
-        }
+        result => Ok(Some(CheckedHistory {
+            file: file.name(),
+            parts: Vec::new(),
+            result: result?,
+            is_strict: arguments.strict,
+        })),
     }
 }
 
@@ -111,6 +197,8 @@ fn name_skipped(file: &InputFile) {
 /// Prints why a file could not be checked.
 fn report_error(name: &str, error: FileError) {
     match error {
+        FileError::InFile(name, error) => report_error(&name, error.into()),
+        FileError::CannotJoin(_) => stderr_line!("{}error:{:#} {error}", output::BAD, output::BAD),
         FileError::Read(ReadError::Format(error)) => {
             let place = (error.line as usize, error.column as usize);
             let line = (error.excerpt.as_str(), error.marked.clone());

@@ -101,7 +101,12 @@ pub(crate) fn simulator_for(
     command: &Command,
 ) -> Result<Option<(Simulator, FurtherProcesses)>, Error> {
     let started = Instant::now();
-    let process = if let Command::Process(_) = command { None } else { system.start()? };
+    let process = match command {
+        Command::Process(_) => None,
+        #[cfg(feature = "cli")]
+        Command::Check(_) => None,
+        _ => system.start()?,
+    };
     let Some(process) = process else { return Ok(None) };
     let simulator = process.simulator();
     let delay = (started.elapsed() * DELAY_IN_STARTS).min(DELAY_MAX);

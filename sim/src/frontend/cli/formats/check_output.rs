@@ -4,6 +4,7 @@ use super::human_output::{counted, grouped};
 use crate::base::short_text::printable;
 use crate::engine::report::SCHEMA_VERSION;
 use crate::frontend::cli::terminal::output::{BAD, FAINT, GOOD, Output, UNSURE, is_quiet};
+use seaworthy_history::formats::Place;
 use seaworthy_history::report::{
     Counterexample, Dependence, FileReport, ReportedVerdict, ShownOperation, Workload, timeline,
 };
@@ -15,6 +16,9 @@ use std::io;
 /// The width of the explanation of a violation.
 const WIDTH: usize = 80;
 
+/// The part of that which a timeline of joined files leaves for their names and lines.
+const PLACE_WIDTH: usize = 20;
+
 /// The most operations of a timeline. Few violations need more: they count how often something happened.
 const ROWS_MAX: usize = 12;
 
@@ -24,6 +28,8 @@ const NAME_MAX: usize = 60;
 /// A history with its result.
 pub(crate) struct CheckedHistory {
     pub(crate) file: String,
+    /// The names of the files, if several are joined.
+    pub(crate) parts: Vec<String>,
     pub(crate) result: FileReport,
     /// Whether a verdict that rests on a guess is undecided.
     pub(crate) is_strict: bool,
@@ -49,6 +55,12 @@ impl CheckedHistory {
             ReportedVerdict::NotLinearizable(_) => HistoryVerdict::Violation,
             ReportedVerdict::Undecided(_) | ReportedVerdict::NeedsWholeHistory => HistoryVerdict::Undecided,
         }
+    }
+
+    /// The operations that cannot be ordered, each with its place if files are joined.
+    fn involved(&self, counterexample: &Counterexample) -> Vec<(ShownOperation, Option<&Place>)> {
+        let involved = counterexample.operations.iter().enumerate().filter(|(_, shown)| shown.is_involved);
+        involved.map(|(index, shown)| (shown.clone(), self.result.places.get(index))).collect()
     }
 
     fn model(&self) -> &'static str {
@@ -92,7 +104,8 @@ impl CheckedHistory {
             }
             _ => None,
         };
-        let dependence = |dependence: &Dependence| match self.is_strict {
+        let dependence = |dependence: &Dependence| match self.is_strict && !dependence.confirmation.is_empty()
+        {
             true => format!("{dependence}, and `{}` confirms the guess", dependence.confirmation),
             false => dependence.to_string(),
         };
@@ -113,7 +126,7 @@ pub(crate) fn human(output: &mut Output, history: &CheckedHistory) -> io::Result
             output.line(format_args!("  {FAINT}{fields}{FAINT:#}"))?;
         }
         if let ReportedVerdict::NotLinearizable(counterexample) = &history.result.report.verdict {
-            violation(output, counterexample)?;
+            violation(output, history, counterexample)?;
         }
     }
     warnings(output, history)?;
@@ -132,7 +145,10 @@ fn verdict(output: &mut Output, history: &CheckedHistory) -> io::Result<()> {
         }
         _ => (history.model(), "linearizable"),
     };
-    let operations = counted(report.operations as u64, "operation");
+    let mut operations = counted(report.operations as u64, "operation");
+    if !history.parts.is_empty() {
+        operations += &format!(" in {}", counted(history.parts.len() as u64, "file"));
+    }
     let guess = match history.result.rests_on_guess {
         true => format!("; {UNSURE}this {}{UNSURE:#}", history.guess()),
         false => String::new(),
@@ -176,8 +192,8 @@ fn verdict(output: &mut Output, history: &CheckedHistory) -> io::Result<()> {
 /// Prints what was left out of the history or assumed about it.
 fn warnings(output: &mut Output, history: &CheckedHistory) -> io::Result<()> {
     let (file, report) = (&history.file, &history.result.report);
-    if let Some(cut_off) = &report.cut_off {
-        let line = cut_off.line;
+    let of_parts = history.result.cut_offs.iter().map(|place| (&place.file, place.line));
+    for (file, line) in report.cut_off.iter().map(|cut_off| (file, cut_off.line)).chain(of_parts) {
         output.line(format_args!(
             "{UNSURE}warning:{UNSURE:#} {file}:{line}: the last event is cut off and was left out"
         ))?;
@@ -192,19 +208,30 @@ fn warnings(output: &mut Output, history: &CheckedHistory) -> io::Result<()> {
 }
 
 /// Prints which operations cannot be ordered, and why.
-fn violation(output: &mut Output, counterexample: &Counterexample) -> io::Result<()> {
+fn violation(
+    output: &mut Output,
+    history: &CheckedHistory,
+    counterexample: &Counterexample,
+) -> io::Result<()> {
     for line in counterexample.reason.lines().flat_map(|line| wrapped(line, WIDTH - 2)) {
         output.line(format_args!("  {line}"))?;
     }
     output.line("")?;
-    let involved = counterexample.involved();
+    let involved = history.involved(counterexample);
     let (earlier, shown) = involved.split_at(involved.len().saturating_sub(ROWS_MAX));
     if !earlier.is_empty() {
         output
             .line(format_args!("  ... and {} before these:", counted(earlier.len() as u64, "operation")))?;
     }
-    for line in timeline(shown, WIDTH - 2) {
-        output.line(format_args!("  {line}"))?;
+    let (operations, places): (Vec<_>, Vec<_>) = shown.iter().cloned().unzip();
+    let lines = timeline(&operations, WIDTH - 2 - if history.parts.is_empty() { 0 } else { PLACE_WIDTH });
+    let width = lines.iter().map(|line| line.chars().count()).max().unwrap_or(0);
+    // The operations are in the order of their starts, like the lines.
+    for (line, place) in lines.iter().zip(places) {
+        match place {
+            Some(place) => output.line(format_args!("  {line:width$}  {}:{}", place.file, place.line))?,
+            None => output.line(format_args!("  {line}"))?,
+        }
     }
     output.line("")
 }
@@ -260,6 +287,8 @@ pub(crate) fn summary(output: &mut Output, tally: &Tally) -> io::Result<()> {
 pub(crate) struct HistoryRecord<'a> {
     schema_version: u32,
     file: &'a str,
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    joined_files: &'a [String],
     /// The format and the model, with the names of `--input` and `--model`.
     input: &'static str,
     model: &'static str,
@@ -298,16 +327,21 @@ struct ViolationRecord<'a> {
     /// The number of operations that had started when the history was no longer linearizable.
     started: usize,
     /// The operations that cannot be ordered.
-    operations: Vec<OperationRecord>,
+    operations: Vec<OperationRecord<'a>>,
 }
 
 #[derive(Serialize)]
-struct OperationRecord {
+struct OperationRecord<'a> {
     process: String,
     text: String,
     start: u64,
     /// `null` if the outcome is unknown.
     end: Option<u64>,
+    /// Only if files are joined.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    file: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    line: Option<u64>,
 }
 
 impl<'a> HistoryRecord<'a> {
@@ -329,7 +363,7 @@ impl<'a> HistoryRecord<'a> {
                 Some(ViolationRecord {
                     reason: &found.reason,
                     started: found.started,
-                    operations: found.involved().into_iter().map(OperationRecord::from).collect(),
+                    operations: history.involved(found).into_iter().map(OperationRecord::from).collect(),
                 })
             }
             _ => None,
@@ -337,6 +371,7 @@ impl<'a> HistoryRecord<'a> {
         Self {
             schema_version: SCHEMA_VERSION,
             file,
+            joined_files: &history.parts,
             input: format.name(),
             model: history.model(),
             verdict: history.verdict(),
@@ -348,15 +383,18 @@ impl<'a> HistoryRecord<'a> {
             fields,
             ignored_fields: &result.ignored_fields,
             abandoned: report.abandoned,
-            cut_off: report.cut_off.is_some(),
+            cut_off: report.cut_off.is_some() || !result.cut_offs.is_empty(),
             violation,
         }
     }
 }
 
-impl From<ShownOperation> for OperationRecord {
-    fn from(ShownOperation { process, text, start, end, .. }: ShownOperation) -> Self {
-        Self { process, text, start, end }
+impl<'a> From<(ShownOperation, Option<&'a Place>)> for OperationRecord<'a> {
+    fn from(
+        (ShownOperation { process, text, start, end, .. }, place): (ShownOperation, Option<&'a Place>),
+    ) -> Self {
+        let (file, line) = place.map(|place| (&*place.file, place.line)).unzip();
+        Self { process, text, start, end, file, line }
     }
 }
 

@@ -104,6 +104,11 @@ impl InputFile {
         path.to_string_lossy().chars().map(printable_character).collect()
     }
 
+    /// The same for all names of one file; `None` for the standard input.
+    pub(crate) fn canonical_path(&self) -> Option<PathBuf> {
+        self.path.as_ref().map(|path| fs::canonicalize(path).unwrap_or_else(|_| path.clone()))
+    }
+
     /// Whether it is a regular file, and not the standard input or another pipe.
     pub(crate) fn can_be_read_again(&self) -> bool {
         self.path.as_deref().is_some_and(Path::is_file)
