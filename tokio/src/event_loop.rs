@@ -115,7 +115,6 @@ impl Drop for EventLoop {
         } else {
             self.in_host(|| drop(runtime));
         }
-        environment::restore_hook();
     }
 }
 

@@ -16,6 +16,10 @@ pub(super) fn unblock_signals() {
     unreachable!("no host starts")
 }
 
+pub(super) unsafe fn redirect(_: *const (), _: *const ()) {
+    unreachable!("no host starts")
+}
+
 pub(super) mod memory {
     pub(crate) fn copy(_: *const u8, _: usize) -> Option<Vec<u8>> {
         unreachable!("no host starts")

@@ -11,13 +11,13 @@ mod panics;
 mod place;
 pub(crate) mod seed;
 
-pub(crate) use panics::{may_block, panic_of_server, restore_hook};
+pub(crate) use panics::{may_block, panic_of_server};
 
 use std::cell::{Cell, RefCell};
 use std::panic::Location;
 use std::path::Path;
 use std::ptr;
-use std::sync::{LazyLock, Once};
+use std::sync::LazyLock;
 use std::time::Duration;
 
 /// The variable with the most seconds of CPU time for a step.
@@ -54,7 +54,8 @@ pub(crate) struct Environment {
     /// The call of `spawn_blocking` or `block_in_place` whose function is running.
     blocking_call: Cell<Option<&'static Location<'static>>>,
     ending: RefCell<Option<Ending>>,
-    _hooks: panics::KeptHooks,
+    /// The panic hook that the server has set. It would notice if that were dropped, for example by a channel that closes.
+    hook: Cell<Option<panics::Hook>>,
 }
 
 /// What an environment asks of the rest of its host.
@@ -92,7 +93,7 @@ impl Environment {
             polls_left: Cell::new(u64::MAX),
             blocking_call: Cell::new(None),
             ending: RefCell::default(),
-            _hooks: panics::KeptHooks::new(),
+            hook: Cell::new(None),
         }
     }
 
@@ -171,10 +172,9 @@ impl Environment {
 
 /// Prepares this process and this thread for hosts. The error says why they cannot run any.
 pub(crate) fn prepare() -> Result<(), String> {
-    static HOOK: Once = Once::new();
     STEP_SECONDS.clone()?;
     linux::prepare()?;
-    HOOK.call_once(restore_hook);
+    panics::install_hook();
     Ok(())
 }
 

@@ -1,19 +1,15 @@
 //! Notices the panics of hosts. tokio catches that of a task, so only a panic hook learns of it.
 //!
-//! The process has one hook for all runs, and any server may set it. Rust cannot forbid that, so there are three defenses:
-//! - A hook that replaces ours drops it, and that [restores](restore_hook) ours at once.
-//! - A hook that has taken ours and calls it does not get control back, so it cannot exit or abort.
-//! - A panic that has passed our hook in any other way is [noticed when it unwinds](notice_unwinding).
+//! The process has one hook for all runs, and any server or library may set it, even to one that exits. Setting ours again
+//! afterwards would race with the panics of other runs. So `set_hook` and `take_hook` are [redirected](redirect): ours stays,
+//! each host has a hook of its own, which is never called, and the rest of the program has one that works as before.
 
+use super::linux::redirect;
 use super::{Ending, Environment, backtrace, describe, in_host, outside_of_host, place};
 use std::panic::{self, Location, PanicHookInfo};
-use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
-use std::thread;
+use std::sync::{Once, OnceLock, PoisonError, RwLock};
 
-type Hook = Box<dyn Fn(&PanicHookInfo<'_>) + Send + Sync>;
-
-type Hooks = Mutex<Vec<Arc<Hook>>>;
+pub(super) type Hook = Box<dyn Fn(&PanicHookInfo<'_>) + Send + Sync>;
 
 /// How tokio's panics begin if code blocks where it must not.
 const BLOCKS_IN_RUNTIME: [&str; 3] = [
@@ -25,55 +21,42 @@ const BLOCKS_IN_RUNTIME: [&str; 3] = [
 /// The panic of tokio's own `block_in_place`, which a library may call.
 const NEEDS_THREADS: &str = "can call blocking only when running on the multi-threaded runtime";
 
-/// The hook from before the first host. It hears of all panics.
-static FIRST: OnceLock<Hook> = OnceLock::new();
+/// The hook of the program outside of hosts. It hears of all panics. `None` stands for [`DEFAULT_HOOK`].
+static PROGRAM_HOOK: RwLock<Option<Hook>> = RwLock::new(None);
 
-/// Those of all hosts that are running.
-static KEPT: Mutex<Vec<Weak<Hooks>>> = Mutex::new(Vec::new());
+static DEFAULT_HOOK: OnceLock<Hook> = OnceLock::new();
 
-/// The hooks that were removed during the life of a host. One of them may be its own, and a server would notice if that
-/// were dropped, for example by a channel that closes.
-pub(super) struct KeptHooks(#[expect(dead_code, reason = "it only owns them")] Arc<Hooks>);
-
-/// Our hook owns one.
-struct RestoreOnDrop;
-
-impl KeptHooks {
-    pub(super) fn new() -> Self {
-        let (hooks, mut all) = (Arc::default(), lock(&KEPT));
-        all.retain(|hooks| 0 < hooks.strong_count());
-        all.push(Arc::downgrade(&hooks));
-        Self(hooks)
-    }
-}
-
-impl Drop for RestoreOnDrop {
-    fn drop(&mut self) {
-        restore_hook();
-    }
-}
-
-/// Makes our hook the one of the process.
-pub(crate) fn restore_hook() {
-    static ADDRESS_OF_OURS: AtomicUsize = AtomicUsize::new(0);
-    let address = |hook: &Hook| (&raw const **hook).addr();
-    if thread::panicking() {
-        return;
-    }
-    FIRST.get_or_init(panic::take_hook);
-    outside_of_host(|| {
-        let found = panic::take_hook();
-        if address(&found) == ADDRESS_OF_OURS.load(Relaxed) {
-            return panic::set_hook(found);
+/// Makes our hook that of the process, forever.
+pub(super) fn install_hook() {
+    static INSTALLED: Once = Once::new();
+    INSTALLED.call_once(|| {
+        set_hook(panic::take_hook());
+        DEFAULT_HOOK.get_or_init(panic::take_hook);
+        panic::set_hook(Box::new(on_panic));
+        let setters: [fn(Hook); 2] = [panic::set_hook, set_hook];
+        let takers: [fn() -> Hook; 2] = [panic::take_hook, take_hook];
+        // SAFETY: Each pair has one signature, and the originals take a lock, so they are long enough. No host runs yet,
+        // and the simulator has set its hook before this run.
+        unsafe {
+            redirect(setters[0] as *const (), setters[1] as *const ());
+            redirect(takers[0] as *const (), takers[1] as *const ());
         }
-        // With the box, the closure has a size, and so an address of its own.
-        let restore = Box::new(RestoreOnDrop);
-        let ours: Hook = Box::new(move |info| on_panic(info, &restore));
-        ADDRESS_OF_OURS.store(address(&ours), Relaxed);
-        panic::set_hook(ours);
-        let (found, hosts) = (Arc::new(found), lock(&KEPT).clone());
-        hosts.iter().filter_map(Weak::upgrade).for_each(|hooks| lock(&hooks).push(Arc::clone(&found)));
     });
+}
+
+fn set_hook(hook: Hook) {
+    replace_hook(Some(hook));
+}
+
+fn take_hook() -> Hook {
+    replace_hook(None).unwrap_or_else(|| Box::new(|info| DEFAULT_HOOK.wait()(info)))
+}
+
+fn replace_hook(mut hook: Option<Hook>) -> Option<Hook> {
+    if in_host(|host| hook = host.hook.replace(hook.take())).is_none() {
+        std::mem::swap(&mut hook, &mut PROGRAM_HOOK.write().unwrap_or_else(PoisonError::into_inner));
+    }
+    hook
 }
 
 /// Calls a function that real tokio would give a thread of its own.
@@ -95,6 +78,9 @@ pub(crate) fn panic_of_server(message: String) -> ! {
 }
 
 /// Called whenever a stack of the host begins to unwind, which is after the hook.
+///
+/// A server can still replace our hook if the machine forbids the redirection, or if link-time optimization has inlined
+/// `set_hook`. Its panics are then noticed here.
 pub(super) fn notice_unwinding(host: &Environment) {
     if host.ending.borrow().is_some() {
         return;
@@ -107,36 +93,28 @@ pub(super) fn notice_unwinding(host: &Environment) {
     }
 }
 
-fn on_panic(info: &PanicHookInfo<'_>, _: &RestoreOnDrop) {
-    let message = info.payload_as_str().unwrap_or("a panic without a message");
-    let has_other_hook = in_host(|host| {
-        let backtrace = backtrace();
+fn on_panic(info: &PanicHookInfo<'_>) {
+    in_host(|host| {
         if host.ending.borrow().is_none() {
-            let location = info.location().map(ToString::to_string).unwrap_or_default();
-            host.ending.replace(Some(classify(host, message, &location, &backtrace)));
+            host.ending.replace(Some(classify(host, info)));
         }
-        place::has_other_hook(&backtrace)
     });
-    outside_of_host(|| FIRST.wait()(info));
-    if has_other_hook == Some(true) {
-        panic::resume_unwind(Box::new(message.to_owned()));
-    }
+    let hook = PROGRAM_HOOK.read().unwrap_or_else(PoisonError::into_inner);
+    outside_of_host(|| hook.as_ref().unwrap_or(DEFAULT_HOOK.wait())(info));
 }
 
-fn classify(host: &Environment, message: &str, location: &str, backtrace: &str) -> Ending {
+fn classify(host: &Environment, info: &PanicHookInfo<'_>) -> Ending {
+    let message = info.payload_as_str().unwrap_or("a panic without a message");
+    let location = &info.location().map(ToString::to_string).unwrap_or_default();
     let text = format!("it panicked at {}: {message}", place::without_registry(location));
     let blocks = BLOCKS_IN_RUNTIME.iter().any(|start| message.starts_with(start));
     if blocks && host.blocking_call.get().is_some() || message.starts_with(NEEDS_THREADS) {
         let advice =
             "`spawn_blocking` and `block_in_place` have no thread of their own, so use a task and `await`";
-        Ending::Refusal(describe("a wait that blocks the thread", host.place(backtrace), advice))
+        Ending::Refusal(describe("a wait that blocks the thread", host.place(&backtrace()), advice))
     } else if place::is_ours(location) || place::is_std(location) && host.machine.is_in_kernel() {
-        Ending::InternalError(format!("{text}\n{backtrace}"))
+        Ending::InternalError(format!("{text}\n{}", backtrace()))
     } else {
         Ending::Panic(text)
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -41,13 +41,6 @@ pub(super) fn caller(backtrace: &str) -> Option<String> {
     })
 }
 
-/// Whether another panic hook has called ours, which has taken this backtrace.
-pub(super) fn has_other_hook(backtrace: &str) -> bool {
-    let frames = frames_of_host(backtrace);
-    let hooks = frames.iter().position(|frame| frame.function.ends_with("panic_with_hook"));
-    frames[..hooks.unwrap_or(0)].iter().any(Frame::is_named_outside_of_runtime)
-}
-
 /// Whether a location is in this crate.
 pub(super) fn is_ours(location: &str) -> bool {
     let sources = file!().trim_end_matches("environment/place.rs");

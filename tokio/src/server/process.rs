@@ -124,8 +124,6 @@ impl<S: Server> Replica for Process<S> {
                 spawn_local(main(Rc::clone(server), host.clone()));
             }
         });
-        // Most servers set their panic hook at once.
-        environment::restore_hook();
         process
     }
 

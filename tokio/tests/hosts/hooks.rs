@@ -8,6 +8,7 @@ use seaworthy_tokio::server::{Error, Host};
 use std::panic::{catch_unwind, resume_unwind, set_hook, take_hook};
 use std::process::{abort, exit};
 use std::sync::Mutex;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
 
@@ -34,36 +35,46 @@ panics_after! {
     chained_hook: {
         let previous = take_hook();
         set_hook(Box::new(move |info| {
-            let _ = std::fs::write("/data/missing/report", info.to_string());
             previous(info);
             exit(3)
         }));
     }
     unchained_hook: {
         std::mem::forget(take_hook());
-        set_hook(Box::new(|_| ()));
+        set_hook(Box::new(|_| abort()));
     }
 }
 
 #[test]
-fn no_hook_hides_a_panic_or_outlives_its_run() {
-    in_own_process(&[], || {
-        let detail = |program| {
-            let violation = run(program, 0).violation.expect(program);
+fn no_hook_hides_a_panic_or_reaches_another_run() {
+    let check = |program| {
+        for seed in 0..20 {
+            let violation = run(program, seed).violation.expect(program);
             assert_eq!(violation.property, Property::NoPanic);
-            violation.detail
-        };
-        for program in ["silent_hook", "exiting_hook", "late_hook", "default_hook", "chained_hook"] {
-            let detail = detail(program);
-            assert!(
-                detail.contains("hooks.rs:") && detail.contains("a broken invariant"),
-                "{program}: {detail}"
-            );
+            assert!(violation.detail.contains("hooks.rs:"), "{program}: {violation}");
+            assert!(violation.detail.ends_with("a broken invariant"), "{program}: {violation}");
         }
-        let unchained = detail("unchained_hook");
-        assert!(unchained.contains("it panicked in hosts::hooks::unchained_hook"), "{unchained}");
-        assert!(detail("panicking_task").contains("entry 7 is missing"));
+    };
+    let programs =
+        ["silent_hook", "exiting_hook", "late_hook", "default_hook", "chained_hook", "unchained_hook"];
+    std::thread::scope(|scope| {
+        programs.into_iter().for_each(|program| drop(scope.spawn(move || check(program))))
+    });
+    assert!(catch_panic(|| panic!("of the simulator")).unwrap_err().location.contains("hooks.rs:"));
+}
+
+#[test]
+fn outside_of_hosts_hooks_work_as_before() {
+    static HEARD: AtomicBool = AtomicBool::new(false);
+    in_own_process(&[], || {
+        run("exiting_hook", 0);
+        let previous = take_hook();
+        set_hook(Box::new(move |info| {
+            HEARD.store(true, Relaxed);
+            previous(info);
+        }));
         assert!(catch_panic(|| panic!("of the simulator")).unwrap_err().location.contains("hooks.rs:"));
+        assert!(HEARD.load(Relaxed));
     });
 }
 
@@ -76,9 +87,7 @@ pub(crate) async fn hook_with_a_channel(_: &Host) -> Result<Transcript, Error> {
 
 #[test]
 fn a_server_that_does_not_panic_never_hears_of_its_hook() {
-    in_own_process(&[], || {
-        assert_eq!(transcripts("hook_with_a_channel", 0).concat(), ["Err(Elapsed(()))"; 2])
-    });
+    assert_eq!(transcripts("hook_with_a_channel", 0).concat(), ["Err(Elapsed(()))"; 2]);
 }
 
 /// The kernel of the second node does not know the file of the first one.

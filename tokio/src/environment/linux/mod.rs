@@ -6,9 +6,11 @@ mod real_files;
 mod trap;
 mod watchdog;
 mod stack;
+mod redirect;
 mod registers;
 pub(super) mod memory;
 
+pub(super) use redirect::redirect;
 pub(super) use stack::abandon;
 
 use libc::{c_int, c_void, siginfo_t};

@@ -83,10 +83,7 @@ fn read(host: &Environment, path: &Path) -> Option<isize> {
 }
 
 fn refuse(host: &Environment, path: &Path) -> Option<isize> {
-    // A panic hook may write a report. The panic has come first, and is the verdict.
-    if !std::thread::panicking() {
-        host.refuse("a real file", &format!("use seaworthy_tokio::fs for {}", path.display()));
-    }
+    host.refuse("a real file", &format!("use seaworthy_tokio::fs for {}", path.display()));
     Some(-libc::EPERM as isize)
 }
 

@@ -71,3 +71,23 @@ pub(super) fn instruction(context: &ucontext_t) -> usize {
         _ => { context.uc_mcontext.pc as usize }
     }
 }
+
+/// The machine code of a jump that keeps the registers of all arguments.
+pub(super) fn jump_to(address: usize) -> Vec<u8> {
+    let instructions: &[u8] = cfg_select! {
+        // jmp [rip]
+        target_arch = "x86_64" => { &[0xff, 0x25, 0, 0, 0, 0] }
+        // ldr x16, .+8; br x16
+        _ => { &[0x50, 0, 0, 0x58, 0, 0x02, 0x1f, 0xd6] }
+    };
+    [instructions, &address.to_le_bytes()].concat()
+}
+
+/// Makes the processor see changed code.
+pub(super) fn flush_instructions(start: *mut u8, length: usize) {
+    unsafe extern "C" {
+        // It belongs to libgcc, and does nothing on x86-64.
+        safe fn __clear_cache(start: *mut u8, end: *mut u8);
+    }
+    __clear_cache(start, start.wrapping_add(length));
+}
