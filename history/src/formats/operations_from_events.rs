@@ -25,7 +25,7 @@ pub struct History<C, A> {
     /// The processes that have names instead of numbers.
     names: IndexSet<String, FxBuildHasher>,
     /// If several files are joined, each operation has its index as its process, so that reports can name its line.
-    origins: Option<Origins>,
+    origins: Option<Box<Origins>>,
 }
 
 /// Processes with names have numbers from here on.
@@ -177,7 +177,7 @@ pub(crate) fn read_history_in_batches<M: Interpreter>(
     if orders_same_time {
         order_by_lines(&mut operations);
     }
-    let origins = events.conventions().origins.clone();
+    let origins = events.conventions().origins.clone().map(Box::new);
     if origins.is_some() {
         operations.iter_mut().zip(0..).for_each(|(operation, index)| operation.process = index);
     }

@@ -286,7 +286,8 @@ mod tests {
         let replacements: Vec<String> = ('\t'..='~').map(String::from).chain(words).collect();
         for (first, event) in SAMPLES {
             let text = format!("{event}\n{event}\n");
-            let mut reader = Events::new([first, &text].concat().as_bytes(), None).unwrap().reader;
+            let mut reader =
+                Events::new([first, &text].concat().as_bytes(), None).unwrap().sources.remove(0).reader;
             _ = reader.read_any(first, false, &mut |_| Ok(()));
             assert!(assert_same_event(&reader, &text), "{event}");
             for (start, _) in text[..=event.len()].char_indices() {
