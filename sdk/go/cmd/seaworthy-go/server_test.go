@@ -110,7 +110,7 @@ func TestServerHosts(t *testing.T) {
 		s.simulate(t, "polls", "run", scenarioWith(t, "")).expect(2, "must be a whole number")
 	})
 	t.Run("a step that never ends has its place", func(t *testing.T) {
-		s.simulate(t, "endless-count", "--system-timeout", "2s", "run", scenarioWith(t, "")).expect(3, `limits.go:\d+`, "--system-timeout")
+		s.simulate(t, "endless-count", "--system-timeout", "500ms", "run", scenarioWith(t, "")).expect(3, `limits.go:\d+`, "--system-timeout")
 	})
 	t.Run("addresses and collections repeat, with and without a trace", func(t *testing.T) {
 		scenario := scenarioWith(t, timeline(`{"crash": [1]}`, restart))
