@@ -77,19 +77,21 @@ pub(crate) fn panic_of_server(message: String) -> ! {
     panic!("{message}")
 }
 
-/// Called whenever a stack of the host begins to unwind, which is after the hook.
-///
-/// A server can still replace our hook if the machine forbids the redirection, or if link-time optimization has inlined
-/// `set_hook`. Its panics are then noticed here.
-pub(super) fn notice_unwinding(host: &Environment) {
-    if host.ending.borrow().is_some() {
-        return;
-    }
-    // `resume_unwind` and the exceptions of C++ are no panics.
-    let backtrace = backtrace();
-    if backtrace.contains("panic_with_hook") {
-        let text = describe("it panicked", host.place(&backtrace), "another panic hook has the message");
-        host.ending.replace(Some(Ending::Panic(text)));
+impl Environment {
+    /// Called whenever a stack of the host begins to unwind, which is after the hook.
+    ///
+    /// A server can still replace our hook if the machine forbids the redirection, or if link-time optimization has inlined
+    /// `set_hook`. Its panics are then noticed here.
+    pub(super) fn notice_unwinding(&self) {
+        if self.ending.borrow().is_some() {
+            return;
+        }
+        // `resume_unwind` and the exceptions of C++ are no panics.
+        let backtrace = backtrace();
+        if backtrace.contains("panic_with_hook") {
+            let text = describe("it panicked", self.place(&backtrace), "another panic hook has the message");
+            self.ending.replace(Some(Ending::Panic(text)));
+        }
     }
 }
 

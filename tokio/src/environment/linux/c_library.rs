@@ -4,7 +4,7 @@
 //! The callers keep the contracts of the originals, which is all that the code here relies on.
 
 use super::system_calls::{OWN_SOCKETS, fill, now, read_clock};
-use crate::environment::{Environment, in_host, panics};
+use crate::environment::{Environment, in_host};
 use libc::{c_char, c_int, c_uint, c_void, clockid_t, time_t, timespec, timeval};
 use std::sync::atomic::{AtomicPtr, Ordering::Relaxed};
 use std::time::Duration;
@@ -102,7 +102,7 @@ replace! {
 
     // It belongs to libgcc.
     fn _Unwind_RaiseException(exception: Pointer) -> c_int, |host| {
-        panics::notice_unwinding(host);
+        host.notice_unwinding();
         None
     }
 }
