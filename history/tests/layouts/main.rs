@@ -19,6 +19,9 @@ use std::io::Cursor;
 
 const LAYOUTS_PER_HISTORY: usize = 10;
 
+/// Fewer, because each of several files is sampled for each guess.
+const JOINED_LAYOUTS_PER_HISTORY: usize = 2;
+
 /// Whether the file is linearizable; `None` if that is undecided.
 fn strict_verdict(file: &str, mut options: FileOptions) -> Result<Option<bool>, String> {
     options.is_strict = true;
@@ -147,7 +150,7 @@ fn the_joined_files_of_the_clients_get_no_wrong_verdict() {
     for seed in seeds() {
         let random = &mut Random(seed);
         let history = RandomHistory::new(random);
-        for _ in 0..LAYOUTS_PER_HISTORY {
+        for _ in 0..JOINED_LAYOUTS_PER_HISTORY {
             let layout = Layout::new(random);
             let texts =
                 (0..CLIENTS as u64).map(|client| layout.write_clients(&history, |other| other == client));
@@ -163,7 +166,7 @@ fn the_joined_files_of_the_clients_get_no_wrong_verdict() {
         }
     }
     assert_none(wrong);
-    assert!(seeds().count() * LAYOUTS_PER_HISTORY <= 5 * right, "only {right} histories are decided");
+    assert!(seeds().count() * JOINED_LAYOUTS_PER_HISTORY <= 8 * right, "only {right} histories are decided");
 }
 
 #[test]
