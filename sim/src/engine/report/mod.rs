@@ -100,7 +100,29 @@ pub struct RunReport {
 impl RunReport {
     /// Whether a signal may have ended the run, so that it says nothing about the system.
     pub(crate) fn is_interrupted(&self) -> bool {
-        self.cutoff == Some(Cutoff::Steps) && crate::base::interruption::has_ended_a_run()
+        self.cutoff == Some(Cutoff::Steps)
+            && self.reached.unsupported.is_none()
+            && crate::base::interruption::has_ended_a_run()
+    }
+
+    /// The run without a verdict, if a process has exceeded a limit of time, memory or output.
+    pub(crate) fn undecided_after_overrun(mut self) -> Self {
+        let Some(text) = self.reached.overrun.clone() else { return self };
+        self.reached.unsupported = Some(text);
+        Self { verdict: Verdict::Cutoff, violation: None, missed: None, cutoff: Some(Cutoff::Steps), ..self }
+    }
+
+    /// The result of two runs of a seed that differ because a process has exceeded such a limit; `None` if neither has.
+    pub(crate) fn settled_with(&self, second: &Self) -> Option<Self> {
+        let both = || [second, self].into_iter();
+        let ended = both().find(|report| report.reached.overrun.is_some())?;
+        let failed = both().find(|report| report.fails() && report.reached.overrun.is_none());
+        Some(failed.cloned().unwrap_or_else(|| ended.clone().undecided_after_overrun()))
+    }
+
+    /// Whether it has violated a property or missed an expectation.
+    pub(crate) fn fails(&self) -> bool {
+        matches!(self.verdict, Verdict::Violation | Verdict::Expectation)
     }
 
     /// The names of all kinds of faults that the scenario enables.

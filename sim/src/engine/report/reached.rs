@@ -27,9 +27,13 @@ pub struct Reached {
     /// For a run that has exceeded a limit, its most frequent events in words. For a sweep, those of one such run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) cutoff_detail: Option<String>,
-    /// What a server needed that cannot be simulated, which has ended its run undecided. For a sweep, that of one such run.
+    /// What a system needed that cannot be simulated or exceeds a limit of ours, which has ended its run undecided. For a sweep,
+    /// that of one such run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) unsupported: Option<String>,
+    /// The limit of time, memory or output at which a process was ended, in words. A repetition may end at another step.
+    #[serde(skip)]
+    pub(crate) overrun: Option<String>,
     #[serde(flatten)]
     pub(crate) not_judged: NotJudged,
     /// The parts of the scenario that had no effect in a run. Empty for a sweep.

@@ -8,7 +8,7 @@ use super::{
 use crate::base::program::{program, test_command};
 use crate::base::safe_text::path_argument;
 use crate::engine::journal;
-use crate::engine::report::{RunReport, Verdict, headline, run_identity};
+use crate::engine::report::{RunReport, headline, run_identity};
 use crate::engine::run::{ProcessUse, Simulator};
 use crate::engine::trace::{Recording, RecordingLimit};
 use crate::output::artifact::{ArtifactError, compare_traces, is_repetition, next_commands, write_sparing};
@@ -78,7 +78,7 @@ impl<'a> ExaminedRun<'a> {
             self.simulator.run_recorded_using(process_use, limit, &self.source.scenario(self.seed), self.seed)
         }) {
             Ok((second, mut recording))
-                if second == *report || fails(report) && is_repetition(report, &second) =>
+                if second == *report || report.fails() && is_repetition(report, &second) =>
             {
                 // With kept outputs, the run only adds to a cause that another one explains.
                 if !matches!(process_use, ProcessUse::KeptOutputs { .. }) {
@@ -92,17 +92,25 @@ impl<'a> ExaminedRun<'a> {
                 (self.recording, self.explained) = (Some(recording), OnceLock::new());
             }
             Ok((second, _)) if second.is_interrupted() => {}
-            Ok((second, recording)) if fails(report) && shares_state(self.simulator) => {
+            Ok((second, recording)) if report.fails() && shares_state(self.simulator) => {
                 if (second.verdict, second.violated()) == (report.verdict, report.violated()) {
                     self.replace_outcome(Outcome::Finished(second));
                     self.recording = Some(recording);
                 }
                 self.has_differed = true;
             }
-            Ok((second, _)) => self.replace_outcome(Outcome::Differed {
-                first: Box::new(report.clone()),
-                second: Box::new(second),
-            }),
+            Ok((second, recording)) => match report.settled_with(&second) {
+                Some(settled) => {
+                    let is_recorded =
+                        (settled.fingerprint, settled.steps) == (second.fingerprint, second.steps);
+                    self.replace_outcome(Outcome::Finished(settled));
+                    self.recording = is_recorded.then_some(recording);
+                }
+                None => self.replace_outcome(Outcome::Differed {
+                    first: Box::new(report.clone()),
+                    second: Box::new(second),
+                }),
+            },
             Err(panic) => self.replace_outcome(Outcome::Panicked(panic)),
         }
     }
@@ -182,10 +190,6 @@ fn shares_state(simulator: &Simulator) -> bool {
     declaration.is_linked && declaration.server.is_some()
 }
 
-fn fails(report: &RunReport) -> bool {
-    matches!(report.verdict, Verdict::Violation | Verdict::Expectation)
-}
-
 /// The explanation of a failing run, after the place of the expectation that it has missed.
 pub(crate) fn explanation(
     source: Option<&Source>,
@@ -219,7 +223,7 @@ fn not_deterministic(
     let seed = first.seed;
     let mut lines = vec![format!("NOT DETERMINISTIC: {}", difference(first, second)), run_identity(first)];
     if shares_state(simulator) {
-        let failed = [first, second].into_iter().find(|report| fails(report));
+        let failed = [first, second].into_iter().find(|report| report.fails());
         lines.extend(failed.map(headline).map(|(word, rest)| format!("{word} {rest}")));
         lines.push(SHARED_STATE.to_owned());
     }

@@ -205,9 +205,10 @@ pub(crate) fn run_seed(
         Ok((first, Some(second))) if second.is_interrupted() => {
             Outcome::Finished(if first.verdict == Verdict::Ok { second } else { first })
         }
-        Ok((first, Some(second))) if first != second => {
-            Outcome::Differed { first: Box::new(first), second: Box::new(second) }
-        }
+        Ok((first, Some(second))) if first != second => match first.settled_with(&second) {
+            Some(report) => Outcome::Finished(report),
+            None => Outcome::Differed { first: Box::new(first), second: Box::new(second) },
+        },
         Ok((first, _)) => Outcome::Finished(first),
         Err(panic) => Outcome::Panicked(panic),
     };

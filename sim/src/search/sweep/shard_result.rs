@@ -107,7 +107,7 @@ impl ShardResult {
             all.add(tally);
             planned = planned.saturating_add(seeds);
         }
-        let may_have_stopped = summary.interrupted || 0 < all.failed();
+        let may_have_stopped = summary.interrupted || 0 < all.failed() + all.cutoffs;
         let follows_plan = summary.planned == planned && (all.runs == planned || may_have_stopped);
         (follows_plan || plan.time_limit.is_some())
             && summary.scenarios.len() == plan.batches.len()

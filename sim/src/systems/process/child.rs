@@ -4,12 +4,18 @@ use super::debugger;
 use super::hello::Hello;
 use super::input::{HELLO, RESET};
 use super::last_panic::last_panic;
-use super::line::{invalid, quote, quote_line};
-use super::pipes::{LINE_BYTES_MAX, NoLine, Pipes};
+use super::line::{QUOTED_MAX, invalid, quote, quote_line};
+use super::pipes::{Allowance, NoLine, Pipes};
+use super::stopwatch::{Stopwatch, TimeLimit, Timeout};
 use crate::base::property::{Property, Violation};
+use crate::base::short_text::printable;
 use crate::engine::breakpoint::NextStep;
+use crate::engine::server::limits::ServerLimits;
 use serde_json::{Map, Value};
 use std::time::Duration;
+
+/// The most bytes in a line of stdout, except for the host of a server.
+const LINE_BYTES_MAX: u64 = 16 << 20;
 
 /// The first outputs may take this many times as long as others, because a runtime starts, or compiles or loads code.
 const START_TIMEOUT_FACTOR: u32 = 4;
@@ -35,26 +41,56 @@ pub(super) struct Child {
     slow_outputs_left: u8,
     /// The field that every output of a node has, and by which it differs from that for `reset`.
     field_of_nodes: &'static str,
+    /// `None` unless it is the host of a server.
+    limits: Option<ServerLimits>,
+    /// The limit of ours for which an output is missing, as the end of a sentence about the process.
+    pub(super) overrun: Option<String>,
 }
 
 impl Child {
     pub(super) fn start(command: &str, timeout: Duration) -> Result<(Self, Hello), Violation> {
-        let mut child = Self::spawn(command, None, timeout)?;
+        let allowance = Allowance { line: LINE_BYTES_MAX, memory: None, launcher: None };
+        let mut child = Self::spawn(command, None, timeout, allowance)?;
         let hello = child.greet().map_err(|violation| child.with_stderr(violation))?;
         Ok((child, hello))
     }
 
-    /// The process for one start of a server's host. It gets no `hello`.
-    pub(super) fn start_for_host(command: &str, seed: u32, timeout: Duration) -> Result<Self, Violation> {
-        Self::spawn(command, Some((START_SEED, seed.to_string())), timeout)
+    /// The process for one start of a server's host. It gets no `hello`, which the group `launcher` has answered.
+    pub(super) fn start_for_host(
+        command: &str,
+        seed: u32,
+        timeout: Duration,
+        launcher: u32,
+    ) -> Result<Self, Violation> {
+        let limits = ServerLimits::in_force();
+        let allowance = Allowance {
+            // Base64 and JSON make the data longer.
+            line: LINE_BYTES_MAX + (limits.data.bytes + limits.log.bytes) / 2 * 3,
+            memory: Some(limits.memory.bytes),
+            launcher: Some(launcher),
+        };
+        let child = Self::spawn(command, Some((START_SEED, seed.to_string())), timeout, allowance)?;
+        Ok(Self { limits: Some(limits), ..child })
     }
 
-    fn spawn(command: &str, variable: Option<(&str, String)>, timeout: Duration) -> Result<Self, Violation> {
-        let pipes = Pipes::spawn(command, variable).map_err(|error| {
+    fn spawn(
+        command: &str,
+        variable: Option<(&str, String)>,
+        timeout: Duration,
+        allowance: Allowance,
+    ) -> Result<Self, Violation> {
+        let pipes = Pipes::spawn(command, variable, allowance).map_err(|error| {
             Violation::new(Property::ProcessProtocol, format!("cannot start the process: {error}"))
         })?;
         let timeout = if debugger::is_enabled() { Duration::MAX } else { timeout };
-        Ok(Self { pipes, timeout, slow_outputs_left: SLOW_OUTPUTS, field_of_nodes: "role" })
+        Ok(Self {
+            pipes,
+            timeout,
+            slow_outputs_left: SLOW_OUTPUTS,
+            field_of_nodes: "role",
+            limits: None,
+            overrun: None,
+        })
     }
 
     fn greet(&mut self) -> Result<Hello, Violation> {
@@ -69,15 +105,15 @@ impl Child {
     }
 
     /// The first line that may be an output. Runtimes and libraries print text before a program can redirect it.
-    #[allow(clippy::disallowed_types, clippy::disallowed_methods, reason = "no run has begun")]
     fn skip_banner(&mut self, mut line: String) -> Option<String> {
-        let (started, timeout) =
-            (std::time::Instant::now(), self.timeout.saturating_mul(START_TIMEOUT_FACTOR));
+        let limit =
+            TimeLimit { time: self.timeout.saturating_mul(START_TIMEOUT_FACTOR), allows_all_cores: true };
+        let mut stopwatch = Stopwatch::new(limit);
         for _ in 0..=BANNER_LINES_MAX {
             if line.trim_start().starts_with('{') || line.contains("\"protocol\":") {
                 return Some(line);
             }
-            line = self.pipes.exchange(&[], 1, timeout.saturating_sub(started.elapsed())).ok()?;
+            line = self.pipes.exchange(&[], 1, &mut stopwatch).ok()?;
         }
         None
     }
@@ -128,10 +164,13 @@ impl Child {
 
     /// The outputs for `count` inputs, of which each ends with a line break.
     pub(super) fn exchange_lines(&mut self, inputs: &[u8], count: usize) -> Result<String, Violation> {
-        let factor = if 0 < self.slow_outputs_left { START_TIMEOUT_FACTOR } else { 1 };
+        let is_starting = 0 < self.slow_outputs_left;
+        let factor = if is_starting { START_TIMEOUT_FACTOR } else { 1 };
         let timeout = self.timeout.saturating_mul(factor * count.div_ceil(INPUTS_PER_TIMEOUT) as u32);
         self.slow_outputs_left = self.slow_outputs_left.saturating_sub(1);
-        self.pipes.exchange(inputs, count, timeout).map_err(|cause| {
+        let limit = TimeLimit { time: timeout, allows_all_cores: is_starting };
+        self.pipes.exchange(inputs, count, &mut Stopwatch::new(limit)).map_err(|cause| {
+            self.overrun = self.describe_overrun(&cause, timeout);
             let property = if let NoLine::Closed(_) = cause { Property::NoPanic } else { Property::ProcessProtocol };
             let what = match cause {
                 NoLine::Closed(Some(status)) => match last_panic(&String::from_utf8_lossy(self.pipes.stderr())) {
@@ -139,15 +178,34 @@ impl Child {
                     None => format!("ended ({status})"),
                 },
                 NoLine::Closed(None) => "closed its stdout".into(),
-                NoLine::TimedOut => format!(
+                NoLine::TimedOut(_) => format!(
                     "printed no whole line within {timeout:?}: it hangs, or does not flush stdout. If it is only slow, raise --system-timeout"
                 ),
-                NoLine::TooLong => format!("printed a line of more than {} MiB", LINE_BYTES_MAX >> 20),
+                NoLine::TooLong => format!("printed a line of more than {} MiB", self.pipes.allowance.line >> 20),
+                NoLine::OutOfMemory => "exceeded its limit of memory".into(),
                 NoLine::Io(error) => format!("cannot be read: {error}"),
             };
             let inputs = String::from_iter(String::from_utf8_lossy(inputs).lines().map(|line| quote_line("input", line)));
             Violation::new(property, format!("the process {what}{inputs}"))
         })
+    }
+
+    fn describe_overrun(&mut self, cause: &NoLine, timeout: Duration) -> Option<String> {
+        let text = match (cause, self.limits) {
+            (NoLine::TimedOut(Timeout::Cpu), _) => format!(
+                "is too slow: raise --system-timeout, unless it loops endlessly. One step took more than {timeout:?} of CPU time"
+            ),
+            (NoLine::TimedOut(Timeout::Idle), _) => format!(
+                "is too slow: raise --system-timeout, unless it waits endlessly. One step did nothing for {timeout:?} of real time"
+            ),
+            (NoLine::OutOfMemory, Some(limits)) => format!("needs {}", limits.memory.exceeded("of memory")),
+            (NoLine::TooLong, Some(limits)) => {
+                format!("needs {}", limits.data.exceeded("of output in one step"))
+            }
+            _ => return None,
+        };
+        let place = self.limits.and_then(|_| self.pipes.ask_for_place());
+        Some(text + &place.map_or(String::new(), |place| format!(", at {}", printable(&place, QUOTED_MAX))))
     }
 
     /// Adds the end of stderr to a violation outside of a run, where there is no trace for it.

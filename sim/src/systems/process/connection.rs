@@ -12,12 +12,11 @@ use crate::base::property::{Property, Violation};
 use crate::base::sorted_map::{SortedMap, SortedSet};
 use crate::base::version::Version;
 use crate::engine::breakpoint;
+use crate::interface::host::HostId;
 use seaworthy_core::types::NodeId;
 use std::collections::BTreeSet;
 use std::mem;
 use std::sync::Arc;
-
-const TRANSCRIPT_BYTES_MAX: usize = 256 << 20;
 
 /// Which process serves which node.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -69,6 +68,8 @@ pub(super) struct Connection {
     has_failed_in_batch: bool,
     /// A mistake that an SDK has reported of itself. It has stopped the run like a violation.
     pub(super) internal_error: Option<String>,
+    /// The limit of ours that a process has exceeded, in words. It has stopped the run like a violation.
+    pub(super) overrun: Option<String>,
     /// All outputs so far, if they are wanted and none is missing.
     pub(super) log: Option<OutputLog>,
     /// The outputs of the same run, which take the place of any process.
@@ -85,7 +86,7 @@ impl Program {
     }
 
     /// Gives its processes back.
-    fn finish(&mut self, placement: Placement) -> Result<(), Violation> {
+    fn finish(&mut self, placement: Placement, overrun: &mut Option<String>) -> Result<(), Violation> {
         if self.batched.take().is_some_and(|run| !run.reset()) {
             return Err(failure_in_batch());
         }
@@ -93,7 +94,10 @@ impl Program {
             self.children = SortedMap::new();
         }
         for mut child in mem::take(&mut self.children).into_values() {
-            child.reset().map_err(|violation| child.with_stderr(violation))?;
+            if let Err(violation) = child.reset() {
+                *overrun = child.overrun.take().map(|text| format!("the process {text}"));
+                return Err(child.with_stderr(violation));
+            }
             if placement == Placement::NewProcess {
                 child.pipes.wait_for_exit();
             } else {
@@ -117,6 +121,7 @@ impl Connection {
             placement: if hello.server.is_some() { Placement::ProcessPerStart } else { placement },
             has_failed_in_batch: false,
             internal_error: None,
+            overrun: None,
             log: None,
             kept_outputs: None,
             transcript: Vec::new(),
@@ -129,8 +134,8 @@ impl Connection {
         Self { old: Some(Program::new(pool, hello)), ..self }
     }
 
-    pub(super) fn with_transcript(self, transcribed: Version) -> Self {
-        Self { transcribed, transcript_bytes_left: TRANSCRIPT_BYTES_MAX, ..self }
+    pub(super) fn with_transcript(self, transcribed: Version, bytes_max: usize) -> Self {
+        Self { transcribed, transcript_bytes_left: bytes_max, ..self }
     }
 
     /// The same in the process of the other runs that the thread interleaves. [`Self::finish`] fails if anything has gone
@@ -238,6 +243,9 @@ impl Connection {
             None => child.exchange(input),
         };
         self.stderr.extend(child.pipes.take_stderr());
+        if let Some(text) = child.overrun.take() {
+            self.overrun = Some(format!("{} {text}", HostId::from(node)));
+        }
         if is_transcribed {
             let bytes = input.len() + line.as_ref().map_or(0, String::len);
             self.transcript_bytes_left = self.transcript_bytes_left.saturating_sub(bytes);
@@ -267,8 +275,8 @@ impl Connection {
     /// Ends the run, and gives its processes back.
     pub(super) fn finish(&mut self) -> Result<(), Violation> {
         // A batch holds the processes of other runs too, so each program must end its part, whatever the other one does.
-        let of_old = self.old.as_mut().map_or(Ok(()), |old| old.finish(self.placement));
-        let of_new = self.new.finish(self.placement);
+        let of_old = self.old.as_mut().map_or(Ok(()), |old| old.finish(self.placement, &mut self.overrun));
+        let of_new = self.new.finish(self.placement, &mut self.overrun);
         if self.has_failed_in_batch { Err(failure_in_batch()) } else { of_old.and(of_new) }
     }
 }

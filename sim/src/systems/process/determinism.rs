@@ -5,7 +5,7 @@ use super::child::Child;
 use super::connection::Placement;
 use super::input::{RESET, append_to_batch};
 use super::line::{internal_error_in, quote, quote_line};
-use super::{Exchange, ProcessSystem};
+use super::{Exchange, ProcessSystem, SAMPLE_BYTES_MAX, TRANSCRIPT_BYTES_MAX};
 use crate::base::property::Violation;
 use crate::base::randomness::Randomness;
 use crate::base::sorted_map::{SortedMap, SortedSet};
@@ -61,7 +61,9 @@ impl DeterminismCheck for ProcessSystem {
     fn first_difference(&self, scenario: &Scenario, seed: u64, settings: Settings<'_>) -> Option<String> {
         self.programs().zip([Version::New, Version::Old]).find_map(|(program, version)| {
             let failure = program
-                .compare(&answered(self.run_with_transcript(version, scenario, seed, settings).2))
+                .compare(&answered(
+                    self.run_with_transcript((version, TRANSCRIPT_BYTES_MAX), scenario, seed, settings).2,
+                ))
                 .err()?;
             Some(self.naming(program, failure).into_text())
         })
@@ -118,8 +120,12 @@ impl ProcessSystem {
                 );
             }
             let child = children.get_mut(&exchange.node).expect("the first input of a host is `start`");
-            let output =
-                child.exchange(&exchange.input).map_err(|violation| failure(child.with_stderr(violation)))?;
+            let output = match child.exchange(&exchange.input) {
+                Ok(output) => output,
+                // The first process has only just kept the limit.
+                Err(_) if child.overrun.is_some() => return Ok(()),
+                Err(violation) => return Err(failure(child.with_stderr(violation))),
+            };
             if differs(&output, exchange) {
                 return Err(DeterminismFailure::Differs(describe(RANDOMNESS, transcript, position, &output)));
             }
@@ -194,7 +200,8 @@ impl ProcessSystem {
     }
 
     pub(crate) fn sample_transcript(&self) -> Vec<Exchange> {
-        answered(self.transcript_of(&self.sample(), 0))
+        let settings = Settings::of(&self.description);
+        answered(self.run_with_transcript((Version::New, SAMPLE_BYTES_MAX), &self.sample(), 0, settings).2)
     }
 
     /// A short scenario with clients, snapshots and a restart, as far as the system supports them.

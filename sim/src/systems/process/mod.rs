@@ -11,7 +11,8 @@
 //! ```
 //!
 //! Nothing that the process prints is trusted. Whatever it does wrong ends the run as a violation, and the next run gets a
-//! new process. Real time decides one thing only: when a silent process counts as hanging.
+//! new process. A process hangs if it uses too much CPU time for one output, or does nothing for too much real time. For a
+//! server, that ends the run undecided.
 
 mod opaque;
 mod line;
@@ -38,6 +39,8 @@ mod kept_outputs;
 mod pool;
 mod child;
 mod pipes;
+mod stopwatch;
+mod usage;
 pub(crate) mod debugger;
 mod determinism;
 pub mod conformance;
@@ -71,8 +74,14 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// The default for the real time that a process may take for one output.
+/// The default for the time that a process may take for one output.
 pub const TIMEOUT: Duration = Duration::from_secs(5);
+
+/// The bytes after which a transcript ends early.
+const TRANSCRIPT_BYTES_MAX: usize = 256 << 20;
+
+/// The same for the short runs that check a program.
+const SAMPLE_BYTES_MAX: usize = 32 << 20;
 
 /// A program that speaks the protocol. Clones share its processes, which end with the last clone.
 #[derive(Clone)]
@@ -168,21 +177,21 @@ impl ProcessSystem {
         simulator.with_determinism_check(self.clone())
     }
 
-    /// The lines of a run, without `hello` and `reset`. A transcript ends early after 256 MiB, and has no line of an
-    /// old program.
+    /// The lines of a run, without `hello` and `reset`. A transcript has no line of an old program.
     pub(crate) fn transcript_of(&self, scenario: &Scenario, seed: u64) -> Vec<Exchange> {
-        self.run_with_transcript(Version::New, scenario, seed, Settings::of(&self.description)).2
+        let settings = Settings::of(&self.description);
+        self.run_with_transcript((Version::New, TRANSCRIPT_BYTES_MAX), scenario, seed, settings).2
     }
 
     /// An internal error ends such a run as a violation.
     fn run_with_transcript(
         &self,
-        version: Version,
+        (version, bytes_max): (Version, usize),
         scenario: &Scenario,
         seed: u64,
         settings: Settings<'_>,
     ) -> (RunReport, Recording, Vec<Exchange>) {
-        let connection = self.connect(scenario, Placement::OneProcess).with_transcript(version);
+        let connection = self.connect(scenario, Placement::OneProcess).with_transcript(version, bytes_max);
         let connection = Rc::new(RefCell::new(connection));
         let (report, recording) = self.run_on(&connection, scenario, &mut Randomness::seeded(seed), settings);
         (report, recording, connection.borrow_mut().take_transcript())
@@ -276,6 +285,10 @@ impl ProcessSystem {
         {
             self.pool.kept_outputs.add((seed, report.fingerprint), log);
         }
-        (report, recording)
+        if report.violated() == Some(Property::ProcessProtocol) {
+            report.reached.overrun = connection.overrun.take();
+        }
+        // A step of a server may be any amount of work, so a long one need not be endless.
+        (if self.hello.server.is_some() { report.undecided_after_overrun() } else { report }, recording)
     }
 }

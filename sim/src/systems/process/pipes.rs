@@ -7,12 +7,11 @@
 )]
 
 use super::debugger;
+use super::stopwatch::{Stopwatch, TimeLimit, Timeout};
+use super::usage::Usage;
 use std::io::{self, ErrorKind, Read, Write};
 use std::process::{Child, ChildStderr, ChildStdin, ChildStdout, Command, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
-
-/// The most bytes in a line of stdout.
-pub(super) const LINE_BYTES_MAX: usize = 16 << 20;
 
 /// The most bytes of stderr that are taken at once. Older ones are dropped.
 const STDERR_BYTES_MAX: usize = 16 << 10;
@@ -21,7 +20,25 @@ const STDERR_BYTES_MAX: usize = 16 << 10;
 const KEPT_BYTES_MAX: usize = 256 << 10;
 
 /// How long a process may take to exit after one of its pipes was closed.
-const EXIT_TIME: Duration = Duration::from_secs(1);
+const EXIT_TIME: TimeLimit = TimeLimit { time: Duration::from_secs(1), allows_all_cores: true };
+
+/// The time that a process may spend in fast steps between two samples of its memory.
+const MEMORY_PERIOD: Duration = Duration::from_millis(500);
+
+/// How a process begins the line of stderr in which it names its place, and how long it may take for that.
+const PLACE_PREFIX: &[u8] = b"seaworthy: at ";
+const PLACE_TIME: TimeLimit = TimeLimit { time: Duration::from_secs(1), allows_all_cores: false };
+
+/// What a process may use besides time.
+#[derive(Clone, Copy)]
+pub(super) struct Allowance {
+    /// The most bytes in a line of stdout.
+    pub(super) line: u64,
+    /// The most resident bytes.
+    pub(super) memory: Option<u64>,
+    /// See [`Usage::of_group`].
+    pub(super) launcher: Option<u32>,
+}
 
 pub(super) struct Pipes {
     child: Child,
@@ -35,6 +52,9 @@ pub(super) struct Pipes {
     unread: Vec<u8>,
     logged: Vec<u8>,
     buffer: Vec<u8>,
+    pub(super) allowance: Allowance,
+    /// The time that the process has spent in steps since its memory was sampled.
+    unsampled: Duration,
     /// Whether stderr goes to the user, because a debugger speaks there.
     pub(super) shows_stderr: bool,
 }
@@ -43,13 +63,18 @@ pub(super) struct Pipes {
 pub(super) enum NoLine {
     /// Stdout was closed. Without a status, the process still runs.
     Closed(Option<ExitStatus>),
-    TimedOut,
+    TimedOut(Timeout),
+    OutOfMemory,
     TooLong,
     Io(io::Error),
 }
 
 impl Pipes {
-    pub(super) fn spawn(command: &str, variable: Option<(&str, String)>) -> io::Result<Self> {
+    pub(super) fn spawn(
+        command: &str,
+        variable: Option<(&str, String)>,
+        allowance: Allowance,
+    ) -> io::Result<Self> {
         let mut shell = Command::new("sh");
         shell.envs(variable);
         shell.args(["-c", command]).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
@@ -65,6 +90,8 @@ impl Pipes {
             unread: Vec::new(),
             logged: Vec::new(),
             buffer: vec![0; 64 << 10],
+            allowance,
+            unsampled: Duration::ZERO,
             shows_stderr: false,
         })
     }
@@ -79,10 +106,10 @@ impl Pipes {
         &mut self,
         lines: &[u8],
         count: usize,
-        timeout: Duration,
+        stopwatch: &mut Stopwatch,
     ) -> Result<String, NoLine> {
-        let started = Instant::now();
-        let (mut unwritten, mut searched, mut missing, mut is_late) = (lines, 0, count, false);
+        let mut sampled = Instant::now();
+        let (mut unwritten, mut searched, mut missing, mut timeout) = (lines, 0, count, None);
         loop {
             self.write(&mut unwritten);
             while 0 < missing && searched < self.unread.len() {
@@ -91,29 +118,80 @@ impl Pipes {
                 searched = offset.map_or(self.unread.len(), |offset| searched + offset + 1);
             }
             if missing == 0 && unwritten.is_empty() {
-                let bytes = &self.unread[..searched - 1];
-                let answer =
-                    str::from_utf8(bytes).map_or_else(|_| String::from_utf8_lossy(bytes), Into::into);
-                let answer = answer.into_owned();
-                self.unread.drain(..searched);
-                return Ok(answer);
+                self.watch_memory(sampled)?;
+                return Ok(self.take_lines(searched));
             }
-            if is_late {
+            if let Some(timeout) = timeout {
                 // Stdout stays open after the end of a process if one of its children holds it.
                 let status = self.child.try_wait().map_err(NoLine::Io)?;
-                return Err(if status.is_some() { NoLine::Closed(status) } else { NoLine::TimedOut });
+                return Err(if status.is_some() {
+                    NoLine::Closed(status)
+                } else {
+                    NoLine::TimedOut(timeout)
+                });
             }
             if self.stdout.is_none() {
                 return Err(NoLine::Closed(self.wait_for_exit()));
             }
-            if LINE_BYTES_MAX < self.unread.len() {
+            if self.allowance.line < self.unread.len() as u64 {
                 return Err(NoLine::TooLong);
             }
-            let time_left = timeout.saturating_sub(started.elapsed());
+            let time_left = stopwatch.period().saturating_sub(sampled.elapsed());
+            if time_left.is_zero() {
+                timeout = stopwatch.add(sampled.elapsed(), self.sample()?);
+                sampled = Instant::now();
+            }
+            // After a timeout, the pipes are read once more: the output may have come during the sample.
             self.read(!unwritten.is_empty(), time_left).map_err(NoLine::Io)?;
-            // The pipes were read once more, because it may be this process that was suspended.
-            is_late = time_left.is_zero();
         }
+    }
+
+    /// Takes the first `length` bytes of stdout, and drops the line break at their end.
+    fn take_lines(&mut self, length: usize) -> String {
+        let bytes = &self.unread[..length - 1];
+        let lines =
+            str::from_utf8(bytes).map_or_else(|_| String::from_utf8_lossy(bytes), Into::into).into_owned();
+        self.unread.drain(..length);
+        self.unread.shrink_to(4 * self.buffer.len());
+        lines
+    }
+
+    /// Finds memory that grows in steps which are too fast for a sample of their own.
+    fn watch_memory(&mut self, sampled: Instant) -> Result<(), NoLine> {
+        if self.allowance.memory.is_some() {
+            self.unsampled += sampled.elapsed();
+        }
+        if MEMORY_PERIOD <= self.unsampled { self.sample().map(drop) } else { Ok(()) }
+    }
+
+    fn sample(&mut self) -> Result<Usage, NoLine> {
+        self.unsampled = Duration::ZERO;
+        let usage = Usage::of_group(self.group(), self.allowance.launcher);
+        if self.allowance.memory.is_some_and(|max| max < usage.memory) {
+            Err(NoLine::OutOfMemory)
+        } else {
+            Ok(usage)
+        }
+    }
+
+    /// Asks the process where it is in the code of the system. It gets no further input.
+    pub(super) fn ask_for_place(&mut self) -> Option<String> {
+        system::ask_group(&self.watchdog);
+        let (mut stopwatch, mut sampled) = (Stopwatch::new(PLACE_TIME), Instant::now());
+        while self.stderr.is_some() {
+            self.unread = Vec::new();
+            self.read(false, stopwatch.period().saturating_sub(sampled.elapsed())).ok()?;
+            if let Some(start) = memchr::memmem::rfind(&self.logged, PLACE_PREFIX)
+                && let Some(length) = memchr::memchr(b'\n', &self.logged[start..])
+            {
+                let line = Vec::from_iter(self.logged.drain(start..=start + length));
+                return Some(String::from_utf8_lossy(&line[PLACE_PREFIX.len()..length]).into_owned());
+            }
+            if self.is_over(&mut stopwatch, &mut sampled) {
+                break;
+            }
+        }
+        None
     }
 
     /// The lines that the process has printed to stderr since the last call.
@@ -135,27 +213,39 @@ impl Pipes {
     /// Closes stdin, and gives the process a moment to exit, so that it can write a profile or its coverage.
     pub(super) fn wait_for_exit(&mut self) -> Option<ExitStatus> {
         self.stdin = None;
-        self.wait_since(Instant::now())
+        let (mut stopwatch, mut sampled) = (Stopwatch::new(EXIT_TIME), Instant::now());
+        loop {
+            let status = self.poll_exit().ok()?;
+            if status.is_some() || self.is_over(&mut stopwatch, &mut sampled) {
+                return status;
+            }
+        }
     }
 
-    /// The same for several processes, which share that moment.
+    /// The same for several processes, which share that moment. No verdict depends on it.
     pub(super) fn wait_for_all(all: &mut [Self]) {
         all.iter_mut().for_each(|pipes| pipes.stdin = None);
         let started = Instant::now();
         for pipes in all {
-            pipes.wait_since(started);
+            while matches!(pipes.poll_exit(), Ok(None)) && started.elapsed() < EXIT_TIME.time {}
         }
     }
 
-    fn wait_since(&mut self, started: Instant) -> Option<ExitStatus> {
-        loop {
-            let status = self.child.try_wait().ok()?;
-            self.unread.clear();
-            self.read(false, Duration::from_millis(1)).ok()?;
-            if status.is_some() || EXIT_TIME <= started.elapsed() {
-                return status;
-            }
+    fn poll_exit(&mut self) -> io::Result<Option<ExitStatus>> {
+        let status = self.child.try_wait()?;
+        self.unread.clear();
+        self.read(false, Duration::from_millis(1))?;
+        Ok(status)
+    }
+
+    /// Takes a sample if one is due, and says whether the time has run out.
+    fn is_over(&self, stopwatch: &mut Stopwatch, sampled: &mut Instant) -> bool {
+        let elapsed = sampled.elapsed();
+        if elapsed < stopwatch.period() {
+            return false;
         }
+        *sampled = Instant::now();
+        stopwatch.add(elapsed, Usage::of_group(self.group(), self.allowance.launcher)).is_some()
     }
 
     /// Writes as much as the pipe takes. If the process has closed it, its stdout tells what happened.
@@ -237,6 +327,11 @@ mod system {
             .map(|is_open| is_open && ready.next() == Some(true)))
     }
 
+    /// A process ignores this signal unless it has a handler.
+    pub(super) fn ask_group(child: &Child) {
+        let _ = kill_process_group(Pid::from_child(child), Signal::WINCH);
+    }
+
     pub(super) fn kill_group(child: &Child) {
         // An error means that the group is empty.
         let _ = kill_process_group(Pid::from_child(child), Signal::KILL);
@@ -254,6 +349,8 @@ mod system {
     pub(super) fn poll(_: &Pipes, _: bool, _: Duration) -> io::Result<[bool; 2]> {
         unreachable!("no process was started")
     }
+
+    pub(super) fn ask_group(_: &Child) {}
 
     pub(super) fn kill_group(_: &Child) {}
 }

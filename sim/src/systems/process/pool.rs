@@ -13,6 +13,8 @@ use std::time::Duration;
 pub(super) struct Pool {
     pub(super) command: String,
     timeout: Duration,
+    /// The group of the process that has answered `hello` first. That of a server may launch its hosts.
+    first_group: u32,
     idle: Mutex<Vec<Child>>,
     pub(super) known_errors: KnownErrors,
     pub(super) kept_outputs: KeptOutputs,
@@ -23,6 +25,7 @@ impl Pool {
         Self {
             command: command.to_owned(),
             timeout,
+            first_group: first.pipes.group(),
             idle: Mutex::new(vec![first]),
             known_errors: KnownErrors::default(),
             kept_outputs: KeptOutputs::default(),
@@ -37,7 +40,7 @@ impl Pool {
     /// The process for one start of a server's host.
     pub(super) fn start_for_host(&self, hello: &Hello, seed: u32) -> Result<Child, Violation> {
         let own = hello.server.as_ref().and_then(|server| server.command.as_ref());
-        Child::start_for_host(own.unwrap_or(&self.command), seed, self.timeout)
+        Child::start_for_host(own.unwrap_or(&self.command), seed, self.timeout, self.first_group)
     }
 
     pub(super) fn take(&self) -> Result<Child, Violation> {

@@ -1,6 +1,7 @@
 //! The mistakes and the limits of Seaworthy are never a violation of the system.
 
 use super::{Seaworthy, after_start};
+use crate::program::{CommandResult, seaworthy};
 
 const SERVER: &str = r#"{"protocol":1,"name":"sh","guarantee":"linearizability","server":{}}"#;
 
@@ -23,4 +24,63 @@ fn a_mistake_of_the_sdk_is_an_internal_error_with_its_seed() {
     }
     let sweep = "sweep calm.json --seeds 3 --jobs 1 --format json";
     Seaworthy::new().expect(&server(output), sweep, 70, &[r#""violations":0"#, r#""panics":3"#]);
+}
+
+/// Sweeps two seeds of a server with a limit of 1 MiB, and checks that both end undecided for this cause.
+#[track_caller]
+fn exceeds(variable: &str, step: &str, cause: &str) {
+    let folder = Seaworthy::new();
+    let mut sweep = seaworthy(&folder.0);
+    sweep
+        .env(variable, "1")
+        .args(["--system", &server(step)])
+        .args("sweep calm.json --seeds 2 --jobs 1".split(' '));
+    CommandResult::of(&mut sweep)
+        .expect(3, &format!("more than 1 MiB {cause} (raise {variable})"))
+        .expect(3, "replay calm.json --seed 1");
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn a_server_that_loops_or_waits_is_undecided_with_its_place() {
+    let handler = "trap 'echo seaworthy: at main.sh:3 >&2; exit' WINCH";
+    for (step, cause) in [
+        ("while :; do :; done", "of CPU time, at main.sh:3"),
+        ("(while :; do :; done) & wait", "of CPU time, at main.sh:3"),
+        ("sleep 600 & wait", "of real time, at main.sh:3"),
+    ] {
+        let command = "--system-timeout 100ms run calm.json --trace";
+        let parts = ["UNDECIDED", "n1 is too slow: raise --system-timeout", cause];
+        Seaworthy::new().expect(&server(&format!("{handler}; {step}")), command, 3, &parts);
+    }
+}
+
+#[test]
+fn a_step_that_is_too_slow_only_once_is_no_difference_between_runs() {
+    let raft = |step: &str| {
+        format!(
+            r#"while read -r line; do case $line in *hello*) echo '{{"protocol":1,"name":"sh"}}';; *reset*) echo {{}};;
+            *) {step}; echo '{{"role":"follower","term":0,"commit":0}}';; esac; done"#
+        )
+    };
+    let seaworthy = Seaworthy::new();
+    let idle = r#"{"name": "idle", "claim": "It holds.", "duration": "1ms", "liveness": {"check": false}}"#;
+    std::fs::write(seaworthy.0.path().join("idle.json"), idle).unwrap();
+    let (once, run) = (raft("mkdir once 2>/dev/null && sleep 600"), "--system-timeout 100ms run idle.json");
+    seaworthy.expect(&once, run, 3, &["UNDECIDED", "too slow: raise --system-timeout"]);
+    seaworthy.expect(&raft("sleep 600"), run, 1, &["VIOLATION process_protocol", "it hangs"]);
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn memory_and_output_have_limits() {
+    let holds_memory = "trap exit WINCH; text=$(seq 500000); sleep 600 & wait";
+    exceeds("SEAWORTHY_MAX_MEMORY_MIB", holds_memory, "of memory");
+    let folder = Seaworthy::new();
+    let mut run = seaworthy(&folder.0);
+    run.envs([("SEAWORTHY_MAX_DATA_MIB", "1"), ("SEAWORTHY_MAX_LOG_MIB", "1")]);
+    run.args(["--system", &server("trap exit WINCH; cat /dev/zero & wait"), "run", "calm.json"]);
+    CommandResult::of(&mut run).expect(3, "of output in one step (raise SEAWORTHY_MAX_DATA_MIB)");
+    CommandResult::of(run.env("SEAWORTHY_MAX_LOG_MIB", "1G"))
+        .expect(2, "SEAWORTHY_MAX_LOG_MIB must be a whole number");
 }

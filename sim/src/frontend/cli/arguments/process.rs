@@ -24,7 +24,7 @@ pub(crate) struct SystemArguments {
     /// Test upgrades to --system from the version that this shell command starts
     #[arg(long, value_name = "OLD", global = true, display_order = 99)]
     upgrade_from: Option<String>,
-    /// Real time after which that process counts as hanging [default: 5s]
+    /// CPU or idle time after which a step is too slow [default: 5s]
     #[arg(long, value_name = "T", env = "SEAWORTHY_SYSTEM_TIMEOUT", hide_env_values = true)]
     system_timeout: Option<Span>,
 }

@@ -8,6 +8,7 @@ use crate::engine::report::RunReport;
 use crate::engine::run::Settings;
 use crate::scenarios::Scenario;
 use crate::systems::process::ProcessSystem;
+use crate::systems::process::SAMPLE_BYTES_MAX;
 use crate::systems::process::any_system::NodeOutput;
 use crate::systems::process::connection::{Connection, Exchange, Placement};
 use crate::systems::process::line::{quote, quote_exchange};
@@ -132,7 +133,8 @@ impl ShortRun {
     fn new(system: &ProcessSystem, scenario: &Scenario) -> Self {
         let mut settings = Settings::of(&system.description);
         settings.options.record = true;
-        let (report, recording, transcript) = system.run_with_transcript(Version::New, scenario, 0, settings);
+        let (report, recording, transcript) =
+            system.run_with_transcript((Version::New, SAMPLE_BYTES_MAX), scenario, 0, settings);
         let found = report.violation.as_ref();
         let found =
             found.filter(|found| matches!(found.property, Property::ProcessProtocol | Property::NoPanic));

@@ -37,7 +37,10 @@ impl LiveOutput {
         let logged = self.progress.logged();
         self.progress.finish();
         let is_counted = |shown: &&Failure| {
-            summary.failures.iter().any(|other| other.seed == shown.seed && other.argument == shown.argument)
+            let failed = summary.failures.iter().map(|run| (&run.argument, run.seed));
+            // The repetition of a process that seemed to hang may have shown that it is only slow.
+            let undecided = summary.undecided.iter().map(|run| (&run.argument, run.seed));
+            failed.chain(undecided).any(|run| run == (&shown.argument, shown.seed))
         };
         let mut left_out = self.announced.values().filter(|shown| !is_counted(shown)).peekable();
         if left_out.peek().is_some() || summary.tally.runs < logged {

@@ -167,14 +167,17 @@ impl<'a> RunningSweep<'a> {
     }
 }
 
-/// Repeats the smallest run of a cause, and saves it with its stderr; `None` after a signal, which may have ended the process too.
+/// Repeats the smallest run of a cause, and saves it with its stderr; `None` after a signal, which may have ended the process too,
+/// and if the run differs without being called nondeterministic.
 fn record_smallest<'a>(run: &ExaminedRun<'a>, arguments: &SweepArguments) -> Option<ExaminedRun<'a>> {
     let is_interrupted = || interrupt::watch().load(Ordering::SeqCst);
     if is_interrupted() {
         return None;
     }
     let mut again = repeated(run, ProcessUse::Any);
-    if is_interrupted() {
+    let has_differed = matches!(again.outcome, Outcome::Finished(_))
+        && (again.outcome != run.outcome || again.recording.is_none());
+    if is_interrupted() || has_differed {
         return None;
     }
     save(&mut again, &arguments.outcome.out);

@@ -1,0 +1,98 @@
+//! What a group of processes uses of the machine, as Linux shows it in `/proc`.
+
+use std::fs;
+use std::time::Duration;
+
+/// The unit of the times in `/proc`.
+const TICK: Duration = Duration::from_millis(10);
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct Usage {
+    /// Since their starts, with that of the children for which they have waited.
+    pub(super) cpu: Duration,
+    /// Whether a thread runs, or waits only for a core or a disk.
+    pub(super) is_active: bool,
+    /// The resident bytes.
+    pub(super) memory: u64,
+}
+
+impl Usage {
+    /// That of the members of `group`, and of all that they have started. Without `/proc`, they seem to use nothing.
+    ///
+    /// A `launcher` may have to run before the group can. It serves other groups too, so only its activity counts.
+    pub(super) fn of_group(group: u32, launcher: Option<u32>) -> Self {
+        let mut usage = Self::default();
+        let mut others =
+            Vec::from_iter(numbers_in("/proc").filter_map(|id| Status::parse(id, &read(id, "stat"))));
+        let mut members = Vec::from_iter(others.extract_if(.., |process| process.group == group));
+        while let Some(member) = members.pop() {
+            usage.cpu += member.cpu;
+            usage.memory += resident_bytes(&read(member.id, "status"));
+            usage.is_active = usage.is_active || has_active_thread(member.id);
+            members.extend(others.extract_if(.., |process| process.parent == member.id));
+        }
+        let mut of_launcher = others.iter().filter(|process| Some(process.group) == launcher);
+        usage.is_active = usage.is_active || of_launcher.any(|process| has_active_thread(process.id));
+        usage
+    }
+}
+
+/// A part of the file `stat` of a process.
+#[derive(Debug, PartialEq, Eq)]
+struct Status {
+    id: u32,
+    parent: u32,
+    group: u32,
+    cpu: Duration,
+}
+
+impl Status {
+    fn parse(id: u32, stat: &str) -> Option<Self> {
+        let number = |position| fields(stat).nth(position)?.parse::<u32>().ok();
+        // `utime`, `stime`, `cutime` and `cstime`.
+        let cpu = (11..15).map(|position| Some(TICK * number(position)?)).sum::<Option<_>>()?;
+        Some(Self { id, parent: number(1)?, group: number(2)?, cpu })
+    }
+}
+
+/// Empty if the process has ended.
+fn read(process: u32, file: &str) -> String {
+    String::from_utf8_lossy(&fs::read(format!("/proc/{process}/{file}")).unwrap_or_default()).into_owned()
+}
+
+fn numbers_in(folder: &str) -> impl Iterator<Item = u32> + use<> {
+    fs::read_dir(folder)
+        .into_iter()
+        .flatten()
+        .filter_map(|entry| entry.ok()?.file_name().to_str()?.parse().ok())
+}
+
+fn has_active_thread(process: u32) -> bool {
+    numbers_in(&format!("/proc/{process}/task")).any(|thread| {
+        matches!(fields(&read(process, &format!("task/{thread}/stat"))).next(), Some("R" | "D"))
+    })
+}
+
+/// The fields of `stat` after the name of the program, which may contain anything.
+fn fields(stat: &str) -> impl Iterator<Item = &str> {
+    stat.rsplit_once(')').map_or("", |(_, rest)| rest).split_whitespace()
+}
+
+fn resident_bytes(status: &str) -> u64 {
+    let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:")).unwrap_or_default();
+    line.trim_end_matches("kB").trim().parse().unwrap_or(0) << 10
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_time_of_a_process_includes_that_of_its_ended_children() {
+        let stat = "7 (a) R (b) S 1 6 5 0 -1 4194304 90 91 92 93 100 20 3 4 20 0 1 0 555 8192 200";
+        let status = Status { id: 7, parent: 1, group: 6, cpu: Duration::from_millis(1_270) };
+        assert_eq!((fields(stat).next(), Status::parse(7, stat)), (Some("S"), Some(status)));
+        assert_eq!(resident_bytes("Name:\ta\nVmHWM:\t 9 kB\nVmRSS:\t    2048 kB\n"), 2 << 20);
+        assert_eq!((Status::parse(7, ""), resident_bytes("")), (None, 0));
+    }
+}
