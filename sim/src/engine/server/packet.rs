@@ -1,5 +1,6 @@
 //! What travels between two hosts.
 
+use super::limits::ITEM_BYTES;
 use crate::interface::host::HostId;
 use crate::interface::replica::MessageFacts;
 
@@ -47,6 +48,11 @@ impl Packet {
             Payload::Items { sender, .. } | Payload::Reset { sender } => Some(sender),
             Payload::Datagram(_) => None,
         }
+    }
+
+    /// The memory that it takes. The data of a stream stays with its sender.
+    pub(crate) fn held_bytes(&self) -> usize {
+        ITEM_BYTES + if self.sender().is_none() { self.bytes } else { 0 }
     }
 
     /// `None` unless it goes from a node to a node.

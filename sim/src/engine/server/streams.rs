@@ -3,6 +3,7 @@
 //! What an end sends stays in its queue until it has arrived. A packet names a range of that queue. The sender is told of a
 //! loss without an acknowledgement, waits as TCP would, and then sends all that is left in one packet.
 
+use super::limits::ITEM_BYTES;
 use super::packet::{EndId, Packet, Payload};
 use crate::base::sorted_map::SortedSet;
 use crate::base::time::{Span, Time};
@@ -89,6 +90,12 @@ enum Item {
     Close,
 }
 
+impl Item {
+    fn bytes(&self) -> usize {
+        if let Self::Data(data) = self { data.len() } else { 0 }
+    }
+}
+
 #[derive(Clone, Copy, Debug)]
 struct Stall {
     since: Time,
@@ -135,6 +142,12 @@ impl Streams {
         Ok(())
     }
 
+    /// The memory that all connections take.
+    pub(crate) fn held_bytes(&self) -> usize {
+        let items = self.ends.iter().flat_map(|end| &end.queue);
+        self.ends.len() * ITEM_BYTES + items.map(|item| ITEM_BYTES + item.bytes()).sum::<usize>()
+    }
+
     fn connect(
         &mut self,
         now: Time,
@@ -165,7 +178,7 @@ impl Streams {
     fn send_from(&mut self, id: EndId, first: u64) {
         let end = &self.ends[id.0];
         let items = end.queue.range((first - end.delivered) as usize..);
-        let bytes = items.clone().map(|item| if let Item::Data(data) = item { data.len() } else { 0 }).sum();
+        let bytes = items.clone().map(Item::bytes).sum();
         let kind = match items.clone().next() {
             Some(Item::Connect) => "Connect",
             Some(Item::Accept) => "Accept",

@@ -84,3 +84,20 @@ fn memory_and_output_have_limits() {
     CommandResult::of(run.env("SEAWORTHY_MAX_LOG_MIB", "1G"))
         .expect(2, "SEAWORTHY_MAX_LOG_MIB must be a whole number");
 }
+
+#[test]
+fn files_and_sockets_have_a_limit_although_the_program_keeps_none() {
+    let step = |first: &str, call: &str| {
+        format!(
+            r#"case $line in *'"start"'*) data=$(head -c 60000 /dev/zero | tr '\0' B); calls='{first}';;
+            *'"timeout"'*) calls='{{{call},"data":"'$data'"}}';; *) calls=;; esac;
+            echo '{{"deadline":1,"calls":['$calls']}}'"#
+        )
+    };
+    let create = r#"{"type":"create","directory":1,"name":"a","file":2,"mode":0}"#;
+    let overwrite = step(create, r#""type":"write","file":2,"offset":0"#);
+    exceeds("SEAWORTHY_MAX_DATA_MIB", &overwrite, "in its files, with unsynced and removed data");
+    let datagrams = step("", r#""type":"datagram","to":'$to',"port":1,"from_port":1"#);
+    let peer = r#"case $line in *'"node":1,'*) to=2;; *) to=1;; esac"#;
+    exceeds("SEAWORTHY_MAX_DATA_MIB", &format!("{peer}; {datagrams}"), "on their way in sockets");
+}

@@ -177,6 +177,14 @@ impl ServerFiles {
         self.inodes.get(&file).is_some_and(|inode| inode.kind == FileKind::Directory)
     }
 
+    /// The memory that it takes: a sector for each version of one, for each file and name, and for each entry of the journal.
+    pub(crate) fn held_bytes(&self) -> u64 {
+        let sectors = |Inode { durable, dirty, .. }: &Inode| {
+            1 + durable.content.written_sectors().len() + durable.entries.len() + dirty.len()
+        };
+        (self.journal.len() + self.inodes.values().map(sectors).sum::<usize>()) as u64 * SECTOR
+    }
+
     pub(crate) fn next_file(&self) -> u64 {
         self.next_file
     }

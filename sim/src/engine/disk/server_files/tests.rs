@@ -197,3 +197,14 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn a_hole_takes_no_memory_and_each_unsynced_version_does() {
+    let sparse = [create(A, "a"), Call::Resize { file: A, size: 1 << 40 }, write(A, 1 << 39, b"x"), sync(A)];
+    assert_eq!(after(false, &sparse).held_bytes(), 4 * SECTOR);
+    let mut calls = sparse.to_vec();
+    calls.extend(vec![write(A, 1 << 39, b"y"); 100]);
+    assert_eq!(after(false, &calls).held_bytes(), 104 * SECTOR);
+    calls.push(sync(A));
+    assert_eq!(after(false, &calls).held_bytes(), 4 * SECTOR);
+}

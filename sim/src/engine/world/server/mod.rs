@@ -5,6 +5,7 @@ mod files;
 mod processes;
 mod clients;
 mod actions;
+mod memory;
 
 #[cfg(test)]
 mod tests;
@@ -41,6 +42,8 @@ const BACKLOG_STEP: Span = Span::micros(20);
 pub(super) struct Servers<R: Replica> {
     design: ServerDesign,
     limits: ServerLimits,
+    /// The bytes of the calls since the files and sockets were measured.
+    unmeasured: u64,
     /// By node.
     machines: Vec<Machine>,
     /// The hosts of the clients that have begun, and that of the operator.
@@ -50,7 +53,7 @@ pub(super) struct Servers<R: Replica> {
     client_cuts: Vec<(Owner, HostId, HostId)>,
     /// Packets that are held back, in the order of their arrival.
     clogged: Vec<Packet>,
-    /// The text of a [`Call::Unsupported`], which has ended the run.
+    /// What a host needs that cannot be simulated, which has ended the run.
     pub(super) unsupported: Option<String>,
 }
 
@@ -65,6 +68,7 @@ impl<R: Replica> ServersIfAny<R> {
         Self(Some(Box::new(Servers {
             design: design.clone(),
             limits: ServerLimits::in_force(),
+            unmeasured: 0,
             machines: (0..nodes).map(|_| Machine::new(design)).collect(),
             clients: SortedMap::new(),
             streams: Streams::default(),
@@ -214,6 +218,10 @@ impl<R: Replica> World<'_, R> {
             return Err(mistake(host, "a server has calls, and neither writes nor messages".into()));
         }
         for call in calls {
+            // Only a recorded run has all lines of the log.
+            if !matches!(call, Call::Print { .. }) {
+                self.count_data(host, &call)?;
+            }
             let flow = match call {
                 Call::Print { line } => {
                     let (kind, line) = match host.node() {
@@ -225,11 +233,7 @@ impl<R: Replica> World<'_, R> {
                     Flow::GoesOn
                 }
                 Call::Exit { text } => self.on_exit(host, text).map(|()| Flow::ProcessEnded)?,
-                Call::Unsupported { text } => {
-                    self.servers().unsupported =
-                        Some(format!("{host} needs what cannot be simulated: {text}"));
-                    return Err(Stop::Cutoff(Cutoff::Steps));
-                }
+                Call::Unsupported { text } => return Err(self.unsupported(host, &text)),
                 Call::Create { .. }
                 | Call::Link { .. }
                 | Call::Rename { .. }
@@ -246,6 +250,12 @@ impl<R: Replica> World<'_, R> {
             }
         }
         Ok(Flow::GoesOn)
+    }
+
+    /// Ends the run undecided, because a host needs `what`.
+    fn unsupported(&mut self, host: HostId, what: &str) -> Stop {
+        self.servers().unsupported = Some(format!("{host} needs what cannot be simulated: {what}"));
+        Stop::Cutoff(Cutoff::Steps)
     }
 
     /// Adds a line about a host to a recorded trace.
