@@ -41,7 +41,9 @@ pub enum Verdict {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Cutoff {
-    /// The number of steps.
+    /// The number of steps. It also stands for what a server needs and is not supported, which the command line calls
+    /// `unsupported` in JSON.
+    #[serde(alias = "unsupported")]
     Steps,
     /// The number of future events: messages kept causing more messages.
     Pending,

@@ -17,7 +17,7 @@ use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 /// The first run whose report is `wanted` or that has none, with its source and seed. `count` gets each report
-/// up to that one, after the position of its batch.
+/// up to that one, after the position of its batch. It is an error if the first runs are all undecided for one cause.
 fn first_run<'a>(
     simulator: &Simulator,
     batches: &'a [Batch],
@@ -30,7 +30,8 @@ fn first_run<'a>(
     let interrupt = AtomicBool::new(false);
     // The tests of a crate already run in parallel.
     let options = Options { jobs: NonZeroUsize::MIN, second_run: None, interrupt: &interrupt };
-    let mut first = None;
+    let (mut first, mut undecided) = (None, Summary::of(batches));
+    let mut are_all_undecided = true;
     let notice = CrashNotice::new();
     let run = |scenario: &Scenario, seed| {
         notice.set(&scenario.name, seed);
@@ -43,13 +44,26 @@ fn first_run<'a>(
         if let Outcome::Finished(report) = &outcome {
             count(batch, report);
             if !wanted(report) {
-                return ControlFlow::Continue(());
+                are_all_undecided &= report.verdict == Verdict::Cutoff;
+                if are_all_undecided {
+                    undecided.count_run(batch, seed, &outcome);
+                }
+                let stops = are_all_undecided && undecided.stop_if_undecided();
+                return if stops { ControlFlow::Break(()) } else { ControlFlow::Continue(()) };
             }
         }
         first = Some((&batches[batch].source, seed, outcome));
         ControlFlow::Break(())
     });
-    Ok(first)
+    match undecided.early_stop().zip(undecided.undecided.first()) {
+        Some((text, run)) => Err(format!(
+            "{text}\n{} seed {}: UNDECIDED {}",
+            run.argument,
+            run.seed,
+            undecided.why_undecided(run)
+        )),
+        None => Ok(first),
+    }
 }
 
 pub(super) fn find_violation(

@@ -228,7 +228,7 @@ impl<S: Simulated> Sweep<S> {
     /// Runs seeds until one violates `property`, and returns the violation: a test that a known bug is found.
     ///
     /// # Panics
-    /// If no seed does, or a scenario is not valid.
+    /// If no seed does, the first runs are all undecided for one cause, or a scenario is not valid.
     #[track_caller]
     pub fn assert_violates(self, property: Property) -> FoundViolation {
         let simulator = self.system.simulator();

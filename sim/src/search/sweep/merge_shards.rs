@@ -37,6 +37,8 @@ pub fn merge(results: &[(String, ShardResult)]) -> Result<(&Plan, Summary), Vec<
         whole.planned = whole.planned.saturating_add(summary.planned);
         whole.reached.add(&summary.reached);
         whole.interrupted |= summary.interrupted;
+        whole.stopped_undecided |= summary.stopped_undecided;
+        whole.unsupported_by_run.extend(summary.unsupported_by_run.clone());
         whole.explanations.extend(summary.explanations.clone());
         whole.steps_of_missed_expectations.extend(&summary.steps_of_missed_expectations);
         whole.undecided.extend_from_slice(&summary.undecided);

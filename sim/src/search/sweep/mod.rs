@@ -20,6 +20,7 @@ mod turns;
 mod mix;
 mod summary;
 mod reached;
+mod undecided;
 mod failure_record;
 mod causes;
 #[cfg(feature = "system-cli")]

@@ -3,7 +3,7 @@
 use super::causes::CauseGroup;
 use super::summary::UNDECIDED_KEPT;
 use super::{Plan, Shard, Summary, Tally};
-use crate::engine::report::{Fingerprint, check_schema_version};
+use crate::engine::report::{Cutoff, Fingerprint, check_schema_version};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::time::Duration;
@@ -71,6 +71,17 @@ impl ShardResult {
             Some((smallest.run_key(), cause["explanation"].as_str()?.to_owned()))
         });
         summary.explanations.extend(explained);
+        for (position, run) in summary.undecided.iter().enumerate() {
+            // That version has one text for all runs, and counts them under `steps`.
+            let shared = summary
+                .reached
+                .unsupported
+                .as_deref()
+                .filter(|_| plan.version == "0.1.3" && run.cutoff == Cutoff::Steps);
+            if let Some(text) = json["undecided"][position]["unsupported"].as_str().or(shared) {
+                summary.unsupported_by_run.insert((run.argument.clone(), run.seed), text.to_owned());
+            }
+        }
         // With this limit, no sum over all shards overflows.
         let counts = [
             "scenarios",

@@ -22,7 +22,7 @@ use std::time::Duration;
 pub struct Summary {
     /// [`SCHEMA_VERSION`].
     pub schema_version: u32,
-    /// Number of requested runs. Fewer are made if the sweep is interrupted or reaches its limit of failures.
+    /// Number of requested runs. Fewer are made if the sweep is interrupted or stops early.
     pub planned: u64,
     /// The shard that was run, such as `"2/3"`; `None` if the sweep is not divided.
     pub shard: Option<Shard>,
@@ -54,6 +54,12 @@ pub struct Summary {
     /// The numbers of bundled scenarios that need another design, by the part of the declaration that differs.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub skipped_scenarios: BTreeMap<String, u64>,
+    /// Whether it has ended early because its runs were all undecided for one cause.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) stopped_undecided: bool,
+    /// The text `unsupported` of each of the listed undecided runs that has one, by its argument and seed.
+    #[serde(skip)]
+    pub(super) unsupported_by_run: BTreeMap<(String, u64), String>,
     /// The steps of the runs that missed an expectation, by their fingerprints.
     #[serde(skip)]
     pub(super) steps_of_missed_expectations: BTreeMap<u64, u64>,
@@ -205,6 +211,8 @@ impl Summary {
             failures: Vec::new(),
             undecided: Vec::new(),
             skipped_scenarios: BTreeMap::new(),
+            stopped_undecided: false,
+            unsupported_by_run: BTreeMap::new(),
             explanations: BTreeMap::new(),
             steps_of_missed_expectations: BTreeMap::new(),
             fingerprints: BTreeSet::new(),
@@ -231,6 +239,10 @@ impl Summary {
             // The list is in the order of the batches, also if they take turns.
             let so_far: u64 = self.scenarios[..=position].iter().map(|figures| figures.tally.cutoffs).sum();
             let place = self.undecided.len().min(so_far as usize - 1);
+            let unsupported = report.and_then(|report| report.reached.unsupported.as_ref());
+            if let Some(text) = unsupported.filter(|_| place < UNDECIDED_KEPT) {
+                self.unsupported_by_run.insert((argument.clone(), seed), text.clone());
+            }
             self.undecided.insert(place, UndecidedRun { scenario, argument, seed, cutoff });
             self.undecided.truncate(UNDECIDED_KEPT);
         }

@@ -101,3 +101,40 @@ fn files_and_sockets_have_a_limit_although_the_program_keeps_none() {
     let peer = r#"case $line in *'"node":1,'*) to=2;; *) to=1;; esac"#;
     exceeds("SEAWORTHY_MAX_DATA_MIB", &format!("{peer}; {datagrams}"), "on their way in sockets");
 }
+
+const FORKS: &str = r#"echo '{"deadline":null,"unsupported":"fork, at main.sh:7"}'"#;
+
+#[test]
+fn a_sweep_stops_if_its_first_runs_are_all_undecided_for_one_cause() {
+    let seaworthy = Seaworthy::new();
+    let parts = ["stopped early", "10 UNDECIDED: 10 runs, 0 ok", "stopped, 20 runs not started"];
+    for jobs in [1, 3] {
+        let text =
+            seaworthy.expect(&server(FORKS), &format!("sweep calm.json --seeds 30 --jobs {jobs}"), 3, &parts);
+        assert!(!text.contains("--max-failures"), "{text}");
+    }
+    let two_causes = format!(
+        r#"case $SEAWORTHY_START_SEED in *[02468]) {FORKS};; *) echo '{{"deadline":null,"unsupported":"mmap"}}';; esac"#
+    );
+    let parts = ["12 UNDECIDED: 12 runs", "simulated: fork, at main.sh:7: ", "simulated: mmap: "];
+    seaworthy.expect(&server(&two_causes), "sweep calm.json --seeds 12 --jobs 1", 3, &parts);
+}
+
+#[test]
+fn json_says_that_a_run_is_unsupported_and_merge_reads_that() {
+    let (seaworthy, system) = (Seaworthy::new(), server(FORKS));
+    let cutoff = [r#""cutoff":"unsupported""#, "fork, at main.sh:7"];
+    assert!(
+        seaworthy.expect(&system, "run calm.json --format json", 3, &cutoff).starts_with(r#"{"type":"run","#)
+    );
+    let shard = seaworthy.expect(
+        &system,
+        "sweep calm.json --seeds 30 --shard 1/1 --jobs 1 --format json",
+        3,
+        &cutoff,
+    );
+    assert!(!shard.contains(r#""cutoff":"steps""#), "{shard}");
+    std::fs::write(seaworthy.0.path().join("shard.json"), shard.lines().last().unwrap()).unwrap();
+    seaworthy.expect(&system, "merge shard.json --format json", 3, &cutoff);
+    seaworthy.expect(&system, "merge shard.json", 3, &["stopped early", "fork, at main.sh:7"]);
+}

@@ -57,3 +57,19 @@ fn a_missing_sync_is_found_and_the_faults_that_it_does_not_need_are_shrunk_away(
     assert_eq!(simulator.system().validate_scenario(&shrunk), Ok(()));
     assert!(!shrunk.enabled_faults().iter().any(|kind| kind.needs_server()), "{shrunk}");
 }
+
+#[test]
+fn a_test_that_looks_for_a_violation_stops_if_its_first_runs_are_all_undecided() {
+    let text = r#"{"name": "fork", "claim": "A test.", "timeline": [{"at": "1ms", "do": {"operate": {"command": "fork", "node": 1}}}]}"#;
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("fork.json");
+    std::fs::write(&file, text).unwrap();
+    let sweep = crate::Sweep::<ToyServer>::file(file).seeds(0..u64::MAX);
+    let message = crate::base::catch_panic::catch_panic(|| sweep.assert_violates(crate::Property::NoPanic))
+        .unwrap_err()
+        .message;
+    assert!(
+        message.starts_with("the sweep stopped early") && message.ends_with("fork at main.rs:7"),
+        "{message}"
+    );
+}

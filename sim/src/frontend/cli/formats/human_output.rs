@@ -104,12 +104,15 @@ pub(crate) fn undecided(output: &mut Output, summary: &Summary) -> io::Result<()
     for run in &summary.undecided {
         output.line(format_args!(
             "{UNSURE}undecided, {}:{UNSURE:#} {}",
-            summary.reached.why_undecided(run.cutoff),
+            summary.why_undecided(run),
             run.replay_command()
         ))?;
     }
     if let Some(detail) = summary.reached.cutoff_detail.as_ref().filter(|_| 0 < summary.tally.cutoffs) {
         output.line(format_args!("  in one undecided run, {detail}"))?;
+    }
+    if let Some(text) = summary.early_stop() {
+        output.line(format_args!("{UNSURE}{text}{UNSURE:#}"))?;
     }
     match summary.tally.cutoffs - summary.undecided.len() as u64 {
         0 => Ok(()),

@@ -26,6 +26,9 @@ enum Line<'a> {
     Trace(Versioned<TraceRecord>),
     /// A run that ended with a verdict.
     Run(&'a RunObject<'a>),
+    /// The same after [`name_unsupported`].
+    #[serde(rename = "run")]
+    UnsupportedRun(Value),
     /// The result of `seaworthy shrink`.
     Shrink(Versioned<&'a ShrinkObject<'a>>),
     /// The result of `seaworthy harm`.
@@ -43,6 +46,9 @@ enum Line<'a> {
     /// One shard of a sweep.
     #[serde(rename = "sweep")]
     Shard(&'a ShardResult),
+    /// Either after [`name_unsupported`].
+    #[serde(rename = "sweep")]
+    UnsupportedSweep(Value),
     /// A recorded history.
     #[cfg(feature = "cli")]
     History(HistoryRecord<'a>),
@@ -81,8 +87,30 @@ impl<'a> RunObject<'a> {
     }
 
     pub(crate) fn print(&self, output: &mut Output) -> io::Result<()> {
-        output.json(&Line::Run(self))
+        let Some(text) = &self.reached.unsupported else { return output.json(&Line::Run(self)) };
+        let mut run = serde_json::to_value(self)?;
+        name_unsupported(&mut run, text);
+        output.json(&Line::UnsupportedRun(run))
     }
+}
+
+/// Corrects the object of an undecided run. The released `Cutoff` has no variant for it.
+fn name_unsupported(run: &mut Value, text: &str) {
+    run["cutoff"] = "unsupported".into();
+    run["unsupported"] = text.into();
+}
+
+/// Prints a `line` that contains `summary`.
+fn print_sweep(output: &mut Output, line: &Line<'_>, summary: &Summary) -> io::Result<()> {
+    if summary.reached.unsupported.is_none() {
+        return output.json(line);
+    }
+    let mut sweep = serde_json::to_value(line)?;
+    sweep.as_object_mut().expect("a line is an object").remove("type");
+    for (position, run) in summary.undecided.iter().enumerate() {
+        summary.unsupported_in(run).inspect(|text| name_unsupported(&mut sweep["undecided"][position], text));
+    }
+    output.json(&Line::UnsupportedSweep(sweep))
 }
 
 /// The small scenario, with its run.
@@ -201,12 +229,12 @@ pub(crate) fn failure(output: &mut Output, failure: &Failure) -> io::Result<()> 
 
 /// Prints the summary of a sweep.
 pub(crate) fn sweep(output: &mut Output, summary: &Summary) -> io::Result<()> {
-    output.json(&Line::Sweep { summary, causes: summary.causes() })
+    print_sweep(output, &Line::Sweep { summary, causes: summary.causes() }, summary)
 }
 
 /// Prints the summary of a shard, with the fields that `merge` needs.
 pub(crate) fn shard(output: &mut Output, result: &ShardResult) -> io::Result<()> {
-    output.json(&Line::Shard(result))
+    print_sweep(output, &Line::Shard(result), &result.summary)
 }
 
 /// Prints the verdict about a recorded history.

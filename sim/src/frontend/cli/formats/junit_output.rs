@@ -6,7 +6,7 @@
 
 use super::human_output;
 use crate::base::serialized_name::serialized_name;
-use crate::engine::report::{NotJudged, Reached};
+use crate::engine::report::NotJudged;
 use crate::frontend::cli::Output;
 use crate::search::sweep::{Failure, FailureCause, ScenarioFigures, Summary, UndecidedRun};
 use seaworthy_history::safe_text::with_escapes;
@@ -46,7 +46,7 @@ pub(crate) fn write(output: &mut Output, summary: &Summary) -> io::Result<()> {
     for figures in summary.scenarios.iter().filter(|figures| figures.tally.runs > 0) {
         let own = failures.by_ref().take(usize::try_from(figures.tally.failed()).unwrap_or(usize::MAX));
         let undecided = summary.undecided.iter().filter(|run| run.argument == figures.argument);
-        suites += &all.enclose(&figures.argument, of_scenario(figures, &summary.reached, own, undecided));
+        suites += &all.enclose(&figures.argument, of_scenario(figures, summary, own, undecided));
     }
     let (_, word, rest) = human_output::verdict_of(summary);
     if summary.tally.runs < summary.planned || summary.interrupted {
@@ -90,7 +90,7 @@ pub(crate) fn write_failures(output: &mut Output, failures: &[Failure]) -> io::R
 
 fn of_scenario<'a>(
     figures: &ScenarioFigures,
-    reached: &Reached,
+    summary: &Summary,
     failures: impl Iterator<Item = &'a Failure>,
     undecided: impl Iterator<Item = &'a UndecidedRun>,
 ) -> Suite {
@@ -102,9 +102,8 @@ fn of_scenario<'a>(
     }
     if tally.cutoffs > 0 {
         let mut text = format!("{} of {} runs exceeded a limit", tally.cutoffs, tally.runs);
-        undecided.for_each(|run| {
-            text += &format!("\n{}: {}", reached.why_undecided(run.cutoff), run.replay_command())
-        });
+        undecided
+            .for_each(|run| text += &format!("\n{}: {}", summary.why_undecided(run), run.replay_command()));
         suite.case(class, "undecided seeds", &Case::Error, "undecided", &text);
     }
     if tally.ok > 0 {

@@ -43,7 +43,9 @@ impl LiveOutput {
             failed.chain(undecided).any(|run| run == (&shown.argument, shown.seed))
         };
         let mut left_out = self.announced.values().filter(|shown| !is_counted(shown)).peekable();
-        if left_out.peek().is_some() || summary.tally.runs < logged {
+        if summary.early_stop().is_some() {
+            left_out.peek().inspect(|_| note("the sweep stopped early; later runs are not counted"));
+        } else if left_out.peek().is_some() || summary.tally.runs < logged {
             let runs = counted(summary.tally.runs, "run");
             note(format_args!("--max-failures is reached in the first {runs}; later runs are not counted"));
         }

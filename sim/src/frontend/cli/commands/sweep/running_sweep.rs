@@ -56,7 +56,11 @@ pub(super) fn run_batches<'a>(
     limits.sweep(&sweep, total, threads(arguments.jobs), &mut |run| {
         written = (sweep.count(run, &mut summary, &mut failures, output).map_err(Error::from))
             .and_then(|()| check(&summary, &failures, false));
-        if written.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+        if written.is_ok() && !summary.stop_if_undecided() {
+            ControlFlow::Continue(())
+        } else {
+            ControlFlow::Break(())
+        }
     });
     written.and_then(|()| check(&summary, &failures, true))?;
     failures.finish(&mut summary, |run| record_smallest(run, arguments));

@@ -1,0 +1,41 @@
+//! Why the runs of a sweep are undecided, and when further ones would be a waste.
+
+use super::summary::UNDECIDED_KEPT;
+use super::{Summary, UndecidedRun};
+use crate::engine::panic_place::message_pattern;
+
+impl Summary {
+    /// What one of the listed runs has needed that is not supported, if that has ended it.
+    pub(crate) fn unsupported_in(&self, run: &UndecidedRun) -> Option<&str> {
+        self.unsupported_by_run.get(&(run.argument.clone(), run.seed)).map(String::as_str)
+    }
+
+    /// The limit that has ended one of the listed runs, in words.
+    pub(crate) fn why_undecided(&self, run: &UndecidedRun) -> &str {
+        self.unsupported_in(run).unwrap_or(run.cutoff.words())
+    }
+
+    /// Whether the sweep ends with the run that was counted last: its first ten runs are all undecided for one cause.
+    pub(crate) fn stop_if_undecided(&mut self) -> bool {
+        let Self { tally, undecided, planned, .. } = &*self;
+        // The host and the place may differ.
+        let cause = |run| self.why_undecided(run).split(", at ").next().map(message_pattern);
+        self.stopped_undecided = tally.runs == UNDECIDED_KEPT as u64
+            && tally.cutoffs == tally.runs
+            && tally.runs < *planned
+            && undecided.iter().all(|run| cause(run) == cause(&undecided[0]));
+        self.stopped_undecided
+    }
+
+    /// The sentence that says so, if it has.
+    pub(crate) fn early_stop(&self) -> Option<String> {
+        let sweep = if self.shard.is_none() && UNDECIDED_KEPT < self.tally.runs as usize {
+            "a shard"
+        } else {
+            "the sweep"
+        };
+        self.stopped_undecided.then(|| {
+            format!("{sweep} stopped early: its first {UNDECIDED_KEPT} runs are all undecided for one cause")
+        })
+    }
+}
