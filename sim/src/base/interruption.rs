@@ -8,6 +8,7 @@ const TICKS_PER_RUN: u32 = 10;
 /// Stays 0 unless the command line is interrupted, or a sweep stops early.
 static TICKS: AtomicU32 = AtomicU32::new(0);
 static HAS_ENDED_A_RUN: AtomicBool = AtomicBool::new(false);
+static SPARES_RUNS: AtomicBool = AtomicBool::new(false);
 
 /// Notes that some real time has passed since the interruption.
 #[cfg(feature = "system-cli")]
@@ -21,6 +22,15 @@ pub(crate) fn end_started_runs() {
     TICKS.fetch_add(TICKS_PER_RUN, Ordering::Relaxed);
 }
 
+/// Lets the runs finish that begin during `work`. They must be repetitions, which are known to end.
+#[cfg(feature = "system-cli")]
+pub(crate) fn sparing_runs<T>(work: impl FnOnce() -> T) -> T {
+    SPARES_RUNS.store(true, Ordering::SeqCst);
+    let result = work();
+    SPARES_RUNS.store(false, Ordering::SeqCst);
+    result
+}
+
 pub(crate) fn has_ended_a_run() -> bool {
     HAS_ENDED_A_RUN.load(Ordering::SeqCst)
 }
@@ -30,7 +40,11 @@ pub(crate) struct RunDeadline(u32);
 
 impl RunDeadline {
     pub(crate) fn from_now() -> Self {
-        Self(TICKS.load(Ordering::Relaxed) + TICKS_PER_RUN)
+        Self(if SPARES_RUNS.load(Ordering::SeqCst) {
+            u32::MAX
+        } else {
+            TICKS.load(Ordering::Relaxed) + TICKS_PER_RUN
+        })
     }
 
     #[inline]

@@ -154,18 +154,22 @@ pub(crate) fn write(
     report: &RunReport,
     recording: &Recording,
 ) -> Result<PathBuf, ArtifactError> {
-    write_sparing(None, out, scenario, report, recording)
+    write_sparing(None, out, scenario, report, Some(recording))
 }
 
-/// As [`write()`], but the file `input`, from which the scenario was read, keeps its content.
+/// As [`write()`], but the file `input`, from which the scenario was read, keeps its content. Without a
+/// recording, the folder has no trace and no history, and replaces no other.
 pub(crate) fn write_sparing(
     input: Option<&Path>,
     out: &Path,
     scenario: &Scenario,
     report: &RunReport,
-    recording: &Recording,
+    recording: Option<&Recording>,
 ) -> Result<PathBuf, ArtifactError> {
     let target = folder_for(input, out, scenario, report);
+    if recording.is_none() && target.exists() {
+        return Ok(target);
+    }
     // All that takes time or memory comes first, so that a process which ends meanwhile leaves no unfinished folder.
     let files = contents(&target, scenario, report, recording).map_err(at(&target))?;
     fs::create_dir_all(out).map_err(at(out))?;
@@ -175,10 +179,13 @@ pub(crate) fn write_sparing(
     for (name, content) in &files {
         to_file(&fresh.join(name), |file| file.write_all(content)).map_err(at(&target.join(name)))?;
     }
-    to_file(&fresh.join(HISTORY), |file| recording.write_history(file)).map_err(at(&target.join(HISTORY)))?;
+    if let Some(recording) = recording {
+        to_file(&fresh.join(HISTORY), |file| recording.write_history(file))
+            .map_err(at(&target.join(HISTORY)))?;
+    }
     // A folder cannot replace another one that is not empty.
     if fs::rename(&fresh, &target).is_err() {
-        for name in [HISTORY].into_iter().chain(files.map(|(name, _)| name)) {
+        for name in recording.map(|_| HISTORY).into_iter().chain(files.into_iter().map(|(name, _)| name)) {
             fs::rename(fresh.join(name), target.join(name)).map_err(at(&target))?;
         }
     }
@@ -234,21 +241,20 @@ fn contents(
     target: &Path,
     scenario: &Scenario,
     report: &RunReport,
-    recording: &Recording,
-) -> io::Result<[(&'static str, Vec<u8>); 4]> {
+    recording: Option<&Recording>,
+) -> io::Result<Vec<(&'static str, Vec<u8>)>> {
     let program = test_command(report.seed).unwrap_or_else(|| program().to_owned());
     let result = ResultRecord { version: VERSION.to_owned(), program, run: RunRecord::new(report, None) };
-    Ok([
-        (
-            TRACE,
-            compressed_lines(
-                recording.trace[recording.omitted.carried_lines..].iter().map(TraceRecord::from),
-            )?,
-        ),
+    let mut files = Vec::new();
+    if let Some(Recording { trace, omitted, .. }) = recording {
+        files.push((TRACE, compressed_lines(trace[omitted.carried_lines..].iter().map(TraceRecord::from))?));
+    }
+    files.extend([
         (REPRO, file_text(&repro(target, report, recording))),
         (SCENARIO, file_text(&scenario.to_json())),
         (RESULT, file_text(&serde_json::to_string_pretty(&result)?)),
-    ])
+    ]);
+    Ok(files)
 }
 
 fn file_text(text: &str) -> Vec<u8> {
@@ -286,10 +292,11 @@ fn at(path: &Path) -> impl FnOnce(io::Error) -> ArtifactError {
 }
 
 /// The text of `repro.txt`.
-fn repro(target: &Path, report: &RunReport, recording: &Recording) -> String {
+fn repro(target: &Path, report: &RunReport, recording: Option<&Recording>) -> String {
     let (word, rest) = headline(report);
     let mut lines = vec![format!("{word} {rest}"), run_identity(report), String::new()];
-    lines.extend(explain(report, recording));
+    let unrecorded = || vec!["The run was not recorded. Its replay shows the steps.".to_owned()];
+    lines.extend(recording.map_or_else(unrecorded, |recording| explain(report, recording)));
     lines.push(String::new());
     lines.extend(
         next_commands(target, report).into_iter().map(|(what, command)| format!("{what:8} {command}")),

@@ -115,10 +115,11 @@ impl<'a> ExaminedRun<'a> {
         }
     }
 
-    /// Saves a recorded, failing run below `out`. This computes its explanation, so print its verdict first.
+    /// Saves a failing run below `out`, also if its repetition has not ended. This computes its explanation, so print its verdict
+    /// first.
     pub(crate) fn save(&mut self, out: &Path) {
         let (Outcome::Finished(report), Some(failure)) = (&self.outcome, &mut self.failure) else { return };
-        let Some(recording) = &self.recording else { return };
+        let recording = self.recording.as_ref();
         let input = self.source.file().map(Path::new);
         match catch_panic(|| write_sparing(input, out, &self.source.scenario(self.seed), report, recording)) {
             Ok(artifact) => {

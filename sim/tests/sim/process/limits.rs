@@ -6,7 +6,7 @@ use crate::program::{CommandResult, seaworthy};
 const SERVER: &str = r#"{"protocol":1,"name":"sh","guarantee":"linearizability","server":{}}"#;
 
 /// The command of a server whose hosts run this shell command for each input, which is in `$line`.
-fn server(step: &str) -> String {
+pub(super) fn server(step: &str) -> String {
     format!(
         "while read -r line; do case $line in *hello*) echo '{SERVER}';; *'\"reset\"}}') echo {{}};; *) {step};; esac; done"
     )

@@ -14,6 +14,7 @@ mod odd_text;
 mod other_systems;
 mod reports;
 mod same_commands;
+mod signals;
 mod upgrades;
 
 use crate::amount::short_or_full;

@@ -1,7 +1,10 @@
 //! `seaworthy harm`: follows a broken rule to a wrong answer, lost data or a standstill.
 
 use super::run::write_page;
-use super::shrink::{ShrunkRun, next_commands, save_in, shrink_within, without_needless_bugs};
+use super::shrink::{
+    ShrunkRun, next_commands, save_in, shrink_within, without_needless_bugs, without_result,
+};
+use crate::base::interruption::sparing_runs;
 use crate::base::program::program;
 use crate::base::property::PropertyRule;
 use crate::base::safe_text::path_argument;
@@ -64,11 +67,11 @@ pub(crate) fn harm(
         let shrunk =
             match shrink_within(&by_harms, &NamedRun { scenario, seed }, &premise, &limits, interrupted) {
                 Ok(shrunk) => shrunk,
-                Err(ShrinkError::Stopped) if is_interrupted() => return Ok(Exit::Interrupted),
+                Err(ShrinkError::Stopped) if is_interrupted() => return Ok(without_result()),
                 Err(error) => return Err(error.into()),
             };
-        let broken = search.same_rule_in(&shrunk.scenario, shrunk.seed);
-        let rules = search.rules_in(&shrunk.scenario, shrunk.seed);
+        let broken = sparing_runs(|| search.same_rule_in(&shrunk.scenario, shrunk.seed));
+        let rules = sparing_runs(|| search.rules_in(&shrunk.scenario, shrunk.seed));
         let object = HarmObject { broken: broken.as_ref().unwrap_or(object.broken), rules, ..object };
         write_harm(&by_harms, arguments, &shrunk, object, output)?;
         Exit::Failed

@@ -1,6 +1,6 @@
 //! `seaworthy run`: one run per scenario.
 
-use crate::base::interruption::has_ended_a_run;
+use crate::base::interruption::{has_ended_a_run, sparing_runs};
 use crate::base::time::Time;
 use crate::engine::report::RunReport;
 use crate::engine::run::Simulator;
@@ -111,9 +111,13 @@ fn run_one(
         && matches!(&outcome, Outcome::Finished(report) if report.violation.is_some());
     // `replay` compares the saved trace with its own, so that one has the usual lines.
     let record = (is_shown || is_explained).then_some(RecordingLimit { has_whole_values: false, ..limit });
-    let mut run = ExaminedRun::new(simulator, (source, seed), outcome, record);
+    let mut run = ExaminedRun::new(simulator, (source, seed), outcome.clone(), record);
+    // SIGTERM may have ended the process of the repetition too.
+    if run.recording.is_none() && interrupt::is_terminated() {
+        run = ExaminedRun::unrecorded(simulator, (source, seed), outcome);
+    }
     let whole = (is_shown && limit.has_whole_values && run.recording.is_some())
-        .then(|| simulator.run_recorded_within(limit, &source.scenario(seed), seed).1);
+        .then(|| sparing_runs(|| simulator.run_recorded_within(limit, &source.scenario(seed), seed).1));
     if let Some(recording) = whole.as_ref().or(run.recording.as_ref()).filter(|_| is_traced) {
         print_trace(&arguments.trace, format, recording, output)?;
     }
@@ -127,6 +131,11 @@ fn run_one(
         (&run.outcome, whole.as_ref().or(run.recording.as_ref()))
     {
         write_page(arguments.trace.html.as_deref(), &source.scenario(seed), report, recording)?;
+    } else if let Some(path) = &arguments.trace.html {
+        stderr_line!(
+            "{UNSURE}warning:{UNSURE:#} {} is not written, because the run was not recorded",
+            path.display()
+        );
     }
     summary.failures.extend(run.failure().cloned());
     Ok(())

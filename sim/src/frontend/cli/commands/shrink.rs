@@ -2,6 +2,7 @@
 
 use super::run::write_page;
 use crate::base::catch_panic::catch_panic;
+use crate::base::interruption::sparing_runs;
 use crate::base::program::program;
 use crate::base::safe_text::path_argument;
 use crate::engine::report::{Fingerprint, FoundViolation, RunReport, Verdict};
@@ -40,7 +41,7 @@ pub(crate) fn shrink(
     let interrupted = interrupt::watch_and_end_long_runs();
     let shrunk = match shrink_failure(simulator, &failure, &arguments.limits, interrupted) {
         Ok(shrunk) => shrunk,
-        Err(ShrinkError::Stopped) if interrupted.load(Ordering::Relaxed) => return Ok(Exit::Interrupted),
+        Err(ShrinkError::Stopped) if interrupted.load(Ordering::Relaxed) => return Ok(without_result()),
         Err(ShrinkError::FailsWithoutBug { .. }) => {
             return Err(other_failure(&arguments.failure.out, &failure));
         }
@@ -51,6 +52,12 @@ pub(crate) fn shrink(
     write(simulator, arguments, &shrunk, saved, output)?;
     output.flush()?;
     Ok(if interrupted.load(Ordering::Relaxed) { Exit::Interrupted } else { Exit::Ok })
+}
+
+/// Says that a signal has come before the first run had failed, so that no file of an earlier command is taken for the result.
+pub(super) fn without_result() -> Exit {
+    stderr_line!("{UNSURE}INTERRUPTED{UNSURE:#} before the failure was repeated: nothing is written");
+    Exit::Interrupted
 }
 
 /// Looks for a smaller scenario, and shows the progress.
@@ -186,11 +193,15 @@ pub(super) struct ShrunkRun<'a> {
 }
 
 impl<'a> ShrunkRun<'a> {
+    /// A signal does not end it: the report and the page would be those of a part of the run.
     pub(super) fn of(simulator: &Simulator, shrunk: &'a ShrunkScenario) -> Self {
-        let (report, mut recording) =
-            simulator.run_recorded_within(RecordingLimit::END_ONLY, &shrunk.scenario, shrunk.seed);
-        recording.is_shrunk = true;
-        compare_with_one_version(simulator, &shrunk.scenario, &report, &mut recording);
+        let (report, recording) = sparing_runs(|| {
+            let (report, mut recording) =
+                simulator.run_recorded_within(RecordingLimit::END_ONLY, &shrunk.scenario, shrunk.seed);
+            recording.is_shrunk = true;
+            compare_with_one_version(simulator, &shrunk.scenario, &report, &mut recording);
+            (report, recording)
+        });
         Self { shrunk, explained: Explanation::new(&report, &recording), report, recording }
     }
 
@@ -207,9 +218,6 @@ impl<'a> ShrunkRun<'a> {
     }
 
     pub(super) fn print_report(&self, output: &mut Output) -> io::Result<()> {
-        if self.report.is_interrupted() {
-            return Ok(());
-        }
         verdict_and_identity(output, &self.as_failure())?;
         print_explanation(output, None, &self.explained, &self.recording)
     }
