@@ -48,7 +48,9 @@ impl<R: Replica> World<'_, R> {
 
     /// Makes the report of a run that ended with `stop`.
     pub fn into_report(mut self, stop: Stop) -> (RunReport, Recording) {
-        self.effects.internal_error.iter().for_each(|text| internal_error::fail(text));
+        if let Some(text) = &self.effects.internal_error {
+            internal_error::fail(text);
+        }
         // A step that has panicked was not observed.
         self.observe_marks_and_firings();
         let stop = until_panic(|| match stop {

@@ -255,7 +255,9 @@ impl ProcessSystem {
         connection.log = keeps.then(Default::default);
         let connection = Rc::new(RefCell::new(connection));
         let result = self.run_on(&connection, scenario, random, settings);
-        connection.borrow().internal_error.iter().for_each(|text| internal_error::fail(text));
+        if let Some(text) = &connection.borrow().internal_error {
+            internal_error::fail(text);
+        }
         result
     }
 
