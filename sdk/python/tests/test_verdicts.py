@@ -138,6 +138,22 @@ def test_the_content_of_a_file_agrees_with_an_array_and_a_set_of_blocks():
 
 
 @pytest.mark.parametrize(
+    "body",
+    [
+        "content.Content.write = None; Path('file').write_text('text')",
+        "content.Content.resize = None; os.truncate(os.open('file', os.O_RDWR | os.O_CREAT), 1)",
+        "del streams.StreamEndpoint.send; socket.socketpair()[0].send(b'x')",
+        "del streams.StreamEndpoint.listen; await asyncio.start_server(print, port=1)",
+        "del step.handlers['synced']; in_thread(os.sync)",
+        "del step.ahead; time.time()",
+    ],
+)
+def test_a_mistake_in_the_kernel_is_an_internal_error_that_the_server_cannot_catch(body):
+    body = f"with contextlib.suppress(Exception):\n    {body}"
+    expect(INTERNAL_ERROR, r"Error.* at seaworthy_sim/kernel/\w+.py:\d+ in .* at node.py:\d+", body)
+
+
+@pytest.mark.parametrize(
     ("body", "pattern"),
     [
         ("os.write(os.open('file', os.O_RDWR | os.O_CREAT), 'text')", "TypeError"),
@@ -158,3 +174,36 @@ def test_the_content_of_a_file_agrees_with_an_array_and_a_set_of_blocks():
 )
 def test_an_exception_of_the_server_is_its_violation_whatever_its_hooks(body, pattern):
     expect(VIOLATION, f"no_panic.*{pattern}", body)
+
+
+@pytest.mark.parametrize(
+    ("body", "cause"),
+    [
+        ("while True: print('x' * 1000)", r"1 MiB of log \(raise SEAWORTHY_MAX_LOG_MIB\)"),
+        ("while True: print('x' * 1000, end='')", r"1 MiB of log \(raise SEAWORTHY_MAX_LOG_MIB\)"),
+        ("while True: print(); await asyncio.sleep(0)", r"1 MiB of log \(raise SEAWORTHY_MAX_LOG_MIB\)"),
+        ("Path('file').write_bytes(bytes(2 << 20))", r"1 MiB .* \(raise SEAWORTHY_MAX_DATA_MIB\)"),
+        ("for name in 'abc': Path(name).write_bytes(bytes(1 << 19)); time.sleep(0.1)", "1 MiB in its files .*"),
+        ("while True: os.mkdir('a'); os.rmdir('a')", "1 MiB of writes and packets at one instant .*"),
+        ("import selectors; os.splice", "os.splice"),
+        ("from os import eventfd", "os.eventfd"),
+        ("import uvloop", "the package uvloop"),
+        ("import fcntl; fcntl.ioctl(socket.socket(), 0x541B, bytes(4))", "the request 0x541b of ioctl"),
+    ],
+)
+def test_a_limit_is_undecided(body, cause, monkeypatch):
+    monkeypatch.setenv("SEAWORTHY_MAX_LOG_MIB", "1")
+    monkeypatch.setenv("SEAWORTHY_MAX_DATA_MIB", "1")
+    expect(UNDECIDED, cause + PLACE, body, command=("run",))
+
+
+@pytest.mark.parametrize(
+    "body",
+    [
+        "signal.signal(signal.SIGWINCH, signal.SIG_IGN); spin()",
+        "in_thread(spin)",
+    ],
+)
+def test_a_step_without_end_is_undecided_with_its_place(body, monkeypatch):
+    monkeypatch.setenv("SEAWORTHY_SYSTEM_TIMEOUT", "1s")
+    expect(UNDECIDED, r"node.py:\d+ in spin", f"def spin():\n    while True: pass\n{body}")
