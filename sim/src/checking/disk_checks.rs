@@ -21,6 +21,7 @@ impl Checkers {
         initial: bool,
     ) -> Result<(), Violation> {
         let known = DiskState::of(self.observed.node(node));
+        let held = durability::committed_on_disk(&self.observed, node);
         let base = snapshot_matches_log::committed_base(&self.observed, node, log.base)?;
         self.snapshot_progress.on_boot(&self.limits, node, snapshot.as_ref(), log);
         if let Some(snapshot) = &snapshot {
@@ -36,7 +37,7 @@ impl Checkers {
         let consistent = self.crash_consistency.on_boot(&self.observed, node, known);
         self.if_disks_are_visible(consistent)?;
         self.if_disks_are_visible(leader_completeness::on_disk(&self.observed, node))?;
-        self.if_disks_are_visible(durability::on_loss(&self.observed, node))
+        self.if_disks_are_visible(durability::on_loss(&self.observed, node, held))
     }
 
     pub(super) fn on_durable_hard_state(
@@ -52,15 +53,13 @@ impl Checkers {
     }
 
     pub(super) fn on_durable_append(&mut self, node: NodeId, log: &LogFacts) -> Result<(), Violation> {
-        let end = self.observed.node(node).disk_log.end();
+        let end = self.observed.node(node).disk_log.end().min(self.observed.committed_log.end());
+        let held = (log.first_index() <= end).then(|| durability::committed_on_disk(&self.observed, node));
         self.observed.persist_append(node, log).map_err(|gap| crash_consistency::gap(node, gap))?;
         let consistent = self.crash_consistency.on_durable(&self.observed, node);
         self.if_disks_are_visible(consistent)?;
         self.if_disks_are_visible(leader_completeness::on_disk(&self.observed, node))?;
-        if log.first_index() <= end.min(self.observed.committed_log.end()) {
-            self.if_disks_are_visible(durability::on_loss(&self.observed, node))?;
-        }
-        Ok(())
+        held.map_or(Ok(()), |held| self.if_disks_are_visible(durability::on_loss(&self.observed, node, held)))
     }
 
     pub(super) fn on_durable_snapshot(
@@ -71,12 +70,13 @@ impl Checkers {
     ) -> Result<(), Violation> {
         self.if_disks_are_visible(monotonicity::on_durable_snapshot(&self.observed, node, last))?;
         let link = snapshot_matches_log::committed_base(&self.observed, node, last)?;
+        let held = durability::committed_on_disk(&self.observed, node);
         let replaced = self.observed.persist_snapshot(node, last, compacted, link);
         let consistent = self.crash_consistency.on_durable(&self.observed, node);
         self.if_disks_are_visible(consistent)?;
         if replaced {
             self.if_disks_are_visible(leader_completeness::on_disk(&self.observed, node))?;
-            self.if_disks_are_visible(durability::on_loss(&self.observed, node))?;
+            self.if_disks_are_visible(durability::on_loss(&self.observed, node, held))?;
         }
         self.forget();
         Ok(())

@@ -1,8 +1,8 @@
 //! Durability: a committed entry is never lost (Raft §5.4). Three rules make sure of it:
 //!
 //! - At all times the disks of a quorum hold the whole committed log. `commit_justified` checks this when an entry is
-//!   committed, so it is checked again here only when a disk loses or replaces entries. The configuration whose quorums
-//!   committed the last entry counts.
+//!   committed, so it is checked again here only for the committed entries that a disk loses or replaces. The
+//!   configuration whose quorums committed the last entry counts.
 //! - A client is told that its request took effect only after the entry was committed.
 //! - A node that lost its whole disk no longer votes and acknowledges as a voter, because it does not know its earlier
 //!   votes and acknowledgements. To take part again it must first be a member without a vote. Until then its lost
@@ -13,21 +13,40 @@ use crate::base::quorums::Quorum;
 use crate::checking::general::exactly_once::{ExactlyOnce, Execution};
 use crate::checking::observed::node_and_membership_text::{NodeAtTerm, list_voters};
 use crate::checking::observed::observed_cluster::ObservedCluster;
-use seaworthy_core::types::{NodeId, SessionId, Term};
+use seaworthy_core::types::{LogIndex, NodeId, SessionId, Term};
 
-/// The log on a node's disk has lost or replaced entries.
-pub(crate) fn on_loss(observed: &ObservedCluster, node: NodeId) -> Result<(), Violation> {
-    let end = observed.committed_log.end();
-    let hash = observed.committed_log.get(end).expect("the end of the committed log is never forgotten").hash;
+/// The last index up to which the disk of a node holds the committed log; `None` if it holds none that is remembered.
+pub(crate) fn committed_on_disk(observed: &ObservedCluster, node: NodeId) -> Option<LogIndex> {
+    let holds = |index| has_held(observed, node, LogIndex(index));
+    let (mut held, mut lacked) = (observed.committed_log.base().0, observed.committed_log.end().0 + 1);
+    if !holds(held) {
+        return None;
+    }
+    while held + 1 < lacked {
+        let middle = held.midpoint(lacked);
+        *(if holds(middle) { &mut held } else { &mut lacked }) = middle;
+    }
+    Some(LogIndex(held))
+}
+
+fn has_held(observed: &ObservedCluster, node: NodeId, index: LogIndex) -> bool {
+    observed.committed_log.get(index).is_some_and(|link| observed.node(node).has_held(index, link.hash))
+}
+
+/// The log on a node's disk may have lost or replaced entries. Before, it `held` the committed log up to there.
+pub(crate) fn on_loss(
+    observed: &ObservedCluster,
+    node: NodeId,
+    held: Option<LogIndex>,
+) -> Result<(), Violation> {
+    let Some(held) = held.filter(|held| !has_held(observed, node, *held)) else { return Ok(()) };
     let voters = &observed.committed_log.committed_by.voters;
-    let holds = |voter| observed.node(voter).has_held(end, hash);
+    let holds = |voter| has_held(observed, voter, held);
     if observed.design.quorums.is_reached(Quorum::Commit, voters, holds) {
         return Ok(());
     }
-    let lost = observed
-        .committed_log
-        .first_missing(&observed.node(node).disk_log, end)
-        .unwrap_or(observed.committed_log.last());
+    let lost = observed.committed_log.first_missing(&observed.node(node).disk_log, held);
+    let lost = lost.or(observed.committed_log.id(held)).expect("the disk held it");
     let holders = list_voters(observed, voters, holds);
     let detail = format!(
         "the disk of {node} lost {lost}, which was committed, \
