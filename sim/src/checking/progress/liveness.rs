@@ -76,7 +76,10 @@ impl Liveness {
             observed.nodes().filter(|node| node.up && !node.lost_disk_as_voter && members.contains(node.id))
         };
         let highest = running().map(|node| node.last_view.term).max().unwrap_or(Term::ZERO);
-        let Some(leader) = running().find(|node| node.leads() && node.last_view.term == highest) else {
+        // A removed leader that stays breaks a rule, but is no standstill.
+        let may_stay = unchecked.excuses(rule::REMOVED_STEPS_DOWN);
+        let mut leaders = running().chain(observed.nodes().filter(|_| may_stay));
+        let Some(leader) = leaders.find(|node| node.leads() && node.last_view.term == highest) else {
             return Some(Missing::Leader { highest, observed }).filter(is_checked).or(answers);
         };
         if answers.is_some() {
