@@ -110,6 +110,10 @@ named_bugs! {
     BackoffNeverCleared = "backoff_never_cleared",
     /// The answer to a slow installation of a snapshot is dropped, and the leader searches back entry by entry.
     SlowInstallationIgnored = "slow_installation_ignored",
+    /// A follower's own snapshot, which was still being written, replaces the newer one that it has installed.
+    OwnSnapshotReplacesInstalled = "own_snapshot_replaces_installed",
+    /// A learner does not count as caught up while it has no entry behind the leader's snapshot.
+    IdleLearnerNeverPromoted = "idle_learner_never_promoted",
 }
 
 impl NamedBug {

@@ -94,6 +94,14 @@ impl<B: Bugs> Node<B> {
                     }
                     transfer.told
                 });
+                if NamedBug::IdleLearnerNeverPromoted.is_in(bugs)
+                    && let Some(snapshot) = &self.snapshot
+                {
+                    let followers = leadership.followers.iter_mut();
+                    for follower in followers.filter(|follower| follower.matched <= snapshot.last.index) {
+                        follower.catch_up.valid_until = Instant::default();
+                    }
+                }
                 if told == Some(false) && bugs.has(Bug::TransferToLaggingVoter) {
                     self.tell_to_campaign(effects);
                 }

@@ -41,6 +41,7 @@ impl<B: Bugs> Node<B> {
                     bugs.has(Bug::InstallsStaleSnapshot) || !is_stale && bugs.has(Bug::InstallDiscardsSuffix);
                 let learners = self.configurations.latest().learners.clone();
                 let before = (self.log.clone(), self.commit);
+                let pending = self.pending_snapshot.clone();
                 if ignores_log && !self.is_blank() {
                     // As if this log held nothing of what the snapshot stands for.
                     (self.log, self.commit) = Default::default();
@@ -54,6 +55,9 @@ impl<B: Bugs> Node<B> {
                     return Break(());
                 }
                 self.commit = self.commit.min(self.log.last().index);
+                if NamedBug::OwnSnapshotReplacesInstalled.is_in(bugs) {
+                    self.pending_snapshot = pending;
+                }
                 let voters = &self.configurations.latest().voters;
                 self.takes_itself_for_voter |= NamedBug::LearnerPromotesItself.is_in(bugs)
                     && !voters.contains(self.config.id)

@@ -10,7 +10,7 @@ use Evidence::{Answers, AppliedEntries};
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct PropertyRule {
     pub(crate) property: Property,
-    /// `monotonicity.vote`. The only rule of a property has the name of that property.
+    /// `monotonicity.vote`. The last rule of a property may have the name of that property.
     pub(crate) name: &'static str,
     /// What must hold.
     pub(crate) statement: &'static str,
@@ -165,6 +165,9 @@ rules! {
         "The match index of a follower never decreases within a term.", or("replication can repeat itself without end");
     SNAPSHOT_GROWS = Monotonicity, "monotonicity.snapshot",
         "An older snapshot never replaces a newer one.", or(LOST_ENTRY);
+    SNAPSHOT_IN_USE_GROWS = Monotonicity, "monotonicity.snapshot_in_use",
+        "A running node never goes back from the snapshot that it uses to an older one.",
+        or("a follower can get a snapshot that the log does not continue");
     APPLIED_IN_ORDER = Order, "order.applied_in_order",
         "A node applies entries one by one, and reports each.", or(OTHER_STATES), leaves(Answers);
     LOG_IS_WRITTEN = Order, "order.log_written",
@@ -203,6 +206,10 @@ rules! {
         "A client is answered only after its request is committed.", or("an acknowledged write can be lost");
     LOST_DISK_ABSTAINS = Durability, "durability.lost_disk",
         "A node that has lost its disk does not take part as a voter.", or(LOST_ENTRY);
+    SESSION_ENDS = SessionLifetime, "session_lifetime.ended",
+        "No request runs in a session that has ended.", or("a request can run twice");
+    SESSION_LASTS = SessionLifetime, "session_lifetime",
+        "While a session is open, each new request in it runs, and no other.";
     ONLY_LOST_IS_GIVEN_UP = LostDisks, "lost_disks",
         "A leader gives up only a follower that has lost its disk.", or("a healthy node gets no more entries");
     CONFIGURATION_IN_USE = MembershipSafety, "membership_safety.in_use",

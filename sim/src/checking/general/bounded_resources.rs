@@ -123,17 +123,7 @@ pub(crate) fn on_step(
         } else {
             format!("reports {reported} {what}, but has at least {held}")
         };
-        failure(
-            rule::TRUE_USAGE,
-            match node.last_view.snapshot.zip(view.snapshot) {
-                Some((newer, older)) if older.index < newer.index => {
-                    format!(
-                        "replaced its snapshot up to {newer} by an older one, up to {older}, and so {detail}"
-                    )
-                }
-                _ => detail,
-            },
-        )?;
+        failure(rule::TRUE_USAGE, detail)?;
     }
     let (before, now) = (node.last_view.uncommitted_bytes, usage.uncommitted_bytes.unwrap_or(0));
     let limit = match before {

@@ -8,7 +8,7 @@
 //! The same table judges what clients are told. A client knows its session only once that is open, and no session opens twice.
 //! So one that is open now has not ended before.
 
-use crate::base::property::{Property, Violation};
+use crate::base::property::{Property, Violation, rule};
 use crate::base::sorted_map::{SortedMap, SortedSet};
 use crate::checking::observed::per_index::PerIndex;
 use crate::checking::violation;
@@ -93,7 +93,8 @@ impl SessionLifetime {
             Decision::IsRefused => "although the session is not open: it has expired, or never existed",
         };
         let detail = format!("{node} {did} request {sequence} of session {session} at {id}, {why}");
-        Err(violation(Property::SessionLifetime, node, detail))
+        let rule = if decision == Decision::IsRefused { rule::SESSION_ENDS } else { rule::SESSION_LASTS };
+        Err(rule.violation(node, detail))
     }
 
     /// A node has told a client that its session `has_ended`, or else that a later request of it has run.

@@ -1,7 +1,7 @@
 //! Monotonicity (Raft Figure 2): these values of a node never decrease.
 //!
 //! - The term, and the last index of the durable snapshot, also across crashes.
-//! - The commit index and the applied index, while the node runs.
+//! - The commit index, the applied index and the last index of the snapshot in use, while the node runs.
 //! - A leader's match index for a follower, while it stays leader and does not remove the follower. It may return to 0, which
 //!   claims nothing: some leaders start over with each connection. That must not hide that a follower has lost its disk.
 //!
@@ -48,6 +48,13 @@ pub(crate) fn on_step(observed: &ObservedCluster, view: &View) -> Result<(), Vio
             rule::APPLIED_GROWS,
             went_back(&format!("applied index of {me}"), before.applied, view.applied),
         )?;
+    }
+    if let Some((newer, older)) = before.snapshot.zip(view.snapshot)
+        && older.index < newer.index
+        // If the node has written the older one, its disk shows that.
+        && node.snapshot != Some(older)
+    {
+        failure(rule::SNAPSHOT_IN_USE_GROWS, went_back(&format!("snapshot of {me}"), newer, older))?;
     }
     if before.role == Role::Leader && before.term == view.term {
         for follower in &view.followers {

@@ -69,6 +69,14 @@ const STEPS: &[(&str, Steps)] = &[
         it.node(1).queue.push_back(older);
         it.sync(1);
     }),
+    ("monotonicity.snapshot_in_use", |it| {
+        it.take_snapshot(1);
+        it.sync(1);
+        it.step(1);
+        let mut view = it.view(1);
+        view.snapshot = Some(EntryId::ZERO);
+        it.observe(&Fact::Stepped { at: it.now, view: &view });
+    }),
     ("order.applied_in_order", |it| { it.node(2).applied = 2; it.step(2) }),
     ("order.log_written", |it| { it.node(2).log.push(entry(1, 3)); it.step(2) }),
     ("order.truncation_written", |it| { it.node(2).log.pop(); it.step(2) }),
@@ -146,6 +154,8 @@ const STEPS_WITHOUT_RAFT_STATE: &[(&str, Steps)] = &[("durability.answered", |it
 const RUNS: &[(&str, &str, Option<&str>)] = &[
     ("crash_consistency.readable", "swarm", Some("snapshot_file_not_synced")),
     ("liveness.operators", "injected/transfer-uses-pre-vote", None),
+    ("session_lifetime.ended", "swarm", Some("expired_session_recreated")),
+    ("session_lifetime", "swarm", Some("session_lifetime_from_opening")),
     ("leader_stability", "swarm", Some("contact_needs_new_entries")),
     ("catch_up.snapshots", "injected/compacts-past-sent-snapshot", None),
     ("catch_up.lossy_link", "injected/snapshot-restarts-after-loss", None),

@@ -253,9 +253,8 @@ fn an_old_snapshot_that_replaces_a_newer_one_is_named() {
     let mut cluster = compacted();
     cluster.step(1);
     cluster.node(1).snapshot.as_mut().unwrap().last = EntryId::new(1, 2);
-    cluster.node(1).underreports_usage = true;
     cluster.step(1);
-    cluster.assert_violation(BoundedResources, "replaced its snapshot up to 3@1 by an older one, up to 2@1");
+    cluster.assert_violation(Monotonicity, "went back from 3@1 to 2@1");
 }
 
 #[test]

@@ -250,4 +250,12 @@ pub const BUGS: &[InjectedBug] = &[
         NO_PROGRESS,
         6,
     ),
+    bug(
+        "idle_learner_never_promoted",
+        &[],
+        "a learner does not count as caught up while it has no entry behind the leader's snapshot, so that an idle cluster never promotes it",
+        "a mutation of thesis §4.2.1",
+        &[P::Liveness],
+        2,
+    ),
 ];

@@ -177,4 +177,12 @@ pub const BUGS: &[InjectedBug] = &[
         NO_PROGRESS,
         3,
     ),
+    bug(
+        "own_snapshot_replaces_installed",
+        &[],
+        "a follower's own snapshot, which was still being written, replaces the newer one that it has installed meanwhile",
+        "camunda#15046",
+        &[P::Monotonicity],
+        2,
+    ),
 ];
