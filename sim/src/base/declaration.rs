@@ -2,6 +2,7 @@
 
 use crate::base::capabilities::{Capabilities, Feature, Shows};
 use crate::base::design::Design;
+use crate::base::excuse::Excuse;
 use crate::base::fault::{FAULT_KINDS, FaultKind};
 use crate::base::node_role::NodeRoles;
 use crate::base::property::{Need, Property, Unchecked};
@@ -41,6 +42,8 @@ pub(crate) struct Declaration {
     /// `None` unless its nodes have sockets and files.
     pub(crate) server: Option<ServerDesign>,
     pub(crate) unchecked: Unchecked,
+    /// The properties that are among the unchecked ones although no user has asked for that, each with the reason.
+    pub(crate) unavailable: &'static [(Property, Excuse)],
     /// Whether its code runs in the process of the simulator.
     pub(crate) is_linked: bool,
 }
@@ -58,6 +61,7 @@ impl Declaration {
             roles: NodeRoles::default(),
             design: Design::new(),
             server: None,
+            unavailable: &[],
             is_linked: false,
             unchecked: Unchecked { by_system: capabilities.unchecked, ..Unchecked::default() },
         }

@@ -31,6 +31,7 @@ mod sent_message_checks;
 mod disk_checks;
 mod progress_checks;
 mod abandoned_checks;
+mod occasions;
 
 #[cfg(test)]
 mod tests;
@@ -52,6 +53,7 @@ use crate::base::capabilities::Capabilities;
 use crate::base::declaration::Declaration;
 use crate::base::observation::{Fact, SnapshotFact};
 use crate::base::property::{Property, PropertyRule, Violation, reported, rule};
+use crate::base::quorums::Quorum;
 use general::crash_consistency::CrashConsistency;
 use general::exactly_once::ExactlyOnce;
 use general::replicas_agree::ReplicasAgree;
@@ -60,6 +62,7 @@ use general::without_raft_state::WithoutRaftState;
 use observed::inflight_messages::InflightMessages;
 use observed::observed_cluster::ObservedCluster;
 use observed::open_requests::OpenRequests;
+use occasions::Occasions;
 use progress::ProgressCheckers;
 use progress::liveness::Liveness;
 use raft::appends_in_term::AppendsInTerm;
@@ -97,6 +100,7 @@ pub struct Checkers {
     liveness: Liveness,
     progress: ProgressCheckers,
     appends_in_term: AppendsInTerm,
+    occasions: Occasions,
 }
 
 impl Checkers {
@@ -123,6 +127,7 @@ impl Checkers {
             liveness: Liveness::default(),
             progress: ProgressCheckers::default(),
             appends_in_term: AppendsInTerm::new(count),
+            occasions: Occasions::default(),
             observed,
         }
     }
@@ -169,6 +174,7 @@ impl Checkers {
 
     #[inline(always)]
     fn check_fact(&mut self, fact: &Fact<'_>) -> Result<(), Violation> {
+        self.occasions.note(fact);
         // The caller knows the kind of its fact, so the two most frequent kinds cost no dispatch.
         match *fact {
             _ if self.visibility == Visibility::Clients => self.observe_without_raft_state(fact),
@@ -201,7 +207,7 @@ impl Checkers {
             Observation::VoteRequest { voter, last } => self.on_vote_request(voter, last),
             Observation::SnapshotStored { bytes } => self.on_snapshot_size(bytes),
             Observation::Graded { at, grades } => self.on_grades(at, grades),
-            Observation::Mishap { mishap, until } => self.on_mishap(mishap, until),
+            Observation::Mishap { mishap, at, until } => self.on_mishap(mishap, at, until),
         }
         Ok(())
     }
@@ -379,12 +385,13 @@ impl Checkers {
             && self.lagging_node_without_raft_state().is_none()
     }
 
-    /// The properties that were not judged, because leaders with peers have never shown their followers.
-    pub(crate) fn lacks_followers(&self) -> Vec<Property> {
-        let is_missed = |property: &Property| {
-            self.observed.shows_followers == Some(false) && !self.observed.unchecked.contains(*property)
-        };
-        [Property::MatchSoundness, Property::LostDisks].into_iter().filter(is_missed).collect()
+    /// Whether so many voters of a Raft have lost their disks that the others are no quorum.
+    pub(crate) fn has_lost_quorum(&self) -> bool {
+        self.visible_cluster().is_some_and(|observed| {
+            let (_, members) = observed.committed_log.configurations.latest();
+            let may_vote = |voter| !observed.node(voter).lost_disk_as_voter;
+            !observed.design.quorums.is_reached(Quorum::Both, &members.voters, may_vote)
+        })
     }
 
     /// The number of items that the checkers keep about the nodes. If every node compacts its log, the length of the

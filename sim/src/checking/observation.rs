@@ -41,9 +41,10 @@ pub(crate) enum Observation<'a> {
         at: Time,
         grades: &'a Grades,
     },
-    /// A mishap that ends at `until`.
+    /// A mishap that begins `at` one time, and lasts `until` another.
     Mishap {
         mishap: Mishap,
+        at: Time,
         until: Time,
     },
 }

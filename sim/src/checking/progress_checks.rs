@@ -8,7 +8,7 @@ use super::progress::{
 use crate::base::capabilities::Shows;
 use crate::base::declaration::Declaration;
 use crate::base::excuse::Excuse;
-use crate::base::health::{Grades, Mishap};
+use crate::base::health::{FaultTimes, Grades, Mishap};
 use crate::base::observation::Fact;
 use crate::base::property::{Property, Violation, rule};
 use crate::base::time::{Span, Time};
@@ -37,6 +37,7 @@ impl Checkers {
         declaration: &Declaration,
     ) -> Self {
         self.appends_in_term.allow_send_queues_of(settings.timeout);
+        self.progress.fault_times = FaultTimes::new(settings.timeout);
         let nodes = self.observed.nodes().count();
         // A node that shows only answers may be catching up for any time.
         self.progress.while_faults_last =
@@ -52,11 +53,6 @@ impl Checkers {
         self
     }
 
-    /// Whether a property of progress was judged in this run; `None` for any other property, and for `liveness`.
-    pub(crate) fn was_judged(&self, property: Property) -> Option<Result<(), Excuse>> {
-        self.progress.was_judged(property)
-    }
-
     /// Whether a run that has converged should go on, because a node still owes a reply.
     pub(crate) fn awaits_reply(&self) -> bool {
         self.progress.requests_answered.as_ref().is_some_and(RequestsAnswered::awaits_reply)
@@ -66,6 +62,9 @@ impl Checkers {
         let environment = &mut self.observed.environment;
         if environment.health.regrade(at, grades) {
             environment.on_change();
+            if !self.progress.is_healed {
+                self.progress.fault_times.on_change(at, grades);
+            }
             if let Some(checker) = self.progress.answer_rate() {
                 checker.on_change(at, Excuse::FrequentFaults);
             }
@@ -75,8 +74,11 @@ impl Checkers {
         }
     }
 
-    pub(super) fn on_mishap(&mut self, mishap: Mishap, until: Time) {
+    pub(super) fn on_mishap(&mut self, mishap: Mishap, at: Time, until: Time) {
         self.observed.environment.health.note(mishap, until);
+        if !self.progress.is_healed {
+            self.progress.fault_times.on_mishap(mishap, at, until);
+        }
         if let Some(checker) = self.progress.answer_rate().filter(|_| mishap.hosts().is_some()) {
             checker.on_change(until, mishap.excuse());
         }

@@ -14,8 +14,10 @@ pub(crate) enum HostGrade {
     Stopped,
     /// Its syncs are usually late.
     SlowDisk,
-    /// Its processor is slow, or a fault point keeps firing.
+    /// Its processor is slow.
     Slow,
+    /// A fault point keeps firing.
+    Disturbed,
     Reliable,
 }
 
@@ -45,8 +47,8 @@ pub(crate) struct Grades {
     pub(crate) has_same_links: bool,
     /// The hosts at which something has just happened that no grade shows, such as a jump of the clock.
     pub(crate) touched: Nodes,
-    /// Whether a leader has no lasting reason to lose its leadership.
-    pub(crate) is_calm: bool,
+    /// A lasting reason for which a leader may lose its leadership.
+    pub(crate) unrest: Option<Excuse>,
 }
 
 /// Something that has gone wrong once, which the grade of its host or link does not promise.
@@ -86,10 +88,11 @@ impl Mishap {
 }
 
 impl HostGrade {
-    pub(super) fn excuse(self) -> Option<Excuse> {
+    pub(crate) fn excuse(self) -> Option<Excuse> {
         match self {
             Self::Stopped => Some(Excuse::HostDown),
             Self::SlowDisk | Self::Slow => Some(Excuse::SlowHost),
+            Self::Disturbed => Some(Excuse::FaultPoint),
             Self::Reliable => None,
         }
     }
@@ -101,7 +104,7 @@ impl LinkGrade {
         self.excuse().is_none()
     }
 
-    pub(super) fn excuse(self) -> Option<Excuse> {
+    pub(crate) fn excuse(self) -> Option<Excuse> {
         match self {
             Self::Blocked => Some(Excuse::CutLink),
             Self::Leaky => Some(Excuse::LostMessages),
@@ -131,7 +134,7 @@ impl Grades {
             links: (0..nodes * nodes).map(|place| (link(place / nodes, place % nodes), Span::ZERO)).collect(),
             has_same_links: false,
             touched: Nodes::MAX,
-            is_calm: environment.undisturbed_since.is_some(),
+            unrest: environment.undisturbed_since.is_none().then_some(Excuse::FrequentFaults),
         }
     }
 }

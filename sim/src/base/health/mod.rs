@@ -5,10 +5,12 @@
 
 mod thresholds;
 mod grades;
+mod fault_times;
 
 #[cfg(test)]
 pub(crate) mod tests;
 
+pub(crate) use fault_times::FaultTimes;
 pub(crate) use grades::{Grades, HostGrade, LinkGrade, Mishap};
 pub(crate) use thresholds::Thresholds;
 
@@ -31,8 +33,8 @@ pub(crate) struct Health {
     pub(crate) were_slow: Nodes,
     /// When a fault last began or ended anywhere, or an operator acted. Mishaps do not count.
     pub(crate) changed_at: Time,
-    /// See [`Grades::is_calm`].
-    is_calm: bool,
+    /// See [`Grades::unrest`].
+    unrest: Option<Excuse>,
     /// The last thing that may have made a leader lose its leadership.
     disturbance: LastFault,
 }
@@ -118,7 +120,7 @@ impl Health {
             responding: 0,
             were_slow: 0,
             changed_at: Time::ZERO,
-            is_calm: false,
+            unrest: Some(Excuse::HostDown),
             disturbance: LastFault::default(),
         }
     }
@@ -132,19 +134,24 @@ impl Health {
                 (host.grade, host.duration) != (grade, sync) || grades.touched >> place & 1 == 1;
             host.regrade(at, (grade, sync), grade.excuse(), has_changed);
             self.responding |= Nodes::from(grade != HostGrade::Stopped) << place;
-            self.were_slow |= Nodes::from(grade.excuse() == Some(Excuse::SlowHost)) << place;
+            self.were_slow |= Nodes::from(HostGrade::Stopped < grade && grade < HostGrade::Reliable) << place;
             any |= has_changed;
         }
         let links = if grades.has_same_links { &[][..] } else { &grades.links };
-        for (link, &(grade, latency)) in self.links.iter_mut().zip(links) {
+        for ((link, &(grade, latency)), (to, _)) in
+            self.links.iter_mut().zip(links).zip(grades.hosts.iter().cycle())
+        {
             let has_changed = (link.grade.excuse(), link.duration) != (grade.excuse(), latency);
-            link.regrade(at, (grade, latency), grade.excuse(), has_changed);
+            // Messages wait behind the syncs of a node that blocks on its disk.
+            let is_held_up = (grade, *to) == (LinkGrade::Slow, HostGrade::SlowDisk);
+            let excuse = if is_held_up { to.excuse() } else { grade.excuse() };
+            link.regrade(at, (grade, latency), excuse, has_changed);
             any |= has_changed;
         }
-        if grades.touched != 0 || !self.is_calm {
+        if grades.touched != 0 || self.unrest.is_some() {
             self.disturbance = self.disturbance.max(LastFault::change(at));
         }
-        self.is_calm = grades.is_calm;
+        self.unrest = grades.unrest;
         if any {
             self.changed_at = at;
         }
@@ -267,11 +274,9 @@ impl Health {
 
     /// The last thing that may have made a leader lose its leadership.
     pub(crate) fn last_disturbance(&self) -> LastFault {
-        if self.is_calm {
-            return self.disturbance;
-        }
+        let Some(unrest) = self.unrest else { return self.disturbance };
         let fault = self.last_event(self.nodes());
-        if fault.lasts() { fault } else { LastFault::change(LastFault::LASTS) }
+        if fault.lasts() { fault } else { LastFault::at(LastFault::LASTS, unrest) }
     }
 
     /// How long a message and a sync usually take at most among these nodes, twice each.

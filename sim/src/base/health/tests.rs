@@ -8,7 +8,7 @@ impl Grades {
             links: vec![(LinkGrade::Reliable, Span(1)); 9],
             has_same_links: false,
             touched: 0,
-            is_calm: true,
+            unrest: None,
         }
     }
 

@@ -19,6 +19,8 @@ pub(crate) struct Definition {
     pub(crate) is_eventual: bool,
     /// Whether it judges nothing but what clients are answered.
     pub(crate) judges_answers: bool,
+    /// Whether it has nothing to judge without the requests of clients.
+    pub(crate) needs_requests: bool,
     /// The statement for a system that is no Raft, if leaving out the source is not enough.
     without_raft: Option<&'static str>,
 }
@@ -48,6 +50,7 @@ impl Definition {
             is_essential: false,
             is_eventual: false,
             judges_answers: false,
+            needs_requests: false,
             without_raft: None,
         }
     }
@@ -141,10 +144,10 @@ properties! {
         /// Committed entries are never lost, and only committed requests are acknowledged to clients (Raft §5.4).
         Durability = "durability", needs [AppliedEntries];
         /// Each client request is executed at most once (thesis §6.3).
-        ExactlyOnce = "exactly_once", needs [AppliedEntries];
+        ExactlyOnce = "exactly_once", needs [AppliedEntries], needs_requests: true;
         /// A session is open until the limits end it. While it is open each new request in it runs, and afterwards none does
         /// (thesis §6.3).
-        SessionLifetime = "session_lifetime", needs [RaftState];
+        SessionLifetime = "session_lifetime", needs [RaftState], needs_requests: true;
         /// Replicas that have applied the same entries are in the same state (Raft §2).
         ReplicasAgree = "replicas_agree", needs [AppliedEntries];
         /// A leader stops replicating to a follower only if the follower has lost its disk (Protocol-Aware Recovery, FAST'18).
@@ -163,13 +166,13 @@ properties! {
         /// All answers are consistent with one order of the operations that respects real time (Herlihy & Wing 1990).
         Linearizability = "linearizability", needs [Linearizability], judges_answers: true;
         /// A stale read may return an old value, but never one that the key has not had.
-        StaleReads = "stale_reads", needs [Linearizability];
+        StaleReads = "stale_reads", needs [Linearizability], judges_answers: true;
         /// After the last fault there is soon a leader, every operation ends, and all members catch up.
         Liveness = "liveness", needs [],
             without_raft: Some("After the last fault every operation soon ends, and all nodes catch up.");
         /// While faults last, requests are still answered if a majority of the voters works and its members reach each other
         /// (Raft §2). Raft needs CheckQuorum for this, so the check runs only if CheckQuorum is on.
-        Availability = "availability", needs [RaftState, CheckQuorum];
+        Availability = "availability", needs [RaftState, CheckQuorum], needs_requests: true;
         /// A leader keeps its leadership if no fault, no operator and no change of the membership has disturbed any node for
         /// a while, however busy the nodes and however slow their disks are.
         LeaderStability = "leader_stability", needs [RaftState];
@@ -178,18 +181,18 @@ properties! {
         /// A process under test answers each input in time, with one valid line.
         ProcessProtocol = "process_protocol", needs [RaftState], is_essential: true;
         /// In equal states, a command gives the same answer and the same next state, on every node and at any time.
-        DeterministicApplication = "deterministic_application", needs [Linearizability];
+        DeterministicApplication = "deterministic_application", needs [Linearizability], needs_requests: true;
         /// The state of an application is restored from its snapshot, and its commands and answers from their bytes.
-        CompleteEncoding = "complete_encoding", needs [Linearizability];
+        CompleteEncoding = "complete_encoding", needs [Linearizability], needs_requests: true;
     }
     constants {
         /// In a healthy cluster, each follower and learner that keeps up with the log answers reads (thesis §6.4). Only
         /// for a system with the feature `follower_reads`.
-        NODE_AVAILABILITY = "node_availability", needs [AppliedEntries, FollowerReads],
+        NODE_AVAILABILITY = "node_availability", needs [AppliedEntries, FollowerReads], needs_requests: true,
             without_raft: Some("Each healthy node answers reads, if the system has reads at all nodes.");
         /// While clients write, a healthy member that reaches its leader gets the entries that it lacks, and does not
         /// need one slow snapshot after another (thesis §4.2.1, §5.1). It also catches up over a lossy link.
-        CATCH_UP = "catch_up", needs [RaftState];
+        CATCH_UP = "catch_up", needs [RaftState], needs_requests: true;
         /// While faults last, a healthy majority of the committed configuration elects a leader, whatever
         /// configurations its other members still use, and however their election timeouts differ (Raft §5.2, thesis
         /// §4.1).
@@ -210,12 +213,12 @@ properties! {
         /// All nodes state the same value for each key of a fact, for the whole run. Only for a system that states facts.
         FACTS_AGREE = "facts_agree", needs [];
         /// A healthy node answers or refuses each request, and a steady leader does not refuse one request forever.
-        REQUESTS_ANSWERED = "requests_answered", needs [Clients];
+        REQUESTS_ANSWERED = "requests_answered", needs [Clients], needs_requests: true;
         /// A client is told that its session has ended, or that its request is superseded, only if that is true (thesis §6.3).
-        SESSION_REFUSALS = "session_refusals", needs [RaftState, Clients];
+        SESSION_REFUSALS = "session_refusals", needs [RaftState, Clients], needs_requests: true;
         /// Once the faults have ended, writes are answered at least half as often as before them. Only for a system that
         /// declares `recovers_answer_rate`.
-        ANSWER_RATE = "answer_rate", needs [Clients, SteadyRate];
+        ANSWER_RATE = "answer_rate", needs [Clients, SteadyRate], needs_requests: true;
     }
 }
 

@@ -19,6 +19,9 @@ pub(crate) trait Replicas<A: Application> {
     fn running(&self) -> Vec<NodeId>;
     fn is_any_down(&self) -> bool;
     fn contains(&self, node: NodeId, update: (&A::Command, &A::Answer)) -> bool;
+    /// Whether [`Replicas::contains`] can be false for the update with this answer.
+    fn can_follow(&self, answer: &A::Answer) -> bool;
+    fn shows_value(&self, node: NodeId) -> bool;
     fn are_equal(&self, nodes: [NodeId; 2]) -> bool;
     fn value_text(&self, node: NodeId) -> String;
     /// The last crash of a node that had the update.

@@ -9,6 +9,7 @@ mod session_guarantees;
 pub(crate) use convergence::{Replicas, difference, unequal};
 pub(crate) use session_guarantees::SessionGuarantees;
 
+use crate::base::excuse::Excuse;
 use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
 use crate::base::property::{Property, Violation};
 use crate::base::shared_sort::SharedSort;
@@ -88,6 +89,29 @@ impl<A: Application> ConvergentHistory<A> {
             Ok(())
         } else {
             self.sessions.on_read(answered, &mut self.updates, &self.text)
+        }
+    }
+
+    /// Whether one of the four properties of these checkers was judged in a run that has reached its end.
+    pub(crate) fn was_judged(&self, property: Property, replicas: &dyn Replicas<A>) -> Result<(), Excuse> {
+        let running = replicas.running();
+        let mut updates = self.updates.iter();
+        let is_shown = match property {
+            Property::CONVERGENCE => {
+                running.is_empty() || running.iter().any(|node| replicas.shows_value(*node))
+            }
+            _ => {
+                self.updates.is_empty() || updates.any(|update| replicas.can_follow(&update.answered.answer))
+            }
+        };
+        match property {
+            _ if !is_shown => Err(Excuse::NotShown),
+            Property::READ_YOUR_WRITES => Excuse::unless_fed(self.sessions.has_read_own),
+            Property::MONOTONIC_READS => Excuse::unless_fed(self.sessions.has_read_again),
+            Property::CONVERGENCE if 1 < running.len() => Ok(()),
+            Property::NO_LOST_UPDATES if self.updates.is_empty() => Err(Excuse::NoOccasion),
+            _ if replicas.is_any_down() => Err(Excuse::HostDown),
+            _ => Excuse::unless_fed(property == Property::NO_LOST_UPDATES && !running.is_empty()),
         }
     }
 

@@ -22,11 +22,20 @@ pub(crate) struct SessionGuarantees<A: Application> {
     monotonic_reads: Option<Reflects<A>>,
     /// The latest reads, in the order of their answers.
     reads: VecDeque<Answered<A>>,
+    /// Whether a read has had to reflect an update of its client, and one that its client had read.
+    pub(super) has_read_own: bool,
+    pub(super) has_read_again: bool,
 }
 
 impl<A: Application> SessionGuarantees<A> {
     pub(crate) fn new(read_your_writes: Option<Reflects<A>>, monotonic_reads: Option<Reflects<A>>) -> Self {
-        Self { read_your_writes, monotonic_reads, reads: VecDeque::new() }
+        Self {
+            read_your_writes,
+            monotonic_reads,
+            reads: VecDeque::new(),
+            has_read_own: false,
+            has_read_again: false,
+        }
     }
 
     pub(super) fn on_read(
@@ -38,15 +47,21 @@ impl<A: Application> SessionGuarantees<A> {
         if let Some(reflects) = self.read_your_writes {
             let latest = updates.iter().rev().take(WINDOW).map(|update| &update.answered);
             let mut own = latest.filter(|update| update.client == read.client);
-            if let Some(update) = own.find(|update| reflects(read.pair(), update.pair()) == Some(false)) {
+            let is_lacked = |update: &&Answered<A>| {
+                let is_reflected = reflects(read.pair(), update.pair());
+                self.has_read_own |= is_reflected.is_some();
+                is_reflected == Some(false)
+            };
+            if let Some(update) = own.find(is_lacked) {
                 let [read, update] = [&read, update].map(|answered| answered.describe(text));
                 let detail = format!("{read} lacks {update}, an earlier update of the same client");
                 return Err(Violation::new(Property::READ_YOUR_WRITES, detail));
             }
         }
         let Some(reflects) = self.monotonic_reads else { return Ok(()) };
-        let mut latest = updates.iter_mut().rev().take(WINDOW);
-        latest.try_for_each(|update| check_monotonic(reflects, &read, update, text))?;
+        for update in updates.iter_mut().rev().take(WINDOW) {
+            self.has_read_again |= check_monotonic(reflects, &read, update, text)?;
+        }
         if self.reads.len() == WINDOW {
             self.reads.pop_front();
         }
@@ -55,29 +70,31 @@ impl<A: Application> SessionGuarantees<A> {
     }
 
     /// Other clients may have read the update before its own client got the answer.
-    pub(super) fn on_update(&self, update: &mut Update<A>, text: &Text<A>) -> Result<(), Violation> {
+    pub(super) fn on_update(&mut self, update: &mut Update<A>, text: &Text<A>) -> Result<(), Violation> {
         let Some(reflects) = self.monotonic_reads else { return Ok(()) };
-        self.reads.iter().try_for_each(|read| check_monotonic(reflects, read, update, text))
+        for read in &self.reads {
+            self.has_read_again |= check_monotonic(reflects, read, update, text)?;
+        }
+        Ok(())
     }
 }
 
-/// Compares an update with the next read of a client.
+/// Compares an update with the next read of a client. Returns whether that read had to reflect it.
 fn check_monotonic<A: Application>(
     reflects: Reflects<A>,
     read: &Answered<A>,
     update: &mut Update<A>,
     text: &Text<A>,
-) -> Result<(), Violation> {
-    let Some(is_reflected) = reflects(read.pair(), update.answered.pair()) else { return Ok(()) };
-    match update.read_by.iter().find(|(client, _)| *client == read.client) {
-        None if is_reflected => update.read_by.push((read.client, read.operation)),
-        Some((_, earlier)) if !is_reflected => {
-            let [read, update] = [read, &update.answered].map(|answered| answered.describe(text));
-            let detail =
-                format!("{read} lacks {update}, which the same client had read in operation {}", earlier.0);
-            return Err(Violation::new(Property::MONOTONIC_READS, detail));
-        }
-        _ => {}
+) -> Result<bool, Violation> {
+    let Some(is_reflected) = reflects(read.pair(), update.answered.pair()) else { return Ok(false) };
+    let Some((_, earlier)) = update.read_by.iter().find(|(client, _)| *client == read.client) else {
+        update.read_by.extend(is_reflected.then_some((read.client, read.operation)));
+        return Ok(false);
+    };
+    if is_reflected {
+        return Ok(true);
     }
-    Ok(())
+    let [read, update] = [read, &update.answered].map(|answered| answered.describe(text));
+    let detail = format!("{read} lacks {update}, which the same client had read in operation {}", earlier.0);
+    Err(Violation::new(Property::MONOTONIC_READS, detail))
 }

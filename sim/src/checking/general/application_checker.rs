@@ -5,11 +5,15 @@ use crate::base::property::{Property, Violation};
 use crate::checking::linearizability::Contradiction;
 use seaworthy_core::Application;
 use seaworthy_core::types::{Bytes, LogIndex};
+use seaworthy_history::{Effect, Model};
 
 /// Checks the operations of one run.
 pub(crate) trait ApplicationChecker<A: Application> {
     /// A client began an operation, or learned how it ended.
     fn on_client(&mut self, event: &HistoryEvent<A::Command, A::Answer>) -> Result<(), Violation>;
+
+    /// Whether it has seen something that could have violated this property.
+    fn was_fed(&self, property: Property) -> bool;
 
     /// The first node has run the command of a write.
     fn on_executed(&mut self, _: LogIndex, _: OperationId, _: &A::Command) -> Result<(), Violation> {
@@ -37,5 +41,26 @@ pub(crate) trait ApplicationChecker<A: Application> {
     /// Whether a search has exceeded its budget.
     fn is_undecided(&self) -> bool {
         false
+    }
+}
+
+/// The kinds of answers that a checker of linearizability has seen.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct SeenAnswers {
+    /// One that is wrong in some state. That of a plain write is right in all.
+    pub(super) telling: bool,
+    pub(super) stale: bool,
+}
+
+impl SeenAnswers {
+    /// Notes an answer that is not stale.
+    pub(super) fn note<M: Model>(&mut self, model: &M, command: &M::Command, answer: &M::Answer) {
+        self.telling =
+            self.telling || !matches!(model.effect(command, Some(answer)), Effect::Write(_) | Effect::Update);
+    }
+
+    pub(super) fn feed(self, property: Property) -> bool {
+        property == Property::Linearizability && self.telling
+            || property == Property::StaleReads && self.stale
     }
 }

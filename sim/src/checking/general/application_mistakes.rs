@@ -136,6 +136,11 @@ impl<A: Application + PartialEq> ApplicationChecker<A> for ApplicationMistakes<A
         self.run(command)
     }
 
+    fn was_fed(&self, property: Property) -> bool {
+        matches!(property, Property::DeterministicApplication | Property::CompleteEncoding)
+            && !self.executions.is_empty()
+    }
+
     fn needs_executions(&self) -> bool {
         true
     }

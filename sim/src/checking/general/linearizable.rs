@@ -4,12 +4,13 @@
 //! The events of this run are given to the [checker of histories](crate::linearizability) as they happen. It reports
 //! the first answer that no order of the operations gives.
 
+use super::application_checker::SeenAnswers;
 use super::stale_read_mode::StaleReads;
-use crate::base::history::HistoryEvent;
+use crate::base::history::{Completion, HistoryEvent};
 use crate::base::property::{Property, Violation};
 use crate::checking::ApplicationChecker;
 use crate::checking::linearizability::{Checker, Contradiction};
-use seaworthy_core::kv::Store;
+use seaworthy_core::kv::{Answer, Store};
 use seaworthy_core::types::Bytes;
 
 /// The checker of this run's history.
@@ -17,6 +18,7 @@ use seaworthy_core::types::Bytes;
 pub(crate) struct LinearizableStore {
     checker: Checker,
     stale_reads: StaleReads,
+    answers: SeenAnswers,
 }
 
 impl LinearizableStore {
@@ -24,7 +26,7 @@ impl LinearizableStore {
     pub(crate) fn new(has_stale_reads: bool) -> Self {
         let checker =
             if has_stale_reads { Checker::default().with_past_states() } else { Checker::default() };
-        Self { checker, stale_reads: StaleReads::default() }
+        Self { checker, stale_reads: StaleReads::default(), answers: SeenAnswers::default() }
     }
 }
 
@@ -33,7 +35,16 @@ impl ApplicationChecker<Store> for LinearizableStore {
         self.checker
             .observe(event)
             .map_err(|found| Violation::new(Property::Linearizability, found.explanation))?;
+        if let HistoryEvent::Completed { operation, completion: Completion::Ok(answer), .. } = event {
+            let is_stale = self.stale_reads.has(*operation);
+            self.answers.stale |= is_stale;
+            self.answers.telling |= !is_stale && *answer != Answer::Ok;
+        }
         self.stale_reads.on_client(&mut self.checker, event)
+    }
+
+    fn was_fed(&self, property: Property) -> bool {
+        self.answers.feed(property)
     }
 
     fn on_retired(&mut self, key: &Bytes) {

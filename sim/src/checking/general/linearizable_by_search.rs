@@ -1,5 +1,6 @@
 //! Linearizability of any application, if nodes show only their answers: a search for an order of the operations.
 
+use super::application_checker::SeenAnswers;
 use crate::base::history::{Completion, HistoryEvent, OperationId};
 use crate::base::property::{Property, Violation};
 use crate::base::short_text::short_debug;
@@ -19,9 +20,11 @@ pub(crate) struct LinearizableBySearch<M: Model> {
     checker: OnlineChecker<M>,
     /// The number of events so far. It serves as their time, since several can happen at the same virtual time.
     events: u64,
-    open: SortedMap<OperationId, OpenOperation>,
+    /// Each with its command, while no answer has been telling.
+    open: SortedMap<OperationId, (OpenOperation, Option<M::Command>)>,
     stale_reads: SortedMap<OperationId, M::Command>,
     contradiction: Option<Contradiction>,
+    answers: SeenAnswers,
 }
 
 impl<M: Model + Clone> LinearizableBySearch<M> {
@@ -34,18 +37,24 @@ impl<M: Model + Clone> LinearizableBySearch<M> {
             open: SortedMap::new(),
             stale_reads: SortedMap::new(),
             contradiction: None,
+            answers: SeenAnswers::default(),
         }
     }
 
     fn end(&mut self, operation: OperationId, outcome: Outcome<M::Answer>) -> Result<(), Violation> {
         if let Some(read) = self.stale_reads.remove(&operation) {
+            self.answers.stale |= outcome.answer().is_some();
             let wrong = outcome.answer().filter(|answer| !self.checker.could_have_answered(&read, answer));
             let Some(answer) = wrong.map(short_debug) else { return Ok(()) };
             let detail =
                 format!("{} answered {answer}, but no state so far gives this answer", short_debug(&read));
             return Err(Violation::new(Property::StaleReads, detail));
         }
-        let open = self.open.remove(&operation).expect("an operation ends once, after it has begun");
+        let (open, command) =
+            self.open.remove(&operation).expect("an operation ends once, after it has begun");
+        if let Some((command, answer)) = command.zip(outcome.answer()) {
+            self.answers.note(&self.model, &command, answer);
+        }
         self.checker.end(open, outcome, self.events);
         self.checker.check().map_err(|found| {
             let wrong = self.contradiction.insert(Contradiction::of(&found)).wrong;
@@ -81,7 +90,7 @@ where
                     command.clone().into(),
                     self.events,
                 );
-                self.open.insert(*operation, open);
+                self.open.insert(*operation, (open, (!self.answers.telling).then(|| command.clone().into())));
             }
             HistoryEvent::Completed { operation, completion, .. } => {
                 let answered: Completion<M::Answer> = completion.map(|answer| answer.clone().into());
@@ -89,6 +98,10 @@ where
             }
         }
         Ok(())
+    }
+
+    fn was_fed(&self, property: Property) -> bool {
+        self.answers.feed(property)
     }
 
     fn contradiction(&self) -> Option<&Contradiction> {

@@ -11,6 +11,7 @@
 //!
 //! If all of this holds, the history is linearizable.
 
+use super::application_checker::SeenAnswers;
 use crate::base::history::{Completion, HistoryEvent, OperationId};
 use crate::base::property::{Property, Violation};
 use crate::base::short_text::short_debug;
@@ -39,6 +40,7 @@ pub(crate) struct LinearizableInAppliedOrder<M: Model> {
     refused: Vec<OperationId>,
     /// The newest state that a client has seen.
     seen: Seen,
+    answers: SeenAnswers,
 }
 
 struct OpenOperation<M: Model> {
@@ -67,6 +69,7 @@ impl<M: Model> LinearizableInAppliedOrder<M> {
             open: SortedMap::new(),
             refused: Vec::new(),
             seen: Seen { index: LogIndex::ZERO, by: OperationId(0) },
+            answers: SeenAnswers::default(),
         }
     }
 
@@ -134,6 +137,10 @@ where
         let finding = match (completion, &open.executed) {
             (Completion::Ok(answer), _) => match self.place(&open, &answer.clone().into()) {
                 Ok(index) => {
+                    // Here even a plain write is telling: a node must have applied it.
+                    let is_stale = open.mode == Some(ReadMode::Stale);
+                    self.answers.stale |= is_stale;
+                    self.answers.telling |= !is_stale;
                     if self.seen.index < index {
                         self.seen = Seen { index, by: operation };
                     }
@@ -177,6 +184,10 @@ where
             return Err(Violation::new(Property::Linearizability, detail));
         }
         Ok(())
+    }
+
+    fn was_fed(&self, property: Property) -> bool {
+        self.answers.feed(property)
     }
 
     fn needs_executions(&self) -> bool {

@@ -17,6 +17,10 @@ use seaworthy_core::raft::ReadMode;
 pub(crate) struct StaleReads(SortedMap<OperationId, Command>);
 
 impl StaleReads {
+    pub(crate) fn has(&self, operation: OperationId) -> bool {
+        self.0.contains_key(&operation)
+    }
+
     /// A client started an operation, or one ended. `linearizable` must have observed the event before.
     pub(crate) fn on_client(
         &mut self,

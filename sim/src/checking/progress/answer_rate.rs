@@ -68,7 +68,7 @@ impl AnswerRate {
     /// A fault has begun or ended, or there was a mishap.
     pub(crate) fn on_change(&mut self, at: Time, excuse: Excuse) {
         if self.current.is_some() {
-            self.attempts.count(Err(excuse));
+            self.attempts.count(at, Err(excuse));
         }
         self.before = self.before.or(self.current.filter(|period| WRITES <= period.writes));
         (self.current, self.changed_at) = (None, self.changed_at.max(at));
@@ -96,7 +96,7 @@ impl AnswerRate {
         let is_complete = WRITES <= period.writes && period.began + self.settings.timeouts(TIMEOUTS) <= at;
         let (Some(before), true) = (self.before, is_complete) else { return Ok(()) };
         let after = self.current.take().expect("it is complete");
-        self.attempts.count(Ok(()));
+        self.attempts.count(at, Ok(()));
         let length = |period: Period| u128::from((period.ended - period.began).0);
         let is_rare =
             2 * u128::from(after.writes) * length(before) < u128::from(before.writes) * length(after);
@@ -124,10 +124,10 @@ impl AnswerRate {
         let round_trip = health.is_steady_for(health.nodes(), recovery, at).and_then(|()| {
             let round_trip = health.round_trip(health.nodes());
             let is_comparable = self.before.is_none_or(|before| round_trip <= before.round_trip);
-            if is_comparable { Ok(round_trip) } else { Err(Excuse::SlowLink) }
+            if is_comparable { Ok(round_trip) } else { Err(Excuse::Settings) }
         });
         let Ok(round_trip) = round_trip else {
-            self.attempts.count(round_trip.map(drop));
+            self.attempts.count(at, round_trip.map(drop));
             self.next_attempt = at + self.settings.timeout;
             return;
         };

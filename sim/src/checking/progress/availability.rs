@@ -135,8 +135,10 @@ impl Availability {
             self.next_attempt = now + Span(patience.answer.0 / 4);
             let had_time = LastFault::change(unchanged_since)
                 .is_over_for(Span(patience.election.0 + patience.answer.0), now);
-            self.attempts
-                .count(had_time.and_then(|()| working_quorum(observed).map(drop).ok_or(Excuse::NoQuorum)));
+            self.attempts.count(
+                now,
+                had_time.and_then(|()| working_quorum(observed).map(drop).ok_or(Excuse::NoQuorum)),
+            );
         }
         let Some(progress) = self.progress(asks) else { return Ok(()) };
         let led_from = unchanged_since.max(progress.answered_at) + patience.election;

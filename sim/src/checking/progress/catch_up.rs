@@ -42,6 +42,8 @@ pub(crate) struct CatchUp {
     settings: ProgressSettings,
     /// Node n is at position n - 1.
     nodes: Vec<Member>,
+    /// The latest term with a commit, and when its leader replaced an earlier one.
+    led_since: (Term, Time),
     pub(super) attempts: Attempts,
 }
 
@@ -86,7 +88,8 @@ struct Snapshots {
 
 impl CatchUp {
     pub(super) fn new(nodes: usize, settings: ProgressSettings) -> Self {
-        Self { settings, nodes: vec![Member::default(); nodes], attempts: Attempts::default() }
+        let led_since = (Term::ZERO, Time::ZERO);
+        Self { settings, nodes: vec![Member::default(); nodes], led_since, attempts: Attempts::default() }
     }
 
     /// A leader sends a message about the entries after `previous`, which is 0 if the message names no place in the log.
@@ -130,6 +133,9 @@ impl CatchUp {
         if view.commit <= observed.committed_log.end() {
             return Ok(());
         }
+        if self.led_since.0 < view.term {
+            self.led_since = (view.term, if self.led_since.0 == Term::ZERO { Time::ZERO } else { at });
+        }
         for member in observed.nodes().filter(|member| member.id != view.node) {
             let Member { watch, search_start, .. } = &mut self.nodes[position(member.id)];
             if member.has_ever_lost_disk || !view.membership.contains(member.id) {
@@ -144,8 +150,10 @@ impl CatchUp {
             }
             if self.attempts.are_needed() {
                 let patience = self.settings.timeouts(TIMEOUTS);
-                let watched = LastFault::at(watch.map_or(at, |watch| watch.since), Excuse::LeaderChanges);
-                self.attempts.count(fault.is_over_for(patience, at).and(watched.is_over_for(patience, at)));
+                let led = LastFault::at(self.led_since.1, Excuse::LeaderChanges);
+                let watched = LastFault::at(watch.map_or(at, |watch| watch.since), Excuse::ShortRun);
+                let is_over = |last: LastFault| last.is_over_for(patience, at);
+                self.attempts.count(at, is_over(fault).and(is_over(led)).and(is_over(watched)));
             }
             self.on_commit(node, view, member, at)?;
         }

@@ -101,7 +101,7 @@ impl CatchUpUnderLoss {
                     || standstill.since <= changed_at
             });
             if is_eligible && changed_at.max(self.led_since.1) + self.settings.timeouts(TIMEOUTS) <= at {
-                attempts.count(Ok(()));
+                attempts.count(at, Ok(()));
             }
             if is_watched {
                 self.check(view, leader.snapshot, node, at)?;

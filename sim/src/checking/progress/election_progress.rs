@@ -73,7 +73,7 @@ impl ElectionProgress {
         }
         self.next_check = at + self.settings.timeout;
         if at < Time::ZERO + self.settings.timeouts(TIMEOUTS) {
-            self.attempts.count(Err(Excuse::ShortRun));
+            self.attempts.count(at, Err(Excuse::ShortRun));
             return Ok(());
         }
         let mut candidates = members(observed.environment.health.responding);
@@ -104,7 +104,9 @@ impl ElectionProgress {
             .is_over_for(patience, at)
             .and_then(|()| self.allows_election(observed, group, candidate))
             .and_then(|()| voters_for(observed, node, group, activation).ok_or(Excuse::NoQuorum));
-        self.attempts.count(voters.map(drop));
+        if observed.committed_log.configurations.latest().1.voters.contains(candidate) {
+            self.attempts.count(at, voters.map(drop));
+        }
         let since = members(group).map(|node| self.active_at[position(node)]).fold(fault.until, Time::max);
         let is_led = at < since + patience || members(group).any(|node| observed.node(node).leads());
         let Some(voters) = voters.ok().filter(|_| !is_led) else { return Ok(()) };
@@ -132,7 +134,7 @@ impl ElectionProgress {
         let rivals = those_of(group, |node| node != candidate && !observed.node(node).is_blank());
         let tells_its_term = |rival| observed.node(rival).membership.voters.contains(candidate);
         if !self.settings.pre_vote && !members(rivals).all(tells_its_term) {
-            return Err(Excuse::NoQuorum);
+            return Err(Excuse::MembershipChange);
         }
         let campaigns = observed.environment.health.round_trip(group).0 * u64::from(rivals.count_ones());
         let is_fast = Span(campaigns) <= self.settings.shortest_timeout.min(self.settings.timeout_spread);

@@ -6,7 +6,7 @@
 //! change of the membership is one too: the leader may remove itself, and a server that does not know of its removal may
 //! campaign endlessly (thesis §4.2.3).
 
-use crate::base::excuse::Attempts;
+use crate::base::excuse::{Attempts, Excuse};
 use crate::base::health::LastFault;
 use crate::base::observation::View;
 use crate::base::property::{Violation, rule};
@@ -41,7 +41,7 @@ impl LeaderStability {
             self.next_attempt = at + Span(self.settling.0 / 10);
             let is_long = LastFault::default().is_over_for(self.settling, at);
             self.attempts
-                .count(is_long.and_then(|()| last_disturbance(observed).is_over_for(self.settling, at)));
+                .count(at, is_long.and_then(|()| last_disturbance(observed).is_over_for(self.settling, at)));
         }
         check(observed, view, at, self.settling)
     }
@@ -49,8 +49,8 @@ impl LeaderStability {
 
 fn last_disturbance(observed: &ObservedCluster) -> LastFault {
     let environment = &observed.environment;
-    let of_members = LastFault::change(environment.reconfigured_at.max(environment.removed_campaigned_at));
-    environment.health.last_disturbance().max(of_members)
+    let of_removed = LastFault::at(environment.removed_campaigned_at, Excuse::MembershipChange);
+    environment.health.last_disturbance().max(LastFault::change(environment.reconfigured_at)).max(of_removed)
 }
 
 #[inline]

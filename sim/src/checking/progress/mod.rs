@@ -28,6 +28,7 @@ pub(crate) use settings::ProgressSettings;
 
 use crate::base::capabilities::Activation;
 use crate::base::excuse::{Attempts, Excuse};
+use crate::base::health::FaultTimes;
 use crate::base::observation::View;
 use crate::base::property::{Property, Violation};
 use crate::base::time::Time;
@@ -47,6 +48,8 @@ pub(super) struct ProgressCheckers {
     pub(super) while_faults_last: Option<WhileFaultsLast>,
     /// Whether all faults have ended. Then `liveness` sets the deadline.
     pub(super) is_healed: bool,
+    /// The faults until then.
+    pub(super) fault_times: FaultTimes,
 }
 
 /// The checkers that end with the last fault.
@@ -71,16 +74,17 @@ impl ProgressCheckers {
         self.answer_rate.as_mut().filter(|_| !self.is_healed)
     }
 
-    /// Whether a property was judged in this run; `None` if it is none of these.
-    pub(super) fn was_judged(&self, property: Property) -> Option<Result<(), Excuse>> {
+    /// Whether a property was judged in a run whose faults were over at `end`; `None` if it is none of these.
+    pub(super) fn was_judged(&self, property: Property, end: Time) -> Option<Result<(), Excuse>> {
         let lasting = self.while_faults_last.as_ref();
         let attempts: Option<&Attempts> = match property {
             Property::Availability => self.availability.as_ref().map(|it| &it.attempts),
             Property::LeaderStability => self.leader_stability.as_ref().map(|it| &it.attempts),
-            Property::REQUESTS_ANSWERED => {
-                let checker = self.requests_answered.as_ref();
-                return Some(checker.map_or(Err(Excuse::SwitchedOff), |it| it.was_judged(self.is_healed)));
-            }
+            Property::REQUESTS_ANSWERED => match &self.requests_answered {
+                None => return Some(Err(Excuse::NeedsLiveness)),
+                Some(checker) if self.is_healed && checker.has_owed_reply() => return Some(Ok(())),
+                Some(checker) => Some(&checker.attempts),
+            },
             Property::ANSWER_RATE => self.answer_rate.as_ref().map(|it| &it.attempts),
             Property::NODE_AVAILABILITY => {
                 lasting.and_then(|it| Some(&it.node_availability.as_ref()?.attempts))
@@ -89,7 +93,7 @@ impl ProgressCheckers {
             Property::ELECTION_PROGRESS => lasting.map(|it| &it.election_progress.attempts),
             _ => return None,
         };
-        Some(attempts.map_or(Err(Excuse::Settings), Attempts::result))
+        Some(attempts.map_or(Err(Excuse::Settings), |attempts| self.fault_times.reason(attempts, end)))
     }
 }
 

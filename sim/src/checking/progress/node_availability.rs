@@ -129,12 +129,10 @@ impl NodeAvailability {
             && node.trials.is_none_or(|trials| trials.latest_at + self.interval <= at);
         if self.next_attempt <= at && self.attempts.are_needed() {
             self.next_attempt = at + self.interval;
-            self.attempts.count(self.could_serve(
-                view.node,
-                Span(self.interval.0 * u64::from(TRIALS)),
+            self.attempts.count(
                 at,
-                health,
-            ));
+                self.could_serve(view.node, Span(self.interval.0 * u64::from(TRIALS)), at, health),
+            );
         }
         if is_trial { self.on_trial(view.node, at, health) } else { Ok(()) }
     }

@@ -48,7 +48,7 @@ pub(crate) struct RequestsAnswered {
     fault: LastFault,
     /// When the first reply since then was given that a node owed.
     replied_at: Option<Time>,
-    attempts: Attempts,
+    pub(super) attempts: Attempts,
     /// The longest time that a request has taken after `changed_at`. A system may have slower timers than the scenario says.
     slowest: Span,
     next_check: Time,
@@ -131,9 +131,9 @@ impl RequestsAnswered {
         }
     }
 
-    /// Whether a node has owed a reply, and would have been accused without it. A run that `is_healed` waits for that.
-    pub(crate) fn was_judged(&self, is_healed: bool) -> Result<(), Excuse> {
-        if is_healed && self.replied_at.is_some() { Ok(()) } else { self.attempts.result() }
+    /// Whether a node has owed a reply since the last change. A run that has healed waits for such a reply.
+    pub(super) fn has_owed_reply(&self) -> bool {
+        self.replied_at.is_some()
     }
 
     /// The cluster may have lost its quorum.
@@ -257,7 +257,7 @@ impl RequestsAnswered {
         if self.attempts.are_needed() {
             let has_waited = self.replied_at.is_some_and(|replied_at| replied_at + self.patience() <= at);
             let owed = if has_waited { Ok(()) } else { Err(Excuse::NoOccasion) };
-            self.attempts.count(self.fault.is_over_for(self.patience(), at).and(owed));
+            self.attempts.count(at, self.fault.is_over_for(self.patience(), at).and(owed));
         }
         (0..self.open.len()).try_for_each(|place| self.check(place, at))
     }

@@ -2,6 +2,7 @@
 //! indices.
 
 use super::scripted_cluster::ScriptedCluster;
+use crate::base::excuse::Excuse;
 use crate::base::observation::EntryFact;
 use crate::base::observation::Fact;
 use crate::base::property::Property::*;
@@ -335,7 +336,9 @@ fn a_leader_that_commits_with_peers_and_shows_none_leaves_two_properties_unjudge
         }
         cluster.commit(1, 1);
         cluster.assert_no_violation();
-        cluster.checkers.lacks_followers()
+        let lacks =
+            |property: &_| cluster.checkers.was_judged(*property, cluster.now) == Err(Excuse::NoFollowers);
+        Vec::from_iter([MatchSoundness, LostDisks].into_iter().filter(lacks))
     };
     assert_eq!(unjudged(3, false), [MatchSoundness, LostDisks]);
     assert_eq!(unjudged(3, true), []);

@@ -44,9 +44,11 @@ fn change(mut cluster: ScriptedCluster, grades: Grades) -> ScriptedCluster {
 
 /// A message between these nodes is lost now.
 fn lose(cluster: &mut ScriptedCluster, from: u64, to: u64) {
-    cluster
-        .checkers
-        .on_mishap(Mishap::LostMessage { from: NodeId::new(from), to: NodeId::new(to) }, cluster.now);
+    cluster.checkers.on_mishap(
+        Mishap::LostMessage { from: NodeId::new(from), to: NodeId::new(to) },
+        cluster.now,
+        cluster.now,
+    );
 }
 
 /// n1 appends an entry, and commits it with n2. Returns its index.
@@ -237,7 +239,7 @@ fn a_property_counts_as_judged_once_a_standstill_would_have_been_reported() {
             [2, 3].into_iter().filter(|_| loses).for_each(|to| lose(&mut cluster, 1, to));
         }
         cluster.assert_no_violation();
-        cluster.checkers.was_judged(Property::CATCH_UP).unwrap()
+        cluster.checkers.was_judged(Property::CATCH_UP, Time(end))
     };
     assert_eq!(catch_up(900, false), Err(Excuse::ShortRun));
     assert_eq!(catch_up(1_000, false), Ok(()));

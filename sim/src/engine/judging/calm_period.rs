@@ -17,6 +17,9 @@ impl<R: Replica> Judge<R> {
     /// # Errors
     /// If it ends now.
     pub(crate) fn end_of_calm_period(&mut self, run: &Situation<'_, R>) -> Result<Time, Stop> {
+        if self.cannot_recover {
+            return Err(Stop::Ended);
+        }
         if run.declaration.has_clients && self.calm_since.is_none() {
             if !self.has_custom(When::EventuallyAlways) {
                 return Err(Stop::Ended);

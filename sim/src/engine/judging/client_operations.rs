@@ -105,6 +105,10 @@ impl<A: Application> ClientOperations<A> {
         self.checkers.iter_mut().for_each(|checker| checker.on_retired(key));
     }
 
+    pub(super) fn was_fed(&self, property: Property) -> bool {
+        self.checkers.iter().any(|checker| checker.was_fed(property))
+    }
+
     pub(super) fn is_undecided(&self) -> bool {
         self.checkers.iter().any(|checker| checker.is_undecided())
     }

@@ -1,7 +1,8 @@
 //! Shows the nodes and the clients of a convergent system to its checkers.
 
-use super::{ClientEvent, Judge, Situation};
+use super::{Answer, ClientEvent, Judge, Situation};
 use crate::base::declaration::Declaration;
+use crate::base::excuse::Excuse;
 use crate::base::node_role::NodeRoles;
 use crate::base::property::{Property, Violation};
 use crate::base::time::Time;
@@ -89,6 +90,15 @@ impl<R: Replica> Judge<R> {
             .map_or(Ok(()), |(history, nodes)| history.check_convergence(&nodes, &run.declaration.unchecked))
     }
 
+    pub(super) fn was_guarantee_judged(
+        &self,
+        run: &Situation<'_, R>,
+        property: Property,
+    ) -> Result<(), Excuse> {
+        self.convergent(run)
+            .map_or(Err(Excuse::NoOccasion), |(history, nodes)| history.was_judged(property, &nodes))
+    }
+
     /// Two values that differ, in words; `None` if all are equal, or the system is not a convergent one.
     pub(super) fn difference_of_values(&self, run: &Situation<'_, R>) -> Option<String> {
         let (_, nodes) = self.convergent(run)?;
@@ -154,6 +164,14 @@ impl<R: Replica> Replicas<R::Application> for Nodes<'_, R> {
 
     fn contains(&self, node: NodeId, update: Operation<'_, R>) -> bool {
         self.has(self.replica(node), update)
+    }
+
+    fn can_follow(&self, answer: &Answer<R>) -> bool {
+        self.states.guarantees.state.as_ref().is_none_or(|state| (state.can_follow)(answer))
+    }
+
+    fn shows_value(&self, node: NodeId) -> bool {
+        self.states.guarantees.state.as_ref().is_some_and(|state| (state.shows_value)(self.replica(node)))
     }
 
     fn are_equal(&self, nodes: [NodeId; 2]) -> bool {

@@ -1,6 +1,7 @@
 //! Shows the cluster to the properties of a user.
 
 use super::{Judge, Situation, Stop};
+use crate::base::declaration::Declaration;
 use crate::base::property::{Property, Violation};
 use crate::base::time::Time;
 use crate::interface::custom_property::{Cluster, CustomCheckers, CustomProperty, Faults, RunningNode, When};
@@ -11,8 +12,8 @@ use seaworthy_core::types::LogIndex;
 /// The properties of a user in one run, and what is followed only for them.
 pub(super) struct CustomProperties<A: Application> {
     checkers: CustomCheckers<A>,
-    /// Those that are judged only after the last fault.
-    pub(super) eventual: Vec<Property>,
+    /// Also those that are switched off.
+    pub(super) all: Vec<(Property, When)>,
     /// Whether any of them has seen the cluster.
     pub(super) was_checked: bool,
     /// For each node, the incarnation and the applied index that they have seen last.
@@ -23,17 +24,16 @@ pub(super) struct CustomProperties<A: Application> {
 }
 
 impl<A: Application> CustomProperties<A> {
-    pub(super) fn new<'a>(
-        properties: impl Iterator<Item = &'a CustomProperty<A>> + Clone,
+    pub(super) fn new(
+        properties: &[CustomProperty<A>],
+        declaration: &Declaration,
         nodes: usize,
     ) -> Box<Self> {
-        let is_eventual =
-            |custom: &&CustomProperty<A>| matches!(custom.when, When::Eventually | When::EventuallyAlways);
-        let eventual = properties.clone().filter(is_eventual).map(|custom| custom.property).collect();
-        let checkers = CustomCheckers::new(properties);
         Box::new(Self {
-            checkers,
-            eventual,
+            checkers: CustomCheckers::new(
+                properties.iter().filter(|custom| declaration.checks(custom.property)),
+            ),
+            all: properties.iter().map(|custom| (custom.property, custom.when)).collect(),
             was_checked: false,
             checked_states: vec![(0, LogIndex::ZERO); nodes],
             faults: Faults::default(),

@@ -1,6 +1,7 @@
 //! Grades the hosts and links for the checkers of progress, and tells them of mishaps.
 
 use super::{Judge, Situation, Stop};
+use crate::base::excuse::Excuse;
 use crate::base::health::{Grades, HostGrade, LinkGrade, Mishap, Thresholds};
 use crate::base::node_sets::Nodes;
 use crate::base::time::{Span, Time};
@@ -66,16 +67,22 @@ impl Grading {
         }
         let point_ends = run.effects.fault_points.triggers.iter().map(|trigger| trigger.times.end);
         self.due_at = point_ends.filter(|end| at < *end).fold(self.links_due_at, Time::min);
-        self.grades.is_calm = self.are_links_calm
-            && run.operators_are_idle
-            && run.scenario.clocks.iter().all(|clock| clock.drift_ppm.abs() <= Thresholds::DRIFT_PPM);
+        let drifts = run.scenario.clocks.iter().any(|clock| Thresholds::DRIFT_PPM < clock.drift_ppm.abs());
+        let mut unrest = match () {
+            () if drifts || !self.are_links_calm => Some(Excuse::Settings),
+            () => (!run.operators_are_idle).then_some(Excuse::MembershipChange),
+        };
         self.grades.hosts.clear();
         for host in run.hosts {
             let grade = run.grade_of(host, &self.thresholds);
             self.grades.hosts.push((grade, host.disk.sync.usual_longest()));
-            self.grades.is_calm &=
-                grade != HostGrade::Stopped && !host.is_unusable() && run.is_fast(host, &self.thresholds);
+            if grade == HostGrade::Stopped || !run.is_fast(host, &self.thresholds) {
+                unrest = grade.excuse();
+            } else if host.is_unusable() {
+                unrest = Some(Excuse::LostDisk);
+            }
         }
+        self.grades.unrest = unrest;
     }
 
     fn grade_links<R: Replica>(&mut self, run: &Situation<'_, R>, at: Time) {
@@ -201,11 +208,11 @@ impl<R: Replica> Judge<R> {
                 if cause != LossCause::Random {
                     self.grading.interfere(place, sent, None, timeout);
                 }
-                return self.on_mishap(Mishap::LostMessage { from, to }, sent);
+                return self.on_mishap(Mishap::LostMessage { from, to }, sent, sent);
             }
         };
         if let Some(again) = route.second_arrival.filter(|_| route.decided_by_rule) {
-            self.on_mishap(Mishap::SlowHeartbeat, again)?;
+            self.on_mishap(Mishap::SlowHeartbeat, sent, again)?;
         }
         let delay = arrival - sent;
         if delay <= run.network.link_state(from, to).usual_latency {
@@ -215,8 +222,8 @@ impl<R: Replica> Judge<R> {
             self.grading.interfere(place, sent, Some(arrival), timeout);
         }
         match () {
-            () if limits.delay < delay => self.on_mishap(Mishap::LateMessage { from, to }, arrival),
-            () if limits.heartbeat_delay < delay => self.on_mishap(Mishap::SlowHeartbeat, arrival),
+            () if limits.delay < delay => self.on_mishap(Mishap::LateMessage { from, to }, sent, arrival),
+            () if limits.heartbeat_delay < delay => self.on_mishap(Mishap::SlowHeartbeat, sent, arrival),
             () => Ok(()),
         }
     }
@@ -229,7 +236,11 @@ impl<R: Replica> Judge<R> {
         if takes <= limits.delay || limits.usual_sync < host.disk.sync.usual_longest() {
             return Ok(());
         }
-        self.on_mishap(Mishap::LateHost(host.id), host.sync_due)
+        self.on_mishap(
+            Mishap::LateHost(host.id),
+            Time(host.sync_due.0.saturating_sub(takes.0)),
+            host.sync_due,
+        )
     }
 
     /// A host has begun to encode or decode a state, which `takes` so long.
@@ -237,12 +248,12 @@ impl<R: Replica> Judge<R> {
         if takes <= self.grading.thresholds.work {
             Ok(())
         } else {
-            self.on_mishap(Mishap::LateHost(node), now + takes)
+            self.on_mishap(Mishap::LateHost(node), now, now + takes)
         }
     }
 
-    fn on_mishap(&mut self, mishap: Mishap, until: Time) -> Result<(), Stop> {
-        self.observe(Observation::Mishap { mishap, until })
+    fn on_mishap(&mut self, mishap: Mishap, at: Time, until: Time) -> Result<(), Stop> {
+        self.observe(Observation::Mishap { mishap, at, until })
     }
 }
 
@@ -253,8 +264,10 @@ impl<R: Replica> Situation<'_, R> {
         } else if limits.usual_sync < host.disk.sync.usual_longest() || self.is_held_up_by_disk(host, limits)
         {
             HostGrade::SlowDisk
-        } else if !self.is_fast(host, limits) || self.effects.fault_points.can_fire_again(host.id, self.now) {
+        } else if !self.is_fast(host, limits) {
             HostGrade::Slow
+        } else if self.effects.fault_points.can_fire_again(host.id, self.now) {
+            HostGrade::Disturbed
         } else {
             HostGrade::Reliable
         }

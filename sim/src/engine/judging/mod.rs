@@ -19,6 +19,7 @@ mod calm_period;
 mod excuses;
 mod verdict;
 
+pub(crate) use excuses::LastRequests;
 pub(crate) use setup::patience;
 pub(crate) use situation::Situation;
 pub use verdict::Stop;
@@ -53,6 +54,8 @@ pub(crate) struct Judge<R: Replica> {
     /// `None` if the run is not checked.
     checkers: Option<Checkers>,
     pub(crate) operations: ClientOperations<R::Application>,
+    /// Whether one of their checkers looks for mistakes of the application.
+    checks_application: bool,
     facts: FactsAgree,
     /// `None` if the system has no custom properties.
     custom: Option<Box<CustomProperties<R::Application>>>,
@@ -65,6 +68,10 @@ pub(crate) struct Judge<R: Replica> {
     was_asked: bool,
     /// Whether a fault of its disk has excused the exit of a server.
     pub(crate) has_excused_exit: bool,
+    /// Whether the cluster has stood still after the last fault, because faults have destroyed too many disks.
+    cannot_recover: bool,
+    /// Whether the properties of the end were checked.
+    has_checked_end: bool,
     text: TextForm<R::Application>,
     /// The declaration that would allow the last violation of a checker, and the rule of that violation.
     advice: Option<(&'static PropertyRule, &'static str)>,
@@ -88,18 +95,21 @@ impl<R: Replica> Judge<R> {
         is_checked: bool,
     ) -> Self {
         let nodes = scenario.cluster.servers() as usize;
-        let custom = specification.properties.iter().filter(|custom| declaration.checks(custom.property));
+        let custom = &specification.properties;
         Self {
             checkers: is_checked.then(|| setup::checkers(scenario, declaration, config, founders)),
             operations: setup::operations(specification, scenario, declaration, is_checked),
+            checks_application: setup::checks_application(specification, declaration),
             facts: FactsAgree::default(),
-            custom: (!specification.properties.is_empty()).then(|| CustomProperties::new(custom, nodes)),
+            custom: (!custom.is_empty()).then(|| CustomProperties::new(custom, declaration, nodes)),
             convergence: Convergence::new(declaration, &specification.text),
             expectations: Expectations::new(scenario),
             scenario_use: ScenarioUse::new(scenario, specification.has_store_commands),
             last_completions: SortedMap::new(),
             was_asked: false,
             has_excused_exit: false,
+            cannot_recover: false,
+            has_checked_end: false,
             text: specification.text.clone(),
             advice: None,
             timeouts: vec![RepeatedTimeouts::default(); nodes],

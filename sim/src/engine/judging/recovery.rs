@@ -1,7 +1,9 @@
 //! Whether a cluster has recovered after the last fault.
 
 use super::{Judge, Situation};
-use crate::base::property::{PropertyRule, Violation, rule};
+use crate::base::capabilities::Feature;
+use crate::base::property::{Property, PropertyRule, Violation, rule};
+use crate::base::quorums::Quorum;
 use crate::checking::Checkers;
 use crate::interface::custom_property::When;
 use crate::interface::replica::Replica;
@@ -40,6 +42,21 @@ impl<R: Replica> Judge<R> {
                 let detail = format!("{within} after the last fault: {}", violation.detail);
                 self.note_advice(Violation { detail, ..violation })
             })
+    }
+
+    /// Excuses a standstill if the members that have kept their disks are too few. Returns whether it has.
+    pub(crate) fn excuses_standstill(&mut self, run: &Situation<'_, R>) -> bool {
+        let declaration = run.declaration;
+        let newest = run.hosts.iter().map(|host| &host.view).max_by_key(|view| view.commit);
+        let voters = &newest.expect("a cluster has a node").membership.voters;
+        let is_left = |node| !run.hosts.iter().any(|host| host.id == node && host.wiped && host.shut_down);
+        let are_enough_left = match declaration.capabilities.has(Feature::MinorityDown) {
+            true => declaration.design.quorums.is_reached(Quorum::Both, voters, is_left),
+            false => run.hosts.iter().all(|host| is_left(host.id) || !voters.contains(host.id)),
+        };
+        let suffices = are_enough_left && !self.checkers.as_ref().is_some_and(Checkers::has_lost_quorum);
+        self.cannot_recover = !suffices && !run.scenario.expects_violation_of(Property::Liveness);
+        self.cannot_recover
     }
 
     /// What the run still waits for, in words; `None` if the cluster has converged.

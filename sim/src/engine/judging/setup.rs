@@ -22,12 +22,18 @@ pub(super) fn operations<A: Application>(
 ) -> ClientOperations<A> {
     let is_linearizable = declaration.checks(Property::Linearizability);
     let linearizability = is_linearizable.then_some(&specification.linearizability);
-    // It follows commands by their sessions, and runs them on the application.
-    let mistakes =
-        specification.mistakes.iter().filter(|_| !declaration.converges && declaration.has_sessions());
+    let mistakes = specification.mistakes.iter().filter(|_| checks_application(specification, declaration));
     let makers = mistakes.chain(linearizability).filter(|_| is_checked);
     let checkers = makers.map(|make| make(scenario, declaration.capabilities.shows)).collect();
     ClientOperations::new(checkers, declaration.unchecked.clone(), !specification.properties.is_empty())
+}
+
+/// Whether the checker of an application's mistakes applies. It follows commands by their sessions, and runs them on the application.
+pub(super) fn checks_application<A: Application>(
+    specification: &Specification<A>,
+    declaration: &Declaration,
+) -> bool {
+    specification.mistakes.is_some() && !declaration.converges && declaration.has_sessions()
 }
 
 /// The checkers of the nodes.

@@ -63,8 +63,11 @@ impl<R: Replica> Judge<R> {
 
     /// Checks what must hold once the members have converged.
     pub(super) fn check_final_state(&mut self, run: &Situation<'_, R>) -> Result<(), Stop> {
-        self.observe(Observation::Fact(&Fact::Ended))?;
+        if !self.cannot_recover {
+            self.observe(Observation::Fact(&Fact::Ended))?;
+        }
         self.operations.on_end(None)?;
+        self.has_checked_end = true;
         Ok(self.check_custom(run, When::AtEnd)?)
     }
 

@@ -1,6 +1,7 @@
-//! The properties that a run or a sweep has not judged, and why.
+//! The properties and rules that a run or a sweep has not judged, and why.
 
 use crate::base::excuse::Excuse;
+use crate::base::property::PropertyRule;
 use crate::base::sorted_map::SortedMap;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
@@ -9,10 +10,10 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The most names that a line has for one excuse.
 const NAMES_MAX: usize = 8;
 
-/// The name of a property.
+/// The name of a property or a rule.
 type Name = Cow<'static, str>;
 
-/// The excuses of one run, or their sums. Properties that do not apply to the system are left out.
+/// The excuses of one run, or their sums. It has only properties that `list properties` shows, or that are switched off.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct NotJudged {
     /// For each property, the number of runs that have not judged it, by excuse.
@@ -42,6 +43,11 @@ impl NotJudged {
         Self { excuses: all, never: Some(never), runs_without_answer: lacks_answer.into() }
     }
 
+    pub(crate) fn remove(&mut self, name: &str) {
+        self.excuses.remove(name);
+        self.never.iter_mut().for_each(|never| _ = never.remove(name));
+    }
+
     pub(super) fn add(&mut self, other: &Self) {
         for (name, counts) in &other.excuses {
             match self.excuses.get_mut(name) {
@@ -66,15 +72,24 @@ impl NotJudged {
     }
 
     /// The same as text, such as `catch_up, answer_rate (lost messages); availability (no working quorum)`. `None` if every
-    /// property was judged.
+    /// property that applies was judged.
     pub(crate) fn text(&self) -> Option<String> {
         let mut groups = SortedMap::<Excuse, Vec<&str>>::new();
-        for (name, excuse) in self.never() {
+        // A property stands for its rules, unless they are switched off by their own names.
+        let is_implied = |name: &str, excuse| {
+            let mut names = self.never.iter().flatten();
+            excuse != Excuse::SwitchedOff
+                && name.split_once('.').is_some_and(|(property, _)| names.any(|other| other == property))
+                && PropertyRule::named(name).is_ok()
+        };
+        let is_news =
+            |(name, excuse): &(&str, Excuse)| *excuse != Excuse::NotApplicable && !is_implied(name, *excuse);
+        for (name, excuse) in self.never().filter(is_news) {
             groups.get_or_default(excuse).push(name);
         }
         let group = |(excuse, names): (&Excuse, &Vec<&str>)| match names.len() {
             ..=NAMES_MAX => format!("{} ({})", names.join(", "), excuse.words()),
-            count => format!("{count} properties ({})", excuse.words()),
+            count => format!("{count} checks ({})", excuse.words()),
         };
         (!groups.is_empty()).then(|| Vec::from_iter(groups.iter().rev().map(group)).join("; "))
     }

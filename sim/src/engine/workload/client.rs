@@ -1,7 +1,7 @@
 //! One client: its session, its open operation, and the node that it contacts.
 
 use super::command_source::Wanted;
-use super::{ClientEffect, Context, MIN_PAUSE};
+use super::{ClientEffect, Context, MIN_PAUSE, Shared};
 use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
 use crate::base::randomness::Stream;
 use crate::base::time::{Span, Time};
@@ -34,6 +34,9 @@ pub(super) struct Client<A: Application> {
     late_duplicate: Option<(NodeId, Request<A::Command>, ReadMode)>,
     /// The number of its last operations that have ended without an answer.
     unanswered_probes: u64,
+    /// For how long it has waited for nodes that stay down, since the end of the workload.
+    pub(super) time_at_dead_nodes: Span,
+    at_dead_node_since: Option<Time>,
 }
 
 /// The source of a client's operations.
@@ -138,11 +141,17 @@ impl<A: Application> Client<A> {
             stopped: false,
             late_duplicate: None,
             unanswered_probes: 0,
+            time_at_dead_nodes: Span::ZERO,
+            at_dead_node_since: None,
         }
     }
 
     pub(super) fn stream(&self) -> Stream {
         Stream::Client(self.id.0)
+    }
+
+    pub(super) fn is_of_workload(&self) -> bool {
+        self.kind != ClientKind::Timeline
     }
 
     /// The number of operations that are open or still to be invoked.
@@ -182,10 +191,11 @@ impl<A: Application> Client<A> {
         }
     }
 
-    pub(super) fn stop(&mut self, now: Time, probes: bool, effects: &mut Vec<ClientEffect<A>>) {
+    pub(super) fn stop(&mut self, now: Time, shared: &Shared<A>, effects: &mut Vec<ClientEffect<A>>) {
         self.stopped = true;
+        self.count_wait(now, shared);
         self.probes = match self.kind {
-            _ if !probes => VecDeque::new(),
+            _ if !shared.probes => VecDeque::new(),
             // First a read: it needs a committed entry of the leader's term, and the leader must not rely on a write
             // for it.
             ClientKind::Workload | ClientKind::StickyWriter => {
@@ -195,6 +205,30 @@ impl<A: Application> Client<A> {
             ClientKind::Timeline => VecDeque::new(),
         };
         if self.open.is_none() && !self.probes.is_empty() {
+            self.sleep(now + MIN_PAUSE, effects);
+        }
+    }
+
+    /// Adds the time since the last call to `time_at_dead_nodes`, if it has asked such a node then.
+    pub(super) fn count_wait(&mut self, now: Time, shared: &Shared<A>) {
+        let asks_dead_node =
+            self.stopped && self.open.as_ref().is_some_and(|open| shared.is_dead(open.target));
+        if let Some(since) = std::mem::replace(&mut self.at_dead_node_since, asks_dead_node.then_some(now)) {
+            self.time_at_dead_nodes = Span(self.time_at_dead_nodes.0 + (now - since).0);
+        }
+    }
+
+    /// Turns to another node at once, if it asks one that stays down. `shared` has only the others.
+    pub(super) fn leave_dead_nodes(
+        &mut self,
+        now: Time,
+        shared: &Shared<A>,
+        effects: &mut Vec<ClientEffect<A>>,
+    ) {
+        (self.unanswered_probes, self.time_at_dead_nodes, self.at_dead_node_since) = (0, Span::ZERO, None);
+        self.contact = self.contact.filter(|node| !shared.is_dead(*node));
+        if let Some(open) = self.open.as_mut().filter(|open| shared.is_dead(open.target)) {
+            open.target = shared.next_node(open.target);
             self.sleep(now + MIN_PAUSE, effects);
         }
     }
@@ -407,6 +441,7 @@ impl<A: Application> Client<A> {
         let at = (context.now + Span(context.shared.attempt_timeout.0.saturating_mul(timeouts)))
             .min(open.deadline.max(context.now + MIN_PAUSE));
         self.sleep(at, context.effects);
+        self.count_wait(context.now, context.shared);
     }
 
     /// The deadline of the open operation has passed, or its only attempt has no answer.

@@ -54,6 +54,7 @@ impl<A: Application> StartOfRun<A> {
         first: &RunReport,
     ) -> Option<(RunReport, Recording)> {
         let mut property = unexpected_violation(first)?;
+        let switched_off_by_user = self.declaration.unchecked.by_user.len();
         while self.switch_off(property) {
             let mut random = self.random.clone();
             let mut world = World::<R>::with_declaration(
@@ -68,7 +69,11 @@ impl<A: Application> StartOfRun<A> {
                 world = world.with_visibility(visibility);
             }
             world.limit_recording(self.limit);
-            let (report, recording) = world.run_to_first_stop();
+            let (mut report, recording) = world.run_to_first_stop();
+            // These were judged, and violated.
+            for passed in &self.declaration.unchecked.by_user[switched_off_by_user..] {
+                report.reached.not_judged.remove(passed.name());
+            }
             if report.verdict == Verdict::Ok && report.violation.is_some() || report.is_interrupted() {
                 return Some((report, recording));
             }

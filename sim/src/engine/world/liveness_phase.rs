@@ -1,8 +1,9 @@
 //! The second phase of a run: all faults have ended, and the world goes on until the judge is content.
 
 use super::{Stop, World};
-use crate::base::property::Property;
+use crate::base::property::{Property, rule};
 use crate::engine::event::Event;
+use crate::engine::judging::LastRequests;
 use crate::interface::replica::Replica;
 
 /// The number of steps between two checks for convergence, because a check costs more than a step.
@@ -37,11 +38,33 @@ impl<R: Replica> World<'_, R> {
         let (open, instruction) = (self.clients.open(), self.recovery_check.outstanding());
         let (judge, run) = self.judge();
         let Err(violation) = judge.check_recovery(&run, open, instruction) else { return Err(Stop::Ended) };
-        if violation.property == Property::Liveness && self.decommission_disruptive_server()? {
-            self.queue.schedule_last(self.now() + self.scenario.liveness.within, Event::LivenessDeadline);
-            return Ok(());
+        if violation.property != Property::Liveness {
+            return Err(violation.into());
         }
-        Err(violation.into())
+        if judge.excuses_standstill(&run) {
+            return Err(Stop::Ended);
+        }
+        let within = self.scenario.liveness.within;
+        let more_time = if self.decommission_disruptive_server()? {
+            within
+        } else if violation.rule == Some(rule::OPERATIONS_END)
+            && let Some(lost) = self.clients.leave_dead_nodes(self.now(), &mut self.client_effects)
+        {
+            self.apply_client_effects()?;
+            lost.min(within)
+        } else {
+            return Err(violation.into());
+        };
+        self.queue.schedule_last(self.now() + more_time, Event::LivenessDeadline);
+        Ok(())
+    }
+
+    pub(super) fn last_requests(&self) -> LastRequests {
+        LastRequests {
+            of_clients: self.clients.have_probed(),
+            of_operators: self.recovery_check.has_begun(),
+            has_open_change: self.operators.have_open_change(),
+        }
     }
 
     /// Ends a run that waits for nothing else, unless the judge wants to see more.

@@ -29,6 +29,8 @@ mod tests;
 #[derive(Debug, Default)]
 pub(super) struct Operators {
     goals: Vec<MembershipGoal>,
+    /// Whether a goal was dropped or replaced before it was reached.
+    has_given_up: bool,
     /// The number of goals so far, which numbers them.
     count: u64,
     /// The number of instructions so far, which gives each its token.
@@ -86,7 +88,13 @@ impl Operators {
 
     /// Drops all goals.
     pub(super) fn clear_goals(&mut self) {
+        self.has_given_up |= !self.goals.is_empty();
         self.goals.clear();
+    }
+
+    /// Whether any goal of the run was not reached.
+    pub(super) fn have_open_change(&self) -> bool {
+        self.has_given_up || !self.are_idle()
     }
 }
 
@@ -133,7 +141,8 @@ impl<R: Replica> World<'_, R> {
     pub(super) fn set_goal(&mut self, goal: MembershipGoal) -> Result<(), Stop> {
         self.operators.count += 1;
         let number = self.operators.count;
-        self.operators.goals.retain(|other| other.owner != goal.owner);
+        let replaced = self.operators.goals.extract_if(.., |other| other.owner == goal.owner).count();
+        self.operators.has_given_up |= 0 < replaced;
         self.operators.goals.push(MembershipGoal { number, ..goal });
         self.wake_operator(number)
     }
@@ -295,6 +304,7 @@ impl<R: Replica> World<'_, R> {
     /// Marks a server as permanently down.
     pub(super) fn mark_shut_down(&mut self, node: NodeId) {
         self.hosts[position(node)].shut_down = true;
+        self.clients.note_dead_node(node);
         self.drop_from_goals(node);
     }
 

@@ -81,6 +81,10 @@ impl RecoveryCheck {
         }
     }
 
+    pub(super) fn has_begun(&self) -> bool {
+        self.due.is_some()
+    }
+
     /// Whether the time limit of the current step lies after `now`.
     pub(super) fn has_time(&self, now: Time) -> bool {
         self.due.is_some_and(|due| now < due)

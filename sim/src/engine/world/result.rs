@@ -59,8 +59,9 @@ impl<R: Replica> World<'_, R> {
             other => other,
         });
         self.describe_end();
+        let last_requests = self.last_requests();
         let (judge, run) = self.judge();
-        let not_judged = judge.not_judged(&run, &stop);
+        let not_judged = judge.not_judged(&run, &stop, last_requests);
         let verdict = stop.verdict(&self.scenario);
         let (violation, missed, cutoff) = match stop {
             Stop::Ended => (None, None, None),

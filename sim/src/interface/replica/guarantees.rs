@@ -38,6 +38,10 @@ pub(crate) struct ConvergentState<R: Replica> {
     pub(crate) are_equal: Box<AreEqual<R>>,
     pub(crate) text: Box<dyn Fn(&R) -> String>,
     pub(crate) contains: Contains<R, R::Application>,
+    /// Whether a node has reported its value.
+    pub(crate) shows_value: fn(&R) -> bool,
+    /// Whether `contains` can be false for the update with this answer.
+    pub(crate) can_follow: fn(&<R::Application as Application>::Answer) -> bool,
 }
 
 impl<A: Application, R: Replica<Application = A>> Guarantees<R> {
@@ -65,8 +69,20 @@ impl<A: Application, R: Replica<Application = A>> Guarantees<R> {
             are_equal: Box::new(move |[one, other]| value(one) == value(other)),
             text: Box::new(move |node| format!("{:?}", value(node))),
             contains,
+            shows_value: |_| true,
+            can_follow: |_| true,
         };
         Self { requests: Requests::AtMostOnce, state: Some(state), ..Self::linearizability() }
+    }
+
+    /// For a convergent system that may leave out its value, or what identifies an update.
+    #[cfg(feature = "process")]
+    pub(crate) fn as_far_as_shown(
+        self,
+        shows_value: fn(&R) -> bool,
+        can_follow: fn(&A::Answer) -> bool,
+    ) -> Self {
+        Self { state: self.state.map(|state| ConvergentState { shows_value, can_follow, ..state }), ..self }
     }
 
     /// No two acknowledged updates have the same id; `None` is no id. A node that has lost its fifth update gives that number

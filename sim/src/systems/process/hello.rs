@@ -8,6 +8,7 @@ use super::shared_fields::or_default;
 use crate::base::capabilities::{Activation, Capabilities, Feature, Shows};
 use crate::base::declaration::Declaration;
 use crate::base::design::Design;
+use crate::base::excuse::Excuse;
 use crate::base::fault::{FAULT_KINDS, FaultKind};
 use crate::base::property::Property;
 use crate::base::quorums::MAX_NODES;
@@ -208,8 +209,16 @@ impl Hello {
     fn declare(&self) -> Result<Declaration, String> {
         let capabilities = self.capabilities();
         let promised = self.promises.as_ref().map(|promises| promises.declaration(capabilities));
-        let completed = promised.unwrap_or_else(|| Declaration::new(capabilities)).completed();
+        let declared = promised.unwrap_or_else(|| Declaration::new(capabilities));
+        let completed = Declaration { unavailable: self.unavailable(), ..declared }.completed();
         completed.map_err(|mistake| format!("in `roles`, {mistake}"))?.with_design(self.design.clone())
+    }
+
+    /// A process reports no usage. Without `persisted`, its heartbeats wait for its disk.
+    fn unavailable(&self) -> &'static [(Property, Excuse)] {
+        const USAGE: (Property, Excuse) = (Property::BoundedResources, Excuse::NotApplicable);
+        let heartbeats_wait = !self.has(ProcessFeature::Persisted) && !self.design.blocking_sync;
+        if heartbeats_wait { &[USAGE, (Property::LeaderStability, Excuse::NotShown)] } else { &[USAGE] }
     }
 
     fn capabilities(&self) -> Capabilities {
@@ -225,10 +234,9 @@ impl Hello {
             ProcessFeature::MinorityDown => Some(Feature::MinorityDown),
             ProcessFeature::Persisted | ProcessFeature::Reads => None,
         });
-        let mut unchecked = [&self.unchecked.0[..], &[Property::BoundedResources]].concat();
+        let mut unchecked = self.unchecked.0.clone();
+        unchecked.extend(self.unavailable().iter().map(|(property, _)| property));
         unchecked.extend((!self.has(ProcessFeature::CheckQuorum)).then_some(Property::Availability));
-        let heartbeats_wait = !self.has(ProcessFeature::Persisted) && !self.design.blocking_sync;
-        unchecked.extend(heartbeats_wait.then_some(Property::LeaderStability));
         let (shows, implied): (_, &[_]) = match self.promises {
             Some(_) => (Shows::Answers, &[]),
             None if self.initial_logs == Some(false) => (Shows::RaftState, &[Feature::MinorityDown]),

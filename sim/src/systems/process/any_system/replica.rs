@@ -75,7 +75,9 @@ impl Replica for AnyReplica {
             let known = node.versions.as_deref().unwrap_or_default();
             update.versions.iter().all(|(key, version)| version_of(known, key) >= Some(version))
         };
+        let shows_value = |node: &Self| node.value.is_some() || node.versions.is_some();
         Guarantees::convergence(value, contains)
+            .as_far_as_shown(shows_value, |update| !update.versions.is_empty())
             .unique_ids(|_, answer| answer.is_unique.then(|| answer.versions.clone()))
             .read_your_writes(reflects)
             .monotonic_reads(reflects)

@@ -1,0 +1,146 @@
+//! For how long each kind of fault was in force. An excuse names a fault only if that fault has shaped the run.
+//!
+//! A checker of progress waits for a long calm time after each fault. So the shortest fault makes many of its attempts fail, and
+//! their number alone would blame it.
+
+use super::{Grades, Mishap};
+use crate::base::excuse::{Attempts, Excuse};
+use crate::base::time::{Span, Time};
+
+/// The excuses that name a kind of fault.
+const KINDS: [Excuse; 6] = [
+    Excuse::HostDown,
+    Excuse::FaultPoint,
+    Excuse::SlowHost,
+    Excuse::CutLink,
+    Excuse::SlowLink,
+    Excuse::LostMessages,
+];
+
+/// Something has shaped a run if it has lasted for one in so many parts of it.
+const PARTS: u64 = 5;
+
+/// The moments of one fault: its beginning and its end.
+const MOMENTS_OF_ONE_FAULT: u64 = 2;
+
+/// The faults of a run, anywhere in the cluster.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct FaultTimes {
+    /// The longest election timeout. A mishap counts for so long after its end.
+    timeout: Span,
+    /// In the order of [`KINDS`].
+    kinds: [Kind; KINDS.len()],
+    /// The number of moments at which a fault began or ended. Those within one timeout are one.
+    moments: u64,
+    next_moment: Time,
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+struct Kind {
+    /// The time in force before `until`.
+    total: Span,
+    until: Time,
+    /// Since when a host or link has had it; `None` if none has.
+    lasts_since: Option<Time>,
+}
+
+impl Kind {
+    fn add(&mut self, from: Time, to: Time) {
+        let (from, to) = (from.max(self.until), to.max(self.until));
+        (self.total, self.until) = (Span(self.total.0 + to.0.saturating_sub(from.0)), to);
+    }
+
+    fn end(&mut self, at: Time) {
+        if let Some(since) = self.lasts_since.take() {
+            self.add(since, at);
+        }
+    }
+}
+
+impl FaultTimes {
+    pub(crate) fn new(timeout: Span) -> Self {
+        Self { timeout, ..Self::default() }
+    }
+
+    /// The grades have changed.
+    pub(crate) fn on_change(&mut self, at: Time, grades: &Grades) {
+        let of_hosts = grades.hosts.iter().filter_map(|(grade, _)| grade.excuse());
+        let of_links = grades.links.iter().filter_map(|(grade, _)| grade.excuse());
+        self.kinds.iter_mut().for_each(|kind| kind.end(at));
+        // A link loses nothing while it carries nothing. Each lost message is a mishap.
+        for excuse in of_hosts.chain(of_links).filter(|excuse| *excuse != Excuse::LostMessages) {
+            self.kind(excuse).lasts_since = Some(at);
+        }
+        if Time::ZERO < at {
+            self.count_moment(at);
+        }
+    }
+
+    pub(crate) fn on_mishap(&mut self, mishap: Mishap, at: Time, until: Time) {
+        let end = until + self.timeout;
+        let kind = self.kind(mishap.excuse());
+        kind.add(kind.lasts_since.unwrap_or(at), end);
+        self.count_moment(at);
+    }
+
+    /// Why all `attempts` have failed in a run whose faults were over at `end`. `Ok` if one has succeeded.
+    pub(crate) fn reason(&self, attempts: &Attempts, end: Time) -> Result<(), Excuse> {
+        let Err(excuse) = attempts.result() else { return Ok(()) };
+        let matters = |span: u64| end.0 <= span.saturating_mul(PARTS);
+        let is_true = match place(excuse) {
+            Some(place) => {
+                let mut kind = self.kinds[place];
+                kind.end(end);
+                matters(kind.total.0.saturating_sub(kind.until.0.saturating_sub(end.0)))
+            }
+            None => !matches!(excuse, Excuse::FrequentFaults | Excuse::ShortRun),
+        };
+        Err(match () {
+            () if is_true => excuse,
+            // More time would not help a checker that has had nothing to look at for long.
+            () if matters(end.0.saturating_sub((attempts.last_at + self.timeout).0)) => Excuse::NoOccasion,
+            () if excuse != Excuse::ShortRun && MOMENTS_OF_ONE_FAULT < self.moments => Excuse::FrequentFaults,
+            () => Excuse::ShortRun,
+        })
+    }
+
+    fn count_moment(&mut self, at: Time) {
+        if self.next_moment <= at {
+            (self.moments, self.next_moment) = (self.moments + 1, at + self.timeout);
+        }
+    }
+
+    fn kind(&mut self, excuse: Excuse) -> &mut Kind {
+        &mut self.kinds[place(excuse).expect("grades and mishaps are faults")]
+    }
+}
+
+fn place(excuse: Excuse) -> Option<usize> {
+    KINDS.iter().position(|kind| *kind == excuse)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::health::HostGrade;
+
+    /// The reason in a run of 1,000 ns, in which a node is down at these times, and the last attempt is made at `last_at`.
+    fn reason(outages: &[(u64, u64)], last_at: u64) -> Excuse {
+        let (mut times, mut attempts) = (FaultTimes::new(Span(10)), Attempts::default());
+        for (from, to) in outages {
+            times.on_change(Time(*from), &Grades::healthy().with_host(2, HostGrade::Stopped));
+            times.on_change(Time(*to), &Grades::healthy());
+        }
+        attempts.count(Time(last_at), Err(Excuse::HostDown));
+        times.reason(&attempts, Time(1_000)).unwrap_err()
+    }
+
+    #[test]
+    fn a_fault_is_named_only_if_it_has_lasted_for_a_fifth_of_the_run() {
+        assert_eq!(reason(&[(400, 600)], 1_000), Excuse::HostDown);
+        assert_eq!(reason(&[(100, 200), (500, 600)], 1_000), Excuse::HostDown);
+        assert_eq!(reason(&[(400, 599)], 1_000), Excuse::ShortRun);
+        assert_eq!(reason(&[(100, 101), (400, 401), (700, 701)], 1_000), Excuse::FrequentFaults);
+        assert_eq!(reason(&[(400, 401)], 500), Excuse::NoOccasion);
+    }
+}
