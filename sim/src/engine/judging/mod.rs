@@ -19,6 +19,9 @@ mod calm_period;
 mod excuses;
 mod verdict;
 
+#[cfg(test)]
+mod tests;
+
 pub(crate) use excuses::LastRequests;
 pub(crate) use setup::patience;
 pub(crate) use situation::Situation;
