@@ -117,6 +117,11 @@ impl RunReport {
     /// The result of two runs of a seed that differ because a process has exceeded such a limit; `None` if neither has.
     pub(crate) fn settled_with(&self, second: &Self) -> Option<Self> {
         let both = || [second, self].into_iter();
+        // A limit of time finds one step at different lines of its code.
+        if both().all(|report| report.reached.unsupported.is_some()) && self.fingerprint == second.fingerprint
+        {
+            return Some(self.clone());
+        }
         let ended = both().find(|report| report.reached.overrun.is_some())?;
         let failed = both().find(|report| report.fails() && report.reached.overrun.is_none());
         Some(failed.cloned().unwrap_or_else(|| ended.clone().undecided_after_overrun()))

@@ -100,6 +100,17 @@ fn a_fingerprint_is_sixteen_hexadecimal_digits_and_nothing_else() {
 }
 
 #[test]
+fn two_runs_that_a_limit_ends_at_different_lines_of_one_step_do_not_differ() {
+    let ended = |seed, place: &str| {
+        let mut report = sample(seed, Verdict::Cutoff);
+        report.reached.unsupported = Some(format!("a longer step, at {place}"));
+        report
+    };
+    assert_eq!(ended(7, "a.rs:1").settled_with(&ended(7, "a.rs:2")), Some(ended(7, "a.rs:1")));
+    assert_eq!(ended(7, "a.rs:1").settled_with(&ended(8, "a.rs:1")), None);
+}
+
+#[test]
 fn the_headline_says_how_the_run_ended() {
     let lines: Vec<String> = [Verdict::Ok, Verdict::Violation, Verdict::Expectation, Verdict::Cutoff]
         .map(|verdict| {
