@@ -78,12 +78,6 @@ fn facts(result: &Path) -> Facts {
         other => assert_eq!(other, "exit"),
     }
     add_files(&mut facts, ".", &result.join("files"));
-    // `check` accepts these flags, which have no effect on it, without listing them. Its own tests pass them.
-    if read(&result.join("command")).trim_end() == "help seaworthy check --help" {
-        facts.retain(|fact| {
-            !["--without ", "--harms-only ", "--upgrade-from "].iter().any(|flag| fact.contains(flag))
-        });
-    }
     // A shrunk scenario lists seeds only if the search has not got as far as a failure with any seed.
     // The scenario that `harm` finds has whichever actions its search has tried.
     let varying = ["shrink.scenario.seeds", "scenario-HASH.json .seeds", "harm.harm.scenario."];

@@ -12,7 +12,12 @@ const FOLDERS: [&str; 3] =
     ["tests/released/681aaf6e/scripts", "tests/released/373902bf/scripts", "tests/released/d74d3336/scripts"];
 
 /// The ends of the lines with which the test reports a result that was corrected. Each needs a line in the changelog.
-const CORRECTED: &[&str] = &[];
+const CORRECTED: &[&str] = &[
+    // `check` accepts these flags, which have no effect on it, without listing them. Its own tests pass them.
+    "seaworthy check --help: stdout --harms-only is written --harms-only",
+    "seaworthy check --help: stdout --upgrade-from is written --upgrade-from VALUE",
+    "seaworthy check --help: stdout --without is written --without VALUE",
+];
 
 #[test]
 fn flags_exit_codes_file_names_json_keys_and_runs_per_seed_are_those_of_the_release() {
