@@ -23,13 +23,25 @@ fn a_sweep_names_what_none_of_its_runs_has_judged_and_counts_the_rest() {
     let directory = TestDirectory::new();
     scenario(&directory, "whole", json!({}));
     scenario(&directory, "lossy", json!({"network": {"loss": 0.1}}));
-    assert_eq!(result(&directory, "run whole.json --seed 0")["never_judged"], json!([]));
-    assert!(!directory.run("run whole.json --seed 0").expect(0, "ok\n").stdout.contains("not judged"));
+    // Nothing crashes, the members stay, and there are no snapshots, leases or stale reads.
+    let untested = json!([
+        "complete_encoding",
+        "crash_consistency",
+        "deterministic_application",
+        "facts_agree",
+        "lease_exclusivity",
+        "liveness.operators",
+        "membership_safety",
+        "process_protocol",
+        "snapshot_matches_log",
+        "stale_reads",
+    ]);
+    assert_eq!(result(&directory, "run whole.json --seed 0")["never_judged"], untested);
 
     let both = result(&directory, "sweep whole.json lossy.json --seeds 2");
     assert_eq!(
         (&both["never_judged"], &both["not_judged"]["catch_up"]),
-        (&json!([]), &json!({"lost_messages": 2}))
+        (&untested, &json!({"lost_messages": 2}))
     );
     let line =
         "answer_rate, catch_up, election_progress, leader_stability, node_availability (lost messages)";
@@ -42,7 +54,7 @@ fn a_sweep_names_what_none_of_its_runs_has_judged_and_counts_the_rest() {
     directory
         .run("sweep lossy.json --seeds 2 --format junit")
         .expect(0, r#"<property name="catch_up.lost_messages" value="2"/>"#)
-        .expect(0, &format!("<system-out>never judged: {line}</system-out>"));
+        .expect(0, &format!("<system-out>never judged: {line}; "));
 }
 
 #[test]
@@ -50,7 +62,9 @@ fn a_property_that_is_switched_off_or_ruled_out_is_not_judged() {
     let directory = TestDirectory::new();
     scenario(&directory, "off", json!({"liveness": {"check": false}}));
     let run = result(&directory, "run off.json --seed 0 --without vote_once");
-    assert_eq!(run["not_judged"], json!({"liveness": {"settings": 1}, "vote_once": {"switched_off": 1}}));
+    assert_eq!(run["not_judged"]["liveness"], json!({"settings": 1}));
+    assert_eq!(run["not_judged"]["vote_once"], json!({"switched_off": 1}));
+    assert_eq!(run["not_judged"].get("election_safety"), None);
 }
 
 #[test]

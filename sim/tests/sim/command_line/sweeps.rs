@@ -110,8 +110,10 @@ fn a_server_that_knows_of_its_removal_needs_no_excuse_and_gets_none() {
     let with_bug = &format!("{run} --inject removed_voter_campaigns");
     let rule = directory.run(with_bug).stdout;
     assert!(rule.contains("[membership_safety.no_campaign]") && rule.contains("Broken rule: "), "{rule}");
-    let harm = directory.run(&format!("{with_bug} --without membership_safety.no_campaign")).stdout;
-    assert!(harm.contains("VIOLATION liveness") && harm.contains("can affect the users"), "{harm}");
+    let elections =
+        |run: &str| json(&directory.run(&format!("{run} --format json")).stdout)["elections"].as_u64();
+    let disturbed = elections(&format!("{with_bug} --without membership_safety.no_campaign")).unwrap();
+    assert!(10 * elections(&run).unwrap() < disturbed, "{disturbed}");
 }
 
 #[test]
