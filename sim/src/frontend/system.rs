@@ -215,7 +215,7 @@ impl<S: Simulated> System<S> {
     }
 
     pub(crate) fn declaration(&self) -> Declaration {
-        let mut declaration = Declaration { is_linked: true, ..Declaration::of::<S::Replica>() };
+        let mut declaration = Declaration::of::<S::Replica>();
         declaration.unchecked.by_user.clone_from(&self.switched_off);
         declaration.unchecked.rules.extend(&self.switched_off_rules);
         declaration.unchecked.harms_only = self.harms_only;

@@ -77,7 +77,7 @@ impl<A: Application, R: Replica<Application = A>> Guarantees<R> {
 
     /// For a convergent system that may leave out its value, or what identifies an update.
     #[cfg(feature = "process")]
-    pub(crate) fn as_far_as_shown(
+    pub(crate) fn limited_to_shown(
         self,
         shows_value: fn(&R) -> bool,
         can_follow: fn(&A::Answer) -> bool,
@@ -120,6 +120,7 @@ impl Declaration {
             requests: guarantees.requests,
             has_clients: !NoClients::is::<R::Application>(),
             roles: NodeRoles(R::ROLES),
+            is_linked: true,
             ..Self::new(R::CAPABILITIES)
         };
         declared

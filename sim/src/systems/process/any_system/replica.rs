@@ -77,7 +77,7 @@ impl Replica for AnyReplica {
         };
         let shows_value = |node: &Self| node.value.is_some() || node.versions.is_some();
         Guarantees::convergence(value, contains)
-            .as_far_as_shown(shows_value, |update| !update.versions.is_empty())
+            .limited_to_shown(shows_value, |update| !update.versions.is_empty())
             .unique_ids(|_, answer| answer.is_unique.then(|| answer.versions.clone()))
             .read_your_writes(reflects)
             .monotonic_reads(reflects)
