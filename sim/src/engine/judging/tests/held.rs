@@ -91,7 +91,8 @@ fn of_a_process_that_forgets_every_update_only_what_was_tested_holds() {
     const RECOVERS: &str = r#""duration": "300ms", "workload": {"clients": 1, "think_time": "50ms"}"#;
     const TIMELINE: &str = r#""duration": "20s", "timeline": [
         {"at": "1s", "do": {"invoke": {"client": 1, "command": {"type": "read", "key": "a"}}}}]"#;
-    let rows: [(&[&str], &str, &str, &str, &[&str]); 9] = [
+    type Words = &'static [&'static str];
+    let rows: [(Words, &str, &str, &str, Words); 9] = [
         (
             &[],
             r#","role":"follower","term":0,"commit":0"#,

@@ -133,7 +133,8 @@ impl Logs {
                     }
                 }
                 Detail::Wrote(node, write) => {
-                    if !logs.in_memory.entry(*node).or_default().apply(write).is_empty() {
+                    let removed = logs.in_memory.entry(*node).or_default().apply(write);
+                    if !removed.is_empty() {
                         known_commit.remove(node);
                     }
                 }
