@@ -19,7 +19,7 @@ pub(crate) use store_commands::StoreCommands;
 
 use crate::base::declaration::{Declaration, Requests};
 use crate::base::history::{ClientId, HistoryEvent, OperationId};
-use crate::base::node_sets::{Nodes, only};
+use crate::base::node_sets::Nodes;
 use crate::base::randomness::{Randomness, Stream};
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::{Span, Time};
@@ -245,29 +245,6 @@ impl<A: Application> Clients<A> {
         self.shared.probes && self.clients.values().any(Client::is_of_workload)
     }
 
-    /// A node stays down for the rest of the run.
-    pub(crate) fn note_dead_node(&mut self, node: NodeId) {
-        self.shared.dead |= only(node);
-    }
-
-    /// From now on, clients ask no node that stays down. Returns the longest time that a client with an open operation has
-    /// waited at such nodes since [`Clients::stop`]; `None` if none has, or if no other node takes requests.
-    pub(crate) fn leave_dead_nodes(&mut self, now: Time, effects: &mut Vec<ClientEffect<A>>) -> Option<Span> {
-        self.clients.values_mut().for_each(|client| client.count_wait(now, &self.shared));
-        let waiting = self.clients.values().filter(|client| 0 < client.open());
-        let lost = waiting.map(|client| client.time_at_dead_nodes).max().filter(|lost| Span::ZERO < *lost)?;
-        let living =
-            Vec::from_iter(self.shared.nodes.iter().copied().filter(|node| !self.shared.is_dead(*node)));
-        if living.is_empty() {
-            return None;
-        }
-        self.shared.nodes = living;
-        for client in self.clients.values_mut() {
-            client.leave_dead_nodes(now, &self.shared, effects);
-        }
-        Some(lost)
-    }
-
     /// The number of operations that are not completed. This includes those of the timeline that wait for their client,
     /// and the last ones of each client after [`Clients::stop`].
     pub(crate) fn open(&self) -> usize {
@@ -306,10 +283,6 @@ impl<A: Application> Shared<A> {
                 several[random.weighted(stream, &weights)].0
             }
         }
-    }
-
-    fn is_dead(&self, node: NodeId) -> bool {
-        self.dead & only(node) != 0
     }
 
     fn any_node(&self, random: &mut Randomness, stream: Stream) -> NodeId {

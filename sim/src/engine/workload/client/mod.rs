@@ -1,5 +1,7 @@
 //! One client: its session, its open operation, and the node that it contacts.
 
+mod dead_nodes;
+
 use super::command_source::Wanted;
 use super::{ClientEffect, Context, MIN_PAUSE, Shared};
 use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
@@ -35,7 +37,7 @@ pub(super) struct Client<A: Application> {
     /// The number of its last operations that have ended without an answer.
     unanswered_probes: u64,
     /// For how long it has waited for nodes that stay down, since the end of the workload.
-    pub(super) time_at_dead_nodes: Span,
+    time_at_dead_nodes: Span,
     at_dead_node_since: Option<Time>,
 }
 
@@ -205,30 +207,6 @@ impl<A: Application> Client<A> {
             ClientKind::Timeline => VecDeque::new(),
         };
         if self.open.is_none() && !self.probes.is_empty() {
-            self.sleep(now + MIN_PAUSE, effects);
-        }
-    }
-
-    /// Adds the time since the last call to `time_at_dead_nodes`, if it has asked such a node then.
-    pub(super) fn count_wait(&mut self, now: Time, shared: &Shared<A>) {
-        let asks_dead_node =
-            self.stopped && self.open.as_ref().is_some_and(|open| shared.is_dead(open.target));
-        if let Some(since) = std::mem::replace(&mut self.at_dead_node_since, asks_dead_node.then_some(now)) {
-            self.time_at_dead_nodes = Span(self.time_at_dead_nodes.0 + (now - since).0);
-        }
-    }
-
-    /// Turns to another node at once, if it asks one that stays down. `shared` has only the others.
-    pub(super) fn leave_dead_nodes(
-        &mut self,
-        now: Time,
-        shared: &Shared<A>,
-        effects: &mut Vec<ClientEffect<A>>,
-    ) {
-        (self.unanswered_probes, self.time_at_dead_nodes, self.at_dead_node_since) = (0, Span::ZERO, None);
-        self.contact = self.contact.filter(|node| !shared.is_dead(*node));
-        if let Some(open) = self.open.as_mut().filter(|open| shared.is_dead(open.target)) {
-            open.target = shared.next_node(open.target);
             self.sleep(now + MIN_PAUSE, effects);
         }
     }

@@ -1,0 +1,60 @@
+//! The time that clients lose at nodes which stay down. It proves no standstill, so the cluster gets it back.
+
+use super::Client;
+use crate::base::node_sets::only;
+use crate::base::time::{Span, Time};
+use crate::engine::workload::{ClientEffect, Clients, MIN_PAUSE, Shared};
+use seaworthy_core::Application;
+use seaworthy_core::types::NodeId;
+
+impl<A: Application> Clients<A> {
+    /// A node stays down for the rest of the run.
+    pub(crate) fn note_dead_node(&mut self, node: NodeId) {
+        self.shared.dead |= only(node);
+    }
+
+    /// From now on, clients ask no node that stays down. Returns the longest time that a client with an open operation has
+    /// waited at such nodes since [`Clients::stop`]; `None` if none has, or if no other node takes requests.
+    pub(crate) fn leave_dead_nodes(&mut self, now: Time, effects: &mut Vec<ClientEffect<A>>) -> Option<Span> {
+        self.clients.values_mut().for_each(|client| client.count_wait(now, &self.shared));
+        let waiting = self.clients.values().filter(|client| 0 < client.open());
+        let lost = waiting.map(|client| client.time_at_dead_nodes).max().filter(|lost| Span::ZERO < *lost)?;
+        let living =
+            Vec::from_iter(self.shared.nodes.iter().copied().filter(|node| !self.shared.is_dead(*node)));
+        if living.is_empty() {
+            return None;
+        }
+        self.shared.nodes = living;
+        for client in self.clients.values_mut() {
+            client.leave_dead_nodes(now, &self.shared, effects);
+        }
+        Some(lost)
+    }
+}
+
+impl<A: Application> Client<A> {
+    /// Adds the time since the last call to `time_at_dead_nodes`, if it has asked such a node then.
+    pub(super) fn count_wait(&mut self, now: Time, shared: &Shared<A>) {
+        let asks_dead_node =
+            self.stopped && self.open.as_ref().is_some_and(|open| shared.is_dead(open.target));
+        if let Some(since) = std::mem::replace(&mut self.at_dead_node_since, asks_dead_node.then_some(now)) {
+            self.time_at_dead_nodes = Span(self.time_at_dead_nodes.0 + (now - since).0);
+        }
+    }
+
+    /// Turns to another node at once, if it asks one that stays down. `shared` has only the others.
+    fn leave_dead_nodes(&mut self, now: Time, shared: &Shared<A>, effects: &mut Vec<ClientEffect<A>>) {
+        (self.unanswered_probes, self.time_at_dead_nodes, self.at_dead_node_since) = (0, Span::ZERO, None);
+        self.contact = self.contact.filter(|node| !shared.is_dead(*node));
+        if let Some(open) = self.open.as_mut().filter(|open| shared.is_dead(open.target)) {
+            open.target = shared.next_node(open.target);
+            self.sleep(now + MIN_PAUSE, effects);
+        }
+    }
+}
+
+impl<A: Application> Shared<A> {
+    fn is_dead(&self, node: NodeId) -> bool {
+        self.dead & only(node) != 0
+    }
+}
