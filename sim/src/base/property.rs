@@ -89,6 +89,8 @@ pub(crate) struct Unchecked {
     pub(crate) by_system: &'static [Property],
     /// Those of `System::without` and `--without`, and those that a search looks past.
     pub(crate) by_user: Vec<Property>,
+    /// Those of `by_user` that the run has violated on its way to the violation that its scenario expects.
+    pub(crate) passed: Vec<Property>,
     /// Single rules, of the system and of the user. None is essential.
     pub(crate) rules: Vec<&'static PropertyRule>,
     /// Whether all rules are off whose violation is no harm.

@@ -76,8 +76,9 @@ impl Liveness {
             observed.nodes().filter(|node| node.up && !node.lost_disk_as_voter && members.contains(node.id))
         };
         let highest = running().map(|node| node.last_view.term).max().unwrap_or(Term::ZERO);
-        // A removed leader that stays breaks a rule, but is no standstill.
-        let may_stay = unchecked.excuses(rule::REMOVED_STEPS_DOWN);
+        // A removed leader that stays is no standstill, if the system is not meant to have the rule against it.
+        let steps_down = rule::REMOVED_STEPS_DOWN;
+        let may_stay = !unchecked.passed.contains(&steps_down.property) && unchecked.excuses(steps_down);
         let mut leaders = running().chain(observed.nodes().filter(|_| may_stay));
         let Some(leader) = leaders.find(|node| node.leads() && node.last_view.term == highest) else {
             return Some(Missing::Leader { highest, observed }).filter(is_checked).or(answers);

@@ -54,7 +54,6 @@ impl<A: Application> StartOfRun<A> {
         first: &RunReport,
     ) -> Option<(RunReport, Recording)> {
         let mut property = unexpected_violation(first)?;
-        let switched_off_by_user = self.declaration.unchecked.by_user.len();
         while self.switch_off(property) {
             let mut random = self.random.clone();
             let mut world = World::<R>::with_declaration(
@@ -71,7 +70,7 @@ impl<A: Application> StartOfRun<A> {
             world.limit_recording(self.limit);
             let (mut report, recording) = world.run_to_first_stop();
             // These were judged, and violated.
-            for passed in &self.declaration.unchecked.by_user[switched_off_by_user..] {
+            for passed in &self.declaration.unchecked.passed {
                 report.reached.not_judged.remove(passed.name());
             }
             if report.verdict == Verdict::Ok && report.violation.is_some() || report.is_interrupted() {
@@ -84,9 +83,12 @@ impl<A: Application> StartOfRun<A> {
 
     /// Keeps `property` from ending the next run. Returns false if that is not possible.
     fn switch_off(&mut self, property: Property) -> bool {
-        let unchecked = &mut self.declaration.unchecked.by_user;
-        let is_possible = property.can_be_switched_off() && !unchecked.contains(&property);
-        unchecked.extend(is_possible.then_some(property));
+        let unchecked = &mut self.declaration.unchecked;
+        let is_possible = property.can_be_switched_off() && !unchecked.by_user.contains(&property);
+        if is_possible {
+            unchecked.by_user.push(property);
+            unchecked.passed.push(property);
+        }
         is_possible
     }
 }
