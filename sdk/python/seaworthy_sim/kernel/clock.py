@@ -1,6 +1,8 @@
 """The modules `time` and `datetime`, on the host's clock."""
 
 import datetime
+import errno
+import os
 import time
 from collections.abc import Callable
 from typing import Any
@@ -41,6 +43,8 @@ def _monotonic_ns() -> int:
 def _clock_ns(clock: int) -> int:
     if clock in (time.CLOCK_PROCESS_CPUTIME_ID, time.CLOCK_THREAD_CPUTIME_ID):
         return 0
+    if clock >= 16:  # Linux has no more.
+        raise OSError(errno.EINVAL, os.strerror(errno.EINVAL))
     return _wall_microseconds() * 1000 if clock == time.CLOCK_REALTIME else _monotonic_ns()
 
 

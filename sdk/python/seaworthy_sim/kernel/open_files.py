@@ -83,6 +83,8 @@ class OpenFile(Description):
 
     def flock(self, operation: int) -> None:
         kind = operation & ~fcntl.LOCK_NB
+        if kind not in (fcntl.LOCK_SH, fcntl.LOCK_EX, fcntl.LOCK_UN):
+            raise failure(errno.EINVAL)
 
         def is_free() -> bool:
             files = [file for file in descriptors.table.values() if isinstance(file, OpenFile) and file is not self]

@@ -57,6 +57,10 @@ class Place:
             raise failure(errno.ENOTDIR)
         self.directory, self.name, self.inode = ancestors[-1], os.path.basename(self.path), inode
 
+    def last_name(self) -> str:
+        """As the program has written it, so it may be `.` or `..`."""
+        return os.path.basename(os.fsdecode(self.given).rstrip("/"))
+
     def existing(self) -> disk.Inode:
         if self.inode is None:
             raise failure(errno.ENOENT)
@@ -175,7 +179,11 @@ def _with_two_paths(real: Callable[..., Any], function: Callable[[Place, Place],
         try:
             if source is None or target is None:
                 raise failure(errno.EXDEV)
-            in_places(Place(source, src), Place(target, dst))
+            place = Place(source, src)
+            if function is _link:
+                # Unlike rename, it finds its source before it looks at the other path.
+                place.existing()
+            in_places(place, Place(target, dst))
         except OSError as error:
             raise failure(error.errno or 0, os.fspath(src), os.fspath(dst)) from None
 
@@ -209,6 +217,9 @@ def _mkdir(place: Place, mode: int = 0o777) -> None:
 
 
 def _rmdir(place: Place) -> None:
+    if place.last_name() == ".":
+        place.existing()
+        raise failure(errno.EINVAL)
     if place.existing_directory().entries:
         raise failure(errno.ENOTEMPTY)
     if place.directory is disk.root:
@@ -222,6 +233,10 @@ def _unlink(place: Place) -> None:
 
 
 def _rename(source: Place, target: Place) -> None:
+    if {source.last_name(), target.last_name()} & {".", ".."}:
+        raise failure(errno.EBUSY)
+    if os.fsdecode(target.given).endswith("/"):
+        source.existing_directory()
     if source.existing() is target.inode:
         return
     if source.directory is disk.root:

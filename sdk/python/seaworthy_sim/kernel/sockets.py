@@ -3,6 +3,7 @@
 import _socket
 import errno
 import os
+import stat
 import struct
 from _socket import AF_INET, AF_UNIX, SOCK_DGRAM, SOCK_STREAM, SOL_SOCKET
 from collections.abc import Callable, Iterable
@@ -18,6 +19,7 @@ from .streams import StreamEndpoint
 
 _Result = TypeVar("_Result")
 _PROTOCOLS = {SOCK_STREAM: _socket.IPPROTO_TCP, SOCK_DGRAM: _socket.IPPROTO_UDP}
+_OPTION_MAX = 127
 
 
 class Socket:
@@ -87,8 +89,15 @@ class Socket:
         """Most options only tune what the simulator decides, and are just read back."""
         if (level, name) == (_socket.IPPROTO_IP, _socket.IP_ADD_MEMBERSHIP):
             step.unsupported("multicast")
-        if level == _socket.IPPROTO_IPV6:
+        is_unix = _endpoint(self.__number).family == AF_UNIX
+        if is_unix and level != SOL_SOCKET:
+            raise failure(errno.EOPNOTSUPP)
+        if is_unix and name == _socket.SO_SNDBUF:
+            step.unsupported("SO_SNDBUF of a Unix socket")
+        if level == _socket.IPPROTO_IPV6 or name > _OPTION_MAX:
             raise failure(errno.ENOPROTOOPT)
+        if level == SOL_SOCKET and name in (_socket.SO_RCVTIMEO, _socket.SO_SNDTIMEO) and any(bytes(value)):
+            step.unsupported("SO_RCVTIMEO or SO_SNDTIMEO in place of `settimeout`")
         value, second = (value, 0) if isinstance(value, int) else struct.unpack_from("ii", bytes(value) + bytes(8))
         if level == SOL_SOCKET and name == _socket.SO_LINGER and value and not second:
             value = streams.LINGER_RESETS
@@ -233,8 +242,26 @@ def _stream(number: int, code: int) -> StreamEndpoint:
     return endpoint
 
 
-def pipe() -> tuple[int, int]:
-    first, second = StreamEndpoint(AF_UNIX), StreamEndpoint(AF_UNIX)
+class _PipeEnd(StreamEndpoint):
+    def __init__(self, writes: bool) -> None:
+        super().__init__(AF_UNIX)
+        self.writes = writes
+
+    def write(self, data: bytes) -> int:
+        if not self.writes:
+            raise failure(errno.EBADF)
+        return super().write(data)
+
+    def stat(self) -> os.stat_result:
+        return os.stat_result((stat.S_IFIFO | 0o600, 0, 0, 1, 0, 0, 0, 0, 0, 0), {"st_blksize": 4096})
+
+    def close(self) -> None:
+        # Unread data resets only a socket.
+        self.inbox.clear()
+        super().close()
+
+
+def _open_pair(first: StreamEndpoint, second: StreamEndpoint) -> tuple[int, int]:
     streams.join(first, second)
     return descriptors.add(first), descriptors.add(second)
 
@@ -242,7 +269,7 @@ def pipe() -> tuple[int, int]:
 def _socketpair(family: int = AF_UNIX, kind: int = SOCK_STREAM, proto: int = 0, /) -> tuple[Socket, ...]:
     if (family, kind) != (AF_UNIX, SOCK_STREAM):
         step.unsupported(f"a pair of sockets of the family {family:d}, type {kind:d}")
-    return tuple(Socket(fileno=number) for number in pipe())
+    return tuple(Socket(fileno=number) for number in _open_pair(StreamEndpoint(AF_UNIX), StreamEndpoint(AF_UNIX)))
 
 
 def _getaddrinfo(host: Any, port: Any, family: int = 0, type: int = 0, proto: int = 0, flags: int = 0) -> list[Any]:
@@ -301,4 +328,4 @@ def install() -> None:
         gethostbyaddr=_gethostbyaddr,
         if_nameindex=lambda: [(1, "lo"), (2, "eth0")],
     )
-    replace(os, pipe=pipe)
+    replace(os, pipe=lambda: _open_pair(_PipeEnd(writes=False), _PipeEnd(writes=True)))
