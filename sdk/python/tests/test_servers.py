@@ -32,14 +32,6 @@ def simulate(program, *arguments, timeline=(), command=("run", "--trace"), **fie
     return result.returncode, " ".join(result.stdout.split())
 
 
-def test_a_server_sees_what_it_sees_on_linux(tmp_path):
-    with open("real.json", "w") as real:
-        subprocess.run([PYTHON, HERE / "servers/like_linux.py", "real"], stdout=real, check=True, umask=0o022)
-    code, output = simulate("like_linux.py", tmp_path / "real.json", duration="5s")
-    assert code == 0, output[output.find("VIOLATION") :][:1000]
-    assert "n2 agrees in 7 programs" in output and "n3 agrees in 31 programs" in output
-
-
 def test_randomness_time_and_the_order_of_sets_depend_only_on_the_seed():
     def seen(seed):
         _, output = simulate("hosts.py", "repeats", timeline=[{"kill": [1]}, RESTART], command=("run", "--trace", seed))

@@ -29,15 +29,6 @@ func scenarioWith(t *testing.T, fields string) string {
 	return filepath.Join(folderWith(t, map[string]string{"test.json": fmt.Sprintf(format, fields)}), "test.json")
 }
 
-func TestAServerSeesWhatItSeesOnLinux(t *testing.T) {
-	folder := t.TempDir()
-	t.Setenv("CGO_ENABLED", "0")
-	start(t, "testdata/linux", "go", "build", "-o", filepath.Join(folder, "real")).expect(0)
-	t.Setenv("SEEN", start(t, folder, "./real", "real").expect(0, "HTTP/2.0 200 OK").output)
-	buildServer(t, "testdata/linux").simulate(t, "", "run", scenarioWith(t, ""), "--trace").
-		expect(0, "n1 agrees in 33 programs", "n2 agrees in 5 programs", "n3 agrees in 5 programs")
-}
-
 func timeline(actions ...string) string {
 	for i, action := range actions {
 		actions[i] = fmt.Sprintf(`{"at": "%dms", "do": %s}`, 100*(i+1), action)

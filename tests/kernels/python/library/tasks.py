@@ -9,7 +9,7 @@ import signal
 import threading
 import time
 
-from outcomes import awaited, outcome
+from .outcomes import awaited, outcome
 
 
 async def order_of_tasks():

@@ -1,0 +1,7 @@
+module example.com/interpreter
+
+go 1.24
+
+require seaworthy/go v0.0.0
+
+replace seaworthy/go => ../../../sdk/go
