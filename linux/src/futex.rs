@@ -1,0 +1,212 @@
+//! Futexes: threads that wait on a word of memory.
+
+use crate::clock::Timespec;
+use crate::kernel::Kernel;
+use crate::memory::{Address, WordId};
+use crate::outcome::{Errno, Outcome, Result, Wait, unsupported};
+use crate::process::Pid;
+use libc::{FUTEX_CLOCK_REALTIME, FUTEX_CMP_REQUEUE, FUTEX_PRIVATE_FLAG, FUTEX_REQUEUE};
+use libc::{FUTEX_LOCK_PI, FUTEX_TRYLOCK_PI, FUTEX_UNLOCK_PI};
+use libc::{FUTEX_WAIT, FUTEX_WAIT_BITSET, FUTEX_WAKE, FUTEX_WAKE_BITSET, FUTEX_WAKE_OP};
+
+const ALL_BITS: u32 = u32::MAX;
+// The word of a lock that is robust or inherits priorities has its owner's id, and these two bits.
+const HAS_WAITERS: u32 = 1 << 31;
+const OWNER_DIED: u32 = 1 << 30;
+const OWNER: u32 = OWNER_DIED - 1;
+const ROBUST_HEAD_SIZE: u64 = 24;
+
+/// The waiting threads, in the order of their arrival.
+#[derive(Debug, Default)]
+pub(crate) struct Futexes(Vec<Waiter>);
+
+#[derive(Debug)]
+struct Waiter {
+    word: WordId,
+    bits: u32,
+    tid: Pid,
+}
+
+impl Futexes {
+    /// Returns whether the thread was waiting.
+    pub(crate) fn remove(&mut self, tid: Pid) -> bool {
+        self.0.iter().position(|waiter| waiter.tid == tid).map(|index| self.0.remove(index)).is_some()
+    }
+}
+
+pub(crate) fn futex(kernel: &mut Kernel, address: Address, operation: i32, value: u32) -> Outcome {
+    // Few operations use these three, and unused registers must stay out of the fingerprint.
+    let registers = &kernel.thread().context.registers;
+    let (timeout, other_address, third) = (registers.r10, registers.r8, registers.r9 as u32);
+    let is_private = operation & FUTEX_PRIVATE_FLAG != 0;
+    let word = kernel.memory.word_id(address, is_private)?;
+    let command = operation & !(FUTEX_PRIVATE_FLAG | FUTEX_CLOCK_REALTIME);
+    let clock =
+        if operation & FUTEX_CLOCK_REALTIME == 0 { libc::CLOCK_MONOTONIC } else { libc::CLOCK_REALTIME };
+    match command {
+        FUTEX_WAIT_BITSET | FUTEX_WAKE_BITSET if third == 0 => Err(Errno::INVAL.into()),
+        FUTEX_WAIT | FUTEX_WAIT_BITSET => {
+            let is_relative = command == FUTEX_WAIT;
+            let deadline = deadline(kernel, timeout, (!is_relative).then_some(clock))?;
+            if kernel.attempt().is_first {
+                expect(kernel, address, value)?;
+                let bits = if is_relative { ALL_BITS } else { third };
+                kernel.futexes.0.push(Waiter { word, bits, tid: kernel.tid() });
+            }
+            wait(kernel, deadline)
+        }
+        FUTEX_WAKE => Ok(wake(kernel, word, ALL_BITS, value.max(1))),
+        FUTEX_WAKE_BITSET => Ok(wake(kernel, word, third, value.max(1))),
+        FUTEX_REQUEUE | FUTEX_CMP_REQUEUE => {
+            let target = kernel.memory.word_id(other_address, is_private)?;
+            if command == FUTEX_CMP_REQUEUE {
+                expect(kernel, address, third)?;
+            }
+            let woken = wake(kernel, word, ALL_BITS, value);
+            let moved = kernel.futexes.0.iter_mut().filter(|waiter| waiter.word == word);
+            Ok(woken + moved.take(timeout as u32 as usize).map(|waiter| waiter.word = target).count() as u64)
+        }
+        FUTEX_WAKE_OP => {
+            let other = kernel.memory.word_id(other_address, is_private)?;
+            let wakes_other = change_and_compare(kernel, other_address, third)?;
+            let woken = wake(kernel, word, ALL_BITS, value.max(1));
+            Ok(woken + wake(kernel, other, ALL_BITS, if wakes_other { (timeout as u32).max(1) } else { 0 }))
+        }
+        FUTEX_LOCK_PI | FUTEX_TRYLOCK_PI => {
+            let waits = command == FUTEX_LOCK_PI;
+            let deadline = if waits { deadline(kernel, timeout, Some(libc::CLOCK_REALTIME))? } else { None };
+            lock(kernel, address, word, waits, deadline)
+        }
+        FUTEX_UNLOCK_PI => {
+            if kernel.memory.read::<u32>(address)? & OWNER != kernel.tid() as u32 {
+                return Err(Errno::PERM.into());
+            }
+            kernel.memory.write(address, &0_u32)?;
+            wake(kernel, word, ALL_BITS, u32::MAX);
+            Ok(0)
+        }
+        11..=13 => Err(unsupported(format!("the futex operation {command}"))),
+        _ => Err(Errno::NOSYS.into()),
+    }
+}
+
+/// `timeout` is a time of the clock, or else a duration.
+fn deadline(kernel: &mut Kernel, timeout: Address, clock: Option<i32>) -> Result<Option<u64>> {
+    let Some(time) = kernel.memory.read_optional::<Timespec>(timeout)? else { return Ok(None) };
+    Ok(Some(match clock {
+        Some(clock) => kernel.clock.deadline_at(clock, time.nanoseconds()?)?,
+        None => kernel.attempt().began + time.nanoseconds()?,
+    }))
+}
+
+fn expect(kernel: &mut Kernel, address: Address, value: u32) -> Result<()> {
+    if kernel.memory.read::<u32>(address)? == value { Ok(()) } else { Err(Errno::AGAIN.into()) }
+}
+
+/// Succeeds once another thread has taken the current one from the queue.
+fn wait(kernel: &mut Kernel, deadline: Option<u64>) -> Outcome {
+    let tid = kernel.tid();
+    if !kernel.futexes.0.iter().any(|waiter| waiter.tid == tid) {
+        return Ok(0);
+    }
+    let is_late = deadline.is_some_and(|time| time <= kernel.clock.now());
+    if is_late || kernel.is_interrupted() {
+        kernel.futexes.remove(tid);
+    }
+    match deadline {
+        _ if is_late => Err(Errno::TIMEDOUT.into()),
+        Some(time) => Err(Wait::forever().until(time).never_restarted().into()),
+        None => Err(Wait::forever().into()),
+    }
+}
+
+fn wake(kernel: &mut Kernel, word: WordId, bits: u32, count: u32) -> u64 {
+    let woken = kernel.futexes.0.extract_if(.., |waiter| waiter.word == word && waiter.bits & bits != 0);
+    woken.take(count as usize).map(|waiter| kernel.scheduler.wake_thread(waiter.tid)).count() as u64
+}
+
+/// The part of `FUTEX_WAKE_OP` that concerns its second word.
+fn change_and_compare(kernel: &mut Kernel, address: Address, encoded: u32) -> Result<bool> {
+    let (operand, bound) = ((encoded << 8) as i32 >> 20, (encoded << 20) as i32 >> 20);
+    let operand = if encoded >> 31 == 1 { 1 << (operand & 31) } else { operand };
+    let old = kernel.memory.read::<i32>(address)?;
+    let results = [operand, old.wrapping_add(operand), old | operand, old & !operand, old ^ operand];
+    kernel.memory.write(address, results.get(encoded as usize >> 28 & 7).ok_or(Errno::NOSYS)?)?;
+    let comparisons = [old == bound, old != bound, old < bound, old <= bound, old > bound, old >= bound];
+    Ok(*comparisons.get(encoded as usize >> 24 & 15).ok_or(Errno::NOSYS)?)
+}
+
+/// Takes a lock that inherits priorities. An unlock wakes all waiters, and each tries again.
+fn lock(kernel: &mut Kernel, address: Address, word: WordId, waits: bool, deadline: Option<u64>) -> Outcome {
+    let (tid, state) = (kernel.tid(), kernel.memory.read::<u32>(address)?);
+    kernel.futexes.remove(tid);
+    if state & OWNER == 0 {
+        kernel.memory.write(address, &(state | HAS_WAITERS | tid as u32))?;
+        return Ok(0);
+    } else if state & OWNER == tid as u32 {
+        return Err(Errno::DEADLK.into());
+    } else if !waits {
+        return Err(Errno::AGAIN.into());
+    } else if deadline.is_some_and(|time| time <= kernel.clock.now()) {
+        return Err(Errno::TIMEDOUT.into());
+    }
+    kernel.memory.write(address, &(state | HAS_WAITERS))?;
+    kernel.futexes.0.push(Waiter { word, bits: ALL_BITS, tid });
+    Err(Wait::forever().until(deadline).uninterruptible().into())
+}
+
+pub(crate) fn set_robust_list(kernel: &mut Kernel, head: Address, length: u64) -> Outcome {
+    if length != ROBUST_HEAD_SIZE {
+        return Err(Errno::INVAL.into());
+    }
+    kernel.thread_mut().robust_list = head;
+    Ok(0)
+}
+
+pub(crate) fn get_robust_list(kernel: &mut Kernel, tid: Pid, head: Address, length: Address) -> Outcome {
+    let thread = kernel.threads.get(&if tid == 0 { kernel.tid() } else { tid }).ok_or(Errno::SRCH)?;
+    kernel.memory.write(head, &thread.robust_list)?;
+    kernel.memory.write(length, &ROBUST_HEAD_SIZE)?;
+    Ok(0)
+}
+
+impl Kernel {
+    /// Tells the others that a thread of the current process ends: those that wait for its locks, or to join it.
+    pub(crate) fn release_futexes(&mut self, tid: Pid) {
+        self.futexes.remove(tid);
+        let Some(thread) = self.threads.get_mut(&tid) else { return };
+        let (list, cleared) =
+            (std::mem::take(&mut thread.robust_list), std::mem::take(&mut thread.clear_tid));
+        // Like Linux, it gives up at a bad pointer.
+        if list != 0 {
+            let _ = self.release_robust_locks(tid, list);
+        }
+        if cleared != 0 {
+            let _ = self.store_and_wake(cleared, 0);
+        }
+    }
+
+    fn release_robust_locks(&mut self, tid: Pid, head: Address) -> Result<()> {
+        const MOST_LOCKS: usize = 2048;
+        let [mut entry, offset, pending] = self.memory.read::<[u64; 3]>(head)?;
+        let mut entries = Vec::from_iter((pending != 0).then_some(pending));
+        // The lowest bit of a link tells the kind of the lock.
+        while entry & !1 != head && entries.len() < MOST_LOCKS {
+            entries.push(entry);
+            entry = self.memory.read(entry & !1)?;
+        }
+        for address in entries.into_iter().map(|entry| (entry & !1).wrapping_add(offset)) {
+            let state = self.memory.read::<u32>(address)?;
+            if state & OWNER == tid as u32 {
+                self.store_and_wake(address, state & HAS_WAITERS | OWNER_DIED)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn store_and_wake(&mut self, address: Address, value: u32) -> Outcome {
+        self.memory.write(address, &value)?;
+        let word = self.memory.word_id(address, false)?;
+        Ok(wake(self, word, ALL_BITS, 1))
+    }
+}

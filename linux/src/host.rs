@@ -1,0 +1,151 @@
+//! The host's conversation with the simulator: `hello`, `start`, and then one output and one input for each step.
+
+use crate::driver::{self, Driver};
+use crate::io;
+use crate::kernel::Kernel;
+use crate::outcome::Stop;
+use crate::output::Ending;
+use crate::protocol::{Event, Input, InputKind, Start};
+use crate::real::{confinement, turns, vdso};
+use rustix::io::Errno;
+use serde::Deserialize;
+use serde_json::{Value, json};
+use std::process::ExitCode;
+
+/// Runs the host until the simulator closes its input.
+pub fn main() -> ExitCode {
+    confinement::leave_low_addresses();
+    let driver = match Driver::from_arguments(std::env::args_os().skip(1).collect()) {
+        Ok(driver) => driver,
+        Err(error) => return fail(&error),
+    };
+    // Before `hello`, so that a machine which cannot run programs fails at once and not in each run.
+    if let Err(error) = confinement::confine() {
+        return fail(&error);
+    }
+    let clock = match vdso::install() {
+        Ok(clock) => clock,
+        Err(error) => return fail(&format!("the host cannot map its clock: {error}")),
+    };
+    std::panic::set_hook(Box::new(|panic| {
+        let text = format!("the Linux host has {panic}\n{}", std::backtrace::Backtrace::capture());
+        turns::abandon(format!("{}\n", json!({"internal_error": text})).as_bytes());
+    }));
+    let mut connection = Connection::default();
+    let start: Start = loop {
+        connection.receive();
+        match connection.parse::<Input>().kind {
+            InputKind::Start => break connection.parse(),
+            InputKind::Hello => connection.send_value(&driver.hello()),
+            InputKind::Request | InputKind::Other => connection.send_value(&json!({})),
+        }
+    };
+    let mut kernel = Box::new(Kernel::new(&start, driver, clock, connection));
+    match io::start(&mut kernel, &start) {
+        Ok(()) => driver::start(&mut kernel, &start),
+        Err(Stop::Unsupported(text)) => kernel.output.end(Ending::Unsupported(text)),
+        Err(stop) => kernel.output.end(Ending::Unsupported(format!("the host cannot start: {stop:?}"))),
+    }
+    drop(start);
+    turns::take_turns(kernel, Kernel::run)
+}
+
+fn fail(error: &str) -> ExitCode {
+    eprintln!("error: {error}");
+    ExitCode::from(2)
+}
+
+/// The pipes to the simulator. If one closes, the host ends.
+#[derive(Default)]
+pub(crate) struct Connection {
+    /// It begins with the current line.
+    received: Vec<u8>,
+    line_length: usize,
+    unsent: Vec<u8>,
+}
+
+impl Connection {
+    fn receive(&mut self) {
+        let [input, _] = turns::standard_streams();
+        self.received.drain(..self.line_length);
+        let mut searched = 0;
+        loop {
+            if let Some(position) = memchr::memchr(b'\n', &self.received[searched..]) {
+                self.line_length = searched + position + 1;
+                return;
+            }
+            searched = self.received.len();
+            self.received.reserve(64 << 10);
+            match rustix::io::read(input, rustix::buffer::spare_capacity(&mut self.received)) {
+                Ok(1..) | Err(Errno::INTR) => {}
+                _ => turns::quit(),
+            }
+        }
+    }
+
+    fn parse<'a, T: Deserialize<'a>>(&'a self) -> T {
+        serde_json::from_slice(&self.received[..self.line_length]).expect("the simulator sends valid inputs")
+    }
+
+    fn send_value(&mut self, value: &Value) {
+        self.unsent = format!("{value}\n").into_bytes();
+        self.send();
+    }
+
+    fn send(&mut self) {
+        let [_, output] = turns::standard_streams();
+        let mut sent = 0;
+        while sent < self.unsent.len() {
+            match rustix::io::write(output, &self.unsent[sent..]) {
+                Ok(count) => sent += count,
+                Err(Errno::INTR) => {}
+                Err(_) => turns::quit(),
+            }
+        }
+        self.unsent.clear();
+    }
+}
+
+impl Kernel {
+    /// Ends this step, and takes the input of the next one. That begins at `deadline` at the latest.
+    pub(crate) fn exchange(&mut self, deadline: Option<u64>) {
+        io::before_output(self);
+        let deadline = deadline.map(|time| time.max(self.step_began + 1).div_ceil(1_000));
+        self.send_output(deadline.filter(|_| !self.output.has_ended()));
+        self.connection.receive();
+        while self.output.has_ended() {
+            self.connection.send_value(&json!({"deadline": null}));
+            self.connection.receive();
+        }
+        let input: Input = self.connection.parse();
+        self.step_began = input.now * 1_000;
+        self.clock.advance_to(self.step_began);
+        self.holds_timers = false;
+        if input.kind == InputKind::Request {
+            driver::on_request(self, self.connection.parse());
+        }
+        for event in input.events {
+            self.on_event(event);
+        }
+    }
+
+    fn send_output(&mut self, deadline: Option<u64>) {
+        self.trace.flush();
+        self.output.finish(deadline, self.memory.fingerprint.0, &mut self.connection.unsent);
+        self.connection.send();
+    }
+
+    fn on_event(&mut self, event: Event) {
+        match event {
+            Event::Terminate => driver::on_terminate(self),
+            Event::Operate { command, to } => driver::on_operate(self, command, to),
+            Event::LateTimers => self.holds_timers = true,
+            Event::WallClock { offset } => {
+                self.clock.set_wall_offset(offset);
+                // Each call that waits for a time of the wall clock computes its deadline again.
+                self.scheduler.wake_all();
+            }
+            event => io::on_event(self, event),
+        }
+    }
+}

@@ -1,0 +1,287 @@
+//! The state of a host, and the loop that runs its threads.
+
+use crate::clock::Clock;
+use crate::driver::{self, Driver};
+use crate::futex::Futexes;
+use crate::host::Connection;
+use crate::instructions::Processor;
+use crate::io::Io;
+use crate::machine::Machine;
+use crate::memory::Memory;
+use crate::outcome::{Attempt, Errno, OnSignal, Stop};
+use crate::output::{Ending, Output};
+use crate::process::{Pid, Process, Thread};
+use crate::protocol::Start;
+use crate::random::Random;
+use crate::real::cpu::{self, Trap};
+use crate::real::turns::Handover;
+use crate::real::vdso::ClockPage;
+use crate::scheduler::{Alarm, Scheduler};
+use crate::spin::SpinSearch;
+use crate::trace::Trace;
+use crate::{calls, process};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The virtual nanoseconds that a trap takes, so that a loop which polls ends.
+pub(crate) const TRAP_TIME: u64 = 500;
+/// A busy host hears from the simulator after so many nanoseconds, or when its output has so many bytes.
+const LONGEST_STEP: u64 = 2_000_000;
+const LARGEST_STEP: usize = 4 << 20;
+/// An idle host wakes at a multiple of this, so that timers which are close share a step.
+const TIMER_SLACK: u64 = 1_000_000;
+
+/// All state of a host. It lives in the shared heap, and belongs to the real process whose turn it is.
+pub(crate) struct Kernel {
+    pub(crate) machine: Machine,
+    pub(crate) clock: Clock,
+    /// The programs' random numbers.
+    pub(crate) random: Random,
+    pub(crate) scheduler: Scheduler,
+    /// With those that have ended, until their parents have waited for them.
+    pub(crate) processes: BTreeMap<Pid, Process>,
+    pub(crate) threads: BTreeMap<Pid, Box<Thread>>,
+    pub(crate) last_pid: Pid,
+    pub(crate) memory: Memory,
+    pub(crate) futexes: Futexes,
+    pub(crate) processor: Processor,
+    pub(crate) spin_search: SpinSearch,
+    pub(crate) io: Io,
+    pub(crate) driver: Driver,
+    pub(crate) output: Output,
+    pub(crate) trace: Trace,
+    pub(crate) connection: Connection,
+    /// The simulator's time in this step. The clock runs ahead of it while threads work.
+    pub(crate) step_began: u64,
+    /// Whether overdue timers wait for the next step.
+    pub(crate) holds_timers: bool,
+    /// The description of the last crash of a process.
+    pub(crate) crash: Option<String>,
+    /// What [`Kernel::lacks`] has reported.
+    lacked: BTreeSet<String>,
+}
+
+impl Kernel {
+    pub(crate) fn new(
+        start: &Start,
+        driver: Driver,
+        clock: &'static ClockPage,
+        connection: Connection,
+    ) -> Self {
+        let mut machine = Machine::new(start);
+        driver.configure(&mut machine);
+        Self {
+            machine,
+            clock: Clock::new(clock, start),
+            random: Random::new(start.seed, "programs"),
+            scheduler: Scheduler::new(start.seed),
+            processes: BTreeMap::new(),
+            threads: BTreeMap::new(),
+            last_pid: process::FIRST_PID - 1,
+            memory: Memory::new(),
+            futexes: Futexes::default(),
+            processor: Processor::default(),
+            spin_search: SpinSearch::default(),
+            io: Io::default(),
+            driver,
+            output: Output::new(&start.host),
+            trace: Trace::new(start),
+            connection,
+            step_began: start.now * 1_000,
+            holds_timers: false,
+            crash: None,
+            lacked: BTreeSet::new(),
+        }
+    }
+
+    /// Runs threads until another real process is needed.
+    pub(crate) fn run(&mut self) -> Handover {
+        self.memory.begin_turn();
+        loop {
+            if let Some(fork) = self.memory.take_fork() {
+                return fork;
+            }
+            if !self.scheduler.keeps_current() || self.is_step_over() {
+                self.choose_thread();
+                continue;
+            }
+            if let Some(handover) = self.memory.pass_to(self.process().space) {
+                return handover;
+            }
+            self.run_thread();
+        }
+    }
+
+    fn is_step_over(&self) -> bool {
+        self.step_began + LONGEST_STEP < self.clock.now()
+            || LARGEST_STEP < self.output.size()
+            || self.output.has_ended()
+    }
+
+    /// Lets the simulator go on until a thread can run.
+    fn choose_thread(&mut self) {
+        loop {
+            if self.is_step_over() {
+                driver::advance(self);
+                self.exchange(Some(self.clock.now()));
+            }
+            self.ring_alarms();
+            if self.scheduler.choose() {
+                return;
+            }
+            let of_driver = driver::advance(self);
+            if self.scheduler.is_idle() {
+                let deadline = self.scheduler.next_alarm().into_iter().chain(of_driver).min();
+                let is_overdue = deadline.is_some_and(|time| time <= self.clock.now());
+                let slack = if is_overdue { 1 } else { TIMER_SLACK };
+                // A deadline that the protocol's numbers cannot hold is none.
+                self.exchange(
+                    deadline.filter(|time| *time < 1 << 62).map(|time| time.next_multiple_of(slack)),
+                );
+            }
+        }
+    }
+
+    fn ring_alarms(&mut self) {
+        while !self.holds_timers
+            && let Some(alarm) = self.scheduler.take_due_alarm(self.clock.now())
+        {
+            match alarm {
+                Alarm::Thread(tid) => self.scheduler.wake_thread(tid),
+                Alarm::Channel(channel) => self.scheduler.wake(channel),
+                Alarm::Timer(pid, id) => self.expire_timer(pid, id),
+            }
+        }
+    }
+
+    /// Does the next thing that the current thread has to do.
+    fn run_thread(&mut self) {
+        if let Some(exit) = self.process().killed {
+            self.end_process(exit);
+        } else if let Some(preparation) = self.thread_mut().preparation.take() {
+            self.prepare_thread(preparation);
+        } else if self.thread().call.is_some() {
+            self.attempt_call();
+        } else if self.deliver_signals() {
+            self.run_program();
+        }
+    }
+
+    fn run_program(&mut self) {
+        let began = self.clock.now();
+        let mut trap = if self.thread().spins == 0 { Some(Trap::Tick) } else { self.resume_spinning() };
+        while let Some(Trap::Tick | Trap::Asked) = trap {
+            trap = match cpu::run(&mut self.thread_mut().context) {
+                Trap::Tick => self.on_tick(),
+                Trap::Asked => {
+                    eprintln!("seaworthy: at {}", self.place());
+                    Some(Trap::Asked)
+                }
+                other => Some(other),
+            };
+        }
+        self.spin_search.restart();
+        let now = self.clock.now();
+        self.thread_mut().cpu_time += now - began;
+        match trap {
+            Some(Trap::Call) => self.begin_call(),
+            Some(Trap::Fault(fault)) => self.on_fault(fault),
+            Some(Trap::ForeignCall) => self.give_up("a system call of 32-bit Linux, or through `vsyscall`"),
+            Some(Trap::Tick | Trap::Asked | Trap::Stepped) => unreachable!("these traps are handled above"),
+            None => self.park_spinning(),
+        }
+    }
+
+    fn begin_call(&mut self) {
+        let began = self.clock.spend(TRAP_TIME);
+        let thread = self.thread_mut();
+        thread.call = Some(Attempt { began, is_first: true, progress: 0 });
+        thread.cpu_time += TRAP_TIME;
+        thread.spins = 0;
+        self.scheduler.offer_switch();
+    }
+
+    fn attempt_call(&mut self) {
+        let (tid, registers) = (self.tid(), self.thread().context.registers);
+        let call = calls::Call::of(&registers);
+        let description = self.describe_call(&call);
+        let result = match call.perform(self) {
+            Ok(value) => Some(value),
+            Err(Stop::Error(error)) => Some(calls::encode(error)),
+            Err(Stop::Unsupported(what)) => return self.give_up(&format!("{what}, in `{}`", call.name())),
+            Err(Stop::Wait(wait)) if wait.on_signal == OnSignal::Finish || !self.is_interrupted() => {
+                self.attempt_mut().is_first = false;
+                return self.scheduler.park(wait);
+            }
+            Err(Stop::Wait(wait)) if wait.on_signal == OnSignal::Restart && self.handler_restarts() => None,
+            Err(Stop::Wait(_)) => Some(calls::encode(Errno::INTR)),
+        };
+        for word in [tid as u64, self.clock.now(), registers.rip, call.number, result.unwrap_or(0)] {
+            self.memory.fingerprint.add(word);
+        }
+        call.arguments().for_each(|(_, value)| self.memory.fingerprint.add(value));
+        self.trace_call(tid, description, result);
+        // The call may have ended its thread.
+        let Some(thread) = self.threads.get_mut(&self.scheduler.current) else { return };
+        thread.call = None;
+        match result {
+            Some(value) => thread.context.registers.rax = value,
+            None => thread.context.registers.rip -= calls::INSTRUCTION_LENGTH,
+        }
+        if result != Some(calls::encode(Errno::INTR)) {
+            self.restore_signal_mask();
+        }
+    }
+
+    /// Ends the run undecided, because the current thread needs what the text names.
+    pub(crate) fn give_up(&mut self, what: &str) {
+        let text = format!("the host lacks {what}, at {}\n{}", self.place(), self.stack());
+        self.output.end(Ending::Unsupported(text));
+    }
+
+    /// Reports a missing feature without which programs are known to work, and returns the error for the program.
+    pub(crate) fn lacks(&mut self, what: &str, error: Errno) -> Stop {
+        if self.lacked.insert(what.to_owned()) {
+            self.output.push("marks", &format!("a program did without {what}"));
+        }
+        error.into()
+    }
+
+    pub(crate) fn take_crash(&mut self) -> Option<String> {
+        self.crash.take()
+    }
+
+    /// The id of the current thread.
+    pub(crate) fn tid(&self) -> Pid {
+        self.scheduler.current
+    }
+
+    pub(crate) fn pid(&self) -> Pid {
+        self.thread().pid
+    }
+
+    pub(crate) fn thread(&self) -> &Thread {
+        &self.threads[&self.scheduler.current]
+    }
+
+    pub(crate) fn thread_mut(&mut self) -> &mut Thread {
+        self.threads.get_mut(&self.scheduler.current).expect("a thread runs")
+    }
+
+    pub(crate) fn process(&self) -> &Process {
+        &self.processes[&self.pid()]
+    }
+
+    pub(crate) fn process_mut(&mut self) -> &mut Process {
+        let pid = self.pid();
+        self.processes.get_mut(&pid).expect("a thread has a process")
+    }
+
+    /// The current system call.
+    pub(crate) fn attempt(&self) -> Attempt {
+        self.thread().call.expect("the thread is in a call")
+    }
+
+    pub(crate) fn attempt_mut(&mut self) -> &mut Attempt {
+        self.thread_mut().call.as_mut().expect("the thread is in a call")
+    }
+}

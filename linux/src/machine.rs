@@ -1,0 +1,187 @@
+//! The machine that a program sees: its name, its processors, and its one user.
+
+use crate::clock::SECOND;
+use crate::kernel::Kernel;
+use crate::memory::Address;
+use crate::outcome::{Errno, Outcome};
+use crate::process::Pid;
+use crate::protocol::Start;
+use std::path::PathBuf;
+
+/// The id of the user, and of the group.
+pub(crate) const USER: u32 = 1000;
+/// The bytes of memory that the machine claims to have.
+pub(crate) const MEMORY_SIZE: u64 = 4 << 30;
+/// The version of Linux that the machine claims to run.
+pub(crate) const RELEASE: &str = "5.10.0";
+
+const OPERATOR: u64 = 100;
+
+#[derive(Debug)]
+pub(crate) struct Machine {
+    /// Node 3 is 3, client 3 is 103, and the operator is 100.
+    pub(crate) host: u64,
+    pub(crate) nodes: Vec<u64>,
+    /// From 1 to 64.
+    pub(crate) processors: u32,
+    /// The real folder that programs see as `/`.
+    pub(crate) root: PathBuf,
+}
+
+impl Machine {
+    pub(crate) fn new(start: &Start) -> Self {
+        Self { host: start.node, nodes: start.nodes.clone(), processors: 2, root: "/".into() }
+    }
+
+    pub(crate) fn name(&self) -> String {
+        match self.host {
+            ..OPERATOR => format!("n{}", self.host),
+            OPERATOR => "operator".to_owned(),
+            _ => format!("c{}", self.host - OPERATOR),
+        }
+    }
+
+    fn processor_mask(&self) -> u64 {
+        u64::MAX >> (64 - self.processors.clamp(1, 64))
+    }
+}
+
+pub(crate) fn uname(kernel: &mut Kernel, address: Address) -> Outcome {
+    let mut fields = [[0_u8; 65]; 6];
+    let texts = ["Linux", &kernel.machine.name(), RELEASE, "#1 SMP", "x86_64", "(none)"];
+    for (field, text) in fields.iter_mut().zip(texts) {
+        field[..text.len()].copy_from_slice(text.as_bytes());
+    }
+    kernel.memory.write(address, &fields)?;
+    Ok(0)
+}
+
+pub(crate) fn sysinfo(kernel: &mut Kernel, address: Address) -> Outcome {
+    let (uptime, free, threads) = (kernel.clock.uptime() / SECOND, MEMORY_SIZE / 4 * 3, kernel.threads.len());
+    // The zeros are the load, shared memory, buffers, swap and high memory. The last word is the unit of the sizes.
+    kernel
+        .memory
+        .write(address, &[uptime, 0, 0, 0, MEMORY_SIZE, free, 0, 0, 0, 0, threads as u64, 0, 0, 1])?;
+    Ok(0)
+}
+
+pub(crate) fn getrandom(kernel: &mut Kernel, buffer: Address, count: usize, flags: u32) -> Outcome {
+    if flags & !(libc::GRND_NONBLOCK | libc::GRND_RANDOM | libc::GRND_INSECURE) != 0 {
+        return Err(Errno::INVAL.into());
+    }
+    let mut bytes = vec![0; count.min((32 << 20) - 1)];
+    kernel.random.fill(&mut bytes);
+    kernel.memory.write_bytes(buffer, &bytes)?;
+    Ok(bytes.len() as u64)
+}
+
+/// One thread runs at a time, so each barrier holds already.
+pub(crate) fn membarrier(_: &mut Kernel, command: i32, flags: u32) -> Outcome {
+    const COMMANDS: i32 = 0x7f;
+    match command {
+        0 if flags == 0 => Ok(COMMANDS as u64),
+        _ if flags == 0 && command.count_ones() == 1 && command & COMMANDS != 0 => Ok(0),
+        _ => Err(Errno::INVAL.into()),
+    }
+}
+
+pub(crate) fn sched_yield(kernel: &mut Kernel) -> Outcome {
+    let duration = kernel.scheduler.yield_current();
+    kernel.clock.spend(duration);
+    Ok(0)
+}
+
+pub(crate) fn sched_getaffinity(kernel: &mut Kernel, pid: Pid, size: u32, mask: Address) -> Outcome {
+    if size == 0 || !size.is_multiple_of(8) {
+        return Err(Errno::INVAL.into());
+    }
+    kernel.find_process(pid)?;
+    kernel.memory.write(mask, &kernel.machine.processor_mask())?;
+    Ok(8)
+}
+
+/// A valid mask has no effect.
+pub(crate) fn sched_setaffinity(kernel: &mut Kernel, pid: Pid, size: u32, mask: Address) -> Outcome {
+    let mut bytes = [0; 8];
+    kernel.memory.read_into(mask, &mut bytes[..size.min(8) as usize])?;
+    kernel.find_process(pid)?;
+    if u64::from_le_bytes(bytes) & kernel.machine.processor_mask() == 0 {
+        Err(Errno::INVAL.into())
+    } else {
+        Ok(0)
+    }
+}
+
+pub(crate) fn sched_setscheduler(_: &mut Kernel, _: Pid, policy: i32) -> Outcome {
+    if is_real_time(policy & !libc::SCHED_RESET_ON_FORK)? { Err(Errno::PERM.into()) } else { Ok(0) }
+}
+
+pub(crate) fn sched_getparam(kernel: &mut Kernel, pid: Pid, parameters: Address) -> Outcome {
+    kernel.find_process(pid)?;
+    kernel.memory.write(parameters, &0_i32)?;
+    Ok(0)
+}
+
+pub(crate) fn sched_get_priority_min(_: &mut Kernel, policy: i32) -> Outcome {
+    Ok(is_real_time(policy)?.into())
+}
+
+pub(crate) fn sched_get_priority_max(_: &mut Kernel, policy: i32) -> Outcome {
+    Ok(if is_real_time(policy)? { 99 } else { 0 })
+}
+
+fn is_real_time(policy: i32) -> Result<bool, Errno> {
+    match policy {
+        libc::SCHED_FIFO | libc::SCHED_RR => Ok(true),
+        libc::SCHED_OTHER | libc::SCHED_BATCH | libc::SCHED_IDLE => Ok(false),
+        _ => Err(Errno::INVAL),
+    }
+}
+
+pub(crate) fn getcpu(kernel: &mut Kernel, processor: Address, node: Address) -> Outcome {
+    kernel.memory.write_optional(processor, &0_u32)?;
+    kernel.memory.write_optional(node, &0_u32)?;
+    Ok(0)
+}
+
+pub(crate) fn user(_: &mut Kernel) -> Outcome {
+    Ok(USER.into())
+}
+
+pub(crate) fn set_file_user(kernel: &mut Kernel, _: u32) -> Outcome {
+    user(kernel)
+}
+
+pub(crate) fn three_users(kernel: &mut Kernel, real: Address, effective: Address, saved: Address) -> Outcome {
+    for address in [real, effective, saved] {
+        kernel.memory.write(address, &USER)?;
+    }
+    Ok(0)
+}
+
+pub(crate) fn set_user(kernel: &mut Kernel, id: u32) -> Outcome {
+    set_three_users(kernel, id, id, id)
+}
+
+pub(crate) fn set_two_users(kernel: &mut Kernel, real: u32, effective: u32) -> Outcome {
+    set_three_users(kernel, real, effective, USER)
+}
+
+pub(crate) fn set_three_users(_: &mut Kernel, real: u32, effective: u32, saved: u32) -> Outcome {
+    let changes_nothing = [real, effective, saved].iter().all(|id| [USER, u32::MAX].contains(id));
+    if changes_nothing { Ok(0) } else { Err(Errno::PERM.into()) }
+}
+
+/// The user has no capabilities.
+pub(crate) fn capget(kernel: &mut Kernel, header: Address, capabilities: Address) -> Outcome {
+    const VERSIONS: [u32; 3] = [0x1998_0330, 0x2007_1026, 0x2008_0522];
+    let version = kernel.memory.read::<u32>(header)?;
+    if !VERSIONS.contains(&version) {
+        kernel.memory.write(header, &VERSIONS[2])?;
+        return if capabilities == 0 { Ok(0) } else { Err(Errno::INVAL.into()) };
+    }
+    if capabilities != 0 {
+        kernel.memory.write_bytes(capabilities, &[0; 24][..if version == VERSIONS[0] { 12 } else { 24 }])?;
+    }
+    Ok(0)
+}

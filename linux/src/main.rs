@@ -1,0 +1,3 @@
+//! The host as a program.
+
+seaworthy_linux::program!();

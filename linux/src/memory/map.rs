@@ -1,0 +1,180 @@
+//! What is mapped where in one address space. The kernel chooses all addresses from this, so Linux's choices do not matter.
+
+use super::Address;
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::os::fd::OwnedFd;
+use std::rc::Rc;
+
+/// A file that can be mapped or executed.
+#[derive(Debug)]
+pub(crate) struct MappedFile {
+    /// A file of the real machine, or one in its memory.
+    pub(crate) real: Rc<OwnedFd>,
+    /// As the program sees it, without symbolic links.
+    pub(crate) path: Vec<u8>,
+    /// Unique on the host.
+    pub(crate) inode: u64,
+    /// Whether [`take_written_pages`](super::Memory::take_written_pages) reports writes to its shared mappings.
+    pub(crate) watches_writes: bool,
+}
+
+/// Consecutive pages that are alike.
+#[derive(Clone, Debug)]
+pub(crate) struct Mapping {
+    pub(crate) end: Address,
+    /// As the program has asked for it.
+    pub(crate) protection: i32,
+    /// A shared mapping always has a file.
+    pub(crate) is_shared: bool,
+    pub(crate) file: Option<Rc<MappedFile>>,
+    /// The place of the first page in the file.
+    pub(crate) offset: u64,
+}
+
+impl Mapping {
+    pub(crate) fn zeros(end: Address, protection: i32) -> Self {
+        Self { end, protection, is_shared: false, file: None, offset: 0 }
+    }
+
+    pub(crate) fn is_watched(&self) -> bool {
+        self.is_shared && self.file.as_ref().is_some_and(|file| file.watches_writes)
+    }
+
+    /// The first write to a watched page must trap.
+    pub(crate) fn real_protection(&self) -> i32 {
+        if self.is_watched() && self.protection & libc::PROT_WRITE != 0 {
+            self.protection & !libc::PROT_WRITE | libc::PROT_READ
+        } else {
+            self.protection
+        }
+    }
+
+    /// The part after the first `length` bytes.
+    pub(super) fn after(&self, length: u64) -> Self {
+        Self { offset: if self.file.is_some() { self.offset + length } else { 0 }, ..self.clone() }
+    }
+
+    fn continues_in(&self, length: u64, next: &Self) -> bool {
+        let place = |mapping: &Self| (mapping.file.as_ref().map(|file| file.inode), mapping.offset);
+        (self.protection, self.is_shared) == (next.protection, next.is_shared)
+            && place(&self.after(length)) == place(next)
+    }
+}
+
+/// Mappings by their starts. They do not overlap, and neighbours that are alike are one.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Map(BTreeMap<Address, Mapping>);
+
+impl Map {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (Address, &Mapping)> {
+        self.0.iter().map(|(start, mapping)| (*start, mapping))
+    }
+
+    pub(crate) fn at(&self, address: Address) -> Option<(Address, &Mapping)> {
+        let (start, mapping) = self.0.range(..=address).next_back()?;
+        (address < mapping.end).then_some((*start, mapping))
+    }
+
+    /// The mappings that overlap `range`, whole.
+    pub(crate) fn within(
+        &self,
+        range: &Range<Address>,
+    ) -> impl Iterator<Item = (Address, &Mapping)> + use<'_> {
+        let first = self.at(range.start).map_or(range.start, |(start, _)| start);
+        self.0.range(first..range.end.max(first)).map(|(start, mapping)| (*start, mapping))
+    }
+
+    pub(crate) fn is_free(&self, range: &Range<Address>) -> bool {
+        self.within(range).next().is_none()
+    }
+
+    /// Whether all of `range` is mapped.
+    pub(crate) fn covers(&self, range: &Range<Address>) -> bool {
+        let end =
+            self.within(range).try_fold(range.start, |end, (start, next)| (start <= end).then_some(next.end));
+        end.is_some_and(|end| range.end <= end)
+    }
+
+    /// The first gap in `area` that has `length` bytes from a multiple of `alignment` on.
+    pub(crate) fn find_gap(&self, area: Range<Address>, length: u64, alignment: u64) -> Option<Address> {
+        let mut start = area.start.next_multiple_of(alignment);
+        for (next, mapping) in self.within(&area) {
+            if start + length <= next {
+                break;
+            }
+            start = start.max(mapping.end.next_multiple_of(alignment));
+        }
+        (start + length <= area.end).then_some(start)
+    }
+
+    /// Replaces what is there.
+    pub(crate) fn insert(&mut self, start: Address, mapping: Mapping) {
+        let end = mapping.end;
+        self.remove(&(start..end));
+        self.0.insert(start, mapping);
+        self.merge_at(start);
+        self.merge_at(end);
+    }
+
+    /// Returns the removed parts.
+    pub(crate) fn remove(&mut self, range: &Range<Address>) -> Vec<(Address, Mapping)> {
+        self.split_at(range.start);
+        self.split_at(range.end);
+        self.0.extract_if(range.clone(), |_, _| true).collect()
+    }
+
+    fn split_at(&mut self, address: Address) {
+        if let Some((start, mapping)) = self.0.range_mut(..address).next_back()
+            && address < mapping.end
+        {
+            let rest = mapping.after(address - start);
+            mapping.end = address;
+            self.0.insert(address, rest);
+        }
+    }
+
+    fn merge_at(&mut self, address: Address) {
+        let mut neighbours = self.0.range_mut(..=address).rev();
+        if let (Some((&next_start, next)), Some((start, mapping))) = (neighbours.next(), neighbours.next())
+            && (mapping.end, next_start) == (address, address)
+            && mapping.continues_in(address - start, next)
+        {
+            mapping.end = next.end;
+            self.0.remove(&address);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::random::Random;
+
+    #[test]
+    fn a_map_agrees_with_a_list_of_pages() {
+        let (mut random, mut map, mut pages) = (Random::new(1, "test"), Map::default(), [None; 48]);
+        for _ in 0..2_000 {
+            let start = random.below(40);
+            let range = start..start + 1 + random.below(8);
+            let listed = &mut pages[range.start as usize..range.end as usize];
+            assert_eq!(map.covers(&range), listed.iter().all(Option::is_some));
+            assert_eq!(map.is_free(&range), listed.iter().all(Option::is_none));
+            let protection = Some(random.below(3) as i32).filter(|protection| *protection != 0);
+            listed.fill(protection);
+            match protection {
+                Some(protection) => map.insert(start, Mapping::zeros(range.end, protection)),
+                None => drop(map.remove(&range)),
+            }
+            let found =
+                Vec::from_iter((0..48).map(|page| map.at(page).map(|(_, mapping)| mapping.protection)));
+            assert_eq!(found, pages);
+            assert_eq!(
+                map.iter().count(),
+                pages.chunk_by(|a, b| a == b).filter(|run| run[0].is_some()).count()
+            );
+            let gap = (4..=45).step_by(2).find(|page| pages[*page..page + 3] == [None; 3]);
+            assert_eq!(map.find_gap(3..48, 3, 2), gap.map(|page| page as u64));
+        }
+    }
+}

@@ -1,0 +1,207 @@
+//! The calls that change an address space.
+
+use super::map::Mapping;
+use super::spaces::{HEAP_START, refused};
+use super::{Address, Memory, PAGE};
+use crate::io;
+use crate::kernel::Kernel;
+use crate::outcome::{Errno, Outcome, Result, unsupported};
+use crate::real::pages::{self, MAPPABLE};
+use libc::{PROT_EXEC, PROT_READ, PROT_WRITE};
+use std::ops::Range;
+
+const PROTECTIONS: i32 = PROT_READ | PROT_WRITE | PROT_EXEC;
+/// The end of Linux's address space.
+const LINUX_END: Address = 1 << 47;
+
+/// Rounds up to whole pages.
+fn whole(length: u64) -> Result<u64> {
+    if length < LINUX_END { Ok(length.next_multiple_of(PAGE)) } else { Err(Errno::NOMEM.into()) }
+}
+
+pub(super) fn pages_from(address: Address, length: u64) -> Result<Range<Address>> {
+    if !address.is_multiple_of(PAGE) {
+        return Err(Errno::INVAL.into());
+    }
+    Ok(address..address.checked_add(whole(length)?).ok_or(Errno::NOMEM)?)
+}
+
+pub(crate) fn brk(kernel: &mut Kernel, address: Address) -> Outcome {
+    let memory = &mut kernel.memory;
+    let current = memory.space().heap_end;
+    if !(HEAP_START..HEAP_START + (1 << 40)).contains(&address) {
+        return Ok(current);
+    }
+    let (old, new) = (whole(current)?, whole(address)?);
+    if new <= old {
+        memory.unmap(new..old)?;
+    } else if memory.space().map.is_free(&(old..new)) {
+        memory.map(old, Mapping::zeros(new, PROT_READ | PROT_WRITE))?;
+    } else {
+        return Ok(current);
+    }
+    memory.space_mut().heap_end = address;
+    Ok(address)
+}
+
+pub(crate) fn mmap(
+    kernel: &mut Kernel,
+    address: Address,
+    length: u64,
+    protection: i32,
+    flags: i32,
+    fd: i32,
+    offset: u64,
+) -> Outcome {
+    let is_shared = match flags & libc::MAP_TYPE {
+        libc::MAP_PRIVATE => false,
+        libc::MAP_SHARED_VALIDATE if flags & libc::MAP_SYNC != 0 => return Err(Errno::OPNOTSUPP.into()),
+        libc::MAP_SHARED | libc::MAP_SHARED_VALIDATE => true,
+        _ => return Err(Errno::INVAL.into()),
+    };
+    if !offset.is_multiple_of(PAGE) {
+        return Err(Errno::INVAL.into());
+    }
+    let mut file = match flags & libc::MAP_ANONYMOUS {
+        0 => io::file_to_map(kernel, fd, is_shared && protection & PROT_WRITE != 0)?,
+        _ => None,
+    };
+    if length == 0 {
+        return Err(Errno::INVAL.into());
+    } else if flags & libc::MAP_HUGETLB != 0 {
+        return Err(Errno::NOMEM.into());
+    } else if file.is_some() && offset.checked_add(length).is_none_or(|end| (i64::MAX as u64) < end) {
+        return Err(Errno::OVERFLOW.into());
+    }
+    let length = whole(length)?;
+    let start = place(&mut kernel.memory, address, length, flags)?;
+    let offset = if file.is_some() { offset } else { 0 };
+    if is_shared && file.is_none() {
+        file = Some(kernel.memory.new_anonymous_file("/dev/zero (deleted)", length)?);
+    }
+    kernel.map(
+        start,
+        Mapping { end: start + length, protection: protection & PROTECTIONS, is_shared, file, offset },
+    )?;
+    Ok(start)
+}
+
+/// The address for a new mapping.
+pub(super) fn place(memory: &mut Memory, hint: Address, length: u64, flags: i32) -> Result<Address> {
+    if flags & (libc::MAP_FIXED | libc::MAP_FIXED_NOREPLACE) != 0 {
+        let range = pages_from(hint, length)?;
+        if flags & libc::MAP_FIXED_NOREPLACE != 0 && !memory.space().map.is_free(&range) {
+            return Err(Errno::EXIST.into());
+        } else if flags & libc::MAP_FIXED_NOREPLACE == 0 && (MAPPABLE.end + 1..LINUX_END).contains(&range.end)
+        {
+            return Err(unsupported(format!("a fixed mapping at {hint:#x}, where the host itself is")));
+        }
+        return Ok(hint);
+    }
+    let hint = hint - hint % PAGE;
+    let wanted = hint..hint.saturating_add(length);
+    if MAPPABLE.start <= hint && wanted.end <= MAPPABLE.end && memory.space().map.is_free(&wanted) {
+        Ok(hint)
+    } else if flags & libc::MAP_32BIT != 0 {
+        Ok(memory.space().map.find_gap(1 << 30..1 << 31, length, PAGE).ok_or(Errno::NOMEM)?)
+    } else {
+        memory.find_gap(length, PAGE)
+    }
+}
+
+pub(crate) fn munmap(kernel: &mut Kernel, address: Address, length: u64) -> Outcome {
+    match pages_from(address, length) {
+        Ok(range) if !range.is_empty() && range.end < LINUX_END => kernel.memory.unmap(range).map(|()| 0),
+        _ => Err(Errno::INVAL.into()),
+    }
+}
+
+pub(crate) fn mprotect(kernel: &mut Kernel, address: Address, length: u64, protection: i32) -> Outcome {
+    let range = pages_from(address, length)?;
+    if protection & !(PROTECTIONS | libc::PROT_GROWSDOWN) != 0 {
+        return Err(Errno::INVAL.into());
+    }
+    if !range.is_empty() {
+        kernel.memory.protect(range, protection & PROTECTIONS)?;
+    }
+    Ok(0)
+}
+
+pub(crate) fn mremap(
+    kernel: &mut Kernel,
+    address: Address,
+    length: u64,
+    new_length: u64,
+    flags: i32,
+    new_address: Address,
+) -> Outcome {
+    let (may_move, is_fixed) = (flags & libc::MREMAP_MAYMOVE != 0, flags & libc::MREMAP_FIXED != 0);
+    if flags & !(libc::MREMAP_MAYMOVE | libc::MREMAP_FIXED) != 0 || is_fixed && !may_move || new_length == 0 {
+        return Err(Errno::INVAL.into());
+    }
+    let memory = &mut kernel.memory;
+    let (old, new_length) = (pages_from(address, length)?, whole(new_length)?);
+    let (start, mapping) = memory.mapping_at(address).ok_or(Errno::FAULT)?;
+    let (mapping, in_place) = (mapping.after(address - start), address..address + new_length);
+    if old.is_empty() {
+        return Err(if mapping.is_shared {
+            unsupported("a second view of a mapping")
+        } else {
+            Errno::INVAL.into()
+        });
+    } else if !is_fixed && in_place.end <= old.end {
+        return memory.unmap(in_place.end..old.end).map(|()| address);
+    } else if mapping.end < old.end {
+        return Err(Errno::FAULT.into());
+    }
+    let new = if is_fixed {
+        pages_from(new_address, new_length)?
+    } else if in_place.end <= MAPPABLE.end && memory.space().map.is_free(&(old.end..in_place.end)) {
+        in_place
+    } else if may_move {
+        memory.find_gap(new_length, PAGE).map(|start| start..start + new_length)?
+    } else {
+        return Err(Errno::NOMEM.into());
+    };
+    if is_fixed && new.start < old.end && old.start < new.end {
+        return Err(Errno::INVAL.into());
+    }
+    // Linux moves only what is one mapping to it, and the written pages of a watched file are not.
+    pages::protect(&old, mapping.real_protection()).map_err(refused)?;
+    pages::remap(&old, &new).map_err(refused)?;
+    memory.space_mut().map.remove(&old);
+    memory.space_mut().map.insert(new.start, Mapping { end: new.end, ..mapping });
+    Ok(new.start)
+}
+
+pub(crate) fn madvise(kernel: &mut Kernel, address: Address, length: u64, advice: i32) -> Outcome {
+    let range = pages_from(address, length).map_err(|_| Errno::INVAL)?;
+    let map = &kernel.memory.space().map;
+    let real_advice = match advice {
+        // When Linux would free the pages depends on the real machine.
+        libc::MADV_DONTNEED | libc::MADV_FREE => Some(libc::MADV_DONTNEED),
+        libc::MADV_REMOVE if map.within(&range).any(|(_, mapping)| mapping.is_watched()) => {
+            return Err(Errno::OPNOTSUPP.into());
+        }
+        libc::MADV_REMOVE | libc::MADV_WIPEONFORK | libc::MADV_KEEPONFORK => Some(advice),
+        libc::MADV_NORMAL..=libc::MADV_WILLNEED | libc::MADV_DONTFORK..=libc::MADV_PAGEOUT => None,
+        _ => return Err(Errno::INVAL.into()),
+    };
+    if !range.is_empty() && !map.covers(&range) {
+        return Err(Errno::NOMEM.into());
+    }
+    if let Some(advice) = real_advice.filter(|_| !range.is_empty()) {
+        pages::advise(&range, advice).map_err(refused)?;
+    }
+    Ok(0)
+}
+
+/// All pages are in memory.
+pub(crate) fn mincore(kernel: &mut Kernel, address: Address, length: u64, vector: Address) -> Outcome {
+    let range = pages_from(address, length)?;
+    if !kernel.memory.space().map.covers(&range) {
+        return Err(Errno::NOMEM.into());
+    }
+    kernel.memory.write_bytes(vector, &vec![1; ((range.end - range.start) / PAGE) as usize])?;
+    Ok(0)
+}

@@ -1,0 +1,162 @@
+//! The memory of programs: reading and writing it for a system call, and the address spaces that hold it.
+
+mod map;
+mod spaces;
+mod watching;
+pub(crate) mod mapping_calls;
+pub(crate) mod segments;
+
+pub(crate) use map::{MappedFile, Mapping};
+pub(crate) use spaces::SpaceId;
+
+use crate::outcome::{Errno, Result};
+use crate::random::Fingerprint;
+use crate::real::pages;
+use bytemuck::Pod;
+use segments::Segments;
+use spaces::Space;
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+/// A place in a program's memory.
+pub(crate) type Address = u64;
+
+pub(crate) const PAGE: u64 = 4096;
+
+/// The same in all processes that share the word.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum WordId {
+    Private(SpaceId, Address),
+    Shared { inode: u64, offset: u64 },
+}
+
+/// All address spaces of a host. Reads and writes go to the current one, and fail with `EFAULT` as on Linux.
+pub(crate) struct Memory {
+    /// All bytes that calls read or write go into it.
+    pub(crate) fingerprint: Fingerprint,
+    spaces: BTreeMap<SpaceId, Space>,
+    /// The space of the real process that has the turn.
+    current: SpaceId,
+    last_space: SpaceId,
+    /// New spaces whose real processes do not exist yet.
+    unforked: Vec<SpaceId>,
+    /// The pages of watched files that were written, by inode and offset.
+    written: BTreeMap<(u64, u64), Rc<MappedFile>>,
+    /// How often `written` was taken.
+    generation: u64,
+    segments: Segments,
+    anonymous_files: u64,
+}
+
+impl Memory {
+    pub(crate) fn read<T: Pod>(&mut self, address: Address) -> Result<T> {
+        let mut value = T::zeroed();
+        self.read_into(address, bytemuck::bytes_of_mut(&mut value))?;
+        Ok(value)
+    }
+
+    /// `None` for the address 0.
+    pub(crate) fn read_optional<T: Pod>(&mut self, address: Address) -> Result<Option<T>> {
+        (address != 0).then(|| self.read(address)).transpose()
+    }
+
+    pub(crate) fn read_array<T: Pod>(&mut self, address: Address, count: usize) -> Result<Vec<T>> {
+        // A wild count must not exhaust the kernel's heap.
+        let length = (count as u64).saturating_mul(size_of::<T>() as u64);
+        if 1 << 20 < length && !self.space().map.covers(&(address..address.saturating_add(length))) {
+            return Err(Errno::FAULT.into());
+        }
+        let mut items = vec![T::zeroed(); count];
+        self.read_into(address, bytemuck::cast_slice_mut(&mut items))?;
+        Ok(items)
+    }
+
+    pub(crate) fn read_bytes(&mut self, address: Address, length: usize) -> Result<Vec<u8>> {
+        self.read_array(address, length)
+    }
+
+    pub(crate) fn read_into(&mut self, address: Address, bytes: &mut [u8]) -> Result<()> {
+        self.peek_into(address, bytes)?;
+        self.fingerprint.add_bytes(bytes);
+        Ok(())
+    }
+
+    /// The bytes before a zero. With `limit` or more of them, it fails with `ENAMETOOLONG`.
+    pub(crate) fn read_string(&mut self, address: Address, limit: usize) -> Result<Vec<u8>> {
+        let string = self.peek_string(address, limit)?;
+        self.fingerprint.add_bytes(&string);
+        Ok(string)
+    }
+
+    pub(crate) fn read_path(&mut self, address: Address) -> Result<Vec<u8>> {
+        self.read_string(address, libc::PATH_MAX as usize)
+    }
+
+    /// Reads without a trace in the fingerprint.
+    pub(crate) fn peek_into(&self, address: Address, bytes: &mut [u8]) -> Result<()> {
+        if pages::read(address, bytes) == bytes.len() { Ok(()) } else { Err(Errno::FAULT.into()) }
+    }
+
+    pub(crate) fn peek<T: Pod>(&self, address: Address) -> Result<T> {
+        let mut value = T::zeroed();
+        self.peek_into(address, bytemuck::bytes_of_mut(&mut value))?;
+        Ok(value)
+    }
+
+    pub(crate) fn peek_string(&self, address: Address, limit: usize) -> Result<Vec<u8>> {
+        let mut string = Vec::new();
+        while string.len() < limit {
+            let (start, mut piece) = (address.saturating_add(string.len() as u64), [0; 256]);
+            // No piece crosses the end of a page, because the next one may be unmapped.
+            let piece = &mut piece[start as usize % 256..];
+            self.peek_into(start, piece)?;
+            let end = memchr::memchr(0, piece);
+            string.extend_from_slice(&piece[..end.unwrap_or(piece.len())]);
+            if end.is_some() && string.len() < limit {
+                return Ok(string);
+            }
+        }
+        Err(Errno::NAMETOOLONG.into())
+    }
+
+    pub(crate) fn write<T: Pod>(&mut self, address: Address, value: &T) -> Result<()> {
+        self.write_bytes(address, bytemuck::bytes_of(value))
+    }
+
+    /// Does nothing for the address 0.
+    pub(crate) fn write_optional<T: Pod>(&mut self, address: Address, value: &T) -> Result<()> {
+        if address == 0 { Ok(()) } else { self.write(address, value) }
+    }
+
+    pub(crate) fn write_bytes(&mut self, address: Address, bytes: &[u8]) -> Result<()> {
+        self.fingerprint.add_bytes(bytes);
+        self.poke(address, bytes)
+    }
+
+    /// Writes without a trace in the fingerprint.
+    pub(crate) fn poke(&mut self, address: Address, bytes: &[u8]) -> Result<()> {
+        let mut done = pages::write(address, bytes);
+        while done < bytes.len() {
+            let next = address + done as u64;
+            if !self.allow_watched_write(next) {
+                return Err(Errno::FAULT.into());
+            }
+            done += pages::write(next, &bytes[done..]);
+        }
+        Ok(())
+    }
+
+    /// Identifies the word of a futex.
+    pub(crate) fn word_id(&self, address: Address, is_private: bool) -> Result<WordId> {
+        if !address.is_multiple_of(4) {
+            return Err(Errno::INVAL.into());
+        }
+        if !is_private
+            && let (start, Mapping { is_shared: true, file: Some(file), offset, .. }) =
+                self.mapping_at(address).ok_or(Errno::FAULT)?
+        {
+            return Ok(WordId::Shared { inode: file.inode, offset: offset + address - start });
+        }
+        Ok(WordId::Private(self.current, address))
+    }
+}

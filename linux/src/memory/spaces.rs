@@ -1,0 +1,258 @@
+//! Address spaces. Each is held by one real process, which is used again when its programs have ended.
+
+use super::map::{Map, MappedFile, Mapping};
+use super::{Address, Memory, PAGE};
+use crate::outcome::{Errno, Result, Stop, unsupported};
+use crate::random::Fingerprint;
+use crate::real::pages::{self, MAPPABLE};
+use crate::real::turns::{Handover, Turn};
+use std::collections::BTreeMap;
+use std::fmt::Write;
+use std::ops::Range;
+use std::os::fd::AsFd;
+use std::rc::Rc;
+
+/// Where `brk` begins.
+pub(super) const HEAP_START: Address = 0x3000_0000_0000;
+/// Where mappings go whose addresses the program leaves open.
+const MAPPING_AREA: Range<Address> = 0x4000_0000_0000..0x5000_0000_0000;
+/// The end of the first thread's stack.
+const STACK_TOP: Address = 0x5100_0000_0000;
+/// How many unused real processes stay for later programs.
+const MOST_UNUSED: usize = 3;
+/// That of the real process which the simulator has started. It never ends.
+const FIRST: SpaceId = SpaceId(0);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct SpaceId(u64);
+
+#[derive(Clone, Debug)]
+pub(super) struct Space {
+    turn: Turn,
+    /// The processes that run in it. After `vfork` there are two.
+    users: u32,
+    pub(super) map: Map,
+    /// The search for a gap begins here, so that an address is seldom used twice.
+    cursor: Address,
+    pub(super) heap_end: Address,
+    /// The watched pages that are writable, because their first write is recorded.
+    pub(super) unprotected: Vec<Address>,
+    /// The value of [`Memory::generation`] at which they were written.
+    pub(super) generation: u64,
+}
+
+impl Space {
+    fn empty(turn: Turn, users: u32) -> Self {
+        let (map, cursor) = (Map::default(), MAPPING_AREA.start);
+        Self { turn, users, map, cursor, heap_end: HEAP_START, unprotected: Vec::new(), generation: 0 }
+    }
+}
+
+impl Memory {
+    pub(crate) fn new() -> Self {
+        Self {
+            fingerprint: Fingerprint::default(),
+            spaces: BTreeMap::from([(FIRST, Space::empty(Turn::new(), 0))]),
+            current: FIRST,
+            last_space: FIRST,
+            unforked: Vec::new(),
+            written: BTreeMap::new(),
+            generation: 0,
+            segments: Default::default(),
+            anonymous_files: 0,
+        }
+    }
+
+    pub(super) fn space(&self) -> &Space {
+        &self.spaces[&self.current]
+    }
+
+    pub(super) fn space_mut(&mut self) -> &mut Space {
+        self.spaces.get_mut(&self.current).expect("the running process has a space")
+    }
+
+    /// A space for a new program, which must [`clear`](Self::clear) it first.
+    pub(crate) fn new_space(&mut self) -> SpaceId {
+        match self.spaces.iter_mut().find(|(_, space)| space.users == 0) {
+            Some((id, space)) => {
+                space.users = 1;
+                *id
+            }
+            None => self.add_space(Space::empty(Turn::new(), 1)),
+        }
+    }
+
+    /// A copy of the current space, as it is when the current call returns.
+    pub(crate) fn copy_space(&mut self) -> SpaceId {
+        self.add_space(Space { turn: Turn::new(), users: 1, ..self.space().clone() })
+    }
+
+    fn add_space(&mut self, space: Space) -> SpaceId {
+        self.last_space.0 += 1;
+        self.spaces.insert(self.last_space, space);
+        self.unforked.push(self.last_space);
+        self.last_space
+    }
+
+    /// Gives the current space a further user.
+    pub(crate) fn share_space(&mut self) -> SpaceId {
+        self.space_mut().users += 1;
+        self.current
+    }
+
+    /// Takes a user from the current space.
+    pub(crate) fn leave_space(&mut self) {
+        self.space_mut().users -= 1;
+        if self.space().users == 0 {
+            self.clear();
+        }
+    }
+
+    /// Unmaps all of the current space.
+    pub(crate) fn clear(&mut self) {
+        pages::unmap(&MAPPABLE).expect("unmapping everything splits no mapping");
+        let space = self.space_mut();
+        *space = Space::empty(space.turn, space.users);
+    }
+
+    pub(crate) fn take_fork(&mut self) -> Option<Handover> {
+        self.unforked.pop().map(|id| Handover::Fork(self.spaces[&id].turn))
+    }
+
+    /// Makes a space the current one. `None` if it is already.
+    pub(crate) fn pass_to(&mut self, id: SpaceId) -> Option<Handover> {
+        if id == self.current {
+            return None;
+        }
+        let (own, next) = (self.space().turn, self.spaces[&id].turn);
+        let is_spare = self.space().users == 0
+            && self.current != FIRST
+            && MOST_UNUSED < self.spaces.values().filter(|space| space.users == 0).count();
+        let previous = std::mem::replace(&mut self.current, id);
+        if is_spare {
+            self.spaces.remove(&previous);
+            return Some(Handover::Leave { next });
+        }
+        Some(Handover::Pass { own, next })
+    }
+
+    pub(crate) fn mapping_at(&self, address: Address) -> Option<(Address, &Mapping)> {
+        self.space().map.at(address)
+    }
+
+    pub(crate) fn mappings(&self) -> impl Iterator<Item = (Address, &Mapping)> {
+        self.space().map.iter()
+    }
+
+    /// Chooses where to map `length` bytes.
+    pub(crate) fn find_gap(&mut self, length: u64, alignment: u64) -> Result<Address> {
+        let space = self.space_mut();
+        let from = |start| space.map.find_gap(start..MAPPING_AREA.end, length, alignment);
+        let start = from(space.cursor).or_else(|| from(MAPPING_AREA.start)).ok_or(Errno::NOMEM)?;
+        space.cursor = start + length;
+        Ok(start)
+    }
+
+    /// Replaces what is there.
+    pub(crate) fn map(&mut self, start: Address, mapping: Mapping) -> Result<()> {
+        if start < MAPPABLE.start || MAPPABLE.end < mapping.end {
+            return Err(if start < MAPPABLE.start { Errno::PERM } else { Errno::NOMEM }.into());
+        }
+        let file = mapping.file.as_ref().map(|file| (file.real.as_fd(), mapping.offset));
+        pages::map(&(start..mapping.end), mapping.real_protection(), mapping.is_shared, file)
+            .map_err(refused)?;
+        self.space_mut().map.insert(start, mapping);
+        Ok(())
+    }
+
+    pub(super) fn unmap(&mut self, range: Range<Address>) -> Result<()> {
+        let range = range.start.max(MAPPABLE.start)..range.end.min(MAPPABLE.end);
+        if !range.is_empty() {
+            pages::unmap(&range).map_err(refused)?;
+            self.space_mut().map.remove(&range);
+        }
+        Ok(())
+    }
+
+    pub(crate) fn protect(&mut self, range: Range<Address>, protection: i32) -> Result<()> {
+        let map = &mut self.space_mut().map;
+        if !map.covers(&range) {
+            return Err(Errno::NOMEM.into());
+        }
+        let mut result = Ok(());
+        for (start, old) in map.remove(&range) {
+            let new = Mapping { protection, ..old.clone() };
+            result = result.and_then(|()| pages::protect(&(start..new.end), new.real_protection()));
+            map.insert(start, if result.is_ok() { new } else { old });
+        }
+        result.map_err(refused)
+    }
+
+    /// Maps the stack of a new program, and returns its end.
+    pub(crate) fn map_stack(&mut self, size: u64, protection: i32) -> Result<Address> {
+        self.map(STACK_TOP - size.next_multiple_of(PAGE), Mapping::zeros(STACK_TOP, protection))?;
+        Ok(STACK_TOP)
+    }
+
+    /// Zeros that processes can share.
+    pub(super) fn new_anonymous_file(&mut self, path: &str, size: u64) -> Result<Rc<MappedFile>> {
+        let create = rustix::fs::memfd_create("shared", rustix::fs::MemfdFlags::empty());
+        let real = create.map_err(|error| unsupported(format!("real shared memory ({error})")))?;
+        rustix::fs::ftruncate(&real, size).map_err(refused)?;
+        self.anonymous_files += 1;
+        // Far above the numbers of named files.
+        let inode = (1 << 62) + self.anonymous_files;
+        Ok(Rc::new(MappedFile { real: Rc::new(real), path: path.into(), inode, watches_writes: false }))
+    }
+
+    /// The files that are mapped as shared in a range, each with the offset and the length of that part.
+    pub(crate) fn files_in(&self, address: Address, length: u64) -> Result<Vec<(Rc<MappedFile>, u64, u64)>> {
+        let range = super::mapping_calls::pages_from(address, length)?;
+        if !self.space().map.covers(&range) {
+            return Err(Errno::NOMEM.into());
+        }
+        let parts = self.space().map.within(&range).filter_map(|(start, mapping)| {
+            let part = start.max(range.start)..mapping.end.min(range.end);
+            let file = mapping.file.clone().filter(|_| mapping.is_shared)?;
+            Some((file, mapping.offset + part.start - start, part.end - part.start))
+        });
+        Ok(parts.collect())
+    }
+
+    /// The file `maps` of `/proc`.
+    pub(crate) fn maps_text(&self, id: SpaceId) -> String {
+        let mut text = String::new();
+        for (start, mapping) in self.spaces.get(&id).iter().flat_map(|space| space.map.iter()) {
+            let Mapping { end, protection, offset, .. } = *mapping;
+            let letters = [(libc::PROT_READ, 'r'), (libc::PROT_WRITE, 'w'), (libc::PROT_EXEC, 'x')];
+            let access = String::from_iter(
+                letters.map(|(bit, letter)| if protection & bit == 0 { '-' } else { letter }),
+            );
+            let sharing = if mapping.is_shared { 's' } else { 'p' };
+            let (inode, name) = match &mapping.file {
+                Some(file) => (file.inode, String::from_utf8_lossy(&file.path)),
+                None if start == HEAP_START => (0, "[heap]".into()),
+                None if end == STACK_TOP => (0, "[stack]".into()),
+                None => (0, "".into()),
+            };
+            let _ =
+                writeln!(text, "{start:08x}-{end:08x} {access}{sharing} {offset:08x} 00:00 {inode} {name}");
+        }
+        text
+    }
+
+    pub(crate) fn mapped_size(&self, id: SpaceId) -> u64 {
+        let mappings = self.spaces.get(&id).into_iter().flat_map(|space| space.map.iter());
+        mappings.map(|(start, mapping)| mapping.end - start).sum()
+    }
+}
+
+/// An error of the real machine. A lack of its resources is not the program's fault, and would not repeat.
+pub(super) fn refused(error: Errno) -> Stop {
+    match error {
+        Errno::NOMEM | Errno::AGAIN | Errno::NFILE | Errno::PERM => {
+            unsupported(format!("a mapping that the real machine refuses ({error})"))
+        }
+        _ => error.into(),
+    }
+}

@@ -1,0 +1,64 @@
+//! Finds the pages that programs write through a shared mapping of a file. Each is read-only until its first write.
+
+use super::map::MappedFile;
+use super::{Address, Memory, PAGE};
+use crate::real::pages;
+use std::rc::Rc;
+
+impl Memory {
+    /// The files and offsets of the pages that were written since the last call.
+    pub(crate) fn take_written_pages(&mut self) -> Vec<(Rc<MappedFile>, u64)> {
+        if self.written.is_empty() {
+            return Vec::new();
+        }
+        self.generation += 1;
+        self.begin_turn();
+        std::mem::take(&mut self.written).into_iter().map(|((_, offset), file)| (file, offset)).collect()
+    }
+
+    /// Protects the pages whose writes were taken. A real process can do that only for itself.
+    pub(crate) fn begin_turn(&mut self) {
+        let generation = self.generation;
+        let space = self.space_mut();
+        if std::mem::replace(&mut space.generation, generation) == generation {
+            return;
+        }
+        space.unprotected.sort_unstable();
+        for run in space.unprotected.chunk_by(|page, next| page + PAGE == *next) {
+            let range = run[0]..run[run.len() - 1] + PAGE;
+            for (start, mapping) in space.map.within(&range) {
+                let part = start.max(range.start)..mapping.end.min(range.end);
+                pages::protect(&part, mapping.real_protection()).expect("it only joins mappings");
+            }
+        }
+        space.unprotected.clear();
+    }
+
+    /// Handles a write that has failed. Returns whether it may be tried again.
+    pub(crate) fn allow_watched_write(&mut self, address: Address) -> bool {
+        let page = address - address % PAGE;
+        let Some((start, mapping)) = self.mapping_at(page) else { return false };
+        let Some(file) = mapping.file.clone().filter(|_| mapping.real_protection() != mapping.protection)
+        else {
+            return false;
+        };
+        // A page beyond the end of the file cannot be read either.
+        if self.peek::<u8>(page).is_err() {
+            return false;
+        }
+        let (offset, protection) = (mapping.offset + page - start, mapping.protection);
+        if pages::protect(&(page..page + PAGE), protection).is_err() {
+            // Linux limits the number of mappings. Protecting the other pages again joins theirs.
+            self.generation += 1;
+            self.begin_turn();
+            pages::protect(&(page..page + PAGE), protection)
+                .expect("the real machine allows two further mappings");
+        }
+        self.written.insert((file.inode, offset), file);
+        let generation = self.generation;
+        let space = self.space_mut();
+        space.generation = generation;
+        space.unprotected.push(page);
+        true
+    }
+}

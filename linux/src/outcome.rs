@@ -1,0 +1,95 @@
+//! How an attempt at a system call ends.
+//!
+//! The kernel has no stack for a waiting thread. A call that must wait returns a [`Wait`], and runs again from its start
+//! when the wait is over. So a waiting thread holds nothing, and can be killed or copied at any time.
+
+use crate::scheduler::Channel;
+pub(crate) use rustix::io::Errno;
+
+/// The value for the program, or why there is none.
+pub(crate) type Outcome = Result<u64>;
+
+pub(crate) type Result<T> = std::result::Result<T, Stop>;
+
+/// Why a call has no value.
+#[derive(Debug)]
+pub(crate) enum Stop {
+    /// The program gets this error.
+    Error(Errno),
+    Wait(Wait),
+    /// The host lacks what the text names. The run ends undecided.
+    Unsupported(String),
+}
+
+pub(crate) fn unsupported(what: impl Into<String>) -> Stop {
+    Stop::Unsupported(what.into())
+}
+
+/// When a call runs again. It may also do so for no reason.
+#[derive(Debug, Default)]
+pub(crate) struct Wait {
+    pub(crate) channels: Vec<Channel>,
+    pub(crate) deadline: Option<u64>,
+    pub(crate) on_signal: OnSignal,
+}
+
+/// What the handler of a signal does to a waiting call.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum OnSignal {
+    /// The call begins anew after a handler with `SA_RESTART`, and otherwise fails with `EINTR`.
+    #[default]
+    Restart,
+    /// The call fails with `EINTR`.
+    Fail,
+    /// The handler runs after the call.
+    Finish,
+}
+
+impl Wait {
+    pub(crate) fn forever() -> Self {
+        Self::default()
+    }
+
+    pub(crate) fn on(channel: Channel) -> Self {
+        Self::on_any(vec![channel])
+    }
+
+    pub(crate) fn on_any(channels: Vec<Channel>) -> Self {
+        Self { channels, ..Self::default() }
+    }
+
+    /// Also runs the call again at this time of [`Clock::now`](crate::clock::Clock::now).
+    pub(crate) fn until(self, deadline: impl Into<Option<u64>>) -> Self {
+        Self { deadline: deadline.into(), ..self }
+    }
+
+    pub(crate) fn never_restarted(self) -> Self {
+        Self { on_signal: OnSignal::Fail, ..self }
+    }
+
+    pub(crate) fn uninterruptible(self) -> Self {
+        Self { on_signal: OnSignal::Finish, ..self }
+    }
+}
+
+impl From<Errno> for Stop {
+    fn from(error: Errno) -> Self {
+        Self::Error(error)
+    }
+}
+
+impl From<Wait> for Stop {
+    fn from(wait: Wait) -> Self {
+        Self::Wait(wait)
+    }
+}
+
+/// A system call that has not returned yet.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Attempt {
+    /// The time of the first attempt, from which a timeout counts.
+    pub(crate) began: u64,
+    pub(crate) is_first: bool,
+    /// What the call wants to remember between its attempts. It is 0 at first.
+    pub(crate) progress: u64,
+}

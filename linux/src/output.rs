@@ -1,0 +1,171 @@
+//! The output of a step, while it is collected.
+
+use crate::protocol::{Call, HostStart};
+use serde::Serialize;
+use serde_json::{Value, json};
+use std::collections::{BTreeMap, VecDeque};
+
+/// How many printed lines explain an exit.
+const LAST_LINES: usize = 30;
+/// A longer line is cut into several.
+const LONGEST_LINE: usize = 16 << 10;
+/// What a line counts at least against the limit of the log.
+const LEAST_LINE_COST: usize = 100;
+
+/// Why a host stops.
+#[derive(Debug)]
+pub(crate) enum Ending {
+    /// Its program has ended by its own choice.
+    Exit { code: i32, text: String },
+    /// Its program has crashed. The first line is the message, and the others are the stack.
+    Error(String),
+    /// The run is undecided.
+    Unsupported(String),
+}
+
+#[derive(Debug)]
+pub(crate) struct Output {
+    /// The items of each field that is a list, as JSON with a comma before each.
+    lists: BTreeMap<&'static str, Vec<u8>>,
+    fields: BTreeMap<String, Value>,
+    ending: Option<Ending>,
+    keeps_log: bool,
+    max_log: u64,
+    printed: u64,
+    open_line: Vec<u8>,
+    last_lines: VecDeque<String>,
+    /// The bytes in `lists`.
+    size: usize,
+}
+
+impl Output {
+    pub(crate) fn new(host: &HostStart) -> Self {
+        Self {
+            lists: BTreeMap::new(),
+            fields: BTreeMap::new(),
+            ending: None,
+            keeps_log: host.keeps_log,
+            max_log: host.max_log,
+            printed: 0,
+            open_line: Vec::new(),
+            last_lines: VecDeque::new(),
+            size: 0,
+        }
+    }
+
+    pub(crate) fn call(&mut self, call: &Call<'_>) {
+        self.push("calls", call);
+    }
+
+    pub(crate) fn reply(&mut self, reply: Value) {
+        self.push("replies", &reply);
+    }
+
+    /// Adds an item to a field that is a list.
+    pub(crate) fn push(&mut self, field: &'static str, item: &impl Serialize) {
+        let list = self.lists.entry(field).or_default();
+        let before = list.len();
+        list.push(b',');
+        serde_json::to_writer(&mut *list, item).expect("the protocol's types are JSON");
+        self.size += list.len() - before;
+    }
+
+    /// Sets a field of this output only.
+    pub(crate) fn set(&mut self, field: &str, value: Value) {
+        self.fields.insert(field.to_owned(), value);
+    }
+
+    /// Makes this output the last one. The first reason counts.
+    pub(crate) fn end(&mut self, ending: Ending) {
+        self.ending.get_or_insert(ending);
+    }
+
+    pub(crate) fn has_ended(&self) -> bool {
+        self.ending.is_some()
+    }
+
+    pub(crate) fn size(&self) -> usize {
+        self.size
+    }
+
+    /// Adds to the programs' log.
+    pub(crate) fn print(&mut self, bytes: &[u8]) {
+        for piece in bytes.split_inclusive(|byte| *byte == b'\n').flat_map(|line| line.chunks(LONGEST_LINE)) {
+            self.open_line.extend_from_slice(piece);
+            if self.open_line.pop_if(|byte| *byte == b'\n').is_some() || LONGEST_LINE <= self.open_line.len()
+            {
+                self.close_line();
+            }
+        }
+    }
+
+    fn close_line(&mut self) {
+        let line = String::from_utf8_lossy(&self.open_line).into_owned();
+        self.printed += self.open_line.len().max(LEAST_LINE_COST) as u64;
+        self.open_line.clear();
+        if self.max_log < self.printed {
+            let limit = self.max_log >> 20;
+            return self.end(Ending::Unsupported(format!(
+                "the programs of this host have printed more than {limit} MiB; SEAWORTHY_MAX_LOG_MIB raises the limit"
+            )));
+        }
+        self.log(&line);
+        if self.last_lines.len() == LAST_LINES {
+            self.last_lines.pop_front();
+        }
+        self.last_lines.push_back(line);
+    }
+
+    /// Shows a line in a recorded run. It does not count as printed.
+    pub(crate) fn log(&mut self, line: &str) {
+        if self.keeps_log {
+            // The size decides when a step ends, which must not depend on whether the run is recorded.
+            let size = self.size;
+            self.push("log", &line);
+            self.size = size;
+        }
+    }
+
+    /// The end of what the programs have printed.
+    pub(crate) fn last_lines(&self) -> String {
+        let open = String::from_utf8_lossy(&self.open_line);
+        let lines = self.last_lines.iter().map(String::as_str).chain((!open.is_empty()).then_some(&*open));
+        Vec::from_iter(lines).join("\n")
+    }
+
+    /// Appends the line of this step, and begins the next step. `deadline` is in microseconds.
+    pub(crate) fn finish(&mut self, deadline: Option<u64>, hash: u64, line: &mut Vec<u8>) {
+        if self.has_ended() && !self.open_line.is_empty() {
+            self.close_line();
+        }
+        match &self.ending {
+            Some(Ending::Exit { code, text }) => self.set("exit", json!({"code": code, "text": text})),
+            Some(Ending::Error(text)) => self.set("error", json!(text)),
+            Some(Ending::Unsupported(text)) => self.set("unsupported", json!(text)),
+            None => {}
+        }
+        line.extend_from_slice(b"{\"deadline\":");
+        append(line, &deadline);
+        line.extend_from_slice(b",\"hash\":");
+        // The protocol's numbers are below 2^53.
+        append(line, &(hash >> 11));
+        for (field, list) in self.lists.iter_mut().filter(|(_, list)| !list.is_empty()) {
+            for part in [b",\"", field.as_bytes(), b"\":[", &list[1..], b"]"] {
+                line.extend_from_slice(part);
+            }
+            list.clear();
+        }
+        while let Some((field, value)) = self.fields.pop_first() {
+            line.push(b',');
+            append(line, &field);
+            line.push(b':');
+            append(line, &value);
+        }
+        line.extend_from_slice(b"}\n");
+        self.size = 0;
+    }
+}
+
+fn append(line: &mut Vec<u8>, value: &impl Serialize) {
+    serde_json::to_writer(line, value).expect("numbers, strings and values are JSON");
+}

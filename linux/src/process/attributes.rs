@@ -1,0 +1,175 @@
+//! The ids, limits and settings of processes and threads.
+
+use super::Pid;
+use crate::kernel::Kernel;
+use crate::memory::Address;
+use crate::outcome::{Errno, Outcome, unsupported};
+use bytemuck::{Pod, Zeroable};
+
+/// Linux's `rlimit`. Only those of descriptors and of the stack have an effect.
+#[derive(Clone, Copy, Debug, Pod, Zeroable)]
+#[repr(C)]
+pub(crate) struct Limit {
+    pub(crate) soft: u64,
+    pub(crate) hard: u64,
+}
+
+pub(super) fn initial_limits() -> [Limit; 16] {
+    let mut limits = [Limit { soft: u64::MAX, hard: u64::MAX }; 16];
+    // Some programs close each possible descriptor before they start another, so a high soft limit is slow.
+    limits[libc::RLIMIT_NOFILE as usize] = Limit { soft: 4096, hard: 65_536 };
+    limits[libc::RLIMIT_STACK as usize].soft = 8 << 20;
+    limits[libc::RLIMIT_CORE as usize].soft = 0;
+    limits
+}
+
+pub(crate) fn getrlimit(kernel: &mut Kernel, resource: u32, old: Address) -> Outcome {
+    if old == 0 { Err(Errno::FAULT.into()) } else { prlimit(kernel, 0, resource, 0, old) }
+}
+
+pub(crate) fn setrlimit(kernel: &mut Kernel, resource: u32, new: Address) -> Outcome {
+    if new == 0 { Err(Errno::FAULT.into()) } else { prlimit(kernel, 0, resource, new, 0) }
+}
+
+pub(crate) fn prlimit(kernel: &mut Kernel, pid: Pid, resource: u32, new: Address, old: Address) -> Outcome {
+    let new = kernel.memory.read_optional::<Limit>(new)?;
+    let limit = kernel.find_process_mut(pid)?.limits.get_mut(resource as usize).ok_or(Errno::INVAL)?;
+    let previous = *limit;
+    match new {
+        Some(new) if new.hard < new.soft => return Err(Errno::INVAL.into()),
+        Some(new) if limit.hard < new.hard => return Err(Errno::PERM.into()),
+        _ => *limit = new.unwrap_or(previous),
+    }
+    kernel.memory.write_optional(old, &previous)?;
+    Ok(0)
+}
+
+pub(crate) fn getpid(kernel: &mut Kernel) -> Outcome {
+    Ok(kernel.pid() as u64)
+}
+
+pub(crate) fn gettid(kernel: &mut Kernel) -> Outcome {
+    Ok(kernel.tid() as u64)
+}
+
+pub(crate) fn getppid(kernel: &mut Kernel) -> Outcome {
+    Ok(kernel.process().parent as u64)
+}
+
+pub(crate) fn getpgrp(kernel: &mut Kernel) -> Outcome {
+    getpgid(kernel, 0)
+}
+
+pub(crate) fn getpgid(kernel: &mut Kernel, pid: Pid) -> Outcome {
+    Ok(kernel.find_process(pid)?.group as u64)
+}
+
+pub(crate) fn setpgid(kernel: &mut Kernel, pid: Pid, group: Pid) -> Outcome {
+    if group < 0 {
+        return Err(Errno::INVAL.into());
+    }
+    let (pid, session) = (kernel.find_pid(pid)?, kernel.process().session);
+    let (process, group) = (kernel.find_process(pid)?, if group == 0 { pid } else { group });
+    if pid != kernel.pid() && process.parent != kernel.pid() {
+        return Err(Errno::SRCH.into());
+    }
+    let exists = kernel.processes.values().any(|other| (other.group, other.session) == (group, session));
+    if process.session != session || pid == session || group != pid && !exists {
+        return Err(Errno::PERM.into());
+    }
+    kernel.find_process_mut(pid)?.group = group;
+    Ok(0)
+}
+
+pub(crate) fn getsid(kernel: &mut Kernel, pid: Pid) -> Outcome {
+    Ok(kernel.find_process(pid)?.session as u64)
+}
+
+pub(crate) fn setsid(kernel: &mut Kernel) -> Outcome {
+    let pid = kernel.pid();
+    if kernel.processes.values().any(|process| process.group == pid) {
+        return Err(Errno::PERM.into());
+    }
+    let process = kernel.process_mut();
+    (process.group, process.session) = (pid, pid);
+    Ok(pid as u64)
+}
+
+/// The raw call returns 20 minus the niceness.
+pub(crate) fn getpriority(kernel: &mut Kernel, kind: u32, id: Pid) -> Outcome {
+    Ok((20 - kernel.find_process(process_of_priority(kind, id)?)?.niceness) as u64)
+}
+
+/// The niceness is only remembered.
+pub(crate) fn setpriority(kernel: &mut Kernel, kind: u32, id: Pid, niceness: i32) -> Outcome {
+    let process = kernel.find_process_mut(process_of_priority(kind, id)?)?;
+    if niceness < 0 {
+        return Err(Errno::ACCESS.into());
+    }
+    process.niceness = niceness.min(19);
+    Ok(0)
+}
+
+/// The caller stands for a group or a user.
+fn process_of_priority(kind: u32, id: Pid) -> Result<Pid, Errno> {
+    [id, 0, 0].get(kind as usize).copied().ok_or(Errno::INVAL)
+}
+
+pub(crate) fn set_tid_address(kernel: &mut Kernel, address: Address) -> Outcome {
+    kernel.thread_mut().clear_tid = address;
+    gettid(kernel)
+}
+
+pub(crate) fn arch_prctl(kernel: &mut Kernel, operation: i32, address: Address) -> Outcome {
+    const SET_GS: i32 = 0x1001;
+    const SET_FS: i32 = 0x1002;
+    const GET_FS: i32 = 0x1003;
+    const GET_GS: i32 = 0x1004;
+    let fs = kernel.thread().context.fs;
+    match operation {
+        SET_FS if address >> 47 != 0 => return Err(Errno::PERM.into()),
+        SET_FS => kernel.thread_mut().context.fs = address,
+        GET_FS => kernel.memory.write(address, &fs)?,
+        GET_GS => kernel.memory.write(address, &0_u64)?,
+        SET_GS => return Err(unsupported("the register `gs`")),
+        _ => return Err(Errno::INVAL.into()),
+    }
+    Ok(0)
+}
+
+pub(super) fn thread_name(text: &[u8]) -> [u8; 16] {
+    let mut name = [0; 16];
+    name.iter_mut().zip(text.iter().take(15)).for_each(|(place, byte)| *place = *byte);
+    name
+}
+
+pub(crate) fn prctl(kernel: &mut Kernel, operation: i32, value: u64) -> Outcome {
+    let (name, orphan_signal) = (kernel.thread().name, kernel.process().orphan_signal);
+    match operation {
+        libc::PR_SET_NAME => {
+            let text =
+                kernel.memory.read_string(value, 16).or_else(|_| kernel.memory.read_bytes(value, 15))?;
+            kernel.thread_mut().name = thread_name(&text);
+        }
+        libc::PR_GET_NAME => kernel.memory.write(value, &name)?,
+        libc::PR_SET_PDEATHSIG if value <= 64 => kernel.process_mut().orphan_signal = value as i32,
+        libc::PR_GET_PDEATHSIG => kernel.memory.write(value, &orphan_signal)?,
+        libc::PR_GET_DUMPABLE => return Ok(1),
+        libc::PR_GET_TIMERSLACK => return Ok(50_000),
+        libc::PR_SET_CHILD_SUBREAPER if value != 0 => return Err(unsupported("a subreaper")),
+        // These have no effect on a host.
+        libc::PR_SET_DUMPABLE
+        | libc::PR_SET_KEEPCAPS
+        | libc::PR_GET_KEEPCAPS
+        | libc::PR_SET_TIMERSLACK
+        | libc::PR_SET_NO_NEW_PRIVS
+        | libc::PR_GET_NO_NEW_PRIVS
+        | libc::PR_SET_THP_DISABLE
+        | libc::PR_GET_THP_DISABLE
+        | libc::PR_CAPBSET_READ
+        | libc::PR_GET_SECCOMP => {}
+        // A Linux that was built without the feature answers the same.
+        _ => return Err(Errno::INVAL.into()),
+    }
+    Ok(0)
+}

@@ -1,0 +1,174 @@
+//! New threads and processes.
+
+use super::{INIT, Pid, Preparation, Process, Thread, attributes, execution};
+use crate::io::{self, Stdio};
+use crate::kernel::Kernel;
+use crate::memory::{Address, SpaceId};
+use crate::outcome::{Errno, Outcome, Result, Wait, unsupported};
+use crate::real::cpu::Context;
+use crate::scheduler::Channel;
+use crate::signals::ProcessSignals;
+use libc::{CLONE_FILES, CLONE_FS, CLONE_SIGHAND, CLONE_THREAD, CLONE_VFORK, CLONE_VM};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// A runaway program ends the run here, before it harms the real machine.
+const MOST_PROCESSES: usize = 1_000;
+const MOST_THREADS: usize = 30_000;
+
+/// A program that the driver starts.
+pub(crate) struct Command {
+    pub(crate) path: Vec<u8>,
+    pub(crate) arguments: Vec<Vec<u8>>,
+    /// Each is `NAME=VALUE`.
+    pub(crate) environment: Vec<Vec<u8>>,
+    pub(crate) directory: Vec<u8>,
+    pub(crate) stdio: [Stdio; 3],
+}
+
+impl Process {
+    fn new(pid: Pid, space: SpaceId) -> Self {
+        Self {
+            parent: INIT,
+            job: pid,
+            group: pid,
+            session: pid,
+            threads: BTreeSet::new(),
+            space,
+            program: Vec::new(),
+            arguments: Vec::new(),
+            environment: Vec::new(),
+            limits: attributes::initial_limits(),
+            signals: ProcessSignals::default(),
+            timers: BTreeMap::new(),
+            killed: None,
+            exit: None,
+            exit_signal: 0,
+            orphan_signal: 0,
+            holds_parent: false,
+            niceness: 0,
+            cpu_time: 0,
+        }
+    }
+}
+
+impl Kernel {
+    /// Starts a job: a process with a session of its own. The driver hears when that process ends.
+    pub(crate) fn spawn(&mut self, command: Command) -> Result<Pid> {
+        let pid = self.new_id();
+        io::spawn(self, pid, &command.directory, command.stdio)?;
+        let program =
+            execution::open(self, pid, libc::AT_FDCWD, command.path, command.arguments, command.environment)
+                .inspect_err(|_| io::exit(self, pid))?;
+        self.processes.insert(pid, Process::new(pid, self.memory.new_space()));
+        let mut thread = Thread::new(pid, Context::new(0, 0));
+        thread.preparation = Some(Preparation::Load(program));
+        self.add_thread(pid, thread);
+        Ok(pid)
+    }
+
+    fn new_id(&mut self) -> Pid {
+        self.last_pid += 1;
+        self.last_pid
+    }
+
+    pub(super) fn add_thread(&mut self, tid: Pid, thread: Box<Thread>) {
+        self.processes.get_mut(&thread.pid).expect("a thread has a process").threads.insert(tid);
+        self.threads.insert(tid, thread);
+        self.scheduler.add(tid);
+    }
+
+    fn fork_process(&mut self, pid: Pid, flags: i32) {
+        let space = if flags & CLONE_VM == 0 { self.memory.copy_space() } else { self.memory.share_space() };
+        let (parent_pid, parent) = (self.pid(), self.process());
+        let child = Process {
+            parent: if flags & libc::CLONE_PARENT == 0 { parent_pid } else { parent.parent },
+            job: parent.job,
+            group: parent.group,
+            session: parent.session,
+            program: parent.program.clone(),
+            arguments: parent.arguments.clone(),
+            environment: parent.environment.clone(),
+            limits: parent.limits,
+            signals: parent.signals.of_child(),
+            exit_signal: flags & libc::CSIGNAL,
+            holds_parent: flags & CLONE_VFORK != 0,
+            niceness: parent.niceness,
+            ..Process::new(pid, space)
+        };
+        self.processes.insert(pid, child);
+        io::fork(self, parent_pid, pid);
+    }
+}
+
+pub(crate) fn fork(kernel: &mut Kernel) -> Outcome {
+    clone(kernel, libc::SIGCHLD, 0, 0, 0, 0)
+}
+
+pub(crate) fn vfork(kernel: &mut Kernel) -> Outcome {
+    clone(kernel, CLONE_VM | CLONE_VFORK | libc::SIGCHLD, 0, 0, 0, 0)
+}
+
+/// Each C library then uses `clone`.
+pub(crate) fn clone3(_: &mut Kernel, _: Address, _: u64) -> Outcome {
+    Err(Errno::NOSYS.into())
+}
+
+pub(crate) fn clone(
+    kernel: &mut Kernel,
+    flags: i32,
+    stack: Address,
+    parent_tid: Address,
+    child_tid: Address,
+    tls: Address,
+) -> Outcome {
+    if kernel.attempt().is_first {
+        check_flags(kernel, flags)?;
+        let (tid, has) = (kernel.new_id(), |flag| flags & flag != 0);
+        let parent = kernel.thread();
+        let mut child = Thread::new(if has(CLONE_THREAD) { parent.pid } else { tid }, parent.context.clone());
+        child.name = parent.name;
+        child.signals = parent.signals.of_child(has(CLONE_VM) && !has(CLONE_VFORK));
+        child.context.registers.rax = 0;
+        if stack != 0 {
+            child.context.registers.rsp = stack;
+        }
+        if has(libc::CLONE_SETTLS) {
+            child.context.fs = tls;
+        }
+        child.clear_tid = if has(libc::CLONE_CHILD_CLEARTID) { child_tid } else { 0 };
+        child.preparation = has(libc::CLONE_CHILD_SETTID).then_some(Preparation::StoreTid(child_tid));
+        if has(libc::CLONE_PARENT_SETTID) {
+            // Like Linux, it ignores a bad pointer.
+            let _ = kernel.memory.write(parent_tid, &tid);
+        }
+        if !has(CLONE_THREAD) {
+            kernel.fork_process(tid, flags);
+        }
+        kernel.add_thread(tid, child);
+        kernel.attempt_mut().progress = tid as u64;
+    }
+    let child = kernel.attempt().progress;
+    if kernel.processes.get(&(child as Pid)).is_some_and(|child| child.holds_parent) {
+        return Err(Wait::on(Channel::CHILDREN).uninterruptible().into());
+    }
+    Ok(child)
+}
+
+fn check_flags(kernel: &mut Kernel, flags: i32) -> Result<()> {
+    const NAMESPACES: i32 = 0x7e02_0000;
+    const SHARED_BY_THREADS: i32 = CLONE_FILES | CLONE_FS | CLONE_SIGHAND;
+    let has = |flag| flags & flag != 0;
+    if has(CLONE_THREAD) && !has(CLONE_SIGHAND) || has(CLONE_SIGHAND) && !has(CLONE_VM) {
+        Err(Errno::INVAL.into())
+    } else if has(NAMESPACES) {
+        Err(Errno::PERM.into())
+    } else if has(libc::CLONE_PIDFD) {
+        Err(kernel.lacks("`CLONE_PIDFD`", Errno::INVAL))
+    } else if flags & SHARED_BY_THREADS != if has(CLONE_THREAD) { SHARED_BY_THREADS } else { 0 } {
+        Err(unsupported(format!("a task that shares only a part of what threads share (flags {flags:#x})")))
+    } else if MOST_PROCESSES <= kernel.processes.len() || MOST_THREADS <= kernel.threads.len() {
+        Err(unsupported(format!("room for more than {MOST_PROCESSES} processes or {MOST_THREADS} threads")))
+    } else {
+        Ok(())
+    }
+}

@@ -1,0 +1,145 @@
+//! How threads and processes end, and how their parents wait for that.
+
+use super::{Exit, INIT, Pid, Process, Thread};
+use crate::clock::Usage;
+use crate::kernel::Kernel;
+use crate::memory::Address;
+use crate::outcome::{Errno, Outcome, Result, Wait};
+use crate::scheduler::Channel;
+use crate::signals::SignalInfo;
+use crate::{driver, io};
+use bytemuck::Zeroable;
+use libc::{WCONTINUED, WEXITED, WNOHANG, WNOWAIT, WSTOPPED};
+
+/// The options that choose among the children of threads. They make no difference here.
+const THREAD_OPTIONS: i32 = libc::__WALL | libc::__WCLONE | libc::__WNOTHREAD;
+
+impl Kernel {
+    /// Takes a thread from the current process.
+    pub(super) fn remove_thread(&mut self, tid: Pid) -> Box<Thread> {
+        self.release_futexes(tid);
+        self.scheduler.remove(tid);
+        let thread = self.threads.remove(&tid).expect("the process has this thread");
+        let process = self.processes.get_mut(&thread.pid).expect("a thread has a process");
+        process.threads.remove(&tid);
+        process.cpu_time += thread.cpu_time;
+        thread
+    }
+
+    /// Ends the current process. Afterwards no thread is current.
+    pub(crate) fn end_process(&mut self, exit: Exit) {
+        let pid = self.pid();
+        self.trace_line(pid, || format!("ends with {exit}"));
+        let process = self.process_mut();
+        (process.exit, process.holds_parent) = (Some(exit), false);
+        process.timers.clear();
+        let Process { parent, job, exit_signal, .. } = *process;
+        for tid in process.threads.clone() {
+            self.remove_thread(tid);
+        }
+        self.memory.leave_space();
+        io::exit(self, pid);
+        self.orphan_children(pid);
+        self.scheduler.wake(Channel::CHILDREN);
+        if self.processes.get(&parent).is_none_or(|parent| parent.signals.ignores_children()) {
+            self.processes.remove(&pid);
+        }
+        self.send_signal(parent, None, SignalInfo::from_child(exit_signal, pid, exit));
+        if pid == job {
+            driver::on_exit(self, pid, exit);
+        }
+    }
+
+    fn orphan_children(&mut self, parent: Pid) {
+        for pid in self.pids(|process| process.parent == parent) {
+            let child = self.processes.get_mut(&pid).expect("it was just listed");
+            child.parent = INIT;
+            match (child.exit, child.orphan_signal) {
+                (Some(_), _) => drop(self.processes.remove(&pid)),
+                (None, signal) => {
+                    self.send_signal(pid, None, SignalInfo::from_process(signal, libc::SI_USER, parent))
+                }
+            }
+        }
+    }
+
+    /// A child that has ended. `chosen` is an id as `wait4` takes it. `None` only with `WNOHANG`.
+    fn wait_for_child(&mut self, chosen: Pid, options: i32, usage: Address) -> Result<Option<(Pid, Exit)>> {
+        let (parent, group) = (self.pid(), self.process().group);
+        let is_chosen = |pid: Pid, child: &Process| match chosen {
+            -1 => true,
+            0 => child.group == group,
+            ..0 => child.group == chosen.wrapping_neg(),
+            _ => pid == chosen,
+        };
+        let children =
+            self.processes.iter().filter(|(pid, child)| child.parent == parent && is_chosen(**pid, child));
+        let mut children = children.peekable();
+        children.peek().ok_or(Errno::CHILD)?;
+        let ended = children.find_map(|(pid, child)| Some((*pid, child.exit?, child.cpu_time)));
+        let Some((pid, exit, cpu_time)) = ended.filter(|_| options & WEXITED != 0) else {
+            return if options & WNOHANG == 0 { Err(Wait::on(Channel::CHILDREN).into()) } else { Ok(None) };
+        };
+        if options & WNOWAIT == 0 {
+            self.processes.remove(&pid);
+        }
+        self.memory.write_optional(usage, &Usage::of(cpu_time))?;
+        Ok(Some((pid, exit)))
+    }
+}
+
+pub(crate) fn exit(kernel: &mut Kernel, code: u8) -> Outcome {
+    if kernel.process().threads.len() == 1 {
+        return exit_group(kernel, code);
+    }
+    let thread = kernel.remove_thread(kernel.tid());
+    kernel.offer_pending_signals(thread.pid);
+    Ok(0)
+}
+
+pub(crate) fn exit_group(kernel: &mut Kernel, code: u8) -> Outcome {
+    kernel.end_process(Exit::Code(code));
+    Ok(0)
+}
+
+pub(crate) fn wait4(
+    kernel: &mut Kernel,
+    chosen: Pid,
+    status: Address,
+    options: i32,
+    usage: Address,
+) -> Outcome {
+    if options & !(WNOHANG | WSTOPPED | WCONTINUED | THREAD_OPTIONS) != 0 {
+        return Err(Errno::INVAL.into());
+    }
+    let Some((pid, exit)) = kernel.wait_for_child(chosen, options | WEXITED, usage)? else { return Ok(0) };
+    let word = match exit {
+        Exit::Code(code) => i32::from(code) << 8,
+        Exit::Signal(signal) => signal,
+    };
+    kernel.memory.write_optional(status, &word)?;
+    Ok(pid as u64)
+}
+
+pub(crate) fn waitid(
+    kernel: &mut Kernel,
+    kind: u32,
+    id: Pid,
+    information: Address,
+    options: i32,
+    usage: Address,
+) -> Outcome {
+    const STATES: i32 = WEXITED | WSTOPPED | WCONTINUED;
+    let chosen = match (kind, id) {
+        _ if options & STATES == 0 || options & !(STATES | WNOHANG | WNOWAIT | THREAD_OPTIONS) != 0 => None,
+        (libc::P_ALL, _) => Some(-1),
+        (libc::P_PID, 1..) => Some(id),
+        (libc::P_PGID, 0..) => Some(-id),
+        _ => None,
+    };
+    let ended = kernel.wait_for_child(chosen.ok_or(Errno::INVAL)?, options, usage)?;
+    let ended =
+        ended.map_or(SignalInfo::zeroed(), |(pid, exit)| SignalInfo::from_child(libc::SIGCHLD, pid, exit));
+    kernel.memory.write_optional(information, &ended)?;
+    Ok(0)
+}

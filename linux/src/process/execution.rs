@@ -1,0 +1,122 @@
+//! `execve`: finds the program, and frees the process of its old one. The loader does the rest.
+
+use super::loader::{Executable, Program};
+use super::{Pid, Preparation};
+use crate::io;
+use crate::kernel::Kernel;
+use crate::memory::Address;
+use crate::outcome::{Errno, Outcome, Result};
+use crate::scheduler::Channel;
+
+/// Linux's limits on one string, and on all arguments and variables with their pointers.
+const LONGEST_STRING: usize = 128 << 10;
+const LONGEST_STRINGS: usize = 2 << 20;
+/// A script can be the interpreter of a script, up to this depth.
+const MOST_INTERPRETERS: usize = 5;
+
+pub(crate) fn execve(
+    kernel: &mut Kernel,
+    path: Address,
+    arguments: Address,
+    environment: Address,
+) -> Outcome {
+    execveat(kernel, libc::AT_FDCWD, path, arguments, environment, 0)
+}
+
+pub(crate) fn execveat(
+    kernel: &mut Kernel,
+    at: i32,
+    path: Address,
+    arguments: Address,
+    environment: Address,
+    flags: i32,
+) -> Outcome {
+    let path = kernel.memory.read_path(path)?;
+    if path.is_empty() && flags & libc::AT_EMPTY_PATH == 0 {
+        return Err(Errno::NOENT.into());
+    }
+    let mut room = LONGEST_STRINGS;
+    let arguments = read_strings(kernel, arguments, &mut room)?;
+    let environment = read_strings(kernel, environment, &mut room)?;
+    let (pid, tid) = (kernel.pid(), kernel.tid());
+    let program = open(kernel, pid, at, path, arguments, environment)?;
+
+    for other in kernel.process().threads.clone().into_iter().filter(|other| *other != tid) {
+        kernel.remove_thread(other);
+    }
+    // The thread takes the id of its process.
+    let mut thread = kernel.remove_thread(tid);
+    thread.signals.forget_alternate_stack();
+    thread.preparation = Some(Preparation::Load(program));
+    (thread.call, thread.cpu_time) = (None, 0);
+    kernel.add_thread(pid, thread);
+    kernel.scheduler.current = pid;
+    io::exec(kernel, pid);
+    kernel.memory.leave_space();
+    let space = kernel.memory.new_space();
+    let process = kernel.process_mut();
+    (process.space, process.holds_parent) = (space, false);
+    process.signals.forget_handlers();
+    process.timers.retain(|id, _| *id < 0);
+    kernel.scheduler.wake(Channel::CHILDREN);
+    Ok(0)
+}
+
+fn read_strings(kernel: &mut Kernel, list: Address, room: &mut usize) -> Result<Vec<Vec<u8>>> {
+    let mut strings = Vec::new();
+    while list != 0
+        && let string @ 1.. = kernel.memory.read::<Address>(list.wrapping_add(8 * strings.len() as u64))?
+    {
+        kernel.memory.peek::<u8>(string)?;
+        let string = kernel.memory.read_string(string, LONGEST_STRING).map_err(|_| Errno::TOOBIG)?;
+        *room = room.checked_sub(string.len() + 1 + size_of::<Address>()).ok_or(Errno::TOOBIG)?;
+        strings.push(string);
+    }
+    Ok(strings)
+}
+
+/// Opens all files that it takes to run `path`.
+pub(super) fn open(
+    kernel: &mut Kernel,
+    pid: Pid,
+    at: i32,
+    path: Vec<u8>,
+    mut arguments: Vec<Vec<u8>>,
+    environment: Vec<Vec<u8>>,
+) -> Result<Box<Program>> {
+    let mut file = io::open_program(kernel, pid, at, &path)?;
+    let mut script = if at == libc::AT_FDCWD { path.clone() } else { file.path.clone() };
+    if arguments.is_empty() {
+        arguments.push(Vec::new());
+    }
+    for _ in 0..=MOST_INTERPRETERS {
+        let mut head = [0; 256];
+        let length = rustix::io::pread(&file.real, &mut head, 0)?;
+        let Some(line) = head[..length].strip_prefix(b"#!") else {
+            let executable = Executable::read(file)?;
+            let interpreter = match &executable.interpreter {
+                Some(path) => Some(Executable::read(io::open_program(kernel, pid, libc::AT_FDCWD, path)?)?),
+                None => None,
+            };
+            return Ok(Box::new(Program { path, executable, interpreter, arguments, environment }));
+        };
+        let words = interpreter_words(line);
+        let interpreter = words.first().ok_or(Errno::NOEXEC)?.clone();
+        file = io::open_program(kernel, pid, libc::AT_FDCWD, &interpreter)?;
+        arguments.splice(..1, words.into_iter().chain([std::mem::replace(&mut script, interpreter)]));
+    }
+    Err(Errno::LOOP.into())
+}
+
+/// The interpreter of a script, and all the rest of its first line as one argument.
+fn interpreter_words(line: &[u8]) -> Vec<Vec<u8>> {
+    fn is_blank(byte: &u8) -> bool {
+        matches!(byte, b' ' | b'\t')
+    }
+    fn trim(text: &[u8]) -> &[u8] {
+        let end = text.iter().rposition(|byte| !is_blank(byte)).map_or(0, |last| last + 1);
+        &text[text.iter().position(|byte| !is_blank(byte)).unwrap_or(0)..end]
+    }
+    let line = trim(line.split(|byte| matches!(byte, b'\n' | 0)).next().unwrap_or_default());
+    line.splitn(2, is_blank).map(trim).filter(|word| !word.is_empty()).map(Vec::from).collect()
+}

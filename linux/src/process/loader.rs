@@ -1,0 +1,198 @@
+//! Loads an ELF program into an empty address space, as Linux does, but always at the same addresses.
+
+use super::Exit;
+use crate::kernel::Kernel;
+use crate::machine::USER;
+use crate::memory::{Address, MappedFile, Mapping, PAGE};
+use crate::outcome::{Errno, Result, Stop, unsupported};
+use crate::real::cpu::Context;
+use crate::real::{PROGRAM_END, vdso};
+use elf::abi::{EM_X86_64, ET_DYN, ET_EXEC, PF_R, PF_W, PF_X, PT_GNU_STACK, PT_INTERP, PT_LOAD};
+use elf::endian::LittleEndian;
+use elf::file::{Class, FileHeader};
+use elf::segment::{ProgramHeader, SegmentTable};
+use libc::{PROT_EXEC, PROT_READ, PROT_WRITE};
+use std::rc::Rc;
+
+const SEGMENT_HEADER_SIZE: u64 = 56;
+
+/// All that `execve` has opened and read.
+pub(crate) struct Program {
+    /// As the caller has named it.
+    pub(super) path: Vec<u8>,
+    pub(super) executable: Executable,
+    /// The dynamic linker.
+    pub(super) interpreter: Option<Executable>,
+    pub(super) arguments: Vec<Vec<u8>>,
+    pub(super) environment: Vec<Vec<u8>>,
+}
+
+/// An ELF file whose headers make sense.
+pub(super) struct Executable {
+    file: Rc<MappedFile>,
+    header: FileHeader<LittleEndian>,
+    segments: Vec<ProgramHeader>,
+    pub(super) interpreter: Option<Vec<u8>>,
+}
+
+impl Executable {
+    pub(super) fn read(file: Rc<MappedFile>) -> Result<Self> {
+        let read = |offset: u64, length: u64| {
+            let mut bytes = vec![0; length.min(64 << 10) as usize];
+            let is_whole = rustix::io::pread(&file.real, &mut bytes, offset) == Ok(length as usize);
+            if is_whole { Ok(bytes) } else { Err(Errno::NOEXEC) }
+        };
+        let bytes = read(0, 64)?;
+        let (identity, rest) = bytes.split_at(elf::abi::EI_NIDENT);
+        let header =
+            elf::file::parse_ident(identity).and_then(|identity| FileHeader::parse_tail(identity, rest));
+        let header: FileHeader<LittleEndian> = header.map_err(|_| Errno::NOEXEC)?;
+        if header.class != Class::ELF64 || header.e_machine != EM_X86_64 {
+            let path = String::from_utf8_lossy(&file.path);
+            return Err(unsupported(format!(
+                "the processor for which {path} is built (it is not for x86-64)"
+            )));
+        }
+        let table = read(header.e_phoff, u64::from(header.e_phnum) * SEGMENT_HEADER_SIZE)?;
+        let segments = Vec::from_iter(SegmentTable::new(LittleEndian, Class::ELF64, &table));
+        let is_valid = |segment: &ProgramHeader| {
+            segment.p_filesz <= segment.p_memsz
+                && segment.p_vaddr.max(segment.p_memsz).max(segment.p_offset) < PROGRAM_END
+                && segment.p_vaddr % PAGE == segment.p_offset % PAGE
+        };
+        let mut loaded = segments.iter().filter(|segment| segment.p_type == PT_LOAD).peekable();
+        if ![ET_EXEC, ET_DYN].contains(&header.e_type) || loaded.peek().is_none() || !loaded.all(is_valid) {
+            return Err(Errno::NOEXEC.into());
+        }
+        let interpreter = segments.iter().find(|segment| segment.p_type == PT_INTERP);
+        let mut interpreter =
+            interpreter.map(|segment| read(segment.p_offset, segment.p_filesz)).transpose()?;
+        interpreter.iter_mut().for_each(|path| path.truncate(memchr::memchr(0, path).unwrap_or(0)));
+        Ok(Self { file, header, segments, interpreter })
+    }
+
+    fn loaded(&self) -> impl Iterator<Item = &ProgramHeader> {
+        self.segments.iter().filter(|segment| segment.p_type == PT_LOAD)
+    }
+
+    /// Where the table of segments is in memory, without the base.
+    fn table_address(&self) -> Address {
+        let offset = self.header.e_phoff;
+        let holder =
+            self.loaded().find(|part| (part.p_offset..part.p_offset + part.p_filesz).contains(&offset));
+        holder.map_or(0, |segment| segment.p_vaddr + offset - segment.p_offset)
+    }
+}
+
+impl Kernel {
+    /// Gives the current thread its new program. As on Linux, a failure at this point ends the process.
+    pub(super) fn load(&mut self, program: &Program) {
+        self.memory.clear();
+        let process = self.process_mut();
+        process.program.clone_from(&program.executable.file.path);
+        process.arguments.clone_from(&program.arguments);
+        process.environment.clone_from(&program.environment);
+        let name = program.path.rsplit(|byte| *byte == b'/').next().unwrap_or_default();
+        self.thread_mut().name = super::attributes::thread_name(name);
+        match self.map_program(program) {
+            Ok(context) => self.thread_mut().context = context,
+            Err(Stop::Unsupported(what)) => self.give_up(&what),
+            Err(_) => self.end_process(Exit::Signal(libc::SIGSEGV)),
+        }
+    }
+
+    fn map_program(&mut self, program: &Program) -> Result<Context> {
+        let Program { executable, interpreter, .. } = program;
+        let base = self.map_executable(executable)?;
+        let interpreter_base =
+            interpreter.as_ref().map(|file| self.map_executable(file)).transpose()?.unwrap_or(0);
+        let entry = base.wrapping_add(executable.header.e_entry);
+        let first =
+            interpreter.as_ref().map_or(entry, |file| interpreter_base.wrapping_add(file.header.e_entry));
+        let facts = [
+            [libc::AT_SYSINFO_EHDR, vdso::ADDRESS],
+            [libc::AT_PHDR, base + executable.table_address()],
+            [libc::AT_PHENT, SEGMENT_HEADER_SIZE],
+            [libc::AT_PHNUM, executable.header.e_phnum.into()],
+            [libc::AT_BASE, interpreter_base],
+            [libc::AT_ENTRY, entry],
+            [libc::AT_PAGESZ, PAGE],
+            [libc::AT_CLKTCK, 100],
+            [libc::AT_UID, USER.into()],
+            [libc::AT_EUID, USER.into()],
+            [libc::AT_GID, USER.into()],
+            [libc::AT_EGID, USER.into()],
+            [libc::AT_SECURE, 0],
+            [libc::AT_HWCAP2, 0],
+            [libc::AT_MINSIGSTKSZ, crate::signals::frame::LEAST_STACK],
+        ];
+        Ok(Context::new(first, self.fill_stack(program, &facts)?))
+    }
+
+    /// Returns what is added to the file's addresses.
+    fn map_executable(&mut self, executable: &Executable) -> Result<Address> {
+        let end = executable.loaded().map(|segment| segment.p_vaddr + segment.p_memsz).max().unwrap_or(0);
+        let base = match executable.header.e_type {
+            ET_DYN => self.memory.find_gap(end.next_multiple_of(PAGE), 2 << 20)?,
+            _ => 0,
+        };
+        for segment in executable.loaded() {
+            let bits = [(PF_R, PROT_READ), (PF_W, PROT_WRITE), (PF_X, PROT_EXEC)];
+            let protection =
+                bits.iter().filter(|(flag, _)| segment.p_flags & flag != 0).map(|(_, bit)| bit).sum();
+            let (start, skipped) = (base + segment.p_vaddr, segment.p_vaddr % PAGE);
+            let (filled, end) = (start + segment.p_filesz, (start + segment.p_memsz).next_multiple_of(PAGE));
+            let mut zeros = start - skipped;
+            if segment.p_filesz != 0 {
+                zeros = filled.next_multiple_of(PAGE);
+                let (file, offset) = (Some(executable.file.clone()), segment.p_offset - skipped);
+                self.map(
+                    start - skipped,
+                    Mapping { end: zeros, protection, is_shared: false, file, offset },
+                )?;
+                if segment.p_filesz < segment.p_memsz && protection & PROT_WRITE != 0 {
+                    self.memory.poke(filled, &vec![0; (zeros - filled) as usize])?;
+                }
+            }
+            if zeros < end {
+                self.memory.map(zeros, Mapping::zeros(end, protection))?;
+            }
+        }
+        Ok(base)
+    }
+
+    /// Maps the stack, with the arguments, the variables and the auxiliary vector. Returns the stack pointer.
+    fn fill_stack(&mut self, program: &Program, facts: &[[u64; 2]]) -> Result<Address> {
+        let size = self.process().limits[libc::RLIMIT_STACK as usize].soft.clamp(4 << 20, 1 << 30);
+        let mut segments = program.executable.segments.iter();
+        let is_executable =
+            segments.any(|segment| segment.p_type == PT_GNU_STACK && segment.p_flags & PF_X != 0);
+        let top = self
+            .memory
+            .map_stack(size, PROT_READ | PROT_WRITE | if is_executable { PROT_EXEC } else { 0 })?;
+
+        let mut random = vec![0; 16];
+        self.random.fill(&mut random);
+        let platform = b"x86_64".to_vec();
+        let strings = [&random, &platform].into_iter().chain(&program.arguments).chain(&program.environment);
+        let (mut text, mut offsets) = (Vec::new(), Vec::new());
+        for string in strings.chain([&program.path]) {
+            offsets.push(text.len() as u64);
+            text.extend(string.iter().chain(&[0]));
+        }
+        let text_start = top - 8 - text.len() as u64;
+        self.memory.write_bytes(text_start, &text)?;
+
+        let addresses = Vec::from_iter(offsets.iter().map(|offset| text_start + offset));
+        let [random, platform, strings @ .., path] = &addresses[..] else {
+            unreachable!("it has these three")
+        };
+        let (arguments, variables) = strings.split_at(program.arguments.len());
+        let pointers = [libc::AT_RANDOM, *random, libc::AT_PLATFORM, *platform, libc::AT_EXECFN, *path, 0, 0];
+        let count = [arguments.len() as u64];
+        let words = [&count, arguments, &[0], variables, &[0], facts.as_flattened(), &pointers].concat();
+        let stack_pointer = (text_start - size_of_val(&words[..]) as u64) & !15;
+        self.memory.write_bytes(stack_pointer, bytemuck::cast_slice(&words))?;
+        Ok(stack_pointer)
+    }
+}

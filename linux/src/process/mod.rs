@@ -1,0 +1,173 @@
+//! Processes and their threads.
+
+pub(crate) mod creation;
+pub(crate) mod execution;
+mod loader;
+pub(crate) mod ending;
+pub(crate) mod attributes;
+
+pub(crate) use creation::Command;
+
+use crate::kernel::Kernel;
+use crate::memory::{Address, SpaceId};
+use crate::outcome::{Attempt, Errno, Result};
+use crate::real::cpu::Context;
+use crate::signals::{self, ProcessSignals, ThreadSignals};
+use crate::timers::Timer;
+use attributes::Limit;
+use loader::Program;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+/// The id of a process or a thread. A process has that of its first thread. No id is used twice.
+pub(crate) type Pid = i32;
+
+pub(crate) const FIRST_PID: Pid = 100;
+/// The parent of the driver's processes and of orphans. It is no process.
+const INIT: Pid = 1;
+
+#[derive(Debug)]
+pub(crate) struct Process {
+    pub(crate) parent: Pid,
+    /// The process that the driver has started, and from which this one descends.
+    pub(crate) job: Pid,
+    pub(crate) group: Pid,
+    pub(crate) session: Pid,
+    pub(crate) threads: BTreeSet<Pid>,
+    pub(crate) space: SpaceId,
+    /// The path of its executable, without symbolic links.
+    pub(crate) program: Vec<u8>,
+    pub(crate) arguments: Vec<Vec<u8>>,
+    pub(crate) environment: Vec<Vec<u8>>,
+    pub(crate) limits: [Limit; 16],
+    pub(crate) signals: ProcessSignals,
+    pub(crate) timers: BTreeMap<i32, Timer>,
+    /// It ends in this way as soon as one of its threads is chosen.
+    pub(crate) killed: Option<Exit>,
+    /// `None` until it has ended.
+    pub(crate) exit: Option<Exit>,
+    /// The signal that its parent gets when it ends, or 0.
+    exit_signal: i32,
+    /// The signal that it gets when its parent ends, or 0.
+    orphan_signal: i32,
+    /// Whether its parent waits in `vfork`.
+    holds_parent: bool,
+    niceness: i32,
+    /// That of its threads which have ended.
+    cpu_time: u64,
+}
+
+pub(crate) struct Thread {
+    pub(crate) pid: Pid,
+    pub(crate) context: Context,
+    /// What must happen in its own address space before it runs.
+    pub(crate) preparation: Option<Preparation>,
+    pub(crate) call: Option<Attempt>,
+    pub(crate) signals: ThreadSignals,
+    /// It ends with a zero.
+    pub(crate) name: [u8; 16],
+    /// The word that becomes 0 when the thread ends.
+    pub(crate) clear_tid: Address,
+    pub(crate) robust_list: Address,
+    /// The virtual nanoseconds that its traps and its readings of the clock have taken.
+    pub(crate) cpu_time: u64,
+    /// How often it was found in a spin loop since its last call.
+    pub(crate) spins: u32,
+}
+
+pub(crate) enum Preparation {
+    Load(Box<Program>),
+    /// Stores the thread's id here.
+    StoreTid(Address),
+}
+
+/// How a process has ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Exit {
+    Code(u8),
+    Signal(i32),
+}
+
+impl fmt::Display for Exit {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Code(code) => write!(f, "exit code {code}"),
+            Self::Signal(signal) => write!(f, "signal {}", signals::name(*signal)),
+        }
+    }
+}
+
+impl Thread {
+    fn new(pid: Pid, context: Context) -> Box<Self> {
+        Box::new(Self {
+            pid,
+            context,
+            preparation: None,
+            call: None,
+            signals: ThreadSignals::default(),
+            name: [0; 16],
+            clear_tid: 0,
+            robust_list: 0,
+            cpu_time: 0,
+            spins: 0,
+        })
+    }
+}
+
+impl Kernel {
+    /// The process of a thread or process id. 0 stands for the current one.
+    pub(crate) fn find_pid(&self, id: Pid) -> Result<Pid> {
+        let pid = if id == 0 { self.pid() } else { self.threads.get(&id).map_or(id, |thread| thread.pid) };
+        if self.processes.contains_key(&pid) { Ok(pid) } else { Err(Errno::SRCH.into()) }
+    }
+
+    pub(crate) fn find_process(&self, id: Pid) -> Result<&Process> {
+        Ok(&self.processes[&self.find_pid(id)?])
+    }
+
+    pub(crate) fn find_process_mut(&mut self, id: Pid) -> Result<&mut Process> {
+        let pid = self.find_pid(id)?;
+        Ok(self.processes.get_mut(&pid).ok_or(Errno::SRCH)?)
+    }
+
+    /// The processes that `is_chosen` accepts.
+    pub(crate) fn pids(&self, is_chosen: impl Fn(&Process) -> bool) -> Vec<Pid> {
+        self.processes.iter().filter(|(_, process)| is_chosen(process)).map(|(pid, _)| *pid).collect()
+    }
+
+    /// Whether a process of this job is running.
+    pub(crate) fn has_job(&self, job: Pid) -> bool {
+        self.processes.values().any(|process| process.job == job && process.exit.is_none())
+    }
+
+    pub(crate) fn cpu_time(&self, process: &Process) -> u64 {
+        process.cpu_time + process.threads.iter().map(|tid| self.threads[tid].cpu_time).sum::<u64>()
+    }
+
+    /// All descriptors of the current process are below this.
+    pub(crate) fn descriptor_limit(&self) -> u64 {
+        self.process().limits[libc::RLIMIT_NOFILE as usize].soft
+    }
+
+    /// The file `maps` of `/proc`.
+    pub(crate) fn maps_text(&self, pid: Pid) -> String {
+        self.live_space(pid).map(|space| self.memory.maps_text(space)).unwrap_or_default()
+    }
+
+    /// The bytes that a process has mapped.
+    pub(crate) fn mapped_size(&self, pid: Pid) -> u64 {
+        self.live_space(pid).map_or(0, |space| self.memory.mapped_size(space))
+    }
+
+    fn live_space(&self, pid: Pid) -> Option<SpaceId> {
+        self.processes.get(&pid).filter(|process| process.exit.is_none()).map(|process| process.space)
+    }
+
+    pub(crate) fn prepare_thread(&mut self, preparation: Preparation) {
+        match preparation {
+            Preparation::Load(program) => self.load(&program),
+            // Like Linux, it ignores a bad pointer.
+            Preparation::StoreTid(address) => drop(self.memory.write(address, &self.scheduler.current)),
+        }
+    }
+}

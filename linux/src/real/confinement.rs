@@ -1,0 +1,106 @@
+//! Cuts the program off from the real machine: its system calls, its time stamp counter and, if possible, its `cpuid`.
+
+use super::{PROGRAM_END, call, cpu, floats};
+use libc::{BPF_ABS, BPF_JEQ, BPF_JGE, BPF_JMP, BPF_LD, BPF_RET, BPF_W, sock_filter};
+use rustix::io::Errno;
+use std::arch::x86_64::__cpuid_count;
+use std::os::unix::process::CommandExt;
+
+const ARCH_SET_CPUID: u64 = 0x1012;
+
+/// Makes the program's instructions trap, in this process and its forks. The error is for the user.
+pub(crate) fn confine() -> Result<(), String> {
+    // SAFETY: It only reads the auxiliary vector.
+    let can_set_fs = unsafe { libc::getauxval(libc::AT_HWCAP2) } & 2 != 0;
+    // This also fills the standard library's cache of features, so that the kernel needs no `cpuid` later.
+    if !can_set_fs || !is_x86_feature_detected!("xsave") {
+        return Err("the host needs Linux 5.9 or later, and a processor with FSGSBASE and XSAVE".into());
+    }
+    if !are_low_addresses_free() {
+        return Err("the host's own program occupies addresses that programs need: build it as a \
+                    position-independent executable, and do not run it under an emulator"
+            .into());
+    }
+    floats::learn_layout();
+    cpu::catch_traps().map_err(|error| format!("the host cannot catch signals: {error}"))?;
+    install_filter().map_err(|error| {
+        format!(
+            "this machine forbids the seccomp filter that the host needs ({error}): \
+             run it outside of the sandbox or emulator, or allow the call `seccomp` there"
+        )
+    })?;
+    // SAFETY: The kernel reads no real clock.
+    unsafe { call(libc::SYS_prctl, [libc::PR_SET_TSC as u64, libc::PR_TSC_SIGSEGV as u64]) }
+        .map_err(|error| format!("this machine forbids trapping `rdtsc`, which the host needs ({error})"))?;
+    // Not every processor can do this.
+    let _ = allow_cpuid(false);
+    set_limit(libc::RLIMIT_NOFILE as u64, |[_, most]| most);
+    set_limit(libc::RLIMIT_CORE as u64, |_| 0);
+    cpu::start_ticks();
+    Ok(())
+}
+
+/// With a huge limit on the stack, Linux maps libraries at low addresses. Then this starts the host again with a usual one.
+pub(crate) fn leave_low_addresses() {
+    const USUAL: u64 = 8 << 20;
+    if !are_low_addresses_free() && USUAL < set_limit(libc::RLIMIT_STACK as u64, |[now, _]| now.min(USUAL)) {
+        // If it fails, `confine` tells the user.
+        let _ = std::process::Command::new("/proc/self/exe").args(std::env::args_os().skip(1)).exec();
+    }
+}
+
+fn are_low_addresses_free() -> bool {
+    let heap = Box::new(0_u8);
+    let addresses = [&raw const *heap as u64, confine as *const () as u64, libc::getpid as *const () as u64];
+    addresses.iter().all(|address| PROGRAM_END <= *address)
+}
+
+/// Chooses a soft limit from the soft and the hard one. Returns the soft limit that it has replaced.
+fn set_limit(resource: u64, choose: fn([u64; 2]) -> u64) -> u64 {
+    let mut old = [0_u64; 2];
+    // SAFETY: Both structures are valid during the calls.
+    unsafe {
+        let _ = call(libc::SYS_getrlimit, [resource, &raw mut old as u64]);
+        let new = [choose(old), old[1]];
+        let _ = call(libc::SYS_setrlimit, [resource, &raw const new as u64]);
+    }
+    old[0]
+}
+
+/// Only a call from the kernel's own addresses reaches Linux.
+fn install_filter() -> Result<u64, Errno> {
+    const ARCHITECTURE: u32 = 4;
+    const HIGH_HALF_OF_ADDRESS: u32 = 12;
+    let rule = |code: u32, k: u32, jt: u8, jf: u8| sock_filter { code: code as u16, jt, jf, k };
+    let mut rules = [
+        rule(BPF_LD | BPF_W | BPF_ABS, ARCHITECTURE, 0, 0),
+        rule(BPF_JMP | BPF_JEQ, cpu::X86_64, 0, 4),
+        rule(BPF_LD | BPF_W | BPF_ABS, HIGH_HALF_OF_ADDRESS, 0, 0),
+        rule(BPF_JMP | BPF_JGE, (PROGRAM_END >> 32) as u32, 0, 2),
+        // The page `vsyscall`.
+        rule(BPF_JMP | BPF_JEQ, u32::MAX, 1, 0),
+        rule(BPF_RET, libc::SECCOMP_RET_ALLOW, 0, 0),
+        rule(BPF_RET, libc::SECCOMP_RET_TRAP, 0, 0),
+    ];
+    let filter = libc::sock_fprog { len: rules.len() as u16, filter: rules.as_mut_ptr() };
+    // Before 5.16, Linux slows a filtered process down against speculation attacks. The host is no sandbox.
+    let flags = libc::SECCOMP_FILTER_FLAG_SPEC_ALLOW;
+    // SAFETY: The filter is valid during the call, and allows all calls of the kernel.
+    unsafe {
+        call(libc::SYS_prctl, [libc::PR_SET_NO_NEW_PRIVS as u64, 1])?;
+        call(libc::SYS_seccomp, [libc::SECCOMP_SET_MODE_FILTER.into(), flags, &raw const filter as u64])
+    }
+}
+
+fn allow_cpuid(is_allowed: bool) -> Result<u64, Errno> {
+    // SAFETY: It changes no memory.
+    unsafe { call(libc::SYS_arch_prctl, [ARCH_SET_CPUID, is_allowed.into()]) }
+}
+
+/// The real processor's answer: `eax`, `ebx`, `ecx` and `edx`.
+pub(crate) fn cpuid(leaf: u32, subleaf: u32) -> [u32; 4] {
+    let _ = allow_cpuid(true);
+    let answer = __cpuid_count(leaf, subleaf);
+    let _ = allow_cpuid(false);
+    [answer.eax, answer.ebx, answer.ecx, answer.edx]
+}

@@ -1,0 +1,273 @@
+//! Runs the program's code on the real processor until it traps.
+//!
+//! [`run`] loads a thread's registers. Each trap is a real signal, whose handler saves the registers and jumps back into
+//! `run`. The handler blocks no signal, so it needs no `sigreturn`, which would double the cost of a trap.
+
+use super::floats::{self, Floats};
+use super::{PROGRAM_END, call};
+use bytemuck::{Pod, Zeroable};
+use rustix::io::Errno;
+use std::arch::{global_asm, naked_asm};
+use std::mem::offset_of;
+use std::ptr::null_mut;
+use std::sync::atomic::{AtomicPtr, AtomicU64, Ordering::Relaxed};
+
+/// In the order of Linux's signal frame.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Pod, Zeroable)]
+#[repr(C)]
+pub(crate) struct Registers {
+    pub(crate) r8: u64,
+    pub(crate) r9: u64,
+    pub(crate) r10: u64,
+    pub(crate) r11: u64,
+    pub(crate) r12: u64,
+    pub(crate) r13: u64,
+    pub(crate) r14: u64,
+    pub(crate) r15: u64,
+    pub(crate) rdi: u64,
+    pub(crate) rsi: u64,
+    pub(crate) rbp: u64,
+    pub(crate) rbx: u64,
+    pub(crate) rdx: u64,
+    pub(crate) rax: u64,
+    pub(crate) rcx: u64,
+    pub(crate) rsp: u64,
+    pub(crate) rip: u64,
+    pub(crate) flags: u64,
+}
+
+/// All that the processor knows about a thread.
+#[derive(Clone)]
+#[repr(C)]
+pub(crate) struct Context {
+    pub(crate) registers: Registers,
+    /// The address of the thread's local storage.
+    pub(crate) fs: u64,
+    trap: Trap,
+    pub(crate) floats: Floats,
+}
+
+/// Why the program has stopped.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Trap {
+    /// A system call. `rip` is after the instruction.
+    Call,
+    /// A system call of 32-bit Linux, or through the legacy page `vsyscall`.
+    ForeignCall,
+    /// The one instruction of [`step`] is done.
+    Stepped,
+    Fault(Fault),
+    /// Some real CPU time has passed. The run must not depend on where this happens.
+    Tick,
+    /// The simulator has lost patience, and asks where the program is.
+    Asked,
+}
+
+/// An instruction that has failed.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Fault {
+    pub(crate) signal: i32,
+    pub(crate) code: i32,
+    pub(crate) address: u64,
+    /// The processor's number of the exception.
+    pub(crate) exception: u64,
+    /// The processor's error code, without the bit that tells whether the page was present.
+    pub(crate) error: u64,
+}
+
+impl Fault {
+    /// Whether the program has written to a page that it may not write.
+    pub(crate) fn is_write(&self) -> bool {
+        self.signal == libc::SIGSEGV && self.exception == 14 && self.error & 2 != 0
+    }
+}
+
+/// The flags that a program can set: arithmetic, direction, alignment check, and the one that shows `cpuid`.
+const PROGRAM_FLAGS: u64 = 0x24_0cd5;
+/// Interrupts are enabled, and a reserved bit is set.
+const FIXED_FLAGS: u64 = 0x202;
+const TRAP_FLAG: u64 = 0x100;
+
+impl Context {
+    pub(crate) fn new(rip: u64, rsp: u64) -> Self {
+        let registers = Registers { rip, rsp, ..Registers::default() };
+        Self { registers, fs: 0, trap: Trap::Tick, floats: Floats::initial() }
+    }
+}
+
+/// Runs a thread until it traps.
+pub(crate) fn run(context: &mut Context) -> Trap {
+    run_with(context, FIXED_FLAGS)
+}
+
+/// Runs at most one instruction.
+pub(crate) fn step(context: &mut Context) -> Trap {
+    match run_with(context, FIXED_FLAGS | TRAP_FLAG) {
+        Trap::Fault(Fault { signal: libc::SIGTRAP, exception: 1, .. }) => Trap::Stepped,
+        trap => trap,
+    }
+}
+
+fn run_with(context: &mut Context, flags: u64) -> Trap {
+    if PROGRAM_END <= context.registers.rip || PROGRAM_END <= context.fs {
+        let address = context.registers.rip;
+        return Trap::Fault(Fault { signal: libc::SIGSEGV, code: 1, address, exception: 14, error: 0x14 });
+    }
+    context.registers.flags = context.registers.flags & PROGRAM_FLAGS | flags;
+    let pointer = &raw mut *context;
+    RUNNING.store(pointer, Relaxed);
+    // SAFETY: The floats are valid, and the addresses are canonical. `leave` restores all that the ABI demands.
+    unsafe { enter(pointer) };
+    context.registers.flags = context.registers.flags & PROGRAM_FLAGS | FIXED_FLAGS;
+    if let Trap::Call = context.trap {
+        // The instruction has copied the flags, and the program must not notice that it was stepped.
+        context.registers.r11 = context.registers.flags;
+    }
+    context.trap
+}
+
+// Each real process has its own copy of these.
+/// Null while the kernel runs.
+static RUNNING: AtomicPtr<Context> = AtomicPtr::new(null_mut());
+static KERNEL_STACK: AtomicU64 = AtomicU64::new(0);
+static KERNEL_FS: AtomicU64 = AtomicU64::new(0);
+
+#[unsafe(naked)]
+unsafe extern "C" fn enter(context: *mut Context) {
+    naked_asm!(
+        "push rbx; push rbp; push r12; push r13; push r14; push r15",
+        "mov [rip + {stack}], rsp",
+        "rdfsbase rax; mov [rip + {kernel_fs}], rax",
+        "mov rax, [rdi + {fs}]; wrfsbase rax",
+        "mov eax, {components}; xor edx, edx; xrstor64 [rdi + {floats}]",
+        // `iretq` loads the stack pointer, the flags and the instruction pointer at once.
+        "mov eax, ss; push rax; push [rdi + 120]; push [rdi + 136]; mov eax, cs; push rax; push [rdi + 128]",
+        "mov r8, [rdi]; mov r9, [rdi + 8]; mov r10, [rdi + 16]; mov r11, [rdi + 24]",
+        "mov r12, [rdi + 32]; mov r13, [rdi + 40]; mov r14, [rdi + 48]; mov r15, [rdi + 56]",
+        "mov rsi, [rdi + 72]; mov rbp, [rdi + 80]; mov rbx, [rdi + 88]; mov rdx, [rdi + 96]",
+        "mov rax, [rdi + 104]; mov rcx, [rdi + 112]; mov rdi, [rdi + 64]",
+        "iretq",
+        stack = sym KERNEL_STACK,
+        kernel_fs = sym KERNEL_FS,
+        fs = const offset_of!(Context, fs),
+        floats = const offset_of!(Context, floats),
+        components = const floats::COMPONENTS,
+    )
+}
+
+/// Returns from [`enter`].
+#[unsafe(naked)]
+unsafe extern "C" fn leave(context: *mut Context) -> ! {
+    naked_asm!(
+        "rdfsbase rax; mov [rdi + {fs}], rax",
+        "mov rax, [rip + {kernel_fs}]; wrfsbase rax",
+        "mov rsp, [rip + {stack}]",
+        "pop r15; pop r14; pop r13; pop r12; pop rbp; pop rbx",
+        "ret",
+        stack = sym KERNEL_STACK,
+        kernel_fs = sym KERNEL_FS,
+        fs = const offset_of!(Context, fs),
+    )
+}
+
+// A copy that may fault: the handler then skips the instruction, and the count of the remaining bytes is not zero.
+global_asm!(
+    ".globl seaworthy_copy, seaworthy_copy_may_fault",
+    ".hidden seaworthy_copy, seaworthy_copy_may_fault",
+    "seaworthy_copy: mov rcx, rdx",
+    "seaworthy_copy_may_fault: rep movsb",
+    "mov rax, rcx",
+    "ret",
+);
+
+unsafe extern "C" {
+    /// Returns how many bytes it could not copy.
+    pub(super) fn seaworthy_copy(to: *mut u8, from: *const u8, length: usize) -> usize;
+    static seaworthy_copy_may_fault: u8;
+}
+
+/// The start of Linux's `siginfo_t`, for a fault or a filtered call.
+#[repr(C)]
+struct Information {
+    signal: i32,
+    error: i32,
+    code: i32,
+    address: u64,
+    call: i32,
+    architecture: u32,
+}
+
+/// The start of Linux's `ucontext_t`.
+#[repr(C)]
+struct Frame {
+    header: [u64; 5],
+    registers: Registers,
+    segments: u64,
+    error: u64,
+    exception: u64,
+    unused: [u64; 2],
+    floats: *const u8,
+}
+
+pub(super) const X86_64: u32 = 0xc000_003e;
+
+/// It runs with the program's `fs`, so it must not use thread-local storage.
+unsafe extern "C" fn on_signal(signal: i32, information: &Information, frame: &mut Frame) {
+    let is_program_code = frame.registers.rip < PROGRAM_END;
+    let trap = match signal {
+        libc::SIGVTALRM | libc::SIGWINCH if !is_program_code => return,
+        libc::SIGVTALRM => Trap::Tick,
+        libc::SIGWINCH => Trap::Asked,
+        libc::SIGSYS if information.architecture == X86_64 && information.address < PROGRAM_END => Trap::Call,
+        libc::SIGSYS => Trap::ForeignCall,
+        _ => {
+            let (code, address) = (information.code, information.address);
+            Trap::Fault(Fault { signal, code, address, exception: frame.exception, error: frame.error & !1 })
+        }
+    };
+    let running = RUNNING.load(Relaxed);
+    if running.is_null() {
+        if frame.registers.rip == &raw const seaworthy_copy_may_fault as u64 {
+            frame.registers.rip += 2;
+            return;
+        }
+        super::turns::abandon(b"{\"internal_error\":\"the kernel of the Linux host has crashed\"}\n");
+    }
+    RUNNING.store(null_mut(), Relaxed);
+    // SAFETY: `run_with` lends the context until `leave`. Linux has stored the size of the floats at their offset 480.
+    unsafe {
+        let size = (frame.floats.add(480).cast::<u32>().read() as usize).min(floats::SIZE);
+        (*running).floats.0.as_mut_ptr().copy_from_nonoverlapping(frame.floats, size);
+        (*running).registers = frame.registers;
+        (*running).trap = trap;
+        leave(running)
+    }
+}
+
+/// Sends all traps to the handler, on a stack of its own. Forks inherit that.
+pub(super) fn catch_traps() -> Result<(), Errno> {
+    use libc::{SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGSYS, SIGTRAP, SIGVTALRM, SIGWINCH};
+    const STACK_SIZE: u64 = 256 << 10;
+    let protection = (libc::PROT_READ | libc::PROT_WRITE) as u64;
+    let flags = (libc::MAP_PRIVATE | libc::MAP_ANONYMOUS) as u64;
+    // SAFETY: The stack is new memory that is never freed. The structures are valid during the calls.
+    unsafe {
+        let stack = [call(libc::SYS_mmap, [0, STACK_SIZE, protection, flags, u64::MAX])?, 0, STACK_SIZE];
+        call(libc::SYS_sigaltstack, [&raw const stack as u64])?;
+        let mut action: libc::sigaction = std::mem::zeroed();
+        action.sa_sigaction = on_signal as *const () as usize;
+        action.sa_flags = libc::SA_SIGINFO | libc::SA_ONSTACK | libc::SA_NODEFER | libc::SA_RESTART;
+        for signal in [SIGSYS, SIGSEGV, SIGBUS, SIGILL, SIGFPE, SIGTRAP, SIGVTALRM, SIGWINCH] {
+            libc::sigaction(signal, &action, null_mut());
+        }
+        libc::sigprocmask(libc::SIG_SETMASK, &action.sa_mask, null_mut());
+    }
+    Ok(())
+}
+
+/// Starts [`Trap::Tick`], at every 4 ms of this real process's CPU time. A fork does not inherit it.
+pub(super) fn start_ticks() {
+    let period: [u64; 4] = [0, 4_000, 0, 4_000];
+    // SAFETY: The call only reads the period.
+    let _ = unsafe { call(libc::SYS_setitimer, [libc::ITIMER_VIRTUAL as u64, &raw const period as u64]) };
+}

@@ -1,0 +1,78 @@
+//! The floating-point and vector registers of a thread, in the standard format of `xsave`.
+
+use std::arch::x86_64::{__cpuid_count, _xgetbv};
+use std::ops::Range;
+use std::sync::LazyLock;
+
+/// The components that a program can use: x87, SSE, AVX, the three of AVX-512, and APX.
+pub(super) const COMPONENTS: u32 = 0b1110_0111 | 1 << 19;
+/// The last of these components ends here.
+pub(crate) const SIZE: usize = 2688;
+
+const CONTROL: Range<usize> = 24..28;
+/// The legacy area has registers up to here. Linux describes its signal frame in the rest.
+const LEGACY_END: usize = 416;
+/// The first word of the header has a bit for each component that is not in its initial state.
+const HEADER: Range<usize> = 512..576;
+
+/// The components of this processor, and the places of those after the header. It has no pointer into the shared heap.
+static LAYOUT: LazyLock<(u64, [Range<usize>; 20])> = LazyLock::new(|| {
+    // SAFETY: `confinement` has checked that the processor has `xsave`.
+    let present = unsafe { _xgetbv(0) } & u64::from(COMPONENTS);
+    let place = |component: usize| {
+        if component < 2 || present >> component & 1 == 0 {
+            return 0..0;
+        }
+        let answer = __cpuid_count(0xd, component as u32);
+        answer.ebx as usize..(answer.ebx + answer.eax) as usize
+    };
+    (present, std::array::from_fn(place))
+});
+
+/// Asks the processor, while `cpuid` does not trap yet.
+pub(super) fn learn_layout() {
+    LazyLock::force(&LAYOUT);
+}
+
+/// Always valid for `xrstor`.
+#[derive(Clone)]
+#[repr(C, align(64))]
+pub(crate) struct Floats(pub(super) [u8; SIZE]);
+
+impl Floats {
+    /// The state of a new program, and of a signal handler.
+    pub(crate) fn initial() -> Self {
+        let mut bytes = [0; SIZE];
+        bytes[..2].copy_from_slice(&0x37f_u16.to_le_bytes());
+        bytes[CONTROL].copy_from_slice(&0x1f80_u32.to_le_bytes());
+        Self(bytes)
+    }
+
+    /// Takes bytes that a program may have changed, and clears what `xrstor` would refuse.
+    pub(crate) fn from_bytes(bytes: [u8; SIZE]) -> Self {
+        let mut floats = Self(bytes);
+        let in_use = floats.in_use() & LAYOUT.0;
+        floats.0[CONTROL][2..].fill(0);
+        floats.0[HEADER].fill(0);
+        floats.0[HEADER][..8].copy_from_slice(&in_use.to_le_bytes());
+        floats
+    }
+
+    /// The same registers give the same bytes. `xsave` itself may skip a component that is all zeros, or not.
+    pub(crate) fn to_bytes(&self) -> [u8; SIZE] {
+        let (present, places) = &*LAYOUT;
+        let mut bytes = [0; SIZE];
+        bytes[..LEGACY_END].copy_from_slice(&self.0[..LEGACY_END]);
+        bytes[HEADER][..8].copy_from_slice(&present.to_le_bytes());
+        for (component, place) in places.iter().enumerate() {
+            if self.in_use() >> component & 1 == 1 {
+                bytes[place.clone()].copy_from_slice(&self.0[place.clone()]);
+            }
+        }
+        bytes
+    }
+
+    fn in_use(&self) -> u64 {
+        bytemuck::pod_read_unaligned(&self.0[HEADER][..8])
+    }
+}

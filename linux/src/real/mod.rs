@@ -1,0 +1,41 @@
+//! The real machine: its processor, its memory and its processes. All `unsafe` code of the crate is here.
+//!
+//! The program and the kernel share an address space. The program has the addresses below [`PROGRAM_END`], and no Rust
+//! object lives there. So changing that memory cannot break the kernel.
+
+pub(crate) mod cpu;
+pub(crate) mod floats;
+pub(crate) mod pages;
+pub(crate) mod turns;
+pub(crate) mod vdso;
+pub(crate) mod confinement;
+pub(crate) mod heap;
+
+use rustix::io::Errno;
+
+/// Linux places a position-independent executable, its libraries and its stack above this address.
+pub(crate) const PROGRAM_END: u64 = 0x5400_0000_0000;
+
+/// Makes a real system call.
+///
+/// # Safety
+/// The call must not change memory that Rust code uses, other than through a valid pointer in `arguments`.
+unsafe fn call<const COUNT: usize>(number: libc::c_long, arguments: [u64; COUNT]) -> Result<u64, Errno> {
+    let [a, b, c, d, e, f] = std::array::from_fn(|index| arguments.get(index).copied().unwrap_or(0));
+    let result: i64;
+    // SAFETY: The caller answers for the call's effects. The instruction itself changes only the listed registers.
+    unsafe {
+        std::arch::asm!(
+            "syscall",
+            inlateout("rax") number => result,
+            in("rdi") a, in("rsi") b, in("rdx") c, in("r10") d, in("r8") e, in("r9") f,
+            lateout("rcx") _, lateout("r11") _,
+            options(nostack),
+        );
+    }
+    if (-4095..0).contains(&result) {
+        Err(Errno::from_raw_os_error(-result as i32))
+    } else {
+        Ok(result as u64)
+    }
+}

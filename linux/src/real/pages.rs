@@ -1,0 +1,113 @@
+//! The program's part of this real process's memory. Each function refuses addresses outside of it.
+
+use super::cpu::seaworthy_copy;
+use super::{PROGRAM_END, call, vdso};
+use rustix::io::Errno;
+use std::ops::{Deref, Range};
+use std::os::fd::{AsRawFd, BorrowedFd};
+
+/// The addresses at which a program can map memory.
+pub(crate) const MAPPABLE: Range<u64> = 0x1_0000..vdso::ADDRESS;
+
+fn is_in_program(address: u64, length: usize) -> bool {
+    address.checked_add(length as u64).is_some_and(|end| end <= PROGRAM_END)
+}
+
+/// Returns how many bytes it has read before a fault.
+pub(crate) fn read(address: u64, to: &mut [u8]) -> usize {
+    if !is_in_program(address, to.len()) {
+        return 0;
+    }
+    // SAFETY: The target is a slice, and a fault at the source ends the copy.
+    to.len() - unsafe { seaworthy_copy(to.as_mut_ptr(), address as *const u8, to.len()) }
+}
+
+/// Returns how many bytes it has written before a fault.
+pub(crate) fn write(address: u64, from: &[u8]) -> usize {
+    if !is_in_program(address, from.len()) {
+        return 0;
+    }
+    // SAFETY: The target is the program's memory, and a fault there ends the copy.
+    from.len() - unsafe { seaworthy_copy(address as *mut u8, from.as_ptr(), from.len()) }
+}
+
+/// The start and the length.
+fn checked(range: &Range<u64>) -> Result<(u64, u64), Errno> {
+    let is_valid = MAPPABLE.start <= range.start && range.start <= range.end && range.end <= MAPPABLE.end;
+    if is_valid { Ok((range.start, range.end - range.start)) } else { Err(Errno::NOMEM) }
+}
+
+/// Replaces what is in `range` by a file from an offset, or by zeros.
+pub(crate) fn map(
+    range: &Range<u64>,
+    protection: i32,
+    is_shared: bool,
+    file: Option<(BorrowedFd<'_>, u64)>,
+) -> Result<(), Errno> {
+    let (start, length) = checked(range)?;
+    let sharing = if is_shared { libc::MAP_SHARED } else { libc::MAP_PRIVATE };
+    let (kind, fd, offset) = file.map_or((libc::MAP_ANONYMOUS, -1, 0), |(fd, at)| (0, fd.as_raw_fd(), at));
+    let flags = libc::MAP_FIXED | libc::MAP_NORESERVE | sharing | kind;
+    // SAFETY: The range is the program's.
+    unsafe { call(libc::SYS_mmap, [start, length, protection as u64, flags as u64, fd as u64, offset]) }
+        .map(drop)
+}
+
+pub(crate) fn unmap(range: &Range<u64>) -> Result<(), Errno> {
+    let (start, length) = checked(range)?;
+    // SAFETY: The range is the program's.
+    unsafe { call(libc::SYS_munmap, [start, length]) }.map(drop)
+}
+
+pub(crate) fn protect(range: &Range<u64>, protection: i32) -> Result<(), Errno> {
+    let (start, length) = checked(range)?;
+    // SAFETY: The range is the program's.
+    unsafe { call(libc::SYS_mprotect, [start, length, protection as u64]) }.map(drop)
+}
+
+pub(crate) fn advise(range: &Range<u64>, advice: i32) -> Result<(), Errno> {
+    let (start, length) = checked(range)?;
+    // SAFETY: The range is the program's.
+    unsafe { call(libc::SYS_madvise, [start, length, advice as u64]) }.map(drop)
+}
+
+/// Moves or resizes a mapping.
+pub(crate) fn remap(from: &Range<u64>, to: &Range<u64>) -> Result<(), Errno> {
+    let ((old, old_length), (new, new_length)) = (checked(from)?, checked(to)?);
+    let flags = if old == new { 0 } else { libc::MREMAP_MAYMOVE | libc::MREMAP_FIXED };
+    // SAFETY: Both ranges are the program's.
+    unsafe { call(libc::SYS_mremap, [old, old_length, new_length, flags as u64, new]) }.map(drop)
+}
+
+/// The bytes of a file, mapped for the kernel. It exists only in this real process, so it must not outlive a turn.
+pub(crate) struct FileView {
+    address: u64,
+    length: usize,
+}
+
+impl FileView {
+    pub(crate) fn of(file: BorrowedFd<'_>) -> Result<Self, Errno> {
+        let length = rustix::fs::fstat(file)?.st_size as u64;
+        let (protection, flags) = (libc::PROT_READ as u64, libc::MAP_PRIVATE as u64);
+        // SAFETY: Linux chooses unused addresses.
+        let address =
+            unsafe { call(libc::SYS_mmap, [0, length, protection, flags, file.as_raw_fd() as u64]) }?;
+        Ok(Self { address, length: length as usize })
+    }
+}
+
+impl Deref for FileView {
+    type Target = [u8];
+
+    fn deref(&self) -> &[u8] {
+        // SAFETY: The mapping lives as long as `self`. No program runs while the kernel looks at a file.
+        unsafe { std::slice::from_raw_parts(self.address as *const u8, self.length) }
+    }
+}
+
+impl Drop for FileView {
+    fn drop(&mut self) {
+        // SAFETY: No slice of the mapping is left.
+        let _ = unsafe { call(libc::SYS_munmap, [self.address, self.length as u64]) };
+    }
+}

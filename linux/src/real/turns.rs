@@ -1,0 +1,161 @@
+//! The real processes of a host. Each holds one address space, and only one runs at a time.
+//!
+//! They share the heap and the table of real descriptors. All are children of the first one, and die with it.
+
+use super::{call, cpu};
+use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
+
+/// A real process waits on this word for its turn.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Turn(&'static AtomicU32);
+
+/// What the running process does next.
+pub(crate) enum Handover {
+    /// Lets another process run, and waits.
+    Pass { own: Turn, next: Turn },
+    /// Lets another process run, and ends.
+    Leave { next: Turn },
+    /// Makes a copy of itself, which waits for this turn.
+    Fork(Turn),
+}
+
+/// The real id of the first process, which the simulator has started. Forks inherit it.
+static FIRST: AtomicU64 = AtomicU64::new(0);
+
+impl Turn {
+    /// It is never freed, because a process may still be waking it when its owner ends.
+    pub(crate) fn new() -> Self {
+        Self(Box::leak(Box::new(AtomicU32::new(0))))
+    }
+
+    fn give(self) {
+        self.0.store(1, Ordering::SeqCst);
+        // SAFETY: The word lives forever.
+        let _ = unsafe { call(libc::SYS_futex, [self.0.as_ptr() as u64, libc::FUTEX_WAKE as u64, 1]) };
+    }
+
+    fn wait(self, is_first: bool) {
+        let second: [u64; 2] = [1, 0];
+        let timeout = if is_first { &raw const second as u64 } else { 0 };
+        while self.0.swap(0, Ordering::SeqCst) == 0 {
+            let arguments = [self.0.as_ptr() as u64, libc::FUTEX_WAIT as u64, 0, timeout];
+            // SAFETY: The word lives forever, and the timeout during the call.
+            if unsafe { call(libc::SYS_futex, arguments) } == Err(rustix::io::Errno::TIMEDOUT) {
+                reap();
+            }
+        }
+    }
+}
+
+/// Calls `run` again and again, in whichever process has the turn.
+///
+/// No reference to the state exists while another process changes it.
+pub(crate) fn take_turns<State>(state: Box<State>, run: fn(&mut State) -> Handover) -> ! {
+    let state = Box::into_raw(state);
+    let mut is_first = true;
+    FIRST.store(std::process::id().into(), Ordering::Relaxed);
+    loop {
+        // SAFETY: The state is in the shared heap, is never freed, and belongs to the process that has the turn.
+        match run(unsafe { &mut *state }) {
+            Handover::Pass { own, next } => {
+                next.give();
+                own.wait(is_first);
+            }
+            Handover::Leave { next } => {
+                next.give();
+                exit();
+            }
+            Handover::Fork(turn) => {
+                if fork(is_first) {
+                    is_first = false;
+                    turn.wait(is_first);
+                }
+            }
+        }
+    }
+}
+
+/// Returns whether this is the child.
+fn fork(is_first: bool) -> bool {
+    if is_first {
+        reap();
+    }
+    let flags = libc::CLONE_FILES | libc::SIGCHLD | if is_first { 0 } else { libc::CLONE_PARENT };
+    // SAFETY: The process has one thread. The child touches nothing shared before its turn.
+    match unsafe { call(libc::SYS_clone, [flags as u64]) } {
+        Ok(0) => {}
+        Ok(_) => return false,
+        Err(_) => abandon(
+            b"{\"deadline\":null,\"unsupported\":\"the real machine has refused a further process\"}\n",
+        ),
+    }
+    // SAFETY: These calls change no memory.
+    unsafe {
+        let _ = call(libc::SYS_prctl, [libc::PR_SET_PDEATHSIG as u64, libc::SIGKILL as u64]);
+        if call(libc::SYS_getppid, []) != Ok(FIRST.load(Ordering::Relaxed)) {
+            exit();
+        }
+    }
+    cpu::start_ticks();
+    true
+}
+
+/// Collects the children that have ended. One that was killed may have had the turn, so the host cannot go on.
+fn reap() {
+    let mut status = 0_i32;
+    // SAFETY: The status is valid during the call.
+    while let Ok(1..) =
+        unsafe { call(libc::SYS_wait4, [u64::MAX, &raw mut status as u64, libc::WNOHANG as u64]) }
+    {
+        if status != 0 {
+            abandon(b"{\"deadline\":null,\"unsupported\":\"a real process of the host was killed, perhaps for lack of memory\"}\n");
+        }
+    }
+}
+
+fn exit() -> ! {
+    loop {
+        // SAFETY: Nothing runs afterwards.
+        let _ = unsafe { call(libc::SYS_exit_group, [0]) };
+    }
+}
+
+/// Ends all processes of the host.
+pub(crate) fn quit() -> ! {
+    let first = FIRST.load(Ordering::Relaxed);
+    // SAFETY: These calls change no memory.
+    unsafe {
+        if first != 0 && call(libc::SYS_getppid, []) == Ok(first) {
+            let _ = call(libc::SYS_kill, [first, libc::SIGKILL as u64]);
+        }
+    }
+    exit()
+}
+
+/// Prints a last output without using the heap, and ends the host once the simulator has closed its input.
+pub(crate) fn abandon(mut line: &[u8]) -> ! {
+    let mut input = [0_u8; 256];
+    // SAFETY: Both buffers are valid during the calls.
+    unsafe {
+        while let Ok(count @ 1..) = call(libc::SYS_write, [1, line.as_ptr() as u64, line.len() as u64]) {
+            line = &line[count as usize..];
+        }
+        while let Ok(1..) = call(libc::SYS_read, [0, &raw mut input as u64, input.len() as u64]) {}
+    }
+    quit()
+}
+
+/// Ends the host if the simulator is gone.
+pub(crate) fn quit_if_orphaned() {
+    let mut output = libc::pollfd { fd: 1, events: 0, revents: 0 };
+    // SAFETY: The structure is valid during the call.
+    if unsafe { call(libc::SYS_poll, [&raw mut output as u64, 1, 0]) } == Ok(1) {
+        quit();
+    }
+}
+
+/// The host's input and output, without the buffers of `std`, which each fork would have for itself.
+pub(crate) fn standard_streams() -> [std::os::fd::BorrowedFd<'static>; 2] {
+    // SAFETY: The host never closes them.
+    [0, 1].map(|fd| unsafe { std::os::fd::BorrowedFd::borrow_raw(fd) })
+}

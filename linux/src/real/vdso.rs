@@ -1,0 +1,137 @@
+//! The library through which a program reads the virtual clocks without a trap, in place of Linux's vDSO.
+
+use super::{PROGRAM_END, call};
+use bytemuck::bytes_of;
+use rustix::io::Errno;
+use std::arch::global_asm;
+use std::mem::offset_of;
+use std::sync::atomic::AtomicU64;
+
+/// The library has one page here, and the [`ClockPage`] follows it.
+pub(crate) const ADDRESS: u64 = PROGRAM_END - 0x1_0000;
+const CLOCK_PAGE: u64 = ADDRESS + 4096;
+/// The virtual nanoseconds that a reading takes, so that a loop which polls the clock ends.
+const READING_TIME: u64 = 50;
+
+/// The time in nanoseconds, which all processes of a host share with the kernel.
+#[repr(C)]
+pub(crate) struct ClockPage {
+    pub(crate) now: AtomicU64,
+    /// What the monotonic clock adds to `now`.
+    pub(crate) monotonic_base: AtomicU64,
+    /// What the wall clock adds to `now`.
+    pub(crate) wall_base: AtomicU64,
+    /// Since the last system call. At each 512th, the thread lets the others run.
+    pub(crate) readings: AtomicU64,
+}
+
+global_asm!(
+    ".pushsection .rodata",
+    ".globl seaworthy_vdso_start, seaworthy_vdso_end",
+    ".hidden seaworthy_vdso_start, seaworthy_vdso_end",
+    "seaworthy_vdso_start:",
+    // The entry points, 8 bytes apart, in the order of `FUNCTIONS`.
+    ".irp target, 20f, 30f, 40f, 50f",
+    ".byte 0xe9; .long \\target - . - 4; .byte 0xcc, 0xcc, 0xcc",
+    ".endr",
+    // Reads the clock whose base is at the offset r9. Gives seconds in rax, and nanoseconds in rdx.
+    "2: movabs r8, {page}",
+    "inc qword ptr [r8 + {readings}]; test qword ptr [r8 + {readings}], 511; jnz 3f",
+    "mov eax, {sched_yield}; syscall",
+    "3: add qword ptr [r8], {reading_time}; mov rax, [r8]; add rax, [r8 + r9]",
+    "xor edx, edx; mov ecx, 1000000000; div rcx; ret",
+    // clock_gettime. The masks have a bit for each id of a wall clock, and of a monotonic one.
+    "20: cmp edi, 7; ja 22f",
+    "mov r9d, {wall}; mov eax, 0x21; bt eax, edi; jc 21f",
+    "mov r9d, {monotonic}; mov eax, 0xd2; bt eax, edi; jnc 22f",
+    "21: call 2b; mov [rsi], rax; mov [rsi + 8], rdx; xor eax, eax; ret",
+    "22: mov eax, {clock_gettime}; syscall; ret",
+    // gettimeofday
+    "30: mov r9d, {wall}; call 2b; test rdi, rdi; jz 31f",
+    "mov [rdi], rax; mov eax, edx; xor edx, edx; mov ecx, 1000; div ecx; mov [rdi + 8], rax",
+    "31: test rsi, rsi; jz 32f; mov qword ptr [rsi], 0",
+    "32: xor eax, eax; ret",
+    // time
+    "40: mov r9d, {wall}; call 2b; test rdi, rdi; jz 41f; mov [rdi], rax",
+    "41: ret",
+    // getcpu
+    "50: xor eax, eax; test rdi, rdi; jz 51f; mov [rdi], eax",
+    "51: test rsi, rsi; jz 52f; mov [rsi], eax",
+    "52: ret",
+    "seaworthy_vdso_end:",
+    ".popsection",
+    page = const CLOCK_PAGE,
+    readings = const offset_of!(ClockPage, readings),
+    wall = const offset_of!(ClockPage, wall_base),
+    monotonic = const offset_of!(ClockPage, monotonic_base),
+    reading_time = const READING_TIME,
+    sched_yield = const libc::SYS_sched_yield,
+    clock_gettime = const libc::SYS_clock_gettime,
+);
+
+unsafe extern "C" {
+    static seaworthy_vdso_start: u8;
+    static seaworthy_vdso_end: u8;
+}
+
+const FUNCTIONS: [&str; 4] = ["__vdso_clock_gettime", "__vdso_gettimeofday", "__vdso_time", "__vdso_getcpu"];
+
+/// Maps the library and its clock. Forks inherit both, and no program can unmap them.
+pub(crate) fn install() -> Result<&'static ClockPage, Errno> {
+    let writable = (libc::PROT_READ | libc::PROT_WRITE) as u64;
+    let flags = (libc::MAP_SHARED | libc::MAP_ANONYMOUS | libc::MAP_FIXED_NOREPLACE) as u64;
+    // SAFETY: The two symbols enclose the code. The pages are new, and stay mapped. The clock has only atomic words, so
+    // any bytes that a program writes there are valid.
+    unsafe {
+        let start = &raw const seaworthy_vdso_start;
+        let code = std::slice::from_raw_parts(start, &raw const seaworthy_vdso_end as usize - start as usize);
+        call(libc::SYS_mmap, [ADDRESS, 2 * 4096, writable, flags, u64::MAX])?;
+        super::pages::write(ADDRESS, &library(code));
+        call(libc::SYS_mprotect, [ADDRESS, 4096, (libc::PROT_READ | libc::PROT_EXEC) as u64])?;
+        Ok(&*(CLOCK_PAGE as *const ClockPage))
+    }
+}
+
+/// The least ELF file in which the loaders of glibc, musl and Go find the functions.
+fn library(code: &[u8]) -> Vec<u8> {
+    use elf::abi::*;
+    const SEGMENTS: u64 = 64;
+    const DYNAMIC: u64 = 0x100;
+    const HASH: u64 = 0x200;
+    const SYMBOLS: u64 = 0x300;
+    const NAMES: u64 = 0x400;
+    const CODE: u64 = 0x500;
+    let mut file = vec![0; 4096];
+    let mut put = |offset: u64, bytes: &[u8]| file[offset as usize..][..bytes.len()].copy_from_slice(bytes);
+
+    put(0, b"\x7fELF\x02\x01\x01");
+    put(16, bytes_of(&[ET_DYN, EM_X86_64, 1]));
+    put(32, bytes_of(&SEGMENTS));
+    // The sizes of this header and of a segment's, the number of segments, and the size of a section's header.
+    put(52, bytes_of(&[64_u16, 56, 2, 64]));
+    let segment = |kind: u32, flags: u32, start: u64, size: u64| {
+        [u64::from(kind) | u64::from(flags) << 32, start, start, start, size, size, 8]
+    };
+    let segments =
+        [segment(PT_LOAD, PF_R | PF_X, 0, 4096), segment(PT_DYNAMIC, PF_R, DYNAMIC, HASH - DYNAMIC)];
+    put(SEGMENTS, bytes_of(&segments));
+
+    let mut names = b"\0linux-vdso.so.1\0".to_vec();
+    for (index, name) in (0..).zip(FUNCTIONS) {
+        let kind = u64::from(STB_GLOBAL << 4 | STT_FUNC);
+        // The symbol's section only has to be defined.
+        let symbol = [names.len() as u64 | kind << 32 | 1 << 48, CODE + 8 * index, 8];
+        put(SYMBOLS + 24 * (index + 1), bytes_of(&symbol));
+        names.extend(name.bytes().chain([0]));
+    }
+    put(NAMES, &names);
+    // One bucket, whose chain has all symbols.
+    put(HASH, bytes_of(&[1_u32, 5, 1, 0, 2, 3, 4, 0]));
+    let tags = [DT_SONAME, DT_HASH, DT_SYMTAB, DT_SYMENT, DT_STRTAB, DT_STRSZ];
+    let values = [1, HASH, SYMBOLS, 24, NAMES, names.len() as u64];
+    for (index, (tag, value)) in (0..).zip(tags.into_iter().zip(values)) {
+        put(DYNAMIC + 16 * index, bytes_of(&[tag as u64, value]));
+    }
+    put(CODE, code);
+    file
+}

@@ -1,0 +1,179 @@
+//! Which threads can run, and what the others wait for.
+
+use crate::outcome::Wait;
+use crate::process::Pid;
+use crate::random::Random;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// One call in so many lets another thread run first.
+const SWITCH_ODDS: u64 = 8;
+
+/// Something for which threads can wait.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Channel(u64);
+
+impl Channel {
+    /// Woken whenever a signal is sent.
+    pub(crate) const SIGNALS: Self = Self(0);
+    /// Woken whenever a process ends, or leaves the memory of its parent.
+    pub(crate) const CHILDREN: Self = Self(1);
+}
+
+/// What happens at a time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Alarm {
+    Thread(Pid),
+    Channel(Channel),
+    /// A timer of a process expires.
+    Timer(Pid, i32),
+}
+
+/// Each thread is either ready or waiting. The one that runs is ready.
+#[derive(Debug)]
+pub(crate) struct Scheduler {
+    ready: Vec<Pid>,
+    waiting: BTreeMap<Pid, Wait>,
+    listeners: BTreeSet<(Channel, Pid)>,
+    alarms: BTreeSet<(u64, Alarm)>,
+    /// The thread that runs, or has run last.
+    pub(crate) current: Pid,
+    /// Whether the current thread goes on without a new choice.
+    keeps_current: bool,
+    /// A thread that runs next only if no other can.
+    yielding: Option<Pid>,
+    /// The yields since all threads have last waited.
+    yields: u32,
+    last_channel: u64,
+    random: Random,
+}
+
+impl Scheduler {
+    pub(crate) fn new(seed: u64) -> Self {
+        Self {
+            ready: Vec::new(),
+            waiting: BTreeMap::new(),
+            listeners: BTreeSet::new(),
+            alarms: BTreeSet::new(),
+            current: 0,
+            keeps_current: false,
+            yielding: None,
+            yields: 0,
+            last_channel: Channel::CHILDREN.0,
+            random: Random::new(seed, "scheduler"),
+        }
+    }
+
+    pub(crate) fn new_channel(&mut self) -> Channel {
+        self.last_channel += 1;
+        Channel(self.last_channel)
+    }
+
+    /// All threads that wait on the channel try their calls again.
+    pub(crate) fn wake(&mut self, channel: Channel) {
+        while let Some(&(_, tid)) = self.listeners.range((channel, 0)..=(channel, Pid::MAX)).next() {
+            self.wake_thread(tid);
+        }
+    }
+
+    pub(crate) fn wake_at(&mut self, channel: Channel, time: u64) {
+        self.set_alarm(time, Alarm::Channel(channel));
+    }
+
+    pub(crate) fn wake_thread(&mut self, tid: Pid) {
+        if self.end_wait(tid) {
+            self.ready.push(tid);
+        }
+    }
+
+    pub(crate) fn wake_all(&mut self) {
+        while let Some((&tid, _)) = self.waiting.first_key_value() {
+            self.wake_thread(tid);
+        }
+    }
+
+    pub(crate) fn add(&mut self, tid: Pid) {
+        self.ready.push(tid);
+    }
+
+    pub(crate) fn remove(&mut self, tid: Pid) {
+        self.end_wait(tid);
+        self.ready.retain(|ready| *ready != tid);
+        self.keeps_current &= tid != self.current;
+    }
+
+    /// The current thread waits.
+    pub(crate) fn park(&mut self, wait: Wait) {
+        let tid = self.current;
+        self.remove(tid);
+        self.listeners.extend(wait.channels.iter().map(|channel| (*channel, tid)));
+        self.alarms.extend(wait.deadline.map(|time| (time, Alarm::Thread(tid))));
+        self.waiting.insert(tid, wait);
+    }
+
+    /// Returns whether the thread was waiting.
+    fn end_wait(&mut self, tid: Pid) -> bool {
+        let Some(wait) = self.waiting.remove(&tid) else { return false };
+        for channel in wait.channels {
+            self.listeners.remove(&(channel, tid));
+        }
+        if let Some(time) = wait.deadline {
+            self.cancel_alarm(time, Alarm::Thread(tid));
+        }
+        true
+    }
+
+    pub(crate) fn set_alarm(&mut self, time: u64, alarm: Alarm) {
+        self.alarms.insert((time, alarm));
+    }
+
+    pub(crate) fn cancel_alarm(&mut self, time: u64, alarm: Alarm) {
+        self.alarms.remove(&(time, alarm));
+    }
+
+    pub(crate) fn next_alarm(&self) -> Option<u64> {
+        self.alarms.first().map(|(time, _)| *time)
+    }
+
+    pub(crate) fn take_due_alarm(&mut self, now: u64) -> Option<Alarm> {
+        self.next_alarm().filter(|time| *time <= now)?;
+        self.alarms.pop_first().map(|(_, alarm)| alarm)
+    }
+
+    /// Sometimes lets another thread run before the current one goes on.
+    pub(crate) fn offer_switch(&mut self) {
+        self.keeps_current &= self.random.below(SWITCH_ODDS) != 0;
+    }
+
+    /// Lets another thread run, if one can. Returns the nanoseconds that this takes. They grow while the host stays busy,
+    /// so that threads which poll reach the time for which they wait.
+    pub(crate) fn yield_current(&mut self) -> u64 {
+        self.keeps_current = false;
+        self.yielding = Some(self.current);
+        self.yields = self.yields.saturating_add(1);
+        1_000 << (self.yields / 16).min(8)
+    }
+
+    pub(crate) fn keeps_current(&self) -> bool {
+        self.keeps_current
+    }
+
+    pub(crate) fn is_idle(&self) -> bool {
+        self.ready.is_empty()
+    }
+
+    /// Chooses the current thread. Returns `false` if all threads wait.
+    pub(crate) fn choose(&mut self) -> bool {
+        let count = self.ready.len() as u64;
+        if count == 0 {
+            self.yields = 0;
+            return false;
+        }
+        let mut index = self.random.below(count);
+        if self.yielding.take() == Some(self.ready[index as usize]) {
+            index = (index + 1 + self.random.below(count - 1)) % count;
+        }
+        self.current = self.ready[index as usize];
+        self.keeps_current = true;
+        true
+    }
+}

@@ -1,0 +1,170 @@
+//! The frame on a thread's stack through which a handler begins and returns.
+
+use super::{Action, DEFAULT, SignalInfo, bit, name};
+use crate::kernel::Kernel;
+use crate::memory::Address;
+use crate::outcome::{Errno, Outcome, Result};
+use crate::real::cpu::{Fault, Registers};
+use crate::real::floats::{self, Floats};
+use bytemuck::{Pod, Zeroable};
+use std::mem::offset_of;
+
+/// A function may use so many bytes below its stack pointer.
+const RED_ZONE: u64 = 128;
+/// The bytes that a frame takes at most, with its alignment.
+pub(crate) const LEAST_STACK: u64 = (size_of::<Frame>() + floats::SIZE + 80) as u64;
+const DIRECTION_FLAG: u64 = 0x400;
+
+/// Linux's `stack_t`. Without a size, there is no such stack.
+#[derive(Clone, Copy, Debug, Default, Pod, Zeroable)]
+#[repr(C)]
+pub(super) struct AlternateStack {
+    start: Address,
+    flags: i32,
+    padding: i32,
+    size: u64,
+}
+
+impl AlternateStack {
+    fn holds(&self, stack_pointer: Address) -> bool {
+        stack_pointer.wrapping_sub(self.start).wrapping_sub(1) < self.size
+    }
+
+    /// As a thread with this stack pointer sees it.
+    fn seen_from(self, stack_pointer: Address) -> Self {
+        let state = if self.holds(stack_pointer) { libc::SS_ONSTACK } else { 0 };
+        Self { flags: if self.size == 0 { libc::SS_DISABLE } else { state }, ..self }
+    }
+}
+
+/// Linux's `ucontext_t`.
+#[derive(Clone, Copy, Pod, Zeroable)]
+#[repr(C)]
+struct SavedContext {
+    flags: u64,
+    link: Address,
+    alternate_stack: AlternateStack,
+    registers: Registers,
+    segments: [u16; 4],
+    error: u64,
+    exception: u64,
+    old_mask: u64,
+    fault_address: Address,
+    floats: Address,
+    reserved: [u64; 8],
+    mask: u64,
+}
+
+#[derive(Clone, Copy, Pod, Zeroable)]
+#[repr(C)]
+struct Frame {
+    return_address: Address,
+    context: SavedContext,
+    information: SignalInfo,
+}
+
+impl Kernel {
+    /// Lets the current thread go on in the handler of a signal.
+    pub(super) fn enter_handler(&mut self, information: &SignalInfo, fault: Option<&Fault>) {
+        let signal = information.signal;
+        let action = self.process().signals.action(signal);
+        self.memory.fingerprint.add(signal as u64);
+        self.trace_line(self.tid(), || format!("handles {}", name(signal)));
+        let Ok(frame) = self.push_frame(&action, information, fault) else {
+            return self.die(libc::SIGSEGV, fault);
+        };
+        let thread = self.thread_mut();
+        let registers = &mut thread.context.registers;
+        (registers.rip, registers.rsp, registers.rax) = (action.handler, frame, 0);
+        registers.rdi = signal as u64;
+        registers.rsi = frame + offset_of!(Frame, information) as u64;
+        registers.rdx = frame + offset_of!(Frame, context) as u64;
+        registers.flags &= !DIRECTION_FLAG;
+        thread.context.floats = Floats::initial();
+        thread.signals.saved_mask = None;
+        let mask =
+            thread.signals.mask | action.mask | if action.has(libc::SA_NODEFER) { 0 } else { bit(signal) };
+        self.set_signal_mask(mask);
+        if action.has(libc::SA_RESETHAND) {
+            self.process_mut().signals.actions[signal as usize - 1].handler = DEFAULT;
+        }
+    }
+
+    fn push_frame(
+        &mut self,
+        action: &Action,
+        information: &SignalInfo,
+        fault: Option<&Fault>,
+    ) -> Result<Address> {
+        let thread = self.thread();
+        let (registers, stack) = (thread.context.registers, thread.signals.alternate_stack);
+        let changes_stack = action.has(libc::SA_ONSTACK) && stack.seen_from(registers.rsp).flags == 0;
+        let top = if changes_stack {
+            stack.start.wrapping_add(stack.size)
+        } else {
+            registers.rsp.wrapping_sub(RED_ZONE)
+        };
+        let floats = top.wrapping_sub(floats::SIZE as u64) & !63;
+        // A function expects its stack to be aligned before its return address is pushed.
+        let address = (floats.wrapping_sub(size_of::<Frame>() as u64) & !15).wrapping_sub(8);
+        if (changes_stack || stack.holds(registers.rsp)) && !stack.holds(address) {
+            return Err(Errno::FAULT.into());
+        }
+        let mask = thread.signals.saved_mask.unwrap_or(thread.signals.mask);
+        let context = SavedContext {
+            alternate_stack: stack.seen_from(registers.rsp),
+            registers,
+            segments: [0x33, 0, 0, 0x2b],
+            error: fault.map_or(0, |fault| fault.error),
+            exception: fault.map_or(0, |fault| fault.exception),
+            old_mask: mask,
+            fault_address: fault.map_or(0, |fault| fault.address),
+            floats,
+            mask,
+            ..SavedContext::zeroed()
+        };
+        let frame = Frame { return_address: action.restorer, context, information: *information };
+        self.memory.poke(floats, &thread.context.floats.to_bytes())?;
+        self.memory.poke(address, bytemuck::bytes_of(&frame))?;
+        Ok(address)
+    }
+
+    fn pop_frame(&mut self) -> Result<()> {
+        // The handler's return has removed the return address.
+        let saved: SavedContext = self.memory.peek(self.thread().context.registers.rsp)?;
+        let floats = match saved.floats {
+            0 => Floats::initial(),
+            address => Floats::from_bytes(self.memory.peek(address)?),
+        };
+        let context = &mut self.thread_mut().context;
+        (context.registers, context.floats) = (saved.registers, floats);
+        self.set_signal_mask(saved.mask);
+        Ok(())
+    }
+}
+
+pub(crate) fn sigreturn(kernel: &mut Kernel) -> Outcome {
+    if kernel.pop_frame().is_err() {
+        kernel.die(libc::SIGSEGV, None);
+        return Ok(0);
+    }
+    Ok(kernel.thread().context.registers.rax)
+}
+
+pub(crate) fn sigaltstack(kernel: &mut Kernel, new: Address, old: Address) -> Outcome {
+    const SMALLEST: u64 = 2048;
+    let new = kernel.memory.read_optional::<AlternateStack>(new)?;
+    let thread = kernel.thread_mut();
+    let previous = thread.signals.alternate_stack.seen_from(thread.context.registers.rsp);
+    if let Some(new) = new {
+        thread.signals.alternate_stack = match new.flags {
+            _ if previous.flags == libc::SS_ONSTACK => return Err(Errno::PERM.into()),
+            libc::SS_DISABLE => AlternateStack::default(),
+            0 | libc::SS_ONSTACK if new.size < SMALLEST => return Err(Errno::NOMEM.into()),
+            0 | libc::SS_ONSTACK => AlternateStack { padding: 0, ..new },
+            _ => return Err(Errno::INVAL.into()),
+        };
+    }
+    kernel.memory.write_optional(old, &previous)?;
+    Ok(0)
+}

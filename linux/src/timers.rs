@@ -1,0 +1,174 @@
+//! Timers that send a signal: `alarm`, interval timers and POSIX timers.
+//!
+//! A timer of CPU time never expires, because computing takes no virtual time.
+
+use crate::clock::{self, SECOND, Timespec, Timeval};
+use crate::kernel::Kernel;
+use crate::memory::Address;
+use crate::outcome::{Errno, Outcome, Result};
+use crate::process::Pid;
+use crate::scheduler::Alarm;
+use crate::signals::{self, SignalInfo};
+use bytemuck::{Pod, Zeroable};
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Timer {
+    clock: i32,
+    /// Its signal is 0 if it sends none.
+    information: SignalInfo,
+    /// The one thread that gets the signal.
+    thread: Option<Pid>,
+    expiry: Option<u64>,
+    interval: u64,
+    /// How many expiries the last signal stands for, besides its own.
+    overruns: u64,
+}
+
+/// Linux's `sigevent`.
+#[derive(Clone, Copy, Pod, Zeroable)]
+#[repr(C)]
+struct Notification {
+    value: u64,
+    signal: i32,
+    kind: i32,
+    thread: Pid,
+    padding: i32,
+}
+
+impl Timer {
+    fn new(clock: i32, information: SignalInfo, thread: Option<Pid>) -> Self {
+        Self { clock, information, thread, expiry: None, interval: 0, overruns: 0 }
+    }
+
+    /// The interval, and the time until the expiry. That is at least `unit` while the timer is set.
+    fn setting(&self, now: u64, unit: u64) -> [u64; 2] {
+        [self.interval, self.expiry.map_or(0, |expiry| expiry.saturating_sub(now).max(unit))]
+    }
+}
+
+impl Kernel {
+    pub(crate) fn expire_timer(&mut self, pid: Pid, id: i32) {
+        let now = self.clock.now();
+        let Some(timer) = self.processes.get_mut(&pid).and_then(|process| process.timers.get_mut(&id)) else {
+            return;
+        };
+        // The alarm may be that of a timer which `execve` has deleted.
+        let Some(expiry) = timer.expiry.take_if(|expiry| *expiry <= now) else { return };
+        if let Some(overruns) = (now - expiry).checked_div(timer.interval) {
+            let next = expiry.saturating_add((overruns + 1) * timer.interval);
+            (timer.overruns, timer.expiry) = (overruns, Some(next));
+            self.scheduler.set_alarm(next, Alarm::Timer(pid, id));
+        }
+        let Timer { information, thread, .. } = *timer;
+        self.send_signal(pid, thread, information);
+    }
+
+    fn timer(&mut self, id: i32) -> Result<&mut Timer> {
+        Ok(self.process_mut().timers.get_mut(&id).ok_or(Errno::INVAL)?)
+    }
+
+    fn set_timer(&mut self, id: i32, expiry: Option<u64>, interval: u64) -> Result<()> {
+        let alarm = Alarm::Timer(self.pid(), id);
+        let timer = self.timer(id)?;
+        let (old, expires) = (timer.expiry, !clock::is_cpu_clock(timer.clock));
+        (timer.expiry, timer.interval) = (expiry, interval);
+        if let Some(time) = old {
+            self.scheduler.cancel_alarm(time, alarm);
+        }
+        if let Some(time) = expiry.filter(|_| expires) {
+            self.scheduler.set_alarm(time, alarm);
+        }
+        Ok(())
+    }
+
+    /// The id of an interval timer. These are negative, and the timer exists from its first use.
+    fn interval_timer(&mut self, kind: i32) -> Result<i32> {
+        let clock = match kind {
+            libc::ITIMER_REAL => libc::CLOCK_MONOTONIC,
+            libc::ITIMER_VIRTUAL | libc::ITIMER_PROF => libc::CLOCK_PROCESS_CPUTIME_ID,
+            _ => return Err(Errno::INVAL.into()),
+        };
+        let timer = Timer::new(clock, SignalInfo::from_kernel(libc::SIGALRM), None);
+        self.process_mut().timers.entry(!kind).or_insert(timer);
+        Ok(!kind)
+    }
+}
+
+pub(crate) fn alarm(kernel: &mut Kernel, seconds: u32) -> Outcome {
+    let (id, now) = (kernel.interval_timer(libc::ITIMER_REAL)?, kernel.clock.now());
+    let [_, left] = kernel.timer(id)?.setting(now, SECOND);
+    kernel.set_timer(id, (seconds != 0).then(|| now + u64::from(seconds) * SECOND), 0)?;
+    Ok((left + SECOND / 2) / SECOND)
+}
+
+pub(crate) fn getitimer(kernel: &mut Kernel, kind: i32, old: Address) -> Outcome {
+    let (id, now) = (kernel.interval_timer(kind)?, kernel.clock.now());
+    let setting = kernel.timer(id)?.setting(now, 1_000);
+    kernel.memory.write(old, &setting.map(Timeval::of))?;
+    Ok(0)
+}
+
+pub(crate) fn setitimer(kernel: &mut Kernel, kind: i32, new: Address, old: Address) -> Outcome {
+    let [interval, value] = kernel.memory.read_optional::<[Timeval; 2]>(new)?.unwrap_or_default();
+    let (interval, value) = (interval.nanoseconds()?, value.nanoseconds()?);
+    if old != 0 {
+        getitimer(kernel, kind, old)?;
+    }
+    let id = kernel.interval_timer(kind)?;
+    kernel.set_timer(id, (value != 0).then(|| kernel.clock.now() + value), interval)?;
+    Ok(0)
+}
+
+pub(crate) fn timer_create(kernel: &mut Kernel, clock: i32, event: Address, id_address: Address) -> Outcome {
+    if !clock::is_cpu_clock(clock) {
+        kernel.clock.read(clock)?;
+    }
+    let id = kernel.process().timers.last_key_value().map_or(0, |(last, _)| (last + 1).max(0));
+    let usual = Notification { value: id as u64, signal: libc::SIGALRM, ..Notification::zeroed() };
+    let event = kernel.memory.read_optional(event)?.unwrap_or(usual);
+    let (signal, thread) = match event.kind {
+        libc::SIGEV_NONE => (0, None),
+        _ if !signals::SIGNALS.contains(&event.signal) => return Err(Errno::INVAL.into()),
+        libc::SIGEV_SIGNAL | libc::SIGEV_THREAD => (event.signal, None),
+        libc::SIGEV_THREAD_ID if kernel.process().threads.contains(&event.thread) => {
+            (event.signal, Some(event.thread))
+        }
+        _ => return Err(Errno::INVAL.into()),
+    };
+    kernel.memory.write(id_address, &id)?;
+    let information = SignalInfo::from_timer(signal, id, event.value);
+    kernel.process_mut().timers.insert(id, Timer::new(clock, information, thread));
+    Ok(0)
+}
+
+fn posix_timer(kernel: &mut Kernel, id: i32) -> Result<Timer> {
+    if id < 0 { Err(Errno::INVAL.into()) } else { kernel.timer(id).copied() }
+}
+
+pub(crate) fn timer_settime(kernel: &mut Kernel, id: i32, flags: i32, new: Address, old: Address) -> Outcome {
+    let (timer, now) = (posix_timer(kernel, id)?, kernel.clock.now());
+    let [interval, value] = kernel.memory.read_optional::<[Timespec; 2]>(new)?.ok_or(Errno::INVAL)?;
+    let (interval, value) = (interval.nanoseconds()?, value.nanoseconds()?);
+    let is_absolute = flags & libc::TIMER_ABSTIME != 0 && !clock::is_cpu_clock(timer.clock);
+    let expiry = if is_absolute { kernel.clock.deadline_at(timer.clock, value)? } else { now + value };
+    kernel.set_timer(id, (value != 0).then_some(expiry), interval)?;
+    kernel.memory.write_optional(old, &timer.setting(now, 1).map(Timespec::of))?;
+    Ok(0)
+}
+
+pub(crate) fn timer_gettime(kernel: &mut Kernel, id: i32, old: Address) -> Outcome {
+    let setting = posix_timer(kernel, id)?.setting(kernel.clock.now(), 1);
+    kernel.memory.write(old, &setting.map(Timespec::of))?;
+    Ok(0)
+}
+
+pub(crate) fn timer_getoverrun(kernel: &mut Kernel, id: i32) -> Outcome {
+    Ok(posix_timer(kernel, id)?.overruns.min(i32::MAX as u64))
+}
+
+pub(crate) fn timer_delete(kernel: &mut Kernel, id: i32) -> Outcome {
+    posix_timer(kernel, id)?;
+    kernel.set_timer(id, None, 0)?;
+    kernel.process_mut().timers.remove(&id);
+    Ok(0)
+}
