@@ -165,7 +165,9 @@ pub use systems::process;
 
 // The inner parts. They stay public for the programs that use them, but a test of a system needs none.
 #[doc(hidden)]
-pub use engine::{cpu, duration_sampler, event, event_queue, node_clock, workload, world};
+pub use engine::host::{clock as node_clock, cpu};
+#[doc(hidden)]
+pub use engine::{duration_sampler, event, event_queue, workload, world};
 #[doc(hidden)]
 pub use frontend::built_in_shortcuts::injected_bug_search;
 #[doc(hidden)]

@@ -10,6 +10,7 @@ pub(crate) mod short_text;
 pub(crate) mod sorted_map;
 pub(crate) mod catch_panic;
 pub(crate) mod internal_error;
+pub(crate) mod interleaving;
 pub(crate) mod interruption;
 pub(crate) mod program;
 pub(crate) mod work_counter;

@@ -3,7 +3,7 @@
 use crate::base::time::Time;
 use crate::engine::event::Event;
 use crate::engine::event_queue::Queue;
-use crate::engine::server::ServerEvent;
+use crate::engine::host::process::ServerEvent;
 use crate::interface::replica::Replica;
 
 pub(crate) enum AnyEvent<R: Replica> {

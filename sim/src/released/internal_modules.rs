@@ -14,8 +14,8 @@ pub mod linearizability {
 }
 
 pub mod disk {
-    pub use crate::engine::disk::*;
-    pub use crate::engine::disk::{DiskFailure as Failure, StartFailure as Trouble};
+    pub use crate::engine::host::storage::*;
+    pub use crate::engine::host::storage::{DiskFailure as Failure, StartFailure as Trouble};
     pub use crate::replica::StorageFormat as Format;
     pub use crate::scenarios::model::{CRASH_POINTS, CrashPoint};
     #[deprecated = "use `CrashLosses`"]

@@ -1,7 +1,7 @@
 //! The released functions that run a scenario, or a part of its world.
 
 use crate::base::fault::frozen::FaultKind;
-use crate::engine::disk::DiskFailure;
+use crate::engine::host::storage::DiskFailure;
 use crate::engine::nemesis::Nemeses;
 use crate::engine::nemesis::target::ClusterStatus;
 use crate::engine::network::Network;

@@ -93,7 +93,7 @@ fn core_history_and_simulator_use_no_outside_randomness() {
         // Keeps the panic of a run for the thread on which the run happened.
         "sim/src/base/catch_panic.rs: thread_local!",
         // Let the runs of a thread share a process. A test shows that no result depends on it.
-        "sim/src/engine/interleaving.rs: thread_local!",
+        "sim/src/base/interleaving.rs: thread_local!",
         "sim/src/systems/process/batch.rs: thread_local!",
         // The length of a section of the fuzzer. No run sees it.
         "sim/src/frontend/fuzz/fuzz_target/counters.rs: addr()",

@@ -4,7 +4,7 @@ use super::fingerprint_hasher::FingerprintHasher;
 use crate::base::history::ClientId;
 use crate::base::observation::{HardStateFact, Promise};
 use crate::base::time::{Span, Time};
-use crate::engine::disk::DiskFailure;
+use crate::engine::host::storage::DiskFailure;
 use crate::engine::network::{LossCause, Owner};
 use crate::interface::replica::{MessageFacts, MessageKind};
 use crate::scenarios::model::CrashPoint;

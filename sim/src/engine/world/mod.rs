@@ -4,40 +4,18 @@
 //! observations for the judge, records for the trace, and further events.
 
 mod setup;
-mod apply_action;
-mod background_work;
-mod campaign;
-mod client_messages;
-mod disk;
-mod blocking_sync;
-mod operator_requests_after_faults;
-mod interactive;
-mod link_actions;
-mod first_answer;
-mod marks_and_fault_points;
-mod node_events;
-mod step_effects;
-mod crashes_and_starts;
-mod upgrades;
-mod server;
-mod membership_operator;
-mod unwritten_changes;
-mod step_observations;
-mod stated_facts;
-mod descriptions;
-mod limits;
+mod steps;
+mod faults;
+mod operators;
 mod liveness_phase;
+mod limits;
+mod recording;
 mod result;
 mod expected_violation;
-mod observers;
-mod recording_limit;
+mod interactive;
 
 #[cfg(test)]
 mod tests;
-#[cfg(test)]
-mod design_tests;
-#[cfg(test)]
-mod toy_replica;
 
 pub use crate::engine::judging::Stop;
 
@@ -60,19 +38,19 @@ use crate::engine::trace::Record;
 use crate::engine::workload::{ClientEffect, Clients};
 use crate::interface::replica::{Effects, Replica, deviations};
 use crate::scenarios::model::{Action, Scenario};
-use descriptions::Descriptions;
 use expected_violation::StartOfRun;
-use membership_operator::Operators;
-use observers::Observers;
-use operator_requests_after_faults::RecoveryCheck;
+use operators::Operators;
+use operators::after_faults::RecoveryCheck;
+use operators::unwritten_changes::UnwrittenChanges;
+use recording::Observers;
+use recording::descriptions::Descriptions;
 use seaworthy_core::injected_bug::InjectedBugs;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::types::{LogIndex, NodeId};
-use server::ServersIfAny;
 use setup::{config, host};
 use std::any::Any;
 use std::borrow::Cow;
-use unwritten_changes::UnwrittenChanges;
+use steps::calls::ServersIfAny;
 
 /// Options of a run.
 #[derive(Clone, Copy, Debug)]

@@ -1,7 +1,7 @@
 //! Actions in the notation: `partition n1, n2 | n3`.
 
 use crate::base::serialized_name::serialized_name;
-use crate::engine::disk::DiskFailure;
+use crate::engine::host::storage::DiskFailure;
 use crate::scenarios::model::{Action, Distribution};
 use crate::scenarios::scalar::{Ppm, Target};
 

@@ -4,10 +4,10 @@ pub mod results;
 pub mod shrunk_sizes;
 pub mod detection_study;
 
+use crate::base::interleaving::{Need, run_tasks};
 use crate::base::property::Property;
 use crate::base::randomness::Randomness;
 use crate::checking::Visibility;
-use crate::engine::interleaving::{Need, run_tasks};
 use crate::engine::report::{FoundViolation, RunReport};
 use crate::engine::run::Simulator;
 use crate::engine::world::Options;

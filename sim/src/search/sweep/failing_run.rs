@@ -7,7 +7,6 @@ use super::{
 };
 use crate::base::program::{program, test_command};
 use crate::base::safe_text::path_argument;
-use crate::engine::journal;
 use crate::engine::report::{RunReport, headline, run_identity};
 use crate::engine::run::{ProcessUse, Simulator};
 use crate::engine::trace::{Recording, RecordingLimit};
@@ -15,6 +14,7 @@ use crate::output::artifact::{ArtifactError, compare_traces, is_repetition, next
 use crate::output::explanation::Explanation;
 #[cfg(feature = "system-cli")]
 use crate::output::explanation::explanation_text;
+use crate::output::journal;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 

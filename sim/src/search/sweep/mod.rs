@@ -58,8 +58,8 @@ pub use summary::{
     verify_command,
 };
 
-use crate::engine::journal;
 use crate::engine::report::{RunReport, Verdict};
+use crate::output::journal;
 use crate::scenarios::Scenario;
 use std::num::NonZeroUsize;
 use std::ops::{ControlFlow, Range};

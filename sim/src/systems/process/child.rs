@@ -10,7 +10,7 @@ use super::stopwatch::{Stopwatch, TimeLimit, Timeout};
 use crate::base::property::{Property, Violation};
 use crate::base::short_text::printable;
 use crate::engine::breakpoint::NextStep;
-use crate::engine::server::limits::ServerLimits;
+use crate::engine::host::limits::ServerLimits;
 use serde_json::{Map, Value};
 use std::time::Duration;
 

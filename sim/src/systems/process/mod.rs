@@ -45,12 +45,12 @@ pub(crate) mod debugger;
 mod determinism;
 pub mod conformance;
 
+use crate::base::interleaving;
 use crate::base::internal_error;
 use crate::base::property::{Property, Violation};
 use crate::base::randomness::Randomness;
 use crate::base::time::Time;
 use crate::base::version::Version;
-use crate::engine::interleaving;
 use crate::engine::report::{FoundViolation, RunReport, Verdict};
 use crate::engine::run::{ProcessUse, Settings, Simulator, run_world};
 use crate::engine::specification::{Specification, TestedApplication};

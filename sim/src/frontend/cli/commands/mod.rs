@@ -27,8 +27,8 @@ use super::arguments::{Arguments, Command, FailureArguments, HarmArguments, Shri
 use super::output_file::OutputKind;
 use super::terminal::output;
 use super::{Error, Exit, Output, debugger};
+use crate::engine::host::limits::ServerLimits;
 use crate::engine::run::Simulator;
-use crate::engine::server::limits::ServerLimits;
 
 /// Runs the command of `arguments`.
 pub(super) fn dispatch(simulator: &Simulator, arguments: Arguments) -> Result<Exit, Error> {

@@ -3,7 +3,6 @@
 use super::replayed_run::{panicked, show};
 use super::run::{recording_limit, sources_to_run, write_page};
 use crate::base::safe_text::path_argument;
-use crate::engine::journal;
 use crate::engine::report::{RunReport, Verdict};
 use crate::engine::run::Simulator;
 use crate::engine::trace::Recording;
@@ -16,6 +15,7 @@ use crate::frontend::cli::terminal::output::{BAD, GOOD, UNSURE, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output, no_failure};
 use crate::output::artifact::{Artifact, Difference, ReplayOutcome, SCENARIO, compare, find_artifact, read};
 use crate::output::explanation::explanation_text;
+use crate::output::journal;
 use crate::scenarios::Scenario;
 use crate::search::sweep::{Source, catch_panic, compare_with_one_version};
 use std::path::Path;

@@ -2,12 +2,12 @@
 
 use super::SINGLE_PROCESS;
 use crate::base::short_text::printable;
-use crate::engine::journal::NotedRun;
 use crate::engine::report::Fingerprint;
 use crate::frontend::cli::arguments::Format;
 use crate::frontend::cli::formats::human_output::LINE_MAX;
 use crate::frontend::cli::formats::{github_output, json_output, junit_output};
 use crate::frontend::cli::terminal::output::{BAD, Output, UNSURE, stderr_line};
+use crate::output::journal::NotedRun;
 use crate::scenarios::Scenario;
 use crate::search::sweep::{Failure, FailureCause};
 use std::os::unix::process::ExitStatusExt;

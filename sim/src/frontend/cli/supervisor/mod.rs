@@ -6,9 +6,9 @@ mod crash_report;
 
 use super::arguments::{Arguments, Command, Format};
 use super::{Error, Exit, report_error};
-use crate::engine::journal::NotedRun;
 use crate::engine::run::Simulator;
 use crate::output::artifact::{out_of_environment, unfinished_prefix};
+use crate::output::journal::NotedRun;
 use crate::search::sweep::{ExaminedRun, Source, run_seed};
 use crash_report::CrashReport;
 use signal_hook::consts::{SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGSYS, SIGTRAP};

@@ -1,7 +1,7 @@
 //! Runs several searches for injected bugs in parallel.
 
+use crate::base::interleaving;
 use crate::base::time::Span;
-use crate::engine::interleaving;
 use crate::frontend::cli::formats::human_output::grouped;
 use crate::frontend::cli::formats::progress::{LOG_INTERVAL, Progress};
 use crate::frontend::cli::terminal::output::note;

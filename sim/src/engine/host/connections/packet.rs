@@ -1,0 +1,68 @@
+//! What travels between two hosts.
+
+use crate::engine::host::limits::ITEM_BYTES;
+use crate::interface::host::HostId;
+use crate::interface::replica::MessageFacts;
+
+/// A part of a stream, or a datagram. Rules, faults and traces treat it as a message.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Packet {
+    /// The host and the port.
+    pub(crate) from: (HostId, u16),
+    pub(crate) to: (HostId, u16),
+    /// The kind of the message.
+    pub(crate) kind: &'static str,
+    /// The bytes of the program in it.
+    pub(crate) bytes: usize,
+    pub(crate) payload: Payload,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Payload {
+    /// A range of the queue of an end.
+    Items {
+        sender: EndId,
+        first: u64,
+        end: u64,
+    },
+    Reset {
+        sender: EndId,
+    },
+    Datagram(Vec<u8>),
+}
+
+/// The position of one end of a connection. That which has connected has an even one, and its peer the next.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct EndId(pub(super) usize);
+
+impl EndId {
+    pub(super) fn peer(self) -> Self {
+        Self(self.0 ^ 1)
+    }
+}
+
+impl Packet {
+    /// `None` for a datagram.
+    pub(super) fn sender(&self) -> Option<EndId> {
+        match self.payload {
+            Payload::Items { sender, .. } | Payload::Reset { sender } => Some(sender),
+            Payload::Datagram(_) => None,
+        }
+    }
+
+    /// The memory that it takes. The data of a stream stays with its sender.
+    pub(crate) fn held_bytes(&self) -> usize {
+        ITEM_BYTES + if self.sender().is_none() { self.bytes } else { 0 }
+    }
+
+    /// `None` unless it goes from a node to a node.
+    pub(crate) fn facts(&self) -> Option<MessageFacts> {
+        Some(MessageFacts::named(self.from.0.node()?, self.to.0.node()?, self.kind))
+    }
+
+    /// `:40001 to :2380, 52 bytes`
+    pub(crate) fn text(&self) -> String {
+        let ports = format!(":{} to :{}", self.from.1, self.to.1);
+        if self.bytes == 0 { ports } else { format!("{ports}, {} bytes", self.bytes) }
+    }
+}

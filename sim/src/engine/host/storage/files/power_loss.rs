@@ -1,0 +1,125 @@
+//! What a power loss keeps of the changes that were not synced.
+
+use super::{Change, Entry, Inode, ServerFiles};
+use crate::base::time::{Span, Time};
+use crate::engine::host::storage::file_system::{CrashLosses, Draw};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Linux begins to write data back when it is 30 s old, and looks for such data every 5 s.
+const WRITEBACK: Span = Span::seconds(35);
+
+/// The time within which ext4 commits its journal.
+const COMMIT: Span = Span::seconds(5);
+
+/// What a power loss has destroyed.
+#[derive(Debug, Default)]
+pub(crate) struct Losses {
+    pub(crate) kinds: CrashLosses,
+    /// Each loss in words, such as `bytes 0 to 99 of /data/log`.
+    pub(crate) texts: Vec<String>,
+}
+
+impl ServerFiles {
+    pub(crate) fn lose_power(&mut self, now: Time, draw: Draw<'_>) -> Losses {
+        let mut losses = Losses::default();
+        let named = self.named_files();
+        let lost_sizes = self.decide_journal(now, draw, &mut losses);
+        for file in Vec::from_iter(self.inodes.keys().copied()) {
+            let inode = self.known(file);
+            let (lost, is_torn) = inode.decide_data(now, lost_sizes.get(&file).copied(), draw);
+            inode.cached = inode.durable.clone();
+            if let Some((first, end)) = lost.filter(|_| named.contains(&file)) {
+                let share = if is_torn { "some of the writes to " } else { "the writes to " };
+                losses.texts.push(format!("{share}bytes {first} to {} of {}", end - 1, self.path(file)));
+                losses.kinds.writes = true;
+                losses.kinds.torn |= is_torn;
+            }
+        }
+        let named = self.named_files();
+        self.inodes.retain(|file, _| named.contains(file));
+        for directory in named {
+            for (name, file) in self.inodes[&directory].cached.entries.clone() {
+                self.known(file).place = (directory, name);
+            }
+        }
+        losses
+    }
+
+    /// ext4 keeps a prefix of its journal, and POSIX any part. Returns for each file its first change of size that is lost.
+    fn decide_journal(&mut self, now: Time, draw: Draw<'_>, losses: &mut Losses) -> BTreeMap<u64, u64> {
+        let journal = std::mem::take(&mut self.journal);
+        let age = if self.posix_names { WRITEBACK } else { COMMIT };
+        let old = journal.partition_point(|entry| entry.at + age <= now);
+        let open = (journal.len() - old) as u64;
+        let kept = match open {
+            0 => journal.len(),
+            _ if self.posix_names => old,
+            _ => journal.len() - draw(open + 1) as usize,
+        };
+        let (mut lost_files, mut lost_sizes) = (BTreeSet::new(), BTreeMap::new());
+        for (position, entry) in journal.iter().enumerate() {
+            if position < kept || self.posix_names && !lost_files.contains(&entry.file) && draw(2) == 0 {
+                self.commit(entry);
+                continue;
+            }
+            lost_files.insert(entry.file);
+            match entry.what {
+                Change::Size(_) => _ = lost_sizes.entry(entry.file).or_insert(entry.change),
+                Change::Name { .. } => losses.kinds.names = true,
+            }
+            losses.texts.push(self.describe(entry));
+        }
+        lost_sizes
+    }
+
+    fn describe(&self, entry: &Entry) -> String {
+        let path = |(directory, name): &(u64, String)| self.path_in(*directory, name);
+        match &entry.what {
+            Change::Size(size) => format!("the size {size} of {}", self.path(entry.file)),
+            Change::Name { removed: Some(old), added: Some(new), .. } => {
+                format!("the renaming of {} to {}", path(old), path(new))
+            }
+            Change::Name { removed: Some(old), .. } => format!("the removal of {}", path(old)),
+            Change::Name { added, .. } => format!("the name {}", added.as_ref().map_or(String::new(), path)),
+        }
+    }
+}
+
+impl Inode {
+    /// Keeps all, nothing, a prefix, or for each sector any of its versions. Nothing is kept after `lost_size`.
+    ///
+    /// Returns the range of the bytes with lost writes, and whether other writes were kept.
+    fn decide_data(
+        &mut self,
+        now: Time,
+        lost_size: Option<u64>,
+        draw: Draw<'_>,
+    ) -> (Option<(u64, u64)>, bool) {
+        if self.dirty.is_empty() {
+            return (None, false);
+        }
+        let dirty = std::mem::take(&mut self.dirty);
+        let style = draw(4);
+        let prefix = match style {
+            0 => dirty.len(),
+            2 => draw(dirty.len() as u64) as usize,
+            _ => 0,
+        };
+        let (mut lost_sectors, mut range, mut has_kept) = (BTreeSet::new(), None, false);
+        for (position, sector) in dirty.into_iter().enumerate() {
+            let is_old = sector.at + WRITEBACK <= now;
+            let is_kept = is_old
+                || position < prefix
+                || style == 3 && !lost_sectors.contains(&sector.number) && draw(3) < 2;
+            if is_kept && lost_size.is_none_or(|change| sector.change < change) {
+                has_kept |= !is_old;
+                self.durable.content.put(sector.number, sector.bytes, sector.end);
+            } else {
+                lost_sectors.insert(sector.number);
+                let (first, end) = range.unwrap_or((u64::MAX, 0));
+                range = Some((first.min(sector.written.start), end.max(sector.written.end)));
+            }
+        }
+        (range, has_kept)
+    }
+}

@@ -1,0 +1,100 @@
+//! Applies the actions that only a server has, and those on its files.
+
+use super::{Stop, World};
+use crate::base::randomness::Stream;
+use crate::engine::host::position;
+use crate::engine::host::storage::DiskFailure;
+use crate::engine::network::Owner;
+use crate::engine::trace::{Description, Record};
+use crate::interface::host::HostId;
+use crate::interface::replica::Replica;
+use crate::scenarios::model::Action;
+use seaworthy_core::types::NodeId;
+
+impl<R: Replica> World<'_, R> {
+    pub(super) fn apply_server_action(&mut self, owner: Owner, action: &Action) -> Result<(), Stop> {
+        assert!(self.servers.is_some(), "validation allows these actions only for a server");
+        let targets = match action {
+            Action::Kill(targets) | Action::CutClient { from: targets, .. } => &targets[..],
+            Action::Stop(target)
+            | Action::ResetConnections(target)
+            | Action::Operate { node: target, .. } => std::slice::from_ref(target),
+            _ => unreachable!("the caller passes only these actions"),
+        };
+        for node in self.resolve_targets(owner, targets) {
+            if self.apply_to_host(owner, action, node)? {
+                self.counts.fault(action.fault_kind().expect("each of these actions is counted"));
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns whether the action has had an effect.
+    fn apply_to_host(&mut self, owner: Owner, action: &Action, id: NodeId) -> Result<bool, Stop> {
+        let node = position(id);
+        let text = match action {
+            Action::Kill(_) if self.is_up(id) => return self.end_process(node, "killed").map(|()| true),
+            Action::Stop(_) if self.terminate(node) => "SIGTERM".to_owned(),
+            Action::ResetConnections(_) => match self.servers().streams.reset_all(id.into()) {
+                0 => return Ok(false),
+                count => format!("a reset ends each of its connections, {count} in all"),
+            },
+            Action::CutClient { client, .. } => {
+                let cut = (owner, HostId::of_client(*client), id.into());
+                if self.servers().client_cuts.contains(&cut) {
+                    return Ok(false);
+                }
+                self.servers().client_cuts.push(cut);
+                format!("cut off from {}", cut.1)
+            }
+            Action::Operate { command, .. } => {
+                self.operate(command, id)?;
+                format!("the operator gives the command {command:?}")
+            }
+            _ => return Ok(false),
+        };
+        self.observers.touch(id);
+        self.observers.trace.note_bytes(text.as_bytes());
+        self.note_host(id, Description::Fault, |_| text);
+        self.follow_streams().map(|()| true)
+    }
+
+    /// Arms a fault of the disk, or fills or frees it. Returns false for any other action, and if the system is no server.
+    pub(super) fn apply_file_action(&mut self, id: NodeId, action: &Action) -> bool {
+        let (node, is_up) = (position(id), self.is_up(id));
+        let Some(servers) = self.servers.as_mut() else { return false };
+        let machine = &mut servers.machines[node];
+        match *action {
+            Action::CrashAt { point, .. } => {
+                machine.armed = Some(DiskFailure::Crash(point));
+                self.note(Record::CrashPointSet { node: id, point });
+            }
+            Action::KillAt { point, .. } => {
+                machine.armed = Some(DiskFailure::Kill(point));
+                self.note(Record::KillPointSet { node: id, point });
+            }
+            Action::FailSync(_) if is_up => {
+                machine.fails_next_sync = true;
+                self.note(Record::SyncWillFail { node: id });
+            }
+            Action::FillDisk(_) => self.fill_disk(node, true),
+            Action::FreeDisk(_) => self.fill_disk(node, false),
+            _ => return false,
+        }
+        true
+    }
+
+    /// Damages a file of a node that has lost power. `None` if the system is no server, or has written no file.
+    pub(crate) fn damage_file(&mut self, id: NodeId) -> Option<String> {
+        let machine = &mut self.servers.as_mut()?.machines[position(id)];
+        let damage = machine.files.damage(&mut |bound| self.random.below(Stream::Disk(id), bound))?;
+        machine.is_damaged = true;
+        Some(damage.to_string())
+    }
+
+    /// Ends the cuts of clients by `owner`, or all if that is the timeline. Returns their number.
+    pub(super) fn heal_clients(&mut self, owner: Owner) -> u64 {
+        let Some(servers) = self.servers.as_mut() else { return 0 };
+        servers.client_cuts.extract_if(.., |cut| owner == Owner::Timeline || cut.0 == owner).count() as u64
+    }
+}

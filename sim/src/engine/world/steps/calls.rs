@@ -1,0 +1,266 @@
+//! The part of the world that only a server has: it passes events to the programs, and carries out their calls.
+
+use super::client_hosts::ClientHost;
+use super::{Stop, World};
+use crate::base::fault::FaultKind;
+use crate::base::property::{Property, Violation};
+use crate::base::randomness::Stream;
+use crate::base::server_design::ServerDesign;
+use crate::base::short_text::without_colors;
+use crate::base::sorted_map::SortedMap;
+use crate::base::time::Span;
+use crate::engine::breakpoint;
+use crate::engine::host::connections::Streams;
+use crate::engine::host::connections::backlog;
+use crate::engine::host::connections::packet::Packet;
+use crate::engine::host::limits::ServerLimits;
+use crate::engine::host::process::{Machine, ServerEvent};
+use crate::engine::network::Owner;
+use crate::engine::report::Cutoff;
+use crate::engine::trace::Description;
+use crate::interface::host::{Call, HostEvent, HostId};
+use crate::interface::replica::Replica;
+use seaworthy_core::types::NodeId;
+
+/// The time in which a process handles one part of its backlog.
+const BACKLOG_STEP: Span = Span::micros(20);
+
+/// The hosts of a server.
+pub(crate) struct Servers<R: Replica> {
+    pub(crate) design: ServerDesign,
+    pub(crate) limits: ServerLimits,
+    /// The bytes of the calls since the files and sockets were measured.
+    pub(crate) unmeasured: u64,
+    /// By node.
+    pub(crate) machines: Vec<Machine>,
+    /// The hosts of the clients that have begun, and that of the operator.
+    pub(crate) clients: SortedMap<HostId, ClientHost<R>>,
+    pub(crate) streams: Streams,
+    /// The links between the hosts of clients and of nodes that are cut, in both directions.
+    pub(crate) client_cuts: Vec<(Owner, HostId, HostId)>,
+    /// Packets that are held back, in the order of their arrival.
+    pub(crate) clogged: Vec<Packet>,
+    /// What a host needs that cannot be simulated, which has ended the run.
+    pub(crate) unsupported: Option<String>,
+}
+
+/// The hosts, if the system is a server. A Raft is none, so its world is compiled without their code.
+pub(crate) struct ServersIfAny<R: Replica>(Option<Box<Servers<R>>>);
+
+impl<R: Replica> ServersIfAny<R> {
+    const IS_RAFT: bool = R::CAPABILITIES.shows_raft_state();
+
+    pub(crate) fn new(design: Option<&ServerDesign>, nodes: usize) -> Self {
+        let Some(design) = design.filter(|_| !Self::IS_RAFT) else { return Self(None) };
+        Self(Some(Box::new(Servers {
+            design: design.clone(),
+            limits: ServerLimits::in_force(),
+            unmeasured: 0,
+            machines: (0..nodes).map(|_| Machine::new(design)).collect(),
+            clients: SortedMap::new(),
+            streams: Streams::default(),
+            client_cuts: Vec::new(),
+            clogged: Vec::new(),
+            unsupported: None,
+        })))
+    }
+
+    #[inline(always)]
+    pub(crate) fn is_some(&self) -> bool {
+        !Self::IS_RAFT && self.0.is_some()
+    }
+
+    #[inline(always)]
+    pub(crate) fn as_ref(&self) -> Option<&Servers<R>> {
+        if Self::IS_RAFT { None } else { self.0.as_deref() }
+    }
+
+    #[inline(always)]
+    pub(crate) fn as_mut(&mut self) -> Option<&mut Servers<R>> {
+        if Self::IS_RAFT { None } else { self.0.as_deref_mut() }
+    }
+}
+
+/// Whether the rest of the calls of a step count.
+#[derive(PartialEq, Eq)]
+pub(super) enum Flow {
+    GoesOn,
+    ProcessEnded,
+}
+
+impl<R: Replica> World<'_, R> {
+    pub(crate) fn servers(&mut self) -> &mut Servers<R> {
+        self.servers.as_mut().expect("the system is a server")
+    }
+
+    pub(crate) fn machine(&mut self, node: usize) -> &mut Machine {
+        &mut self.servers().machines[node]
+    }
+
+    #[inline(never)]
+    pub(crate) fn handle_server_event(&mut self, event: ServerEvent) -> Result<(), Stop> {
+        assert!(self.servers.is_some(), "only a server has such events");
+        match event {
+            ServerEvent::Arrival(packet) => self.receive_packet(packet),
+            ServerEvent::Alarm(alarm) => self.wake_stream(alarm),
+            ServerEvent::Wake(host) => match host.node() {
+                Some(node) => self.wake_node(node),
+                None => self.wake_client_host(host),
+            },
+            ServerEvent::ClientTimeout { host, timer_id } => self.on_client_timer(host, timer_id),
+            ServerEvent::SyncDue(node) => self.end_due_sync(node),
+            ServerEvent::StopDeadline { node, incarnation } => self.on_stop_deadline(node, incarnation),
+        }
+    }
+
+    /// Queues an event for a program, which gets all those of one instant together.
+    pub(crate) fn tell(&mut self, host: HostId, event: HostEvent) {
+        let inbox = match host.node() {
+            Some(node) if !self.is_up(node) => return,
+            Some(node) => &mut self.machine(crate::engine::host::position(node)).process.inbox,
+            None => &mut self.servers().clients.get_mut(&host).expect("it has opened the socket").inbox,
+        };
+        inbox.push(event);
+        if inbox.len() == 1 {
+            self.wake_soon(host);
+        }
+    }
+
+    pub(crate) fn wake_soon(&mut self, host: HostId) {
+        self.queue.schedule_for_server(self.observers.now, ServerEvent::Wake(host));
+    }
+
+    /// A pause stops only the process. Its host still accepts connections and data.
+    fn wake_node(&mut self, id: NodeId) -> Result<(), Stop> {
+        let node = crate::engine::host::position(id);
+        if self.machine(node).process.inbox.is_empty() {
+            return Ok(());
+        }
+        if self.hosts[node].paused {
+            self.machine(node).process.has_backlog = true;
+            return Ok(());
+        }
+        let events = self.take_events(id);
+        self.observers.begin_step(id);
+        self.begin_effects(node);
+        let host = &mut self.hosts[node];
+        let replica = host.replica.as_mut().expect("the inbox ends with the process");
+        if self.break_at <= self.observers.steps {
+            breakpoint::before_step(self.observers.steps, id, replica, &events);
+        }
+        let local = host.clock.read(self.observers.now);
+        self.watcher.inspect(|watcher| watcher.before_call());
+        replica.on_host_events(local, events, &mut self.effects);
+        self.watcher.inspect(|watcher| watcher.after_call(self.observers.now, id));
+        self.observe_marks_and_firings();
+        self.observe_step(node)?;
+        self.apply_effects(node)
+    }
+
+    /// The events for the next step of a node: all, or a part of its backlog.
+    fn take_events(&mut self, id: NodeId) -> Vec<HostEvent> {
+        let (servers, random) = (self.servers.as_mut().expect("the system is a server"), &mut *self.random);
+        let process = &mut servers.machines[crate::engine::host::position(id)].process;
+        if !process.has_backlog {
+            return std::mem::take(&mut process.inbox);
+        }
+        let is_of_client =
+            |stream| servers.streams.peer(id.into(), stream).is_some_and(|peer| peer.node().is_none());
+        let draw = &mut |bound| random.below(Stream::Disk(id), bound);
+        let events = backlog::take_part(&mut process.inbox, &is_of_client, draw);
+        process.has_backlog = !process.inbox.is_empty();
+        if process.has_backlog {
+            self.queue.schedule_for_server(self.observers.now + BACKLOG_STEP, ServerEvent::Wake(id.into()));
+        }
+        events
+    }
+
+    /// Carries out the effects of a node's step. If `crash_mid_step` is set, its host loses power after some of them.
+    #[inline(never)]
+    pub(super) fn apply_server_effects(&mut self, node: usize) -> Result<(), Stop> {
+        let id = self.hosts[node].id;
+        let mut calls = std::mem::take(&mut self.effects.calls);
+        let has_effect = |call: &Call| !matches!(call, Call::Print { .. });
+        let count = calls.iter().filter(|call| has_effect(call)).count() as u64;
+        let crashes = self.hosts[node].crash_mid_step && 0 < count;
+        if crashes {
+            let mut left = self.random.below(Stream::Disk(id), count + 1);
+            calls.retain(|call| !has_effect(call) || left.checked_sub(1).map(|rest| left = rest).is_some());
+        }
+        if self.carry_out(id.into(), id, calls)? == Flow::ProcessEnded {
+            return Ok(());
+        }
+        if crashes {
+            self.counts.fault(FaultKind::CrashMidStep);
+            return self.crash(node);
+        }
+        self.arm_timer(node);
+        Ok(())
+    }
+
+    /// Carries out the calls of a program. The trace has those of a client's host `at` the node that it asks.
+    pub(super) fn carry_out(&mut self, host: HostId, at: NodeId, calls: Vec<Call>) -> Result<Flow, Stop> {
+        let effects = &self.effects;
+        if !effects.writes.is_empty() || !effects.sends.is_empty() {
+            return Err(mistake(host, "a server has calls, and neither writes nor messages".into()));
+        }
+        for call in calls {
+            // Only a recorded run has all lines of the log.
+            if !matches!(call, Call::Print { .. }) {
+                self.count_data(host, &call)?;
+            }
+            let flow = match call {
+                Call::Print { line } => {
+                    let (kind, line) = match host.node() {
+                        Some(_) => (Description::Print, line),
+                        None => (Description::ClientPrint, format!("({host}) {line}")),
+                    };
+                    let (now, step) = (self.observers.now, self.observers.steps);
+                    self.observers.trace.note_text(now, step, at, kind, &without_colors(&line));
+                    Flow::GoesOn
+                }
+                Call::Exit { text } => self.on_exit(host, text).map(|()| Flow::ProcessEnded)?,
+                Call::Unsupported { text } => return Err(self.unsupported(host, &text)),
+                Call::Create { .. }
+                | Call::Link { .. }
+                | Call::Rename { .. }
+                | Call::Remove { .. }
+                | Call::Write { .. }
+                | Call::Resize { .. }
+                | Call::SetMode { .. }
+                | Call::Sync { .. }
+                | Call::Install => self.file_call(host, call)?,
+                _ => self.socket_call(host, call).map(|()| Flow::GoesOn)?,
+            };
+            if flow == Flow::ProcessEnded {
+                return Ok(flow);
+            }
+        }
+        Ok(Flow::GoesOn)
+    }
+
+    /// Ends the run undecided, because a host needs `what`.
+    pub(crate) fn unsupported(&mut self, host: HostId, what: &str) -> Stop {
+        self.servers().unsupported = Some(format!("{host} needs what cannot be simulated: {what}"));
+        Stop::Cutoff(Cutoff::Steps)
+    }
+
+    /// Adds a line about a host to a recorded trace.
+    pub(crate) fn note_host(
+        &mut self,
+        node: NodeId,
+        kind: Description,
+        text: impl FnOnce(&mut Self) -> String,
+    ) {
+        if self.options.record {
+            let (now, step, text) = (self.observers.now, self.observers.steps, text(self));
+            self.observers.trace.note_text(now, step, node, kind, &text);
+        }
+    }
+}
+
+pub(super) fn mistake(host: HostId, text: String) -> Stop {
+    let violation =
+        Violation::new(Property::ProcessProtocol, format!("a call of {host} is not valid: {text}"));
+    Violation { node: host.node(), ..violation }.into()
+}

@@ -1,0 +1,162 @@
+//! The hosts of the clients and of the operator. Each runs a replica of its own, from its first use on.
+
+use super::{Stop, World};
+use crate::base::history::ClientId;
+use crate::base::randomness::Stream;
+use crate::base::sorted_map::SortedMap;
+use crate::base::time::Time;
+use crate::engine::event::Event;
+use crate::engine::host::process::{Machine, ServerEvent};
+use crate::engine::host::{PendingRequest, Timer, position};
+use crate::engine::trace::Description;
+use crate::engine::world::setup::config;
+use crate::interface::host::{Call, HostEvent, HostId};
+use crate::interface::replica::{Boot, Effects, Input, Replica};
+use seaworthy_core::Application;
+use seaworthy_core::state_machine::{Operation, Request};
+use seaworthy_core::types::{Instant, NodeId, Token};
+
+/// No fault reaches it but those of its links, and its clock is right.
+pub(crate) struct ClientHost<R: Replica> {
+    /// `None` until its start has returned.
+    replica: Option<R>,
+    pub(super) inbox: Vec<HostEvent>,
+    timer: Timer,
+    /// The node that it has last heard from, or was told to ask. Its facts and its lines of the trace count for that node.
+    pub(crate) peer: NodeId,
+    /// The requests without a reply, each with the node that is asked.
+    requests: SortedMap<Token, (NodeId, PendingRequest)>,
+}
+
+impl<R: Replica> World<'_, R> {
+    /// Lets the host of a client perform a request at `node`.
+    #[inline(never)]
+    pub(crate) fn perform(
+        &mut self,
+        client: ClientId,
+        node: NodeId,
+        token: Token,
+        request: Request<<R::Application as Application>::Command>,
+    ) -> Result<(), Stop> {
+        let host = HostId::of_client(client.0);
+        self.aim_client_host(host, node)?;
+        let is_write =
+            !matches!(&request.operation, Operation::Command(command) if R::Application::is_read(command));
+        let pending = PendingRequest { client, id: (request.session, request.sequence), is_write };
+        self.client_host(host).requests.insert(token, (node, pending));
+        self.note_host(node, Description::Asked, |_| format!("{host}"));
+        self.step_client(host, |replica, now, effects| {
+            replica.as_mut().expect("it has started").perform(now, node, token, request, effects);
+        })
+    }
+
+    /// Lets the operator's host carry out a command at `node`.
+    pub(crate) fn operate(&mut self, command: &str, node: NodeId) -> Result<(), Stop> {
+        self.aim_client_host(HostId::OPERATOR, node)?;
+        self.tell(HostId::OPERATOR, HostEvent::Operate { command: command.to_owned(), to: node.into() });
+        Ok(())
+    }
+
+    fn client_host(&mut self, host: HostId) -> &mut ClientHost<R> {
+        self.servers().clients.get_mut(&host).expect("it has been used")
+    }
+
+    /// Notes the node that a host asks, and starts the host if this is its first use.
+    fn aim_client_host(&mut self, host: HostId, peer: NodeId) -> Result<(), Stop> {
+        if let Some(known) = self.servers().clients.get_mut(&host) {
+            known.peer = peer;
+            return Ok(());
+        }
+        let (inbox, timer, requests) = (Vec::new(), Timer::default(), SortedMap::new());
+        self.servers().clients.insert(host, ClientHost { replica: None, inbox, timer, peer, requests });
+        let design = self.servers().design.clone();
+        let start = Machine::new(&design).start(host, &design, self.options.record);
+        let seed = self.random.word(Stream::ClientLink(host.client().expect("it is no node"))) ^ host.0 << 32;
+        let config = config(&self.scenario, &self.declaration.capabilities, NodeId::new(host.0), seed);
+        let (scenario, founders, declaration) =
+            (self.scenario.clone(), self.founders.clone(), self.declaration.clone());
+        let (context, bugs, version) = (self.context, self.bugs, self.version_of_clients());
+        self.step_client(host, |replica, now, effects| {
+            let boot = Boot {
+                config: &config,
+                founders: &founders,
+                limits: scenario.cluster.session_limits(),
+                injected: &scenario.injected,
+                bugs,
+                context,
+                roles: declaration.roles,
+                design: &declaration.design,
+                host: Some(&start),
+                version,
+            };
+            *replica = Some(R::boot(&boot, now, &R::DurableState::default(), effects));
+        })
+    }
+
+    pub(super) fn wake_client_host(&mut self, host: HostId) -> Result<(), Stop> {
+        let events = std::mem::take(&mut self.client_host(host).inbox);
+        self.step_client(host, |replica, now, effects| {
+            replica.as_mut().expect("it has started").on_host_events(now, events, effects);
+        })
+    }
+
+    pub(super) fn on_client_timer(&mut self, host: HostId, timer_id: u32) -> Result<(), Stop> {
+        let now = Instant(self.observers.now.0);
+        let client = self.client_host(host);
+        if !client.timer.fire(timer_id) {
+            return Ok(());
+        }
+        if client.replica.as_ref().is_some_and(|replica| now < replica.deadline()) {
+            self.arm_client_timer(host);
+            return Ok(());
+        }
+        self.step_client(host, |replica, now, effects| {
+            replica.as_mut().expect("it has started").step(now, Input::Timeout, effects);
+        })
+    }
+
+    fn step_client(
+        &mut self,
+        host: HostId,
+        step: impl FnOnce(&mut Option<R>, Instant, &mut Effects<R>),
+    ) -> Result<(), Stop> {
+        self.observers.steps += 1;
+        let now = self.observers.now;
+        let servers = self.servers.as_mut().expect("the system is a server");
+        let client = servers.clients.get_mut(&host).expect("it has been used");
+        let (peer, points) = (client.peer, &mut self.effects.fault_points);
+        // No fault point fires here, and no question counts for a node.
+        let has_ended = std::mem::replace(&mut points.ended, true);
+        points.node = NodeId::new(HostId::OPERATOR.0);
+        step(&mut client.replica, Instant(now.0), &mut self.effects);
+        (self.effects.fault_points.ended, self.effects.fault_points.node) = (has_ended, peer);
+        // Its notes are about single operations, and must not hide those of the nodes.
+        let notes = self.effects.logged.drain(..).map(|line| Call::Print { line });
+        let calls = Vec::from_iter(notes.chain(self.effects.calls.drain(..)));
+        self.observe_marks_and_firings();
+        self.observe_diagnostics(position(peer))?;
+        self.take_stated_facts(position(peer))?;
+        self.carry_out(host, peer, calls)?;
+        for (token, result) in std::mem::take(&mut self.effects.replies) {
+            let Some((from, request)) = self.client_host(host).requests.remove(&token) else { continue };
+            if request.is_write && result.is_ok() {
+                self.answered_last_write = Some(from);
+            }
+            let (client, writes) = (request.client, request.is_write.then_some(request.id));
+            self.queue.schedule(now, Event::Reply { client, from, token, writes, result });
+        }
+        self.arm_client_timer(host);
+        Ok(())
+    }
+
+    fn arm_client_timer(&mut self, host: HostId) {
+        let now = self.observers.now;
+        let client = self.client_host(host);
+        let deadline =
+            client.replica.as_ref().map(R::deadline).filter(|deadline| *deadline != Instant::NEVER);
+        let Some(due) = deadline.map(|deadline| Time(deadline.0).max(now)) else { return };
+        if let Some(timer_id) = client.timer.arm(due) {
+            self.queue.schedule_for_server(due, ServerEvent::ClientTimeout { host, timer_id });
+        }
+    }
+}

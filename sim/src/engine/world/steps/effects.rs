@@ -1,0 +1,198 @@
+//! Carries out the effects of a step: writes, messages and replies.
+
+use super::{Stop, World};
+use crate::base::fault::FaultKind;
+use crate::base::observation::{CarriedEntries, Fact};
+use crate::base::randomness::Stream;
+use crate::base::time::Time;
+use crate::engine::event::Event;
+use crate::engine::host::position;
+use crate::engine::network::{LossCause, Route};
+use crate::engine::trace::{Detail, Record};
+use crate::engine::world::faults::memberships_in;
+use crate::interface::replica::{MessageFacts, Replica};
+use seaworthy_core::types::NodeId;
+
+impl<R: Replica> World<'_, R> {
+    /// Carries out the effects of a step: writes, messages that wait for no write, then replies. If `crash_mid_step` is
+    /// set the node crashes after a random number of them.
+    pub(crate) fn apply_effects(&mut self, node: usize) -> Result<(), Stop> {
+        if !self.effects.facts.is_empty() {
+            self.take_stated_facts(node)?;
+        }
+        if self.servers.is_some() {
+            return self.apply_server_effects(node);
+        }
+        assert!(self.effects.calls.is_empty(), "only a server can make calls: see `Design::server`");
+        self.hold_back_messages(node);
+        let blocks = self.declaration.design.blocking_sync;
+        let syncs_at_once = blocks && self.relies_on_own_writes(node);
+        let host = &mut self.hosts[node];
+        let effects = &mut self.effects;
+        let count = effects.writes.len() + self.outgoing.len() + effects.replies.len();
+        let crashes = host.crash_mid_step && count > 0 && !syncs_at_once;
+        if crashes {
+            let stream = Stream::Disk(host.id);
+            let mut left = self.random.below(stream, count as u64 + 1) as usize;
+            // The records of an atomic write are lost together.
+            if let Some(&(lost, _)) = effects.writes.get(left) {
+                left = effects.writes.partition_point(|(seq, _)| *seq < lost);
+            }
+            effects.writes.truncate(left);
+            left -= effects.writes.len();
+            self.outgoing.truncate(left);
+            left -= self.outgoing.len();
+            effects.replies.truncate(left);
+        }
+        for (seq, write) in effects.writes.drain(..) {
+            if self.scenario.liveness.surviving_quorum {
+                for configuration in memberships_in::<R>(&write) {
+                    self.unwritten_changes.on_write(&host.view);
+                    self.written_configurations.push(configuration);
+                }
+            }
+            host.disk.write(seq, write);
+        }
+        self.send_outgoing(node)?;
+        if blocks {
+            self.hold_back_replies(node);
+        }
+        self.send_replies(node);
+        if crashes {
+            // After the event, this state is gone.
+            self.show_passing_state()?;
+            self.counts.fault(FaultKind::CrashMidStep);
+            // The writes of the step may already be in progress.
+            self.hosts[node].disk.begin_sync();
+            return self.crash(node);
+        }
+        if syncs_at_once {
+            return self.sync_at_once(node);
+        }
+        self.begin_sync(node)?;
+        self.arm_timer(node);
+        Ok(())
+    }
+
+    /// Moves messages that may be sent now into `outgoing`. The others wait for their write.
+    fn hold_back_messages(&mut self, node: usize) {
+        if self.effects.sends.is_empty() {
+            return;
+        }
+        let host = &mut self.hosts[node];
+        let durable = host.disk.synced();
+        for (after, to, message) in self.effects.sends.drain(..) {
+            if after <= durable {
+                self.outgoing.push((to, message));
+            } else {
+                self.observers.note_detail(|| Detail::Held(R::describe_message(host.id, to, &message)));
+                host.held.push((after, to, message));
+            }
+        }
+    }
+
+    pub(super) fn send_outgoing(&mut self, node: usize) -> Result<(), Stop> {
+        if self.outgoing.is_empty() {
+            return Ok(());
+        }
+        let mut outgoing = std::mem::take(&mut self.outgoing);
+        let done =
+            outgoing.drain(..).try_for_each(|(to, message)| self.send(self.hosts[node].id, to, message));
+        self.outgoing = outgoing;
+        done
+    }
+
+    fn send_replies(&mut self, node: usize) {
+        if self.effects.replies.is_empty() {
+            return;
+        }
+        let mut replies = std::mem::take(&mut self.effects.replies);
+        for (token, result) in replies.drain(..) {
+            if result.is_err() {
+                self.unwritten_changes.on_refusal(token);
+            }
+            self.send_reply(node, token, result);
+        }
+        self.effects.replies = replies;
+    }
+
+    /// Sends a message through the network.
+    fn send(&mut self, from: NodeId, to: NodeId, message: R::Message) -> Result<(), Stop> {
+        let facts = R::describe_message(from, to, &message);
+        let now = self.observers.now.max(self.hosts[position(from)].busy_until);
+        assert!(position(to) < self.hosts.len(), "{from} sent a message to {to}, which does not exist");
+        let released = Fact::Released {
+            from,
+            to,
+            term: facts.term,
+            promise: facts.promise,
+            entries: CarriedEntries { previous: facts.about.index, count: facts.entries },
+        };
+        self.observers
+            .observe(&released)
+            .inspect_err(|_| self.observers.note_detail(|| Detail::Forbidden(facts)))?;
+        let route = self.route(now, &facts)?;
+        match route.arrival {
+            Err(cause) => {
+                self.counts.messages.dropped += 1;
+                self.observers.note(Record::Lost { message: facts, cause });
+                if self.options.record {
+                    self.describe_sending(facts.kind, &message);
+                }
+            }
+            Ok(arrival) => {
+                self.observers.note_frequent(Record::Sent { message: facts, arrival });
+                if self.options.record {
+                    self.describe_sending(facts.kind, &message);
+                }
+                if let Some(again) = route.second_arrival {
+                    self.note_duplicate(facts, again);
+                    self.queue.schedule(again, Event::Deliver { from, to, message: message.clone() });
+                }
+                self.queue.schedule(arrival, Event::Deliver { from, to, message });
+            }
+        }
+        Ok(())
+    }
+
+    /// Lets the network decide about a message that is sent `now`, and counts the faults in that.
+    #[inline(always)]
+    pub(super) fn route(&mut self, now: Time, facts: &MessageFacts) -> Result<Route, Stop> {
+        self.counts.messages.sent += 1;
+        if self.observers.judge.scenario_use.watches_kinds {
+            self.observers.judge.scenario_use.note_sent(facts.kind);
+        }
+        let route = self.network.route(now, facts, self.random);
+        if !self.observers.judge.ignores(now, &route) {
+            let (judge, run) = self.judge();
+            judge.on_route(&run, (facts.from, facts.to), now, route)?;
+        }
+        if route.decided_by_rule {
+            self.counts.fault(FaultKind::Rule);
+        }
+        match route.arrival {
+            Err(LossCause::Random) => self.counts.fault(FaultKind::Drop),
+            Err(LossCause::Full) => self.counts.fault(FaultKind::Overflow),
+            Err(LossCause::Cut | LossCause::Rule | LossCause::Down) | Ok(_) => {}
+        }
+        Ok(route)
+    }
+
+    pub(super) fn note_duplicate(&mut self, message: MessageFacts, arrival: Time) {
+        self.counts.messages.duplicated += 1;
+        self.counts.fault(FaultKind::Duplicate);
+        self.observers.note(Record::Duplicated { message, arrival });
+    }
+
+    /// Records the loss of a message between nodes.
+    pub(crate) fn record_lost_message(
+        &mut self,
+        from: NodeId,
+        to: NodeId,
+        message: &R::Message,
+        cause: LossCause,
+    ) {
+        self.counts.messages.dropped += 1;
+        self.observers.note(Record::Lost { message: R::describe_message(from, to, message), cause });
+    }
+}

@@ -1,0 +1,184 @@
+//! Carries out the calls on files, and interrupts them with the faults of a disk.
+
+use super::calls::{Flow, mistake};
+use super::{Stop, World};
+use crate::base::fault::FaultKind;
+use crate::base::randomness::Stream;
+use crate::engine::host::position;
+use crate::engine::host::process::{PendingSync, ServerEvent};
+use crate::engine::host::storage::DiskFailure;
+use crate::engine::host::storage::files::ServerFiles;
+use crate::engine::trace::{Description, Record};
+use crate::interface::host::{Call, HostEvent, HostId};
+use crate::interface::replica::Replica;
+use crate::scenarios::model::CrashPoint;
+
+impl<R: Replica> World<'_, R> {
+    /// The files of a client's host live in its program alone, because that is never stopped.
+    pub(super) fn file_call(&mut self, host: HostId, mut call: Call) -> Result<Flow, Stop> {
+        let Some(id) = host.node() else {
+            if let Call::Sync { id, .. } = call {
+                self.tell(host, HostEvent::Synced { id, failed: false });
+            }
+            return Ok(Flow::GoesOn);
+        };
+        let (node, now) = (position(id), self.observers.now);
+        let (before, later) = points(&call, &self.machine(node).files);
+        if self.stop_at(node, before)? == Flow::ProcessEnded {
+            return Ok(Flow::ProcessEnded);
+        }
+        if let Call::Write { data, offset, .. } = &mut call {
+            self.observers.trace.note_bytes(data);
+            if matches!(self.armed_point(node), Some(CrashPoint::MidAppend | CrashPoint::MidSegment)) {
+                data.truncate(interrupted_length(*offset, data.len()));
+            }
+        }
+        self.note_host(id, Description::File, |world| text(&call, &world.machine(node).files));
+        if let Call::Sync { file, id: number } = call {
+            let last_change =
+                self.machine(node).files.begin_sync(file).map_err(|text| mistake(host, text))?;
+            let due = now + self.hosts[node].disk.sync.draw(self.random, Stream::Disk(id));
+            self.machine(node).process.syncs.push(PendingSync { due, id: number, file, last_change });
+            self.queue.schedule_for_server(due, ServerEvent::SyncDue(node));
+            return Ok(Flow::GoesOn);
+        }
+        self.machine(node).files.change(now, &call).map_err(|text| mistake(host, text))?;
+        self.stop_at(node, later)
+    }
+
+    /// Ends the first sync of a node whose time has come.
+    pub(super) fn end_due_sync(&mut self, node: usize) -> Result<(), Stop> {
+        let (now, id) = (self.observers.now, self.hosts[node].id);
+        let machine = self.machine(node);
+        let Some(place) = machine.process.syncs.iter().position(|sync| sync.due <= now) else {
+            return Ok(());
+        };
+        let PendingSync { id: number, file, last_change, .. } = machine.process.syncs.remove(place);
+        let is_directory = machine.files.is_directory(file);
+        // Linux reports no error for a sync of everything.
+        let failed = file != 0 && std::mem::take(&mut machine.fails_next_sync);
+        if failed {
+            machine.files.fail_sync(file, last_change);
+            machine.process.disk_fault = Some(DiskFailure::Sync);
+            self.counts.fault(FaultKind::FailSync);
+            self.observers.touch(id);
+        } else {
+            machine.files.sync(file, last_change);
+        }
+        let (kind, end) = if failed { (Description::Fault, "fails") } else { (Description::File, "ends") };
+        self.note_host(id, kind, |world| {
+            format!("the sync of {} {end}", synced(file, &world.machine(node).files))
+        });
+        self.tell(id.into(), HostEvent::Synced { id: number, failed });
+        let point = if is_directory { CrashPoint::AfterDirectorySync } else { CrashPoint::AfterSync };
+        self.stop_at(node, &[point]).map(drop)
+    }
+
+    /// No sync in progress takes longer than the next one may.
+    pub(super) fn shorten_syncs(&mut self, node: usize) {
+        let latest = self.observers.now + self.hosts[node].disk.sync.longest();
+        let Some(servers) = self.servers.as_mut() else { return };
+        for sync in servers.machines[node].process.syncs.iter_mut().filter(|sync| latest < sync.due) {
+            sync.due = latest;
+            self.queue.schedule_for_server(latest, ServerEvent::SyncDue(node));
+        }
+    }
+
+    /// Fills or frees the disk of a node.
+    pub(crate) fn fill_disk(&mut self, node: usize, is_full: bool) {
+        let id = self.hosts[node].id;
+        let machine = self.machine(node);
+        if std::mem::replace(&mut machine.is_full, is_full) != is_full {
+            machine.process.disk_fault = machine.process.disk_fault.or(Some(DiskFailure::Full));
+            self.note(Record::DiskSpaceChanged { node: id, full: is_full });
+            self.count_fault_if(FaultKind::FillDisk, is_full);
+            self.tell(id.into(), HostEvent::Disk { is_full });
+        }
+    }
+
+    fn armed_point(&mut self, node: usize) -> Option<CrashPoint> {
+        match self.machine(node).armed? {
+            DiskFailure::Crash(point) | DiskFailure::Kill(point) => Some(point),
+            DiskFailure::Sync | DiskFailure::Full => None,
+        }
+    }
+
+    /// Crashes or kills a node that waits for one of these points.
+    fn stop_at(&mut self, node: usize, points: &[CrashPoint]) -> Result<Flow, Stop> {
+        if !self.armed_point(node).is_some_and(|point| points.contains(&point)) {
+            return Ok(Flow::GoesOn);
+        }
+        let failure = self.machine(node).armed.take().expect("it has a point");
+        self.note(Record::DiskFailed { node: self.hosts[node].id, failure });
+        self.counts.fault(FaultKind::from(failure));
+        if let DiskFailure::Crash(_) = failure {
+            self.crash(node)?
+        } else {
+            self.end_process(node, "killed")?
+        }
+        Ok(Flow::ProcessEnded)
+    }
+}
+
+/// How much of a write is done if it stops in the middle. Linux copies page by page, and looks for a fatal signal only in between.
+fn interrupted_length(offset: u64, length: usize) -> usize {
+    const PAGE: u64 = 4_096;
+    let first = (offset + 1).next_multiple_of(PAGE);
+    let before_middle = (offset + length as u64 / 2) / PAGE * PAGE;
+    length.min((first.max(before_middle) - offset) as usize)
+}
+
+/// The crash points before a call, and those within or after it.
+fn points(call: &Call, files: &ServerFiles) -> (&'static [CrashPoint], &'static [CrashPoint]) {
+    use CrashPoint::*;
+    match call {
+        Call::Create { .. } => (&[BeforeCreate], &[AfterCreate]),
+        Call::Write { .. } => (&[BeforeAppend], &[MidAppend, MidSegment, AfterAppend]),
+        Call::Rename { .. } => (&[BeforeRename], &[AfterRename]),
+        Call::Remove { .. } => (&[BeforeDelete], &[AfterDelete]),
+        Call::Sync { file, .. } if files.is_directory(*file) => (&[BeforeDirectorySync], &[]),
+        Call::Sync { .. } => (&[BeforeSync], &[]),
+        _ => (&[], &[]),
+    }
+}
+
+/// A call in words, before it is carried out.
+fn text(call: &Call, files: &ServerFiles) -> String {
+    match call {
+        Call::Create { directory, name, .. } => format!("creates {}", files.path_in(*directory, name)),
+        Call::Link { directory, name, file } => {
+            format!("links {} to {}", files.path_in(*directory, name), files.path(*file))
+        }
+        Call::Rename { directory, name, to_directory, to_name } => {
+            format!(
+                "renames {} to {}",
+                files.path_in(*directory, name),
+                files.path_in(*to_directory, to_name)
+            )
+        }
+        Call::Remove { directory, name } => format!("removes {}", files.path_in(*directory, name)),
+        Call::Write { file, offset, data } => {
+            format!("writes {} bytes at {offset} of {}", data.len(), files.path(*file))
+        }
+        Call::Resize { file, size } => format!("sets the size of {} to {size}", files.path(*file)),
+        Call::SetMode { file, mode } => format!("sets the mode of {} to {mode:o}", files.path(*file)),
+        Call::Sync { file, .. } => format!("begins to sync {}", synced(*file, files)),
+        _ => "has its files installed".into(),
+    }
+}
+
+fn synced(file: u64, files: &ServerFiles) -> String {
+    if file == 0 { "all files".into() } else { files.path(file) }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn an_interrupted_write_ends_at_a_page() {
+        for (offset, length, done) in
+            [(0, 100, 100), (0, 4_096, 4_096), (4_000, 100, 96), (4_096, 5_000, 4_096), (10, 20_000, 8_182)]
+        {
+            assert_eq!(super::interrupted_length(offset, length), done, "{length} bytes at {offset}");
+        }
+    }
+}

@@ -1,0 +1,67 @@
+//! Ends a run before the files or the sockets of a server take too much of the simulator's memory.
+
+use super::{Stop, World};
+use crate::engine::agenda::AnyEvent;
+use crate::engine::host::limits::ITEM_BYTES;
+use crate::engine::host::position;
+use crate::engine::host::process::ServerEvent;
+use crate::interface::host::{Call, HostEvent, HostId};
+use crate::interface::replica::Replica;
+
+/// The bytes that a call counts besides its data.
+const CALL_BYTES: u64 = 512;
+
+impl<R: Replica> World<'_, R> {
+    /// Counts a call before it is carried out. What is held is measured only after calls with an eighth of the limit.
+    pub(super) fn count_data(&mut self, host: HostId, call: &Call) -> Result<(), Stop> {
+        let (written, sent) = match call {
+            Call::Write { data, .. } => (data.len() as u64, 0),
+            Call::Send { data, .. } | Call::Datagram { data, .. } => (0, data.len() as u64),
+            _ => (0, 0),
+        };
+        let servers = self.servers();
+        let limit = servers.limits.data;
+        servers.unmeasured += CALL_BYTES + written + sent;
+        if servers.unmeasured < limit.bytes / 8 {
+            return Ok(());
+        }
+        servers.unmeasured = 0;
+        // The program is the first to notice most excesses, because it can name their place.
+        let max = limit.bytes + limit.bytes / 4;
+        let mut held = servers.machines.iter().enumerate().map(|(node, machine)| {
+            machine.files.held_bytes() + if host.node().map(position) == Some(node) { written } else { 0 }
+        });
+        if let Some(node) = held.position(|bytes| max < bytes) {
+            let what = limit.exceeded("in its files, with unsynced and removed data");
+            return Err(self.unsupported(self.hosts[node].id.into(), &what));
+        }
+        if max < self.bytes_in_sockets() + sent {
+            return Err(self.unsupported(host, &limit.exceeded("on their way in sockets")));
+        }
+        Ok(())
+    }
+
+    /// What has been sent, and has not reached a program.
+    fn bytes_in_sockets(&self) -> u64 {
+        let servers = self.servers.as_ref().expect("the system is a server");
+        let in_flight = self.queue.events().filter_map(|event| match event {
+            AnyEvent::Server(event) => {
+                if let ServerEvent::Arrival(packet) = &**event {
+                    Some(packet)
+                } else {
+                    None
+                }
+            }
+            AnyEvent::Common(_) => None,
+        });
+        let packets = in_flight.chain(&servers.clogged).map(|packet| packet.held_bytes());
+        let unread =
+            servers.machines.iter().flat_map(|machine| &machine.process.inbox).map(|event| match event {
+                HostEvent::Received { data, .. } | HostEvent::Datagram { data, .. } => {
+                    ITEM_BYTES + data.len()
+                }
+                _ => ITEM_BYTES,
+            });
+        (servers.streams.held_bytes() + packets.chain(unread).sum::<usize>()) as u64
+    }
+}

@@ -1,0 +1,235 @@
+//! Turns the events that reach a node into its steps.
+
+mod effects;
+mod observations;
+mod stated_facts;
+mod marks_and_fault_points;
+mod client_messages;
+mod syncs;
+mod blocking_sync;
+mod background_work;
+pub(super) mod calls;
+mod packets;
+mod file_calls;
+mod client_hosts;
+mod memory;
+
+use super::{Stop, World};
+use crate::base::observation::{Fact, RequestKind};
+use crate::checking::{ClientRequest, Observation};
+use crate::engine::breakpoint;
+use crate::engine::event::Event;
+use crate::engine::host::{PendingRequest, position};
+use crate::engine::network::LossCause;
+use crate::engine::trace::Record;
+use crate::interface::custom_property::ActiveFault;
+use crate::interface::replica::{Input, InputOf, MessageKind, Replica, Work};
+use seaworthy_core::Application;
+use seaworthy_core::membership::Change;
+use seaworthy_core::raft::Instruction;
+use seaworthy_core::state_machine::{Operation, Request};
+use seaworthy_core::types::NodeId;
+
+impl<R: Replica> World<'_, R> {
+    /// Handles an event at a node. It is lost if the node is down, and waits if the node is paused or busy.
+    #[inline]
+    pub(super) fn handle_node_event(&mut self, node: NodeId, event: Event<R>) -> Result<(), Stop> {
+        if self.waits_for_disk(position(node)) && self.is_up(node) {
+            return self.queue_behind_sync(position(node), event);
+        }
+        let now = self.observers.now;
+        let host = &mut self.hosts[position(node)];
+        if host.replica.is_none() {
+            self.drop_event(event);
+            return Ok(());
+        }
+        if host.queues_events(now) {
+            // The first event that waits for a busy node wakes it. A paused node is woken when it resumes.
+            if !host.paused && host.backlog.is_empty() {
+                self.queue.schedule(host.busy_until, Event::Backlog { node });
+            }
+            host.backlog.push_back(event);
+            return Ok(());
+        }
+        self.dispatch(position(node), event)
+    }
+
+    /// Handles the first event that arrived while the node was paused or busy.
+    pub(super) fn resume_backlog(&mut self, node: NodeId) -> Result<(), Stop> {
+        let (now, waits) = (self.now(), self.waits_for_disk(position(node)));
+        let host = &mut self.hosts[position(node)];
+        if host.paused || waits && !matches!(host.backlog.front(), Some(Event::Synced { .. })) {
+            return Ok(());
+        }
+        if now < host.busy_until {
+            self.queue.schedule(host.busy_until, Event::Backlog { node });
+            return Ok(());
+        }
+        let Some(event) = host.backlog.pop_front() else { return Ok(()) };
+        if !host.backlog.is_empty() {
+            self.queue.schedule(now, Event::Backlog { node });
+        }
+        self.dispatch(position(node), event)
+    }
+
+    fn dispatch(&mut self, node: usize, event: Event<R>) -> Result<(), Stop> {
+        match event {
+            Event::Deliver { from, to, message } => {
+                self.counts.messages.delivered += 1;
+                let facts = R::describe_message(from, to, &message);
+                if self.observers.judge.scenario_use.watches_kinds {
+                    self.observers.judge.scenario_use.note_delivered(facts.kind);
+                }
+                if matches!(facts.kind, MessageKind::PreVote | MessageKind::RequestVote) {
+                    self.observers
+                        .judge
+                        .observe(Observation::VoteRequest { voter: to, last: facts.about })?;
+                }
+                self.observers.note_frequent(Record::Delivered { message: facts });
+                if self.options.record {
+                    self.describe_delivery(facts.kind, &message);
+                }
+                self.step_replica(node, Input::Message(message))
+            }
+            Event::Request { node: at, client, token, request, mode } => {
+                self.observers.note(Record::RequestDelivered { client, node: at });
+                let Request { session, sequence, operation } = &request;
+                let is_write =
+                    !matches!(operation, Operation::Command(command) if R::Application::is_read(command));
+                let (now, id @ (session, sequence)) = (self.observers.now, (*session, *sequence));
+                let asks =
+                    if is_write { RequestKind::Write { session, sequence } } else { RequestKind::Read(mode) };
+                self.observers.observe(&Fact::Requested { node: at, token, asks })?;
+                let arrival = ClientRequest { at: now, node: at, token, client, id, is_write };
+                self.observers.judge.observe(Observation::Request(arrival))?;
+                self.hosts[node].pending_requests.insert(token, PendingRequest { client, id, is_write });
+                self.step_replica(node, Input::Request { token, request, mode })
+            }
+            // Such an instruction was sent before the other servers were shut down, and relies on them.
+            Event::Instruct { .. } if self.operators_have_stopped() => Ok(()),
+            // Since the operator has looked, the membership may have changed, or a server may have been shut down.
+            Event::Instruct { instruction: Instruction::ChangeMembership(changes), .. }
+                if !self.may_request_changes(&self.hosts[node].view.membership, &changes) =>
+            {
+                Ok(())
+            }
+            Event::Instruct { node: at, token, instruction } => {
+                self.observers.note(Record::Instructed { node: at, instruction: (&instruction).into() });
+                if let Instruction::ChangeMembership(changes) = &instruction {
+                    self.observers.trace.add_remark(&changes_text(changes));
+                    if self.scenario.liveness.surviving_quorum {
+                        self.unwritten_changes.on_request(&self.hosts[node].view, token, changes);
+                    }
+                }
+                self.step_replica(node, Input::Instruct { token, instruction })
+            }
+            Event::Timeout { timer_id, .. } => self.on_timer(node, timer_id),
+            Event::Synced { incarnation, .. } => {
+                let host = &self.hosts[node];
+                // Not so if the node has restarted since, or if the sync ended earlier than was planned.
+                let ends = incarnation == host.incarnation
+                    && host.disk.is_syncing()
+                    && host.sync_due <= self.observers.now;
+                if ends { self.synced(node) } else { Ok(()) }
+            }
+            Event::WorkFinished { incarnation, id, .. } => self.finish_background_work(node, incarnation, id),
+            Event::Campaign { .. } => self.campaign(node),
+            _ => unreachable!("the caller passes only events at a node"),
+        }
+    }
+
+    /// Drops an event at a node that is down.
+    pub(super) fn drop_event(&mut self, event: Event<R>) {
+        match event {
+            Event::Deliver { from, to, message } => {
+                self.record_lost_message(from, to, &message, LossCause::Down)
+            }
+            Event::Request { client, node, .. } => self.observers.note(Record::CallLost { client, node }),
+            _ => {}
+        }
+    }
+
+    fn on_timer(&mut self, node: usize, timer_id: u32) -> Result<(), Stop> {
+        let host = &mut self.hosts[node];
+        if !host.timer.fire(timer_id) {
+            return Ok(());
+        }
+        let local = host.clock.read(self.observers.now);
+        let replica = host.replica.as_ref().expect("a node that is down has no timer");
+        if local < replica.deadline() {
+            self.arm_timer(node);
+            return Ok(());
+        }
+        self.observers.judge.on_timeout(host.id, self.observers.now, host.view.applied)?;
+        self.observers.note(Record::Timeout { node: host.id });
+        self.step_replica(node, Input::Timeout)
+    }
+
+    /// Arms the node's timer, so that it fires at the deadline or earlier.
+    pub(super) fn arm_timer(&mut self, node: usize) {
+        let host = &mut self.hosts[node];
+        let Some(replica) = &host.replica else { return };
+        let Some(due) = host.clock.earliest(replica.deadline()) else { return };
+        let due = due.max(self.observers.now);
+        if let Some(timer_id) = host.timer.arm(due) {
+            self.queue.schedule(due, Event::Timeout { node: host.id, timer_id });
+        }
+    }
+
+    /// Runs one checked step: the replica handles an input, checkers see the resulting facts, and its effects follow.
+    pub(super) fn step_replica(&mut self, node: usize, input: InputOf<R>) -> Result<(), Stop> {
+        self.observers.begin_step(self.hosts[node].id);
+        self.begin_effects(node);
+        let host = &mut self.hosts[node];
+        let local = host.clock.read(self.observers.now);
+        let replica = host.replica.as_mut().expect("only a node that is up takes steps");
+        if self.break_at <= self.observers.steps {
+            breakpoint::before_step(self.observers.steps, host.id, replica, &input);
+        }
+        let received = host.cpu.takes_time().then(|| match &input {
+            Input::Message(message) => R::message_work(message),
+            _ => Work::default(),
+        });
+        self.watcher.inspect(|watcher| watcher.before_call());
+        replica.step(local, input, &mut self.effects);
+        self.watcher.inspect(|watcher| watcher.after_call(self.observers.now, host.id));
+        if let Some(received) = received {
+            self.work(node, received);
+        }
+        if self.observers.judge.scenario_use.watches_snapshots {
+            let (judge, run) = self.judge();
+            judge.scenario_use.note_installed_snapshot(&run, node);
+        }
+        self.observe_marks_and_firings();
+        self.observe_step(node)?;
+        self.apply_effects(node)
+    }
+
+    /// Keeps a node busy in proportion to what its step did. `work` is that of its input.
+    fn work(&mut self, node: usize, mut work: Work) {
+        let host = &mut self.hosts[node];
+        self.effects.writes.iter().for_each(|(_, write)| work += R::write_work(write));
+        self.effects.sends.iter().for_each(|(.., message)| work += R::message_work(message));
+        work.applied += self.effects.applied.len() as u64;
+        host.busy_until = self.observers.now + host.cpu.duration(work);
+        self.note_busy_host(node);
+    }
+
+    /// Tells the judge until when a node works on its latest step.
+    pub(super) fn note_busy_host(&mut self, node: usize) {
+        if self.observers.judge.follows_faults() {
+            let (judge, run) = self.judge();
+            judge.note_if_slow(&run, ActiveFault::SlowHost(run.hosts[node].id), run.hosts[node].busy_until);
+        }
+    }
+}
+
+/// `add n4 as learner, remove n2`
+fn changes_text(changes: &[Change]) -> String {
+    let text = |change: &Change| match change {
+        Change::AddVoter(node) => format!("add {node} as voter"),
+        Change::AddLearner(node) => format!("add {node} as learner"),
+        Change::Remove(node) => format!("remove {node}"),
+    };
+    Vec::from_iter(changes.iter().map(text)).join(", ")
+}

@@ -1,0 +1,189 @@
+//! Sends the packets of streams, and datagrams, through the network.
+
+use super::calls::mistake;
+use super::{Stop, World};
+use crate::base::fault::FaultKind;
+use crate::base::time::Time;
+use crate::engine::host::connections::packet::{Packet, Payload};
+use crate::engine::host::connections::{Alarm, Output};
+use crate::engine::host::position;
+use crate::engine::host::process::ServerEvent;
+use crate::engine::network::LossCause;
+use crate::engine::trace::{Description, Record};
+use crate::interface::host::{Call, HostEvent, HostId};
+use crate::interface::replica::Replica;
+
+impl<R: Replica> World<'_, R> {
+    pub(super) fn socket_call(&mut self, host: HostId, call: Call) -> Result<(), Stop> {
+        if let Call::Connect { to, .. } | Call::Datagram { to, .. } = call
+            && (to == host || to.0 == 0)
+        {
+            return Err(mistake(host, "`to` must be another host; loopback stays inside the program".into()));
+        }
+        if let Call::Send { data, .. } | Call::Datagram { data, .. } = &call {
+            self.observers.trace.note_bytes(data);
+        }
+        if let Call::Datagram { to, port, from_port, data } = call {
+            let (from, to, bytes) = ((host, from_port), (to, port), data.len());
+            return self.send_packet(Packet {
+                from,
+                to,
+                kind: "Datagram",
+                bytes,
+                payload: Payload::Datagram(data),
+            });
+        }
+        let now = self.observers.now;
+        self.servers().streams.call(now, host, call).map_err(|text| mistake(host, text))?;
+        self.follow_streams()
+    }
+
+    pub(super) fn wake_stream(&mut self, alarm: Alarm) -> Result<(), Stop> {
+        let (now, (host, peer)) = (self.observers.now, self.servers().streams.hosts_of(alarm));
+        let is_reachable = self.has_power(peer) && !self.is_cut(host, peer) && !self.is_cut(peer, host);
+        self.servers().streams.wake(now, alarm, is_reachable);
+        self.follow_streams()
+    }
+
+    /// Does what the streams ask for.
+    pub(crate) fn follow_streams(&mut self) -> Result<(), Stop> {
+        while let Some(output) = self.servers().streams.outputs.pop_front() {
+            match output {
+                Output::Send(packet) => self.send_packet(packet)?,
+                Output::Tell(host, event) => self.tell(host, event),
+                Output::Wake(at, alarm) => {
+                    self.queue.schedule_for_server(at.max(self.observers.now), ServerEvent::Alarm(alarm));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn send_packet(&mut self, packet: Packet) -> Result<(), Stop> {
+        let (now, from, to) = (self.observers.now, packet.from.0, packet.to.0);
+        if !self.exists(to) {
+            self.servers().streams.lose(now, &packet);
+            return Ok(());
+        }
+        let Some(facts) = packet.facts() else {
+            let client = from.client().or(to.client()).expect("one end is no node");
+            match self.network.route_client(now, client, self.random) {
+                Some(arrival) => _ = self.schedule_arrival(packet, arrival),
+                None => {
+                    self.counts.fault(FaultKind::ClientDrop);
+                    self.lose_packet(&packet, LossCause::Random);
+                }
+            }
+            return Ok(());
+        };
+        let route = self.route(now, &facts)?;
+        let Ok(arrival) = route.arrival.inspect_err(|cause| self.lose_packet(&packet, *cause)) else {
+            return Ok(());
+        };
+        let text = self.options.record.then(|| packet.text());
+        let copy = route.second_arrival.map(|again| (again, packet.clone()));
+        let arrival = self.schedule_arrival(packet, arrival);
+        self.observers.note(Record::Sent { message: facts, arrival });
+        text.inspect(|text| self.observers.trace.add_message_text(text));
+        if let Some((again, packet)) = copy {
+            self.note_duplicate(facts, again);
+            self.queue.schedule_for_server(again, ServerEvent::Arrival(packet));
+        }
+        Ok(())
+    }
+
+    fn schedule_arrival(&mut self, packet: Packet, earliest: Time) -> Time {
+        let arrival = self.servers().streams.in_order(&packet, earliest);
+        self.queue.schedule_for_server(arrival, ServerEvent::Arrival(packet));
+        arrival
+    }
+
+    pub(super) fn receive_packet(&mut self, packet: Packet) -> Result<(), Stop> {
+        let (now, (from, from_port), (to, port)) = (self.observers.now, packet.from, packet.to);
+        let facts = packet.facts();
+        if let Some(facts) = facts {
+            if self.network.is_clogged(facts.from, facts.to) {
+                self.servers().clogged.push(packet);
+                return Ok(());
+            }
+            self.network.arrived(facts.from, facts.to);
+        }
+        if self.is_cut(from, to) || !self.has_power(to) {
+            let cause = if self.has_power(to) { LossCause::Cut } else { LossCause::Down };
+            self.lose_packet(&packet, cause);
+            return self.follow_streams();
+        }
+        if let Some(facts) = facts {
+            self.counts.messages.delivered += 1;
+            if self.observers.judge.scenario_use.watches_kinds {
+                self.observers.judge.scenario_use.note_delivered(facts.kind);
+            }
+        }
+        self.note_packet(&packet, facts.map(|message| Record::Delivered { message }), "");
+        if let (Some(node), Some(client)) = (from.node(), self.servers().clients.get_mut(&to)) {
+            client.peer = node;
+        }
+        if let Payload::Datagram(data) = packet.payload {
+            self.tell(to, HostEvent::Datagram { port, from, from_port, data });
+            return Ok(());
+        }
+        self.servers().streams.arrive(now, &packet);
+        if self.is_cut(to, from) {
+            self.servers().streams.lose(now, &packet);
+        }
+        self.follow_streams()
+    }
+
+    fn lose_packet(&mut self, packet: &Packet, cause: LossCause) {
+        let (now, record) =
+            (self.observers.now, packet.facts().map(|message| Record::Lost { message, cause }));
+        self.counts.messages.dropped += u64::from(record.is_some());
+        self.note_packet(packet, record, cause.name());
+        self.servers().streams.lose(now, packet);
+    }
+
+    /// Only a packet between nodes has a record. Any other one gets a line at its node, with the cause of its loss.
+    fn note_packet(&mut self, packet: &Packet, record: Option<Record>, loss: &str) {
+        let (from, to) = (packet.from.0, packet.to.0);
+        if let Some(record) = record {
+            self.observers.note(record);
+            if self.options.record {
+                self.observers.trace.add_message_text(&packet.text());
+            }
+        } else if let Some(node) = from.node().or(to.node()) {
+            self.note_host(node, Description::ClientPacket, |_| {
+                let way = if from.node().is_some() { format!("to {to}") } else { format!("from {from}") };
+                let loss = if loss.is_empty() { String::new() } else { format!(" ({loss})") };
+                format!("{} {way}, {}{loss}", packet.kind, packet.text())
+            });
+        }
+    }
+
+    /// Lets the packets arrive that were held back. Those of links that are still clogged are held again.
+    pub(crate) fn release_clogged_packets(&mut self) {
+        let Some(servers) = self.servers.as_mut() else { return };
+        for packet in std::mem::take(&mut servers.clogged) {
+            self.queue.schedule_for_server(self.observers.now, ServerEvent::Arrival(packet));
+        }
+    }
+
+    fn is_cut(&mut self, from: HostId, to: HostId) -> bool {
+        match (from.node(), to.node()) {
+            (Some(one), Some(other)) => {
+                self.exists(from) && self.exists(to) && self.network.is_cut(one, other)
+            }
+            _ => self.servers().client_cuts.iter().any(|cut| (cut.1, cut.2) == (from.max(to), from.min(to))),
+        }
+    }
+
+    fn exists(&mut self, host: HostId) -> bool {
+        match host.node() {
+            Some(node) => position(node) < self.hosts.len(),
+            None => self.servers().clients.contains_key(&host),
+        }
+    }
+
+    fn has_power(&mut self, host: HostId) -> bool {
+        self.exists(host) && host.node().is_none_or(|node| self.machine(position(node)).has_power)
+    }
+}

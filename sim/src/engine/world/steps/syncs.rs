@@ -1,0 +1,109 @@
+//! The disk of a node: syncs begin, end and fail.
+
+use super::{Stop, World};
+use crate::base::fault::FaultKind;
+use crate::base::observation::Fact;
+use crate::base::randomness::Stream;
+use crate::checking::Observation;
+use crate::engine::duration_sampler::Sampler;
+use crate::engine::event::Event;
+use crate::engine::host::position;
+use crate::engine::host::storage::DiskFailure;
+use crate::engine::trace::Record;
+use crate::interface::replica::{Input, Replica, WriteFacts};
+
+impl<R: Replica> World<'_, R> {
+    pub(super) fn begin_sync(&mut self, node: usize) -> Result<(), Stop> {
+        let host = &mut self.hosts[node];
+        if host.disk.begin_sync() {
+            let takes = host.disk.sync.draw(self.random, Stream::Disk(host.id));
+            host.sync_due = self.observers.now.max(host.busy_until) + takes;
+            let event = Event::Synced { node: host.id, incarnation: host.incarnation };
+            self.queue.schedule(host.sync_due, event);
+            self.observers.judge.on_sync(host, takes)?;
+        }
+        Ok(())
+    }
+
+    /// Changes how long the syncs of a node take. A sync in progress does not take longer than the next one may.
+    pub(crate) fn change_disk_latency(&mut self, node: usize, sync: Sampler) {
+        let host = &mut self.hosts[node];
+        host.disk.sync = sync;
+        let latest = self.observers.now + sync.longest();
+        if host.disk.is_syncing() && latest < host.sync_due {
+            host.sync_due = latest;
+            let event = Event::Synced { node: host.id, incarnation: host.incarnation };
+            self.queue.schedule(latest, event);
+        }
+        self.shorten_syncs(node);
+    }
+
+    /// Ends a sync. A message that waits for a write is sent as soon as that write is durable, and before the next one
+    /// is: a later write of the same sync may remove from the log what the message asserts, which would then be false
+    /// when the message is sent.
+    pub(super) fn synced(&mut self, node: usize) -> Result<(), Stop> {
+        let covered = match self.hosts[node].disk.end_sync() {
+            Ok(covered) => covered,
+            Err(failure) => return self.on_disk_failure(node, failure),
+        };
+        for _ in 0..covered {
+            self.persist_next(node)?;
+            let host = &mut self.hosts[node];
+            let durable = host.disk.synced();
+            self.observers.note(Record::Synced { node: host.id, seq: durable });
+            let released = host.held.extract_if(.., |(after, ..)| *after <= durable);
+            self.outgoing.extend(released.map(|(_, to, message)| (to, message)));
+            self.send_outgoing(node)?;
+        }
+        let seq = self.hosts[node].disk.synced();
+        self.step_replica(node, Input::Persisted { seq })
+    }
+
+    /// Makes the oldest pending write of a node durable.
+    pub(crate) fn persist_next(&mut self, node: usize) -> Result<(), Stop> {
+        let host = &mut self.hosts[node];
+        if let Some(descriptions) = &mut self.descriptions {
+            descriptions.on_durable(host, &mut self.observers);
+        }
+        let node = host.id;
+        self.log.clear();
+        let (log, observers) = (&mut self.log, &mut self.observers);
+        let mut is_snapshot = false;
+        host.disk.persist_next(|write| {
+            let facts = R::describe_write(write, log);
+            observers.observe(&match facts {
+                WriteFacts::HardState(hard_state) => Fact::DurableHardState { node, hard_state },
+                WriteFacts::Other => return Ok(()),
+                WriteFacts::Truncate { after } => {
+                    log.base.index = after;
+                    Fact::DurableAppend { node, log }
+                }
+                WriteFacts::Append => Fact::DurableAppend { node, log },
+                WriteFacts::Snapshot { snapshot, compacted } => {
+                    is_snapshot = true;
+                    Fact::DurableSnapshot { node, snapshot, compacted }
+                }
+            })
+        })?;
+        if is_snapshot {
+            observers
+                .judge
+                .observe(Observation::SnapshotStored { bytes: R::state_size(host.disk.durable()) })?;
+        }
+        if host.held_facts.is_empty() { Ok(()) } else { self.count_durable_facts(position(node)) }
+    }
+
+    /// Stops a node whose disk operation was interrupted, before it can send anything. Only a crash stops its host, too.
+    pub(crate) fn on_disk_failure(&mut self, node: usize, failure: DiskFailure) -> Result<(), Stop> {
+        let id = self.hosts[node].id;
+        self.observers.note(Record::DiskFailed { node: id, failure });
+        self.counts.fault(FaultKind::from(failure));
+        if let DiskFailure::Crash(_) = failure {
+            return self.crash(node);
+        }
+        self.observers.steps += 1;
+        let pending = self.hosts[node].disk.pending_len();
+        self.hosts[node].disk.stop();
+        self.go_down(node, pending)
+    }
+}
