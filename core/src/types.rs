@@ -34,6 +34,12 @@ impl NodeId {
     }
 }
 
+impl From<NodeId> for u64 {
+    fn from(node: NodeId) -> Self {
+        node.get()
+    }
+}
+
 impl fmt::Display for NodeId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "n{}", self.0)

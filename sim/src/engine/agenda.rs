@@ -3,12 +3,35 @@
 use crate::base::time::Time;
 use crate::engine::event::Event;
 use crate::engine::event_queue::Queue;
-use crate::engine::host::process::ServerEvent;
+use crate::engine::host::connections::Alarm;
+use crate::engine::host::connections::packet::Packet;
+use crate::interface::host::HostId;
 use crate::interface::replica::Replica;
 
 pub(crate) enum AnyEvent<R: Replica> {
     Common(Event<R>),
     Server(Box<ServerEvent>),
+}
+
+/// An event that only the world of a server has.
+#[derive(Debug)]
+pub(crate) enum ServerEvent {
+    Arrival(Packet),
+    Alarm(Alarm),
+    /// A program gets the events that wait for it.
+    Wake(HostId),
+    /// The timer of a client's host fires.
+    ClientTimeout {
+        host: HostId,
+        timer_id: u32,
+    },
+    /// A sync of this node may have ended.
+    SyncDue(usize),
+    /// The time for an orderly stop is over.
+    StopDeadline {
+        node: usize,
+        incarnation: u32,
+    },
 }
 
 /// A [`Queue`] of both kinds.

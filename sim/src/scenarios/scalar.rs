@@ -71,6 +71,11 @@ pub enum Target {
     All,
 }
 
+/// Nodes, or their numbers, as the targets of an action.
+pub(crate) fn targets(nodes: &[impl Copy + Into<u64>]) -> Vec<Target> {
+    nodes.iter().map(|node| Target::Node((*node).into())).collect()
+}
+
 impl From<NodeId> for Target {
     fn from(node: NodeId) -> Self {
         Self::Node(node.get())

@@ -1,4 +1,4 @@
-//! The simulated machine of one node: its disk, clock and timer, and the messages that wait for the disk.
+//! The simulated machine of one node: its clock, its program, its storage and its connections.
 
 pub mod clock;
 pub mod cpu;
@@ -21,6 +21,7 @@ use crate::engine::host::cpu::Cpu;
 use crate::engine::host::storage::Disk;
 use crate::interface::replica::{Replica, ReplyOf, WriteFacts};
 use crate::scenarios::model::Scenario;
+use process::Process;
 use seaworthy_core::types::{LogIndex, NodeId, SessionId, Token, WriteSeq};
 use std::collections::VecDeque;
 
@@ -29,6 +30,9 @@ pub(crate) struct Host<R: Replica> {
     pub(crate) id: NodeId,
     /// `None` while the node is down.
     pub(crate) replica: Option<R>,
+    /// Only that of a server is ever used.
+    pub(crate) process: Process,
+    pub(crate) has_power: bool,
     /// Frozen: events that arrive wait in `backlog`.
     pub(crate) paused: bool,
     /// The number of pauses that have begun.
@@ -102,6 +106,11 @@ impl<R: Replica> Host<R> {
         self.paused || !self.backlog.is_empty()
     }
 
+    /// Whether a crash would change anything: the host of a server can lose power after its process has ended.
+    pub(crate) fn can_crash(&self) -> bool {
+        self.replica.is_some() || self.has_power && self.disk.files.is_some()
+    }
+
     /// Whether the node can no longer be a member under its id.
     pub(crate) fn is_unusable(&self) -> bool {
         self.wiped || self.shut_down
@@ -136,7 +145,7 @@ impl<R: Replica> Host<R> {
 
     /// Stops the replica. The disk keeps its content, and faults that were to happen in the next step are cancelled.
     pub(crate) fn go_down(&mut self) {
-        self.replica = None;
+        (self.replica, self.process) = (None, Process::default());
         self.busy_until = Time::ZERO;
         self.paused = false;
         self.crash_mid_step = false;

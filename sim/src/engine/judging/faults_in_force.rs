@@ -55,7 +55,7 @@ impl<R: Replica> Judge<R> {
                 host.paused.then_some(ActiveFault::Paused(id)),
                 (!run.is_fast(host, &self.grading.thresholds)).then_some(ActiveFault::SlowHost(id)),
                 (usual_sync.min(limit) < host.disk.sync.longest()).then_some(ActiveFault::SlowDisk(id)),
-                host.disk.is_full().then_some(ActiveFault::FullDisk(id)),
+                host.disk.faults.is_full.then_some(ActiveFault::FullDisk(id)),
                 drifts.then_some(ActiveFault::ClockDrift(id)),
             ];
             found.extend(of_host.into_iter().flatten());

@@ -11,6 +11,7 @@ mod custom_properties;
 mod faults_in_force;
 mod grading;
 mod stuck_nodes;
+mod exits;
 mod expectations;
 mod time_limits;
 mod scenario_use;
@@ -23,6 +24,7 @@ mod verdict;
 mod tests;
 
 pub(crate) use excuses::LastRequests;
+pub(crate) use exits::Exit;
 pub(crate) use setup::patience;
 pub(crate) use situation::Situation;
 pub use verdict::Stop;
@@ -70,7 +72,7 @@ pub(crate) struct Judge<R: Replica> {
     /// Whether a client has begun an operation.
     was_asked: bool,
     /// Whether a fault of its disk has excused the exit of a server.
-    pub(crate) has_excused_exit: bool,
+    has_excused_exit: bool,
     /// Whether the cluster has stood still after the last fault, because faults have destroyed too many disks.
     cannot_recover: bool,
     /// Whether the properties of the end were checked.

@@ -1,8 +1,9 @@
 //! One fault as a plan: the actions that begin it and those that end it.
 
-use super::target::{ClusterStatus, targets};
+use super::target::ClusterStatus;
 use crate::base::time::Span;
 use crate::scenarios::model::Action;
+use crate::scenarios::scalar::targets;
 use seaworthy_core::types::NodeId;
 
 /// The actions of one fault.

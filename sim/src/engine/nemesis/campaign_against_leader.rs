@@ -6,11 +6,11 @@
 
 use super::actions_of_one_fault::FaultPlan;
 use super::normal_settings::Baseline;
-use super::target::{ClusterStatus, sample, targets};
+use super::target::{ClusterStatus, sample};
 use crate::base::randomness::{Randomness, Stream};
 use crate::base::time::Span;
 use crate::scenarios::model::Action;
-use crate::scenarios::scalar::Target;
+use crate::scenarios::scalar::{Target, targets};
 use seaworthy_core::types::NodeId;
 
 /// Cuts the link between the leader and one voter. After a while that voter campaigns, at the same time as another

@@ -4,11 +4,11 @@ use super::actions_of_one_fault::{FaultPlan, Undo};
 use super::campaign_against_leader::rival_campaign;
 use super::normal_settings::Baseline;
 use super::reconfigure;
-use super::target::{ClusterStatus, resolve, sample, targets, without};
+use super::target::{ClusterStatus, resolve, sample, without};
 use crate::base::randomness::{Randomness, Stream};
 use crate::base::time::Span;
 use crate::scenarios::model::{Action, CRASH_POINTS, CrashPoint, Distribution, Fault};
-use crate::scenarios::scalar::{Ppm, Target};
+use crate::scenarios::scalar::{Ppm, Target, targets};
 use seaworthy_core::types::NodeId;
 
 impl Baseline {

@@ -3,10 +3,10 @@
 //! A voter with an intact disk always remains, and no server is added that has ever lost its disk: it must come back
 //! under a new id.
 
-use super::target::{ClusterStatus, sample, targets, without};
+use super::target::{ClusterStatus, sample, without};
 use crate::base::randomness::{Randomness, Stream};
 use crate::scenarios::model::Action;
-use crate::scenarios::scalar::Target;
+use crate::scenarios::scalar::{Target, targets};
 use seaworthy_core::types::NodeId;
 
 /// The largest number of voters after a change. More voters make runs slower and find no more bugs.

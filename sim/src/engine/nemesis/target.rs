@@ -103,11 +103,6 @@ pub(super) fn without(nodes: &[NodeId], excluded: &[NodeId]) -> Vec<NodeId> {
     nodes.iter().copied().filter(|node| !excluded.contains(node)).collect()
 }
 
-/// Nodes as the targets of an action.
-pub(super) fn targets(nodes: &[NodeId]) -> Vec<Target> {
-    nodes.iter().copied().map(Target::from).collect()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -23,9 +23,9 @@ impl<R: Replica> World<'_, R> {
     /// # Panics
     /// If `at` is in the past, or later than the next event.
     pub fn apply_action_at(&mut self, at: Time, action: &frozen::Action) -> Result<(), Stop> {
-        assert!(self.observers.now <= at, "actions cannot be applied in the past");
+        assert!(self.now <= at, "actions cannot be applied in the past");
         assert!(at <= self.next_event_at(), "earlier events are handled first");
-        self.observers.now = at;
+        self.now = at;
         self.apply_action(Owner::Timeline, &Action::of_frozen(action))
     }
 

@@ -15,7 +15,7 @@ impl<R: Replica> World<'_, R> {
             return Err(Stop::Ended);
         }
         self.heal_everything()?;
-        self.queue.schedule_last(self.now() + self.scenario.liveness.within, Event::LivenessDeadline);
+        self.queue.schedule_last(self.now + self.scenario.liveness.within, Event::LivenessDeadline);
         Ok(())
     }
 
@@ -32,7 +32,7 @@ impl<R: Replica> World<'_, R> {
         if self.observers.judge.is_in_calm_period() {
             return Err(Stop::Ended);
         }
-        if self.recovery_check.has_time(self.now()) {
+        if self.recovery_check.has_time(self.now) {
             return Ok(());
         }
         let (open, instruction) = (self.clients.open(), self.recovery_check.outstanding());
@@ -48,14 +48,14 @@ impl<R: Replica> World<'_, R> {
         let more_time = if self.decommission_disruptive_server()? {
             within
         } else if violation.rule == Some(rule::OPERATIONS_END)
-            && let Some(lost) = self.clients.leave_dead_nodes(self.now(), &mut self.client_effects)
+            && let Some(lost) = self.clients.leave_dead_nodes(self.now, &mut self.client_effects)
         {
             self.apply_client_effects()?;
             lost.min(within)
         } else {
             return Err(violation.into());
         };
-        self.queue.schedule_last(self.now() + more_time, Event::LivenessDeadline);
+        self.queue.schedule_last(self.now + more_time, Event::LivenessDeadline);
         Ok(())
     }
 

@@ -50,6 +50,7 @@ use seaworthy_core::types::{LogIndex, NodeId};
 use setup::{config, host};
 use std::any::Any;
 use std::borrow::Cow;
+use std::rc::Rc;
 use steps::calls::ServersIfAny;
 
 /// Options of a run.
@@ -72,13 +73,14 @@ const MAX_PENDING: usize = 200_000;
 /// A simulated cluster of replicas `R` with its hosts, network, clients and faults.
 pub struct World<'a, R: Replica> {
     /// It is owned if it was converted from the released form, or fitted to the design.
-    scenario: Cow<'a, Scenario>,
+    scenario: Rc<Cow<'a, Scenario>>,
     declaration: Declaration,
     /// Each node gets this when it starts: the connection to a process.
     context: &'a dyn Any,
     bugs: InjectedBugs,
     random: &'a mut Randomness,
     options: Options,
+    now: Time,
     queue: Agenda<R>,
     hosts: Vec<Host<R>>,
     servers: ServersIfAny<R>,
@@ -170,9 +172,10 @@ impl<'a, R: Replica> World<'a, R> {
             start: StartOfRun::of(scenario, &declaration, specification, random),
             random,
             options,
+            now: Time::ZERO,
             queue: Agenda::new(),
-            servers: ServersIfAny::new(declaration.server.as_ref(), nodes.len()),
-            hosts: nodes.iter().map(|node| host(scenario, *node, &membership, bugs)).collect(),
+            servers: ServersIfAny::new(&declaration),
+            hosts: nodes.iter().map(|node| host(scenario, &declaration, *node, &membership, bugs)).collect(),
             network: Network::of(scenario),
             clients: Clients::new(scenario, (specification.commands)(scenario))
                 .for_system(&declaration, scenario),
@@ -199,7 +202,7 @@ impl<'a, R: Replica> World<'a, R> {
             log: LogFacts::default(),
             client_effects: Vec::new(),
             actions: Vec::new(),
-            scenario: shared,
+            scenario: Rc::new(shared),
         };
         if world.declaration.capabilities.assumes_ordered_links {
             world.network.order_links();
@@ -243,7 +246,7 @@ impl<'a, R: Replica> World<'a, R> {
 
     /// The current virtual time.
     pub fn now(&self) -> Time {
-        self.observers.now
+        self.now
     }
 
     /// The number of checked steps so far.
@@ -276,8 +279,9 @@ impl<'a, R: Replica> World<'a, R> {
     #[inline(always)]
     fn next_event(&mut self) -> Result<(), Stop> {
         let (now, event) = self.queue.pop().expect("the end of the run is in the queue");
-        assert!(self.observers.now <= now, "virtual time never goes back");
-        let before = std::mem::replace(&mut self.observers.now, now);
+        assert!(self.now <= now, "virtual time never goes back");
+        let before = std::mem::replace(&mut self.now, now);
+        self.observers.now = now;
         if self.observers.judge.watches_time(now) {
             let (judge, run) = self.judge();
             judge.before_event(&run, before).map_err(|stop| self.stop_between_events(stop))?;
@@ -360,7 +364,7 @@ impl<'a, R: Replica> World<'a, R> {
     #[inline]
     fn judge(&mut self) -> (&mut Judge<R>, Situation<'_, R>) {
         let run = Situation {
-            now: self.observers.now,
+            now: self.now,
             scenario: &self.scenario,
             declaration: &self.declaration,
             hosts: &self.hosts,
@@ -397,7 +401,7 @@ impl<'a, R: Replica> World<'a, R> {
     }
 
     fn stop_between_events(&mut self, (at, stop): (Time, Stop)) -> Stop {
-        self.observers.now = at;
+        (self.now, self.observers.now) = (at, at);
         stop
     }
 

@@ -69,7 +69,7 @@ impl<R: Replica> World<'_, R> {
             Stop::Missed(what) => (None, Some(what), None),
             Stop::Cutoff(cutoff) => (None, None, Some(cutoff)),
         };
-        let (at, step) = (self.observers.now, self.observers.steps);
+        let (at, step) = (self.now, self.observers.steps);
         let found = violation.map(|violation| FoundViolation::new(violation, at, step));
         let enabled = self.scenario.enabled_faults();
         let unsupported = self.servers.as_mut().and_then(|servers| servers.unsupported.take());

@@ -1,11 +1,14 @@
 //! Builds the hosts and the settings that a scenario describes.
 
 use crate::base::capabilities::{Capabilities, Feature};
+use crate::base::declaration::Declaration;
 use crate::base::observation::{HardStateFact, View};
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::{Span, Time};
 use crate::engine::host::clock::Clock;
 use crate::engine::host::cpu::Cpu;
+use crate::engine::host::process::Process;
+use crate::engine::host::storage::files::ServerFiles;
 use crate::engine::host::storage::{Disk, Settings};
 use crate::engine::host::{Host, Timer, base_sync};
 use crate::interface::replica::{InitialState, Replica};
@@ -22,6 +25,7 @@ use std::sync::Arc;
 /// The host of a node that has not started, with the initial disk of the scenario.
 pub(super) fn host<R: Replica>(
     scenario: &Scenario,
+    declaration: &Declaration,
     id: NodeId,
     membership: &Membership,
     bugs: InjectedBugs,
@@ -39,6 +43,8 @@ pub(super) fn host<R: Replica>(
     Host {
         id,
         replica: None,
+        process: Process::default(),
+        has_power: false,
         paused: false,
         pauses: 0,
         crash_mid_step: false,
@@ -50,7 +56,8 @@ pub(super) fn host<R: Replica>(
             Settings::new(&scenario.disk, id, bugs),
             if founds { R::founding_disk(&founder) } else { R::DurableState::default() },
             base_sync(scenario, id),
-        ),
+        )
+        .with_files(declaration.server.as_ref().map(|server| ServerFiles::new(server.posix_names))),
         clock: clock.map_or(Clock::new(Span::ZERO, 0), |clock| Clock::new(clock.offset, clock.drift_ppm)),
         timer: Timer::default(),
         held: Vec::new(),

@@ -3,7 +3,7 @@
 use super::{Action, Scenario, frozen};
 use crate::base::fault::{self, FaultKind};
 use crate::base::shared_sort::tree_of;
-use crate::scenarios::scalar::Ppm;
+use crate::scenarios::scalar::{Ppm, Target};
 use std::collections::BTreeSet;
 
 /// The kind of either form of an action, given the arms for its added variants. The released function is `const`, so it cannot
@@ -55,6 +55,15 @@ impl frozen::Action {
 }
 
 impl Action {
+    /// The actions that stop, kill or crash these nodes.
+    pub(crate) fn ending(how: FaultKind, nodes: Vec<Target>) -> Vec<Self> {
+        match how {
+            FaultKind::Stop => nodes.into_iter().map(Self::Stop).collect(),
+            FaultKind::Kill => vec![Self::Kill(nodes)],
+            _ => vec![Self::Crash(nodes)],
+        }
+    }
+
     /// The kind under which reports count the action; `None` if they do not count it.
     pub(crate) const fn fault_kind(&self) -> Option<FaultKind> {
         kind_of! {

@@ -59,6 +59,12 @@ impl Script<'_> {
         self.fault_points_at_random();
     }
 
+    /// `None` if the system declares none.
+    pub(super) fn any_operator_command(&mut self) -> Option<String> {
+        let commands = self.system.declaration.operator_commands();
+        (!commands.is_empty()).then(|| commands[self.draw.below(commands.len() as u64) as usize].clone())
+    }
+
     /// This many of the longest election timeouts.
     pub(super) fn units(&self, count: u64) -> Span {
         Span(count * self.scenario.cluster.election_timeout_max.max(UNIT_MIN).0)

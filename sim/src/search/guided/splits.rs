@@ -11,10 +11,10 @@ use crate::base::quorums::Quorum;
 use crate::base::time::Span;
 use crate::interface::replica::MessageKind;
 use crate::scenarios::model::{Action, ReadModeName};
-use crate::scenarios::scalar::Target;
+use crate::scenarios::scalar::{Target, targets};
 use crate::scenarios::{Scenario, SystemDescription};
 use crate::search::generators::language::moves::Act;
-use crate::search::generators::language::schedule::{Impairment, Messages, targets};
+use crate::search::generators::language::schedule::{Impairment, Messages};
 use crate::search::generators::language::script::{LATENCY, ROUNDS, Script};
 
 /// What goes wrong on the side of the leader. A continuation mostly has one kind, but may have it in several splits.

@@ -21,7 +21,7 @@ pub struct ShrinkResult {
 impl ShrinkResult {
     /// Number of faults and operations.
     pub fn actions(&self) -> u64 {
-        self.size.faults + self.size.operations
+        self.size.actions()
     }
 }
 

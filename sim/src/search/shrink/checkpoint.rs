@@ -29,6 +29,19 @@ pub(super) struct RecordedRun {
     pub(super) size: Size,
 }
 
+/// The most steps of a run, if its wait after the last fault were `wait_factor` times as long.
+#[derive(Clone, Copy)]
+pub(super) struct StepLimit {
+    pub(super) wait_factor: u64,
+    pub(super) steps: u64,
+}
+
+impl StepLimit {
+    pub(super) fn allows(self, run: &RecordedRun) -> bool {
+        run.steps_with_longer_wait(self.wait_factor) <= self.steps
+    }
+}
+
 impl RecordedRun {
     /// An estimate of its steps if the wait after the last fault were `factor` times as long.
     pub(super) fn steps_with_longer_wait(&self, factor: u64) -> u64 {
@@ -37,14 +50,9 @@ impl RecordedRun {
 }
 
 impl Checkpoint {
-    /// The number of faults and operations.
-    pub(super) fn actions(&self) -> u64 {
-        self.run.size.faults + self.run.size.operations
-    }
-
     /// Whether the failure does not depend on randomness, and needs few faults and operations.
     pub(super) fn is_small(&self) -> bool {
-        self.any_seed && self.actions() <= FEW_ACTIONS
+        self.any_seed && self.run.size.actions() <= FEW_ACTIONS
     }
 
     /// Whether, in addition, the explanation is short.
@@ -56,11 +64,12 @@ impl Checkpoint {
     /// the number of events is worth one more fault or operation.
     pub(super) fn cost(&self) -> (bool, u64, u64, u64) {
         let Size { nodes, events, .. } = self.run.size;
-        (!self.any_seed, self.actions() + u64::from(events.max(1).ilog2()), events, nodes)
+        (!self.any_seed, self.run.size.actions() + u64::from(events.max(1).ilog2()), events, nodes)
     }
 
     /// Whether it is to be preferred even if the other has rounder values and more defaults.
     pub(super) fn is_clearly_smaller(&self, other: &Self) -> bool {
-        (!self.any_seed, self.actions()) < (!other.any_seed, other.actions()) && self.cost() < other.cost()
+        (!self.any_seed, self.run.size.actions()) < (!other.any_seed, other.run.size.actions())
+            && self.cost() < other.cost()
     }
 }

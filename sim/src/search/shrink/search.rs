@@ -1,7 +1,7 @@
 //! The search: of some candidates, the first that still fails becomes the best scenario.
 
 use super::candidate_runs::{CandidateRuns, KnownRuns, NewRuns, ending, ending_at_first_violation};
-use super::checkpoint::{Checkpoint, RecordedRun};
+use super::checkpoint::{Checkpoint, RecordedRun, StepLimit};
 use super::effort::Effort;
 use super::environment::is_worse;
 use super::missed_expectation::is_same_cluster;
@@ -45,10 +45,10 @@ pub(super) struct Search<'a> {
     run: RecordedRun,
     /// The search may pass through larger scenarios. This is the smallest whose run is no longer than the given one.
     smallest: Checkpoint,
-    /// The most steps of a result.
-    given_steps: u64,
-    /// While the wait is shortened: by which factor, and the most steps that a candidate may have with the whole wait.
-    short_wait: Option<(u64, u64)>,
+    /// That of a result.
+    given: StepLimit,
+    /// That of a candidate while the wait is shortened.
+    short_wait: Option<StepLimit>,
     /// The most time for a candidate. A longer run might only fail by waiting for a rare random event.
     longest: Span,
     same: SameFailure<'a>,
@@ -96,7 +96,10 @@ impl<'a> Search<'a> {
             is_last_attempt: false,
             run,
             // An expectation is missed at a given time, however many steps there are until then.
-            given_steps: if same.failure.ends_run() { first.steps } else { u64::MAX },
+            given: StepLimit {
+                wait_factor: 1,
+                steps: if same.failure.ends_run() { first.steps } else { u64::MAX },
+            },
             short_wait: None,
             longest: Span(2 * first.virtual_time.0 + GRACE.0),
             same,
@@ -226,8 +229,7 @@ impl<'a> Search<'a> {
         len: &dyn Fn(&Scenario) -> usize,
         without: &(dyn Fn(&Scenario, Range<usize>) -> Option<Scenario> + Sync),
     ) {
-        self.effort
-            .set_thorough(self.run.size.faults + self.run.size.operations <= 2 * self.smallest.actions());
+        self.effort.set_thorough(self.run.size.actions() <= 2 * self.smallest.run.size.actions());
         let mut chunk = len(&self.best);
         while 0 < chunk && !self.is_over() {
             let before = len(&self.best);
@@ -274,14 +276,15 @@ impl<'a> Search<'a> {
 
     /// Returns to the smallest scenario, if the search has ended at a larger one.
     pub(super) fn take_smallest(&mut self) {
-        if self.given_steps < self.run.size.steps || self.smallest.is_clearly_smaller(&self.checkpoint()) {
+        if !self.given.allows(&self.run) || self.smallest.is_clearly_smaller(&self.checkpoint()) {
             self.restore(self.smallest.clone());
         }
     }
 
     /// Notes that the wait of the best scenario is shorter by this factor, until [`Self::confirm`].
     pub(super) fn on_short_wait(&mut self, factor: u64) {
-        self.short_wait = Some((factor, self.run.steps_with_longer_wait(factor)));
+        self.short_wait =
+            Some(StepLimit { wait_factor: factor, steps: self.run.steps_with_longer_wait(factor) });
     }
 
     /// Forgets all scenarios so far, and takes `candidate` if it fails, or else `otherwise`. It runs even if the search is over.
@@ -291,7 +294,7 @@ impl<'a> Search<'a> {
         let mut confirm = |seeds: &[u64]| {
             let mut runs = self.runs();
             let at = catch_panic(|| {
-                self.same.time_in(&mut runs, [&self.best, &candidate], seeds, self.given_steps)
+                self.same.time_in(&mut runs, [&self.best, &candidate], seeds, self.given.steps)
             });
             let new = runs.new;
             self.known.add(new);
@@ -319,7 +322,7 @@ impl<'a> Search<'a> {
 
     fn max_steps(&self) -> u64 {
         let steps = self.effort.max_steps(self.run.size.steps);
-        if self.is_last_attempt { steps.min(self.given_steps) } else { steps }
+        if self.is_last_attempt { steps.min(self.given.steps) } else { steps }
     }
 
     fn runs(&self) -> CandidateRuns<'_> {
@@ -379,13 +382,12 @@ impl<'a> Search<'a> {
         let any_seed = 1 < seeds.len();
         let scenario = ending(self.options.simulator, scenario, at);
         let run = record(self.options.simulator, &scenario, if any_seed { SEEDS[0] } else { seeds[0] });
-        let is_too_long = |(factor, steps)| steps < run.steps_with_longer_wait(factor);
-        if !self.same.shows_in(&run.report) || self.short_wait.is_some_and(is_too_long) {
+        if !self.same.shows_in(&run.report) || self.short_wait.is_some_and(|limit| !limit.allows(&run)) {
             return false;
         }
         let taken = Checkpoint { scenario, any_seed, run };
         self.restore(taken.clone());
-        if taken.run.size.steps <= self.given_steps && taken.cost() <= self.smallest.cost() {
+        if self.given.allows(&taken.run) && taken.cost() <= self.smallest.cost() {
             if taken.cost() < self.smallest.cost() {
                 self.effort.on_gain();
             }

@@ -26,6 +26,11 @@ pub struct Size {
 }
 
 impl Size {
+    /// The number of faults and operations.
+    pub(crate) fn actions(&self) -> u64 {
+        self.faults + self.operations
+    }
+
     /// The size of a run of `scenario`.
     pub(crate) fn of_run(scenario: &Scenario, report: &RunReport, recording: &Recording) -> Self {
         // The actions of the recovery check are not on the timeline.

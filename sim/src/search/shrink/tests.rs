@@ -56,7 +56,7 @@ fn no_run_is_made_twice() {
     let (shrunk, runs) = shrunk(CRASHES, |_| Some("no_up_to_date_check"), |_, _| {});
     let ended = Vec::from_iter(runs[1..].iter().filter(|(.., report)| report.cutoff.is_none()));
     let distinct = BTreeSet::from_iter(ended.iter().map(|(scenario, seed, _)| (scenario.flat_json(), seed)));
-    assert!(50 < ended.len() && shrunk.size.faults + shrunk.size.operations <= 10, "{}", shrunk.scenario);
+    assert!(50 < ended.len() && shrunk.size.actions() <= 10, "{}", shrunk.scenario);
     assert_eq!(distinct.len(), ended.len());
 }
 

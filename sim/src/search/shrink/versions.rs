@@ -37,11 +37,7 @@ fn old_nodes(scenario: &Scenario) -> Vec<Target> {
 fn with_plain_restarts(scenario: &Scenario, stop: Option<FaultKind>) -> Scenario {
     let plain = |event: &TimelineEvent| {
         let Some((nodes, _)) = event.action.change_of_version() else { return vec![event.clone()] };
-        let mut actions = match stop {
-            Some(FaultKind::Stop) => nodes.iter().copied().map(Action::Stop).collect(),
-            Some(FaultKind::Kill) => vec![Action::Kill(nodes.to_vec())],
-            _ => vec![Action::Crash(nodes.to_vec())],
-        };
+        let mut actions = Action::ending(stop.unwrap_or(FaultKind::Crash), nodes.to_vec());
         actions.push(Action::Restart(nodes.to_vec()));
         actions.into_iter().map(|action| TimelineEvent { at: event.at, action }).collect()
     };

@@ -60,6 +60,34 @@ pub enum StartFailure {
     Failed(DiskFailure),
 }
 
+/// The faults of one disk, whatever it stores.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct DiskFaults {
+    /// Whether durable data may be damaged.
+    pub(crate) is_damaged: bool,
+    /// There is no space: every write fails.
+    pub(crate) is_full: bool,
+    pub(crate) fails_next_sync: bool,
+    /// The host crashes when an operation reaches this point.
+    pub(crate) crash_at: Option<CrashPoint>,
+    /// The process is killed when an operation reaches this point.
+    pub(crate) kill_at: Option<CrashPoint>,
+}
+
+impl DiskFaults {
+    /// Whether a crash or a kill waits for this point.
+    pub(crate) fn waits_for(&self, point: CrashPoint) -> bool {
+        [self.crash_at, self.kill_at].contains(&Some(point))
+    }
+
+    /// An operation reaches a point. The error is the fault that has waited for it.
+    pub(crate) fn reach(&mut self, point: Option<CrashPoint>) -> Result<(), DiskFailure> {
+        let take = |armed: &mut Option<CrashPoint>| armed.take_if(|at| Some(*at) == point);
+        let crash = take(&mut self.crash_at).map(DiskFailure::Crash);
+        crash.or_else(|| take(&mut self.kill_at).map(DiskFailure::Kill)).map_or(Ok(()), Err)
+    }
+}
+
 /// The storage of one node.
 #[derive(Debug)]
 pub(super) struct FaultyStorage<R: Replica> {
@@ -67,33 +95,14 @@ pub(super) struct FaultyStorage<R: Replica> {
     files: FileSystem,
     /// Operations beside those of the write queue, by the id of the work that they belong to.
     pub(super) beside: SortedMap<u64, Vec<DiskOperation>>,
-    /// Whether durable data may be damaged.
-    corrupted: bool,
-    /// There is no space: every write fails.
-    pub(super) full: bool,
-    /// The next sync fails.
-    pub(super) sync_fails: bool,
-    /// The host crashes when an operation reaches this point.
-    pub(super) crash_at: Option<CrashPoint>,
-    /// The process is killed when an operation reaches this point.
-    pub(super) kill_at: Option<CrashPoint>,
 }
 
 impl<R: Replica> FaultyStorage<R> {
     /// A new disk, formatted.
     pub(super) fn new(format: Box<dyn StorageFormat<R>>, sector_size: usize) -> Self {
         let files = FileSystem::new(sector_size);
-        let mut storage = Self {
-            format,
-            files,
-            beside: SortedMap::new(),
-            corrupted: false,
-            full: false,
-            sync_fails: false,
-            crash_at: None,
-            kill_at: None,
-        };
-        storage.carry_out().expect("a new disk has no faults");
+        let mut storage = Self { format, files, beside: SortedMap::new() };
+        storage.carry_out(&mut DiskFaults::default()).expect("a new disk has no faults");
         storage
     }
 
@@ -107,22 +116,28 @@ impl<R: Replica> FaultyStorage<R> {
 
     /// Carries out all pending operations and returns the last durable write. After a failure the storage must be
     /// recovered before its next use.
-    pub(super) fn carry_out(&mut self) -> Result<WriteSeq, DiskFailure> {
+    pub(super) fn carry_out(&mut self, faults: &mut DiskFaults) -> Result<WriteSeq, DiskFailure> {
         while let Some(operation) = self.format.next_operation() {
-            self.perform(operation)?;
+            self.perform(operation, faults)?;
         }
         Ok(self.format.durable())
     }
 
     /// Carries out the operations of the work with this id.
-    pub(super) fn carry_out_beside(&mut self, id: u64) -> Result<(), DiskFailure> {
+    pub(super) fn carry_out_beside(&mut self, id: u64, faults: &mut DiskFaults) -> Result<(), DiskFailure> {
         let operations = self.beside.remove(&id).unwrap_or_default();
-        operations.into_iter().try_for_each(|operation| self.perform(operation))
+        operations.into_iter().try_for_each(|operation| self.perform(operation, faults))
     }
 
     /// The host crashes. Of a sync in progress, and of each work beside the queue, a random number of operations are
     /// carried out first.
-    pub(super) fn crash(&mut self, syncs: bool, torn_sectors: bool, draw: Draw<'_>) -> CrashLosses {
+    pub(super) fn crash(
+        &mut self,
+        syncs: bool,
+        torn_sectors: bool,
+        faults: &mut DiskFaults,
+        draw: Draw<'_>,
+    ) -> CrashLosses {
         // Most crashes come just before a sync, where most written data is not durable.
         let weight = |operation: &DiskOperation| match operation {
             DiskOperation::Sync(_) | DiskOperation::SyncDirectory => 4,
@@ -130,7 +145,7 @@ impl<R: Replica> FaultyStorage<R> {
         };
         for operations in std::mem::take(&mut self.beside).into_values() {
             for operation in operations {
-                if weight(&operation) <= draw(8) || self.perform(operation).is_err() {
+                if weight(&operation) <= draw(8) || self.perform(operation, faults).is_err() {
                     break;
                 }
             }
@@ -138,24 +153,22 @@ impl<R: Replica> FaultyStorage<R> {
         while syncs
             && let Some(operation) = self.format.next_operation()
             && draw(8) < weight(&operation)
-            && self.perform(operation).is_ok()
+            && self.perform(operation, faults).is_ok()
         {}
         self.files.crash(torn_sectors, draw)
     }
 
     /// Damages durable data while the node is down. Returns `None` if there is none to damage.
     pub(super) fn corrupt(&mut self, draw: Draw<'_>) -> Option<Damage> {
-        let damage = self.files.corrupt(draw);
-        self.corrupted |= damage.is_some();
-        damage
+        self.files.corrupt(draw)
     }
 
-    pub(super) fn recover(&mut self) -> Result<R::DurableState, StartFailure> {
+    pub(super) fn recover(&mut self, faults: &mut DiskFaults) -> Result<R::DurableState, StartFailure> {
         let recovered = self.format.recover_sparse(&self.files.list());
-        let durable = recovered.map_err(|why| StartFailure::Refused { why, corrupted: self.corrupted })?;
-        self.carry_out().map_err(StartFailure::Failed)?;
+        let durable = recovered.map_err(|why| StartFailure::Refused { why, corrupted: faults.is_damaged })?;
+        self.carry_out(faults).map_err(StartFailure::Failed)?;
         // Recovery has checked all that it still needs, and never reads the rest.
-        self.corrupted = false;
+        faults.is_damaged = false;
         Ok(durable)
     }
 
@@ -163,28 +176,23 @@ impl<R: Replica> FaultyStorage<R> {
         self.format.unneeded_sparse_files(&self.files.list())
     }
 
-    fn perform(&mut self, operation: DiskOperation) -> Result<(), DiskFailure> {
+    fn perform(&mut self, operation: DiskOperation, faults: &mut DiskFaults) -> Result<(), DiskFailure> {
         let points = Points::of(&operation);
-        self.check_crash_point(points.before)?;
-        let full = self.full && matches!(operation, DiskOperation::Create(_) | DiskOperation::Write { .. });
-        if full || points.middle.is_some() && [self.crash_at, self.kill_at].contains(&points.middle) {
+        faults.reach(points.before)?;
+        let full =
+            faults.is_full && matches!(operation, DiskOperation::Create(_) | DiskOperation::Write { .. });
+        if full || points.middle.is_some_and(|point| faults.waits_for(point)) {
             if let DiskOperation::Write { file, offset, bytes } = operation {
                 self.files.write_half(file, offset, bytes);
             }
-            self.check_crash_point(points.middle)?;
+            faults.reach(points.middle)?;
             return Err(DiskFailure::Full);
         }
-        if self.sync_fails && matches!(operation, DiskOperation::Sync(_)) {
-            self.sync_fails = false;
+        if faults.fails_next_sync && matches!(operation, DiskOperation::Sync(_)) {
+            faults.fails_next_sync = false;
             return Err(DiskFailure::Sync);
         }
         self.files.carry_out(operation);
-        self.check_crash_point(points.after)
-    }
-
-    fn check_crash_point(&mut self, point: Option<CrashPoint>) -> Result<(), DiskFailure> {
-        let take = |armed: &mut Option<CrashPoint>| armed.take_if(|at| Some(*at) == point);
-        let crash = take(&mut self.crash_at).map(DiskFailure::Crash);
-        crash.or_else(|| take(&mut self.kill_at).map(DiskFailure::Kill)).map_or(Ok(()), Err)
+        faults.reach(points.after)
     }
 }

@@ -5,6 +5,8 @@
 //! recovery. For `seaworthy-core` that is [`seaworthy_core::journal::Journal`], the code that also runs on real disks.
 //! Without a format, or with `"files": false` in the scenario, the disk stores whole records.
 //!
+//! A server has [`files`] instead, which its own calls change. The rest of this page is about the other systems.
+//!
 //! Read `file_system` first, then `crash_point`, then `faulty_storage`, which adds the faults.
 //!
 //! # When a write can be lost
@@ -52,11 +54,12 @@ pub use faulty_storage::{DiskFailure, StartFailure};
 pub use file_system::CrashLosses;
 
 use crate::base::randomness::{Randomness, Stream};
+use crate::base::time::Time;
 use crate::engine::duration_sampler::Sampler;
 use crate::interface::replica::Replica;
 use crate::scenarios::model::{CrashPoint, Disks};
-use damage::Damage;
-use faulty_storage::FaultyStorage;
+use faulty_storage::{DiskFaults, FaultyStorage};
+use files::{Losses, ServerFiles};
 use seaworthy_core::injected_bug::InjectedBugs;
 use seaworthy_core::journal::{DiskOperation, File, Identity, JournalConfig};
 use seaworthy_core::types::{NodeId, WriteSeq};
@@ -81,6 +84,9 @@ pub struct Disk<R: Replica> {
     synced: WriteSeq,
     /// `None` if the disk stores whole records.
     storage: Option<FaultyStorage<R>>,
+    /// `None` unless the node is a server.
+    pub(crate) files: Option<ServerFiles>,
+    pub(crate) faults: DiskFaults,
     /// How long a sync takes.
     pub sync: Sampler,
 }
@@ -133,8 +139,14 @@ impl<R: Replica> Disk<R> {
             syncing: 0,
             written: WriteSeq::ZERO,
             synced: WriteSeq::ZERO,
+            files: None,
+            faults: DiskFaults::default(),
             sync,
         }
+    }
+
+    pub(crate) fn with_files(self, files: Option<ServerFiles>) -> Self {
+        Self { files, ..self }
     }
 
     /// The state that is known to be durable. While the node is down, more writes may have survived.
@@ -203,7 +215,7 @@ impl<R: Replica> Disk<R> {
     pub fn end_sync(&mut self) -> Result<usize, DiskFailure> {
         let covered = std::mem::take(&mut self.syncing);
         if let Some(storage) = &mut self.storage {
-            let durable = storage.carry_out()?;
+            let durable = storage.carry_out(&mut self.faults)?;
             let expected = self.pending.get(covered.wrapping_sub(1)).map_or(self.synced, |(seq, _)| *seq);
             assert_eq!(durable, expected, "a sync makes exactly its batch durable");
         }
@@ -222,7 +234,7 @@ impl<R: Replica> Disk<R> {
     /// # Errors
     /// If a fault interrupted it: the node must stop.
     pub fn finish_work(&mut self, id: u64) -> Result<(), DiskFailure> {
-        self.storage.as_mut().map_or(Ok(()), |storage| storage.carry_out_beside(id))
+        self.storage.as_mut().map_or(Ok(()), |storage| storage.carry_out_beside(id, &mut self.faults))
     }
 
     /// Makes the oldest pending write durable. Calls `show` with it first.
@@ -243,14 +255,14 @@ impl<R: Replica> Disk<R> {
     /// the next start.
     pub fn draw_surviving_writes(&self, random: &mut Randomness, stream: Stream) -> usize {
         match self.storage {
-            Some(_) => 0,
-            None => {
+            None if self.files.is_none() => {
                 let count = random.below(stream, self.pending.len() as u64 + 1) as usize;
                 // The records of an atomic write are lost together.
                 self.pending
                     .get(count)
                     .map_or(count, |(lost, _)| self.pending.partition_point(|(seq, _)| seq < lost))
             }
+            _ => 0,
         }
     }
 
@@ -259,13 +271,22 @@ impl<R: Replica> Disk<R> {
         let losses = match &mut self.storage {
             Some(storage) => {
                 let draw = &mut |bound| random.below(stream, bound);
-                let losses = storage.crash(0 < self.syncing, self.settings.torn_sectors, draw);
+                let losses =
+                    storage.crash(0 < self.syncing, self.settings.torn_sectors, &mut self.faults, draw);
                 CrashLosses { writes: losses.writes || self.syncing < self.pending.len(), ..losses }
             }
             None => CrashLosses { writes: !self.pending.is_empty(), ..CrashLosses::default() },
         };
         self.stop();
         losses
+    }
+
+    /// As [`Disk::crash`], for any kind of disk.
+    pub(crate) fn lose_power(&mut self, now: Time, random: &mut Randomness, stream: Stream) -> Losses {
+        match &mut self.files {
+            Some(files) => files.lose_power(now, &mut |bound| random.below(stream, bound)),
+            None => Losses { kinds: self.crash(random, stream), texts: Vec::new() },
+        }
     }
 
     /// The process stops, but not its host: written data stays readable, durable or not.
@@ -285,7 +306,7 @@ impl<R: Replica> Disk<R> {
     /// If the node cannot start.
     pub fn recover(&mut self) -> Result<(), StartFailure> {
         if let Some(storage) = &mut self.storage {
-            self.durable = storage.recover()?;
+            self.durable = storage.recover(&mut self.faults)?;
         }
         Ok(())
     }
@@ -298,7 +319,8 @@ impl<R: Replica> Disk<R> {
     /// Deletes all data. The disk is blank afterwards.
     pub fn wipe(&mut self) {
         self.durable = R::DurableState::default();
-        self.storage = self.settings.storage(&self.durable);
+        self.files = self.files.as_ref().map(ServerFiles::blank);
+        (self.storage, self.faults) = (self.settings.storage(&self.durable), DiskFaults::default());
     }
 
     /// Copies the durable state.
@@ -317,7 +339,7 @@ impl<R: Replica> Disk<R> {
     /// If there is no copy.
     pub fn restore_backup(&mut self) {
         self.durable = self.backup.clone().expect("the caller checks has_backup");
-        self.storage = self.settings.storage(&self.durable);
+        (self.storage, self.faults) = (self.settings.storage(&self.durable), DiskFaults::default());
     }
 
     /// Damages durable data while the node is down. Returns false if there is none to damage.
@@ -326,41 +348,48 @@ impl<R: Replica> Disk<R> {
     }
 
     /// As [`Disk::corrupt`], but says what was damaged.
-    pub(crate) fn damage(&mut self, random: &mut Randomness, stream: Stream) -> Option<Damage> {
-        self.storage.as_mut()?.corrupt(&mut |bound| random.below(stream, bound))
+    pub(crate) fn damage(&mut self, random: &mut Randomness, stream: Stream) -> Option<String> {
+        let draw = &mut |bound| random.below(stream, bound);
+        let text = match &mut self.files {
+            Some(files) => files.damage(draw)?.to_string(),
+            None => self.storage.as_mut()?.corrupt(draw)?.to_string(),
+        };
+        self.faults.is_damaged = true;
+        Some(text)
     }
 
     /// Makes the next sync fail. Returns false if it was to fail already, or if the disk stores whole records.
     pub fn fail_sync(&mut self) -> bool {
-        self.storage.as_mut().is_some_and(|storage| !std::mem::replace(&mut storage.sync_fails, true))
+        self.arm(DiskFaults { fails_next_sync: true, ..self.faults })
     }
 
     /// Fills the disk, or frees its space. Returns whether this changed anything.
     pub fn fill(&mut self, full: bool) -> bool {
-        self.storage.as_mut().is_some_and(|storage| std::mem::replace(&mut storage.full, full) != full)
-    }
-
-    pub(crate) fn is_full(&self) -> bool {
-        self.storage.as_ref().is_some_and(|storage| storage.full)
+        self.faults.is_full != full && self.arm(DiskFaults { is_full: full, ..self.faults })
     }
 
     /// Makes the host crash when it reaches this point. Returns whether this changed anything.
     pub fn crash_at(&mut self, point: CrashPoint) -> bool {
-        self.storage.as_mut().is_some_and(|storage| storage.crash_at.replace(point) != Some(point))
+        let kill_at = self.faults.kill_at.filter(|_| self.files.is_none());
+        self.arm(DiskFaults { crash_at: Some(point), kill_at, ..self.faults })
     }
 
     /// Kills the process when it reaches this point. Returns whether this changed anything.
     pub fn kill_at(&mut self, point: CrashPoint) -> bool {
-        self.storage.as_mut().is_some_and(|storage| storage.kill_at.replace(point) != Some(point))
+        let crash_at = self.faults.crash_at.filter(|_| self.files.is_none());
+        self.arm(DiskFaults { crash_at, kill_at: Some(point), ..self.faults })
+    }
+
+    /// Returns whether the action counts. At a server, each does, and a point replaces that of the other kind.
+    fn arm(&mut self, faults: DiskFaults) -> bool {
+        let counts = self.files.is_some() || self.storage.is_some() && self.faults != faults;
+        self.faults = if counts { faults } else { self.faults };
+        counts
     }
 
     /// Cancels a failing sync, a crash and a kill that have not happened yet.
     pub fn disarm(&mut self) {
-        if let Some(storage) = &mut self.storage {
-            storage.sync_fails = false;
-            storage.crash_at = None;
-            storage.kill_at = None;
-        }
+        self.faults = DiskFaults { fails_next_sync: false, crash_at: None, kill_at: None, ..self.faults };
     }
 }
 

@@ -79,7 +79,7 @@ impl<R: Replica> World<'_, R> {
 
     /// The nanoseconds until the node's clock reads `deadline`.
     fn time_until(&self, node: usize, deadline: Instant) -> u64 {
-        deadline.0.saturating_sub(self.hosts[node].clock.read(self.observers.now).0)
+        deadline.0.saturating_sub(self.hosts[node].clock.read(self.now).0)
     }
 
     /// `None` if the node is down.

@@ -114,7 +114,7 @@ impl<R: Replica> World<'_, R> {
     /// Delivers all held messages now, in order. Those of links that are still clogged are held again.
     pub(super) fn release_clogged(&mut self) {
         for (from, to, message) in std::mem::take(&mut self.clogged) {
-            self.queue.schedule(self.observers.now, Event::Deliver { from, to, message });
+            self.queue.schedule(self.now, Event::Deliver { from, to, message });
         }
         self.release_clogged_packets();
     }

@@ -2,8 +2,8 @@
 //! of operators in `operators`.
 
 mod links;
-mod crashes_and_starts;
 mod processes;
+mod disks;
 mod servers;
 mod campaign;
 mod upgrades;
@@ -18,9 +18,8 @@ use crate::base::observation::{Fact, LogFacts};
 use crate::base::quorums::Quorum;
 use crate::base::randomness::Stream;
 use crate::base::time::Span;
-use crate::engine::duration_sampler::Sampler;
 use crate::engine::event::Event;
-use crate::engine::host::{Host, base_sync, position};
+use crate::engine::host::{Host, position};
 use crate::engine::nemesis::target::{ClusterStatus, NodeStatus, resolve};
 use crate::engine::network::Owner;
 use crate::engine::trace::Record;
@@ -34,6 +33,7 @@ use seaworthy_core::membership::Membership;
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
+use std::rc::Rc;
 
 impl<R: Replica> World<'_, R> {
     /// Applies an action of the timeline, unless all faults have ended.
@@ -49,7 +49,8 @@ impl<R: Replica> World<'_, R> {
 
     /// Applies the action at this position of the timeline, and notes if it does nothing.
     fn apply_watched_action(&mut self, position: usize) -> Result<(), Stop> {
-        let action = &self.scenario.timeline[position].action.clone();
+        let scenario = Rc::clone(&self.scenario);
+        let action = &scenario.timeline[position].action;
         if self.leaves_out(action) {
             self.observers.judge.scenario_use.note_unused(UnusedPart::TooEarly(position));
             return Ok(());
@@ -83,7 +84,7 @@ impl<R: Replica> World<'_, R> {
         if self.phase == Phase::Healed {
             return Ok(());
         }
-        let now = self.observers.now;
+        let now = self.now;
         if self.awaits_first_answer() {
             self.queue
                 .schedule(self.nemeses.skip(position, now, self.random), Event::NemesisWake { position });
@@ -166,7 +167,7 @@ impl<R: Replica> World<'_, R> {
         if self.is_up(node) && !paused {
             let position = self.scenario.timeline.len() + self.ending_pauses.len();
             self.ending_pauses.push((node, pauses + 1));
-            self.queue.schedule(self.now() + duration, Event::TimelineEvent { position });
+            self.queue.schedule(self.now + duration, Event::TimelineEvent { position });
         }
         Action::Pause(target)
     }
@@ -183,7 +184,7 @@ impl<R: Replica> World<'_, R> {
         match action {
             Action::Crash(targets) => {
                 for node in self.resolve_targets(owner, targets) {
-                    if self.can_crash(position(node)) {
+                    if self.hosts[position(node)].can_crash() {
                         self.count_fault_if(FaultKind::Crash, true);
                         self.crash(position(node))?;
                     }
@@ -201,38 +202,25 @@ impl<R: Replica> World<'_, R> {
                 let mode = read.map_or(ReadMode::Leader, ReadMode::from);
                 self.invoke(ClientId(*client), ScriptedOperation { command, mode, node, stay: *stay })?;
             }
-            Action::Wipe(target) => {
-                for node in self.resolve_target(owner, *target) {
-                    if !self.hosts[position(node)].shut_down {
-                        self.count_fault_if(FaultKind::Wipe, true);
-                        self.wipe(node)?;
-                    }
-                }
-            }
-            Action::BackUp(target) => {
-                self.resolve_target(owner, *target).into_iter().for_each(|node| self.back_up(node));
-            }
-            Action::RestoreBackup(target) => {
-                for node in self.resolve_target(owner, *target) {
-                    self.restore_backup(node)?;
-                }
-            }
-            Action::CorruptDisk(target) => {
-                for node in self.resolve_target(owner, *target) {
-                    self.rot(node)?;
-                }
-            }
-            Action::CrashMidStep(target)
+            Action::Wipe(target)
+            | Action::BackUp(target)
+            | Action::RestoreBackup(target)
+            | Action::CorruptDisk(target)
             | Action::CrashAt { node: target, .. }
             | Action::KillAt { node: target, .. }
             | Action::FailSync(target)
             | Action::FillDisk(target)
             | Action::FreeDisk(target)
+            | Action::SlowDisk { node: target, .. } => {
+                for node in self.resolve_target(owner, *target) {
+                    self.apply_disk_action(node, action)?;
+                }
+            }
+            Action::CrashMidStep(target)
             | Action::Pause(target)
             | Action::Resume(target)
             | Action::Campaign(target)
-            | Action::JumpClock { node: target, .. }
-            | Action::SlowDisk { node: target, .. } => {
+            | Action::JumpClock { node: target, .. } => {
                 for node in self.resolve_target(owner, *target) {
                     self.apply_node_action(node, action);
                 }
@@ -261,31 +249,13 @@ impl<R: Replica> World<'_, R> {
     }
 
     fn apply_node_action(&mut self, node: NodeId, action: &Action) {
-        if self.apply_file_action(node, action) {
-            return;
-        }
         let up = self.is_up(node);
-        let now = self.observers.now;
+        let now = self.now;
         let host = &mut self.hosts[position(node)];
         match action {
             Action::CrashMidStep(_) if up && !host.crash_mid_step => {
                 host.crash_mid_step = true;
                 self.note(Record::WillCrashMidStep { node });
-            }
-            Action::CrashAt { point, .. } if host.disk.crash_at(*point) => {
-                self.note(Record::CrashPointSet { node, point: *point });
-            }
-            Action::KillAt { point, .. } if host.disk.kill_at(*point) => {
-                self.note(Record::KillPointSet { node, point: *point });
-            }
-            Action::FailSync(_) if up && host.disk.fail_sync() => {
-                self.note(Record::SyncWillFail { node });
-            }
-            Action::FillDisk(_) | Action::FreeDisk(_) => {
-                let full = matches!(action, Action::FillDisk(_));
-                if host.disk.fill(full) {
-                    self.note(Record::DiskSpaceChanged { node, full });
-                }
             }
             Action::Pause(_) if up && !host.paused => {
                 (host.paused, host.pauses) = (true, host.pauses + 1);
@@ -308,38 +278,20 @@ impl<R: Replica> World<'_, R> {
                 self.arm_timer(position(node));
                 self.count_fault_if(FaultKind::ClockJump, true);
             }
-            Action::SlowDisk { sync, .. } => {
-                let sync = Sampler::from(sync);
-                let is_new = host.disk.sync != sync;
-                self.change_disk_latency(position(node), sync);
-                let slower = sync != base_sync(&self.scenario, node);
-                self.note(Record::DiskLatencyChanged { node });
-                self.count_fault_if(FaultKind::SlowDisk, is_new && slower);
-            }
             _ => {}
         }
     }
 
     fn invoke(&mut self, client: ClientId, script: ScriptedOperation<R::Application>) -> Result<(), Stop> {
-        self.clients.invoke(self.observers.now, client, script, self.random, &mut self.client_effects);
+        self.clients.invoke(self.now, client, script, self.random, &mut self.client_effects);
         self.apply_client_effects()
-    }
-
-    /// Starts a node that is down, unless it was shut down permanently.
-    pub(super) fn restart(&mut self, node: NodeId) -> Result<(), Stop> {
-        if self.is_up(node) || self.hosts[position(node)].shut_down {
-            self.restart_when_stopped(position(node));
-            return Ok(());
-        }
-        self.count_fault_if(FaultKind::Restart, true);
-        self.boot(position(node), false)
     }
 
     fn resume(&mut self, node: NodeId) {
         let host = &mut self.hosts[position(node)];
         if host.paused {
             host.paused = false;
-            self.queue.schedule(self.observers.now, Event::Backlog { node });
+            self.queue.schedule(self.now, Event::Backlog { node });
             self.note(Record::Resumed { node });
             if self.servers.is_some() {
                 self.wake_soon(node.into());
@@ -351,29 +303,26 @@ impl<R: Replica> World<'_, R> {
     pub(super) fn heal_everything(&mut self) -> Result<(), Stop> {
         self.phase = Phase::Healed;
         self.effects.fault_points.ended = true;
-        self.observers.judge.touch(Nodes::MAX, self.observers.now);
+        self.observers.judge.touch(Nodes::MAX, self.now);
         let (judge, run) = self.judge();
         judge.scenario_use.note_unmatched_rules(&run);
         self.network.end_faults_of(&self.scenario);
         self.observers.judge.note_change_of_links();
         self.release_clogged();
+        self.heal_clients(Owner::Timeline);
         if self.scenario.liveness.surviving_quorum {
             self.shut_down_all_but_a_quorum()?;
         }
         for node in 0..self.hosts.len() {
-            let host = &mut self.hosts[node];
-            let id = host.id;
-            host.crash_mid_step = false;
-            host.disk.disarm();
-            host.disk.fill(false);
-            self.change_disk_latency(node, base_sync(&self.scenario, id));
-            self.heal_machine(node)?;
+            let id = self.hosts[node].id;
+            self.hosts[node].crash_mid_step = false;
+            self.heal_disk(node)?;
             self.resume(id);
             self.restart(id)?;
         }
         self.note(Record::Healed);
         self.observers.observe(&Fact::Healed)?;
-        self.clients.stop(self.observers.now, &mut self.client_effects);
+        self.clients.stop(self.now, &mut self.client_effects);
         self.apply_client_effects()
     }
 

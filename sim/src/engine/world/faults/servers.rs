@@ -1,11 +1,9 @@
-//! Applies the actions that only a server has, and those on its files.
+//! Applies the actions that only a server has.
 
 use super::{Stop, World};
-use crate::base::randomness::Stream;
 use crate::engine::host::position;
-use crate::engine::host::storage::DiskFailure;
 use crate::engine::network::Owner;
-use crate::engine::trace::{Description, Record};
+use crate::engine::trace::Description;
 use crate::interface::host::HostId;
 use crate::interface::replica::Replica;
 use crate::scenarios::model::Action;
@@ -57,39 +55,6 @@ impl<R: Replica> World<'_, R> {
         self.observers.trace.note_bytes(text.as_bytes());
         self.note_host(id, Description::Fault, |_| text);
         self.follow_streams().map(|()| true)
-    }
-
-    /// Arms a fault of the disk, or fills or frees it. Returns false for any other action, and if the system is no server.
-    pub(super) fn apply_file_action(&mut self, id: NodeId, action: &Action) -> bool {
-        let (node, is_up) = (position(id), self.is_up(id));
-        let Some(servers) = self.servers.as_mut() else { return false };
-        let machine = &mut servers.machines[node];
-        match *action {
-            Action::CrashAt { point, .. } => {
-                machine.armed = Some(DiskFailure::Crash(point));
-                self.note(Record::CrashPointSet { node: id, point });
-            }
-            Action::KillAt { point, .. } => {
-                machine.armed = Some(DiskFailure::Kill(point));
-                self.note(Record::KillPointSet { node: id, point });
-            }
-            Action::FailSync(_) if is_up => {
-                machine.fails_next_sync = true;
-                self.note(Record::SyncWillFail { node: id });
-            }
-            Action::FillDisk(_) => self.fill_disk(node, true),
-            Action::FreeDisk(_) => self.fill_disk(node, false),
-            _ => return false,
-        }
-        true
-    }
-
-    /// Damages a file of a node that has lost power. `None` if the system is no server, or has written no file.
-    pub(crate) fn damage_file(&mut self, id: NodeId) -> Option<String> {
-        let machine = &mut self.servers.as_mut()?.machines[position(id)];
-        let damage = machine.files.damage(&mut |bound| self.random.below(Stream::Disk(id), bound))?;
-        machine.is_damaged = true;
-        Some(damage.to_string())
     }
 
     /// Ends the cuts of clients by `owner`, or all if that is the timeline. Returns their number.

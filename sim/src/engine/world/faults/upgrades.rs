@@ -5,6 +5,7 @@ use crate::base::fault::FaultKind;
 use crate::base::version::Version;
 use crate::engine::host::position;
 use crate::engine::network::Owner;
+use crate::engine::trace::Description;
 use crate::interface::replica::Replica;
 use crate::scenarios::model::Action;
 
@@ -19,11 +20,18 @@ impl<R: Replica> World<'_, R> {
             let node = position(*id);
             self.hosts[node].next_version = version;
             self.counts.fault(action.fault_kind().expect("both actions are counted"));
-            if self.is_up(*id) {
-                match self.declaration.gentlest_stop() {
-                    Some(kind @ (FaultKind::Stop | FaultKind::Kill)) => self.stop_for(node, kind, version)?,
-                    _ => self.crash(node)?,
+            match self.declaration.gentlest_stop() {
+                _ if !self.is_up(*id) => {}
+                Some(FaultKind::Stop) if !self.terminate(node) => {}
+                Some(FaultKind::Stop) => {
+                    self.note_host(*id, Description::Fault, |_| {
+                        format!("SIGTERM for a restart as {version}")
+                    });
                 }
+                Some(FaultKind::Kill) => {
+                    self.end_process(node, &format!("killed for a restart as {version}"))?
+                }
+                _ => self.crash(node)?,
             }
         }
         nodes.into_iter().try_for_each(|node| self.restart(node))

@@ -100,7 +100,7 @@ impl<R: Replica> World<'_, R> {
         }
         if let Some(PendingInstruction { expected, retry_at }) = self.recovery_check.pending {
             if !self.is_done(expected) {
-                if retry_at <= self.observers.now {
+                if retry_at <= self.now {
                     self.instruct_and_wait(expected);
                 }
                 return Ok(());
@@ -125,7 +125,7 @@ impl<R: Replica> World<'_, R> {
 
     /// Starts the time limit of a step, which is that of the liveness phase.
     fn allow_time(&mut self) {
-        let due = self.observers.now + self.scenario.liveness.within;
+        let due = self.now + self.scenario.liveness.within;
         self.queue.schedule_last(due, Event::LivenessDeadline);
         self.recovery_check.due = Some(due);
     }
@@ -214,8 +214,7 @@ impl<R: Replica> World<'_, R> {
         }
         // Twice the time that a leader spends on a transfer.
         let retry_after = Span(2 * self.scenario.cluster.election_timeout_max.0);
-        self.recovery_check.pending =
-            Some(PendingInstruction { expected, retry_at: self.observers.now + retry_after });
+        self.recovery_check.pending = Some(PendingInstruction { expected, retry_at: self.now + retry_after });
     }
 }
 

@@ -6,11 +6,9 @@ pub(super) mod unwritten_changes;
 use super::{Phase, Stop, World};
 use crate::base::capabilities::Feature;
 use crate::base::fault::FaultKind;
-use crate::base::observation::{Fact, knows_of_removal};
+use crate::base::observation::knows_of_removal;
 use crate::base::quorums::Quorum;
-use crate::base::randomness::Stream;
 use crate::engine::event::Event;
-use crate::engine::host::storage::Disk;
 use crate::engine::host::{Host, position};
 use crate::engine::judging::patience;
 use crate::engine::network::Owner;
@@ -183,7 +181,7 @@ impl<R: Replica> World<'_, R> {
                 self.instruct(leader, Instruction::ChangeMembership(changes));
             }
         }
-        let again = self.observers.now + self.scenario.cluster.election_timeout_min;
+        let again = self.now + self.scenario.cluster.election_timeout_min;
         self.queue.schedule(again, Event::OperatorWake { number });
         Ok(())
     }
@@ -253,7 +251,7 @@ impl<R: Replica> World<'_, R> {
         self.operators.instructions += 1;
         // Tokens of clients count from 0. Operators ignore the reply and check the cluster instead.
         let token = Token(u64::MAX - self.operators.instructions);
-        self.queue.schedule(self.observers.now, Event::Instruct { node, token, instruction });
+        self.queue.schedule(self.now, Event::Instruct { node, token, instruction });
     }
 
     /// Shuts down removed servers if they could disturb the others: without PreVote and CheckQuorum a server that does
@@ -286,7 +284,7 @@ impl<R: Replica> World<'_, R> {
             let knows = knows_of_removal(view.node, (view.membership_index, &view.membership), view.applied);
             !furthest.membership.contains(view.node)
                 && !knows
-                && campaigned_at.is_some_and(|at| self.now() <= at + lately)
+                && campaigned_at.is_some_and(|at| self.now <= at + lately)
                 && view.last.term < furthest.last.term
         };
         let Some(node) = running().find(disrupts).map(|host| host.id) else { return Ok(false) };
@@ -301,7 +299,7 @@ impl<R: Replica> World<'_, R> {
         }
         self.mark_shut_down(node);
         self.observers.note(Record::ShutDown { node });
-        self.stop_node(place)
+        self.stop_host(place)
     }
 
     /// Marks a server as permanently down.
@@ -312,77 +310,10 @@ impl<R: Replica> World<'_, R> {
     }
 
     /// Removes an unusable server from all goals that would add it.
-    fn drop_from_goals(&mut self, node: NodeId) {
+    pub(super) fn drop_from_goals(&mut self, node: NodeId) {
         for goal in &mut self.operators.goals {
             goal.add.retain(|other| *other != node);
             goal.learn.retain(|other| *other != node);
         }
-    }
-
-    /// Wipes a node's disk. The node restarts under its old id without its votes and acknowledgements.
-    pub(super) fn wipe(&mut self, node: NodeId) -> Result<(), Stop> {
-        self.lose_disk(node, Disk::wipe, Record::Wiped { node }, &Fact::Wiped { node })
-    }
-
-    /// Copies the durable state of a node.
-    pub(super) fn back_up(&mut self, node: NodeId) {
-        self.hosts[position(node)].disk.back_up();
-        self.observers.note(Record::BackedUp { node });
-    }
-
-    /// Replaces a node's disk by its last copy. The node restarts under its old id without its votes and
-    /// acknowledgements since then.
-    pub(super) fn restore_backup(&mut self, node: NodeId) -> Result<(), Stop> {
-        let host = &self.hosts[position(node)];
-        if host.shut_down || !host.disk.has_backup() {
-            return Ok(());
-        }
-        self.count_fault_if(FaultKind::RestoreBackup, true);
-        self.lose_disk(
-            node,
-            Disk::restore_backup,
-            Record::BackupRestored { node },
-            &Fact::BackupRestored { node },
-        )
-    }
-
-    /// Stops a node, changes its disk with `lose`, and starts the node again.
-    fn lose_disk(
-        &mut self,
-        node: NodeId,
-        lose: impl FnOnce(&mut Disk<R>),
-        record: Record,
-        fact: &Fact<'_>,
-    ) -> Result<(), Stop> {
-        let place = position(node);
-        self.stop_node(place)?;
-        let host = &mut self.hosts[place];
-        host.wiped = true;
-        lose(&mut host.disk);
-        self.drop_from_goals(node);
-        self.observers.note(record);
-        self.observers.observe(fact)?;
-        self.boot(place, false)
-    }
-
-    /// Crashes a node, if it runs.
-    fn stop_node(&mut self, place: usize) -> Result<(), Stop> {
-        if self.can_crash(place) { self.crash(place) } else { Ok(()) }
-    }
-
-    /// Stops a node, corrupts its disk, and starts it again.
-    pub(super) fn rot(&mut self, node: NodeId) -> Result<(), Stop> {
-        let place = position(node);
-        self.stop_node(place)?;
-        if !self.hosts[place].shut_down
-            && let Some(damage) = self
-                .damage_file(node)
-                .or_else(|| Some(self.hosts[place].disk.damage(self.random, Stream::Disk(node))?.to_string()))
-        {
-            self.observers.note(Record::Rotted { node });
-            self.observers.trace.add_remark(&damage);
-            self.count_fault_if(FaultKind::CorruptDisk, true);
-        }
-        self.restart(node)
     }
 }

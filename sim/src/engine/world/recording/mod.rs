@@ -26,6 +26,7 @@ type Command<R> = <<R as Replica>::Application as Application>::Command;
 
 /// The recipients of all facts and records. They never influence the run.
 pub(super) struct Observers<R: Replica> {
+    /// A copy of the world's time, with which they stamp what they hear.
     pub(super) now: Time,
     pub(super) steps: u64,
     pub(super) judge: Judge<R>,

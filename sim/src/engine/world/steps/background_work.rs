@@ -32,8 +32,8 @@ impl<R: Replica> World<'_, R> {
             } else {
                 duration(work.bytes)
             };
-            self.queue.schedule(self.observers.now + takes, event);
-            self.observers.judge.on_work(host.id, self.observers.now, takes)?;
+            self.queue.schedule(self.now + takes, event);
+            self.observers.judge.on_work(host.id, self.now, takes)?;
             host.disk.begin_work(work.id, work.disk_operations);
         }
         self.observe_background_work(node)

@@ -2,19 +2,19 @@
 
 use super::client_hosts::ClientHost;
 use super::{Stop, World};
+use crate::base::declaration::Declaration;
 use crate::base::fault::FaultKind;
 use crate::base::property::{Property, Violation};
 use crate::base::randomness::Stream;
-use crate::base::server_design::ServerDesign;
 use crate::base::short_text::without_colors;
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Span;
-use crate::engine::breakpoint;
+use crate::engine::agenda::ServerEvent;
 use crate::engine::host::connections::Streams;
 use crate::engine::host::connections::backlog;
 use crate::engine::host::connections::packet::Packet;
 use crate::engine::host::limits::ServerLimits;
-use crate::engine::host::process::{Machine, ServerEvent};
+use crate::engine::host::position;
 use crate::engine::network::Owner;
 use crate::engine::report::Cutoff;
 use crate::engine::trace::Description;
@@ -25,14 +25,11 @@ use seaworthy_core::types::NodeId;
 /// The time in which a process handles one part of its backlog.
 const BACKLOG_STEP: Span = Span::micros(20);
 
-/// The hosts of a server.
+/// What the hosts of a server share, and those of its clients.
 pub(crate) struct Servers<R: Replica> {
-    pub(crate) design: ServerDesign,
     pub(crate) limits: ServerLimits,
     /// The bytes of the calls since the files and sockets were measured.
     pub(crate) unmeasured: u64,
-    /// By node.
-    pub(crate) machines: Vec<Machine>,
     /// The hosts of the clients that have begun, and that of the operator.
     pub(crate) clients: SortedMap<HostId, ClientHost<R>>,
     pub(crate) streams: Streams,
@@ -50,19 +47,18 @@ pub(crate) struct ServersIfAny<R: Replica>(Option<Box<Servers<R>>>);
 impl<R: Replica> ServersIfAny<R> {
     const IS_RAFT: bool = R::CAPABILITIES.shows_raft_state();
 
-    pub(crate) fn new(design: Option<&ServerDesign>, nodes: usize) -> Self {
-        let Some(design) = design.filter(|_| !Self::IS_RAFT) else { return Self(None) };
-        Self(Some(Box::new(Servers {
-            design: design.clone(),
-            limits: ServerLimits::in_force(),
-            unmeasured: 0,
-            machines: (0..nodes).map(|_| Machine::new(design)).collect(),
-            clients: SortedMap::new(),
-            streams: Streams::default(),
-            client_cuts: Vec::new(),
-            clogged: Vec::new(),
-            unsupported: None,
-        })))
+    pub(crate) fn new(declaration: &Declaration) -> Self {
+        Self(declaration.server.as_ref().map(|_| {
+            Box::new(Servers {
+                limits: ServerLimits::in_force(),
+                unmeasured: 0,
+                clients: SortedMap::new(),
+                streams: Streams::default(),
+                client_cuts: Vec::new(),
+                clogged: Vec::new(),
+                unsupported: None,
+            })
+        }))
     }
 
     #[inline(always)]
@@ -93,10 +89,6 @@ impl<R: Replica> World<'_, R> {
         self.servers.as_mut().expect("the system is a server")
     }
 
-    pub(crate) fn machine(&mut self, node: usize) -> &mut Machine {
-        &mut self.servers().machines[node]
-    }
-
     #[inline(never)]
     pub(crate) fn handle_server_event(&mut self, event: ServerEvent) -> Result<(), Stop> {
         assert!(self.servers.is_some(), "only a server has such events");
@@ -117,7 +109,7 @@ impl<R: Replica> World<'_, R> {
     pub(crate) fn tell(&mut self, host: HostId, event: HostEvent) {
         let inbox = match host.node() {
             Some(node) if !self.is_up(node) => return,
-            Some(node) => &mut self.machine(crate::engine::host::position(node)).process.inbox,
+            Some(node) => &mut self.hosts[position(node)].process.inbox,
             None => &mut self.servers().clients.get_mut(&host).expect("it has opened the socket").inbox,
         };
         inbox.push(event);
@@ -127,40 +119,27 @@ impl<R: Replica> World<'_, R> {
     }
 
     pub(crate) fn wake_soon(&mut self, host: HostId) {
-        self.queue.schedule_for_server(self.observers.now, ServerEvent::Wake(host));
+        self.queue.schedule_for_server(self.now, ServerEvent::Wake(host));
     }
 
     /// A pause stops only the process. Its host still accepts connections and data.
     fn wake_node(&mut self, id: NodeId) -> Result<(), Stop> {
-        let node = crate::engine::host::position(id);
-        if self.machine(node).process.inbox.is_empty() {
+        let host = &mut self.hosts[position(id)];
+        if host.process.inbox.is_empty() {
             return Ok(());
         }
-        if self.hosts[node].paused {
-            self.machine(node).process.has_backlog = true;
+        if host.paused {
+            host.process.has_backlog = true;
             return Ok(());
         }
         let events = self.take_events(id);
-        self.observers.begin_step(id);
-        self.begin_effects(node);
-        let host = &mut self.hosts[node];
-        let replica = host.replica.as_mut().expect("the inbox ends with the process");
-        if self.break_at <= self.observers.steps {
-            breakpoint::before_step(self.observers.steps, id, replica, &events);
-        }
-        let local = host.clock.read(self.observers.now);
-        self.watcher.inspect(|watcher| watcher.before_call());
-        replica.on_host_events(local, events, &mut self.effects);
-        self.watcher.inspect(|watcher| watcher.after_call(self.observers.now, id));
-        self.observe_marks_and_firings();
-        self.observe_step(node)?;
-        self.apply_effects(node)
+        self.step_program(position(id), events, None, R::on_host_events)
     }
 
     /// The events for the next step of a node: all, or a part of its backlog.
     fn take_events(&mut self, id: NodeId) -> Vec<HostEvent> {
         let (servers, random) = (self.servers.as_mut().expect("the system is a server"), &mut *self.random);
-        let process = &mut servers.machines[crate::engine::host::position(id)].process;
+        let process = &mut self.hosts[position(id)].process;
         if !process.has_backlog {
             return std::mem::take(&mut process.inbox);
         }
@@ -170,7 +149,7 @@ impl<R: Replica> World<'_, R> {
         let events = backlog::take_part(&mut process.inbox, &is_of_client, draw);
         process.has_backlog = !process.inbox.is_empty();
         if process.has_backlog {
-            self.queue.schedule_for_server(self.observers.now + BACKLOG_STEP, ServerEvent::Wake(id.into()));
+            self.queue.schedule_for_server(self.now + BACKLOG_STEP, ServerEvent::Wake(id.into()));
         }
         events
     }
@@ -215,11 +194,11 @@ impl<R: Replica> World<'_, R> {
                         Some(_) => (Description::Print, line),
                         None => (Description::ClientPrint, format!("({host}) {line}")),
                     };
-                    let (now, step) = (self.observers.now, self.observers.steps);
+                    let (now, step) = (self.now, self.observers.steps);
                     self.observers.trace.note_text(now, step, at, kind, &without_colors(&line));
                     Flow::GoesOn
                 }
-                Call::Exit { text } => self.on_exit(host, text).map(|()| Flow::ProcessEnded)?,
+                Call::Exit { text } => self.on_exit(host, &text).map(|()| Flow::ProcessEnded)?,
                 Call::Unsupported { text } => return Err(self.unsupported(host, &text)),
                 Call::Create { .. }
                 | Call::Link { .. }
@@ -253,7 +232,7 @@ impl<R: Replica> World<'_, R> {
         text: impl FnOnce(&mut Self) -> String,
     ) {
         if self.options.record {
-            let (now, step, text) = (self.observers.now, self.observers.steps, text(self));
+            let (now, step, text) = (self.now, self.observers.steps, text(self));
             self.observers.trace.note_text(now, step, node, kind, &text);
         }
     }

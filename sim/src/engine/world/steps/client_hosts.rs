@@ -5,13 +5,12 @@ use crate::base::history::ClientId;
 use crate::base::randomness::Stream;
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
+use crate::engine::agenda::ServerEvent;
 use crate::engine::event::Event;
-use crate::engine::host::process::{Machine, ServerEvent};
 use crate::engine::host::{PendingRequest, Timer, position};
 use crate::engine::trace::Description;
-use crate::engine::world::setup::config;
 use crate::interface::host::{Call, HostEvent, HostId};
-use crate::interface::replica::{Boot, Effects, Input, Replica};
+use crate::interface::replica::{Effects, Input, Replica};
 use seaworthy_core::Application;
 use seaworthy_core::state_machine::{Operation, Request};
 use seaworthy_core::types::{Instant, NodeId, Token};
@@ -46,7 +45,7 @@ impl<R: Replica> World<'_, R> {
         self.client_host(host).requests.insert(token, (node, pending));
         self.note_host(node, Description::Asked, |_| format!("{host}"));
         self.step_client(host, |replica, now, effects| {
-            replica.as_mut().expect("it has started").perform(now, node, token, request, effects);
+            replica.perform(now, node, token, request, effects);
         })
     }
 
@@ -69,39 +68,22 @@ impl<R: Replica> World<'_, R> {
         }
         let (inbox, timer, requests) = (Vec::new(), Timer::default(), SortedMap::new());
         self.servers().clients.insert(host, ClientHost { replica: None, inbox, timer, peer, requests });
-        let design = self.servers().design.clone();
-        let start = Machine::new(&design).start(host, &design, self.options.record);
         let seed = self.random.word(Stream::ClientLink(host.client().expect("it is no node"))) ^ host.0 << 32;
-        let config = config(&self.scenario, &self.declaration.capabilities, NodeId::new(host.0), seed);
-        let (scenario, founders, declaration) =
-            (self.scenario.clone(), self.founders.clone(), self.declaration.clone());
-        let (context, bugs, version) = (self.context, self.bugs, self.version_of_clients());
-        self.step_client(host, |replica, now, effects| {
-            let boot = Boot {
-                config: &config,
-                founders: &founders,
-                limits: scenario.cluster.session_limits(),
-                injected: &scenario.injected,
-                bugs,
-                context,
-                roles: declaration.roles,
-                design: &declaration.design,
-                host: Some(&start),
-                version,
-            };
-            *replica = Some(R::boot(&boot, now, &R::DurableState::default(), effects));
+        self.run_client(host, |world, now| {
+            let replica = world.start_program(host, seed, world.version_of_clients(), now);
+            world.client_host(host).replica = Some(replica);
         })
     }
 
     pub(super) fn wake_client_host(&mut self, host: HostId) -> Result<(), Stop> {
         let events = std::mem::take(&mut self.client_host(host).inbox);
         self.step_client(host, |replica, now, effects| {
-            replica.as_mut().expect("it has started").on_host_events(now, events, effects);
+            replica.on_host_events(now, events, effects);
         })
     }
 
     pub(super) fn on_client_timer(&mut self, host: HostId, timer_id: u32) -> Result<(), Stop> {
-        let now = Instant(self.observers.now.0);
+        let now = Instant(self.now.0);
         let client = self.client_host(host);
         if !client.timer.fire(timer_id) {
             return Ok(());
@@ -111,24 +93,33 @@ impl<R: Replica> World<'_, R> {
             return Ok(());
         }
         self.step_client(host, |replica, now, effects| {
-            replica.as_mut().expect("it has started").step(now, Input::Timeout, effects);
+            replica.step(now, Input::Timeout, effects);
         })
     }
 
     fn step_client(
         &mut self,
         host: HostId,
-        step: impl FnOnce(&mut Option<R>, Instant, &mut Effects<R>),
+        step: impl FnOnce(&mut R, Instant, &mut Effects<R>),
     ) -> Result<(), Stop> {
+        self.run_client(host, |world, now| {
+            let client = world.servers.as_mut().and_then(|servers| servers.clients.get_mut(&host));
+            step(
+                client.and_then(|client| client.replica.as_mut()).expect("it has started"),
+                now,
+                &mut world.effects,
+            );
+        })
+    }
+
+    /// Lets the program of a client `run`, and carries out its effects.
+    fn run_client(&mut self, host: HostId, run: impl FnOnce(&mut Self, Instant)) -> Result<(), Stop> {
         self.observers.steps += 1;
-        let now = self.observers.now;
-        let servers = self.servers.as_mut().expect("the system is a server");
-        let client = servers.clients.get_mut(&host).expect("it has been used");
-        let (peer, points) = (client.peer, &mut self.effects.fault_points);
+        let (now, peer, points) = (self.now, self.client_host(host).peer, &mut self.effects.fault_points);
         // No fault point fires here, and no question counts for a node.
         let has_ended = std::mem::replace(&mut points.ended, true);
         points.node = NodeId::new(HostId::OPERATOR.0);
-        step(&mut client.replica, Instant(now.0), &mut self.effects);
+        run(self, Instant(now.0));
         (self.effects.fault_points.ended, self.effects.fault_points.node) = (has_ended, peer);
         // Its notes are about single operations, and must not hide those of the nodes.
         let notes = self.effects.logged.drain(..).map(|line| Call::Print { line });
@@ -150,7 +141,7 @@ impl<R: Replica> World<'_, R> {
     }
 
     fn arm_client_timer(&mut self, host: HostId) {
-        let now = self.observers.now;
+        let now = self.now;
         let client = self.client_host(host);
         let deadline =
             client.replica.as_ref().map(R::deadline).filter(|deadline| *deadline != Instant::NEVER);

@@ -14,7 +14,7 @@ use seaworthy_core::types::{NodeId, SessionId, Token};
 
 impl<R: Replica> World<'_, R> {
     pub(crate) fn wake_client(&mut self, client: ClientId) -> Result<(), Stop> {
-        self.clients.wake(self.observers.now, client, self.random, &mut self.client_effects);
+        self.clients.wake(self.now, client, self.random, &mut self.client_effects);
         // Wakes without effect are no steps. All others are, so that the step limit also ends runs in which only
         // clients act.
         self.observers.steps += u64::from(!self.client_effects.is_empty());
@@ -31,7 +31,7 @@ impl<R: Replica> World<'_, R> {
         result: &ReplyOf<R>,
     ) -> Result<(), Stop> {
         self.observers.steps += 1;
-        let now = self.observers.now;
+        let now = self.now;
         self.observers.note(Record::ReplyDelivered { client, node: from });
         self.observers.note_detail(|| Detail::ReplyArrived(token));
         if let (Some((session, sequence)), Ok(Outcome::Answer(_))) = (writes, result) {
@@ -52,7 +52,7 @@ impl<R: Replica> World<'_, R> {
         if !R::CAPABILITIES.shows_raft_state() && is_write && result.is_ok() {
             self.answered_last_write = Some(from);
         }
-        let sent = self.observers.now.max(host.busy_until);
+        let sent = self.now.max(host.busy_until);
         match self.network.route_client(sent, client.0, self.random) {
             Some(arrival) => {
                 self.queue.schedule(arrival, Event::Reply { client, from, token, writes, result });
@@ -76,7 +76,7 @@ impl<R: Replica> World<'_, R> {
     }
 
     fn apply_client_effect(&mut self, effect: ClientEffect<R::Application>) -> Result<(), Stop> {
-        let now = self.observers.now;
+        let now = self.now;
         match effect {
             ClientEffect::Send { client, to: node, token, request, mode } => {
                 assert!(

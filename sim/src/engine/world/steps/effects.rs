@@ -119,7 +119,7 @@ impl<R: Replica> World<'_, R> {
     /// Sends a message through the network.
     fn send(&mut self, from: NodeId, to: NodeId, message: R::Message) -> Result<(), Stop> {
         let facts = R::describe_message(from, to, &message);
-        let now = self.observers.now.max(self.hosts[position(from)].busy_until);
+        let now = self.now.max(self.hosts[position(from)].busy_until);
         assert!(position(to) < self.hosts.len(), "{from} sent a message to {to}, which does not exist");
         let released = Fact::Released {
             from,

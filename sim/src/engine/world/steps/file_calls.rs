@@ -4,11 +4,12 @@ use super::calls::{Flow, mistake};
 use super::{Stop, World};
 use crate::base::fault::FaultKind;
 use crate::base::randomness::Stream;
+use crate::engine::agenda::ServerEvent;
 use crate::engine::host::position;
-use crate::engine::host::process::{PendingSync, ServerEvent};
+use crate::engine::host::process::PendingSync;
 use crate::engine::host::storage::DiskFailure;
 use crate::engine::host::storage::files::ServerFiles;
-use crate::engine::trace::{Description, Record};
+use crate::engine::trace::Description;
 use crate::interface::host::{Call, HostEvent, HostId};
 use crate::interface::replica::Replica;
 use crate::scenarios::model::CrashPoint;
@@ -22,101 +23,66 @@ impl<R: Replica> World<'_, R> {
             }
             return Ok(Flow::GoesOn);
         };
-        let (node, now) = (position(id), self.observers.now);
-        let (before, later) = points(&call, &self.machine(node).files);
+        let (node, now) = (position(id), self.now);
+        let (before, later) = points(&call, self.files(node));
         if self.stop_at(node, before)? == Flow::ProcessEnded {
             return Ok(Flow::ProcessEnded);
         }
         if let Call::Write { data, offset, .. } = &mut call {
             self.observers.trace.note_bytes(data);
-            if matches!(self.armed_point(node), Some(CrashPoint::MidAppend | CrashPoint::MidSegment)) {
+            let faults = self.hosts[node].disk.faults;
+            if faults.waits_for(CrashPoint::MidAppend) || faults.waits_for(CrashPoint::MidSegment) {
                 data.truncate(interrupted_length(*offset, data.len()));
             }
         }
-        self.note_host(id, Description::File, |world| text(&call, &world.machine(node).files));
+        self.note_host(id, Description::File, |world| text(&call, world.files(node)));
         if let Call::Sync { file, id: number } = call {
-            let last_change =
-                self.machine(node).files.begin_sync(file).map_err(|text| mistake(host, text))?;
+            let last_change = self.files(node).begin_sync(file).map_err(|text| mistake(host, text))?;
             let due = now + self.hosts[node].disk.sync.draw(self.random, Stream::Disk(id));
-            self.machine(node).process.syncs.push(PendingSync { due, id: number, file, last_change });
+            self.hosts[node].process.syncs.push(PendingSync { due, id: number, file, last_change });
             self.queue.schedule_for_server(due, ServerEvent::SyncDue(node));
             return Ok(Flow::GoesOn);
         }
-        self.machine(node).files.change(now, &call).map_err(|text| mistake(host, text))?;
+        self.files(node).change(now, &call).map_err(|text| mistake(host, text))?;
         self.stop_at(node, later)
     }
 
     /// Ends the first sync of a node whose time has come.
     pub(super) fn end_due_sync(&mut self, node: usize) -> Result<(), Stop> {
-        let (now, id) = (self.observers.now, self.hosts[node].id);
-        let machine = self.machine(node);
-        let Some(place) = machine.process.syncs.iter().position(|sync| sync.due <= now) else {
+        let (now, id) = (self.now, self.hosts[node].id);
+        let syncs = &mut self.hosts[node].process.syncs;
+        let Some(place) = syncs.iter().position(|sync| sync.due <= now) else {
             return Ok(());
         };
-        let PendingSync { id: number, file, last_change, .. } = machine.process.syncs.remove(place);
-        let is_directory = machine.files.is_directory(file);
+        let PendingSync { id: number, file, last_change, .. } = syncs.remove(place);
+        let is_directory = self.files(node).is_directory(file);
         // Linux reports no error for a sync of everything.
-        let failed = file != 0 && std::mem::take(&mut machine.fails_next_sync);
+        let failed = file != 0 && std::mem::take(&mut self.hosts[node].disk.faults.fails_next_sync);
         if failed {
-            machine.files.fail_sync(file, last_change);
-            machine.process.disk_fault = Some(DiskFailure::Sync);
+            self.files(node).fail_sync(file, last_change);
+            self.hosts[node].process.disk_fault = Some(DiskFailure::Sync);
             self.counts.fault(FaultKind::FailSync);
             self.observers.touch(id);
         } else {
-            machine.files.sync(file, last_change);
+            self.files(node).sync(file, last_change);
         }
         let (kind, end) = if failed { (Description::Fault, "fails") } else { (Description::File, "ends") };
-        self.note_host(id, kind, |world| {
-            format!("the sync of {} {end}", synced(file, &world.machine(node).files))
-        });
+        self.note_host(id, kind, |world| format!("the sync of {} {end}", synced(file, world.files(node))));
         self.tell(id.into(), HostEvent::Synced { id: number, failed });
         let point = if is_directory { CrashPoint::AfterDirectorySync } else { CrashPoint::AfterSync };
         self.stop_at(node, &[point]).map(drop)
     }
 
-    /// No sync in progress takes longer than the next one may.
-    pub(super) fn shorten_syncs(&mut self, node: usize) {
-        let latest = self.observers.now + self.hosts[node].disk.sync.longest();
-        let Some(servers) = self.servers.as_mut() else { return };
-        for sync in servers.machines[node].process.syncs.iter_mut().filter(|sync| latest < sync.due) {
-            sync.due = latest;
-            self.queue.schedule_for_server(latest, ServerEvent::SyncDue(node));
-        }
-    }
-
-    /// Fills or frees the disk of a node.
-    pub(crate) fn fill_disk(&mut self, node: usize, is_full: bool) {
-        let id = self.hosts[node].id;
-        let machine = self.machine(node);
-        if std::mem::replace(&mut machine.is_full, is_full) != is_full {
-            machine.process.disk_fault = machine.process.disk_fault.or(Some(DiskFailure::Full));
-            self.note(Record::DiskSpaceChanged { node: id, full: is_full });
-            self.count_fault_if(FaultKind::FillDisk, is_full);
-            self.tell(id.into(), HostEvent::Disk { is_full });
-        }
-    }
-
-    fn armed_point(&mut self, node: usize) -> Option<CrashPoint> {
-        match self.machine(node).armed? {
-            DiskFailure::Crash(point) | DiskFailure::Kill(point) => Some(point),
-            DiskFailure::Sync | DiskFailure::Full => None,
-        }
+    fn files(&mut self, node: usize) -> &mut ServerFiles {
+        self.hosts[node].disk.files.as_mut().expect("the system is a server")
     }
 
     /// Crashes or kills a node that waits for one of these points.
     fn stop_at(&mut self, node: usize, points: &[CrashPoint]) -> Result<Flow, Stop> {
-        if !self.armed_point(node).is_some_and(|point| points.contains(&point)) {
-            return Ok(Flow::GoesOn);
+        match points.iter().try_for_each(|point| self.hosts[node].disk.faults.reach(Some(*point))) {
+            Ok(()) => Ok(Flow::GoesOn),
+            Err(failure) => self.on_disk_failure(node, failure).map(|()| Flow::ProcessEnded),
         }
-        let failure = self.machine(node).armed.take().expect("it has a point");
-        self.note(Record::DiskFailed { node: self.hosts[node].id, failure });
-        self.counts.fault(FaultKind::from(failure));
-        if let DiskFailure::Crash(_) = failure {
-            self.crash(node)?
-        } else {
-            self.end_process(node, "killed")?
-        }
-        Ok(Flow::ProcessEnded)
     }
 }
 

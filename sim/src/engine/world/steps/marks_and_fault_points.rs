@@ -34,7 +34,7 @@ impl<R: Replica> World<'_, R> {
         self.effects.fault_points.withheld = self.awaits_first_answer();
         let host = &self.hosts[node];
         self.effects.written = host.disk.written();
-        (self.effects.fault_points.node, self.effects.fault_points.now) = (host.id, self.observers.now);
+        (self.effects.fault_points.node, self.effects.fault_points.now) = (host.id, self.now);
     }
 
     /// Adds the marks and the firings of the last step to the trace.

@@ -1,10 +1,9 @@
 //! Ends a run before the files or the sockets of a server take too much of the simulator's memory.
 
 use super::{Stop, World};
-use crate::engine::agenda::AnyEvent;
+use crate::engine::agenda::{AnyEvent, ServerEvent};
 use crate::engine::host::limits::ITEM_BYTES;
 use crate::engine::host::position;
-use crate::engine::host::process::ServerEvent;
 use crate::interface::host::{Call, HostEvent, HostId};
 use crate::interface::replica::Replica;
 
@@ -28,9 +27,10 @@ impl<R: Replica> World<'_, R> {
         servers.unmeasured = 0;
         // The program is the first to notice most excesses, because it can name their place.
         let max = limit.bytes + limit.bytes / 4;
-        let mut held = servers.machines.iter().enumerate().map(|(node, machine)| {
-            machine.files.held_bytes() + if host.node().map(position) == Some(node) { written } else { 0 }
-        });
+        let mut held =
+            self.hosts.iter().flat_map(|host| &host.disk.files).enumerate().map(|(node, files)| {
+                files.held_bytes() + if host.node().map(position) == Some(node) { written } else { 0 }
+            });
         if let Some(node) = held.position(|bytes| max < bytes) {
             let what = limit.exceeded("in its files, with unsynced and removed data");
             return Err(self.unsupported(self.hosts[node].id.into(), &what));
@@ -55,13 +55,10 @@ impl<R: Replica> World<'_, R> {
             AnyEvent::Common(_) => None,
         });
         let packets = in_flight.chain(&servers.clogged).map(|packet| packet.held_bytes());
-        let unread =
-            servers.machines.iter().flat_map(|machine| &machine.process.inbox).map(|event| match event {
-                HostEvent::Received { data, .. } | HostEvent::Datagram { data, .. } => {
-                    ITEM_BYTES + data.len()
-                }
-                _ => ITEM_BYTES,
-            });
+        let unread = self.hosts.iter().flat_map(|host| &host.process.inbox).map(|event| match event {
+            HostEvent::Received { data, .. } | HostEvent::Datagram { data, .. } => ITEM_BYTES + data.len(),
+            _ => ITEM_BYTES,
+        });
         (servers.streams.held_bytes() + packets.chain(unread).sum::<usize>()) as u64
     }
 }

@@ -1,5 +1,6 @@
 //! Turns the events that reach a node into its steps.
 
+mod starts;
 mod effects;
 mod observations;
 mod stated_facts;
@@ -23,12 +24,12 @@ use crate::engine::host::{PendingRequest, position};
 use crate::engine::network::LossCause;
 use crate::engine::trace::Record;
 use crate::interface::custom_property::ActiveFault;
-use crate::interface::replica::{Input, InputOf, MessageKind, Replica, Work};
+use crate::interface::replica::{Effects, Input, InputOf, MessageKind, Replica, Work};
 use seaworthy_core::Application;
 use seaworthy_core::membership::Change;
 use seaworthy_core::raft::Instruction;
 use seaworthy_core::state_machine::{Operation, Request};
-use seaworthy_core::types::NodeId;
+use seaworthy_core::types::{Instant, NodeId};
 
 impl<R: Replica> World<'_, R> {
     /// Handles an event at a node. It is lost if the node is down, and waits if the node is paused or busy.
@@ -37,7 +38,7 @@ impl<R: Replica> World<'_, R> {
         if self.waits_for_disk(position(node)) && self.is_up(node) {
             return self.queue_behind_sync(position(node), event);
         }
-        let now = self.observers.now;
+        let now = self.now;
         let host = &mut self.hosts[position(node)];
         if host.replica.is_none() {
             self.drop_event(event);
@@ -56,7 +57,7 @@ impl<R: Replica> World<'_, R> {
 
     /// Handles the first event that arrived while the node was paused or busy.
     pub(super) fn resume_backlog(&mut self, node: NodeId) -> Result<(), Stop> {
-        let (now, waits) = (self.now(), self.waits_for_disk(position(node)));
+        let (now, waits) = (self.now, self.waits_for_disk(position(node)));
         let host = &mut self.hosts[position(node)];
         if host.paused || waits && !matches!(host.backlog.front(), Some(Event::Synced { .. })) {
             return Ok(());
@@ -96,7 +97,7 @@ impl<R: Replica> World<'_, R> {
                 let Request { session, sequence, operation } = &request;
                 let is_write =
                     !matches!(operation, Operation::Command(command) if R::Application::is_read(command));
-                let (now, id @ (session, sequence)) = (self.observers.now, (*session, *sequence));
+                let (now, id @ (session, sequence)) = (self.now, (*session, *sequence));
                 let asks =
                     if is_write { RequestKind::Write { session, sequence } } else { RequestKind::Read(mode) };
                 self.observers.observe(&Fact::Requested { node: at, token, asks })?;
@@ -127,9 +128,8 @@ impl<R: Replica> World<'_, R> {
             Event::Synced { incarnation, .. } => {
                 let host = &self.hosts[node];
                 // Not so if the node has restarted since, or if the sync ended earlier than was planned.
-                let ends = incarnation == host.incarnation
-                    && host.disk.is_syncing()
-                    && host.sync_due <= self.observers.now;
+                let ends =
+                    incarnation == host.incarnation && host.disk.is_syncing() && host.sync_due <= self.now;
                 if ends { self.synced(node) } else { Ok(()) }
             }
             Event::WorkFinished { incarnation, id, .. } => self.finish_background_work(node, incarnation, id),
@@ -154,13 +154,13 @@ impl<R: Replica> World<'_, R> {
         if !host.timer.fire(timer_id) {
             return Ok(());
         }
-        let local = host.clock.read(self.observers.now);
+        let local = host.clock.read(self.now);
         let replica = host.replica.as_ref().expect("a node that is down has no timer");
         if local < replica.deadline() {
             self.arm_timer(node);
             return Ok(());
         }
-        self.observers.judge.on_timeout(host.id, self.observers.now, host.view.applied)?;
+        self.observers.judge.on_timeout(host.id, self.now, host.view.applied)?;
         self.observers.note(Record::Timeout { node: host.id });
         self.step_replica(node, Input::Timeout)
     }
@@ -170,29 +170,41 @@ impl<R: Replica> World<'_, R> {
         let host = &mut self.hosts[node];
         let Some(replica) = &host.replica else { return };
         let Some(due) = host.clock.earliest(replica.deadline()) else { return };
-        let due = due.max(self.observers.now);
+        let due = due.max(self.now);
         if let Some(timer_id) = host.timer.arm(due) {
             self.queue.schedule(due, Event::Timeout { node: host.id, timer_id });
         }
     }
 
-    /// Runs one checked step: the replica handles an input, checkers see the resulting facts, and its effects follow.
+    /// Lets a node handle an input.
     pub(super) fn step_replica(&mut self, node: usize, input: InputOf<R>) -> Result<(), Stop> {
+        let received = self.hosts[node].cpu.takes_time().then(|| match &input {
+            Input::Message(message) => R::message_work(message),
+            _ => Work::default(),
+        });
+        self.step_program(node, input, received, R::step)
+    }
+
+    /// Runs one checked step: the replica handles an input, checkers see the resulting facts, and its effects follow. The step
+    /// takes time only with the work that it has `received`.
+    #[inline(always)]
+    fn step_program<I>(
+        &mut self,
+        node: usize,
+        input: I,
+        received: Option<Work>,
+        step: impl FnOnce(&mut R, Instant, I, &mut Effects<R>),
+    ) -> Result<(), Stop> {
         self.observers.begin_step(self.hosts[node].id);
         self.begin_effects(node);
         let host = &mut self.hosts[node];
-        let local = host.clock.read(self.observers.now);
         let replica = host.replica.as_mut().expect("only a node that is up takes steps");
         if self.break_at <= self.observers.steps {
             breakpoint::before_step(self.observers.steps, host.id, replica, &input);
         }
-        let received = host.cpu.takes_time().then(|| match &input {
-            Input::Message(message) => R::message_work(message),
-            _ => Work::default(),
-        });
         self.watcher.inspect(|watcher| watcher.before_call());
-        replica.step(local, input, &mut self.effects);
-        self.watcher.inspect(|watcher| watcher.after_call(self.observers.now, host.id));
+        step(replica, host.clock.read(self.now), input, &mut self.effects);
+        self.watcher.inspect(|watcher| watcher.after_call(self.now, host.id));
         if let Some(received) = received {
             self.work(node, received);
         }
@@ -211,7 +223,7 @@ impl<R: Replica> World<'_, R> {
         self.effects.writes.iter().for_each(|(_, write)| work += R::write_work(write));
         self.effects.sends.iter().for_each(|(.., message)| work += R::message_work(message));
         work.applied += self.effects.applied.len() as u64;
-        host.busy_until = self.observers.now + host.cpu.duration(work);
+        host.busy_until = self.now + host.cpu.duration(work);
         self.note_busy_host(node);
     }
 

@@ -37,12 +37,7 @@ impl<R: Replica> World<'_, R> {
     #[cold]
     pub(super) fn observe_diagnostics(&mut self, node: usize) -> Result<(), Stop> {
         for line in self.effects.logged.drain(..) {
-            self.observers.trace.note_logged(
-                self.observers.now,
-                self.observers.steps,
-                self.hosts[node].id,
-                &line,
-            );
+            self.observers.trace.note_logged(self.now, self.observers.steps, self.hosts[node].id, &line);
         }
         self.effects.violation.take().map_or(Ok(()), |violation| self.observers.judge.on_violation(violation))
     }
@@ -85,7 +80,7 @@ impl<R: Replica> World<'_, R> {
                 refusal: result.as_ref().err().map(short_debug),
             });
             self.observers.observe(&Fact::Replied { node, token: *token, granted: result.is_ok() })?;
-            let (at, refusal) = (self.observers.now, result.as_ref().err());
+            let (at, refusal) = (self.now, result.as_ref().err());
             self.observers.judge.observe(Observation::Reply { at, node, token: *token, refusal })?;
             if let Ok(outcome @ (Outcome::UnknownSession | Outcome::Superseded)) = result
                 && let Some(request) = requests.get(token)
@@ -125,14 +120,14 @@ impl<R: Replica> World<'_, R> {
                 self.counts.elections += 1;
                 (host.log_end_when_elected, host.election) = (last.index, self.counts.elections);
             } else if role == Role::Candidate {
-                host.campaigned_at = Some(self.observers.now);
+                host.campaigned_at = Some(self.now);
             }
             self.observers.note(Record::Became { node, term, role });
         }
         if commit != before.2 {
             self.observers.note(Record::Committed { node, term, commit });
         }
-        self.observers.observe(&Fact::Stepped { at: self.observers.now, view })
+        self.observers.observe(&Fact::Stepped { at: self.now, view })
     }
 }
 

@@ -4,10 +4,10 @@ use super::calls::mistake;
 use super::{Stop, World};
 use crate::base::fault::FaultKind;
 use crate::base::time::Time;
+use crate::engine::agenda::ServerEvent;
 use crate::engine::host::connections::packet::{Packet, Payload};
 use crate::engine::host::connections::{Alarm, Output};
 use crate::engine::host::position;
-use crate::engine::host::process::ServerEvent;
 use crate::engine::network::LossCause;
 use crate::engine::trace::{Description, Record};
 use crate::interface::host::{Call, HostEvent, HostId};
@@ -33,13 +33,13 @@ impl<R: Replica> World<'_, R> {
                 payload: Payload::Datagram(data),
             });
         }
-        let now = self.observers.now;
+        let now = self.now;
         self.servers().streams.call(now, host, call).map_err(|text| mistake(host, text))?;
         self.follow_streams()
     }
 
     pub(super) fn wake_stream(&mut self, alarm: Alarm) -> Result<(), Stop> {
-        let (now, (host, peer)) = (self.observers.now, self.servers().streams.hosts_of(alarm));
+        let (now, (host, peer)) = (self.now, self.servers().streams.hosts_of(alarm));
         let is_reachable = self.has_power(peer) && !self.is_cut(host, peer) && !self.is_cut(peer, host);
         self.servers().streams.wake(now, alarm, is_reachable);
         self.follow_streams()
@@ -52,7 +52,7 @@ impl<R: Replica> World<'_, R> {
                 Output::Send(packet) => self.send_packet(packet)?,
                 Output::Tell(host, event) => self.tell(host, event),
                 Output::Wake(at, alarm) => {
-                    self.queue.schedule_for_server(at.max(self.observers.now), ServerEvent::Alarm(alarm));
+                    self.queue.schedule_for_server(at.max(self.now), ServerEvent::Alarm(alarm));
                 }
             }
         }
@@ -60,7 +60,7 @@ impl<R: Replica> World<'_, R> {
     }
 
     fn send_packet(&mut self, packet: Packet) -> Result<(), Stop> {
-        let (now, from, to) = (self.observers.now, packet.from.0, packet.to.0);
+        let (now, from, to) = (self.now, packet.from.0, packet.to.0);
         if !self.exists(to) {
             self.servers().streams.lose(now, &packet);
             return Ok(());
@@ -99,7 +99,7 @@ impl<R: Replica> World<'_, R> {
     }
 
     pub(super) fn receive_packet(&mut self, packet: Packet) -> Result<(), Stop> {
-        let (now, (from, from_port), (to, port)) = (self.observers.now, packet.from, packet.to);
+        let (now, (from, from_port), (to, port)) = (self.now, packet.from, packet.to);
         let facts = packet.facts();
         if let Some(facts) = facts {
             if self.network.is_clogged(facts.from, facts.to) {
@@ -135,8 +135,7 @@ impl<R: Replica> World<'_, R> {
     }
 
     fn lose_packet(&mut self, packet: &Packet, cause: LossCause) {
-        let (now, record) =
-            (self.observers.now, packet.facts().map(|message| Record::Lost { message, cause }));
+        let (now, record) = (self.now, packet.facts().map(|message| Record::Lost { message, cause }));
         self.counts.messages.dropped += u64::from(record.is_some());
         self.note_packet(packet, record, cause.name());
         self.servers().streams.lose(now, packet);
@@ -163,7 +162,7 @@ impl<R: Replica> World<'_, R> {
     pub(crate) fn release_clogged_packets(&mut self) {
         let Some(servers) = self.servers.as_mut() else { return };
         for packet in std::mem::take(&mut servers.clogged) {
-            self.queue.schedule_for_server(self.observers.now, ServerEvent::Arrival(packet));
+            self.queue.schedule_for_server(self.now, ServerEvent::Arrival(packet));
         }
     }
 
@@ -184,6 +183,6 @@ impl<R: Replica> World<'_, R> {
     }
 
     fn has_power(&mut self, host: HostId) -> bool {
-        self.exists(host) && host.node().is_none_or(|node| self.machine(position(node)).has_power)
+        self.exists(host) && host.node().is_none_or(|node| self.hosts[position(node)].has_power)
     }
 }

@@ -1,14 +1,13 @@
 //! The disk of a node: syncs begin, end and fail.
 
 use super::{Stop, World};
-use crate::base::fault::FaultKind;
 use crate::base::observation::Fact;
 use crate::base::randomness::Stream;
 use crate::checking::Observation;
+use crate::engine::agenda::ServerEvent;
 use crate::engine::duration_sampler::Sampler;
 use crate::engine::event::Event;
 use crate::engine::host::position;
-use crate::engine::host::storage::DiskFailure;
 use crate::engine::trace::Record;
 use crate::interface::replica::{Input, Replica, WriteFacts};
 
@@ -17,7 +16,7 @@ impl<R: Replica> World<'_, R> {
         let host = &mut self.hosts[node];
         if host.disk.begin_sync() {
             let takes = host.disk.sync.draw(self.random, Stream::Disk(host.id));
-            host.sync_due = self.observers.now.max(host.busy_until) + takes;
+            host.sync_due = self.now.max(host.busy_until) + takes;
             let event = Event::Synced { node: host.id, incarnation: host.incarnation };
             self.queue.schedule(host.sync_due, event);
             self.observers.judge.on_sync(host, takes)?;
@@ -29,13 +28,16 @@ impl<R: Replica> World<'_, R> {
     pub(crate) fn change_disk_latency(&mut self, node: usize, sync: Sampler) {
         let host = &mut self.hosts[node];
         host.disk.sync = sync;
-        let latest = self.observers.now + sync.longest();
+        let latest = self.now + sync.longest();
         if host.disk.is_syncing() && latest < host.sync_due {
             host.sync_due = latest;
             let event = Event::Synced { node: host.id, incarnation: host.incarnation };
             self.queue.schedule(latest, event);
         }
-        self.shorten_syncs(node);
+        for sync in host.process.syncs.iter_mut().filter(|sync| latest < sync.due) {
+            sync.due = latest;
+            self.queue.schedule_for_server(latest, ServerEvent::SyncDue(node));
+        }
     }
 
     /// Ends a sync. A message that waits for a write is sent as soon as that write is durable, and before the next one
@@ -91,19 +93,5 @@ impl<R: Replica> World<'_, R> {
                 .observe(Observation::SnapshotStored { bytes: R::state_size(host.disk.durable()) })?;
         }
         if host.held_facts.is_empty() { Ok(()) } else { self.count_durable_facts(position(node)) }
-    }
-
-    /// Stops a node whose disk operation was interrupted, before it can send anything. Only a crash stops its host, too.
-    pub(crate) fn on_disk_failure(&mut self, node: usize, failure: DiskFailure) -> Result<(), Stop> {
-        let id = self.hosts[node].id;
-        self.observers.note(Record::DiskFailed { node: id, failure });
-        self.counts.fault(FaultKind::from(failure));
-        if let DiskFailure::Crash(_) = failure {
-            return self.crash(node);
-        }
-        self.observers.steps += 1;
-        let pending = self.hosts[node].disk.pending_len();
-        self.hosts[node].disk.stop();
-        self.go_down(node, pending)
     }
 }

@@ -419,10 +419,6 @@ pub(crate) fn repair_of(fault: &Action) -> Option<Action> {
     })
 }
 
-pub(crate) fn targets(nodes: &[u64]) -> Vec<Target> {
-    nodes.iter().copied().map(Target::Node).collect()
-}
-
 /// The whole milliseconds of `span`.
 pub(crate) fn millis(span: Span) -> u64 {
     span.0 / 1_000_000

@@ -71,7 +71,8 @@ impl Script<'_> {
 
     /// One strike after the other, each at nodes of its own.
     pub(super) fn strikes(&mut self, strike: Strike) {
-        self.episodes(strike, &|script, prelude| {
+        let prelude = self.prelude(strike);
+        self.episodes(&|script| {
             let one = Target::Node(script.any_node());
             let victim = if strike.ends_process() {
                 script.draw.of(&[(Target::Leader, 2), (one, 3), (Target::AMajority, 1), (Target::All, 3)])
@@ -93,7 +94,8 @@ impl Script<'_> {
     /// A minority lags while one node of the majority is struck. Then that node and the minority are the only quorum, so that
     /// all depends on its disk.
     pub(super) fn bare_quorums(&mut self, strike: Strike) {
-        self.episodes(strike, &|script, prelude| {
+        let prelude = self.prelude(strike);
+        self.episodes(&|script| {
             let (nodes, first) = (script.scenario.cluster.nodes, script.any_node());
             let quorum = Vec::from_iter((0..=nodes / 2).map(|next| Target::Node((first + next) % nodes + 1)));
             script.schedule.act(Action::Partition { groups: vec![quorum[1..].to_vec()] });
@@ -116,7 +118,7 @@ impl Script<'_> {
         // A node that refuses its disk stays down, so that the cluster need not converge.
         self.scenario.liveness.check = false;
         let victim = Target::Node(self.any_node());
-        self.episodes(Strike::PowerLoss, &|script, _| {
+        self.episodes(&|script| {
             // An orderly stop leaves other files than a power loss.
             if script.draw.one_in(2) {
                 script.schedule.act(Action::Stop(victim));
@@ -133,11 +135,10 @@ impl Script<'_> {
     }
 
     /// Repeats an episode until the faults end, with time for an election and some operations in between.
-    fn episodes(&mut self, strike: Strike, episode: &dyn Fn(&mut Self, Prelude)) {
-        let prelude = self.prelude(strike);
+    fn episodes(&mut self, episode: &dyn Fn(&mut Self)) {
         self.schedule.now = self.any_span(self.units(START), self.units(START + 1));
         while self.schedule.now.0 + self.units(1).0 < self.scenario.duration.0 {
-            episode(self, prelude);
+            episode(self);
             let calm = self.any_span(self.units(1), self.units(2));
             self.schedule.wait(calm);
         }
@@ -211,9 +212,9 @@ impl Script<'_> {
             self.schedule.act(Action::Latency(slow(4)));
             repairs.push(Action::Latency(self.scenario.network.latency.clone()));
         }
-        if prelude.operates {
-            let commands = self.system.declaration.operator_commands();
-            let command = commands[self.draw.below(commands.len() as u64) as usize].clone();
+        if prelude.operates
+            && let Some(command) = self.any_operator_command()
+        {
             self.schedule.now.0 += self.draw.below(window.0) / 1_000 * 1_000;
             self.schedule.act(Action::Operate { command, node: victim });
             self.schedule.now = after;

@@ -5,9 +5,8 @@ use crate::base::fault::FaultKind;
 use crate::base::time::Span;
 use crate::base::version::Version;
 use crate::scenarios::model::{Action, CRASH_POINTS, Distribution};
-use crate::scenarios::scalar::Target;
+use crate::scenarios::scalar::{Target, targets};
 use crate::search::generators::language::draw::Odds::AllButOneIn;
-use crate::search::generators::language::schedule::targets;
 use crate::search::generators::language::script::Script;
 use crate::search::generators::language::settings::Setting::SurvivingQuorum;
 
@@ -249,13 +248,8 @@ impl<'s, 'a> Rollout<'s, 'a> {
         let script = &mut *self.script;
         let ways = [(FaultKind::Stop, 3), (FaultKind::Kill, 2), (FaultKind::Crash, 1)];
         let ways = Vec::from_iter(ways.into_iter().filter(|(kind, _)| script.system.supports(*kind)));
-        match (!ways.is_empty()).then(|| script.draw.of(&ways)) {
-            Some(FaultKind::Stop) => {
-                nodes.into_iter().for_each(|node| script.schedule.act(Action::Stop(node)))
-            }
-            Some(FaultKind::Kill) => script.schedule.act(Action::Kill(nodes)),
-            _ => script.schedule.act(Action::Crash(nodes)),
-        }
+        let how = if ways.is_empty() { FaultKind::Crash } else { script.draw.of(&ways) };
+        Action::ending(how, nodes).into_iter().for_each(|action| script.schedule.act(action));
     }
 
     fn restart(&mut self, node: Target) {
@@ -359,9 +353,7 @@ impl<'s, 'a> Rollout<'s, 'a> {
     }
 
     fn operate(&mut self) {
-        let commands = self.script.system.declaration.operator_commands();
-        if !commands.is_empty() {
-            let command = commands[self.script.draw.below(commands.len() as u64) as usize].clone();
+        if let Some(command) = self.script.any_operator_command() {
             let node = self.script.draw.any_of(&[Target::Any, Target::Leader]);
             self.script.schedule.act(Action::Operate { command, node });
         }

@@ -10,6 +10,8 @@ mod damage;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use power_loss::Losses;
+
 use crate::base::time::Time;
 use crate::interface::host::{Call, FileKind, ROOT, StoredFile};
 use content::{Content, SECTOR, Sector};
@@ -89,6 +91,11 @@ impl ServerFiles {
         let root = Inode { kind: FileKind::Directory, mode: 0o755, ..Inode::default() };
         let inodes = BTreeMap::from([(ROOT, root)]);
         Self { inodes, next_file: ROOT + 1, journal: VecDeque::new(), changes: 0, posix_names }
+    }
+
+    /// An empty disk of the same kind.
+    pub(crate) fn blank(&self) -> Self {
+        Self::new(self.posix_names)
     }
 
     /// Carries out a call that changes a file or a name. The error says why it makes no sense.

@@ -1,0 +1,130 @@
+//! Applies the faults of a disk.
+
+use super::{Stop, World};
+use crate::base::fault::FaultKind;
+use crate::base::observation::Fact;
+use crate::base::randomness::Stream;
+use crate::engine::duration_sampler::Sampler;
+use crate::engine::host::storage::{Disk, DiskFailure};
+use crate::engine::host::{base_sync, position};
+use crate::engine::trace::Record;
+use crate::interface::host::HostEvent;
+use crate::interface::replica::Replica;
+use crate::scenarios::model::Action;
+use seaworthy_core::types::NodeId;
+
+impl<R: Replica> World<'_, R> {
+    pub(super) fn apply_disk_action(&mut self, node: NodeId, action: &Action) -> Result<(), Stop> {
+        let (host, full) = (&mut self.hosts[position(node)], matches!(action, Action::FillDisk(_)));
+        match *action {
+            Action::CrashAt { point, .. } if host.disk.crash_at(point) => {
+                self.note(Record::CrashPointSet { node, point });
+            }
+            Action::KillAt { point, .. } if host.disk.kill_at(point) => {
+                self.note(Record::KillPointSet { node, point });
+            }
+            Action::FailSync(_) if host.replica.is_some() && host.disk.fail_sync() => {
+                self.note(Record::SyncWillFail { node });
+            }
+            Action::FillDisk(_) | Action::FreeDisk(_) if host.disk.fill(full) => {
+                self.on_change_of_space(node, full)
+            }
+            Action::SlowDisk { ref sync, .. } => {
+                let sync = Sampler::from(sync);
+                let is_slower = host.disk.sync != sync && sync != base_sync(&self.scenario, node);
+                self.change_disk_latency(position(node), sync);
+                self.note(Record::DiskLatencyChanged { node });
+                self.count_fault_if(FaultKind::SlowDisk, is_slower);
+            }
+            Action::BackUp(_) => {
+                host.disk.back_up();
+                self.note(Record::BackedUp { node });
+            }
+            Action::Wipe(_) if !host.shut_down => {
+                self.counts.fault(FaultKind::Wipe);
+                self.lose_disk(node, Disk::wipe, Record::Wiped { node }, &Fact::Wiped { node })?;
+            }
+            Action::RestoreBackup(_) if !host.shut_down && host.disk.has_backup() => {
+                self.counts.fault(FaultKind::RestoreBackup);
+                let (record, fact) = (Record::BackupRestored { node }, Fact::BackupRestored { node });
+                self.lose_disk(node, Disk::restore_backup, record, &fact)?;
+            }
+            Action::CorruptDisk(_) => self.damage_disk(node)?,
+            _ => {}
+        }
+        Ok(())
+    }
+
+    /// A server hears of it at once, and any other node when a write fails.
+    fn on_change_of_space(&mut self, node: NodeId, is_full: bool) {
+        self.note(Record::DiskSpaceChanged { node, full: is_full });
+        if self.servers.is_some() {
+            self.hosts[position(node)].process.disk_fault.get_or_insert(DiskFailure::Full);
+            self.count_fault_if(FaultKind::FillDisk, is_full);
+            self.tell(node.into(), HostEvent::Disk { is_full });
+        }
+    }
+
+    /// Stops a node whose disk operation was interrupted, before it can send anything. Only a crash stops its host, too.
+    pub(crate) fn on_disk_failure(&mut self, node: usize, failure: DiskFailure) -> Result<(), Stop> {
+        self.note(Record::DiskFailed { node: self.hosts[node].id, failure });
+        self.counts.fault(FaultKind::from(failure));
+        if let DiskFailure::Crash(_) = failure { self.crash(node) } else { self.end_process(node, "killed") }
+    }
+
+    /// Stops a node, changes its disk with `lose`, and starts it again under its old id. It has forgotten its votes and
+    /// acknowledgements.
+    fn lose_disk(
+        &mut self,
+        node: NodeId,
+        lose: fn(&mut Disk<R>),
+        record: Record,
+        fact: &Fact<'_>,
+    ) -> Result<(), Stop> {
+        let place = position(node);
+        self.stop_host(place)?;
+        self.hosts[place].wiped = true;
+        lose(&mut self.hosts[place].disk);
+        self.drop_from_goals(node);
+        self.note(record);
+        self.observers.observe(fact)?;
+        self.boot(place, false)
+    }
+
+    /// Stops a node, damages its disk, and starts it again.
+    fn damage_disk(&mut self, node: NodeId) -> Result<(), Stop> {
+        self.stop_host(position(node))?;
+        let host = &mut self.hosts[position(node)];
+        if !host.shut_down
+            && let Some(damage) = host.disk.damage(self.random, Stream::Disk(node))
+        {
+            self.note(Record::Rotted { node });
+            self.observers.trace.add_remark(&damage);
+            self.counts.fault(FaultKind::CorruptDisk);
+        }
+        self.restart(node)
+    }
+
+    /// A node has refused its damaged disk, which counts as lost. The node stays down.
+    pub(crate) fn give_up_disk(&mut self, node: usize) -> Result<(), Stop> {
+        let id = self.hosts[node].id;
+        self.counts.fault(FaultKind::RefusedDisk);
+        self.hosts[node].wiped = true;
+        self.mark_shut_down(id);
+        self.observers.observe(&Fact::Wiped { node: id })
+    }
+
+    /// Ends the faults of a disk. As an operator would, it ends the process of a server that has met one.
+    pub(super) fn heal_disk(&mut self, node: usize) -> Result<(), Stop> {
+        let id = self.hosts[node].id;
+        self.hosts[node].disk.disarm();
+        self.change_disk_latency(node, base_sync(&self.scenario, id));
+        if self.hosts[node].disk.fill(false) && self.servers.is_some() {
+            self.on_change_of_space(id, false);
+        }
+        if self.servers.is_some() && self.is_up(id) && self.hosts[node].process.disk_fault.is_some() {
+            self.end_process(node, "killed for a restart after the fault of its disk")?;
+        }
+        Ok(())
+    }
+}
