@@ -99,6 +99,9 @@ impl Declaration {
         if let Some(name) = ruled_out.find(|name| !names.contains(&name.as_str())) {
             return Err(format!("unknown fault `{name}`, expected one of {}", names.join(", ")));
         }
+        if design.server.is_none() && design.cluster_sizes.iter().max() == Some(&1) {
+            return Err("one of `cluster_sizes` must be above 1, unless the system is a server".into());
+        }
         let capabilities = &mut self.capabilities;
         let least = capabilities.min_voters;
         capabilities.min_voters = design.cluster_sizes.iter().copied().min().unwrap_or(least);
@@ -142,7 +145,15 @@ impl Declaration {
             FaultKind::KillAt => self.supports(FaultKind::Kill),
             // Every server has files.
             FaultKind::FailSync | FaultKind::FillDisk | FaultKind::CorruptDisk => true,
-            _ => self.capabilities.allows(fault),
+            FaultKind::Wipe => server.survives_lost_disk,
+            FaultKind::WallClockForward | FaultKind::WallClockBack
+                if !self.supports(FaultKind::ClockJump) =>
+            {
+                false
+            }
+            _ => fault
+                .first_revision()
+                .map_or_else(|| self.capabilities.allows(fault), |first| first <= server.revision),
         };
         is_possible
             && !self.capabilities.rules_out(fault)
@@ -152,6 +163,13 @@ impl Declaration {
     /// The way in which a node is stopped for an upgrade; `None` if the system survives no restart.
     pub(crate) fn gentlest_stop(&self) -> Option<FaultKind> {
         [FaultKind::Stop, FaultKind::Kill, FaultKind::Crash].into_iter().find(|kind| self.supports(*kind))
+    }
+
+    /// Whether it is a server whose program has a wall clock beside its monotonic one.
+    pub(crate) fn has_wall_clock(&self) -> bool {
+        self.server
+            .as_ref()
+            .is_some_and(|server| FaultKind::WallClockBack.first_revision() <= Some(server.revision))
     }
 
     /// The operator commands of a server; none for another system.

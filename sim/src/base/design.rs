@@ -159,13 +159,13 @@ impl Design {
         )
     }
 
-    /// The numbers of voters with which the system works. No change of the membership asks for another.
+    /// The numbers of voters with which the system works. No change of the membership asks for another. Only a server can
+    /// have no size above 1.
     pub fn cluster_sizes(self, sizes: impl IntoIterator<Item = u64>) -> Self {
         let cluster_sizes = Vec::from_iter(sizes.into_iter().take(4 * MAX_NODES as usize));
-        let are_valid = cluster_sizes.iter().all(|size| (1..=MAX_NODES).contains(size))
-            && cluster_sizes.iter().any(|size| 1 < *size);
-        Self { cluster_sizes, ..self }
-            .demand(are_valid, "`cluster_sizes` must be from 1 to 15, and one of them above 1")
+        let are_valid =
+            !cluster_sizes.is_empty() && cluster_sizes.iter().all(|size| (1..=MAX_NODES).contains(size));
+        Self { cluster_sizes, ..self }.demand(are_valid, "`cluster_sizes` must be from 1 to 15")
     }
 
     /// The system is not meant to keep this rule, such as `"monotonicity.vote"`. `list rules` shows the names.

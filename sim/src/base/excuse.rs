@@ -33,6 +33,7 @@ pub(crate) enum Excuse {
     NeedsLiveness,
     BrokenRule,
     SwitchedOff,
+    Supervised,
 }
 
 impl Excuse {
@@ -65,6 +66,7 @@ impl Excuse {
             Self::NeedsLiveness => "needs `liveness.answers`, which is off",
             Self::BrokenRule => "needs a rule that is broken and switched off",
             Self::SwitchedOff => "switched off",
+            Self::Supervised => "a server has exited, and has a supervisor",
         }
     }
 

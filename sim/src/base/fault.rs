@@ -321,12 +321,39 @@ fault_kinds! {
     Upgrade = "upgrade",
     /// A node was restarted as the old version.
     Downgrade = "downgrade",
+    /// The wall clock of a host was set forward.
+    WallClockForward = "wall_clock_forward",
+    /// The wall clock of a host was set back.
+    WallClockBack = "wall_clock_back",
+    /// The clocks of a host ran too fast or too slow.
+    ClockDrift = "clock_drift",
+    /// A power loss has kept the renaming of a file over another, but not its data.
+    RenameBeforeData = "rename_before_data",
+    /// A sync has left earlier changes of names undurable.
+    SyncWithoutNames = "sync_without_names",
+    /// A sync of a range has left other pages of its file undurable.
+    RangeSync = "range_sync",
+    /// A power loss has left a file with a tail of zeros.
+    ZeroTail = "zero_tail",
+    /// A write to a stream was sent in two parts.
+    SplitRead = "split_read",
+    /// A write to a stream has filled the buffer of its socket.
+    ShortWrite = "short_write",
+    /// A connection was closed, and keeps its port for a while.
+    TimeWait = "time_wait",
+    /// A datagram was refused.
+    RefusedDatagram = "refused_datagram",
+    /// A keep-alive probe got no answer.
+    KeepAliveProbes = "keep_alive_probes",
+    /// A process has handled events before its overdue timers.
+    LateTimers = "late_timers",
 }
 
 impl FaultKind {
     /// Whether it needs a process with sockets of its own, which only a server has.
     pub(crate) const fn needs_server(self) -> bool {
         matches!(self, Self::Kill | Self::Stop | Self::ResetConnections | Self::CutClient | Self::Operate)
+            || self.first_revision().is_some()
     }
 }
 

@@ -16,6 +16,7 @@ pub(crate) mod program;
 pub(crate) mod work_counter;
 pub(crate) mod fault;
 pub(crate) mod fault_counts;
+pub(crate) mod host_fault;
 pub(crate) mod property;
 pub(crate) mod observation;
 pub mod history;

@@ -10,6 +10,9 @@ pub struct ServerDesign {
     pub(crate) unsupported_faults: Vec<String>,
     pub(crate) disk_size: u64,
     pub(crate) posix_names: bool,
+    pub(crate) is_supervised: bool,
+    pub(crate) survives_lost_disk: bool,
+    pub(crate) revision: u32,
 }
 
 impl ServerDesign {
@@ -20,6 +23,9 @@ impl ServerDesign {
             unsupported_faults: Vec::new(),
             disk_size: 8 << 30,
             posix_names: false,
+            is_supervised: false,
+            survives_lost_disk: false,
+            revision: 1,
         }
     }
 
@@ -40,9 +46,24 @@ impl ServerDesign {
         Self { disk_size: bytes, ..self }
     }
 
-    /// A new name is durable only after a sync of its directory. On ext4, a sync of any file will do.
+    /// A new name is durable only after a sync of its directory. On ext4, most syncs of any file will do.
     pub fn posix_names(self) -> Self {
         Self { posix_names: true, ..self }
+    }
+
+    /// A supervisor starts a node again after it has exited. A panic stays a violation.
+    pub fn supervised(self) -> Self {
+        Self { is_supervised: true, ..self }
+    }
+
+    /// A node may lose its disk, and start with a blank one under its old number.
+    pub fn survives_lost_disk(self) -> Self {
+        Self { survives_lost_disk: true, ..self }
+    }
+
+    /// For the author of an SDK: the revision of `docs/server-protocol.md` that the program follows. The default is 1.
+    pub fn revision(self, revision: u32) -> Self {
+        Self { revision: revision.max(1), ..self }
     }
 }
 

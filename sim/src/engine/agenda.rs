@@ -27,6 +27,11 @@ pub(crate) enum ServerEvent {
     },
     /// A sync of this node may have ended.
     SyncDue(usize),
+    /// A supervisor starts a node again.
+    Supervision {
+        node: usize,
+        incarnation: u32,
+    },
     /// The time for an orderly stop is over.
     StopDeadline {
         node: usize,

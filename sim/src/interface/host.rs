@@ -18,6 +18,9 @@ pub const ROOT: u64 = 1;
 /// The bytes that a writer may send before the reader has consumed any.
 pub const WINDOW: u64 = 256 << 10;
 
+/// With the host fault `short_write`, the most bytes that one send takes from a writer that does not block.
+pub const SEND_BUFFER: usize = 32 << 10;
+
 /// The host of a node, of a client, or of the operator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(transparent)]
@@ -85,6 +88,29 @@ pub struct HostStart {
     pub next_file: u64,
     /// All files and directories that have a name, from [`ROOT`] on.
     pub files: Vec<StoredFile>,
+    /// The names of the scenario's `host_faults`, from revision 2 on.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub faults: Vec<&'static str>,
+    /// See [`HostEvent::WallClock`].
+    #[serde(skip_serializing_if = "is_zero")]
+    pub wall_offset: i64,
+    /// With the host fault `time_wait`: the ports that closed connections of earlier processes still hold.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub lingering: Vec<LingeringPort>,
+}
+
+fn is_zero(number: &i64) -> bool {
+    *number == 0
+}
+
+/// A port that only a socket with `SO_REUSEADDR` can bind.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct LingeringPort {
+    /// The port.
+    pub port: u16,
+    /// The microseconds until it is free.
+    pub left: u64,
 }
 
 /// A file, a directory or a symbolic link.
@@ -207,7 +233,7 @@ pub enum Call {
     /// A line of the program's own log.
     #[serde(skip)]
     Print { line: String },
-    /// The process ends. Without a signal or a fault of its disk, that violates `no_panic`, with `text` as the cause.
+    /// The process ends. Without a signal, a fault of its disk or a supervisor, that violates `no_panic`, with `text` as the cause.
     #[serde(skip)]
     Exit { text: String },
     /// The program needs something that cannot be simulated. The run ends undecided.
@@ -216,6 +242,22 @@ pub enum Call {
     /// The SDK has made a mistake of its own. No call of the step counts, and the run ends like a panic of the simulator.
     #[serde(skip)]
     InternalError { text: String },
+    /// As `Exit`, but the program has not chosen to end, so that a supervisor is no excuse.
+    #[serde(skip)]
+    Panic { text: String },
+    /// As `Sync`, for `fdatasync`, `msync` and a write with `O_DSYNC`. The `length` 0 means up to the end of the file.
+    SyncData {
+        file: u64,
+        id: u64,
+        #[serde(default)]
+        offset: u64,
+        #[serde(default)]
+        length: u64,
+    },
+    /// With the host fault `refused_datagram`: a datagram from `port` of the host `to` has found no socket at `from_port`.
+    RefuseDatagram { to: HostId, port: u16, from_port: u16 },
+    /// With the host fault `keep_alive_probes`: the microseconds between two probes, and how many may stay unanswered.
+    SetProbes { stream: u64, interval: u64, count: u32 },
 }
 
 /// What happens to a program on its host.
@@ -256,6 +298,12 @@ pub enum HostEvent {
     Terminate,
     /// Only at [`HostId::OPERATOR`]: carry out this command at the node `to`.
     Operate { command: String, to: HostId },
+    /// The wall clock is so many microseconds ahead of the monotonic one, from the beginning of this step on.
+    WallClock { offset: i64 },
+    /// A datagram from `port` has found no socket. Only a socket that is connected to that address gets an error.
+    DatagramRefused { port: u16, to: HostId, to_port: u16 },
+    /// No overdue timer may fire in this step, which is the first after a pause.
+    LateTimers,
 }
 
 /// Why a stream is gone.

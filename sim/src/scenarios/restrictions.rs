@@ -43,7 +43,7 @@ pub(super) fn remove_unsupported(scenario: &mut Scenario, system: &Declaration) 
     if !system.design.upgrades && !mem::take(&mut scenario.old_nodes).is_empty() {
         remover.removed.push(Unsupported { path: "old_nodes".into(), needs: Need::OldVersion });
     }
-    let Scenario { cluster, network, liveness, timeline, nemesis, rules, .. } = scenario;
+    let Scenario { cluster, network, liveness, timeline, nemesis, rules, host_faults, .. } = scenario;
     remover.feature("cluster.learners", &mut cluster.learners, Feature::Learners);
     remover.feature("cluster.spares", &mut cluster.spares, Feature::MembershipChanges);
     remover.feature("cluster.lease_drift", &mut cluster.lease_drift, Feature::Leases);
@@ -66,6 +66,7 @@ pub(super) fn remove_unsupported(scenario: &mut Scenario, system: &Declaration) 
         nemesis.fault.properties().counted_as.iter().find_map(|kind| fault_needs(system, *kind))
     });
     remover.list("rules", rules, |rule| rule_needs(system, rule));
+    remover.list("host_faults", host_faults, |fault| fault_needs(system, fault.kind()));
     remover.removed
 }
 

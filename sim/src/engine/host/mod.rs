@@ -21,7 +21,7 @@ use crate::engine::host::cpu::Cpu;
 use crate::engine::host::storage::Disk;
 use crate::interface::replica::{Replica, ReplyOf, WriteFacts};
 use crate::scenarios::model::Scenario;
-use process::Process;
+use process::{Process, Supervisor};
 use seaworthy_core::types::{LogIndex, NodeId, SessionId, Token, WriteSeq};
 use std::collections::VecDeque;
 
@@ -32,6 +32,7 @@ pub(crate) struct Host<R: Replica> {
     pub(crate) replica: Option<R>,
     /// Only that of a server is ever used.
     pub(crate) process: Process,
+    pub(crate) supervisor: Supervisor,
     pub(crate) has_power: bool,
     /// Frozen: events that arrive wait in `backlog`.
     pub(crate) paused: bool,
@@ -49,6 +50,8 @@ pub(crate) struct Host<R: Replica> {
     /// step follow at its end.
     pub(crate) busy_until: Time,
     pub(crate) clock: Clock,
+    /// The microseconds by which the wall clock of a server is ahead of `clock`.
+    pub(crate) wall_offset: i64,
     pub(crate) timer: Timer,
     /// Messages whose write is not durable yet, oldest first.
     pub(crate) held: Vec<(WriteSeq, NodeId, R::Message)>,
@@ -111,9 +114,9 @@ impl<R: Replica> Host<R> {
         self.replica.is_some() || self.has_power && self.disk.files.is_some()
     }
 
-    /// Whether the node can no longer be a member under its id.
+    /// Whether the node can no longer be a member under its id. A server loses its disk only if it claims to survive that.
     pub(crate) fn is_unusable(&self) -> bool {
-        self.wiped || self.shut_down
+        self.wiped && self.disk.files.is_none() || self.shut_down
     }
 
     /// The log of the node, with entries that are not durable yet.

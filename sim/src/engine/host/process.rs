@@ -1,8 +1,9 @@
 //! The process of a server, as far as its operating system keeps it.
 
 use super::storage::DiskFailure;
-use crate::base::time::Time;
+use crate::base::time::{Span, Time};
 use crate::interface::host::HostEvent;
+use std::ops::Range;
 
 /// What ends with the process of a node.
 #[derive(Debug, Default)]
@@ -20,11 +21,41 @@ pub(crate) struct Process {
     pub(crate) is_awaited: bool,
 }
 
-#[derive(Clone, Copy, Debug)]
+#[derive(Debug)]
 pub(crate) struct PendingSync {
     pub(crate) due: Time,
     /// The number that the program has given it.
     pub(crate) id: u64,
     pub(crate) file: u64,
     pub(crate) last_change: u64,
+    /// `None` unless it covers only data.
+    pub(crate) bytes: Option<Range<u64>>,
+}
+
+/// Starts a process again after its exit. Like Docker, it waits twice as long after each exit that follows another soon.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Supervisor {
+    /// The number of exits in a row, and the time of the last one.
+    pub(crate) exits: u32,
+    last_exit: Time,
+}
+
+impl Supervisor {
+    const FIRST_DELAY: Span = Span::millis(100);
+    const DELAY_MAX: Span = Span::seconds(3);
+
+    /// An exit within this time of the last one continues the row.
+    const ROW: Span = Span::seconds(10);
+
+    /// Returns the time of the next start.
+    pub(crate) fn on_exit(&mut self, now: Time) -> Time {
+        let earlier = if self.is_in_row(now) { self.exits } else { 0 };
+        *self = Self { exits: earlier + 1, last_exit: now };
+        now + Span(Self::FIRST_DELAY.0 << earlier.min(16)).min(Self::DELAY_MAX)
+    }
+
+    /// Whether the process has exited lately.
+    pub(crate) fn is_in_row(&self, now: Time) -> bool {
+        0 < self.exits && now < self.last_exit + Self::ROW
+    }
 }

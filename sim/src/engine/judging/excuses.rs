@@ -82,9 +82,9 @@ impl<R: Replica> Ending<'_, R> {
     fn by_checker(&self, property: Property) -> Judged {
         let Self { judge, run, .. } = *self;
         match property {
-            Property::NoPanic if judge.has_excused_exit => Err(Excuse::DiskFault),
+            Property::NoPanic => judge.exits.excuse.map_or(Ok(()), Err),
             Property::ProcessProtocol if run.declaration.is_linked => Err(Excuse::NotApplicable),
-            Property::NoPanic | Property::ProcessProtocol => Ok(()),
+            Property::ProcessProtocol => Ok(()),
             Property::DeterministicApplication | Property::CompleteEncoding if !judge.checks_application => {
                 Err(Excuse::NotApplicable)
             }

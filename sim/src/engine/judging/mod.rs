@@ -43,6 +43,7 @@ use crate::scenarios::model::Scenario;
 use client_operations::ClientOperations;
 use convergence::Convergence;
 use custom_properties::CustomProperties;
+use exits::Exits;
 use expectations::Expectations;
 use grading::Grading;
 use scenario_use::ScenarioUse;
@@ -71,8 +72,7 @@ pub(crate) struct Judge<R: Replica> {
     last_completions: SortedMap<ClientId, Completion<Answer<R>>>,
     /// Whether a client has begun an operation.
     was_asked: bool,
-    /// Whether a fault of its disk has excused the exit of a server.
-    has_excused_exit: bool,
+    exits: Exits,
     /// Whether the cluster has stood still after the last fault, because faults have destroyed too many disks.
     cannot_recover: bool,
     /// Whether the properties of the end were checked.
@@ -112,7 +112,7 @@ impl<R: Replica> Judge<R> {
             scenario_use: ScenarioUse::new(scenario, specification.has_store_commands),
             last_completions: SortedMap::new(),
             was_asked: false,
-            has_excused_exit: false,
+            exits: Exits::default(),
             cannot_recover: false,
             has_checked_end: false,
             text: specification.text.clone(),

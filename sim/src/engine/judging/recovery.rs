@@ -13,6 +13,7 @@ impl<R: Replica> Judge<R> {
     pub(crate) fn has_converged(&self, run: &Situation<'_, R>) -> bool {
         self.checkers.as_ref().is_none_or(Checkers::has_converged)
             && !self.has_custom(When::Eventually)
+            && !self.has_recent_exit(run)
             && self.have_values_converged(run)
     }
 
@@ -33,7 +34,8 @@ impl<R: Replica> Judge<R> {
             run.declaration.unchecked.filter(verdict)
         };
         // Operators send their instructions only when all else holds.
-        liveness(self.missing_for_convergence(open))
+        self.check_exit_loops(run)
+            .and_then(|()| liveness(self.missing_for_convergence(open)))
             .and_then(|()| self.check_convergence(run))
             .and_then(|()| self.check_custom(run, When::Eventually))
             .and_then(|()| liveness(instruction.map(|text| (rule::OPERATORS_ARE_OBEYED, text))))

@@ -155,7 +155,10 @@ impl World {
             }
             Action::PauseFor { .. } => panic!("a nemesis ends its pauses itself"),
             Action::Invoke { .. } => panic!("a nemesis sends no requests"),
-            Action::Upgrade(_) | Action::Downgrade(_) => panic!("a nemesis changes no version"),
+            Action::WallClockForward { .. }
+            | Action::WallClockBack { .. }
+            | Action::Upgrade(_)
+            | Action::Downgrade(_) => panic!("a nemesis changes no version"),
         }
     }
 

@@ -29,6 +29,8 @@ pub struct Recording {
     pub(crate) starts: Vec<NodeStart>,
     /// Sentences about the same scenario with one version alone, if that was tried.
     pub(crate) with_one_version: Vec<String>,
+    /// The same about the faults of a host without which the run passes.
+    pub(crate) needed_faults: Vec<String>,
     pub(crate) details: Vec<PlacedDetail>,
     /// Whether the system does not show the state of a Raft.
     pub(crate) has_own_words: bool,

@@ -20,6 +20,7 @@ mod tests;
 pub use crate::engine::judging::Stop;
 
 use crate::base::declaration::Declaration;
+use crate::base::fault::FaultKind;
 use crate::base::observation::{LogFacts, View};
 use crate::base::randomness::Randomness;
 use crate::base::time::Time;
@@ -174,7 +175,7 @@ impl<'a, R: Replica> World<'a, R> {
             options,
             now: Time::ZERO,
             queue: Agenda::new(),
-            servers: ServersIfAny::new(&declaration),
+            servers: ServersIfAny::new(&declaration, &scenario.host_faults),
             hosts: nodes.iter().map(|node| host(scenario, &declaration, *node, &membership, bugs)).collect(),
             network: Network::of(scenario),
             clients: Clients::new(scenario, (specification.commands)(scenario))
@@ -345,6 +346,8 @@ impl<'a, R: Replica> World<'a, R> {
     }
 
     fn start(&mut self) -> Result<(), Stop> {
+        let drifts = self.scenario.clocks.iter().any(|clock| clock.drift_ppm != 0);
+        self.count_fault_if(FaultKind::ClockDrift, drifts && self.servers.is_some());
         for node in 0..self.hosts.len() {
             let id = self.hosts[node].id;
             if self.scenario.late_nodes.contains(&id.get()) {

@@ -115,6 +115,7 @@ impl<R: Replica> World<'_, R> {
             firings: self.observers.firings,
             starts: self.observers.starts,
             with_one_version: Vec::new(),
+            needed_faults: Vec::new(),
             details: self.observers.details.unwrap_or_default(),
             missing_declaration: report
                 .violation

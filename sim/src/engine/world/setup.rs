@@ -7,7 +7,7 @@ use crate::base::sorted_map::SortedMap;
 use crate::base::time::{Span, Time};
 use crate::engine::host::clock::Clock;
 use crate::engine::host::cpu::Cpu;
-use crate::engine::host::process::Process;
+use crate::engine::host::process::{Process, Supervisor};
 use crate::engine::host::storage::files::ServerFiles;
 use crate::engine::host::storage::{Disk, Settings};
 use crate::engine::host::{Host, Timer, base_sync};
@@ -45,6 +45,8 @@ pub(super) fn host<R: Replica>(
         replica: None,
         process: Process::default(),
         has_power: false,
+        wall_offset: 0,
+        supervisor: Supervisor::default(),
         paused: false,
         pauses: 0,
         crash_mid_step: false,
@@ -57,7 +59,12 @@ pub(super) fn host<R: Replica>(
             if founds { R::founding_disk(&founder) } else { R::DurableState::default() },
             base_sync(scenario, id),
         )
-        .with_files(declaration.server.as_ref().map(|server| ServerFiles::new(server.posix_names))),
+        .with_files(
+            declaration
+                .server
+                .as_ref()
+                .map(|server| ServerFiles::new(server.posix_names, &scenario.host_faults)),
+        ),
         clock: clock.map_or(Clock::new(Span::ZERO, 0), |clock| Clock::new(clock.offset, clock.drift_ppm)),
         timer: Timer::default(),
         held: Vec::new(),

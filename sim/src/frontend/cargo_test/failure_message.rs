@@ -10,7 +10,7 @@ use crate::output::explanation::explain;
 use crate::output::viewer;
 use crate::scenarios::{Scenario, SystemDescription};
 use crate::search::shrink;
-use crate::search::sweep::{ExaminedRun, Outcome, Source, compare_with_one_version, explanation};
+use crate::search::sweep::{ExaminedRun, Outcome, Source, compare_with_controls, explanation};
 use std::fs;
 use std::num::NonZeroUsize;
 use std::path::Path;
@@ -94,7 +94,7 @@ fn save_shrunk(
         simulator.run_recorded_within(RecordingLimit::END_ONLY, &regression, shrunk.seed);
     // This stays if shrinking has removed the old version.
     recording.with_one_version.clone_from(&whole.with_one_version);
-    compare_with_one_version(simulator, &regression, &report, &mut recording);
+    compare_with_controls(simulator, &regression, &report, &mut recording);
     let save = |name: &str, text: String| {
         fs::write(dir.join(name), text).ok().map(|()| path_argument(dir.join(name)))
     };

@@ -38,6 +38,8 @@ pub(super) fn action_text(action: &Action) -> Option<String> {
         Action::ResetConnections(node) => format!("connections of {} reset", name(node)),
         Action::CutClient { client, from } => format!("links c{client} ↔ {} cut", names(from)),
         Action::Operate { command, node } => format!("operator: {command} at {}", name(node)),
+        Action::WallClockForward { node, by } => format!("wall clock of {} set forward by {by}", name(node)),
+        Action::WallClockBack { node, by } => format!("wall clock of {} set back by {by}", name(node)),
         Action::Upgrade(nodes) => format!("operator: upgrade {}", names(nodes)),
         Action::Downgrade(nodes) => format!("operator: downgrade {}", names(nodes)),
         Action::Clog(_)

@@ -118,7 +118,7 @@ impl Explanation {
         let subjects = Subjects::of(report, recording);
         notes.extend(versions::notes(report, recording));
         if recording.is_of_server {
-            notes.extend(omission(recording));
+            notes.extend(recording.needed_faults.iter().cloned().chain(omission(recording)));
             return servers::explain(Self { statement, notes, ..Self::default() }, recording, &subjects);
         }
         let run = Steps::new(recording, Time::ZERO + report.virtual_time);

@@ -126,7 +126,7 @@ actions! {
     /// Makes the election timeout of a node elapse at once. If a system without Raft state ignores this, the node's clock
     /// jumps forward until its timer expires, unless the system does not support `clock_jump` or the scenario has leases.
     Campaign(Target),
-    /// Sets the clock of a node forward.
+    /// Sets the clock of a node forward. At a server, this also moves the monotonic clock, which Linux never does.
     JumpClock {
         /// The node.
         node: Target,
@@ -230,4 +230,18 @@ actions! {
     Upgrade(Vec<Target>),
     /// The same as the old version. Only for a system that declares `downgrades`.
     Downgrade(Vec<Target>),
+    /// Sets the wall clock of a host forward, and leaves its monotonic clock. Only for a server.
+    WallClockForward {
+        /// The node.
+        node: Target,
+        /// How far the clock is set.
+        by: Span,
+    },
+    /// Sets the wall clock of a host back, and leaves its monotonic clock. Only for a server.
+    WallClockBack {
+        /// The node.
+        node: Target,
+        /// How far the clock is set.
+        by: Span,
+    },
 }

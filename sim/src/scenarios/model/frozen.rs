@@ -36,7 +36,8 @@ impl Scenario {
                 nemesis: nemesis.collect(),
                 faults_after_first_answer: false,
                 old_nodes: Vec::new(),
-                late_nodes: Vec::new()
+                late_nodes: Vec::new(),
+                host_faults: Vec::new()
             }
         )
     }
@@ -49,6 +50,7 @@ impl super::Scenario {
             ("faults_after_first_answer", self.faults_after_first_answer),
             ("old_nodes", !self.old_nodes.is_empty()),
             ("late_nodes", !self.late_nodes.is_empty()),
+            ("host_faults", !self.host_faults.is_empty()),
         ];
         if let Some((field, _)) = added.into_iter().find(|(_, is_set)| *is_set) {
             return Err(field.into());

@@ -75,6 +75,8 @@ impl Action {
             Self::Operate { .. } => FaultKind::Operate,
             Self::Upgrade(_) => FaultKind::Upgrade,
             Self::Downgrade(_) => FaultKind::Downgrade,
+            Self::WallClockForward { .. } => FaultKind::WallClockForward,
+            Self::WallClockBack { .. } => FaultKind::WallClockBack,
         }
     }
 }

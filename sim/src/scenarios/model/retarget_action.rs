@@ -65,6 +65,12 @@ impl Action {
             Self::Resume(target) => each(*target, aim, Self::Resume),
             Self::Campaign(target) => each(*target, aim, Self::Campaign),
             Self::JumpClock { node, by } => each(*node, aim, |node| Self::JumpClock { node, by: *by }),
+            Self::WallClockForward { node, by } => {
+                each(*node, aim, |node| Self::WallClockForward { node, by: *by })
+            }
+            Self::WallClockBack { node, by } => {
+                each(*node, aim, |node| Self::WallClockBack { node, by: *by })
+            }
             Self::SlowDisk { node, sync } => {
                 each(*node, aim, |node| Self::SlowDisk { node, sync: sync.clone() })
             }

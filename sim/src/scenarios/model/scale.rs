@@ -43,9 +43,10 @@ impl Scenario {
         for event in &mut self.timeline {
             spans.push(&mut event.at);
             match &mut event.action {
-                Action::JumpClock { by: span, .. } | Action::PauseFor { duration: span, .. } => {
-                    spans.push(span)
-                }
+                Action::JumpClock { by: span, .. }
+                | Action::WallClockForward { by: span, .. }
+                | Action::WallClockBack { by: span, .. }
+                | Action::PauseFor { duration: span, .. } => spans.push(span),
                 Action::SlowDisk { sync: time, .. } | Action::Latency(time) => random.push(time),
                 _ => {}
             }

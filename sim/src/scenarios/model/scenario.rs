@@ -5,6 +5,7 @@ use super::{
     Predicate, ReadModeName, Rule, TimelineEvent, Workload,
 };
 use crate::base::capabilities::Feature;
+use crate::base::host_fault::HostFault;
 use crate::base::property::Property;
 use crate::base::time::Span;
 use crate::scenarios::scalar::{MAX_SPAN, Target};
@@ -111,6 +112,9 @@ scenario! {
     /// The nodes that are down at the beginning. `restart` starts them for the first time.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     late_nodes: Vec<u64>,
+    /// The behaviours of Linux that the hosts have besides their default ones. Only for a server.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    host_faults: Vec<HostFault>,
 }
 
 fn default_duration() -> Span {
@@ -145,6 +149,7 @@ impl Scenario {
             faults_after_first_answer: false,
             old_nodes: Vec::new(),
             late_nodes: Vec::new(),
+            host_faults: Vec::new(),
         }
     }
 

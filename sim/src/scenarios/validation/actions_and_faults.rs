@@ -39,11 +39,11 @@ impl Validator<'_> {
             Action::Campaign(target) => self.target(&path.key("campaign"), *target),
             Action::Crash(targets) => self.targets(&path.key("crash"), targets),
             Action::Restart(targets) => self.targets(&path.key("restart"), targets),
-            Action::JumpClock { node, by } => {
-                let path = path.key("jump_clock");
-                self.target(&path.key("node"), *node);
-                self.positive(&path.key("by"), *by);
+            Action::JumpClock { node, by } => self.clock_step(&path.key("jump_clock"), *node, *by),
+            Action::WallClockForward { node, by } => {
+                self.clock_step(&path.key("wall_clock_forward"), *node, *by)
             }
+            Action::WallClockBack { node, by } => self.clock_step(&path.key("wall_clock_back"), *node, *by),
             Action::SlowDisk { node, sync } => {
                 let path = path.key("slow_disk");
                 self.target(&path.key("node"), *node);
@@ -94,6 +94,11 @@ impl Validator<'_> {
             Action::Upgrade(targets) => self.targets(&path.key("upgrade"), targets),
             Action::Downgrade(targets) => self.targets(&path.key("downgrade"), targets),
         }
+    }
+
+    fn clock_step(&mut self, path: &Path<'_>, node: Target, by: Span) {
+        self.target(&path.key("node"), node);
+        self.positive(&path.key("by"), by);
     }
 
     fn cut_client(&mut self, path: &Path<'_>, client: u32, from: &[Target]) {

@@ -149,7 +149,8 @@ impl Validator<'_> {
 
     /// What the system does not support, and what would be right.
     fn refusal(&self, needs: Need) -> (String, &'static str) {
-        let is_server = self.system.declaration.server.is_some();
+        let server = self.system.declaration.server.as_ref();
+        let is_server = server.is_some();
         let design = &self.system.declaration.design;
         let help = match is_server {
             true => "remove this, or change what the server declares",
@@ -171,9 +172,19 @@ impl Validator<'_> {
             Need::Fault(kind) if kind.needs_server() && !is_server => {
                 let help = match kind {
                     FaultKind::Kill | FaultKind::Stop => r#"`{ "crash": 1 }` stops a node of any system"#,
-                    _ => "remove this; only a server has its own connections and operator commands",
+                    _ => "remove this; only a server has its own host, connections and operator commands",
                 };
                 (format!("the fault `{}`, which is only for servers", kind.name()), help)
+            }
+            Need::Fault(kind) if kind.first_revision() > server.map(|server| server.revision) => (
+                format!("the fault `{}`, which its SDK lacks", kind.name()),
+                "remove this, or build the server with the SDK of this version",
+            ),
+            Need::Fault(FaultKind::Wipe) if server.is_some_and(|server| !server.survives_lost_disk) => {
+                ("the fault `wipe`".into(), "remove this, or let the server declare `survives_lost_disk`")
+            }
+            Need::Fault(kind @ (FaultKind::RestoreBackup | FaultKind::ChangeMembership)) if is_server => {
+                (format!("the fault `{}`, which no server has", kind.name()), "remove this")
             }
             Need::Fault(kind) => (format!("the fault `{}`", kind.name()), help),
             Need::Other(what) => (what, help),

@@ -68,3 +68,32 @@ fn a_server_cannot_rule_out_a_fault_that_does_not_exist() {
     let error = Declaration::new(Capabilities::BASIC).with_design(design).unwrap_err();
     assert!(error.starts_with("unknown fault `kil`"), "{error}");
 }
+
+#[test]
+fn the_faults_of_a_host_need_a_server_whose_sdk_has_them() {
+    let with_host_fault =
+        |name: &str| format!(r#"{{"name": "x", "claim": "It holds.", "host_faults": ["{name}"]}}"#);
+    let back = with_action(r#"{"wall_clock_back": {"node": 1, "by": "1s"}}"#);
+    let (first, second) = (server(ServerDesign::new()), server(ServerDesign::new().revision(2)));
+    assert!(first.parse_scenario("x.json", &with_host_fault("zero_tail")).is_ok());
+    for text in [&with_host_fault("time_wait"), &back] {
+        assert!(second.parse_scenario("x.json", text).is_ok());
+        assert_eq!(second.parse("x.json", text).unwrap_err().problems[0].code, "E0222");
+        assert!(error(&first, text).ends_with("which its SDK lacks"), "{text}");
+        assert!(error(&SystemDescription::default(), text).ends_with("which is only for servers"), "{text}");
+    }
+    let without_jumps = server(ServerDesign::new().revision(2).without_fault("clock_jump"));
+    assert_eq!(error(&without_jumps, &back), "mine does not support the fault `wall_clock_back`");
+}
+
+#[test]
+fn only_a_server_can_be_a_single_node_and_it_is_told_how_to_lose_a_disk() {
+    let declare =
+        |design: Design| Declaration::new(Capabilities::BASIC).with_design(design.cluster_sizes([1]));
+    assert!(declare(Design::new().server(ServerDesign::new())).is_ok());
+    assert!(declare(Design::new()).unwrap_err().contains("must be above 1"));
+    let wipe = with_action(r#"{"wipe": 1}"#);
+    assert!(server(ServerDesign::new().survives_lost_disk()).parse_scenario("x.json", &wipe).is_ok());
+    let refusal = server(ServerDesign::new()).parse_scenario("x.json", &wipe).unwrap_err().to_string();
+    assert!(refusal.contains("declare `survives_lost_disk`"), "{refusal}");
+}

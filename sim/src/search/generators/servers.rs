@@ -5,6 +5,7 @@
 
 mod faults;
 mod episodes;
+mod hosts;
 #[cfg(test)]
 mod tests;
 
@@ -49,7 +50,7 @@ pub(super) fn write(script: &mut Script<'_>) {
 }
 
 impl Script<'_> {
-    /// Adds the clients and the fault points to a run whose end is set.
+    /// Adds the clients, the fault points and the faults of hosts to a run whose end is set.
     pub(super) fn serve_until_the_end(&mut self) {
         self.scenario.liveness.within = self.units(20).max(RECOVERY_MIN);
         if self.system.declaration.has_clients {
@@ -57,6 +58,9 @@ impl Script<'_> {
             self.busy_clients();
         }
         self.fault_points_at_random();
+        if self.system.declaration.server.is_some() {
+            self.hosts_as_hard_as_linux();
+        }
     }
 
     /// `None` if the system declares none.

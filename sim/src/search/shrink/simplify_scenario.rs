@@ -101,6 +101,7 @@ const SYNC: Span = Span::millis(1);
 pub(super) fn take_large_steps(search: &mut Search<'_>) {
     search.enter("removing faults, clients and nodes");
     shorten_run(search);
+    drop_host_faults(search);
     drop_nemeses(search);
     drop_firings(search);
     drop_clients(search);
@@ -112,6 +113,7 @@ pub(super) fn drop_features(search: &mut Search<'_>) {
     search.enter("dropping features");
     shorten_run(search);
     for _ in 0..2 {
+        drop_host_faults(search);
         drop_nemeses(search);
         drop_points(search);
         reset_some_settings(search, &SIMPLIFICATIONS);
@@ -154,7 +156,16 @@ fn shorten_run(search: &mut Search<'_>) {
 
 /// Applies as many simplifications as possible, including the limits.
 pub(super) fn reset_settings(search: &mut Search<'_>) {
+    drop_host_faults(search);
     reset_some_settings(search, &[SIMPLIFICATIONS.as_slice(), &USUAL_LIMITS].concat());
+}
+
+fn drop_host_faults(search: &mut Search<'_>) {
+    search.minimize(&|scenario| scenario.host_faults.len(), &|scenario, range| {
+        let mut fewer = scenario.clone();
+        fewer.host_faults.drain(range);
+        Some(fewer)
+    });
 }
 
 /// Applies as many of these simplifications as possible.

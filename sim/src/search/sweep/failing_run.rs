@@ -2,7 +2,7 @@
 //! explained, and the commands to examine it are listed.
 
 use super::{
-    Failure, Outcome, Panic, Source, catch_panic, compare_with_one_version, difference, replay_command,
+    Failure, Outcome, Panic, Source, catch_panic, compare_with_controls, difference, replay_command,
     verify_command,
 };
 use crate::base::program::{program, test_command};
@@ -82,7 +82,7 @@ impl<'a> ExaminedRun<'a> {
             {
                 // With kept outputs, the run only adds to a cause that another one explains.
                 if !matches!(process_use, ProcessUse::KeptOutputs { .. }) {
-                    compare_with_one_version(
+                    compare_with_controls(
                         self.simulator,
                         &self.source.scenario(self.seed),
                         report,

@@ -15,7 +15,9 @@ mod scenario_names;
 pub(crate) mod skipped_scenarios;
 mod source_lookup;
 mod failing_run;
+mod controls;
 mod one_version;
+mod needed_faults;
 mod turns;
 mod mix;
 mod summary;
@@ -32,6 +34,7 @@ mod merge_shards;
 pub use crate::base::catch_panic::{Panic, catch_panic};
 #[cfg(feature = "system-cli")]
 pub(crate) use causes::CauseGroup;
+pub(crate) use controls::compare_with_controls;
 #[cfg(feature = "system-cli")]
 pub(crate) use failing_run::panic_report;
 pub(crate) use failing_run::{ExaminedRun, explanation};
@@ -41,7 +44,6 @@ pub(crate) use failures_by_cause::FailuresByCause;
 pub(crate) use limits::{Limits, NumberedRuns};
 pub use merge_shards::merge;
 pub(crate) use mix::Mix;
-pub(crate) use one_version::compare_with_one_version;
 pub use parallel::run_parallel_ordered;
 pub(crate) use parallel::spawn_for_runs;
 pub use plan::{Plan, PlannedBatch};

@@ -10,7 +10,7 @@ use crate::scenarios::Scenario;
 
 /// Runs a failing scenario with each version alone, and adds the results to its recording. Does nothing unless the old version has
 /// run.
-pub(crate) fn compare_with_one_version(
+pub(super) fn compare_with_one_version(
     simulator: &Simulator,
     scenario: &Scenario,
     report: &RunReport,

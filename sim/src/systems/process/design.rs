@@ -50,6 +50,9 @@ pub(super) struct ServerJson {
     operator_commands: Option<Vec<String>>,
     disk_size: Option<u64>,
     posix_names: Option<bool>,
+    supervised: Option<bool>,
+    survives_lost_disk: Option<bool>,
+    revision: Option<u32>,
     /// The shell command for the process of a start.
     pub(super) command: Option<String>,
 }
@@ -61,8 +64,11 @@ impl ServerJson {
             operator_commands: self.operator_commands.clone().unwrap_or_default(),
             disk_size: self.disk_size.unwrap_or(defaults.disk_size),
             posix_names: self.posix_names.unwrap_or(false),
+            is_supervised: self.supervised.unwrap_or(false),
+            survives_lost_disk: self.survives_lost_disk.unwrap_or(false),
             ..defaults
         }
+        .revision(self.revision.unwrap_or(1))
     }
 }
 

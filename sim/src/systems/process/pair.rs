@@ -18,7 +18,7 @@ enum Rule {
     Either,
 }
 
-const RULES: [(&str, Rule); 26] = [
+const RULES: [(&str, Rule); 28] = [
     ("/guarantee", Rule::Equal("null")),
     ("/clients", Rule::Equal("true")),
     ("/activation", Rule::Equal("\"when_appended\"")),
@@ -38,6 +38,8 @@ const RULES: [(&str, Rule); 26] = [
     ("/answers_every_request", Rule::Both),
     ("/names_current_leader", Rule::Both),
     ("/recovers_answer_rate", Rule::Both),
+    ("/server/survives_lost_disk", Rule::Both),
+    ("/server/supervised", Rule::Either),
     ("/blocking_sync", Rule::Either),
     ("/campaigns_at_boot", Rule::Either),
     ("/early_vote_requests", Rule::Either),
@@ -66,6 +68,9 @@ pub(super) fn combined(old: &Hello, new: &Hello) -> Result<Hello, String> {
     json["min_voters"] = old.min_voters().max(new.min_voters()).into();
     json["cluster_sizes"] = cluster_sizes(old, new)?.into();
     json["timeouts"] = widest_timeouts(&old_json["timeouts"], &json["timeouts"]);
+    if let (Some(old), Some(new)) = (&old.design.server, &new.design.server) {
+        json["server"]["revision"] = old.revision.min(new.revision).into();
+    }
     if old_json["initial_logs"] == false {
         json["initial_logs"] = false.into();
     }
@@ -125,7 +130,7 @@ fn cluster_sizes(old: &Hello, new: &Hello) -> Result<Vec<u64>, String> {
             sizes.push(*size);
         }
     }
-    match declared.is_empty() || sizes.iter().any(|size| 1 < *size) {
+    match declared.is_empty() || sizes.iter().any(|size| 1 < *size || new.server.is_some()) {
         true => Ok(sizes),
         false => Err("they have no `cluster_sizes` above 1 in common".into()),
     }

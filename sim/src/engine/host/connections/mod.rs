@@ -5,11 +5,15 @@
 
 pub(crate) mod packet;
 pub(crate) mod backlog;
+mod keep_alive;
+mod time_wait;
 
 use super::limits::ITEM_BYTES;
+use crate::base::host_fault::HostFault;
 use crate::base::sorted_map::SortedSet;
 use crate::base::time::{Span, Time};
 use crate::interface::host::{Call, HostEvent, HostId, StreamError};
+use keep_alive::KeepAlive;
 use packet::{EndId, Packet, Payload};
 use std::collections::{BTreeMap, VecDeque};
 
@@ -21,14 +25,18 @@ const FIRST_RETRY: Span = Span::millis(200);
 const FIRST_CONNECT_RETRY: Span = Span::seconds(1);
 const RETRY_MAX: Span = Span::seconds(120);
 
-/// Linux's `tcp_retries2`, `tcp_syn_retries` and `tcp_keepalive_probes`.
+/// Linux's `tcp_retries2` and `tcp_syn_retries`.
 const RETRIES: u32 = 15;
 const CONNECT_RETRIES: u32 = 6;
-const PROBES: u64 = 9;
+
+/// With `split_read`, the least time between two packets of data, in which a reader can wake.
+const PACKET_GAP: Span = Span::micros(10);
 
 /// All connections of a run.
 #[derive(Debug, Default)]
 pub(crate) struct Streams {
+    /// Those of the scenario.
+    faults: Vec<HostFault>,
     ends: Vec<End>,
     /// The ends that programs have open, by their numbers there.
     open: BTreeMap<(HostId, u64), EndId>,
@@ -43,6 +51,8 @@ pub(crate) enum Output {
     Tell(HostId, HostEvent),
     /// Call [`Streams::wake`] at this time.
     Wake(Time, Alarm),
+    /// A fault has had an effect.
+    Count(HostFault),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -66,10 +76,11 @@ struct End {
     /// No later packet of it arrives before this time.
     last_arrival: Time,
     heard_at: Time,
+    keep_alive: KeepAlive,
     /// 0 for none.
-    keep_alive: Span,
     user_timeout: Span,
-    awaits_keep_alive: bool,
+    /// It keeps its port until then, if it was the first to close.
+    lingers_until: Time,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -108,6 +119,10 @@ struct Stall {
 }
 
 impl Streams {
+    pub(crate) fn new(faults: &[HostFault]) -> Self {
+        Self { faults: faults.to_vec(), ..Self::default() }
+    }
+
     /// Carries out a call that concerns streams. The error says why it makes no sense.
     pub(crate) fn call(&mut self, now: Time, host: HostId, call: Call) -> Result<(), String> {
         let stream = match call {
@@ -121,24 +136,28 @@ impl Streams {
             | Call::Shutdown { stream }
             | Call::Close { stream }
             | Call::Reset { stream }
-            | Call::SetTimeouts { stream, .. } => stream,
+            | Call::SetTimeouts { stream, .. }
+            | Call::SetProbes { stream, .. } => stream,
             _ => unreachable!("the caller passes only these calls"),
         };
         let Some(&id) = self.open.get(&(host, stream)) else { return Ok(()) };
         let end = &mut self.ends[id.0];
+        // A day is longer than any run.
+        let span = |micros: u64| Span::micros(micros.min(86_400_000_000));
         match call {
             Call::Send { .. } if end.state != State::Open || end.has_shut_down => {
                 return Err(format!("stream {stream} is not open for sending"));
             }
             Call::Send { data, .. } => self.send(id, Item::Data(data)),
             Call::Consume { bytes, .. } => self.send(id, Item::Window(bytes)),
-            Call::Shutdown { .. } => self.shut_down(id),
-            Call::Close { .. } => self.close(id),
+            Call::Shutdown { .. } => self.shut_down(now, id),
+            Call::Close { .. } => self.close(now, id),
             Call::SetTimeouts { keep_alive, user_timeout, .. } => {
-                // A day is longer than any run.
-                let span = |micros: u64| Span::micros(micros.min(86_400_000_000));
-                (end.keep_alive, end.user_timeout) = (span(keep_alive), span(user_timeout));
+                (end.keep_alive.idle, end.user_timeout) = (span(keep_alive), span(user_timeout));
                 self.await_keep_alive(id, now);
+            }
+            Call::SetProbes { interval, count, .. } => {
+                (end.keep_alive.interval, end.keep_alive.count) = (span(interval.max(1)), count.max(1));
             }
             _ => self.reset(id),
         }
@@ -197,17 +216,18 @@ impl Streams {
         self.outputs.push_back(Output::Send(Packet { from, to, kind, bytes, payload }));
     }
 
-    fn shut_down(&mut self, id: EndId) {
+    fn shut_down(&mut self, now: Time, id: EndId) {
         if !std::mem::replace(&mut self.ends[id.0].has_shut_down, true) {
+            self.begin_time_wait(now, id);
             self.send(id, Item::Close);
         }
     }
 
-    fn close(&mut self, id: EndId) {
+    fn close(&mut self, now: Time, id: EndId) {
         if self.ends[id.0].state == State::Connecting {
             return self.forget(id, State::Gone);
         }
-        self.shut_down(id);
+        self.shut_down(now, id);
         self.forget(id, State::Closed);
     }
 
@@ -239,8 +259,9 @@ impl Streams {
     /// The time at which a packet arrives, if the network would deliver it `at` that time. It overtakes no earlier one.
     pub(crate) fn in_order(&mut self, packet: &Packet, at: Time) -> Time {
         let Some(sender) = packet.sender() else { return at };
+        let has_gap = 0 < packet.bytes && self.faults.contains(&HostFault::SplitRead);
         let last = &mut self.ends[sender.0].last_arrival;
-        *last = at.max(*last);
+        *last = at.max(if has_gap { *last + PACKET_GAP } else { *last });
         *last
     }
 
@@ -272,7 +293,7 @@ impl Streams {
                 let is_new = self.ends[sender.peer().0].state == State::Connecting;
                 self.fail(sender.peer(), if is_new { StreamError::Refused } else { StreamError::Reset });
             }
-            Payload::Datagram(_) => unreachable!("it belongs to no connection"),
+            Payload::Datagram(_) | Payload::Refusal => unreachable!("it belongs to no connection"),
         }
     }
 
@@ -376,40 +397,15 @@ impl Streams {
         }
     }
 
-    fn await_keep_alive(&mut self, id: EndId, since: Time) {
-        let end = &mut self.ends[id.0];
-        if Span::ZERO < end.keep_alive && end.state == State::Open && !end.awaits_keep_alive {
-            end.awaits_keep_alive = true;
-            self.outputs.push_back(Output::Wake(since + end.keep_alive, Alarm::KeepAlive(id)));
-        }
-    }
-
-    /// A probe takes no time, and is never lost by chance: only nine losses in a row would matter.
-    fn keep_alive(&mut self, now: Time, id: EndId, is_reachable: bool) {
-        let is_forgotten = self.ends[id.peer().0].state == State::Gone;
-        let end = &mut self.ends[id.0];
-        end.awaits_keep_alive = false;
-        let (heard_at, idle) = (end.heard_at, end.keep_alive);
-        let limit =
-            if end.user_timeout == Span::ZERO { Span(idle.0 * (PROBES + 1)) } else { end.user_timeout };
-        if end.state != State::Open || idle == Span::ZERO {
-        } else if now < heard_at + idle {
-            self.await_keep_alive(id, heard_at);
-        } else if is_reachable && is_forgotten {
-            self.fail(id, StreamError::Reset);
-        } else if !is_reachable && end.stall.is_none() && heard_at + limit <= now {
-            self.fail(id, StreamError::TimedOut);
-        } else {
-            end.heard_at = if is_reachable { now } else { heard_at };
-            self.await_keep_alive(id, now);
-        }
-    }
-
     /// The process of a host has ended, and the host closes its sockets. Linux `resets` those with unread data.
-    pub(crate) fn end_process(&mut self, host: HostId, mut resets: impl FnMut() -> bool) {
+    pub(crate) fn end_process(&mut self, now: Time, host: HostId, mut resets: impl FnMut() -> bool) {
         self.listeners.retain(|(other, _)| *other != host);
         for id in self.open_at(host) {
-            if self.ends[id.0].state == State::Open && resets() { self.reset(id) } else { self.close(id) }
+            if self.ends[id.0].state == State::Open && resets() {
+                self.reset(id)
+            } else {
+                self.close(now, id)
+            }
         }
     }
 
@@ -451,9 +447,9 @@ impl End {
             stall: None,
             last_arrival: now,
             heard_at: now,
-            keep_alive: Span::ZERO,
+            keep_alive: KeepAlive::default(),
             user_timeout: Span::ZERO,
-            awaits_keep_alive: false,
+            lingers_until: Time::ZERO,
         }
     }
 

@@ -29,6 +29,8 @@ pub(crate) enum Payload {
         sender: EndId,
     },
     Datagram(Vec<u8>),
+    /// The answer to a datagram that has found no socket: ICMP's "port unreachable".
+    Refusal,
 }
 
 /// The position of one end of a connection. That which has connected has an even one, and its peer the next.
@@ -42,11 +44,11 @@ impl EndId {
 }
 
 impl Packet {
-    /// `None` for a datagram.
+    /// `None` for a datagram and its refusal.
     pub(super) fn sender(&self) -> Option<EndId> {
         match self.payload {
             Payload::Items { sender, .. } | Payload::Reset { sender } => Some(sender),
-            Payload::Datagram(_) => None,
+            Payload::Datagram(_) | Payload::Refusal => None,
         }
     }
 

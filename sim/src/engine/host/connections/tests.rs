@@ -23,7 +23,11 @@ struct Pair {
 
 impl Pair {
     fn connected() -> Self {
-        let mut pair = Self::default();
+        Self::with_faults(&[])
+    }
+
+    fn with_faults(faults: &[HostFault]) -> Self {
+        let mut pair = Self { streams: Streams::new(faults), ..Self::default() };
         pair.call(SERVER, Call::Listen { port: 80 });
         pair.connect();
         pair.run(Span::seconds(1));
@@ -56,6 +60,7 @@ impl Pair {
                     }
                 },
                 Output::Tell(host, event) => self.events.push((self.now, host, event)),
+                Output::Count(_) => {}
                 Output::Wake(at, alarm) => self.queue.schedule(at, Err(alarm)),
             }
         }
@@ -156,7 +161,7 @@ fn what_a_killed_process_has_sent_still_arrives_and_data_for_it_is_reset() {
     let mut pair = Pair::connected();
     pair.delays = [0].into();
     pair.call(SERVER, Call::Send { stream: ACCEPTED, data: vec![7] });
-    pair.streams.end_process(SERVER, || false);
+    pair.streams.end_process(pair.now, SERVER, || false);
     pair.run(Span::seconds(1));
     let events = [HostEvent::Received { stream: OPENED, data: vec![7] }, HostEvent::Ended { stream: OPENED }];
     assert_eq!(pair.take(), events.map(|event| (CLIENT, event)));
@@ -181,4 +186,43 @@ fn a_reset_from_outside_reaches_both_ends() {
     pair.run(Span::seconds(1));
     let failed = |stream| HostEvent::Failed { stream, error: StreamError::Reset };
     assert_eq!(pair.take(), [(SERVER, failed(ACCEPTED)), (CLIENT, failed(OPENED))]);
+}
+
+/// By tcp(7), it gives up after `idle + interval × count`, unless a user timeout decides.
+#[test]
+fn keep_alive_uses_its_latest_idle_time_and_its_interval_and_count() {
+    for (idle, probes, user_timeout, seconds) in
+        [(10, Some((1, 3)), 0, 13), (5, None, 0, 680), (10, Some((2, 9)), 15, 16), (10, Some((2, 9)), 1, 12)]
+    {
+        let mut pair = Pair { is_cut: true, ..Pair::with_faults(&[HostFault::KeepAliveProbes]) };
+        for idle in [7_200, idle] {
+            let [keep_alive, user_timeout] = [idle, user_timeout].map(|seconds| seconds * 1_000_000);
+            pair.call(CLIENT, Call::SetTimeouts { stream: OPENED, keep_alive, user_timeout });
+        }
+        if let Some((interval, count)) = probes {
+            pair.call(CLIENT, Call::SetProbes { stream: OPENED, interval: interval * 1_000_000, count });
+        }
+        assert_eq!(pair.failure(), (seconds, StreamError::TimedOut));
+    }
+}
+
+#[test]
+fn only_the_end_that_closes_first_keeps_its_port_and_a_power_loss_frees_it() {
+    let closed = |faults: &[HostFault]| {
+        let mut pair = Pair::with_faults(faults);
+        pair.call(SERVER, Call::Close { stream: ACCEPTED });
+        pair.run(Span::seconds(1));
+        pair.call(CLIENT, Call::Close { stream: OPENED });
+        pair
+    };
+    let ports =
+        |pair: &Pair, host, later| pair.streams.lingering_ports(pair.now + Span::seconds(later), host);
+    let mut pair = closed(&[HostFault::TimeWait]);
+    assert_eq!(
+        ports(&pair, SERVER, 0),
+        [crate::interface::host::LingeringPort { port: 80, left: 59_000_000 }]
+    );
+    assert_eq!([ports(&pair, CLIENT, 0), ports(&pair, SERVER, 59), ports(&closed(&[]), SERVER, 0)], [[]; 3]);
+    pair.streams.lose_power(SERVER);
+    assert_eq!(ports(&pair, SERVER, 0), []);
 }

@@ -106,9 +106,8 @@ impl Run<'_> {
             NoWorkload => scenario.workload.is_none(),
             // These blame nothing that happens in a run.
             ShortRun | NoOccasion | Settings | NotApplicable => true,
-            DiskFault | NotShown | NoFollowers | Undecided | NeedsLiveness | BrokenRule | SwitchedOff => {
-                false
-            }
+            DiskFault | NotShown | NoFollowers | Undecided | NeedsLiveness | BrokenRule | SwitchedOff
+            | Supervised => false,
         }
     }
 }

@@ -19,6 +19,7 @@ use crate::base::quorums::Quorum;
 use crate::base::randomness::Stream;
 use crate::base::time::Span;
 use crate::engine::event::Event;
+use crate::engine::host::process::Supervisor;
 use crate::engine::host::{Host, position};
 use crate::engine::nemesis::target::{ClusterStatus, NodeStatus, resolve};
 use crate::engine::network::Owner;
@@ -242,6 +243,8 @@ impl<R: Replica> World<'_, R> {
             | Action::Stop(_)
             | Action::ResetConnections(_)
             | Action::CutClient { .. }
+            | Action::WallClockForward { .. }
+            | Action::WallClockBack { .. }
             | Action::Operate { .. } => self.apply_server_action(owner, action)?,
             Action::Upgrade(_) | Action::Downgrade(_) => self.change_version(owner, action)?,
         }
@@ -291,10 +294,10 @@ impl<R: Replica> World<'_, R> {
         let host = &mut self.hosts[position(node)];
         if host.paused {
             host.paused = false;
-            self.queue.schedule(self.now, Event::Backlog { node });
             self.note(Record::Resumed { node });
-            if self.servers.is_some() {
-                self.wake_soon(node.into());
+            match self.servers.is_some() {
+                true => self.resume_process(node),
+                false => self.queue.schedule(self.now, Event::Backlog { node }),
             }
         }
     }
@@ -315,7 +318,7 @@ impl<R: Replica> World<'_, R> {
         }
         for node in 0..self.hosts.len() {
             let id = self.hosts[node].id;
-            self.hosts[node].crash_mid_step = false;
+            (self.hosts[node].crash_mid_step, self.hosts[node].supervisor) = (false, Supervisor::default());
             self.heal_disk(node)?;
             self.resume(id);
             self.restart(id)?;

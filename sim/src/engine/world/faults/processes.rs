@@ -35,6 +35,7 @@ impl<R: Replica> World<'_, R> {
         self.count_fault_if(FaultKind::LostWrites, losses.kinds.writes);
         self.count_fault_if(FaultKind::TornWrite, losses.kinds.torn);
         self.count_fault_if(FaultKind::LostName, losses.kinds.names);
+        self.count_effects_on_files(node);
         self.go_down(node, pending, "power loss")?;
         if LOSSES_MAX < losses.texts.len() {
             let more = losses.texts.split_off(LOSSES_MAX).len();
@@ -58,7 +59,7 @@ impl<R: Replica> World<'_, R> {
         let (id, pending, is_awaited) = (host.id, host.disk.pending_len(), host.process.is_awaited);
         host.disk.stop();
         let Some(servers) = self.servers.as_mut() else { return self.go_down(node, pending, how) };
-        servers.streams.end_process(id.into(), || self.random.below(Stream::Disk(id), 2) == 0);
+        servers.streams.end_process(self.now, id.into(), || self.random.below(Stream::Disk(id), 2) == 0);
         self.go_down(node, pending, how)?;
         self.follow_streams()?;
         if is_awaited { self.restart(id) } else { Ok(()) }
@@ -106,23 +107,37 @@ impl<R: Replica> World<'_, R> {
         self.end_process(node, &format!("killed {STOP_TIME} after SIGTERM"))
     }
 
-    /// A program has ended by itself, for the reason in `text`.
-    pub(crate) fn on_exit(&mut self, host: HostId, text: &str) -> Result<(), Stop> {
+    /// A program has ended by itself, for the reason in `text`. Its end `is_chosen` unless it is a panic.
+    pub(crate) fn on_exit(&mut self, host: HostId, text: &str, is_chosen: bool) -> Result<(), Stop> {
         let (judge, run) = self.judge();
-        let exit = judge.on_exit(&run, host, text)?;
+        let exit = judge.on_exit(&run, host, text, is_chosen)?;
         let id = host.node().expect("no exit of a client is excused");
         let why = match exit {
             Exit::Stopped => "after SIGTERM".to_owned(),
             Exit::AfterFault(fault) => format!("after a fault ({fault})"),
             Exit::OnDamagedDisk => "on its damaged disk".to_owned(),
+            Exit::Supervised => "under its supervisor".to_owned(),
         };
         self.end_process(
             position(id),
             &format!("it ends {why}: {}", text.lines().next().unwrap_or_default()),
         )?;
-        if exit == Exit::OnDamagedDisk {
-            self.give_up_disk(position(id))?;
+        let host = &mut self.hosts[position(id)];
+        match exit {
+            Exit::OnDamagedDisk => self.give_up_disk(position(id)),
+            Exit::Supervised => {
+                let start = ServerEvent::Supervision { node: position(id), incarnation: host.incarnation };
+                self.queue.schedule_for_server(host.supervisor.on_exit(self.now), start);
+                Ok(())
+            }
+            _ if self.phase == Phase::Healed => self.restart(id),
+            _ => Ok(()),
         }
-        if self.phase == Phase::Healed { self.restart(id) } else { Ok(()) }
+    }
+
+    /// A supervisor starts a node again, unless that has happened, or its host has lost power.
+    pub(crate) fn supervise(&mut self, node: usize, incarnation: u32) -> Result<(), Stop> {
+        let host = &self.hosts[node];
+        if host.incarnation == incarnation && host.has_power { self.restart(host.id) } else { Ok(()) }
     }
 }

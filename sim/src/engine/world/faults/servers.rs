@@ -1,10 +1,12 @@
 //! Applies the actions that only a server has.
 
 use super::{Stop, World};
+use crate::base::time::Span;
 use crate::engine::host::position;
 use crate::engine::network::Owner;
 use crate::engine::trace::Description;
-use crate::interface::host::HostId;
+use crate::interface::custom_property::ActiveFault;
+use crate::interface::host::{HostEvent, HostId};
 use crate::interface::replica::Replica;
 use crate::scenarios::model::Action;
 use seaworthy_core::types::NodeId;
@@ -16,6 +18,8 @@ impl<R: Replica> World<'_, R> {
             Action::Kill(targets) | Action::CutClient { from: targets, .. } => &targets[..],
             Action::Stop(target)
             | Action::ResetConnections(target)
+            | Action::WallClockForward { node: target, .. }
+            | Action::WallClockBack { node: target, .. }
             | Action::Operate { node: target, .. } => std::slice::from_ref(target),
             _ => unreachable!("the caller passes only these actions"),
         };
@@ -49,12 +53,24 @@ impl<R: Replica> World<'_, R> {
                 self.operate(command, id)?;
                 format!("the operator gives the command {command:?}")
             }
+            Action::WallClockForward { by, .. } => self.set_wall_clock(id, *by, 1, "forward"),
+            Action::WallClockBack { by, .. } => self.set_wall_clock(id, *by, -1, "back"),
             _ => return Ok(false),
         };
         self.observers.touch(id);
         self.observers.trace.note_bytes(text.as_bytes());
         self.note_host(id, Description::Fault, |_| text);
         self.follow_streams().map(|()| true)
+    }
+
+    /// Returns what has happened, in words.
+    fn set_wall_clock(&mut self, id: NodeId, by: Span, sign: i64, way: &str) -> String {
+        let host = &mut self.hosts[position(id)];
+        host.wall_offset += sign * (by.0 / 1_000).cast_signed();
+        let offset = host.wall_offset;
+        self.observers.note_fault(ActiveFault::ClockJump(id));
+        self.tell(id.into(), HostEvent::WallClock { offset });
+        format!("its wall clock is set {way} by {by}")
     }
 
     /// Ends the cuts of clients by `owner`, or all if that is the timeline. Returns their number.

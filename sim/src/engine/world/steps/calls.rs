@@ -4,12 +4,14 @@ use super::client_hosts::ClientHost;
 use super::{Stop, World};
 use crate::base::declaration::Declaration;
 use crate::base::fault::FaultKind;
+use crate::base::host_fault::HostFault;
 use crate::base::property::{Property, Violation};
 use crate::base::randomness::Stream;
 use crate::base::short_text::without_colors;
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Span;
 use crate::engine::agenda::ServerEvent;
+use crate::engine::event::Event;
 use crate::engine::host::connections::Streams;
 use crate::engine::host::connections::backlog;
 use crate::engine::host::connections::packet::Packet;
@@ -47,13 +49,13 @@ pub(crate) struct ServersIfAny<R: Replica>(Option<Box<Servers<R>>>);
 impl<R: Replica> ServersIfAny<R> {
     const IS_RAFT: bool = R::CAPABILITIES.shows_raft_state();
 
-    pub(crate) fn new(declaration: &Declaration) -> Self {
+    pub(crate) fn new(declaration: &Declaration, faults: &[HostFault]) -> Self {
         Self(declaration.server.as_ref().map(|_| {
             Box::new(Servers {
                 limits: ServerLimits::in_force(),
                 unmeasured: 0,
                 clients: SortedMap::new(),
-                streams: Streams::default(),
+                streams: Streams::new(faults),
                 client_cuts: Vec::new(),
                 clogged: Vec::new(),
                 unsupported: None,
@@ -89,6 +91,10 @@ impl<R: Replica> World<'_, R> {
         self.servers.as_mut().expect("the system is a server")
     }
 
+    pub(super) fn has_host_fault(&self, fault: HostFault) -> bool {
+        self.scenario.host_faults.contains(&fault)
+    }
+
     #[inline(never)]
     pub(crate) fn handle_server_event(&mut self, event: ServerEvent) -> Result<(), Stop> {
         assert!(self.servers.is_some(), "only a server has such events");
@@ -101,6 +107,7 @@ impl<R: Replica> World<'_, R> {
             },
             ServerEvent::ClientTimeout { host, timer_id } => self.on_client_timer(host, timer_id),
             ServerEvent::SyncDue(node) => self.end_due_sync(node),
+            ServerEvent::Supervision { node, incarnation } => self.supervise(node, incarnation),
             ServerEvent::StopDeadline { node, incarnation } => self.on_stop_deadline(node, incarnation),
         }
     }
@@ -118,8 +125,27 @@ impl<R: Replica> World<'_, R> {
         }
     }
 
-    pub(crate) fn wake_soon(&mut self, host: HostId) {
+    fn wake_soon(&mut self, host: HostId) {
         self.queue.schedule_for_server(self.now, ServerEvent::Wake(host));
+    }
+
+    /// Lets the process of a server go on after its pause: with its timers, and then with its events, or the other way round.
+    pub(crate) fn resume_process(&mut self, id: NodeId) {
+        let host = &self.hosts[position(id)];
+        let has_both = !host.process.inbox.is_empty() && !host.backlog.is_empty();
+        if has_both && self.has_host_fault(HostFault::LateTimers) && self.random.below(Stream::Swarm, 2) == 1
+        {
+            self.counts.fault(FaultKind::LateTimers);
+            self.note_host(id, Description::Fault, |_| {
+                "it handles what has arrived before its timers".into()
+            });
+            self.hosts[position(id)].process.inbox.insert(0, HostEvent::LateTimers);
+            self.wake_soon(id.into());
+            self.queue.schedule(self.now, Event::Backlog { node: id });
+        } else {
+            self.queue.schedule(self.now, Event::Backlog { node: id });
+            self.wake_soon(id.into());
+        }
     }
 
     /// A pause stops only the process. Its host still accepts connections and data.
@@ -198,7 +224,9 @@ impl<R: Replica> World<'_, R> {
                     self.observers.trace.note_text(now, step, at, kind, &without_colors(&line));
                     Flow::GoesOn
                 }
-                Call::Exit { text } => self.on_exit(host, &text).map(|()| Flow::ProcessEnded)?,
+                Call::Exit { ref text } | Call::Panic { ref text } => self
+                    .on_exit(host, text, matches!(call, Call::Exit { .. }))
+                    .map(|()| Flow::ProcessEnded)?,
                 Call::Unsupported { text } => return Err(self.unsupported(host, &text)),
                 Call::Create { .. }
                 | Call::Link { .. }
@@ -208,6 +236,7 @@ impl<R: Replica> World<'_, R> {
                 | Call::Resize { .. }
                 | Call::SetMode { .. }
                 | Call::Sync { .. }
+                | Call::SyncData { .. }
                 | Call::Install => self.file_call(host, call)?,
                 _ => self.socket_call(host, call).map(|()| Flow::GoesOn)?,
             };

@@ -8,7 +8,7 @@ use crate::engine::agenda::ServerEvent;
 use crate::engine::host::position;
 use crate::engine::host::process::PendingSync;
 use crate::engine::host::storage::DiskFailure;
-use crate::engine::host::storage::files::ServerFiles;
+use crate::engine::host::storage::files::{PAGE, ServerFiles};
 use crate::engine::trace::Description;
 use crate::interface::host::{Call, HostEvent, HostId};
 use crate::interface::replica::Replica;
@@ -16,7 +16,14 @@ use crate::scenarios::model::CrashPoint;
 
 impl<R: Replica> World<'_, R> {
     /// The files of a client's host live in its program alone, because that is never stopped.
-    pub(super) fn file_call(&mut self, host: HostId, mut call: Call) -> Result<Flow, Stop> {
+    pub(super) fn file_call(&mut self, host: HostId, call: Call) -> Result<Flow, Stop> {
+        let (mut call, bytes) = match call {
+            Call::SyncData { file, id, offset, length } => {
+                let end = if length == 0 { u64::MAX } else { offset.saturating_add(length) };
+                (Call::Sync { file, id }, Some(offset..end))
+            }
+            call => (call, None),
+        };
         let Some(id) = host.node() else {
             if let Call::Sync { id, .. } = call {
                 self.tell(host, HostEvent::Synced { id, failed: false });
@@ -39,7 +46,7 @@ impl<R: Replica> World<'_, R> {
         if let Call::Sync { file, id: number } = call {
             let last_change = self.files(node).begin_sync(file).map_err(|text| mistake(host, text))?;
             let due = now + self.hosts[node].disk.sync.draw(self.random, Stream::Disk(id));
-            self.hosts[node].process.syncs.push(PendingSync { due, id: number, file, last_change });
+            self.hosts[node].process.syncs.push(PendingSync { due, id: number, file, last_change, bytes });
             self.queue.schedule_for_server(due, ServerEvent::SyncDue(node));
             return Ok(Flow::GoesOn);
         }
@@ -54,7 +61,7 @@ impl<R: Replica> World<'_, R> {
         let Some(place) = syncs.iter().position(|sync| sync.due <= now) else {
             return Ok(());
         };
-        let PendingSync { id: number, file, last_change, .. } = syncs.remove(place);
+        let PendingSync { id: number, file, last_change, bytes, .. } = syncs.remove(place);
         let is_directory = self.files(node).is_directory(file);
         // Linux reports no error for a sync of everything.
         let failed = file != 0 && std::mem::take(&mut self.hosts[node].disk.faults.fails_next_sync);
@@ -64,13 +71,20 @@ impl<R: Replica> World<'_, R> {
             self.counts.fault(FaultKind::FailSync);
             self.observers.touch(id);
         } else {
-            self.files(node).sync(file, last_change);
+            self.files(node).sync(file, last_change, bytes);
+            self.count_effects_on_files(node);
         }
         let (kind, end) = if failed { (Description::Fault, "fails") } else { (Description::File, "ends") };
         self.note_host(id, kind, |world| format!("the sync of {} {end}", synced(file, world.files(node))));
         self.tell(id.into(), HostEvent::Synced { id: number, failed });
         let point = if is_directory { CrashPoint::AfterDirectorySync } else { CrashPoint::AfterSync };
         self.stop_at(node, &[point]).map(drop)
+    }
+
+    /// Counts the host faults that have changed what the files of a node keep.
+    pub(crate) fn count_effects_on_files(&mut self, node: usize) {
+        let effects = self.hosts[node].disk.files.iter_mut().flat_map(|files| files.effects.drain(..));
+        effects.for_each(|fault| self.counts.fault(fault.kind()));
     }
 
     fn files(&mut self, node: usize) -> &mut ServerFiles {
@@ -88,7 +102,6 @@ impl<R: Replica> World<'_, R> {
 
 /// How much of a write is done if it stops in the middle. Linux copies page by page, and looks for a fatal signal only in between.
 fn interrupted_length(offset: u64, length: usize) -> usize {
-    const PAGE: u64 = 4_096;
     let first = (offset + 1).next_multiple_of(PAGE);
     let before_middle = (offset + length as u64 / 2) / PAGE * PAGE;
     length.min((first.max(before_middle) - offset) as usize)

@@ -23,7 +23,7 @@ impl<R: Replica> World<'_, R> {
             fired: false,
         }));
         if rules.iter().any(|rule| rule.probability.is_some()) {
-            // Nothing else in a run draws from this stream.
+            // It is the first draw from this stream, which only host faults use besides.
             points.seed = self.random.word(Stream::Swarm);
         }
     }

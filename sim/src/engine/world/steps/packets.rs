@@ -3,6 +3,8 @@
 use super::calls::mistake;
 use super::{Stop, World};
 use crate::base::fault::FaultKind;
+use crate::base::host_fault::HostFault;
+use crate::base::randomness::Stream;
 use crate::base::time::Time;
 use crate::engine::agenda::ServerEvent;
 use crate::engine::host::connections::packet::{Packet, Payload};
@@ -10,12 +12,15 @@ use crate::engine::host::connections::{Alarm, Output};
 use crate::engine::host::position;
 use crate::engine::network::LossCause;
 use crate::engine::trace::{Description, Record};
-use crate::interface::host::{Call, HostEvent, HostId};
+use crate::interface::host::{Call, HostEvent, HostId, SEND_BUFFER};
 use crate::interface::replica::Replica;
 
+/// The data in one packet of TCP on Ethernet. Linux splits no smaller write.
+const SEGMENT: usize = 1_448;
+
 impl<R: Replica> World<'_, R> {
-    pub(super) fn socket_call(&mut self, host: HostId, call: Call) -> Result<(), Stop> {
-        if let Call::Connect { to, .. } | Call::Datagram { to, .. } = call
+    pub(super) fn socket_call(&mut self, host: HostId, mut call: Call) -> Result<(), Stop> {
+        if let Call::Connect { to, .. } | Call::Datagram { to, .. } | Call::RefuseDatagram { to, .. } = call
             && (to == host || to.0 == 0)
         {
             return Err(mistake(host, "`to` must be another host; loopback stays inside the program".into()));
@@ -23,19 +28,53 @@ impl<R: Replica> World<'_, R> {
         if let Call::Send { data, .. } | Call::Datagram { data, .. } = &call {
             self.observers.trace.note_bytes(data);
         }
-        if let Call::Datagram { to, port, from_port, data } = call {
-            let (from, to, bytes) = ((host, from_port), (to, port), data.len());
-            return self.send_packet(Packet {
-                from,
-                to,
-                kind: "Datagram",
-                bytes,
-                payload: Payload::Datagram(data),
-            });
-        }
+        let rest = match call {
+            Call::Datagram { to, port, from_port, data } => {
+                let (from, to, bytes) = ((host, from_port), (to, port), data.len());
+                return self.send_packet(Packet {
+                    from,
+                    to,
+                    kind: "Datagram",
+                    bytes,
+                    payload: Payload::Datagram(data),
+                });
+            }
+            Call::RefuseDatagram { to, port, from_port } => {
+                return self.refuse_datagram((host, from_port), (to, port));
+            }
+            Call::Send { stream, ref mut data } => {
+                self.split_write(data).map(|data| Call::Send { stream, data })
+            }
+            _ => None,
+        };
         let now = self.now;
-        self.servers().streams.call(now, host, call).map_err(|text| mistake(host, text))?;
+        for call in [call].into_iter().chain(rest) {
+            self.servers().streams.call(now, host, call).map_err(|text| mistake(host, text))?;
+        }
         self.follow_streams()
+    }
+
+    /// With `split_read`, mostly cuts a write between two segments, and returns its rest.
+    fn split_write(&mut self, data: &mut Vec<u8>) -> Option<Vec<u8>> {
+        self.count_fault_if(
+            FaultKind::ShortWrite,
+            SEND_BUFFER <= data.len() && self.has_host_fault(HostFault::ShortWrite),
+        );
+        let cuts = data.len().saturating_sub(1) / SEGMENT;
+        if cuts == 0 || !self.has_host_fault(HostFault::SplitRead) || self.random.below(Stream::Swarm, 4) == 0
+        {
+            return None;
+        }
+        self.counts.fault(FaultKind::SplitRead);
+        Some(data.split_off(SEGMENT * self.random.between(Stream::Swarm, 1, cuts as u64) as usize))
+    }
+
+    fn refuse_datagram(&mut self, from: (HostId, u16), to: (HostId, u16)) -> Result<(), Stop> {
+        if !self.has_host_fault(HostFault::RefusedDatagram) {
+            return Ok(());
+        }
+        self.counts.fault(FaultKind::RefusedDatagram);
+        self.send_packet(Packet { from, to, kind: "Unreachable", bytes: 0, payload: Payload::Refusal })
     }
 
     pub(super) fn wake_stream(&mut self, alarm: Alarm) -> Result<(), Stop> {
@@ -51,6 +90,7 @@ impl<R: Replica> World<'_, R> {
             match output {
                 Output::Send(packet) => self.send_packet(packet)?,
                 Output::Tell(host, event) => self.tell(host, event),
+                Output::Count(fault) => self.counts.fault(fault.kind()),
                 Output::Wake(at, alarm) => {
                     self.queue.schedule_for_server(at.max(self.now), ServerEvent::Alarm(alarm));
                 }
@@ -123,11 +163,20 @@ impl<R: Replica> World<'_, R> {
         if let (Some(node), Some(client)) = (from.node(), self.servers().clients.get_mut(&to)) {
             client.peer = node;
         }
-        if let Payload::Datagram(data) = packet.payload {
-            self.tell(to, HostEvent::Datagram { port, from, from_port, data });
-            return Ok(());
+        match packet.payload {
+            Payload::Datagram(_) if to.node().is_some_and(|node| !self.is_up(node)) => {
+                return self.refuse_datagram(packet.to, packet.from);
+            }
+            Payload::Datagram(data) => {
+                self.tell(to, HostEvent::Datagram { port, from, from_port, data });
+                return Ok(());
+            }
+            Payload::Refusal => {
+                self.tell(to, HostEvent::DatagramRefused { port, to: from, to_port: from_port });
+                return Ok(());
+            }
+            Payload::Items { .. } | Payload::Reset { .. } => self.servers().streams.arrive(now, &packet),
         }
-        self.servers().streams.arrive(now, &packet);
         if self.is_cut(to, from) {
             self.servers().streams.lose(now, &packet);
         }

@@ -1,5 +1,6 @@
 //! Starts the program of a host.
 
+use super::calls::Servers;
 use super::{Stop, World};
 use crate::base::fault::FaultKind;
 use crate::base::observation::{Fact, View};
@@ -108,8 +109,11 @@ impl<R: Replica> World<'_, R> {
 
     /// What a new process finds; `None` if the system is no server.
     fn host_start(&self, id: HostId) -> Option<HostStart> {
-        let (limits, design) = (self.servers.as_ref()?.limits, self.declaration.server.as_ref()?);
-        let (disk, blank) = (id.node().map(|node| &self.hosts[position(node)].disk), ServerFiles::new(false));
+        let (Servers { limits, streams, .. }, design) =
+            (self.servers.as_ref()?, self.declaration.server.as_ref()?);
+        let host = id.node().map(|node| &self.hosts[position(node)]);
+        let faults = self.scenario.host_faults.iter().filter(|_| 1 < design.revision);
+        let (disk, blank) = (host.map(|host| &host.disk), ServerFiles::new(false, &[]));
         let files = disk.and_then(|disk| disk.files.as_ref()).unwrap_or(&blank);
         let listed = files.list();
         Some(HostStart {
@@ -123,6 +127,9 @@ impl<R: Replica> World<'_, R> {
             window: WINDOW,
             next_file: files.next_file(),
             files: listed,
+            faults: faults.map(|fault| fault.kind().name()).collect(),
+            wall_offset: host.map_or(0, |host| host.wall_offset),
+            lingering: streams.lingering_ports(self.now, id),
         })
     }
 

@@ -1,5 +1,6 @@
 mod designs;
 mod servers;
+mod hosts;
 mod server_search;
 pub(super) mod toy_replica;
 mod toy_server;

@@ -11,6 +11,7 @@ use seaworthy_core::types::Token;
 use std::collections::BTreeMap;
 
 const PORT: u16 = 7_000;
+const TICK: std::time::Duration = std::time::Duration::from_millis(100);
 const PRIMARY: HostId = HostId(1);
 
 #[derive(Default)]
@@ -27,11 +28,13 @@ pub(super) struct ToyServer {
     /// At a client: the request of each stream.
     requests: BTreeMap<u64, (Token, Vec<u8>)>,
     streams: u64,
+    /// Its next timeout, if it has any.
+    tick: Option<Instant>,
 }
 
 impl Replica for ToyServer {
     const SYSTEM: &'static str = "toy server";
-    const BUGS: &'static [&'static str] = &["no-sync"];
+    const BUGS: &'static [&'static str] = &["no-sync", "no-reuse", "never-joins", "ticks"];
 
     type Application = Store;
     type Message = ();
@@ -39,11 +42,13 @@ impl Replica for ToyServer {
     type DurableState = ();
 
     fn design() -> Design {
-        let commands = ["greet", "fork", "quit", "stumble"];
-        Design::new().server(commands.into_iter().fold(ServerDesign::new(), ServerDesign::operator_command))
+        let commands = ["greet", "fork", "quit", "stumble", "panic", "upload"];
+        Design::new().server(
+            commands.into_iter().fold(ServerDesign::new().revision(2), ServerDesign::operator_command),
+        )
     }
 
-    fn boot(boot: &Boot<'_>, _: Instant, (): &(), effects: &mut Effects<Self>) -> Self {
+    fn boot(boot: &Boot<'_>, now: Instant, (): &(), effects: &mut Effects<Self>) -> Self {
         let host = boot.host().expect("it is a server");
         let mut server =
             Self { is_primary: host.id == PRIMARY, skips_sync: boot.has_bug("no-sync"), ..Self::default() };
@@ -64,6 +69,15 @@ impl Replica for ToyServer {
             server.log = (host.next_file, 0);
             let (name, kind) = ("log".to_owned(), FileKind::File);
             effects.call(Call::Create { directory: ROOT, name, file: host.next_file, kind, mode: 0o600 });
+        }
+        server.tick = boot.has_bug("ticks").then_some(now + TICK);
+        if boot.has_bug("no-reuse") && host.lingering.iter().any(|taken| taken.port == PORT) {
+            effects.call(Call::Exit { text: "the address is in use".into() });
+        } else if boot.has_bug("never-joins") && host.id == HostId(2) {
+            effects.call(Call::Exit { text: "cannot join".into() });
+        }
+        if host.wall_offset != 0 {
+            effects.log(format!("it starts with the offset {}", host.wall_offset));
         }
         effects.call(Call::Listen { port: PORT });
         effects.call(Call::Print { line: format!("the \x1b[1;32mlog\x1b[0m has {} bytes", server.log.1) });
@@ -90,12 +104,27 @@ impl Replica for ToyServer {
                 HostEvent::Operate { command, to } => effects.call(match command.as_str() {
                     "fork" => Call::Unsupported { text: "fork at main.rs:7".into() },
                     "stumble" => Call::InternalError { text: "no such descriptor".into() },
+                    "upload" => Call::Connect { stream: 1, to, port: PORT, from_port: 1 },
                     _ => Call::Datagram { to, port: PORT, from_port: 1, data: command.into() },
                 }),
                 HostEvent::Datagram { data, .. } if data == b"quit" => {
                     effects.call(Call::Exit { text: "bored".into() })
                 }
+                HostEvent::Datagram { data, .. } if data == b"panic" => {
+                    effects.call(Call::Panic { text: "lost".into() })
+                }
                 HostEvent::Datagram { .. } => effects.mark("greeted"),
+                HostEvent::Connected { stream: 1 } => {
+                    effects.call(Call::Send { stream: 1, data: vec![0; 3_000] })
+                }
+                HostEvent::Received { data, .. }
+                    if data.iter().all(|byte| *byte == 0) && 100 < data.len() =>
+                {
+                    effects.log(format!("it reads {} bytes", data.len()));
+                }
+                HostEvent::WallClock { .. } | HostEvent::DatagramRefused { .. } | HostEvent::LateTimers => {
+                    effects.log(format!("{event:?}"));
+                }
                 event if self.is_primary => self.serve(event, effects),
                 event if self.requests.is_empty() => self.pass_on(event, effects),
                 event => self.ask(event, effects),
@@ -103,10 +132,13 @@ impl Replica for ToyServer {
         }
     }
 
-    fn step(&mut self, _: Instant, _: InputOf<Self>, _: &mut Effects<Self>) {}
+    fn step(&mut self, now: Instant, _: InputOf<Self>, effects: &mut Effects<Self>) {
+        self.tick = self.tick.map(|_| now + TICK);
+        effects.log("it ticks");
+    }
 
     fn deadline(&self) -> Instant {
-        Instant::NEVER
+        self.tick.unwrap_or(Instant::NEVER)
     }
 
     fn persist((): &mut (), (): ()) {}

@@ -17,7 +17,7 @@ use crate::output::artifact::{Artifact, Difference, ReplayOutcome, SCENARIO, com
 use crate::output::explanation::explanation_text;
 use crate::output::journal;
 use crate::scenarios::Scenario;
-use crate::search::sweep::{Source, catch_panic, compare_with_one_version};
+use crate::search::sweep::{Source, catch_panic, compare_with_controls};
 use std::path::Path;
 
 /// Runs a saved failure, a scenario with a seed, or the input of a fuzz target.
@@ -148,7 +148,7 @@ fn compare_versions(
     (report, recording): (&RunReport, &mut Recording),
 ) {
     if arguments.break_at.is_none() {
-        compare_with_one_version(simulator, scenario, report, recording);
+        compare_with_controls(simulator, scenario, report, recording);
     }
 }
 

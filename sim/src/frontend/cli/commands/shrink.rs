@@ -22,7 +22,7 @@ use crate::frontend::cli::{Error, Exit, Output, threads};
 use crate::output::explanation::Explanation;
 use crate::scenarios::Scenario;
 use crate::search::shrink::{Options, Premise, Progress, ShrinkError, ShrunkScenario, shrink_with_premise};
-use crate::search::sweep::compare_with_one_version;
+use crate::search::sweep::compare_with_controls;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -199,7 +199,7 @@ impl<'a> ShrunkRun<'a> {
             let (report, mut recording) =
                 simulator.run_recorded_within(RecordingLimit::END_ONLY, &shrunk.scenario, shrunk.seed);
             recording.is_shrunk = true;
-            compare_with_one_version(simulator, &shrunk.scenario, &report, &mut recording);
+            compare_with_controls(simulator, &shrunk.scenario, &report, &mut recording);
             (report, recording)
         });
         Self { shrunk, explained: Explanation::new(&report, &recording), report, recording }

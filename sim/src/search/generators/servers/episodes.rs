@@ -57,7 +57,7 @@ impl Strike {
 impl Script<'_> {
     pub(super) fn allows_strike(&self, strike: Strike) -> bool {
         self.system.declaration.supports_action(&strike.action(Target::Any, Span::ZERO))
-            && (strike.ends_process() || 1 < self.scenario.cluster.nodes)
+            && (strike != Strike::Isolation || 1 < self.scenario.cluster.nodes)
     }
 
     /// Whether the others are a quorum without one node, and have all that it has acknowledged.
@@ -126,12 +126,37 @@ impl Script<'_> {
             }
             (0..script.draw.between(1, 3)).for_each(|_| script.schedule.act(Action::CorruptDisk(victim)));
             script.schedule.wait(script.units(1));
-            let strikes = Vec::from_iter(Strike::ALL.into_iter().filter(|one| script.allows_strike(*one)));
-            if !strikes.is_empty() {
-                let strike = script.draw.any_of(&strikes);
-                script.strike(strike, Target::Leader, script.units(1));
-            }
+            script.strike_leader();
         });
+    }
+
+    /// One node loses its disk again and again, so that the others always have what it has acknowledged. Often one of them lags.
+    pub(super) fn lost_disk(&mut self) {
+        let (victim, nodes) = (self.any_node(), self.scenario.cluster.nodes);
+        self.episodes(&|script| {
+            let lags = script.draw.one_in(2) && script.allows_strike(Strike::Isolation);
+            if lags {
+                script.schedule.act(Action::Isolate(Target::Node(victim % nodes + 1)));
+            }
+            let window = script.any_span(script.units(1), script.time_to_elect());
+            script.burst(window, 3);
+            script.schedule.act(Action::Wipe(Target::Node(victim)));
+            if lags {
+                script.schedule.act(Action::Heal {});
+            }
+            let recovery = script.any_span(Span::ZERO, script.units(1));
+            script.schedule.wait(recovery);
+            script.strike_leader();
+        });
+    }
+
+    /// Strikes the leader in any way that the system allows, so that another node takes over.
+    fn strike_leader(&mut self) {
+        let strikes = Vec::from_iter(Strike::ALL.into_iter().filter(|one| self.allows_strike(*one)));
+        if !strikes.is_empty() {
+            let strike = self.draw.any_of(&strikes);
+            self.strike(strike, Target::Leader, self.units(1));
+        }
     }
 
     /// Repeats an episode until the faults end, with time for an election and some operations in between.

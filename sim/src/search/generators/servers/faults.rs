@@ -25,10 +25,11 @@ pub(super) enum Move {
     Strikes(Strike),
     BareQuorums(Strike),
     DamagedDisk,
+    LostDisk,
 }
 
 /// The moves that are series of episodes. They are one class, because two series would cut each other short.
-const EPISODES: [Move; 16] = [
+const EPISODES: [Move; 19] = [
     Strikes(Strike::PowerLoss),
     Strikes(Strike::PowerLoss),
     Strikes(Strike::PowerLoss),
@@ -45,6 +46,9 @@ const EPISODES: [Move; 16] = [
     BareQuorums(Strike::Kill),
     DamagedDisk,
     DamagedDisk,
+    LostDisk,
+    LostDisk,
+    LostDisk,
 ];
 
 /// Each class with its weight. A run makes one move of each class that it has.
@@ -99,6 +103,8 @@ impl Script<'_> {
         let loses_messages = system.supports(FaultKind::Drop);
         match chosen {
             Periods(LossBurst) if !loses_messages => false,
+            // A monotonic clock never jumps.
+            Moments(JumpClock) if system.has_wall_clock() => false,
             Periods(DuplicateBurst) if !system.supports(FaultKind::Duplicate) => false,
             Outages(fault) | Periods(fault) | Moments(fault) => {
                 system.supports_nemesis(fault) && fault.properties().min_nodes <= nodes
@@ -110,6 +116,7 @@ impl Script<'_> {
                 self.allows_strike(strike) && system.supports(FaultKind::Partition) && self.can_spare_a_node()
             }
             DamagedDisk => system.supports(FaultKind::CorruptDisk) && self.can_spare_a_node(),
+            LostDisk => system.server.is_some() && system.supports(FaultKind::Wipe) && 1 < nodes,
         }
     }
 
@@ -149,6 +156,7 @@ impl Script<'_> {
             Strikes(strike) => self.strikes(strike),
             BareQuorums(strike) => self.bare_quorums(strike),
             DamagedDisk => self.damaged_disk(),
+            LostDisk => self.lost_disk(),
         }
     }
 

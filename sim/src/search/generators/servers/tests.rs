@@ -1,6 +1,7 @@
 use crate::base::capabilities::{Capabilities, Feature, Shows};
 use crate::base::design::Design;
 use crate::base::fault::{FAULT_KINDS, FaultKind};
+use crate::base::host_fault::HostFault;
 use crate::base::serialized_name::serialized_name;
 use crate::base::server_design::ServerDesign;
 use crate::base::time::Span;
@@ -42,6 +43,8 @@ fn each_scenario_is_valid_for_its_server_and_leaves_it_time_to_recover() {
         if draw.one_in(2) {
             server = server.operator_command("compact");
         }
+        server = server.revision(draw.any_of(&[1, 2]));
+        server.survives_lost_disk = draw.one_in(2);
         system.fault_points = draw.any_of(&[&[][..], &["stall"], &["yield", "stall", "own"]]);
         let declaration = &mut system.declaration;
         declaration.capabilities =
@@ -82,6 +85,47 @@ fn every_fault_occurs_and_a_run_has_few() {
         timeline:kill timeline:restart timeline:pause timeline:loss timeline:corrupt_disk stall:before_a_crash \
         stall:at_random yield:at_random";
     assert_eq!(names, expected.split(' ').map(str::to_owned).collect());
+}
+
+#[test]
+fn the_second_revision_gets_each_host_fault_and_no_jump_of_its_monotonic_clock() {
+    let all = scenarios(&server_with(ServerDesign::new().revision(2).without_fault("zero_tail")));
+    for fault in HostFault::ALL {
+        let count = all.iter().filter(|scenario| scenario.host_faults.contains(fault)).count();
+        assert!(if *fault == HostFault::ZeroTail { count == 0 } else { 400 < count }, "{fault:?}: {count}");
+    }
+    let count = |kind| all.iter().filter(|scenario| scenario.enabled_faults().contains(&kind)).count();
+    assert!(
+        count(FaultKind::ClockJump) == 0
+            && 100 < count(FaultKind::WallClockForward)
+            && 200 < count(FaultKind::WallClockBack)
+    );
+    assert!(100 < all.iter().filter(|scenario| !scenario.clocks.is_empty()).count());
+}
+
+#[test]
+fn a_single_node_gets_no_fault_between_nodes_and_only_one_node_loses_its_disk() {
+    use FaultKind::{Clog, Cut, Duplication, Isolate, Loss, Partition, Sever, Wipe};
+    let mut system = server_with(ServerDesign::new().survives_lost_disk());
+    let wiped = |scenario: &Scenario| {
+        BTreeSet::from_iter(scenario.timeline.iter().filter_map(|event| match event.action {
+            Action::Wipe(node) => Some(format!("{node:?}")),
+            _ => None,
+        }))
+    };
+    assert_eq!(
+        Vec::from_iter(BTreeSet::from_iter(scenarios(&system).iter().map(|scenario| wiped(scenario).len()))),
+        [0, 1]
+    );
+    system.declaration.design.cluster_sizes = vec![1];
+    for scenario in scenarios(&system) {
+        let between_nodes = BTreeSet::from([Partition, Cut, Sever, Isolate, Clog, Loss, Duplication, Wipe]);
+        assert!(
+            scenario.cluster.nodes == 1 && scenario.enabled_faults().is_disjoint(&between_nodes),
+            "{scenario}"
+        );
+        assert_eq!(system.validate_scenario(&scenario), Ok(()));
+    }
 }
 
 #[test]

@@ -16,6 +16,9 @@ pub(super) struct ExitJson {
     text: String,
 }
 
+/// The codes of a process that a signal of its own mistake has ended: 128 and SIGILL to SIGFPE, SIGSEGV or SIGSYS.
+const CRASH_CODES: [i64; 7] = [132, 133, 134, 135, 136, 139, 159];
+
 /// The call that ends the process, if an output has one of these fields.
 pub(super) fn last_call(
     unsupported: Option<String>,
@@ -32,7 +35,11 @@ pub(super) fn last_call(
         format!("exit code {code}{cause}{earlier}")
     };
     let unsupported = unsupported.map(|text| Call::Unsupported { text: printable(&text, 1_000) });
-    unsupported.or_else(|| Some(Call::Exit { text: message_and_stack(&error.or(exit.map(exit_text))?) }))
+    let is_chosen = error.is_none() && exit.as_ref().is_some_and(|exit| !CRASH_CODES.contains(&exit.code));
+    unsupported.or_else(|| {
+        let text = message_and_stack(&error.or(exit.map(exit_text))?);
+        Some(if is_chosen { Call::Exit { text } } else { Call::Panic { text } })
+    })
 }
 
 #[cfg(test)]
@@ -44,5 +51,12 @@ mod tests {
         let exit = ExitJson { code: 1, text: "starting\n[\x1b[31mFTL\x1b[0m] no disk\n".into() };
         let Some(Call::Exit { text }) = last_call(None, None, Some(exit)) else { panic!("it is an exit") };
         assert_eq!(text.lines().next(), Some("exit code 1: [FTL] no disk"));
+    }
+
+    #[test]
+    fn an_error_and_a_fatal_signal_are_no_chosen_exits() {
+        let exit = |code| Some(ExitJson { code, text: String::new() });
+        assert!(matches!(last_call(None, None, exit(139)), Some(Call::Panic { .. })));
+        assert!(matches!(last_call(None, Some("nil map".into()), exit(2)), Some(Call::Panic { .. })));
     }
 }

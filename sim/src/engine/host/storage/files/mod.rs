@@ -4,6 +4,7 @@
 //! changes before its start, and each sync ends separately. `power_loss` decides about the rest.
 
 mod content;
+mod syncs;
 mod power_loss;
 mod damage;
 
@@ -12,11 +13,15 @@ mod tests;
 
 pub(crate) use power_loss::Losses;
 
+use crate::base::host_fault::HostFault;
 use crate::base::time::Time;
 use crate::interface::host::{Call, FileKind, ROOT, StoredFile};
 use content::{Content, SECTOR, Sector};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Range;
+
+/// The bytes that Linux copies and writes back together.
+pub(crate) const PAGE: u64 = 4_096;
 
 /// The largest file: that of ext4.
 const SIZE_MAX: u64 = 16 << 40;
@@ -32,6 +37,12 @@ pub(crate) struct ServerFiles {
     changes: u64,
     /// Whether a name needs a sync of its directory. Otherwise the journal becomes durable in order, as that of ext4.
     posix_names: bool,
+    /// Those of the scenario.
+    faults: Vec<HostFault>,
+    /// The faults that have had an effect, until the caller takes them.
+    pub(crate) effects: Vec<HostFault>,
+    /// Durable renamings whose files get their data only with the next commit of the journal.
+    early_renames: Vec<Entry>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -44,6 +55,8 @@ struct Inode {
     durable: Version,
     /// The sectors that are not durable, in the order of their writes. A sector can appear several times.
     dirty: VecDeque<DirtySector>,
+    /// The pages that have a place on the disk, so that a write to them changes no metadata.
+    allocated: BTreeSet<u64>,
     /// Whether an administrator has put it there, and the server has not changed it.
     is_installed: bool,
 }
@@ -87,15 +100,24 @@ enum Change {
 
 impl ServerFiles {
     /// A disk with an empty root directory.
-    pub(crate) fn new(posix_names: bool) -> Self {
+    pub(crate) fn new(posix_names: bool, faults: &[HostFault]) -> Self {
         let root = Inode { kind: FileKind::Directory, mode: 0o755, ..Inode::default() };
         let inodes = BTreeMap::from([(ROOT, root)]);
-        Self { inodes, next_file: ROOT + 1, journal: VecDeque::new(), changes: 0, posix_names }
+        Self {
+            inodes,
+            next_file: ROOT + 1,
+            journal: VecDeque::new(),
+            changes: 0,
+            posix_names,
+            faults: faults.to_vec(),
+            effects: Vec::new(),
+            early_renames: Vec::new(),
+        }
     }
 
     /// An empty disk of the same kind.
     pub(crate) fn blank(&self) -> Self {
-        Self::new(self.posix_names)
+        Self::new(self.posix_names, &self.faults)
     }
 
     /// Carries out a call that changes a file or a name. The error says why it makes no sense.
@@ -141,42 +163,11 @@ impl ServerFiles {
             }
             Call::SetMode { file, mode } => self.inode(*file).map(|inode| inode.mode = *mode),
             Call::Install => {
-                self.sync(0, self.changes);
+                self.sync(0, self.changes, None);
                 self.inodes.values_mut().for_each(|inode| inode.is_installed = true);
                 Ok(())
             }
             _ => unreachable!("the caller passes only these calls"),
-        }
-    }
-
-    /// The number of the last change, which a sync that begins now covers. The error says that there is no such file.
-    pub(crate) fn begin_sync(&mut self, file: u64) -> Result<u64, String> {
-        self.inode(file.max(ROOT))?;
-        Ok(self.changes)
-    }
-
-    /// Makes the changes of a file durable up to this one; those of all files for the file 0.
-    pub(crate) fn sync(&mut self, file: u64, last: u64) {
-        let is_all = file == 0 || !self.posix_names;
-        // An entry needs the earlier ones of the same file.
-        let (mut needed, mut covered) = (BTreeSet::new(), BTreeSet::new());
-        for entry in self.journal.iter().rev().filter(|entry| entry.change <= last) {
-            if is_all || entry.is_covered_by(file) || needed.contains(&entry.file) {
-                needed.insert(entry.file);
-                covered.insert(entry.change);
-            }
-        }
-        for entry in std::mem::take(&mut self.journal) {
-            if covered.contains(&entry.change) { self.commit(&entry) } else { self.journal.push_back(entry) }
-        }
-        let files = if file == 0 { ROOT..=u64::MAX } else { file..=file };
-        self.inodes.range_mut(files).for_each(|(_, inode)| inode.write_back(last));
-    }
-
-    /// As Linux does after an error, takes the data of a sync for written. It stays in the cache.
-    pub(crate) fn fail_sync(&mut self, file: u64, last: u64) {
-        if let Some(inode) = self.inodes.get_mut(&file) {
-            inode.dirty.retain(|sector| last < sector.change);
         }
     }
 
@@ -288,51 +279,7 @@ impl ServerFiles {
         }
     }
 
-    /// Makes an entry of the journal durable.
-    fn commit(&mut self, entry: &Entry) {
-        self.apply_name(entry, |inode| &mut inode.durable);
-        match entry.what {
-            Change::Size(size) => self.known(entry.file).commit_size(entry.change, size),
-            // ext4 writes a file before a rename lets it replace another one.
-            Change::Name { replaces: true, .. } if !self.posix_names => {
-                self.known(entry.file).write_back(entry.change);
-            }
-            Change::Name { .. } => {}
-        }
-    }
-
     fn known(&mut self, file: u64) -> &mut Inode {
         self.inodes.get_mut(&file).expect("the journal names only files that exist")
-    }
-}
-
-impl Inode {
-    fn write_back(&mut self, last: u64) {
-        let count = self.dirty.partition_point(|sector| sector.change <= last);
-        for DirtySector { number, bytes, end, .. } in self.dirty.drain(..count) {
-            self.durable.content.put(number, bytes, end);
-        }
-    }
-
-    /// Earlier writes can no longer reach the disk beyond this size.
-    fn commit_size(&mut self, change: u64, size: u64) {
-        self.durable.content.resize(size);
-        self.dirty.retain(|sector| change < sector.change || sector.number * SECTOR < size);
-        for sector in self.dirty.iter_mut().filter(|sector| sector.change < change && size < sector.end) {
-            sector.bytes.iter_mut().for_each(|bytes| content::cut(bytes, size));
-            sector.end = size;
-        }
-    }
-}
-
-impl Entry {
-    /// Whether POSIX lets a sync of this file or directory make it durable.
-    fn is_covered_by(&self, synced: u64) -> bool {
-        match &self.what {
-            Change::Size(_) => self.file == synced,
-            Change::Name { removed, added, .. } => {
-                [removed, added].into_iter().flatten().any(|(directory, _)| *directory == synced)
-            }
-        }
     }
 }

@@ -1,6 +1,7 @@
 //! What a power loss keeps of the changes that were not synced.
 
 use super::{Change, Entry, Inode, ServerFiles};
+use crate::base::host_fault::HostFault;
 use crate::base::time::{Span, Time};
 use crate::engine::host::storage::file_system::{CrashLosses, Draw};
 use std::collections::{BTreeMap, BTreeSet};
@@ -24,13 +25,33 @@ impl ServerFiles {
         let mut losses = Losses::default();
         let named = self.named_files();
         let lost_sizes = self.decide_journal(now, draw, &mut losses);
+        let mut early_renames = std::mem::take(&mut self.early_renames);
+        for rename in early_renames.extract_if(.., |rename| rename.at + COMMIT <= now) {
+            self.known(rename.file).write_back(rename.change);
+        }
         for file in Vec::from_iter(self.inodes.keys().copied()) {
+            let keeps_sizes = self.faults.contains(&HostFault::ZeroTail) && !lost_sizes.contains_key(&file);
             let inode = self.known(file);
+            let new_size = if keeps_sizes { inode.draw_size(draw) } else { 0 };
             let (lost, is_torn) = inode.decide_data(now, lost_sizes.get(&file).copied(), draw);
+            let has_zero_tail = inode.durable.content.size < new_size;
+            inode.durable.content.size = inode.durable.content.size.max(new_size);
             inode.cached = inode.durable.clone();
             if let Some((first, end)) = lost.filter(|_| named.contains(&file)) {
                 let share = if is_torn { "some of the writes to " } else { "the writes to " };
-                losses.texts.push(format!("{share}bytes {first} to {} of {}", end - 1, self.path(file)));
+                let was_renamed = early_renames.iter().any(|rename| rename.file == file);
+                let kept = match () {
+                    () if was_renamed => ", but keeps its name and size, with zeros",
+                    () if has_zero_tail => ", but keeps a larger size, with zeros",
+                    () => "",
+                };
+                losses.texts.push(format!(
+                    "{share}bytes {first} to {} of {}{kept}",
+                    end - 1,
+                    self.path(file)
+                ));
+                self.effects.extend(was_renamed.then_some(HostFault::RenameBeforeData));
+                self.effects.extend(has_zero_tail.then_some(HostFault::ZeroTail));
                 losses.kinds.writes = true;
                 losses.kinds.torn |= is_torn;
             }
@@ -86,6 +107,16 @@ impl ServerFiles {
 }
 
 impl Inode {
+    /// The size after one of its unsynced writes, in half of the cases; otherwise 0.
+    fn draw_size(&self, draw: Draw<'_>) -> u64 {
+        let grows = self.dirty.iter().any(|sector| self.durable.content.size < sector.end);
+        if !grows || draw(2) == 0 {
+            return 0;
+        }
+        let change = self.dirty[self.dirty.len() - 1 - draw(self.dirty.len() as u64) as usize].change;
+        self.dirty.iter().filter(|sector| sector.change <= change).map(|sector| sector.end).max().unwrap_or(0)
+    }
+
     /// Keeps all, nothing, a prefix, or for each sector any of its versions. Nothing is kept after `lost_size`.
     ///
     /// Returns the range of the bytes with lost writes, and whether other writes were kept.
@@ -113,7 +144,7 @@ impl Inode {
                 || style == 3 && !lost_sectors.contains(&sector.number) && draw(3) < 2;
             if is_kept && lost_size.is_none_or(|change| sector.change < change) {
                 has_kept |= !is_old;
-                self.durable.content.put(sector.number, sector.bytes, sector.end);
+                self.store(sector);
             } else {
                 lost_sectors.insert(sector.number);
                 let (first, end) = range.unwrap_or((u64::MAX, 0));

@@ -22,12 +22,22 @@ fn rename(name: &str, to_name: &str) -> Call {
     Call::Rename { directory: ROOT, name: name.into(), to_directory: ROOT, to_name: to_name.into() }
 }
 
+fn sync_data(file: u64, offset: u64, length: u64) -> Call {
+    Call::SyncData { file, id: 0, offset, length }
+}
+
 fn after(posix_names: bool, calls: &[Call]) -> ServerFiles {
-    let mut files = ServerFiles::new(posix_names);
+    carry_out(ServerFiles::new(posix_names, &[]), calls)
+}
+
+fn carry_out(mut files: ServerFiles, calls: &[Call]) -> ServerFiles {
     for call in calls {
-        match call {
-            Call::Sync { file, .. } => files.sync(*file, files.changes),
-            call => files.change(Time::ZERO, call).expect("the call is valid"),
+        match *call {
+            Call::Sync { file, .. } => files.sync(file, files.changes, None),
+            Call::SyncData { file, offset, length, .. } => {
+                files.sync(file, files.changes, Some(offset..offset + length))
+            }
+            _ => files.change(Time::ZERO, call).expect("the call is valid"),
         }
     }
     files
@@ -80,7 +90,7 @@ fn a_sync_covers_only_its_file_and_only_earlier_writes() {
     let mut files = after(false, &[create(A, "a"), create(B, "b"), write(A, 0, &[1]), write(B, 0, &[1])]);
     let last = files.begin_sync(B).expect("it exists");
     files.change(Time::ZERO, &write(B, 0, &[2])).expect("it is valid");
-    files.sync(B, last);
+    files.sync(B, last, None);
     assert_eq!(outcomes_after(&files, Span::ZERO), ["a= b=1", "a= b=2", "a=1 b=1", "a=1 b=2"]);
 }
 
@@ -132,7 +142,7 @@ fn the_data_of_a_failed_sync_can_be_read_but_no_later_sync_stores_it() {
     let mut files = after(false, &[create(A, "a"), write(A, 0, &[1; 512])]);
     files.fail_sync(A, files.changes);
     files.change(Time::ZERO, &write(A, 512, &[2])).expect("it is valid");
-    files.sync(A, files.changes);
+    files.sync(A, files.changes, None);
     assert_eq!(contents(&files)["a"][0], 1);
     assert_eq!(outcomes_after(&files, Span::ZERO), ["a=02"]);
 }
@@ -207,4 +217,70 @@ fn a_hole_takes_no_memory_and_each_unsynced_version_does() {
     assert_eq!(after(false, &calls).held_bytes(), 104 * SECTOR);
     calls.push(sync(A));
     assert_eq!(after(false, &calls).held_bytes(), 4 * SECTOR);
+}
+
+/// The outcomes without a host fault, and with it.
+fn outcomes_by_fault(fault: HostFault, calls: &[&[Call]], later: Span) -> [Vec<String>; 2] {
+    [&[][..], &[fault]]
+        .map(|faults| outcomes_after(&carry_out(ServerFiles::new(false, faults), &calls.concat()), later))
+}
+
+#[test]
+fn a_file_that_replaces_another_can_read_as_zeros_until_the_next_commit() {
+    let old = [create(A, "a"), write(A, 0, &[1; 512]), sync(A), create(B, "b"), write(B, 0, &[2; 512])];
+    let outcomes =
+        |calls: &[Call], later| outcomes_by_fault(HostFault::RenameBeforeData, &[&old, calls], later);
+    let replace = [rename("b", "a"), sync(ROOT)];
+    assert_eq!(outcomes(&replace, Span::ZERO), [vec!["a=2"], vec!["a=0", "a=2"]]);
+    assert_eq!(outcomes(&replace, Span::seconds(5)), [["a=2"]; 2]);
+    assert_eq!(outcomes(&[rename("b", "a"), sync(ROOT), sync(ROOT)], Span::ZERO), [["a=2"]; 2]);
+    assert_eq!(outcomes(&[rename("b", "a"), sync(ROOT), sync(B)], Span::ZERO), [["a=2"]; 2]);
+    assert_eq!(outcomes(&[sync(B), rename("b", "a"), sync(ROOT)], Span::ZERO), [["a=2"]; 2]);
+}
+
+#[test]
+fn only_a_sync_that_needs_the_journal_makes_other_names_durable() {
+    let start = [
+        create(A, "a"),
+        write(A, 0, &[1; 512]),
+        Call::Resize { file: A, size: 8_192 },
+        sync(A),
+        create(B, "b"),
+    ];
+    let keeps_name = |calls: &[Call]| {
+        let outcomes = outcomes_by_fault(HostFault::SyncWithoutNames, &[&start, calls], Span::ZERO);
+        outcomes.map(|all| all.iter().all(|outcome| outcome.contains("b=")))
+    };
+    assert_eq!(keeps_name(&[sync(A)]), [true, false]);
+    assert_eq!(keeps_name(&[write(A, 0, &[2; 512]), sync_data(A, 0, 1 << 20)]), [true, false]);
+    // A new time, a new block, a new size, and a directory.
+    assert_eq!(keeps_name(&[write(A, 0, &[2; 512]), sync(A)]), [true, true]);
+    assert_eq!(keeps_name(&[write(A, 4_096, &[2; 512]), sync_data(A, 0, 1 << 20)]), [true, true]);
+    assert_eq!(keeps_name(&[write(A, 8_192, &[2; 512]), sync_data(A, 0, 1 << 20)]), [true, true]);
+    assert_eq!(keeps_name(&[sync_data(ROOT, 0, 1 << 20)]), [true, true]);
+}
+
+#[test]
+fn a_sync_of_a_range_covers_its_whole_pages_and_no_others() {
+    let start = [
+        create(A, "a"),
+        write(A, 0, &[1; 4_608]),
+        sync(A),
+        write(A, 0, &[2; 512]),
+        write(A, 4_096, &[2; 512]),
+    ];
+    let outcomes = |offset, length| {
+        outcomes_by_fault(HostFault::RangeSync, &[&start, &[sync_data(A, offset, length)]], Span::ZERO)
+    };
+    assert_eq!(outcomes(4_000, 1), [vec!["a=211111112"], vec!["a=211111111", "a=211111112"]]);
+    assert_eq!(outcomes(4_096, 1), [vec!["a=211111112"], vec!["a=111111112", "a=211111112"]]);
+    assert_eq!(outcomes(4_095, 2), [["a=211111112"]; 2]);
+}
+
+#[test]
+fn a_tail_of_zeros_ends_where_a_write_has_ended() {
+    let start = [create(A, "a"), write(A, 0, &[1; 512]), sync(A), write(A, 512, &[2; 1_024])];
+    let [kind, hard] = outcomes_by_fault(HostFault::ZeroTail, &[&start], Span::ZERO);
+    assert_eq!(Vec::from_iter(hard.iter().filter(|outcome| !kind.contains(outcome))), ["a=100", "a=120"]);
+    assert_eq!(outcomes_by_fault(HostFault::ZeroTail, &[&start, &[sync(A)]], Span::ZERO), [["a=122"]; 2]);
 }

@@ -1,0 +1,79 @@
+//! Keep-alive (RFC 1122 §4.2.3.6): an idle end probes its peer, and gives up if it gets no answer.
+
+use super::packet::EndId;
+use super::{Alarm, Output, State, Streams};
+use crate::base::host_fault::HostFault;
+use crate::base::time::{Span, Time};
+use crate::interface::host::StreamError;
+
+/// Linux's `tcp_keepalive_intvl` and `tcp_keepalive_probes`.
+const INTERVAL: Span = Span::seconds(75);
+const PROBES: u32 = 9;
+
+/// Without `keep_alive_probes`, an end sends nine probes, each after the idle time.
+#[derive(Debug)]
+pub(super) struct KeepAlive {
+    /// The time before the first probe; 0 if keep-alive is off.
+    pub(super) idle: Span,
+    pub(super) interval: Span,
+    pub(super) count: u32,
+    unanswered: u32,
+    /// The time of the alarm that counts.
+    due: Option<Time>,
+}
+
+impl Default for KeepAlive {
+    fn default() -> Self {
+        Self { idle: Span::ZERO, interval: INTERVAL, count: PROBES, unanswered: 0, due: None }
+    }
+}
+
+impl Streams {
+    /// Sets the alarm for an end that is idle `since` then.
+    pub(super) fn await_keep_alive(&mut self, id: EndId, since: Time) {
+        self.ends[id.0].keep_alive.unanswered = 0;
+        self.await_probe(id, since + self.ends[id.0].keep_alive.idle);
+    }
+
+    fn await_probe(&mut self, id: EndId, at: Time) {
+        let (end, may_advance) = (&mut self.ends[id.0], self.faults.contains(&HostFault::KeepAliveProbes));
+        let is_needed = end.keep_alive.due.is_none_or(|due| may_advance && at < due);
+        if is_needed && Span::ZERO < end.keep_alive.idle && end.state == State::Open {
+            end.keep_alive.due = Some(at);
+            self.outputs.push_back(Output::Wake(at, Alarm::KeepAlive(id)));
+        }
+    }
+
+    /// A probe takes no time, and is never lost by chance: only many losses in a row would matter.
+    pub(super) fn keep_alive(&mut self, now: Time, id: EndId, is_reachable: bool) {
+        let is_forgotten = self.ends[id.peer().0].state == State::Gone;
+        let end = &mut self.ends[id.0];
+        let KeepAlive { idle, interval, count, unanswered, .. } = end.keep_alive;
+        if end.keep_alive.due.take_if(|due| *due <= now).is_none()
+            || end.state != State::Open
+            || idle == Span::ZERO
+        {
+            return;
+        }
+        let (heard_at, is_exact) = (end.heard_at, self.faults.contains(&HostFault::KeepAliveProbes));
+        let gives_up = match end.user_timeout {
+            Span::ZERO if is_exact => count <= unanswered,
+            Span::ZERO => heard_at + Span(idle.0 * u64::from(PROBES + 1)) <= now,
+            limit => heard_at + limit <= now && (0 < unanswered || !is_exact),
+        };
+        if now < heard_at + idle {
+            self.await_keep_alive(id, heard_at);
+        } else if is_reachable && is_forgotten {
+            self.fail(id, StreamError::Reset);
+        } else if is_reachable {
+            end.heard_at = now;
+            self.await_keep_alive(id, now);
+        } else if gives_up && end.stall.is_none() {
+            self.fail(id, StreamError::TimedOut);
+        } else {
+            end.keep_alive.unanswered += 1;
+            self.outputs.extend(is_exact.then_some(Output::Count(HostFault::KeepAliveProbes)));
+            self.await_probe(id, now + if is_exact { interval } else { idle });
+        }
+    }
+}

@@ -1,0 +1,148 @@
+//! What a sync makes durable.
+
+use super::content::{self, SECTOR};
+use super::{Change, DirtySector, Entry, Inode, PAGE, ROOT, ServerFiles};
+use crate::base::host_fault::HostFault;
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+impl ServerFiles {
+    /// The number of the last change, which a sync that begins now covers. The error says that there is no such file.
+    pub(crate) fn begin_sync(&mut self, file: u64) -> Result<u64, String> {
+        self.inode(file.max(ROOT))?;
+        Ok(self.changes)
+    }
+
+    /// Makes the changes of a file durable up to this one; those of all files for the file 0. A sync of the data alone names
+    /// its `bytes`.
+    pub(crate) fn sync(&mut self, file: u64, last: u64, bytes: Option<Range<u64>>) {
+        let commits_all = file == 0 || !self.posix_names && !self.skips_commit(file, last, bytes.is_some());
+        if commits_all {
+            for rename in std::mem::take(&mut self.early_renames) {
+                self.known(rename.file).write_back(rename.change);
+            }
+        }
+        // An entry needs the earlier ones of the same file.
+        let (mut needed, mut covered) = (BTreeSet::new(), BTreeSet::new());
+        for entry in self.journal.iter().rev().filter(|entry| entry.change <= last) {
+            if commits_all || entry.is_covered_by(file) || needed.contains(&entry.file) {
+                needed.insert(entry.file);
+                covered.insert(entry.change);
+            }
+        }
+        for entry in std::mem::take(&mut self.journal) {
+            if covered.contains(&entry.change) { self.commit(&entry) } else { self.journal.push_back(entry) }
+        }
+        match bytes.filter(|_| file != 0 && self.faults.contains(&HostFault::RangeSync)) {
+            Some(bytes) => {
+                let leaves_writes = self.known(file).write_back_range(last, &bytes);
+                self.effects.extend(leaves_writes.then_some(HostFault::RangeSync));
+            }
+            None => {
+                let files = if file == 0 { ROOT..=u64::MAX } else { file..=file };
+                self.inodes.range_mut(files).for_each(|(_, inode)| inode.write_back(last));
+            }
+        }
+    }
+
+    /// As Linux does after an error, takes the data of a sync for written. It stays in the cache.
+    pub(crate) fn fail_sync(&mut self, file: u64, last: u64) {
+        if let Some(inode) = self.inodes.get_mut(&file) {
+            inode.dirty.retain(|sector| last < sector.change);
+        }
+    }
+
+    /// ext4 commits its journal only for a directory, and for a file whose metadata has changed. Each write changes a time, which
+    /// a sync of the data alone does not need.
+    fn skips_commit(&mut self, file: u64, last: u64, is_of_data: bool) -> bool {
+        if !self.faults.contains(&HostFault::SyncWithoutNames) || self.is_directory(file) {
+            return false;
+        }
+        let inode = &self.inodes[&file];
+        let overwrites = |sector: &DirtySector| {
+            sector.end <= inode.durable.content.size && inode.allocated.contains(&sector.page())
+        };
+        let earlier = || self.journal.iter().chain(&self.early_renames).filter(|entry| entry.change <= last);
+        let skips = earlier().all(|entry| entry.file != file)
+            && inode.dirty.iter().all(|sector| last < sector.change || is_of_data && overwrites(sector));
+        if skips && earlier().next().is_some() {
+            self.effects.push(HostFault::SyncWithoutNames);
+        }
+        skips
+    }
+
+    /// Makes an entry of the journal durable.
+    pub(super) fn commit(&mut self, entry: &Entry) {
+        self.apply_name(entry, |inode| &mut inode.durable);
+        match entry.what {
+            Change::Size(size) => self.known(entry.file).commit_size(entry.change, size),
+            Change::Name { replaces, .. } if !replaces || self.posix_names => {}
+            // ext4 begins to write a file before a rename lets it replace another one, but does not wait for the data.
+            Change::Name { .. } if self.faults.contains(&HostFault::RenameBeforeData) => {
+                let Inode { dirty, durable, .. } = self.known(entry.file);
+                let ends =
+                    dirty.iter().filter(|sector| sector.change <= entry.change).map(|sector| sector.end);
+                if let Some(end) = ends.max() {
+                    durable.content.size = durable.content.size.max(end);
+                    self.early_renames.push(entry.clone());
+                }
+            }
+            Change::Name { .. } => self.known(entry.file).write_back(entry.change),
+        }
+    }
+}
+
+impl Inode {
+    pub(super) fn write_back(&mut self, last: u64) {
+        while let Some(sector) = self.dirty.pop_front_if(|sector| sector.change <= last) {
+            self.store(sector);
+        }
+    }
+
+    /// The same for the pages that have one of these bytes. Returns whether other writes up to `last` are left.
+    fn write_back_range(&mut self, last: u64, bytes: &Range<u64>) -> bool {
+        let pages = bytes.start / PAGE..bytes.end.div_ceil(PAGE);
+        for sector in std::mem::take(&mut self.dirty) {
+            if sector.change <= last && pages.contains(&sector.page()) {
+                self.store(sector)
+            } else {
+                self.dirty.push_back(sector)
+            }
+        }
+        self.dirty.front().is_some_and(|sector| sector.change <= last)
+    }
+
+    pub(super) fn store(&mut self, sector: DirtySector) {
+        self.allocated.insert(sector.page());
+        self.durable.content.put(sector.number, sector.bytes, sector.end);
+    }
+
+    /// Earlier writes can no longer reach the disk beyond this size.
+    fn commit_size(&mut self, change: u64, size: u64) {
+        self.durable.content.resize(size);
+        self.allocated.split_off(&size.div_ceil(PAGE));
+        self.dirty.retain(|sector| change < sector.change || sector.number * SECTOR < size);
+        for sector in self.dirty.iter_mut().filter(|sector| sector.change < change && size < sector.end) {
+            sector.bytes.iter_mut().for_each(|bytes| content::cut(bytes, size));
+            sector.end = size;
+        }
+    }
+}
+
+impl DirtySector {
+    fn page(&self) -> u64 {
+        self.number * SECTOR / PAGE
+    }
+}
+
+impl Entry {
+    /// Whether POSIX lets a sync of this file or directory make it durable.
+    fn is_covered_by(&self, synced: u64) -> bool {
+        match &self.what {
+            Change::Size(_) => self.file == synced,
+            Change::Name { removed, added, .. } => {
+                [removed, added].into_iter().flatten().any(|(directory, _)| *directory == synced)
+            }
+        }
+    }
+}

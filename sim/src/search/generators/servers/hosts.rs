@@ -1,0 +1,52 @@
+//! The faults that belong to the hosts themselves, and not to a moment of the protocol: host faults, and wrong clocks.
+
+use super::START;
+use crate::base::fault::FaultKind;
+use crate::base::host_fault::HostFault;
+use crate::base::time::Span;
+use crate::scenarios::model::{Action, Clock};
+use crate::scenarios::scalar::Target;
+use crate::search::generators::language::script::Script;
+
+/// The most by which NTP corrects the rate of a clock in Linux.
+const DRIFT_PPM: u64 = 500;
+
+impl Script<'_> {
+    pub(super) fn hosts_as_hard_as_linux(&mut self) {
+        // Each is off in some runs, so that the first mistake of a server does not hide the others.
+        for fault in HostFault::ALL.iter().filter(|fault| self.system.supports(fault.kind())) {
+            if *fault == HostFault::KeepAliveProbes || self.draw.one_in(2) {
+                self.scenario.host_faults.push(*fault);
+            }
+        }
+        if self.system.supports(FaultKind::ClockDrift)
+            && 1 < self.scenario.cluster.nodes
+            && self.draw.one_in(4)
+        {
+            for node in 1..=self.scenario.cluster.nodes {
+                let drift_ppm = self.draw.between(0, 2 * DRIFT_PPM).cast_signed() - DRIFT_PPM.cast_signed();
+                self.scenario.clocks.push(Clock { node, offset: Span::ZERO, drift_ppm });
+            }
+        }
+        if self.draw.one_in(3) {
+            let now = self.schedule.now;
+            (0..self.draw.between(1, 4)).for_each(|_| self.set_a_wall_clock());
+            self.schedule.now = now;
+        }
+    }
+
+    /// From a correction that is shorter than most leases to a wrong time zone.
+    fn set_a_wall_clock(&mut self) {
+        let (unit, end) = (self.units(1), self.scenario.duration);
+        let most = self.draw.any_of(&[unit, self.units(10), Span::seconds(3_600)]);
+        let (node, by) = (Target::Node(self.any_node()), self.any_span(Span(most.0 / 10), most));
+        let action = match self.draw.one_in(3) {
+            true => Action::WallClockForward { node, by },
+            false => Action::WallClockBack { node, by },
+        };
+        self.schedule.now = self.any_span(self.units(START).min(end), end);
+        if self.system.declaration.supports_action(&action) {
+            self.schedule.act(action);
+        }
+    }
+}

@@ -1,0 +1,19 @@
+//! Repeats a failing run with one thing changed, so that its report can say what the failure needs.
+
+use super::needed_faults::needed_faults;
+use super::one_version::compare_with_one_version;
+use crate::engine::report::RunReport;
+use crate::engine::run::Simulator;
+use crate::engine::trace::Recording;
+use crate::scenarios::Scenario;
+
+/// Adds the results to the recording. Does nothing for most runs.
+pub(crate) fn compare_with_controls(
+    simulator: &Simulator,
+    scenario: &Scenario,
+    report: &RunReport,
+    recording: &mut Recording,
+) {
+    compare_with_one_version(simulator, scenario, report, recording);
+    recording.needed_faults = needed_faults(simulator, scenario, report);
+}
