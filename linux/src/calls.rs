@@ -29,7 +29,7 @@ macro_rules! table {
                     let [$($argument,)* ..] = values;
                     entry!(kernel, $name($($argument),*) => $($function)::+ $(($($error)?))?)
                 })*
-                _ => Err(unsupported("this system call")),
+                _ => Err(unsupported("a system call")),
             }
         }
     };

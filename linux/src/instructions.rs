@@ -1,19 +1,22 @@
-//! The instructions whose real results would not repeat: `rdtsc`, `cpuid`, `rdrand` and `rdseed`.
+//! Instructions that trap. The host carries out those whose real results would not repeat, such as `rdtsc` and `cpuid`.
 
+use crate::hardware_random::Sites;
 use crate::kernel::{Kernel, TRAP_TIME};
-use crate::memory::{Address, Mapping};
-use crate::outcome::Result;
 use crate::real::confinement;
 use crate::real::cpu::Fault;
 use std::collections::BTreeMap;
 
 /// The time stamp counter runs at 2 GHz.
 const CYCLES_PER_NANOSECOND: u64 = 2;
+// The numbers of two exceptions.
+const INVALID_OPCODE: u64 = 6;
+const GENERAL_PROTECTION: u64 = 13;
 
 #[derive(Debug, Default)]
 pub(crate) struct Processor {
     /// The answers of `cpuid`, by leaf and subleaf. The real instruction is slow in a virtual machine.
     answers: BTreeMap<(u32, u32), [u32; 4]>,
+    pub(crate) random_sites: Sites,
 }
 
 impl Processor {
@@ -46,11 +49,6 @@ impl Processor {
 }
 
 impl Kernel {
-    /// Maps a part of the current program.
-    pub(crate) fn map(&mut self, start: Address, mapping: Mapping) -> Result<()> {
-        self.memory.map(start, mapping)
-    }
-
     /// Carries out a failed instruction if it is the host's doing, and otherwise sends its signal.
     pub(crate) fn on_fault(&mut self, fault: Fault) {
         if fault.is_write() && self.memory.allow_watched_write(fault.address) {
@@ -61,12 +59,12 @@ impl Kernel {
         // An instruction at the end of its mapping is shorter.
         let _ = self.memory.peek_into(registers.rip, &mut code);
         match (fault.exception, code) {
-            (13, [0x0f, 0xa2, _]) => {
+            (GENERAL_PROTECTION, [0x0f, 0xa2, _]) => {
                 let answer = self.processor.cpuid(registers.rax as u32, registers.rcx as u32);
                 [registers.rax, registers.rbx, registers.rcx, registers.rdx] = answer.map(u64::from);
                 registers.rip += 2;
             }
-            (13, [0x0f, 0x31, _] | [0x0f, 0x01, 0xf9]) => {
+            (GENERAL_PROTECTION, [0x0f, 0x31, _] | [0x0f, 0x01, 0xf9]) => {
                 self.clock.advance_to(self.clock.now() + TRAP_TIME);
                 let cycles = self.clock.uptime() * CYCLES_PER_NANOSECOND;
                 (registers.rax, registers.rdx) = (cycles & 0xffff_ffff, cycles >> 32);
@@ -77,6 +75,7 @@ impl Kernel {
                 }
                 self.scheduler.offer_switch();
             }
+            (INVALID_OPCODE, _) if let Some(after) = self.run_replaced(registers) => registers = after,
             _ => {
                 self.clock.spend(TRAP_TIME);
                 self.memory.fingerprint.add(registers.rip);

@@ -207,7 +207,7 @@ impl Kernel {
         let result = match call.perform(self) {
             Ok(value) => Some(value),
             Err(Stop::Error(error)) => Some(calls::encode(error)),
-            Err(Stop::Unsupported(what)) => return self.give_up(&format!("{what}, in `{}`", call.name())),
+            Err(Stop::Unsupported(what)) => return self.give_up(&format!("{what} (`{}`)", call.name())),
             Err(Stop::Wait(wait)) if wait.on_signal == OnSignal::Finish || !self.is_interrupted() => {
                 self.attempt_mut().is_first = false;
                 return self.scheduler.park(wait);
@@ -234,7 +234,8 @@ impl Kernel {
 
     /// Ends the run undecided, because the current thread needs what the text names.
     pub(crate) fn give_up(&mut self, what: &str) {
-        let text = format!("the host lacks {what}, at {}\n{}", self.place(), self.stack());
+        let program = String::from_utf8_lossy(&self.process().program);
+        let text = format!("{program} needs what the host lacks: {what}\n{}", self.stack());
         self.output.end(Ending::Unsupported(text));
     }
 

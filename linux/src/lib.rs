@@ -22,8 +22,10 @@ cfg_if::cfg_if! {
         mod machine;
         mod random;
         mod instructions;
+        mod hardware_random;
         mod spin;
         mod stack;
+        mod code;
         mod io;
         mod driver;
         mod protocol;

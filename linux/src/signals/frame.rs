@@ -143,6 +143,14 @@ impl Kernel {
     }
 }
 
+/// If these registers are those at the return from a handler, gives the ones that the signal has interrupted.
+pub(crate) fn interrupted_registers(kernel: &Kernel, registers: &Registers) -> Option<Registers> {
+    /// `mov rax, 15` and `syscall`, as all C libraries and Go have it.
+    const RESTORER: [u8; 9] = [0x48, 0xc7, 0xc0, 0x0f, 0, 0, 0, 0x0f, 0x05];
+    kernel.memory.peek(registers.rip).ok().filter(|code: &[u8; 9]| *code == RESTORER)?;
+    kernel.memory.peek(registers.rsp).ok().map(|saved: SavedContext| saved.registers)
+}
+
 pub(crate) fn sigreturn(kernel: &mut Kernel) -> Outcome {
     if kernel.pop_frame().is_err() {
         kernel.die(libc::SIGSEGV, None);

@@ -1,0 +1,110 @@
+//! Replaces `rdrand`, `rdseed` and `rdpid`, which no processor can trap.
+//!
+//! When a file is mapped as code, one byte of each such instruction is changed, so that it becomes invalid. The same
+//! bytes also occur inside of other instructions and in tables, where a change would corrupt the program. So each
+//! occurrence is checked by decoding its function.
+
+use crate::code::Code;
+use crate::kernel::Kernel;
+use crate::memory::{Address, MappedFile, Mapping, PAGE};
+use crate::outcome::Result;
+use crate::real::cpu::Registers;
+use crate::real::pages::FileView;
+use iced_x86::{Decoder, DecoderOptions, Mnemonic};
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::os::fd::AsFd;
+
+/// The three instructions have this opcode, and then a byte from [`LEAST_OPERAND`] on that names a register.
+const OPCODE: [u8; 2] = [0x0f, 0xc7];
+const LEAST_OPERAND: u8 = 0xf0;
+/// As the second byte of the opcode, this makes it `ud1`.
+const INVALID: u8 = 0xb9;
+
+/// The offsets of the opcodes in the parts of files that were searched, by inode and offsets of the part.
+pub(crate) type Sites = BTreeMap<(u64, u64, u64), Vec<u64>>;
+
+impl Kernel {
+    /// Maps a part of the current program, without these instructions.
+    pub(crate) fn map(&mut self, start: Address, mapping: Mapping) -> Result<()> {
+        let Mapping { end, protection, is_shared, offset, .. } = mapping;
+        let code = mapping.file.clone().filter(|_| protection & libc::PROT_EXEC != 0 && !is_shared);
+        self.memory.map(start, mapping)?;
+        let Some(file) = code else { return Ok(()) };
+        let part = offset..offset + (end - start);
+        let known = self.processor.random_sites.entry((file.inode, part.start, part.end));
+        for site in known.or_insert_with(|| find_sites(&file, part)).clone() {
+            let address = start + site - offset;
+            // A program may have written another file with the same inode since the search.
+            if self.memory.peek(address).is_ok_and(|bytes: [u8; 2]| bytes == OPCODE) {
+                let page = (address + 1) / PAGE * PAGE;
+                self.memory.protect(page..page + PAGE, libc::PROT_READ | libc::PROT_WRITE)?;
+                self.memory.poke(address + 1, &[INVALID])?;
+                self.memory.protect(page..page + PAGE, protection)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Carries out the invalid instruction at `rip`, if it is a replaced one.
+    pub(crate) fn run_replaced(&mut self, mut registers: Registers) -> Option<Registers> {
+        let (mut extension, mut is_short, mut is_rdpid) = (0, false, false);
+        let operand = loop {
+            match self.memory.peek::<[u8; 3]>(registers.rip).ok()? {
+                [0x0f, INVALID, operand @ LEAST_OPERAND..=u8::MAX] => break operand,
+                [0x66, ..] => is_short = true,
+                [0xf3, ..] => is_rdpid = true,
+                [prefix @ 0x40..0x50, ..] => extension = prefix,
+                _ => return None,
+            }
+            registers.rip += 1;
+        };
+        registers.rip += 3;
+        if !is_rdpid {
+            // The carry means success, and the other arithmetic flags are cleared.
+            registers.flags = registers.flags & !0x8d5 | 1;
+        }
+        let value = if is_rdpid { 0 } else { self.random.next() };
+        let Registers {
+            rax, rcx, rdx, rbx, rsp, rbp, rsi, rdi, r8, r9, r10, r11, r12, r13, r14, r15, ..
+        } = &mut registers;
+        let by_number = [rax, rcx, rdx, rbx, rsp, rbp, rsi, rdi, r8, r9, r10, r11, r12, r13, r14, r15];
+        let target = by_number.into_iter().nth(usize::from(operand & 7 | (extension & 1) << 3))?;
+        *target = match (extension & 8 != 0, is_short) {
+            (true, _) => value,
+            (false, true) => *target & !0xffff | value & 0xffff,
+            (false, false) => value & 0xffff_ffff,
+        };
+        Some(registers)
+    }
+}
+
+fn find_sites(file: &MappedFile, part: Range<u64>) -> Vec<u64> {
+    let Ok(bytes) = FileView::of(file.real.as_fd()) else { return Vec::new() };
+    let Some(code) = Code::parse(&bytes) else { return Vec::new() };
+    let part = (part.start as usize).min(bytes.len())..(part.end as usize).min(bytes.len());
+    let found =
+        memchr::memmem::find_iter(&bytes[part.clone()], &OPCODE).map(|position| part.start + position);
+    let found = found.filter(|site| bytes.get(site + 2).is_some_and(|operand| LEAST_OPERAND <= *operand));
+    found.filter(|site| is_instruction(&bytes, &code, *site)).map(|site| site as u64).collect()
+}
+
+/// Whether the opcode at an offset of the file belongs to one of the three instructions.
+fn is_instruction(bytes: &[u8], code: &Code<'_>, site: usize) -> bool {
+    let Some(address) = code.address_of(site as u64) else { return false };
+    let into_function = code.function_at(address).map(|function| (address - function.start) as usize);
+    // Outside of a known function, the decoder finds the borders of instructions by itself within a few of them.
+    let start = site.saturating_sub(into_function.unwrap_or(128));
+    let decoder = Decoder::with_ip(64, &bytes[start..], start as u64, DecoderOptions::NONE);
+    let mut instructions = decoder.into_iter().skip_while(|instruction| instruction.next_ip() <= site as u64);
+    let is_there = instructions.next().is_some_and(|instruction| {
+        instruction.next_ip() == site as u64 + 3
+            && matches!(instruction.mnemonic(), Mnemonic::Rdrand | Mnemonic::Rdseed | Mnemonic::Rdpid)
+    });
+    // There it could still be a table. Code goes on to test the carry, which tells whether it has got a number.
+    use Mnemonic::{Adc, Cmovae, Cmovb, Jae, Jb, Sbb, Setae, Setb};
+    let mut next = instructions.take(3).map(|instruction| instruction.mnemonic());
+    is_there
+        && (into_function.is_some()
+            || next.any(|name| matches!(name, Jb | Jae | Setb | Setae | Cmovb | Cmovae | Adc | Sbb)))
+}
