@@ -67,6 +67,7 @@ func TestServerHosts(t *testing.T) {
 		{"a file without a name", "temporary", "", 3, `O_TMPFILE\), by syscall.Open at limits.go:\d+`},
 		{"sendfile without another way", "sendfile", "", 3, `by syscall.Sendfile at limits.go:\d+`},
 		{"a resource limit that is reached", "few-files", "", 3, `RLIMIT_NOFILE, by os.Open at limits.go:\d+`},
+		{"a probe for locks on stdin gets an answer", "lock-probe", "", 0, `the probe says: invalid argument`},
 		{"O_DIRECT needs alignment", "direct", "", 0, `3 bytes: [^\n]*invalid argument.*512 bytes: [^\n]*invalid argument.*4096 bytes: <nil>`},
 		{"a long loop with locks", "locks", "", 0, isDone},
 		{"a long loop that counts", "counts", "", 0, isDone},

@@ -208,6 +208,8 @@ func (k *Kernel) fcntl(a arguments) (int, error) {
 	case command == syscall.F_SETFL:
 		const changeable = syscall.O_APPEND | syscall.O_NONBLOCK | syscall.O_DIRECT | syscall.O_NOATIME
 		d.flags = d.flags&^changeable | a.int(2)&changeable
+	case command == getOwnLock: // etcd tries this on stdin, and takes flock after an error.
+		return onFile((*Kernel).lockRange, syscall.EINVAL)(k, a)
 	case slices.Contains(lockCommands, command):
 		return onFile((*Kernel).lockRange, nil)(k, a)
 	case command == syscall.F_SETPIPE_SZ: // The package net tries this before a splice.

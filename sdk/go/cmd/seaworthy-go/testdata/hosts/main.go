@@ -32,6 +32,10 @@ var starts = map[string]func(*server.Host){
 	"panic":       func(*server.Host) { panic("it has gone wrong") },
 	"profile":     func(*server.Host) { _ = pprof.StartCPUProfile(os.Stdout) },
 	"cgo-stub":    func(*server.Host) { log.Fatal("Binary was compiled with 'CGO_ENABLED=0', this is a stub") },
+	"lock-probe": func(h *server.Host) {
+		const getOwnLock = 36
+		h.Note("the probe says: ", syscall.FcntlFlock(0, getOwnLock, &syscall.Flock_t{}))
+	},
 	"exit": func(*server.Host) {
 		fmt.Fprint(os.Stderr, "its last words")
 		os.Exit(3)
