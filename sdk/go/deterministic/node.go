@@ -79,13 +79,8 @@ func (n *node) Observe() {
 		n.bubble.Run(now, n.construct)
 		n.construct = nil
 	}
-	// Timers up to the deadline see their own time. Later ones have been delayed by a fault.
-	for next, ok := n.bubble.NextTimer(); ok && next <= now; next, ok = n.bubble.NextTimer() {
-		if n.deadline < next || n.deadline+n.bubble.pollInterval < now {
-			next = now
-		}
-		// A loop with sleeps of nanoseconds would take too long.
-		n.bubble.Run(min(now, max(next, n.bubble.now+n.bubble.options.TimerSlack/64+time.Microsecond)), nil)
+	if server.Host == nil || !server.Host.HoldsTimers() {
+		n.runTimers(now)
 	}
 	if server.Host != nil && server.Host.HasEvents() {
 		n.bubble.Run(now, deliverEvents)
@@ -107,6 +102,17 @@ func (n *node) Observe() {
 	n.setDeadline(now)
 	if sleeper, ok := n.handler.(server.Sleeper); ok {
 		sleeper.OnAsleep(n.Deadline(), n.stacks)
+	}
+}
+
+// runTimers lets the timers up to the deadline see their own time. Later ones have been delayed by a fault.
+func (n *node) runTimers(now time.Duration) {
+	for next, ok := n.bubble.NextTimer(); ok && next <= now; next, ok = n.bubble.NextTimer() {
+		if n.deadline < next || n.deadline+n.bubble.pollInterval < now {
+			next = now
+		}
+		// A loop with sleeps of nanoseconds would take too long.
+		n.bubble.Run(min(now, max(next, n.bubble.now+n.bubble.options.TimerSlack/64+time.Microsecond)), nil)
 	}
 }
 

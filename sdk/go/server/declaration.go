@@ -16,6 +16,9 @@ import (
 	"seaworthy/go/seaworthy"
 )
 
+// The revision of the protocol of servers that the kernel speaks.
+const revision = 2
+
 // The runtime lets this one variable through to a host. It has the Variables as JSON.
 const variablesName = "SEAWORTHY_VARIABLES"
 
@@ -41,11 +44,14 @@ func serve(s Server) {
 		variables[pointsVariable], s.Variables = millions, variables
 	}
 	lines.Declaration = struct {
+		Revision         int      `json:"revision"`
 		OperatorCommands []string `json:"operator_commands,omitempty"`
 		DiskSize         int64    `json:"disk_size,omitempty"`
 		PosixNames       bool     `json:"posix_names"`
+		Supervised       bool     `json:"supervised"`
+		SurvivesLostDisk bool     `json:"survives_lost_disk"`
 		Command          string   `json:"command"`
-	}{slices.Sorted(maps.Keys(s.OperatorCommands)), s.DiskSize, s.PosixNames, hostCommand(s.Variables)}
+	}{revision, slices.Sorted(maps.Keys(s.OperatorCommands)), s.DiskSize, s.PosixNames, s.Supervised, s.SurvivesLostDisk, hostCommand(s.Variables)}
 	s.System.NoBatches = true
 	deterministic.Serve(s.System, deterministic.Options{}, func(*seaworthy.Node, seaworthy.Start) *process {
 		panic("this version of the simulator cannot run a server")

@@ -18,7 +18,7 @@ import (
 // Server says how to run a server and its clients. The struct may get more fields.
 type Server struct {
 	// System needs a Name and a Guarantee. Set its Timeouts to those of the server, and list the faults that the server
-	// does not claim to survive in UnsupportedFaults.
+	// does not claim to survive in UnsupportedFaults. For a server without replicas, set ClusterSizes to []int{1}.
 	System seaworthy.System
 
 	// Start starts the server of a node: at first, and after each crash. It may block or return; the node runs until it
@@ -49,6 +49,10 @@ type Server struct {
 	DiskSize int64
 	// PosixNames makes a new name durable only with a sync of its directory. The default is what ext4 promises.
 	PosixNames bool
+	// Supervised says that a supervisor, such as systemd, starts a node again after it exits. A panic stays a violation.
+	Supervised bool
+	// SurvivesLostDisk lets a node restart with a blank disk. Install then runs again.
+	SurvivesLostDisk bool
 }
 
 // Serve answers the simulator. On a host, it does not return.

@@ -91,6 +91,7 @@ func TestServerHosts(t *testing.T) {
 			s.simulate(t, row.program, "run", scenarioWith(t, row.scenario), "--trace").expect(row.code, row.pattern)
 		})
 	}
+	testHostFaults(t, s)
 	t.Run("the limit of scheduling points can be raised", func(t *testing.T) {
 		t.Setenv("SEAWORTHY_MAX_POINTS_MILLIONS", "1")
 		for _, program := range []string{"spin", "polls"} {

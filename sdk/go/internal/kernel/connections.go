@@ -66,7 +66,7 @@ func (k *Kernel) onAccepted(e *event) {
 }
 
 func (k *Kernel) addRemoteStream(s *socket, id uint64) {
-	s.stream = &stream{readiness: &s.readiness, link: &remoteLink{kernel: k, id: id}, room: k.window}
+	s.stream = &stream{readiness: &s.readiness, link: &remoteLink{kernel: k, id: id, probes: defaultProbes}, room: k.window}
 	k.streams[id], k.reconfigured = s, append(k.reconfigured, s)
 }
 

@@ -15,7 +15,7 @@ type mailbox struct {
 	// That to which a Unix socket is connected.
 	peer     *socket
 	isClosed bool
-	// A datagram on loopback has found no socket, and no call has reported that yet.
+	// A datagram has found no socket, and no call has reported that yet.
 	wasRefused bool
 }
 
@@ -36,6 +36,11 @@ func (k *Kernel) choosePeer(s *socket, to address) (err error) {
 		s.remote = to
 	}
 	return err
+}
+
+func (s *socket) onRefused() {
+	s.wasRefused = true
+	s.readiness.signalBoth()
 }
 
 func (s *socket) takeRefusal() error {
@@ -65,8 +70,7 @@ func (k *Kernel) sendUDP(s *socket, data []byte, to address) error {
 	from, to := k.route(s.local, to)
 	if k.isLocal(to.ip) {
 		if !k.deliverDatagram(from, to, data) && s.isConnected() {
-			s.wasRefused = true
-			s.readiness.signalBoth()
+			s.onRefused()
 		}
 	} else if from.ip.IsLoopback() {
 		return syscall.EINVAL
@@ -74,6 +78,20 @@ func (k *Kernel) sendUDP(s *socket, data []byte, to address) error {
 		k.output.add(k.output.call("datagram").number("to", host).number("port", to.port).number("from_port", from.port).data(data))
 	}
 	return nil
+}
+
+func (k *Kernel) onDatagram(e *event) {
+	from, to := address{ip: IP(e.From), port: e.FromPort}, address{ip: IP(k.id), port: e.Port}
+	if !k.deliverDatagram(from, to, e.Data) && k.faults.refusedDatagram {
+		k.output.add(k.output.call("refuse_datagram").number("to", e.From).number("port", e.FromPort).number("from_port", e.Port))
+	}
+}
+
+func (k *Kernel) onDatagramRefused(e *event) {
+	isSender := func(s *socket) bool { return !s.isStream() && s.remote == address{ip: IP(e.To), port: e.ToPort} }
+	if s := k.socketAt(address{ip: IP(k.id), port: e.Port}, isSender); s != nil {
+		s.onRefused()
+	}
 }
 
 // deliverDatagram reports whether a socket is there. It drops the datagram if the buffer of that socket is full.

@@ -129,6 +129,9 @@ func (d *description) writeAll(b buffer, mayWait bool, write func([]byte) (int, 
 	if b.isBad {
 		return 0, syscall.EFAULT
 	}
+	if s, ok := d.file.(*socket); ok && (!mayWait || d.flags&syscall.O_NONBLOCK != 0) {
+		b.bytes = s.shorten(b.bytes)
+	}
 	for {
 		count, err := write(b.bytes[total:])
 		if total += count; err == nil && total < len(b.bytes) && d.readiness != nil {

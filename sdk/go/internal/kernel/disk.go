@@ -316,13 +316,24 @@ func (k *Kernel) setMode(n *inode, permissions int) {
 
 // sync waits for the disk. The number 0 stands for all files.
 func (k *Kernel) sync(n *inode, number uint64) error {
+	return k.awaitSync(n, func() object { return k.output.call("sync").id("file", number) })
+}
+
+// syncData is for the calls that promise only data. The length 0 stands for all up to the end.
+func (k *Kernel) syncData(n *inode, offset, length int64) error {
+	return k.awaitSync(n, func() object {
+		return k.output.call("sync_data").id("file", n.number).number("offset", int(offset)).number("length", int(length))
+	})
+}
+
+func (k *Kernel) awaitSync(n *inode, call func() object) error {
 	if n.isVolatile || k.isInstalling {
 		return nil
 	}
 	k.collectStores()
 	k.nextSync++
 	id := k.nextSync
-	k.output.add(k.output.call("sync").id("file", number).id("id", id))
+	k.output.add(call().id("id", id))
 	for {
 		k.synced.wait()
 		if err, hasEnded := k.syncResults[id]; hasEnded {

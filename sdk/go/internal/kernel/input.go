@@ -28,6 +28,16 @@ type hostState struct {
 	NextFile uint64       `json:"next_file"`
 	Files    []storedFile `json:"files"`
 	limits
+
+	Faults     []string        `json:"faults"`
+	WallOffset int64           `json:"wall_offset"`
+	Lingering  []lingeringPort `json:"lingering"`
+}
+
+// lingeringPort is in TIME_WAIT for so many more microseconds.
+type lingeringPort struct {
+	Port int   `json:"port"`
+	Left int64 `json:"left"`
 }
 
 // limits are those of the simulator, in bytes.
@@ -62,6 +72,8 @@ type event struct {
 	IsFull   bool   `json:"is_full"`
 	Command  string `json:"command"`
 	To       int    `json:"to"`
+	ToPort   int    `json:"to_port"`
+	Offset   int64  `json:"offset"`
 }
 
 // decode reads the frequent inputs by hand, as the simulator writes them, and leaves all others to encoding/json.

@@ -5,6 +5,7 @@ package kernel
 import (
 	"cmp"
 	"math/rand/v2"
+	"slices"
 	"syscall"
 )
 
@@ -17,21 +18,28 @@ type Kernel struct {
 	nodes    []int
 	isBooted bool
 	limits   limits
+	faults   faults
 
 	input       input
 	output      output
 	descriptors []*descriptor
 	process
+	clocks
 	disk
 	memory
 	network
 }
 
+// faults are the host faults of the scenario that concern the kernel.
+type faults struct{ shortWrite, refusedDatagram, keepAliveProbes bool }
+
 // Boot sets the host up from the input "start". The next system call in the bubble comes here.
 func (k *Kernel) Boot() {
 	k.id, k.nodes, k.output.keepsLog = k.input.Node, k.input.Nodes, k.input.Host.KeepsLog
 	k.network = network{window: k.input.Host.Window, streams: map[uint64]*socket{}, nextStream: 1, nextPort: rand.N(ephemeralPorts)}
-	k.portUses = map[portUser]*portUse{}
+	isOn := func(name string) bool { return slices.Contains(k.input.Host.Faults, name) }
+	k.faults = faults{isOn("short_write"), isOn("refused_datagram"), isOn("keep_alive_probes")}
+	k.inheritPorts(k.input.Host.Lingering)
 	// Each start has another one, as a program that keeps it in a file expects.
 	k.pid, k.umask = 2+rand.N(1<<15), 0o022
 	k.limits = limits{cmp.Or(k.input.Host.MaxData, 128<<20), cmp.Or(k.input.Host.MaxLog, 64<<20)}
@@ -67,7 +75,11 @@ func (k *Kernel) HasPoints() bool { return k.isBooted }
 func (k *Kernel) Target() int { return k.input.To }
 
 // Read implements server.Machine.
-func (k *Kernel) Read(line []byte) error { return k.input.decode(line) }
+func (k *Kernel) Read(line []byte) error {
+	err := k.input.decode(line)
+	k.readClocks()
+	return err
+}
 
 // HasEvents implements server.Machine.
 func (k *Kernel) HasEvents() bool { return len(k.input.Events) > 0 }
@@ -81,7 +93,9 @@ func (k *Kernel) Deliver() {
 		case "connected", "received", "ended", "failed", "writable":
 			k.onStreamEvent(e)
 		case "datagram":
-			k.deliverDatagram(address{ip: IP(e.From), port: e.FromPort}, address{ip: IP(k.id), port: e.Port}, e.Data)
+			k.onDatagram(e)
+		case "datagram_refused":
+			k.onDatagramRefused(e)
 		case "synced":
 			k.onSynced(e.ID, e.Failed)
 		case "disk":

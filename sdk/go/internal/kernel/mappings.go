@@ -15,7 +15,9 @@ type memory struct {
 
 type mapping struct {
 	span
-	inode    *inode
+	inode *inode
+	// The address that the start of the file would have.
+	origin   int64
 	isShared bool
 	// mprotect may allow writing.
 	mayWrite bool
@@ -78,7 +80,7 @@ func (k *Kernel) mmap(a arguments) (int, error) {
 	}
 	address, errno := realSystemCall(syscall.SYS_MMAP, k.nextAddress(length), length, protection, flags, f.mirror.descriptor, a.values[5])
 	if errno == 0 {
-		m.span = spanOf(address, length)
+		m.span, m.origin = spanOf(address, length), int64(address-a.values[5])
 		k.addMapping(m)
 	}
 	return resultOf(address, errno)
@@ -134,7 +136,7 @@ func (k *Kernel) mremap(a arguments) (int, error) {
 	address, errno := realSystemCall(syscall.SYS_MREMAP, a.values[0], a.values[1], length, mayMove|toAddress, k.nextAddress(length), 0)
 	if i := slices.IndexFunc(k.mappings, func(m mapping) bool { return m.overlaps(old) }); errno == 0 && i >= 0 {
 		moved := k.mappings[i]
-		moved.span = spanOf(address, length)
+		moved.span, moved.origin = spanOf(address, length), moved.origin+int64(address)-old.start
 		k.addMapping(moved)
 		k.forgetMappings(old)
 	}
@@ -177,7 +179,6 @@ func (k *Kernel) mlock(a arguments) (int, error) {
 	return 0, checkMapped(a.values[0]-inPage, a.values[1]+inPage)
 }
 
-// msync syncs whole files, of which Linux would promise only the span.
 func (k *Kernel) msync(a arguments) (int, error) {
 	const both = syscall.MS_SYNC | syscall.MS_ASYNC
 	if a.int(2)&^(both|syscall.MS_INVALIDATE) != 0 || a.int(2)&both == both {
@@ -185,9 +186,10 @@ func (k *Kernel) msync(a arguments) (int, error) {
 	} else if err := checkMapped(a.values[0], a.values[1]); err != nil {
 		return 0, err
 	}
+	asked := spanOf(a.values[0], a.values[1])
 	for _, m := range slices.Clone(k.mappings) {
-		if a.int(2)&syscall.MS_SYNC != 0 && m.isShared && m.overlaps(spanOf(a.values[0], a.values[1])) {
-			if err := k.sync(m.inode, m.inode.number); err != nil {
+		if start, end := max(m.start, asked.start), min(m.end, asked.end); a.int(2)&syscall.MS_SYNC != 0 && m.isShared && start < end {
+			if err := k.syncData(m.inode, start-m.origin, end-start); err != nil {
 				return 0, err
 			}
 		}

@@ -43,6 +43,18 @@ func (s *socket) sendRoom() int {
 	return max(0, s.stream.room-max(0, s.kernel.window-size))
 }
 
+// shorten returns the part of the data that one send takes if it must not wait.
+func (s *socket) shorten(data []byte) []byte {
+	const sendBuffer = 32 << 10
+	if !s.kernel.faults.shortWrite || s.family != syscall.AF_INET || !s.isStream() || !s.isConnected() ||
+		min(len(data), s.sendRoom()) <= sendBuffer {
+		return data
+	}
+	// The sender may wait for the poller before it goes on.
+	s.readiness[writing].signal()
+	return data[:sendBuffer]
+}
+
 func (s *socket) receive(buffer []byte, peeks bool) (count int, from address, err error) {
 	if !s.isStream() {
 		return s.receiveDatagram(buffer, peeks)

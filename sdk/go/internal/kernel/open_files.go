@@ -59,18 +59,25 @@ func (f *openFile) readFrom(buffer []byte, offset int64) (int, error) {
 func (f *openFile) write(data []byte) (int, error) {
 	f.awaitWriter()
 	f.offset = f.description.offset(writing)
-	count, err := f.kernel.writeFile(f.inode, data, f.offset)
+	offset := f.offset
+	count, err := f.kernel.writeFile(f.inode, data, offset)
 	f.offset += int64(count)
-	return f.syncIfAsked(count, err)
+	return f.syncIfAsked(offset, count, err)
 }
 
-func (f *openFile) syncIfAsked(count int, err error) (int, error) {
-	if count > 0 && f.description.flags&syscall.O_DSYNC != 0 {
-		if err := f.kernel.sync(f.inode, f.number); err != nil {
-			return 0, err
-		}
+func (f *openFile) syncIfAsked(offset int64, count int, err error) (int, error) {
+	// O_SYNC includes the bit of O_DSYNC.
+	switch flags := f.description.flags & syscall.O_SYNC; {
+	case count == 0 || flags&syscall.O_DSYNC == 0:
+	case flags == syscall.O_SYNC:
+		err = f.kernel.sync(f.inode, f.number)
+	default:
+		err = f.kernel.syncData(f.inode, offset, int64(count))
 	}
-	return count, err
+	if err != nil {
+		return 0, err
+	}
+	return count, nil
 }
 
 func (f *openFile) close() {
@@ -117,7 +124,8 @@ func (k *Kernel) pwrite(d *description, b buffer, a arguments) (int, error) {
 	if f.awaitWriter(); d.flags&syscall.O_APPEND != 0 {
 		offset = f.size
 	}
-	return f.syncIfAsked(k.writeFile(f.inode, b.bytes, offset))
+	count, err := k.writeFile(f.inode, b.bytes, offset)
+	return f.syncIfAsked(offset, count, err)
 }
 
 const seekData, seekHole = 3, 4
@@ -207,6 +215,8 @@ func (k *Kernel) fsync(a arguments) (int, error) {
 		return 0, syscall.EINVAL
 	} else if d.flags&openPath != 0 {
 		return 0, syscall.EBADF
+	} else if a.number == syscall.SYS_FDATASYNC {
+		return 0, k.syncData(f.inode, 0, 0)
 	}
 	return 0, k.sync(f.inode, f.number)
 }

@@ -144,8 +144,13 @@ func (k *Kernel) PollWait(number, mode int) int {
 		} else {
 			s.timer.Reset(time.Until(s.deadline))
 		}
+		deadline := s.deadline
 		ready.wait()
-		s.timer.Stop()
+		// Go learns of a deadline only from its timer.
+		if s.timer.Stop() && k.holdsTimers && s.deadline == deadline && !d.polled.isEvicted && s.seenChanges != ready.changes {
+			s.seenChanges = ready.changes
+			return pollReady
+		}
 	}
 }
 

@@ -23,6 +23,15 @@ type portUse struct {
 
 const timeWait = 60 * time.Second
 
+// inheritPorts takes the connections of earlier processes. Their options are unknown, so they allow any reuse.
+func (k *Kernel) inheritPorts(ports []lingeringPort) {
+	k.portUses = map[portUser]*portUse{}
+	for _, p := range ports {
+		user := portUser{local: address{ip: IP(k.id), port: p.Port}, reusesAddress: true, reusesPort: true}
+		k.portUses[user] = &portUse{waitsUntil: time.Now().Add(time.Duration(p.Left) * time.Microsecond)}
+	}
+}
+
 func (s *socket) portUser(local address) portUser {
 	return portUser{local, s.option(syscall.SOL_SOCKET, syscall.SO_REUSEADDR) != 0, s.option(syscall.SOL_SOCKET, optionReusePort) != 0}
 }

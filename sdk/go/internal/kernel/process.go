@@ -7,7 +7,6 @@ import (
 	"path"
 	"slices"
 	"syscall"
-	"time"
 )
 
 // process is the state of the one process of a host.
@@ -142,7 +141,7 @@ const memoryBytes = 8 << 30
 
 func (k *Kernel) sysinfo(a arguments) (int, error) {
 	*at[syscall.Sysinfo_t](&a, 0, stores) = syscall.Sysinfo_t{
-		Uptime: int64(time.Since(bootTime).Seconds()), Totalram: memoryBytes, Freeram: memoryBytes / 2, Procs: 1, Unit: 1,
+		Uptime: int64(k.uptime().Seconds()), Totalram: memoryBytes, Freeram: memoryBytes / 2, Procs: 1, Unit: 1,
 	}
 	return 0, nil
 }

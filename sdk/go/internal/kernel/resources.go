@@ -5,10 +5,9 @@ package kernel
 import (
 	"fmt"
 	"syscall"
-	"time"
 )
 
-// The calls of this file have the resource limits and the clocks of the process.
+// The calls of this file have the resource limits of the process.
 
 const resourceCount, unlimited = 16, ^uint64(0)
 
@@ -71,45 +70,5 @@ func (k *Kernel) getrusage(a arguments) (int, error) {
 		return 0, syscall.EINVAL
 	}
 	*at[syscall.Rusage](&a, 1, stores) = syscall.Rusage{}
-	return 0, nil
-}
-
-func (k *Kernel) gettimeofday(a arguments) (int, error) {
-	if !a.isNil(0) {
-		*at[syscall.Timeval](&a, 0, stores) = syscall.NsecToTimeval(time.Now().UnixNano())
-	}
-	if !a.isNil(1) {
-		*at[[2]int32](&a, 1, stores) = [2]int32{} // The time zone.
-	}
-	return 0, nil
-}
-
-// The machine has booted 41 minutes before the clock of a run begins.
-var bootTime = time.Unix(1_913_050_000, 0)
-
-func (k *Kernel) clockGettime(a arguments) (int, error) {
-	const realTime, monotonic, processTime, threadTime, raw, coarseRealTime, coarse, sinceBoot, atomicTime = 0, 1, 2, 3, 4, 5, 6, 7, 11
-	var now int64
-	switch a.int(0) {
-	case realTime, coarseRealTime, atomicTime:
-		now = time.Now().UnixNano()
-	case monotonic, raw, coarse, sinceBoot:
-		now = int64(time.Since(bootTime))
-	case processTime, threadTime: // Computing takes no time.
-	default:
-		return 0, syscall.EINVAL
-	}
-	*at[syscall.Timespec](&a, 1, stores) = syscall.NsecToTimespec(now)
-	return 0, nil
-}
-
-func (k *Kernel) nanosleep(a arguments) (int, error) {
-	const secondsMax = 1 << 32 // A time.Duration holds them.
-	length := *at[syscall.Timespec](&a, 0, loads)
-	if length.Sec < 0 || length.Nsec < 0 || int64(time.Second) <= length.Nsec {
-		return 0, syscall.EINVAL
-	}
-	length.Sec = min(length.Sec, secondsMax)
-	time.Sleep(time.Duration(length.Nano()))
 	return 0, nil
 }

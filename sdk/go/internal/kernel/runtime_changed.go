@@ -15,6 +15,11 @@ func OnHostStart(main func(program func())) { runtime.ServerMain = main }
 
 func attach(k *Kernel) { runtime.Server, runtime.ServerAnswers = k, server.Answers }
 
+func setClocks(c clocks) {
+	t := &runtime.ServerTime
+	t.HasWallClock, t.WallOffset, t.HoldsTimers = true, int64(c.wallOffset), c.holdsTimers
+}
+
 // halt returns only outside of the bubble.
 func halt() {
 	if runtime.CurrentServer() != nil {

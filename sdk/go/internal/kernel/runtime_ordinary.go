@@ -11,6 +11,8 @@ func OnHostStart(func(program func())) {}
 
 func attach(*Kernel) {}
 
+func setClocks(clocks) {}
+
 func halt() {}
 
 func schedulingPoint(uintptr) {}

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"encoding/binary"
 	"fmt"
+	"math"
 	"slices"
 	"syscall"
 	"time"
@@ -23,8 +24,8 @@ var defaultOptions = []option{
 	{syscall.SOL_SOCKET, syscall.SO_RCVBUF, 212992},
 	{syscall.SOL_SOCKET, syscall.SO_SNDBUF, 212992},
 	{syscall.IPPROTO_TCP, syscall.TCP_KEEPIDLE, 7200},
-	{syscall.IPPROTO_TCP, syscall.TCP_KEEPINTVL, 75},
-	{syscall.IPPROTO_TCP, syscall.TCP_KEEPCNT, 9},
+	{syscall.IPPROTO_TCP, syscall.TCP_KEEPINTVL, defaultProbes.seconds},
+	{syscall.IPPROTO_TCP, syscall.TCP_KEEPCNT, defaultProbes.count},
 	{syscall.IPPROTO_TCP, syscall.TCP_MAXSEG, 1448},
 	{syscall.IPPROTO_IP, syscall.IP_TTL, 64},
 }
@@ -91,6 +92,9 @@ func (k *Kernel) setsockopt(s *socket, _ *description, a arguments) (int, error)
 		k.Unsupported("multicast")
 	case o.is(syscall.SOL_SOCKET, syscall.SO_ATTACH_FILTER, optionPeekOffset), o.is(syscall.SOL_SOCKET, syscall.SO_RCVLOWAT) && 1 < o.value:
 		k.Unsupported(fmt.Sprintf("the socket option %d", o.name))
+	case o.is(syscall.IPPROTO_TCP, syscall.TCP_KEEPIDLE, syscall.TCP_KEEPINTVL) && (o.value < 1 || math.MaxInt16 < o.value),
+		o.is(syscall.IPPROTO_TCP, syscall.TCP_KEEPCNT) && (o.value < 1 || math.MaxInt8 < o.value):
+		return 0, syscall.EINVAL
 	case isTimeout:
 		var timeout syscall.Timeval
 		if copy(bytesOf(&timeout), raw[:]); timeout.Usec < 0 || 1e6 <= timeout.Usec {
@@ -183,17 +187,31 @@ func (s *socket) state(name, otherwise int) int {
 
 type timeouts struct{ keepAlive, user time.Duration }
 
+// probes are those of keep-alive: the seconds between two, and how many may stay without an answer.
+type probes struct{ seconds, count int }
+
+var defaultProbes = probes{75, 9}
+
 // reportTimeouts comes at the end of a step, because Go sets these options one by one.
 func (k *Kernel) reportTimeouts() {
 	for _, s := range k.reconfigured {
 		if s.stream == nil || s.stream.isGone {
 			continue
 		}
+		link, isRemote := s.stream.link.(*remoteLink)
+		if !isRemote {
+			continue
+		}
+		wanted := probes{s.option(syscall.IPPROTO_TCP, syscall.TCP_KEEPINTVL), s.option(syscall.IPPROTO_TCP, syscall.TCP_KEEPCNT)}
+		if k.faults.keepAliveProbes && link.probes != wanted {
+			link.probes = wanted
+			k.output.add(link.call("set_probes").number("interval", wanted.seconds*1e6).number("count", wanted.count))
+		}
 		current := timeouts{user: time.Duration(s.option(syscall.IPPROTO_TCP, optionUserTimeout)) * time.Millisecond}
 		if s.option(syscall.SOL_SOCKET, syscall.SO_KEEPALIVE) != 0 {
 			current.keepAlive = time.Duration(s.option(syscall.IPPROTO_TCP, syscall.TCP_KEEPIDLE)) * time.Second
 		}
-		if link, ok := s.stream.link.(*remoteLink); ok && link.timeouts != current {
+		if link.timeouts != current {
 			link.timeouts = current
 			keepAlive, user := int(current.keepAlive.Microseconds()), int(current.user.Microseconds())
 			k.output.add(link.call("set_timeouts").number("keep_alive", max(0, keepAlive)).number("user_timeout", max(0, user)))

@@ -156,6 +156,7 @@ type remoteLink struct {
 	id         uint64
 	unreported int // Bytes that were consumed.
 	timeouts   timeouts
+	probes     probes
 }
 
 func (l *remoteLink) call(kind string) object { return l.kernel.output.call(kind).id("stream", l.id) }

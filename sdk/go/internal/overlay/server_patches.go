@@ -52,6 +52,11 @@ var serverPatches = []patch{
 	prepend("runtime/proc.go", "Gosched", "if CurrentServer() != nil { "+channelPoint+" }"),
 	replace("runtime/proc.go", "//go:nosplit\nfunc Gosched(", "//go:noinline\nfunc Gosched("),
 
+	// A host has a wall clock and a monotonic one. The text of a time shows the second only while they differ, so that a
+	// scenario which never moves the wall clock has the same run with each kernel.
+	prepend("runtime/time.go", "time_runtimeNow", "if ServerTime.HasWallClock && getg().bubble != nil { return serverReadClocks() }"),
+	prepend("time/format.go", "(t Time) String", "if bubbles.ServerTime.HasWallClock && bubbles.ServerTime.WallOffset == 0 { t.stripMono() }"),
+
 	// The place of a step that the simulator gives up, and fatal errors that are not the user's.
 	prepend("runtime/signal_unix.go", "sighandler", "if IsServer && sig == _SIGWINCH "+
 		"{ c := sigctxt{info, ctxt}; serverPrintPlace(c.sigpc(), c.sigsp(), c.siglr(), gp); return }"),

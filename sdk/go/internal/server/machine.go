@@ -8,6 +8,8 @@ type Machine interface {
 	Read(line []byte) error
 	// HasEvents reports whether that input needs a call of Deliver.
 	HasEvents() bool
+	// HoldsTimers reports whether the timers that are due must wait for the next step.
+	HoldsTimers() bool
 	// Deliver wakes up the goroutines that wait for the events. It runs in the bubble.
 	Deliver()
 	// HasPoints reports whether goroutines may be interrupted yet.

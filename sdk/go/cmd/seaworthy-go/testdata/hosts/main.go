@@ -47,8 +47,12 @@ func main() {
 		server.Serve(operatedServer())
 		return
 	}
+	system := seaworthy.System{Name: "hosts", NoClients: true}
+	if slices.Contains(os.Args, "alone") {
+		system.ClusterSizes = []int{1}
+	}
 	server.Serve(server.Server{
-		System: seaworthy.System{Name: "hosts", NoClients: true},
+		System: system, Supervised: slices.Contains(os.Args, "supervised"), SurvivesLostDisk: slices.Contains(os.Args, "loses-disks"),
 		Start: func(h *server.Host) {
 			h.Fact("the nodes", h.Nodes.Expand("{name}"))
 			starts[os.Args[1]](h)

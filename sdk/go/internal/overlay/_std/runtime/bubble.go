@@ -51,21 +51,28 @@ func (b *Bubble) Run(now int64, f func()) {
 	if f != nil {
 		go f()
 	}
-	for b.haltedBy == nil {
+	if ServerTime.HoldsTimers {
+		b.runReady()
+	}
+	for b.haltedBy == nil && !ServerTime.HoldsTimers {
 		systemstack(func() {
 			// As in synctestRun: a timer takes its bubble from the argument, and must find no goroutine on the thread.
 			gp.m.curg = nil
 			b.group.timers.check(b.group.now, &b.group)
 			gp.m.curg = gp
 		})
-		goyield()
-		b.firstAwaited = maxWhen
-		if b.findFirstAwaited(0); b.group.now < b.firstAwaited {
+		if b.runReady(); b.group.now < b.firstAwaited {
 			break
 		}
 	}
 	b.storeVariables()
 	gp.bubble, runningBubble = nil, nil
+}
+
+func (b *Bubble) runReady() {
+	goyield()
+	b.firstAwaited = maxWhen
+	b.findFirstAwaited(0)
 }
 
 // bubbleEnqueue replaces runqput for the goroutines of bubbles.

@@ -56,6 +56,7 @@ func BubbleMapOrder(pc uintptr) uint64 {
 // BubbleIsNow reports whether a number is time.Now().UnixNano(), or that plus a small id.
 func BubbleIsNow(number int64) bool {
 	b := runningBubble
+	number -= ServerTime.WallOffset
 	return b != nil && b.group.now <= number && number < b.group.now+1000
 }
 

@@ -31,6 +31,15 @@ var (
 	ServerMain func(program func())
 	// Server is set before the program begins.
 	Server ServerKernel
+	// ServerTime is set by the kernel before each step. A kernel with only one clock leaves it zero.
+	ServerTime struct {
+		// Without it, the time of a bubble has no monotonic reading.
+		HasWallClock bool
+		// The nanoseconds by which the wall clock is ahead of the clock of the bubble.
+		WallOffset int64
+		// Run leaves the timers that are due to a later step. A receive from the channel of one still runs it, as in Go.
+		HoldsTimers bool
+	}
 
 	// The linker sets it for a server: the packages that ServerMain needs, each between commas.
 	serverPackages string
@@ -74,6 +83,13 @@ func serverClock() int64 {
 		serverNow = runningBubble.group.now
 	}
 	return serverNow
+}
+
+// serverReadClocks replaces time_runtimeNow in the bubble.
+func serverReadClocks() (sec int64, nsec int32, mono int64) {
+	mono = getg().bubble.now
+	wall := mono + ServerTime.WallOffset
+	return wall / 1e9, int32(wall % 1e9), mono
 }
 
 // serverEnvironment hides the real variables from a host. Even their size would change its addresses.

@@ -1,0 +1,7 @@
+module example.com/store
+
+go 1.24
+
+require seaworthy/go v0.0.0
+
+replace seaworthy/go => ../../../..
