@@ -14,6 +14,7 @@ import pytest
 HERE = Path(__file__).parent
 PYTHON = os.environ.get("SEAWORTHY_PYTHON", sys.executable)
 RESTART = {"restart": [1]}
+WALL_CLOCK_BACK = {"wall_clock_back": {"node": 1, "by": "5s"}}
 
 
 @pytest.fixture(autouse=True)
@@ -89,6 +90,53 @@ def test_a_host(program, timeline, code, pattern, tmp_path):
 def test_the_outcome_of_an_operation(program, pattern):
     _, output = simulate("hosts.py", program, workload={})
     assert re.search(pattern, output), output[-1000:]
+
+
+@pytest.mark.parametrize(
+    ("fault", "program", "timeline", "seeds", "pattern"),
+    [
+        ("short_write", "send", [], 1, "the message has 32768 bytes"),
+        ("time_wait", "listen", [{"kill": [1]}, RESTART], 1, "Address already in use"),
+        ("time_wait", "listen_again", [], 1, "Address already in use"),
+        ("refused_datagram", "heartbeats", [], 1, "ConnectionRefusedError"),
+        ("keep_alive_probes", "keep_alive", [{"crash": [1]}], 1, "the dead peer is not noticed"),
+        ("late_timers", "lease", [{"pause": 1}, {"resume": 1}], 6, "it serves after its lease"),
+        ("range_sync", "ranges", [{"crash": [1]}, RESTART], 6, "a page is lost"),
+    ],
+)
+def test_a_host_fault_reveals_a_mistake_and_spares_the_idiom(fault, program, timeline, seeds, pattern):
+    def sweep(argument, faults):
+        command = "sweep", f"--seeds={seeds}", "--max-failures=1"
+        fields = {"duration": "30s", "cluster": {"nodes": 2}, "liveness": {"check": False}, "host_faults": faults}
+        return simulate("faults.py", program, argument, timeline=timeline, command=command, **fields)
+
+    code, output = sweep("mistake", [fault])
+    assert code == 1 and pattern in output, output
+    for code, output in sweep("idiom", [fault]), sweep("mistake", []):
+        assert code == 0, output
+
+
+@pytest.mark.parametrize(
+    ("arguments", "timeline", "code", "pattern"),
+    [
+        ("clocks", [WALL_CLOCK_BACK], 0, r"monotonic 0\.30, wall -4\.70"),
+        ("clocks", [WALL_CLOCK_BACK, {"kill": [1]}, RESTART], 0, "starts at 00:00:00.*starts at 23:59:55"),
+        ("join", [], 1, "no_panic.*it cannot join"),
+        ("join supervised", [], 0, "it cannot join.*it has joined"),
+        ("join supervised mistake", [], 1, "no_panic.*ConnectionRefusedError"),
+        ("disk", [{"wipe": 1}], 2, "survives_lost_disk"),
+        ("disk loses_disks", [{"wipe": 1}], 0, r"0\.200.*it finds \['installed']"),
+    ],
+)
+def test_clocks_and_declarations(arguments, timeline, code, pattern):
+    fields = {"timeline": timeline, "cluster": {"nodes": 2}, "duration": "5s"}
+    actual_code, output = simulate("faults.py", *arguments.split(), **fields)
+    assert actual_code == code and re.search(pattern, output), output[-1000:]
+
+
+def test_a_server_can_be_a_single_node():
+    code, output = simulate("faults.py", "disk", "alone", cluster={"nodes": 1})
+    assert code == 0, output
 
 
 def test_a_preloaded_module_draws_other_numbers_on_each_host(tmp_path):

@@ -32,6 +32,8 @@ def serve(
     operator_commands: Mapping[str, OperatorCommand] | None = None,
     disk_size: int | None = None,
     posix_names: bool = False,
+    supervised: bool = False,
+    survives_lost_disk: bool = False,
     **hello: Unpack[Hello],
 ) -> NoReturn:
     """Answers the simulator. `hello` needs a `guarantee`, or `clients=False`.
@@ -47,6 +49,10 @@ def serve(
     all hosts, even if it is random. `install` comes before `start` if the disk is blank, and what it writes is durable
     at once. `operator_commands` are async, and are what an operator may do to a node at any time. `disk_size` is in
     bytes, 8 GiB by default. With `posix_names`, a new name is durable only after a sync of its directory.
+
+    `supervised` says that a supervisor, such as systemd, starts a node again after it exits. An uncaught exception
+    stays a violation. With `survives_lost_disk`, a node may restart with a blank disk. A server without replicas
+    passes `cluster_sizes=[1]`.
     """
     has_clients = hello.get("clients", True)
     if has_clients and not (perform and hello.get("guarantee")):
@@ -55,7 +61,14 @@ def serve(
         raise TypeError(f"`preload` is a list of names, as in [{preload!r}]")
     commands = operator_commands or {}
     if not step.start:
-        server = {"operator_commands": sorted(commands), "disk_size": disk_size, "posix_names": posix_names}
+        server = {
+            "revision": step.REVISION,
+            "operator_commands": sorted(commands),
+            "disk_size": disk_size,
+            "posix_names": posix_names,
+            "supervised": supervised,
+            "survives_lost_disk": survives_lost_disk,
+        }
         _become_launcher({"protocol": 1, "name": name, **hello, "server": server}, preload)
 
     import asyncio

@@ -7,6 +7,7 @@ import time
 from collections.abc import Callable
 from typing import Any
 
+from ..lines import Json
 from . import scheduler, step
 from .patching import assign_in_builtin_type, replace
 
@@ -15,12 +16,12 @@ _EPOCH = 1_735_689_600_000_000  # 1 January 2025
 
 def wall_ns() -> int:
     """For this package. The other functions are for the program, which may poll them."""
-    return (_EPOCH + step.now + step.ahead) * 1000
+    return (_EPOCH + step.now + step.wall_offset + step.ahead) * 1000
 
 
 def _wall_microseconds() -> int:
     scheduler.count_read_of_clock()
-    return _EPOCH + step.now + step.ahead
+    return wall_ns() // 1000
 
 
 def _monotonic_microseconds() -> int:
@@ -56,7 +57,16 @@ def _utcnow(cls: type[datetime.datetime]) -> datetime.datetime:
     return cls.fromtimestamp(wall(), datetime.timezone.utc).replace(tzinfo=None)
 
 
+def _on_wall_clock(event: Json) -> None:
+    step.wall_offset = event["offset"]
+
+
+def _on_late_timers(_: Json) -> None:
+    step.holds_timers = True
+
+
 def install() -> None:
+    step.handlers.update(wall_clock=_on_wall_clock, late_timers=_on_late_timers)
     asctime, strftime = time.asctime, time.strftime
     replace(time, time=wall, time_ns=lambda: _wall_microseconds() * 1000, sleep=scheduler.sleep)
     replace(time, monotonic=monotonic, perf_counter=monotonic)

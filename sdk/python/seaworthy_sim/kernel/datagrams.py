@@ -66,8 +66,17 @@ def _deliver(data: bytes, sender: Address, to: Address) -> bool:
 
 def _on_datagram(event: Json) -> None:
     sender = step.ip_of(event["from"]), event["from_port"]
-    _deliver(binascii.a2b_base64(event["data"]), sender, (network.own_ip(), event["port"]))
+    is_delivered = _deliver(binascii.a2b_base64(event["data"]), sender, (network.own_ip(), event["port"]))
+    if not is_delivered and step.has_fault("refused_datagram"):
+        step.call("refuse_datagram", to=event["from"], port=event["from_port"], from_port=event["port"])
+
+
+def _on_refused(event: Json) -> None:
+    for endpoint in network.endpoints_at((network.own_ip(), event["port"])):
+        if isinstance(endpoint, DatagramEndpoint) and endpoint.remote == (step.ip_of(event["to"]), event["to_port"]):
+            endpoint.error = errno.ECONNREFUSED
+            return
 
 
 def install() -> None:
-    step.handlers["datagram"] = _on_datagram
+    step.handlers.update(datagram=_on_datagram, datagram_refused=_on_refused)

@@ -199,10 +199,19 @@ def set_mode(inode: Inode, mode: int) -> None:
 
 def sync(number: int) -> None:
     """Waits for the disk. The number 0 stands for all files."""
+    _await_sync("sync", number)
+
+
+def sync_data(inode: Inode, offset: int, length: int) -> None:
+    """For the calls that promise only data. The length 0 stands for all up to the end."""
+    _await_sync("sync_data", inode.number, offset=offset, length=length)
+
+
+def _await_sync(type_name: str, number: int, **fields: int) -> None:
     if is_installing or not _has_disk():
         return
     sync_id = next(_sync_ids)
-    step.call("sync", file=number, id=sync_id)
+    step.call(type_name, file=number, id=sync_id, **fields)
     scheduler.wait(lambda: sync_id in _failed_by_sync)
     if _failed_by_sync.pop(sync_id) and number != 0:
         raise failure(errno.EIO)

@@ -31,6 +31,7 @@ from . import (
     exceptions,
     limits,
     mistakes,
+    network,
     open_files,
     orders,
     paths,
@@ -167,7 +168,7 @@ def _become_host(shell: int, program: Json) -> NoReturn:
 
 def _run_program(program: Json) -> None:
     try:
-        for part in [signals, randomness, disk, paths, preloading, process, limits]:
+        for part in [signals, randomness, disk, network, paths, preloading, process, limits]:
             part.boot()
         try:
             _boot_guard()

@@ -8,12 +8,14 @@ import stat
 from _socket import SO_REUSEADDR, SO_REUSEPORT, SOL_SOCKET
 from typing import Any
 
-from . import mistakes, randomness, step
+from . import descriptors, mistakes, randomness, step
 from .descriptors import Description, failure
 from .step import ip_of, name_of
 
 Address = tuple[str, int]
 ANY, LOOPBACK = "0.0.0.0", "127.0.0.1"
+DEFAULT_PROBES = 75, 9
+"""The seconds between two probes of keep-alive, and how many may stay without an answer."""
 
 _EPHEMERAL_PORTS = range(32768, 61000)
 _TIME_WAIT = 60_000_000
@@ -21,12 +23,26 @@ _DEFAULT_OPTIONS = {
     (SOL_SOCKET, _socket.SO_RCVBUF): 212992,
     (SOL_SOCKET, _socket.SO_SNDBUF): 212992,
     (_socket.IPPROTO_TCP, _socket.TCP_KEEPIDLE): 7200,
+    (_socket.IPPROTO_TCP, _socket.TCP_KEEPINTVL): DEFAULT_PROBES[0],
+    (_socket.IPPROTO_TCP, _socket.TCP_KEEPCNT): DEFAULT_PROBES[1],
+}
+# These options are at least 1.
+_OPTION_MAXIMA = {
+    (_socket.IPPROTO_TCP, _socket.TCP_KEEPIDLE): 32767,
+    (_socket.IPPROTO_TCP, _socket.TCP_KEEPINTVL): 32767,
+    (_socket.IPPROTO_TCP, _socket.TCP_KEEPCNT): 127,
 }
 
 # The sockets that have taken each port.
 _bound: dict[int, list["Endpoint"]] = {}
 # For each address and setting of SO_REUSEADDR: until when a connection that this side has closed first takes it.
 _time_waits: dict[tuple[Address, bool], int] = {}
+
+
+def boot() -> None:
+    """The options of the connections of earlier processes are unknown, so these allow any reuse."""
+    for lingering in step.start["host"].get("lingering", ()):
+        _time_waits[(own_ip(), lingering["port"]), True] = step.monotonic + lingering["left"]
 
 
 def own_ip() -> str:
@@ -100,6 +116,8 @@ class Endpoint(Description):
         return self.remote is not None
 
     def set_option(self, level: int, name: int, value: int) -> None:
+        if (level, name) in _OPTION_MAXIMA and not 1 <= value <= _OPTION_MAXIMA[level, name]:
+            raise failure(errno.EINVAL)
         self.options[level, name] = value
 
     def option(self, level: int, name: int) -> int:
@@ -133,7 +151,7 @@ class Endpoint(Description):
             while (port := randomness.source.choice(_EPHEMERAL_PORTS)) in _bound:
                 pass
         elif self.kind == _socket.SOCK_STREAM:
-            self.require_no_time_wait(address)
+            self.require_no_connection(address)
         self.require_no_rival((ip, port))
         self.local = ip, port
         _bound.setdefault(port, []).append(self)
@@ -144,11 +162,14 @@ class Endpoint(Description):
     def reuses_address(self) -> bool:
         return bool(self.option(SOL_SOCKET, SO_REUSEADDR) or self.option(SOL_SOCKET, SO_REUSEPORT))
 
-    def require_no_time_wait(self, address: Address) -> None:
-        for ((ip, port), reuses), end in _time_waits.items():
-            if port == address[1] and address[0] in (ip, ANY) and step.monotonic < end:
-                if not (reuses and self.reuses_address()):
-                    raise failure(errno.EADDRINUSE)
+    def require_no_connection(self, address: Address) -> None:
+        users = [user for user, end in _time_waits.items() if step.monotonic < end]
+        if step.has_fault("time_wait"):
+            streams = [each for each in descriptors.table.values() if isinstance(each, type(self))]
+            users += [(each.local, each.reuses_address()) for each in streams if each.is_connected()]
+        for (ip, port), reuses in users:
+            if port == address[1] and address[0] in (ip, ANY) and not (reuses and self.reuses_address()):
+                raise failure(errno.EADDRINUSE)
 
     def require_no_rival(self, address: Address) -> None:
         for other in _bound.get(address[1], ()):

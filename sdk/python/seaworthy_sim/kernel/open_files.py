@@ -51,8 +51,11 @@ class OpenFile(Description):
         offset = self.inode.content.size if self.flags & os.O_APPEND else operator.index(offset)
         self._require_alignment(offset, memoryview(data).nbytes)
         count = disk.write(self.inode, offset, bytes(data))
-        if self.flags & os.O_DSYNC:
+        # O_SYNC includes the bit of O_DSYNC.
+        if self.flags & os.O_SYNC == os.O_SYNC:
             self.sync()
+        elif self.flags & os.O_DSYNC:
+            disk.sync_data(self.inode, offset, count)
         return count
 
     def seek(self, offset: int, whence: int) -> int:
@@ -150,7 +153,7 @@ def install() -> None:
         posix_fadvise=_of_file(lambda *_: None),
         ftruncate=_of_file(OpenFile.truncate, errno.EINVAL),
         fsync=_of_file(OpenFile.sync, errno.EINVAL),
-        fdatasync=_of_file(OpenFile.sync, errno.EINVAL),
+        fdatasync=_of_file(lambda file: disk.sync_data(file.inode, 0, 0), errno.EINVAL),
         fchmod=_of_file(lambda file, mode: disk.set_mode(file.inode, mode), errno.EINVAL),
     )
     for name in ["readv", "preadv", "pwritev", "dup2", "fchdir", "fchown", "fstatvfs"]:

@@ -27,7 +27,7 @@ class Turn:
         self.permission.acquire()
 
     def is_due(self) -> bool:
-        return self.deadline is not None and self.deadline <= step.monotonic
+        return self.deadline is not None and _is_due(self.deadline)
 
     def can_run(self) -> bool:
         return bool(self.is_ready() or self.is_due() or interruptions and self is _main)
@@ -58,8 +58,13 @@ def wait(is_ready: Callable[[], object], seconds: float | None = None) -> bool:
             interruptions.popleft()()
         if is_ready():
             return True
-        if deadline is not None and deadline <= step.monotonic:
+        if deadline is not None and _is_due(deadline):
             return False
+
+
+def _is_due(deadline: int) -> bool:
+    """An event loop reads the clock itself, so once it has woken up for a socket, no timer of it can be held."""
+    return deadline == step.monotonic if step.holds_timers else deadline <= step.monotonic
 
 
 def sleep(seconds: float) -> None:

@@ -14,6 +14,8 @@ from typing import BinaryIO, NoReturn
 
 from ..lines import Json
 
+REVISION = 2
+"""That of the protocol of servers."""
 OPERATOR = 100
 """The number of the operator's host. Nodes are below it, and client K is K above it."""
 
@@ -45,6 +47,10 @@ now = 0
 monotonic = _MONOTONIC_START
 ahead = 0
 """How many microseconds the program's clocks are ahead of these two, because it has spent them in this step."""
+wall_offset = 0
+"""How many microseconds faults have moved the wall clock alone."""
+holds_timers = False
+"""Whether this step follows a pause, and its events come before the timeouts that have passed meanwhile."""
 count = 0
 """How many steps have ended."""
 is_exchanging = False
@@ -64,11 +70,17 @@ def ip_of(host: int) -> str:
 
 
 def begin(inputs: BinaryIO, outputs: BinaryIO) -> None:
-    global _inputs, _outputs, now, fires
+    global _inputs, _outputs, now, fires, wall_offset
     _inputs, _outputs = inputs, outputs
     start.update(_read())
     start["host"] = _DEFAULT_LIMITS | start["host"]
     now, fires = start["now"], start.get("fires") or []
+    wall_offset = start["host"].get("wall_offset", 0)
+
+
+def has_fault(name: str) -> bool:
+    """Whether the scenario has this one among its `host_faults`."""
+    return bool(start) and name in start["host"].get("faults", ())
 
 
 def add(field: str, item: object) -> None:
@@ -129,15 +141,15 @@ def without_addresses(text: str) -> str:
 
 def exchange(deadline: int | None) -> None:
     """Ends the step, and begins the next one: at this value of `monotonic`, or earlier."""
-    global now, monotonic, fires, ahead, count, is_exchanging
+    global now, monotonic, fires, ahead, holds_timers, count, is_exchanging
     is_exchanging = True
     for watcher in watchers:
         watcher()
-    _write(None if deadline is None else deadline - monotonic + now)
+    _write(None if deadline is None else max(0, deadline - monotonic) + now)
     line = _read()
     elapsed = max(0, line["now"] - now)
     monotonic, ahead = monotonic + elapsed, max(0, ahead - elapsed)
-    now, fires = line["now"], line.get("fires") or []
+    now, fires, holds_timers = line["now"], line.get("fires") or [], False
     for event in [line] if line["type"] == "request" else line.get("events", ()):
         handlers[event["type"]](event)
     # The collector's own rhythm depends on all that the process has done before it became a host.

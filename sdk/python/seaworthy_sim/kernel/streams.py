@@ -19,6 +19,8 @@ LINGER_RESETS = -1
 _ERRORS = {"refused": errno.ECONNREFUSED, "reset": errno.ECONNRESET, "timed_out": errno.ETIMEDOUT}
 # What the peer takes at once, before the buffer of the sender fills.
 _FIRST_WINDOW = 1 << 16
+# What one send takes with the fault `short_write`.
+_SEND_BUFFER = 32 << 10
 _numbers = itertools.count(1, 2)
 # The connections to other hosts.
 _by_number: dict[int, "StreamEndpoint"] = {}
@@ -33,6 +35,7 @@ class _Link:
 
     def __init__(self, number: int, own: "StreamEndpoint") -> None:
         self.number, self.consumed, self.timeouts = number, 0, (0, 0)
+        self.probes = network.DEFAULT_PROBES
         _by_number[number] = own
 
     def send(self, data: bytes) -> None:
@@ -154,6 +157,8 @@ class StreamEndpoint(Endpoint):
         if self.is_connecting or data and self.room == 0:
             raise failure(errno.EAGAIN)
         count = min(len(data), self.room, max(0, self.option(SOL_SOCKET, _socket.SO_SNDBUF)) + _FIRST_WINDOW)
+        if count > _SEND_BUFFER and self.family != _socket.AF_UNIX and step.has_fault("short_write"):
+            count = _SEND_BUFFER
         if count:
             self.room -= count
             self.link.send(data[:count])
@@ -195,9 +200,15 @@ class StreamEndpoint(Endpoint):
         self.report_timeouts()
 
     def report_timeouts(self) -> None:
+        if not isinstance(self.link, _Link) or self.is_gone:
+            return
+        probes = self.option(IPPROTO_TCP, _socket.TCP_KEEPINTVL), self.option(IPPROTO_TCP, _socket.TCP_KEEPCNT)
+        if probes != self.link.probes and step.has_fault("keep_alive_probes"):
+            self.link.probes = probes
+            step.call("set_probes", stream=self.link.number, interval=probes[0] * 10**6, count=probes[1])
         idle = self.option(IPPROTO_TCP, _socket.TCP_KEEPIDLE) if self.option(SOL_SOCKET, _socket.SO_KEEPALIVE) else 0
         timeouts = idle * 10**6, self.option(IPPROTO_TCP, _socket.TCP_USER_TIMEOUT) * 1000
-        if isinstance(self.link, _Link) and not self.is_gone and timeouts != self.link.timeouts:
+        if timeouts != self.link.timeouts:
             self.link.timeouts = timeouts
             step.call("set_timeouts", stream=self.link.number, keep_alive=timeouts[0], user_timeout=timeouts[1])
 
