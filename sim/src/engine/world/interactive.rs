@@ -25,7 +25,7 @@ impl<R: Replica> World<'_, R> {
     pub fn apply_action_at(&mut self, at: Time, action: &frozen::Action) -> Result<(), Stop> {
         assert!(self.now <= at, "actions cannot be applied in the past");
         assert!(at <= self.next_event_at(), "earlier events are handled first");
-        self.now = at;
+        self.set_time(at);
         self.apply_action(Owner::Timeline, &Action::of_frozen(action))
     }
 

@@ -281,8 +281,8 @@ impl<'a, R: Replica> World<'a, R> {
     fn next_event(&mut self) -> Result<(), Stop> {
         let (now, event) = self.queue.pop().expect("the end of the run is in the queue");
         assert!(self.now <= now, "virtual time never goes back");
-        let before = std::mem::replace(&mut self.now, now);
-        self.observers.now = now;
+        let before = self.now;
+        self.set_time(now);
         if self.observers.judge.watches_time(now) {
             let (judge, run) = self.judge();
             judge.before_event(&run, before).map_err(|stop| self.stop_between_events(stop))?;
@@ -404,8 +404,13 @@ impl<'a, R: Replica> World<'a, R> {
     }
 
     fn stop_between_events(&mut self, (at, stop): (Time, Stop)) -> Stop {
-        (self.now, self.observers.now) = (at, at);
+        self.set_time(at);
         stop
+    }
+
+    #[inline(always)]
+    fn set_time(&mut self, now: Time) {
+        (self.now, self.observers.now) = (now, now);
     }
 
     fn note(&mut self, record: Record) {
