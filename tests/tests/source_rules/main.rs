@@ -9,6 +9,9 @@ use imports::Modules;
 use seaworthy_tests::{files, root};
 use std::path::{Path, PathBuf};
 
+/// The code whose files and functions must be short.
+const SHIPPED: [&str; 6] = ["core/src", "history/src", "sim/src", "server/src", "tokio/src", "linux/src"];
+
 /// All source files below `folders`, with their text.
 fn sources(folders: &[&str]) -> Vec<(PathBuf, String)> {
     let paths = folders.iter().flat_map(|folder| files(&root().join(folder), ".rs"));
@@ -34,7 +37,7 @@ fn relative(path: &Path) -> String {
 #[test]
 fn files_are_short() {
     const MOST_LINES: usize = 500;
-    let long: Vec<String> = sources(&["core/src", "history/src", "sim/src", "server/src", "tokio/src"])
+    let long: Vec<String> = sources(&SHIPPED)
         .iter()
         // Code that only tests use counts as tests.
         .filter(|(path, _)| !relative(path).contains("/tests/"))
@@ -58,7 +61,7 @@ fn the_command_line_prints_only_where_text_is_made_safe() {
 fn functions_fit_on_a_screen() {
     const MOST_LINES: usize = 80;
     let mut long = Vec::new();
-    for (path, text) in sources(&["core/src", "history/src", "sim/src", "server/src", "tokio/src"]) {
+    for (path, text) in sources(&SHIPPED) {
         let mut start = None;
         for (number, line) in code(&text).lines().enumerate() {
             let indent = line.len() - line.trim_start().len();
@@ -148,12 +151,22 @@ fn core_depends_on_no_other_crate() {
 }
 
 #[test]
+fn the_linux_host_allows_unsafe_code_in_one_module() {
+    let allowing = sources(&["linux/src"]).into_iter().flat_map(|(path, text)| {
+        let lines = text.split("allow(unsafe_code)]").skip(1).map(|rest| rest.trim_start().lines().next());
+        Vec::from_iter(lines.map(|line| format!("{}: {}", relative(&path), line.unwrap_or_default())))
+    });
+    assert_eq!(Vec::from_iter(allowing), ["linux/src/lib.rs: mod real;"]);
+}
+
+#[test]
 fn no_unfinished_code_and_no_ignored_tests() {
     // Split, so that this file does not match.
     let marks =
         [concat!("TO", "DO"), concat!("FIX", "ME"), concat!("unimpl", "emented!"), concat!("#[ig", "nore")];
     let mut found = Vec::new();
-    for (path, text) in sources(&["core", "history", "sim", "server", "tokio", "tests", "fuzz/fuzz_targets"])
+    for (path, text) in
+        sources(&["core", "history", "sim", "server", "tokio", "linux", "tests", "fuzz/fuzz_targets"])
     {
         for mark in marks {
             if text.contains(mark) {
