@@ -233,6 +233,9 @@ pub enum Call {
     /// A line of the program's own log.
     #[serde(skip)]
     Print { line: String },
+    /// A hash of what the program has done within its host. It goes into the run's fingerprint, and has no other effect.
+    #[serde(skip)]
+    Fingerprint { hash: u64 },
     /// The process ends. Without a signal, a fault of its disk or a supervisor, that violates `no_panic`, with `text` as the cause.
     #[serde(skip)]
     Exit { text: String },

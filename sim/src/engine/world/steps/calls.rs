@@ -185,7 +185,7 @@ impl<R: Replica> World<'_, R> {
     pub(super) fn apply_server_effects(&mut self, node: usize) -> Result<(), Stop> {
         let id = self.hosts[node].id;
         let mut calls = std::mem::take(&mut self.effects.calls);
-        let has_effect = |call: &Call| !matches!(call, Call::Print { .. });
+        let has_effect = |call: &Call| !matches!(call, Call::Print { .. } | Call::Fingerprint { .. });
         let count = calls.iter().filter(|call| has_effect(call)).count() as u64;
         let crashes = self.hosts[node].crash_mid_step && 0 < count;
         if crashes {
@@ -211,7 +211,7 @@ impl<R: Replica> World<'_, R> {
         }
         for call in calls {
             // Only a recorded run has all lines of the log.
-            if !matches!(call, Call::Print { .. }) {
+            if !matches!(call, Call::Print { .. } | Call::Fingerprint { .. }) {
                 self.count_data(host, &call)?;
             }
             let flow = match call {
@@ -222,6 +222,10 @@ impl<R: Replica> World<'_, R> {
                     };
                     let (now, step) = (self.now, self.observers.steps);
                     self.observers.trace.note_text(now, step, at, kind, &without_colors(&line));
+                    Flow::GoesOn
+                }
+                Call::Fingerprint { hash } => {
+                    self.observers.trace.note_bytes(&hash.to_le_bytes());
                     Flow::GoesOn
                 }
                 Call::Exit { ref text } | Call::Panic { ref text } => self

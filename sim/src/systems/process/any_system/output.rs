@@ -53,6 +53,7 @@ pub(in crate::systems::process) struct NodeOutput {
     pub(super) log: Vec<String>,
     pub(super) exit: Option<ExitJson>,
     pub(super) unsupported: Option<String>,
+    pub(super) hash: Option<Number>,
 }
 
 /// Stores a value under a key, or removes the key.

@@ -253,6 +253,7 @@ impl AnyReplica {
         self.versions = output.versions.or(self.versions.take());
         if self.hello.server.is_some() {
             effects.calls.extend(output.log.into_iter().map(|line| Call::Print { line }));
+            effects.calls.extend(output.hash.map(|hash| Call::Fingerprint { hash: hash.0 }));
             effects.calls.extend(output.calls);
             effects.calls.extend(last_call(output.unsupported, output.error, output.exit));
         }
