@@ -10,7 +10,7 @@ use crate::machine::Machine;
 use crate::memory::Memory;
 use crate::outcome::{Attempt, Errno, OnSignal, Stop};
 use crate::output::{Ending, Output};
-use crate::process::{Pid, Process, Thread};
+use crate::process::{Pid, Process, Table, Thread};
 use crate::protocol::Start;
 use crate::random::Random;
 use crate::real::cpu::{self, Trap};
@@ -20,7 +20,7 @@ use crate::scheduler::{Alarm, Scheduler};
 use crate::spin::SpinSearch;
 use crate::trace::Trace;
 use crate::{calls, process};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 /// The virtual nanoseconds that a trap takes, so that a loop which polls ends.
 pub(crate) const TRAP_TIME: u64 = 500;
@@ -38,8 +38,8 @@ pub(crate) struct Kernel {
     pub(crate) random: Random,
     pub(crate) scheduler: Scheduler,
     /// With those that have ended, until their parents have waited for them.
-    pub(crate) processes: BTreeMap<Pid, Process>,
-    pub(crate) threads: BTreeMap<Pid, Box<Thread>>,
+    pub(crate) processes: Table<Process>,
+    pub(crate) threads: Table<Thread>,
     pub(crate) last_pid: Pid,
     pub(crate) memory: Memory,
     pub(crate) futexes: Futexes,
@@ -74,8 +74,8 @@ impl Kernel {
             clock: Clock::new(clock, start),
             random: Random::new(start.seed, "programs"),
             scheduler: Scheduler::new(start.seed),
-            processes: BTreeMap::new(),
-            threads: BTreeMap::new(),
+            processes: Table::new(),
+            threads: Table::new(),
             last_pid: process::FIRST_PID - 1,
             memory: Memory::new(),
             futexes: Futexes::default(),
@@ -235,7 +235,7 @@ impl Kernel {
     /// Ends the run undecided, because the current thread needs what the text names.
     pub(crate) fn give_up(&mut self, what: &str) {
         let program = String::from_utf8_lossy(&self.process().program);
-        let text = format!("{program} needs what the host lacks: {what}\n{}", self.stack());
+        let text = format!("{what}, in {program}\n{}", self.stack());
         self.output.end(Ending::Unsupported(text));
     }
 

@@ -106,7 +106,7 @@ impl Output {
         if self.max_log < self.printed {
             let limit = self.max_log >> 20;
             return self.end(Ending::Unsupported(format!(
-                "the programs of this host have printed more than {limit} MiB; SEAWORTHY_MAX_LOG_MIB raises the limit"
+                "a log of more than {limit} MiB; SEAWORTHY_MAX_LOG_MIB raises the limit"
             )));
         }
         self.log(&line);

@@ -59,7 +59,7 @@ impl Kernel {
         let program =
             execution::open(self, pid, libc::AT_FDCWD, command.path, command.arguments, command.environment)
                 .inspect_err(|_| io::exit(self, pid))?;
-        self.processes.insert(pid, Process::new(pid, self.memory.new_space()));
+        self.processes.insert(pid, Box::new(Process::new(pid, self.memory.new_space())));
         let mut thread = Thread::new(pid, Context::new(0, 0));
         thread.preparation = Some(Preparation::Load(program));
         self.add_thread(pid, thread);
@@ -95,7 +95,7 @@ impl Kernel {
             niceness: parent.niceness,
             ..Process::new(pid, space)
         };
-        self.processes.insert(pid, child);
+        self.processes.insert(pid, Box::new(child));
         io::fork(self, parent_pid, pid);
     }
 }
@@ -167,7 +167,7 @@ fn check_flags(kernel: &mut Kernel, flags: i32) -> Result<()> {
     } else if flags & SHARED_BY_THREADS != if has(CLONE_THREAD) { SHARED_BY_THREADS } else { 0 } {
         Err(unsupported(format!("a task that shares only a part of what threads share (flags {flags:#x})")))
     } else if MOST_PROCESSES <= kernel.processes.len() || MOST_THREADS <= kernel.threads.len() {
-        Err(unsupported(format!("room for more than {MOST_PROCESSES} processes or {MOST_THREADS} threads")))
+        Err(unsupported(format!("more than {MOST_PROCESSES} processes or {MOST_THREADS} threads")))
     } else {
         Ok(())
     }

@@ -73,10 +73,9 @@ impl Kernel {
             _ => pid == chosen,
         };
         let children =
-            self.processes.iter().filter(|(pid, child)| child.parent == parent && is_chosen(**pid, child));
-        let mut children = children.peekable();
-        children.peek().ok_or(Errno::CHILD)?;
-        let ended = children.find_map(|(pid, child)| Some((*pid, child.exit?, child.cpu_time)));
+            || self.processes.iter().filter(|(pid, child)| child.parent == parent && is_chosen(**pid, child));
+        children().next().ok_or(Errno::CHILD)?;
+        let ended = children().find_map(|(pid, child)| Some((*pid, child.exit?, child.cpu_time)));
         let Some((pid, exit, cpu_time)) = ended.filter(|_| options & WEXITED != 0) else {
             return if options & WNOHANG == 0 { Err(Wait::on(Channel::CHILDREN).into()) } else { Ok(None) };
         };

@@ -49,9 +49,7 @@ impl Executable {
         let header: FileHeader<LittleEndian> = header.map_err(|_| Errno::NOEXEC)?;
         if header.class != Class::ELF64 || header.e_machine != EM_X86_64 {
             let path = String::from_utf8_lossy(&file.path);
-            return Err(unsupported(format!(
-                "the processor for which {path} is built (it is not for x86-64)"
-            )));
+            return Err(unsupported(format!("{path}, which is not built for x86-64")));
         }
         let table = read(header.e_phoff, u64::from(header.e_phnum) * SEGMENT_HEADER_SIZE)?;
         let segments = Vec::from_iter(SegmentTable::new(LittleEndian, Class::ELF64, &table));

@@ -5,8 +5,10 @@ pub(crate) mod execution;
 mod loader;
 pub(crate) mod ending;
 pub(crate) mod attributes;
+mod table;
 
 pub(crate) use creation::Command;
+pub(crate) use table::Table;
 
 use crate::kernel::Kernel;
 use crate::memory::{Address, SpaceId};

@@ -86,7 +86,7 @@ fn fork(is_first: bool) -> bool {
         Ok(0) => {}
         Ok(_) => return false,
         Err(_) => abandon(
-            b"{\"deadline\":null,\"unsupported\":\"the real machine has refused a further process\"}\n",
+            b"{\"deadline\":null,\"unsupported\":\"a further real process, which the machine refuses\"}\n",
         ),
     }
     // SAFETY: These calls change no memory.
@@ -108,7 +108,7 @@ fn reap() {
         unsafe { call(libc::SYS_wait4, [u64::MAX, &raw mut status as u64, libc::WNOHANG as u64]) }
     {
         if status != 0 {
-            abandon(b"{\"deadline\":null,\"unsupported\":\"a real process of the host was killed, perhaps for lack of memory\"}\n");
+            abandon(b"{\"deadline\":null,\"unsupported\":\"a real process that was killed from outside, perhaps for lack of memory\"}\n");
         }
     }
 }

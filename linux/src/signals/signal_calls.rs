@@ -20,8 +20,15 @@ pub(crate) fn sigaction(kernel: &mut Kernel, signal: i32, new: Address, old: Add
         signals.actions[signal as usize - 1] = Action { mask: new.mask & !UNBLOCKABLE, ..new };
         if signals.ignores(signal) {
             signals.pending.discard(signal);
-            let threads = kernel.threads.values_mut().filter(|thread| thread.pid == pid);
-            threads.for_each(|thread| thread.signals.pending.discard(signal));
+            for tid in &kernel.processes[&pid].threads {
+                kernel
+                    .threads
+                    .get_mut(tid)
+                    .expect("the process has this thread")
+                    .signals
+                    .pending
+                    .discard(signal);
+            }
         }
     }
     kernel.memory.write_optional(old, &previous)?;
