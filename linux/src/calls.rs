@@ -1,12 +1,15 @@
 //! The table of system calls. A call that is not in it ends the run undecided.
 
+use crate::io::calls::{control, locking, metadata, names, older, opening, polling, space, transfers};
+use crate::io::endpoints::{epoll, eventfd, inotify, signalfd, timerfd};
+use crate::io::sockets::{message_calls, option_calls, setup_calls};
 use crate::kernel::Kernel;
 use crate::memory::{mapping_calls, segments};
 use crate::outcome::{Errno, Outcome, unsupported};
 use crate::process::{attributes, creation, ending, execution};
 use crate::real::cpu::Registers;
 use crate::signals::{frame, signal_calls};
-use crate::{clock, futex, io, machine, timers};
+use crate::{clock, futex, machine, timers};
 use syscalls::Sysno;
 
 /// Each line has a call, its arguments, and the function that performs it. The function's types convert the registers.
@@ -51,10 +54,158 @@ macro_rules! entry {
 }
 
 table! {
-    // Descriptors, files and sockets
-    write(fd, buffer, count) => io::write,
-    readlink(path) => fails(NOENT),
-    newfstatat(at) => fails(NOENT),
+    // Descriptors
+    open(path, flags, mode) => older::open,
+    openat(at, path, flags, mode) => opening::openat,
+    creat(path, mode) => older::creat,
+    memfd_create(name, flags) => opening::memfd_create,
+    pipe(numbers) => older::pipe,
+    pipe2(numbers, flags) => opening::pipe2,
+    close(fd) => opening::close,
+    close_range(first, last, flags) => opening::close_range,
+    dup(fd) => opening::dup,
+    dup2(fd, new_fd) => opening::dup2,
+    dup3(fd, new_fd, flags) => opening::dup3,
+    fcntl(fd, command, argument) => control::fcntl,
+    ioctl(fd, command, argument) => control::ioctl,
+    flock(fd, operation) => locking::flock,
+    openat2() => lacks(NOSYS),
+    name_to_handle_at() => lacks(OPNOTSUPP),
+
+    // Reading and writing
+    read(fd, buffer, count) => transfers::read,
+    write(fd, buffer, count) => transfers::write,
+    pread64(fd, buffer, count, offset) => transfers::pread,
+    pwrite64(fd, buffer, count, offset) => transfers::pwrite,
+    readv(fd, parts, count) => transfers::readv,
+    writev(fd, parts, count) => transfers::writev,
+    preadv(fd, parts, count, offset) => transfers::preadv,
+    pwritev(fd, parts, count, offset) => transfers::pwritev,
+    preadv2(fd, parts, count, offset, high, flags) => transfers::preadv2,
+    pwritev2(fd, parts, count, offset, high, flags) => transfers::pwritev2,
+    sendfile(to, from, offset, count) => transfers::sendfile,
+    copy_file_range(from, from_offset, to, to_offset, count, flags) => transfers::copy_file_range,
+    lseek(fd, offset, whence) => transfers::lseek,
+    getdents64(fd, buffer, count) => transfers::getdents64,
+    splice() => lacks(INVAL),
+    io_setup() => lacks(NOSYS),
+    io_uring_setup() => lacks(NOSYS),
+    io_uring_enter() => lacks(NOSYS),
+    io_uring_register() => lacks(NOSYS),
+
+    // Sizes and syncs
+    truncate(path, size) => space::truncate,
+    ftruncate(fd, size) => space::ftruncate,
+    fallocate(fd, mode, offset, length) => space::fallocate,
+    fsync(fd) => space::fsync,
+    fdatasync(fd) => space::fdatasync,
+    syncfs(fd) => space::syncfs,
+    sync() => space::sync,
+    msync(address, length, flags) => space::msync,
+    sync_file_range(fd, offset, length, flags) => space::sync_file_range,
+    fadvise64(fd, offset, length, advice) => space::fadvise,
+    readahead(fd) => space::readahead,
+
+    // Names
+    mkdir(path, mode) => older::mkdir,
+    mkdirat(at, path, mode) => names::mkdirat,
+    mknod(path, mode) => older::mknod,
+    mknodat(at, path, mode) => names::mknodat,
+    symlink(target_path, path) => older::symlink,
+    symlinkat(target_path, at, path) => names::symlinkat,
+    link(path, new_path) => older::link,
+    linkat(at, path, new_at, new_path, flags) => names::linkat,
+    unlink(path) => older::unlink,
+    rmdir(path) => older::rmdir,
+    unlinkat(at, path, flags) => names::unlinkat,
+    rename(path, new_path) => older::rename,
+    renameat(at, path, new_at, new_path) => older::renameat,
+    renameat2(at, path, new_at, new_path, flags) => names::renameat2,
+    readlink(path, buffer, count) => older::readlink,
+    readlinkat(at, path, buffer, count) => names::readlinkat,
+    chdir(path) => names::chdir,
+    fchdir(fd) => names::fchdir,
+    getcwd(buffer, count) => names::getcwd,
+    umask(mask) => names::umask,
+
+    // Attributes of files
+    stat(path, status) => older::stat,
+    lstat(path, status) => older::lstat,
+    fstat(fd, status) => metadata::fstat,
+    newfstatat(at, path, status, flags) => metadata::fstatat,
+    statx(at, path, flags, mask, status) => metadata::statx,
+    statfs(path, status) => metadata::statfs,
+    fstatfs(fd, status) => metadata::fstatfs,
+    access(path, access) => older::access,
+    faccessat(at, path, access) => older::faccessat,
+    faccessat2(at, path, access, flags) => metadata::faccessat2,
+    chmod(path, mode) => older::chmod,
+    fchmod(fd, mode) => metadata::fchmod,
+    fchmodat(at, path, mode) => older::fchmodat,
+    fchmodat2(at, path, mode, flags) => metadata::fchmodat2,
+    chown(path, user, group) => older::chown,
+    lchown(path, user, group) => older::lchown,
+    fchown(fd, user, group) => metadata::fchown,
+    fchownat(at, path, user, group, flags) => metadata::fchownat,
+    utime(path, times) => metadata::utime,
+    utimes(path, times) => older::utimes,
+    futimesat(at, path, times) => metadata::futimesat,
+    utimensat(at, path, times, flags) => metadata::utimensat,
+    getxattr(path) => lacks(OPNOTSUPP),
+    lgetxattr(path) => lacks(OPNOTSUPP),
+    fgetxattr(fd) => lacks(OPNOTSUPP),
+    listxattr(path) => lacks(OPNOTSUPP),
+    llistxattr(path) => lacks(OPNOTSUPP),
+    flistxattr(fd) => lacks(OPNOTSUPP),
+    setxattr(path) => lacks(OPNOTSUPP),
+    lsetxattr(path) => lacks(OPNOTSUPP),
+    fsetxattr(fd) => lacks(OPNOTSUPP),
+    removexattr(path) => lacks(OPNOTSUPP),
+    lremovexattr(path) => lacks(OPNOTSUPP),
+    fremovexattr(fd) => lacks(OPNOTSUPP),
+
+    // Waiting for descriptors
+    poll(entries, count, timeout) => polling::poll,
+    ppoll(entries, count, timeout, mask, size) => polling::ppoll,
+    select(limit, reading, writing, urgent, timeout) => polling::select,
+    pselect6(limit, reading, writing, urgent, timeout, mask) => polling::pselect,
+    epoll_create(size) => epoll::epoll_create,
+    epoll_create1(flags) => epoll::epoll_create1,
+    epoll_ctl(instance, operation, fd, event) => epoll::epoll_ctl,
+    epoll_wait(instance, events, count, timeout) => epoll::epoll_wait,
+    epoll_pwait(instance, events, count, timeout, mask, size) => epoll::epoll_pwait,
+    epoll_pwait2(instance, events, count, timeout, mask, size) => epoll::epoll_pwait2,
+    eventfd(value) => eventfd::eventfd,
+    eventfd2(value, flags) => eventfd::eventfd2,
+    timerfd_create(clock, flags) => timerfd::timerfd_create,
+    timerfd_settime(fd, flags, new, old) => timerfd::timerfd_settime,
+    timerfd_gettime(fd, old) => timerfd::timerfd_gettime,
+    signalfd(fd, set, size) => signalfd::signalfd,
+    signalfd4(fd, set, size, flags) => signalfd::signalfd4,
+    inotify_init() => inotify::inotify_init,
+    inotify_init1(flags) => inotify::inotify_init1,
+    inotify_add_watch(fd, path, mask) => inotify::inotify_add_watch,
+    inotify_rm_watch(fd, watch) => inotify::inotify_rm_watch,
+
+    // Sockets
+    socket(family, kind, protocol) => setup_calls::socket,
+    socketpair(family, kind, protocol, numbers) => setup_calls::socketpair,
+    bind(fd, address, length) => setup_calls::bind,
+    listen(fd, backlog) => setup_calls::listen,
+    accept(fd, address, length) => setup_calls::accept,
+    accept4(fd, address, length, flags) => setup_calls::accept4,
+    connect(fd, address, length) => setup_calls::connect,
+    shutdown(fd, how) => setup_calls::shutdown,
+    getsockname(fd, address, length) => setup_calls::getsockname,
+    getpeername(fd, address, length) => setup_calls::getpeername,
+    setsockopt(fd, level, name, value, length) => option_calls::setsockopt,
+    getsockopt(fd, level, name, value, length) => option_calls::getsockopt,
+    sendto(fd, buffer, count, flags, address, length) => message_calls::sendto,
+    sendmsg(fd, message, flags) => message_calls::sendmsg,
+    sendmmsg(fd, messages, count, flags) => message_calls::sendmmsg,
+    recvfrom(fd, buffer, count, flags, address, length) => message_calls::recvfrom,
+    recvmsg(fd, message, flags) => message_calls::recvmsg,
+    recvmmsg(fd, messages, count, flags) => message_calls::recvmmsg,
 
     // Memory
     brk(address) => mapping_calls::brk,

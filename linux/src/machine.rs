@@ -15,7 +15,16 @@ pub(crate) const MEMORY_SIZE: u64 = 4 << 30;
 /// The version of Linux that the machine claims to run.
 pub(crate) const RELEASE: &str = "5.10.0";
 
-const OPERATOR: u64 = 100;
+/// The number of the operator's host. Nodes are below it, and clients above.
+pub(crate) const OPERATOR: u64 = 100;
+
+pub(crate) fn name_of(host: u64) -> String {
+    match host {
+        ..OPERATOR => format!("n{host}"),
+        OPERATOR => "operator".to_owned(),
+        _ => format!("c{}", host - OPERATOR),
+    }
+}
 
 #[derive(Debug)]
 pub(crate) struct Machine {
@@ -34,11 +43,7 @@ impl Machine {
     }
 
     pub(crate) fn name(&self) -> String {
-        match self.host {
-            ..OPERATOR => format!("n{}", self.host),
-            OPERATOR => "operator".to_owned(),
-            _ => format!("c{}", self.host - OPERATOR),
-        }
+        name_of(self.host)
     }
 
     fn processor_mask(&self) -> u64 {

@@ -1,51 +1,166 @@
-//! Descriptors, files and sockets. So far a process can only print, and start from a file of the real machine.
+//! Descriptors, and all that is behind them: files, pipes, sockets, timers and epoll.
+//!
+//! A *descriptor* is a number in the table of a process. It refers to a *description*, which has the flags and the offset, and which `dup`
+//! and `fork` share. A description refers to an *inode*, and also to an *endpoint* unless it is of a regular file or a directory.
+//!
+//! Nothing here reaches a real socket or writes a real file. The only real descriptors are memfds, and inputs that are open for reading.
+
+mod errors;
+mod buffers;
+mod wait_queue;
+mod pipe;
+mod files;
+mod description;
+mod descriptors;
+mod blocking;
+mod regular;
+pub(crate) mod endpoints;
+pub(crate) mod sockets;
+pub(crate) mod calls;
+mod system_files;
+mod processes;
+
+pub(crate) use descriptors::{exec, exit, fork};
+pub(crate) use processes::{DriverPipe, Stdio, file_to_map, open_program, spawn};
+pub(crate) use sockets::address::address_of;
+pub(crate) use sockets::bindings::listening_ports;
 
 use crate::kernel::Kernel;
-use crate::memory::{Address, MappedFile};
-use crate::outcome::{Errno, Outcome, Result};
+use crate::machine::OPERATOR;
+use crate::outcome::{Errno, Result, Stop};
+use crate::output::Ending;
 use crate::process::Pid;
 use crate::protocol::{Event, Start};
-use rustix::fs::{Mode, OFlags};
+use crate::scheduler::Channel;
+use descriptors::Table;
+use files::disk;
+use files::inode::{Body, Directory, Inode};
+use files::inputs::InputRecord;
+use files::locks::Locks;
+use files::mappings::{Mappings, report_mapped_writes};
+use files::syncs::{self, Syncs};
+use files::volume::Volume;
+use files::watches::Watches;
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+use sockets::socket::Network;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
 use std::rc::Rc;
+use system_files::{DATA, NAMELESS_DEVICE};
 
 #[derive(Default)]
-pub(crate) struct Io;
-
-pub(crate) enum Stdio {
-    Null,
-    Log,
+pub(crate) struct Io {
+    /// `None` until [`start`].
+    fixed: Option<Fixed>,
+    tables: BTreeMap<Pid, Table>,
+    last_description: u64,
+    /// The most bytes of data in the files of one volume.
+    max_data: u64,
+    inputs: InputRecord,
+    mappings: Mappings,
+    syncs: Syncs,
+    locks: Locks,
+    watches: Watches,
+    network: Network,
 }
 
-pub(crate) fn start(_: &mut Kernel, _: &Start) -> Result<()> {
+/// What stays the same while a host runs.
+struct Fixed {
+    root: Rc<Inode>,
+    /// The directory `/data`.
+    data: Rc<Inode>,
+    /// The simulator's number for the first new file.
+    first_file: u64,
+    /// The volume of pipes, sockets and memfds.
+    nameless: Rc<Volume>,
+    /// Woken whenever a lock on a file is given up.
+    unlocked: Channel,
+}
+
+impl Io {
+    fn fixed(&self) -> &Fixed {
+        self.fixed.as_ref().expect("the host has started")
+    }
+
+    fn root(&self) -> Rc<Inode> {
+        Rc::clone(&self.fixed().root)
+    }
+}
+
+/// Loads the disk, and builds the tree of names.
+pub(crate) fn start(kernel: &mut Kernel, start: &Start) -> Result<()> {
+    // Each file with data takes a real descriptor.
+    let limit = getrlimit(Resource::Nofile).maximum;
+    setrlimit(Resource::Nofile, Rlimit { current: limit, maximum: limit })?;
+    kernel.io.max_data = start.host.max_data;
+    kernel.io.network = Network::new(&start.host, kernel.clock.now());
+    let data = if kernel.machine.host < OPERATOR {
+        disk::load(kernel, &start.host)?
+    } else {
+        let volume = Volume::scratch(DATA.device);
+        Rc::new(Inode::new(
+            &volume,
+            volume.take_number(),
+            libc::S_IFDIR | 0o755,
+            Body::Directory(Directory::default()),
+        ))
+    };
+    kernel.io.fixed = Some(Fixed {
+        root: system_files::build(kernel, &data, start.seed),
+        data,
+        first_file: start.host.next_file,
+        nameless: Volume::scratch(NAMELESS_DEVICE),
+        unlocked: kernel.scheduler.new_channel(),
+    });
     Ok(())
 }
 
-pub(crate) fn on_event(_: &mut Kernel, _: Event) {}
+/// Takes an event of the disk or the network.
+pub(crate) fn on_event(kernel: &mut Kernel, event: Event) {
+    match event {
+        Event::Synced { id, failed } => syncs::on_synced(kernel, id, failed),
+        Event::Disk { is_full } => kernel.io.fixed().data.volume.is_full.set(is_full),
+        event => sockets::events::on_event(kernel, event),
+    }
+}
 
-pub(crate) fn before_output(_: &mut Kernel) {}
+/// A step ends. What mappings have written so far survives a kill.
+pub(crate) fn before_output(kernel: &mut Kernel) {
+    let result = report_mapped_writes(kernel);
+    end_if_unsupported(kernel, result);
+}
 
-pub(crate) fn spawn(_: &mut Kernel, _: Pid, _directory: &[u8], _: [Stdio; 3]) -> Result<()> {
+fn end_if_unsupported(kernel: &mut Kernel, result: Result<()>) {
+    if let Err(Stop::Unsupported(text)) = result {
+        kernel.output.end(Ending::Unsupported(text));
+    }
+}
+
+/// Keeps the blank disk in memory until [`finish_install`]. Meanwhile a sync takes no time, and no fault reaches the files.
+pub(crate) fn begin_install(kernel: &mut Kernel) {
+    disk::begin_install(&kernel.io.fixed().data);
+}
+
+/// Makes all files of `/data` durable at once.
+pub(crate) fn finish_install(kernel: &mut Kernel) {
+    let (data, first_file) = (Rc::clone(&kernel.io.fixed().data), kernel.io.fixed().first_file);
+    let result = report_mapped_writes(kernel).and_then(|()| disk::finish_install(kernel, &data, first_file));
+    end_if_unsupported(kernel, result);
+}
+
+/// Makes a real folder visible at its own absolute path, whatever the root is. Fails for a folder below `/data`.
+pub(crate) fn show_folder(kernel: &mut Kernel, real: &Path) -> Result<()> {
+    errors::require(!real.starts_with(DATA.path), Errno::EXIST)?;
+    // The real /tmp shows through already, and must stay writable.
+    let is_visible =
+        kernel.machine.root == Path::new("/") && !["/run", "/dev"].iter().any(|own| real.starts_with(own));
+    if !is_visible && real.parent().is_some() {
+        system_files::show_folder(kernel, &kernel.io.root(), real);
+    }
     Ok(())
 }
 
-pub(crate) fn fork(_: &mut Kernel, _parent: Pid, _child: Pid) {}
-
-pub(crate) fn exec(_: &mut Kernel, _: Pid) {}
-
-pub(crate) fn exit(_: &mut Kernel, _: Pid) {}
-
-pub(crate) fn open_program(_: &mut Kernel, _: Pid, _at: i32, path: &[u8]) -> Result<Rc<MappedFile>> {
-    let real = rustix::fs::open(path, OFlags::RDONLY, Mode::empty())?;
-    let inode = rustix::fs::fstat(&real)?.st_ino;
-    Ok(Rc::new(MappedFile { real: Rc::new(real), path: path.into(), inode, watches_writes: false }))
-}
-
-pub(crate) fn file_to_map(_: &mut Kernel, _fd: i32, _writes_through: bool) -> Result<Option<Rc<MappedFile>>> {
-    Err(Errno::BADF.into())
-}
-
-pub(crate) fn write(kernel: &mut Kernel, _fd: i32, buffer: Address, count: usize) -> Outcome {
-    let bytes = kernel.memory.read_bytes(buffer, count)?;
-    kernel.output.print(&bytes);
-    Ok(count as u64)
+/// The real files that programs have opened, and the real folders that they have listed, since the last call.
+pub(crate) fn take_inputs(kernel: &mut Kernel) -> Vec<PathBuf> {
+    std::mem::take(&mut kernel.io.inputs.unreported)
 }

@@ -6,7 +6,7 @@ use crate::memory::Address;
 use crate::outcome::{Errno, Outcome, unsupported};
 use bytemuck::{Pod, Zeroable};
 
-/// Linux's `rlimit`. Only those of descriptors and of the stack have an effect.
+/// Linux's `rlimit`. Only those of descriptors, of the size of files and of the stack have an effect.
 #[derive(Clone, Copy, Debug, Pod, Zeroable)]
 #[repr(C)]
 pub(crate) struct Limit {

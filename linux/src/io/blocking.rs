@@ -1,0 +1,79 @@
+//! Turns attempts that never wait into calls that do.
+
+use super::buffers::Buffers;
+use super::description::{Description, limit_wait};
+use super::errors::is_error;
+use crate::kernel::Kernel;
+use crate::outcome::{Errno, Outcome, Result, Stop, Wait};
+
+/// Whether a call waits for a description, and for how long.
+#[derive(Clone, Copy)]
+pub(super) enum Patience {
+    None,
+    /// Nanoseconds.
+    Limited(u64),
+    Unlimited,
+}
+
+impl Patience {
+    /// `timeout` is that of a socket.
+    pub(super) fn of(description: &Description, timeout: Option<u64>) -> Self {
+        match timeout {
+            _ if description.has_flag(libc::O_NONBLOCK) => Self::None,
+            Some(timeout) => Self::Limited(timeout),
+            None => Self::Unlimited,
+        }
+    }
+
+    /// Waits for a change of the description, or fails with `EAGAIN`.
+    pub(super) fn wait(self, kernel: &Kernel, description: &Description) -> Stop {
+        let mut wait = Wait::forever();
+        description.add_causes(kernel, &mut wait);
+        match self {
+            Self::Unlimited => wait.into(),
+            Self::Limited(timeout) if kernel.clock.now() < kernel.attempt().began + timeout => {
+                limit_wait(&mut wait, Some(kernel.attempt().began + timeout));
+                wait.never_restarted().into()
+            }
+            Self::Limited(_) | Self::None => Errno::AGAIN.into(),
+        }
+    }
+}
+
+/// One read or write.
+pub(super) struct Transfer<'a> {
+    pub(super) description: &'a Description,
+    pub(super) patience: Patience,
+    /// Whether a call that may wait goes on until the buffers are used up.
+    pub(super) wants_all: bool,
+}
+
+impl Transfer<'_> {
+    /// Returns the number of bytes. The progress of the call is that of its earlier attempts.
+    pub(super) fn run(
+        &self,
+        kernel: &mut Kernel,
+        buffers: &mut Buffers,
+        mut step: impl FnMut(&mut Kernel, &mut Buffers) -> Result<()>,
+    ) -> Outcome {
+        buffers.advance(kernel.attempt().progress as usize);
+        let goes_on = self.wants_all && !matches!(self.patience, Patience::None);
+        loop {
+            let before = buffers.done();
+            let result = step(kernel, buffers);
+            let done = buffers.done() as u64;
+            let stop = match result {
+                Ok(()) if goes_on && before < buffers.done() && buffers.left() > 0 => continue,
+                Ok(()) => return Ok(done),
+                Err(_) if is_error(&result, Errno::AGAIN) => self.patience.wait(kernel, self.description),
+                Err(stop) => stop,
+            };
+            kernel.attempt_mut().progress = done;
+            return match stop {
+                Stop::Error(_) if done > 0 => Ok(done),
+                Stop::Wait(_) if done > 0 && kernel.is_interrupted() => Ok(done),
+                stop => Err(stop),
+            };
+        }
+    }
+}

@@ -1,0 +1,126 @@
+//! `flock`, and the locks of `fcntl`.
+
+use crate::io::description::{Description, unlock};
+use crate::io::descriptors::with_description;
+use crate::io::errors::require;
+use crate::io::files::locks::{Lock, LockKind, Owner, WHOLE_FILE};
+use crate::kernel::Kernel;
+use crate::memory::Address;
+use crate::outcome::{Errno, Outcome, Result, Wait};
+use bytemuck::{Pod, Zeroable};
+use std::ops::Range;
+
+/// A `struct flock`.
+#[repr(C)]
+#[derive(Clone, Copy, Pod, Zeroable)]
+struct Request {
+    kind: i16,
+    whence: i16,
+    padding: i32,
+    start: i64,
+    length: i64,
+    pid: i32,
+    end_padding: i32,
+}
+
+pub(crate) fn flock(kernel: &mut Kernel, fd: i32, operation: i32) -> Outcome {
+    let kind = match operation & !libc::LOCK_NB {
+        libc::LOCK_SH => Some(LockKind::Shared),
+        libc::LOCK_EX => Some(LockKind::Exclusive),
+        libc::LOCK_UN => None,
+        _ => return Err(Errno::INVAL.into()),
+    };
+    with_description(kernel, fd, |kernel, description| {
+        // As on Linux, a conversion first gives the old lock up.
+        let owner = Owner::Flock(description.id);
+        unlock(kernel, &description.inode, owner, WHOLE_FILE);
+        let Some(kind) = kind else { return Ok(0) };
+        acquire(kernel, description, Lock { owner, kind, bytes: WHOLE_FILE }, operation & libc::LOCK_NB == 0)
+    })
+}
+
+fn acquire(kernel: &mut Kernel, description: &Description, lock: Lock, may_wait: bool) -> Outcome {
+    let (file, unlocked) = (description.inode.id(), kernel.io.fixed().unlocked);
+    let Some(conflict) = kernel.io.locks.conflict(file, &lock) else {
+        // An exclusive lock may have become a shared one.
+        if lock.kind == LockKind::Shared {
+            kernel.scheduler.wake(unlocked);
+        }
+        kernel.io.locks.set(file, lock);
+        return Ok(0);
+    };
+    require(may_wait, Errno::AGAIN)?;
+    if let Owner::Process(pid) = lock.owner {
+        require(!kernel.io.locks.waits_for(conflict.owner, pid), Errno::DEADLK)?;
+        if !kernel.is_interrupted() {
+            kernel.io.locks.awaited.insert(pid, (file, lock));
+        }
+    }
+    Err(Wait::on(unlocked).into())
+}
+
+impl Request {
+    fn bytes(&self, description: &Description) -> Result<Range<u64>> {
+        let base = match self.whence.into() {
+            libc::SEEK_SET => 0,
+            libc::SEEK_CUR => description.offset.get(),
+            libc::SEEK_END => description.inode.size(),
+            _ => return Err(Errno::INVAL.into()),
+        };
+        let start = (base as i64).checked_add(self.start).ok_or(Errno::OVERFLOW)?;
+        let start = u64::try_from(start).map_err(|_| Errno::INVAL)?;
+        let bytes = match self.length {
+            0 => start..WHOLE_FILE.end,
+            1.. => start..start + self.length as u64,
+            _ => start.checked_add_signed(self.length).ok_or(Errno::INVAL)?..start,
+        };
+        require(bytes.end <= WHOLE_FILE.end, Errno::OVERFLOW)?;
+        Ok(bytes)
+    }
+
+    fn describing(lock: &Lock) -> Self {
+        let kind = if lock.kind == LockKind::Shared { libc::F_RDLCK } else { libc::F_WRLCK };
+        let length = if lock.bytes.end == WHOLE_FILE.end { 0 } else { lock.bytes.end - lock.bytes.start };
+        let pid = if let Owner::Process(pid) = lock.owner { pid } else { -1 };
+        Self {
+            kind: kind as i16,
+            start: lock.bytes.start as i64,
+            length: length as i64,
+            pid,
+            ..Self::zeroed()
+        }
+    }
+}
+
+/// One of the six commands of `fcntl` for locks.
+pub(super) fn lock_bytes(kernel: &mut Kernel, fd: i32, command: i32, address: Address) -> Outcome {
+    with_description(kernel, fd, |kernel, description| {
+        let pid = kernel.pid();
+        kernel.io.locks.awaited.remove(&pid);
+        let request: Request = kernel.memory.read(address)?;
+        let bytes = request.bytes(description)?;
+        let is_of_process = matches!(command, libc::F_GETLK | libc::F_SETLK | libc::F_SETLKW);
+        require(is_of_process || request.pid == 0, Errno::INVAL)?;
+        let owner = if is_of_process { Owner::Process(pid) } else { Owner::Description(description.id) };
+        let only_asks = matches!(command, libc::F_GETLK | libc::F_OFD_GETLK);
+        let (kind, is_allowed) = match request.kind.into() {
+            libc::F_RDLCK => (LockKind::Shared, description.is_readable()),
+            libc::F_WRLCK => (LockKind::Exclusive, description.is_writable()),
+            libc::F_UNLCK if !only_asks => {
+                unlock(kernel, &description.inode, owner, bytes);
+                return Ok(0);
+            }
+            _ => return Err(Errno::INVAL.into()),
+        };
+        let lock = Lock { owner, kind, bytes };
+        if only_asks {
+            let conflict = kernel.io.locks.conflict(description.inode.id(), &lock);
+            let answer = conflict
+                .as_ref()
+                .map_or(Request { kind: libc::F_UNLCK as i16, ..request }, Request::describing);
+            return kernel.memory.write(address, &answer).map(|()| 0);
+        }
+        require(is_allowed, Errno::BADF)?;
+        acquire(kernel, description, lock, matches!(command, libc::F_SETLKW | libc::F_OFD_SETLKW))
+    })
+}

@@ -1,0 +1,150 @@
+//! The calls that change the size and the space of a file, and those that make it durable.
+
+use super::arguments::inode_at;
+use crate::io::descriptors::description;
+use crate::io::errors::{only_flags, require};
+use crate::io::files::changes::{self, SIZE_MAX};
+use crate::io::files::content::BLOCK;
+use crate::io::files::inode::Inode;
+use crate::io::files::mappings::report_mapped_writes;
+use crate::io::files::syncs::{self, Scope};
+use crate::io::files::volume::VolumeKind;
+use crate::io::regular::check_size_limit;
+use crate::kernel::Kernel;
+use crate::memory::Address;
+use crate::outcome::{Errno, Outcome, Result};
+
+pub(crate) fn truncate(kernel: &mut Kernel, path: Address, size: i64) -> Outcome {
+    require(0 <= size, Errno::INVAL)?;
+    let inode = inode_at(kernel, libc::AT_FDCWD, path, 0)?;
+    require(!inode.is_directory(), Errno::ISDIR)?;
+    inode.check_access(libc::W_OK)?;
+    resize(kernel, &inode, size as u64)
+}
+
+pub(crate) fn ftruncate(kernel: &mut Kernel, fd: i32, size: i64) -> Outcome {
+    require(0 <= size, Errno::INVAL)?;
+    let description = description(kernel, fd)?;
+    require(description.is_writable(), Errno::INVAL)?;
+    resize(kernel, &description.inode, size as u64)
+}
+
+fn resize(kernel: &mut Kernel, inode: &Inode, size: u64) -> Outcome {
+    if inode.content()?.borrow().size() < size {
+        check_size_limit(kernel, size)?;
+    }
+    report_mapped_writes(kernel)?;
+    changes::resize(kernel, inode, size).map(|()| 0)
+}
+
+pub(crate) fn fallocate(kernel: &mut Kernel, fd: i32, mode: i32, offset: i64, length: i64) -> Outcome {
+    const HOLE: i32 = libc::FALLOC_FL_PUNCH_HOLE | libc::FALLOC_FL_KEEP_SIZE;
+    let description = description(kernel, fd)?;
+    require(0 <= offset && 0 < length, Errno::INVAL)?;
+    if mode == libc::FALLOC_FL_COLLAPSE_RANGE || mode == libc::FALLOC_FL_INSERT_RANGE {
+        return Err(kernel.lacks("moving the blocks of a file", Errno::OPNOTSUPP));
+    }
+    require(
+        mode == HOLE || mode & !(libc::FALLOC_FL_KEEP_SIZE | libc::FALLOC_FL_ZERO_RANGE) == 0,
+        Errno::OPNOTSUPP,
+    )?;
+    require(description.is_writable(), Errno::BADF)?;
+    let (inode, bytes) = (&description.inode, offset as u64..offset as u64 + length as u64);
+    require(inode.kind() != libc::S_IFIFO, Errno::SPIPE)?;
+    require(inode.content().is_ok(), Errno::NODEV)?;
+    require(bytes.end <= SIZE_MAX, Errno::FBIG)?;
+    report_mapped_writes(kernel)?;
+    if mode != HOLE {
+        changes::allocate(inode, &bytes)?;
+    }
+    if mode == HOLE || mode & libc::FALLOC_FL_ZERO_RANGE != 0 {
+        changes::erase(kernel, inode, &bytes, mode == HOLE)?;
+    }
+    if mode & libc::FALLOC_FL_KEEP_SIZE == 0 && inode.size() < bytes.end {
+        resize(kernel, inode, bytes.end)
+    } else {
+        Ok(0)
+    }
+}
+
+/// Begins the syncs that `scopes` returns, or goes on with those of an earlier attempt.
+fn sync_scopes<S: IntoIterator<Item = Scope>>(
+    kernel: &mut Kernel,
+    scopes: impl FnOnce(&mut Kernel) -> Result<S>,
+) -> Outcome {
+    syncs::resume(kernel).unwrap_or_else(|| {
+        let scopes = scopes(kernel)?;
+        syncs::begin(kernel, scopes, 0)
+    })
+}
+
+/// The simulator's number of a file that can be synced.
+fn stored_number(kernel: &mut Kernel, fd: i32) -> Result<Option<u64>> {
+    let description = description(kernel, fd)?;
+    require(
+        description.endpoint.is_none() && description.inode.volume.kind != VolumeKind::Proc,
+        Errno::INVAL,
+    )?;
+    Ok(description.inode.stored.get())
+}
+
+pub(crate) fn fsync(kernel: &mut Kernel, fd: i32) -> Outcome {
+    sync_scopes(kernel, |kernel| Ok(stored_number(kernel, fd)?.map(Scope::File)))
+}
+
+pub(crate) fn fdatasync(kernel: &mut Kernel, fd: i32) -> Outcome {
+    sync_scopes(kernel, |kernel| {
+        // The data of a directory is its names.
+        let is_directory = description(kernel, fd)?.inode.is_directory();
+        let scope =
+            |file| if is_directory { Scope::File(file) } else { Scope::Data { file, offset: 0, length: 0 } };
+        Ok(stored_number(kernel, fd)?.map(scope))
+    })
+}
+
+pub(crate) fn syncfs(kernel: &mut Kernel, fd: i32) -> Outcome {
+    sync_scopes(kernel, |kernel| Ok(description(kernel, fd)?.inode.stored.get().map(|_| Scope::Everything)))
+}
+
+/// It cannot report an error.
+pub(crate) fn sync(kernel: &mut Kernel) -> Outcome {
+    let outcome =
+        sync_scopes(kernel, |kernel| Ok(kernel.io.fixed().data.stored.get().map(|_| Scope::Everything)));
+    if crate::io::errors::is_error(&outcome, Errno::IO) { Ok(0) } else { outcome }
+}
+
+pub(crate) fn msync(kernel: &mut Kernel, address: Address, length: u64, flags: i32) -> Outcome {
+    const BOTH: i32 = libc::MS_SYNC | libc::MS_ASYNC;
+    only_flags(flags, BOTH | libc::MS_INVALIDATE)?;
+    require(flags & BOTH != BOTH && address.is_multiple_of(BLOCK), Errno::INVAL)?;
+    sync_scopes(kernel, |kernel| {
+        let parts =
+            kernel.memory.files_in(address, length)?.into_iter().filter(|_| flags & libc::MS_SYNC != 0);
+        let scopes = parts.filter_map(|(mapped, offset, length)| {
+            Some(Scope::Data { file: kernel.io.mappings.stored_number(&mapped)?, offset, length })
+        });
+        Ok(Vec::from_iter(scopes))
+    })
+}
+
+/// It does not empty the cache of the disk, so it makes nothing durable.
+pub(crate) fn sync_file_range(kernel: &mut Kernel, fd: i32, offset: i64, length: i64, flags: i32) -> Outcome {
+    only_flags(flags, 7)?;
+    advise(kernel, fd, 0 <= offset && 0 <= length)
+}
+
+pub(crate) fn fadvise(kernel: &mut Kernel, fd: i32, _offset: i64, length: i64, advice: i32) -> Outcome {
+    advise(kernel, fd, 0 <= length && (libc::POSIX_FADV_NORMAL..=libc::POSIX_FADV_NOREUSE).contains(&advice))
+}
+
+pub(crate) fn readahead(kernel: &mut Kernel, fd: i32) -> Outcome {
+    let description = description(kernel, fd)?;
+    require(description.is_readable(), Errno::BADF)?;
+    require(description.inode.kind() == libc::S_IFREG, Errno::INVAL).map(|()| 0)
+}
+
+/// Checks a hint about the cache, which has no effect.
+fn advise(kernel: &mut Kernel, fd: i32, is_valid: bool) -> Outcome {
+    require(description(kernel, fd)?.inode.kind() != libc::S_IFIFO, Errno::SPIPE)?;
+    require(is_valid, Errno::INVAL).map(|()| 0)
+}

@@ -1,0 +1,302 @@
+//! The calls that read, write and seek.
+
+use crate::io::blocking::{Patience, Transfer};
+use crate::io::buffers::Buffers;
+use crate::io::description::{Description, ListedName, View};
+use crate::io::descriptors::{description, with_description};
+use crate::io::endpoints::devices::OpenDevice;
+use crate::io::errors::{only_flags, require};
+use crate::io::files::changes::SIZE_MAX;
+use crate::io::files::inode::Body;
+use crate::io::files::paths::list;
+use crate::io::files::syncs;
+use crate::io::regular;
+use crate::io::sockets::Side;
+use crate::io::sockets::socket::Socket;
+use crate::kernel::Kernel;
+use crate::memory::Address;
+use crate::outcome::{Errno, Outcome, Result};
+use bytemuck::bytes_of;
+use std::rc::Rc;
+
+/// One of the ten calls that read or write.
+struct Request {
+    side: Side,
+    position: Option<i64>,
+    /// Those of `preadv2`.
+    flags: i32,
+}
+
+const READ: Request = Request { side: Side::Receiving, position: None, flags: 0 };
+const WRITE: Request = Request { side: Side::Sending, position: None, flags: 0 };
+
+pub(crate) fn read(kernel: &mut Kernel, fd: i32, buffer: Address, count: usize) -> Outcome {
+    READ.perform(kernel, fd, |_| Buffers::one(buffer, count))
+}
+
+pub(crate) fn write(kernel: &mut Kernel, fd: i32, buffer: Address, count: usize) -> Outcome {
+    WRITE.perform(kernel, fd, |_| Buffers::one(buffer, count))
+}
+
+pub(crate) fn pread(kernel: &mut Kernel, fd: i32, buffer: Address, count: usize, offset: i64) -> Outcome {
+    Request { position: Some(offset), ..READ }.perform(kernel, fd, |_| Buffers::one(buffer, count))
+}
+
+pub(crate) fn pwrite(kernel: &mut Kernel, fd: i32, buffer: Address, count: usize, offset: i64) -> Outcome {
+    Request { position: Some(offset), ..WRITE }.perform(kernel, fd, |_| Buffers::one(buffer, count))
+}
+
+pub(crate) fn readv(kernel: &mut Kernel, fd: i32, parts: Address, count: usize) -> Outcome {
+    preadv2(kernel, fd, parts, count, -1, 0, 0)
+}
+
+pub(crate) fn writev(kernel: &mut Kernel, fd: i32, parts: Address, count: usize) -> Outcome {
+    pwritev2(kernel, fd, parts, count, -1, 0, 0)
+}
+
+pub(crate) fn preadv(kernel: &mut Kernel, fd: i32, parts: Address, count: usize, offset: i64) -> Outcome {
+    Request { position: Some(offset), ..READ }
+        .perform(kernel, fd, |kernel| Buffers::vector(kernel, parts, count))
+}
+
+pub(crate) fn pwritev(kernel: &mut Kernel, fd: i32, parts: Address, count: usize, offset: i64) -> Outcome {
+    Request { position: Some(offset), ..WRITE }
+        .perform(kernel, fd, |kernel| Buffers::vector(kernel, parts, count))
+}
+
+pub(crate) fn preadv2(
+    kernel: &mut Kernel,
+    fd: i32,
+    parts: Address,
+    count: usize,
+    offset: i64,
+    _high: u64,
+    flags: i32,
+) -> Outcome {
+    let request = Request { position: (offset != -1).then_some(offset), flags, ..READ };
+    request.perform(kernel, fd, |kernel| Buffers::vector(kernel, parts, count))
+}
+
+pub(crate) fn pwritev2(
+    kernel: &mut Kernel,
+    fd: i32,
+    parts: Address,
+    count: usize,
+    offset: i64,
+    _high: u64,
+    flags: i32,
+) -> Outcome {
+    let request = Request { position: (offset != -1).then_some(offset), flags, ..WRITE };
+    request.perform(kernel, fd, |kernel| Buffers::vector(kernel, parts, count))
+}
+
+/// A character device accepts a position, and ignores it.
+fn has_positions(description: &Description) -> bool {
+    description.endpoint.is_none()
+        || description.endpoint_as::<OpenDevice>().is_some() && description.inode.kind() == libc::S_IFCHR
+}
+
+fn transfer(
+    kernel: &mut Kernel,
+    description: &Description,
+    side: Side,
+    buffers: &mut Buffers,
+    may_wait: bool,
+) -> Outcome {
+    let endpoint = description.endpoint.as_ref().ok_or(Errno::INVAL)?;
+    let timeout = description.endpoint_as::<Socket>().and_then(|socket| socket.timeout(side));
+    let patience = if may_wait { Patience::of(description, timeout) } else { Patience::None };
+    let writes = matches!(side, Side::Sending);
+    Transfer { description, patience, wants_all: writes }.run(kernel, buffers, |kernel, buffers| {
+        if writes { endpoint.write(kernel, buffers) } else { endpoint.read(kernel, buffers) }
+    })
+}
+
+impl Request {
+    fn perform(
+        &self,
+        kernel: &mut Kernel,
+        fd: i32,
+        buffers: impl FnOnce(&mut Kernel) -> Result<Buffers>,
+    ) -> Outcome {
+        const KNOWN: i32 =
+            libc::RWF_HIPRI | libc::RWF_DSYNC | libc::RWF_SYNC | libc::RWF_NOWAIT | libc::RWF_APPEND;
+        let position = self.position.map(u64::try_from).transpose().map_err(|_| Errno::INVAL)?;
+        with_description(kernel, fd, |kernel, description| {
+            require(position.is_none() || has_positions(description), Errno::SPIPE)?;
+            let writes = matches!(self.side, Side::Sending);
+            require(if writes { description.is_writable() } else { description.is_readable() }, Errno::BADF)?;
+            require(self.flags & !KNOWN == 0, Errno::OPNOTSUPP)?;
+            let buffers = &mut buffers(kernel)?;
+            if description.endpoint.is_some() {
+                transfer(kernel, description, self.side, buffers, self.flags & libc::RWF_NOWAIT == 0)
+            } else if writes {
+                regular::write(kernel, description, buffers, position, self.open_flags(), |_, _| Ok(()))
+            } else {
+                regular::read(kernel, description, buffers, position)
+            }
+        })
+    }
+
+    fn open_flags(&self) -> i32 {
+        let pairs = [
+            (libc::RWF_DSYNC, libc::O_DSYNC),
+            (libc::RWF_SYNC, libc::O_SYNC),
+            (libc::RWF_APPEND, libc::O_APPEND),
+        ];
+        pairs.into_iter().filter(|(own, _)| self.flags & own != 0).fold(0, |sum, (_, flag)| sum | flag)
+    }
+}
+
+/// Where a copy reads or writes: at the offset of a description, or at one in the program's memory.
+struct Cursor {
+    description: Rc<Description>,
+    address: Address,
+    offset: u64,
+}
+
+impl Cursor {
+    fn new(kernel: &mut Kernel, description: Rc<Description>, address: Address) -> Result<Self> {
+        let offset = kernel.memory.read_optional::<i64>(address)?.unwrap_or(description.offset.get() as i64);
+        Ok(Self { description, address, offset: u64::try_from(offset).map_err(|_| Errno::INVAL)? })
+    }
+
+    fn advance(&self, kernel: &mut Kernel, count: u64) -> Result<()> {
+        if self.address == 0 {
+            self.description.offset.set(self.offset + count);
+        }
+        kernel.memory.write_optional(self.address, &(self.offset + count))
+    }
+
+    /// Up to `most` bytes from here on.
+    fn buffers(&self, kernel: &mut Kernel, most: usize) -> Result<Buffers> {
+        let (description, start) = (Rc::clone(&self.description), self.offset);
+        let length = match description.inode.body {
+            Body::File(_) | Body::Input(_) => {
+                description.inode.size().saturating_sub(start).min(most as u64) as usize
+            }
+            Body::Text(_) => regular::read_at(kernel, &description, start, most)?.len(),
+            _ => return Err(Errno::INVAL.into()),
+        };
+        Ok(Buffers::of_file(
+            length,
+            Box::new(move |kernel, done, count| regular::read_at(kernel, &description, start + done, count)),
+        ))
+    }
+}
+
+pub(crate) fn sendfile(kernel: &mut Kernel, to: i32, from: i32, offset: Address, count: usize) -> Outcome {
+    with_description(kernel, to, |kernel, target| {
+        let source = description(kernel, from)?;
+        require(source.is_readable() && target.is_writable(), Errno::BADF)?;
+        require(offset == 0 || has_positions(&source), Errno::SPIPE)?;
+        require(!target.has_flag(libc::O_APPEND), Errno::INVAL)?;
+        let source = Cursor::new(kernel, source, offset)?;
+        let buffers = &mut source.buffers(kernel, count)?;
+        if target.endpoint.is_none() {
+            return regular::write(kernel, target, buffers, None, 0, |kernel, count| {
+                source.advance(kernel, count)
+            });
+        } else if buffers.left() == 0 {
+            return Ok(0);
+        }
+        let count = transfer(kernel, target, Side::Sending, buffers, true)?;
+        source.advance(kernel, count)?;
+        Ok(count)
+    })
+}
+
+pub(crate) fn copy_file_range(
+    kernel: &mut Kernel,
+    from: i32,
+    from_offset: Address,
+    to: i32,
+    to_offset: Address,
+    count: usize,
+    flags: i32,
+) -> Outcome {
+    if let Some(outcome) = syncs::resume(kernel) {
+        return outcome;
+    }
+    let (source, target) = (description(kernel, from)?, description(kernel, to)?);
+    only_flags(flags, 0)?;
+    require(!source.inode.is_directory() && !target.inode.is_directory(), Errno::ISDIR)?;
+    require(source.endpoint.is_none() && target.endpoint.is_none(), Errno::INVAL)?;
+    require(source.is_readable() && target.is_writable() && !target.has_flag(libc::O_APPEND), Errno::BADF)?;
+    require(Rc::ptr_eq(&source.inode.volume, &target.inode.volume), Errno::XDEV)?;
+    let is_one_file = Rc::ptr_eq(&source.inode, &target.inode);
+    let (source, target) =
+        (Cursor::new(kernel, source, from_offset)?, Cursor::new(kernel, target, to_offset)?);
+    let buffers = &mut source.buffers(kernel, count)?;
+    require(!is_one_file || buffers.left() as u64 <= source.offset.abs_diff(target.offset), Errno::INVAL)?;
+    regular::write(kernel, &target.description, buffers, Some(target.offset), 0, |kernel, count| {
+        source.advance(kernel, count)?;
+        target.advance(kernel, count)
+    })
+}
+
+pub(crate) fn lseek(kernel: &mut Kernel, fd: i32, offset: i64, whence: i32) -> Outcome {
+    let description = description(kernel, fd)?;
+    require((libc::SEEK_SET..=libc::SEEK_HOLE).contains(&whence), Errno::INVAL)?;
+    if description.endpoint.is_some() {
+        require(![libc::S_IFIFO, libc::S_IFSOCK].contains(&description.inode.kind()), Errno::SPIPE)?;
+        return Ok(0);
+    }
+    let (inode, size) = (&description.inode, description.inode.size());
+    let position = match whence {
+        libc::SEEK_SET => 0_u64.checked_add_signed(offset),
+        libc::SEEK_CUR => description.offset.get().checked_add_signed(offset),
+        libc::SEEK_END => size.checked_add_signed(offset),
+        _ => {
+            let (offset, wants_hole) = (offset as u64, whence == libc::SEEK_HOLE);
+            require(offset < size, Errno::NXIO)?;
+            match inode.content() {
+                Ok(content) => Some(content.borrow().seek(offset, wants_hole).ok_or(Errno::NXIO)?),
+                Err(_) => Some(if wants_hole { size } else { offset }),
+            }
+        }
+    };
+    description.offset.set(position.filter(|position| *position <= SIZE_MAX).ok_or(Errno::INVAL)?);
+    Ok(description.offset.get())
+}
+
+/// A listing shows the directory as it was at its first entry.
+pub(crate) fn getdents64(kernel: &mut Kernel, fd: i32, buffer: Address, room: u32) -> Outcome {
+    let description = description(kernel, fd)?;
+    let inode = &description.inode;
+    inode.directory()?;
+    require(!inode.is_removed(), Errno::NOENT)?;
+    let mut position = description.offset.get();
+    if position == 0 || !matches!(*description.view.borrow(), View::Listing(_)) {
+        let names = list(kernel, inode)?.into_iter().map(|(name, it)| ListedName {
+            name,
+            number: it.number,
+            kind: it.kind(),
+        });
+        description.view.replace(View::Listing(names.collect()));
+    }
+    let View::Listing(names) = &*description.view.borrow() else { unreachable!("it has just been set") };
+    let mut bytes = Vec::new();
+    for entry in names.iter().skip(position as usize) {
+        let length = (20 + entry.name.len()).next_multiple_of(8);
+        let end = bytes.len() + length;
+        if (room as usize) < end {
+            require(!bytes.is_empty(), Errno::INVAL)?;
+            break;
+        }
+        position += 1;
+        bytes.extend(
+            [
+                bytes_of(&[entry.number, position]),
+                bytes_of(&(length as u16)),
+                &[(entry.kind >> 12) as u8],
+                &entry.name,
+            ]
+            .concat(),
+        );
+        bytes.resize(end, 0);
+    }
+    kernel.memory.write_bytes(buffer, &bytes)?;
+    description.offset.set(position);
+    Ok(bytes.len() as u64)
+}

@@ -1,0 +1,177 @@
+//! An open file, which several descriptors and processes can share.
+
+use super::buffers::Buffers;
+use super::files::changes::new_inode;
+use super::files::inode::{Body, Inode, Name};
+use super::files::locks::{Owner, WHOLE_FILE};
+use super::files::watches::notify;
+use super::wait_queue::{Events, READABLE, WRITABLE, WaitQueue};
+use crate::kernel::Kernel;
+use crate::outcome::{Errno, Result, Wait};
+use crate::process::Pid;
+use std::any::Any;
+use std::cell::{Cell, RefCell};
+use std::os::fd::OwnedFd;
+use std::rc::Rc;
+
+pub(super) struct Description {
+    pub(super) id: u64,
+    pub(super) inode: Rc<Inode>,
+    /// `None` for a regular file or a directory, and with `O_PATH`.
+    pub(super) endpoint: Option<Rc<dyn Endpoint>>,
+    /// Those of `F_GETFL`.
+    pub(super) flags: Cell<i32>,
+    pub(super) offset: Cell<u64>,
+    pub(super) view: RefCell<View>,
+    /// That of `F_SETOWN`.
+    pub(super) signal_receiver: Cell<Pid>,
+}
+
+/// What a description keeps of its file between two reads.
+pub(super) enum View {
+    Nothing,
+    /// Keeps an input open.
+    Real(#[expect(dead_code, reason = "it is only dropped")] Rc<OwnedFd>),
+    Text(Vec<u8>),
+    Listing(Vec<ListedName>),
+}
+
+pub(super) struct ListedName {
+    pub(super) name: Name,
+    pub(super) number: u64,
+    pub(super) kind: u32,
+}
+
+/// An open file without positions: a pipe, a socket, a device, a timer.
+///
+/// `read` and `write` never wait. They advance the buffers, or fail with `EAGAIN`.
+pub(super) trait Endpoint: Any {
+    fn read(&self, _: &mut Kernel, _: &mut Buffers) -> Result<()> {
+        Err(Errno::INVAL.into())
+    }
+
+    fn write(&self, _: &mut Kernel, _: &mut Buffers) -> Result<()> {
+        Err(Errno::INVAL.into())
+    }
+
+    fn readiness(&self, _: &mut Kernel) -> Events {
+        READABLE | WRITABLE
+    }
+
+    /// `None` if it is always ready. Then epoll refuses it.
+    fn queue(&self) -> Option<&WaitQueue> {
+        None
+    }
+
+    /// Whether it can become ready without waking its queue. It then wakes the queue when `readiness` notices that.
+    fn changes_silently(&self) -> bool {
+        false
+    }
+
+    /// Adds all that may change its readiness to a wait.
+    fn add_causes(&self, _: &Kernel, wait: &mut Wait) {
+        wait.channels.extend(self.queue().map(|queue| queue.channel));
+    }
+
+    /// The answer to `FIONREAD`.
+    fn unread_bytes(&self) -> Result<usize> {
+        Err(Errno::NOTTY.into())
+    }
+
+    /// Its last descriptor is gone.
+    fn close(&self, _: &mut Kernel) {}
+}
+
+/// Makes a wait end at `time` at the latest.
+pub(super) fn limit_wait(wait: &mut Wait, time: Option<u64>) {
+    wait.deadline = wait.deadline.into_iter().chain(time).min();
+}
+
+impl Description {
+    pub(super) fn new(
+        kernel: &mut Kernel,
+        inode: Rc<Inode>,
+        endpoint: Option<Rc<dyn Endpoint>>,
+        flags: i32,
+    ) -> Rc<Self> {
+        kernel.io.last_description += 1;
+        Rc::new(Self {
+            id: kernel.io.last_description,
+            inode,
+            endpoint,
+            flags: Cell::new(flags),
+            offset: Cell::new(0),
+            view: RefCell::new(View::Nothing),
+            signal_receiver: Cell::new(0),
+        })
+    }
+
+    /// For an endpoint that has no kind of file, such as an epoll instance. Of `flags`, it takes `O_NONBLOCK`.
+    pub(super) fn anonymous(
+        kernel: &mut Kernel,
+        name: &str,
+        endpoint: impl Endpoint,
+        flags: i32,
+    ) -> Rc<Self> {
+        let inode = nameless_inode(kernel, 0o600, Body::Other, |_| format!("anon_inode:{name}"));
+        Self::new(kernel, inode, Some(Rc::new(endpoint)), libc::O_RDWR | flags & libc::O_NONBLOCK)
+    }
+
+    pub(super) fn has_flag(&self, flag: i32) -> bool {
+        self.flags.get() & flag == flag
+    }
+
+    pub(super) fn is_readable(&self) -> bool {
+        matches!(self.flags.get() & (libc::O_ACCMODE | libc::O_PATH), libc::O_RDONLY | libc::O_RDWR)
+    }
+
+    pub(super) fn is_writable(&self) -> bool {
+        matches!(self.flags.get() & (libc::O_ACCMODE | libc::O_PATH), libc::O_WRONLY | libc::O_RDWR)
+    }
+
+    pub(super) fn endpoint_as<T: Endpoint>(&self) -> Option<Rc<T>> {
+        (self.endpoint.clone()? as Rc<dyn Any>).downcast().ok()
+    }
+
+    pub(super) fn readiness(&self, kernel: &mut Kernel) -> Events {
+        self.endpoint.as_ref().map_or(READABLE | WRITABLE, |endpoint| endpoint.readiness(kernel))
+    }
+
+    pub(super) fn add_causes(&self, kernel: &Kernel, wait: &mut Wait) {
+        if let Some(endpoint) = &self.endpoint {
+            endpoint.add_causes(kernel, wait);
+        }
+    }
+
+    /// Gives up one reference. Whatever keeps a description beyond a call must end with this, or the file is never closed.
+    pub(super) fn release(self: Rc<Self>, kernel: &mut Kernel) {
+        let Some(description) = Rc::into_inner(self) else { return };
+        for owner in [Owner::Description(description.id), Owner::Flock(description.id)] {
+            unlock(kernel, &description.inode, owner, WHOLE_FILE);
+        }
+        let event = if description.is_writable() { libc::IN_CLOSE_WRITE } else { libc::IN_CLOSE_NOWRITE };
+        notify(kernel, &description.inode, event);
+        if let Some(endpoint) = &description.endpoint {
+            endpoint.close(kernel);
+        }
+    }
+}
+
+pub(super) fn unlock(kernel: &mut Kernel, inode: &Inode, owner: Owner, bytes: std::ops::Range<u64>) {
+    if kernel.io.locks.release(inode.id(), owner, bytes) {
+        kernel.scheduler.wake(kernel.io.fixed().unlocked);
+    }
+}
+
+/// A file in no directory. `label` makes the text of its link in `/proc` from its number.
+pub(super) fn nameless_inode(
+    kernel: &Kernel,
+    mode: u32,
+    body: Body,
+    label: impl FnOnce(u64) -> String,
+) -> Rc<Inode> {
+    let inode = new_inode(kernel, &kernel.io.fixed().nameless, mode, body);
+    inode.names.set(1);
+    inode.place.replace((None, label(inode.number).into_bytes()));
+    inode
+}

@@ -1,0 +1,9 @@
+//! Open files without positions, other than sockets, and the calls that make them.
+
+pub(super) mod devices;
+pub(super) mod pipe_end;
+pub(crate) mod eventfd;
+pub(crate) mod timerfd;
+pub(crate) mod signalfd;
+pub(crate) mod inotify;
+pub(crate) mod epoll;

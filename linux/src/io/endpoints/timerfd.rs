@@ -1,0 +1,135 @@
+//! A timer with a descriptor.
+
+use crate::clock::Timespec;
+use crate::io::buffers::Buffers;
+use crate::io::description::{Description, Endpoint, limit_wait};
+use crate::io::descriptors::{description, install};
+use crate::io::errors::{only_flags, require};
+use crate::io::wait_queue::{Events, READABLE, WaitQueue, events_if};
+use crate::kernel::Kernel;
+use crate::memory::Address;
+use crate::outcome::{Errno, Outcome, Result, Wait, unsupported};
+use std::cell::Cell;
+use std::rc::Rc;
+
+struct Timer {
+    clock: i32,
+    setting: Cell<Option<Setting>>,
+    /// The expirations that have not been read.
+    expirations: Cell<u64>,
+    queue: WaitQueue,
+}
+
+#[derive(Clone, Copy)]
+struct Setting {
+    /// A relative time follows the monotonic clock, whatever the clock of the timer is.
+    clock: i32,
+    /// The next one, on that clock.
+    expiry: u64,
+    interval: u64,
+}
+
+pub(crate) fn timerfd_create(kernel: &mut Kernel, clock: i32, flags: i32) -> Outcome {
+    only_flags(flags, libc::TFD_CLOEXEC | libc::TFD_NONBLOCK)?;
+    require(
+        matches!(clock, libc::CLOCK_REALTIME | libc::CLOCK_MONOTONIC | libc::CLOCK_BOOTTIME),
+        Errno::INVAL,
+    )?;
+    let timer =
+        Timer { clock, setting: Cell::new(None), expirations: Cell::new(0), queue: WaitQueue::new(kernel) };
+    let description = Description::anonymous(kernel, "[timerfd]", timer, flags);
+    install(kernel, description, flags)
+}
+
+pub(crate) fn timerfd_settime(
+    kernel: &mut Kernel,
+    fd: i32,
+    flags: i32,
+    new: Address,
+    old: Address,
+) -> Outcome {
+    let [interval, value] = kernel.memory.read::<[Timespec; 2]>(new)?;
+    let (interval, value) = (interval.nanoseconds()?, value.nanoseconds()?);
+    only_flags(flags, libc::TFD_TIMER_ABSTIME | libc::TFD_TIMER_CANCEL_ON_SET)?;
+    let timer = timer(kernel, fd)?;
+    if flags == libc::TFD_TIMER_ABSTIME | libc::TFD_TIMER_CANCEL_ON_SET && timer.clock == libc::CLOCK_REALTIME
+    {
+        return Err(unsupported("TFD_TIMER_CANCEL_ON_SET"));
+    }
+    let before = timer.remaining(kernel)?;
+    let setting = if flags & libc::TFD_TIMER_ABSTIME == 0 {
+        Setting { clock: libc::CLOCK_MONOTONIC, expiry: kernel.clock.uptime() + value, interval }
+    } else {
+        Setting { clock: timer.clock, expiry: value, interval }
+    };
+    timer.setting.set((value > 0).then_some(setting));
+    timer.expirations.set(0);
+    // Those that wait for it need the new deadline.
+    timer.queue.wake(kernel, READABLE);
+    kernel.memory.write_optional(old, &before)?;
+    Ok(0)
+}
+
+pub(crate) fn timerfd_gettime(kernel: &mut Kernel, fd: i32, current: Address) -> Outcome {
+    let remaining = timer(kernel, fd)?.remaining(kernel)?;
+    kernel.memory.write(current, &remaining)?;
+    Ok(0)
+}
+
+fn timer(kernel: &mut Kernel, fd: i32) -> Result<Rc<Timer>> {
+    Ok(description(kernel, fd)?.endpoint_as().ok_or(Errno::INVAL)?)
+}
+
+impl Timer {
+    fn count_expirations(&self, kernel: &mut Kernel) {
+        let Some(setting) = self.setting.get().filter(|_| !kernel.holds_timers) else { return };
+        let Some(late) =
+            kernel.clock.read(setting.clock).ok().and_then(|now| now.checked_sub(setting.expiry))
+        else {
+            return;
+        };
+        let count = 1 + late.checked_div(setting.interval).unwrap_or(0);
+        let next = Setting { expiry: setting.expiry + count * setting.interval, ..setting };
+        self.setting.set((setting.interval > 0).then_some(next));
+        if self.expirations.replace(self.expirations.get() + count) == 0 {
+            self.queue.wake(kernel, READABLE);
+        }
+    }
+
+    /// The interval, and the time until the next expiry.
+    fn remaining(&self, kernel: &mut Kernel) -> Result<[Timespec; 2]> {
+        self.count_expirations(kernel);
+        let Some(Setting { clock, expiry, interval }) = self.setting.get() else {
+            return Ok(Default::default());
+        };
+        Ok([interval, expiry.saturating_sub(kernel.clock.read(clock)?)].map(Timespec::of))
+    }
+}
+
+impl Endpoint for Timer {
+    fn read(&self, kernel: &mut Kernel, buffers: &mut Buffers) -> Result<()> {
+        require(8 <= buffers.left(), Errno::INVAL)?;
+        self.count_expirations(kernel);
+        require(self.expirations.get() > 0, Errno::AGAIN)?;
+        buffers.fill(kernel, &self.expirations.take().to_ne_bytes()).map(drop)
+    }
+
+    fn readiness(&self, kernel: &mut Kernel) -> Events {
+        self.count_expirations(kernel);
+        events_if(self.expirations.get() > 0, libc::EPOLLIN as Events)
+    }
+
+    fn queue(&self) -> Option<&WaitQueue> {
+        Some(&self.queue)
+    }
+
+    fn changes_silently(&self) -> bool {
+        true
+    }
+
+    fn add_causes(&self, kernel: &Kernel, wait: &mut Wait) {
+        wait.channels.push(self.queue.channel);
+        let deadline = |setting: Setting| kernel.clock.deadline_at(setting.clock, setting.expiry).ok();
+        limit_wait(wait, self.setting.get().and_then(deadline));
+    }
+}

@@ -1,0 +1,231 @@
+//! The bytes of a file that can be written. They are in a memfd, so a program can map them, and a kill leaves nothing behind.
+
+use crate::outcome::{Errno, Result, Stop, unsupported};
+use rangemap::RangeSet;
+use rustix::fs::{FallocateFlags, MemfdFlags};
+use std::cell::Cell;
+use std::ops::Range;
+use std::os::fd::OwnedFd;
+use std::rc::Rc;
+
+pub(in crate::io) const BLOCK: u64 = 4096;
+const ZEROS: [u8; BLOCK as usize] = [0; BLOCK as usize];
+
+/// What the files of a volume take together.
+#[derive(Default)]
+pub(in crate::io) struct Usage {
+    pub(in crate::io) blocks: Cell<u64>,
+    /// Holes and blocks of zeros do not count.
+    pub(in crate::io) data_bytes: Cell<u64>,
+}
+
+pub(in crate::io) struct Content {
+    size: u64,
+    /// `None` while the file has only zeros. Otherwise it has the size of the file.
+    memory: Option<Rc<OwnedFd>>,
+    /// The numbers of the blocks that take space.
+    allocated: RangeSet<u64>,
+    /// The numbers of the blocks to which something else than zeros has been written.
+    written: RangeSet<u64>,
+    /// Whether a mapping may have changed blocks that are not in `written`.
+    is_mapped: bool,
+    usage: Rc<Usage>,
+    /// Its share of `usage`: blocks and bytes of data.
+    share: (u64, u64),
+}
+
+/// The numbers of the blocks that have a part of these bytes.
+pub(in crate::io) fn blocks_of(bytes: &Range<u64>) -> Range<u64> {
+    bytes.start / BLOCK..bytes.end.div_ceil(BLOCK)
+}
+
+fn count(blocks: &RangeSet<u64>) -> u64 {
+    blocks.iter().map(|range| range.end - range.start).sum()
+}
+
+/// An error of a memfd comes from the limits of the real machine, so the program must not see it.
+fn refused(error: Errno) -> Stop {
+    unsupported(format!("the real machine has refused memory or a descriptor for a file ({error})"))
+}
+
+/// Reads up to `length` bytes, which the real file must have.
+pub(in crate::io) fn read_exactly(real: &OwnedFd, offset: u64, length: usize) -> Option<Vec<u8>> {
+    let mut bytes = vec![0; length];
+    let mut done = 0;
+    while done < length {
+        done += rustix::io::pread(real, &mut bytes[done..], offset + done as u64)
+            .ok()
+            .filter(|read| *read > 0)?;
+    }
+    Some(bytes)
+}
+
+impl Content {
+    pub(in crate::io) fn new(usage: &Rc<Usage>) -> Self {
+        let (allocated, written) = (RangeSet::new(), RangeSet::new());
+        Self {
+            size: 0,
+            memory: None,
+            allocated,
+            written,
+            is_mapped: false,
+            usage: Rc::clone(usage),
+            share: (0, 0),
+        }
+    }
+
+    pub(in crate::io) fn size(&self) -> u64 {
+        self.size
+    }
+
+    pub(in crate::io) fn blocks(&self) -> u64 {
+        self.share.0
+    }
+
+    pub(in crate::io) fn read(&self, offset: u64, most: usize) -> Result<Vec<u8>> {
+        let length = self.size.saturating_sub(offset).min(most as u64) as usize;
+        match &self.memory {
+            Some(memory) => read_exactly(memory, offset, length).ok_or_else(|| refused(Errno::IO)),
+            None => Ok(vec![0; length]),
+        }
+    }
+
+    /// Returns the parts of `data` that may have changed a byte: all but whole blocks of zeros over zeros.
+    pub(in crate::io) fn write(&mut self, offset: u64, data: &[u8]) -> Result<Vec<Range<usize>>> {
+        let end = offset + data.len() as u64;
+        let mut changed: Vec<Range<usize>> = Vec::new();
+        for block in blocks_of(&(offset..end)) {
+            let part = ((block * BLOCK).max(offset) - offset) as usize
+                ..(((block + 1) * BLOCK).min(end) - offset) as usize;
+            if !self.is_mapped && data[part.clone()] == ZEROS && !self.written.contains(&block) {
+                continue;
+            }
+            match changed.last_mut() {
+                Some(last) if last.end == part.start => last.end = part.end,
+                _ => changed.push(part),
+            }
+        }
+        for part in &changed {
+            let memory = self.memory()?;
+            let mut rest = part.clone();
+            while !rest.is_empty() {
+                let position = offset + rest.start as u64;
+                rest.start += rustix::io::pwrite(&memory, &data[rest.clone()], position).map_err(refused)?;
+            }
+            self.size = self.size.max(offset + part.end as u64);
+            self.written.insert(blocks_of(&(offset + part.start as u64..offset + part.end as u64)));
+        }
+        if self.size < end {
+            self.resize(end)?;
+        }
+        self.allocate(&(offset..end));
+        Ok(changed)
+    }
+
+    pub(in crate::io) fn resize(&mut self, size: u64) -> Result<()> {
+        if let Some(memory) = &self.memory {
+            rustix::fs::ftruncate(memory, size).map_err(refused)?;
+        }
+        if size <= self.size {
+            self.allocated.remove(size.div_ceil(BLOCK)..u64::MAX);
+            self.written.remove(size.div_ceil(BLOCK)..u64::MAX);
+        }
+        self.size = size;
+        self.update_usage();
+        Ok(())
+    }
+
+    /// How many of these bytes can be written with so many further blocks.
+    pub(in crate::io) fn fitting_length(&self, bytes: &Range<u64>, mut free_blocks: u64) -> u64 {
+        for gap in self.allocated.gaps(&blocks_of(bytes)) {
+            match free_blocks.checked_sub(gap.end - gap.start) {
+                Some(left) => free_blocks = left,
+                None => return ((gap.start + free_blocks) * BLOCK).saturating_sub(bytes.start),
+            }
+        }
+        bytes.end - bytes.start
+    }
+
+    pub(in crate::io) fn allocate(&mut self, bytes: &Range<u64>) {
+        if !bytes.is_empty() {
+            self.allocated.insert(blocks_of(bytes));
+            self.update_usage();
+        }
+    }
+
+    /// Notes that a mapping has changed these bytes.
+    pub(in crate::io) fn mark_written(&mut self, bytes: &Range<u64>) {
+        self.written.insert(blocks_of(bytes));
+        self.allocate(bytes);
+    }
+
+    /// Turns bytes into zeros, and frees the blocks that they cover whole.
+    pub(in crate::io) fn punch_hole(&mut self, bytes: &Range<u64>) -> Result<()> {
+        if let Some(memory) = &self.memory {
+            let flags = FallocateFlags::PUNCH_HOLE | FallocateFlags::KEEP_SIZE;
+            rustix::fs::fallocate(memory, flags, bytes.start, bytes.end - bytes.start).map_err(refused)?;
+        }
+        let whole = bytes.start.div_ceil(BLOCK)..bytes.end / BLOCK;
+        if !whole.is_empty() {
+            self.allocated.remove(whole.clone());
+            self.written.remove(whole);
+            self.update_usage();
+        }
+        Ok(())
+    }
+
+    /// The parts of these bytes that may be something else than zeros, as far as the file reaches.
+    pub(in crate::io) fn written_parts(&self, bytes: &Range<u64>) -> Vec<Range<u64>> {
+        let end = bytes.end.min(self.size);
+        let parts = self
+            .written
+            .iter()
+            .map(|blocks| (blocks.start * BLOCK).max(bytes.start)..(blocks.end * BLOCK).min(end));
+        parts.filter(|part| !part.is_empty()).collect()
+    }
+
+    /// The first position from `offset` on that is in a hole, or that is not. The end of the file counts as a hole.
+    pub(in crate::io) fn seek(&self, offset: u64, wants_hole: bool) -> Option<u64> {
+        let rest = blocks_of(&(offset..self.size));
+        let block = match (self.is_mapped, wants_hole) {
+            (true, true) => rest.end,
+            (true, false) => rest.start,
+            (false, true) => self.allocated.gaps(&rest).next().map_or(rest.end, |gap| gap.start),
+            (false, false) => self.allocated.overlapping(&rest).next()?.start,
+        };
+        Some((block * BLOCK).clamp(offset, self.size))
+    }
+
+    pub(in crate::io) fn memory_to_map(&mut self) -> Result<Rc<OwnedFd>> {
+        self.is_mapped = true;
+        self.memory()
+    }
+
+    fn memory(&mut self) -> Result<Rc<OwnedFd>> {
+        if let Some(memory) = &self.memory {
+            return Ok(Rc::clone(memory));
+        }
+        let memory = rustix::fs::memfd_create(c"file", MemfdFlags::CLOEXEC).map_err(refused)?;
+        if self.size > 0 {
+            rustix::fs::ftruncate(&memory, self.size).map_err(refused)?;
+        }
+        Ok(Rc::clone(self.memory.insert(Rc::new(memory))))
+    }
+
+    fn update_usage(&mut self) {
+        self.set_share(count(&self.allocated), self.size.min(count(&self.written) * BLOCK));
+    }
+
+    fn set_share(&mut self, blocks: u64, data_bytes: u64) {
+        let before = std::mem::replace(&mut self.share, (blocks, data_bytes));
+        self.usage.blocks.update(|sum| sum - before.0 + blocks);
+        self.usage.data_bytes.update(|sum| sum - before.1 + data_bytes);
+    }
+}
+
+/// A file keeps its space while a name, a description or a mapping refers to it.
+impl Drop for Content {
+    fn drop(&mut self) {
+        self.set_share(0, 0);
+    }
+}

@@ -1,0 +1,250 @@
+//! A file of any kind.
+
+use super::content::Content;
+use super::volume::{Volume, VolumeKind};
+use crate::io::errors::require;
+use crate::io::pipe::Pipe;
+use crate::kernel::Kernel;
+use crate::machine::USER;
+use crate::outcome::{Errno, Result};
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
+use std::os::fd::OwnedFd;
+use std::path::PathBuf;
+use std::rc::{Rc, Weak};
+
+/// The time of all files that are not written during a run: the start of the year 2020, in nanoseconds.
+const FIXED_TIME: i64 = 1_577_836_800_000_000_000;
+
+pub(in crate::io) type Name = Vec<u8>;
+
+pub(in crate::io) struct Inode {
+    pub(in crate::io) volume: Rc<Volume>,
+    /// Its `st_ino`.
+    pub(in crate::io) number: u64,
+    /// The number under which the simulator knows it. Without one, no change is reported.
+    pub(in crate::io) stored: Cell<Option<u64>>,
+    /// Its kind and its permissions.
+    pub(in crate::io) mode: Cell<u32>,
+    pub(in crate::io) owner: u32,
+    /// How many names it has.
+    pub(in crate::io) names: Cell<u64>,
+    pub(in crate::io) times: Cell<Times>,
+    /// The name that it got last. The root has none; a pipe or a socket has one without a directory.
+    pub(in crate::io) place: RefCell<(Option<Rc<Inode>>, Name)>,
+    pub(in crate::io) body: Body,
+}
+
+/// Nanoseconds since 1970.
+#[derive(Clone, Copy)]
+pub(in crate::io) struct Times {
+    pub(in crate::io) accessed: i64,
+    pub(in crate::io) modified: i64,
+    pub(in crate::io) changed: i64,
+}
+
+pub(in crate::io) enum Body {
+    File(RefCell<Content>),
+    Input(Input),
+    Text(Box<dyn Text>),
+    Directory(Directory),
+    Link(Vec<u8>),
+    /// A link of `/proc` that leads to a file whether or not that has a name.
+    Shortcut(Rc<Inode>),
+    Pipe(Rc<Pipe>),
+    Device(Device),
+    /// A socket, or another thing that cannot be opened by its name.
+    Other,
+}
+
+/// A file of the real machine.
+pub(in crate::io) struct Input {
+    pub(in crate::io) path: PathBuf,
+    pub(in crate::io) size: u64,
+    /// All descriptions and mappings share one real descriptor.
+    pub(in crate::io) real: RefCell<Weak<OwnedFd>>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(in crate::io) enum Device {
+    Null,
+    Zero,
+    Full,
+    Random,
+    /// The log of the host, which looks like a pipe.
+    Log,
+}
+
+#[derive(Default)]
+pub(in crate::io) struct Directory {
+    pub(in crate::io) entries: RefCell<BTreeMap<Name, Rc<Inode>>>,
+    pub(in crate::io) source: Option<Box<dyn Source>>,
+}
+
+/// A file of `/proc` or `/sys`, whose text is made when it is read.
+pub(in crate::io) trait Text {
+    fn read(&self, kernel: &mut Kernel) -> Vec<u8>;
+
+    /// Only a few files have the permission for this.
+    fn write(&self, _: &mut Kernel, _: &[u8]) {}
+}
+
+impl<F: Fn(&mut Kernel) -> String> Text for F {
+    fn read(&self, kernel: &mut Kernel) -> Vec<u8> {
+        self(kernel).into_bytes()
+    }
+}
+
+/// Gives a directory further entries on demand.
+pub(in crate::io) trait Source {
+    fn find(&self, kernel: &mut Kernel, directory: &Rc<Inode>, name: &[u8]) -> Option<Rc<Inode>>;
+
+    /// The names that a listing shows, if `find` finds them.
+    fn names(&self, kernel: &mut Kernel) -> Vec<Name>;
+}
+
+impl Times {
+    pub(in crate::io) fn all(time: i64) -> Self {
+        Self { accessed: time, modified: time, changed: time }
+    }
+}
+
+impl Body {
+    pub(in crate::io) fn empty_file(volume: &Volume) -> Self {
+        Self::File(RefCell::new(Content::new(&volume.usage)))
+    }
+
+    pub(in crate::io) fn directory_of(source: impl Source + 'static) -> Self {
+        Self::Directory(Directory { entries: RefCell::default(), source: Some(Box::new(source)) })
+    }
+}
+
+impl Inode {
+    /// It belongs to the user, and has no name yet.
+    pub(in crate::io) fn new(volume: &Rc<Volume>, number: u64, mode: u32, body: Body) -> Self {
+        Self {
+            volume: Rc::clone(volume),
+            number,
+            stored: Cell::new(None),
+            mode: Cell::new(mode),
+            owner: USER,
+            names: Cell::new(0),
+            times: Cell::new(Times::all(FIXED_TIME)),
+            place: RefCell::default(),
+            body,
+        }
+    }
+
+    /// A file whose number follows from its place, so it does not depend on what else has been looked at.
+    pub(in crate::io) fn below(
+        directory: &Rc<Self>,
+        volume: &Rc<Volume>,
+        name: &[u8],
+        mode: u32,
+        body: Body,
+    ) -> Self {
+        let number = (xxhash_rust::xxh3::xxh3_64_with_seed(name, directory.number) >> 17) + 2;
+        let place = RefCell::new((Some(Rc::clone(directory)), name.to_vec()));
+        Self { place, owner: 0, ..Self::new(volume, number, mode, body) }
+    }
+
+    /// Tells it from all other files of the host.
+    pub(in crate::io) fn id(&self) -> u64 {
+        self.volume.device << 48 | self.number
+    }
+
+    /// Such as `S_IFREG`.
+    pub(in crate::io) fn kind(&self) -> u32 {
+        self.mode.get() & libc::S_IFMT
+    }
+
+    pub(in crate::io) fn is_directory(&self) -> bool {
+        matches!(self.body, Body::Directory(_))
+    }
+
+    pub(in crate::io) fn is_removed(&self) -> bool {
+        self.names.get() == 0 && self.volume.is_writable()
+    }
+
+    pub(in crate::io) fn directory(&self) -> Result<&Directory> {
+        match &self.body {
+            Body::Directory(directory) => Ok(directory),
+            _ => Err(Errno::NOTDIR.into()),
+        }
+    }
+
+    pub(in crate::io) fn content(&self) -> Result<&RefCell<Content>> {
+        match &self.body {
+            Body::File(content) => Ok(content),
+            _ => Err(Errno::INVAL.into()),
+        }
+    }
+
+    pub(in crate::io) fn size(&self) -> u64 {
+        match &self.body {
+            Body::File(content) => content.borrow().size(),
+            Body::Input(input) => input.size,
+            Body::Directory(_) => super::content::BLOCK,
+            Body::Link(target) => target.len() as u64,
+            _ => 0,
+        }
+    }
+
+    /// The root is its own parent.
+    pub(in crate::io) fn parent(self: &Rc<Self>) -> Rc<Self> {
+        Rc::clone(self.place.borrow().0.as_ref().unwrap_or(self))
+    }
+
+    pub(in crate::io) fn path(&self) -> Vec<u8> {
+        let (directory, name) = &*self.place.borrow();
+        match directory {
+            None if name.is_empty() => b"/".to_vec(),
+            None => name.clone(),
+            Some(directory) => {
+                let path = directory.path();
+                [path.strip_suffix(b"/").unwrap_or(&path), name].join(&b'/')
+            }
+        }
+    }
+
+    /// `access` is a sum of `R_OK`, `W_OK` and `X_OK`.
+    pub(in crate::io) fn check_access(&self, access: i32) -> Result<()> {
+        let holds_data = matches!(self.kind(), libc::S_IFREG | libc::S_IFDIR | libc::S_IFLNK);
+        require(
+            access & libc::W_OK == 0 || !holds_data || self.volume.kind != VolumeKind::Inputs,
+            Errno::ROFS,
+        )?;
+        let permitted = if self.owner == USER { self.mode.get() >> 6 } else { self.mode.get() };
+        require(access as u32 & !permitted == 0, Errno::ACCESS)
+    }
+
+    /// Gives `child` a name in this directory.
+    pub(in crate::io) fn attach(self: &Rc<Self>, name: &[u8], child: &Rc<Self>) {
+        if let Body::Directory(directory) = &self.body {
+            child.names.update(|names| names + 1);
+            child.place.replace((Some(Rc::clone(self)), name.to_vec()));
+            if let Some(replaced) = directory.entries.borrow_mut().insert(name.to_vec(), Rc::clone(child)) {
+                replaced.names.update(|names| names - 1);
+            }
+        }
+    }
+
+    pub(in crate::io) fn detach(&self, name: &[u8]) {
+        if let Body::Directory(directory) = &self.body
+            && let Some(child) = directory.entries.borrow_mut().remove(name)
+        {
+            child.names.update(|names| names - 1);
+        }
+    }
+
+    /// Notes a change of its content.
+    pub(in crate::io) fn touch(&self, kernel: &Kernel) {
+        let now = kernel.clock.wall() as i64;
+        self.times.update(|times| Times { modified: now, changed: now, ..times });
+    }
+
+    /// Notes a change of its names or permissions.
+    pub(in crate::io) fn touch_status(&self, kernel: &Kernel) {
+        self.times.update(|times| Times { changed: kernel.clock.wall() as i64, ..times });
+    }
+}

@@ -1,0 +1,71 @@
+//! Files that programs map, and what they write through these mappings.
+
+use super::changes::{check_data_limit, report_bytes};
+use super::content::BLOCK;
+use super::inode::{Body, Inode};
+use super::volume::VolumeKind;
+use crate::kernel::Kernel;
+use crate::memory::MappedFile;
+use crate::outcome::{Errno, Result};
+use rangemap::RangeSet;
+use std::collections::BTreeMap;
+use std::rc::{Rc, Weak};
+
+/// The files of the disk that are mapped, by their ids. A mapping keeps a removed file alive.
+#[derive(Default)]
+pub(in crate::io) struct Mappings(BTreeMap<u64, (Rc<Inode>, Vec<Weak<MappedFile>>)>);
+
+impl Mappings {
+    /// The simulator's number of a mapped file.
+    pub(in crate::io) fn stored_number(&self, file: &MappedFile) -> Option<u64> {
+        self.0.get(&file.inode)?.0.stored.get()
+    }
+}
+
+pub(in crate::io) fn map(kernel: &mut Kernel, inode: &Rc<Inode>) -> Result<Rc<MappedFile>> {
+    let real = match &inode.body {
+        Body::File(content) => content.borrow_mut().memory_to_map()?,
+        Body::Input(input) => input.open(kernel)?,
+        _ => return Err(Errno::NODEV.into()),
+    };
+    let watches_writes = inode.volume.kind == VolumeKind::Disk;
+    let file = Rc::new(MappedFile { real, path: inode.path(), inode: inode.id(), watches_writes });
+    if watches_writes {
+        let (_, users) =
+            kernel.io.mappings.0.entry(inode.id()).or_insert_with(|| (Rc::clone(inode), Vec::new()));
+        users.push(Rc::downgrade(&file));
+    }
+    Ok(file)
+}
+
+/// Reports the pages that have been written through mappings, as if by `write`.
+pub(in crate::io) fn report_mapped_writes(kernel: &mut Kernel) -> Result<()> {
+    if kernel.io.mappings.0.is_empty() {
+        return Ok(());
+    }
+    let mut written: BTreeMap<u64, RangeSet<u64>> = BTreeMap::new();
+    for (file, offset) in kernel.memory.take_written_pages() {
+        written.entry(file.inode).or_default().insert(offset..offset + BLOCK);
+    }
+    for (id, pages) in written {
+        let Some((inode, _)) = kernel.io.mappings.0.get(&id) else { continue };
+        let inode = Rc::clone(inode);
+        let mut content = inode.content()?.borrow_mut();
+        let size = content.size();
+        for bytes in
+            pages.into_iter().map(|bytes| bytes.start..bytes.end.min(size)).filter(|bytes| !bytes.is_empty())
+        {
+            content.mark_written(&bytes);
+            check_data_limit(kernel, &inode)?;
+            if let Some(file) = inode.stored.get() {
+                report_bytes(kernel, file, &content, bytes)?;
+            }
+        }
+        inode.touch(kernel);
+    }
+    kernel.io.mappings.0.retain(|_, (_, users)| {
+        users.retain(|user| user.strong_count() > 0);
+        !users.is_empty()
+    });
+    Ok(())
+}

@@ -1,0 +1,17 @@
+//! The tree of names, and the files in it.
+//!
+//! One tree has the disk at `/data`, scratch volumes in memory, and the files of the real machine as read-only inputs. Every path is
+//! resolved here, name by name, so a symbolic link cannot leave the folder that serves as the root.
+
+pub(super) mod content;
+pub(super) mod volume;
+pub(super) mod inode;
+pub(super) mod paths;
+pub(super) mod inputs;
+pub(super) mod watches;
+pub(super) mod changes;
+pub(super) mod mappings;
+pub(super) mod syncs;
+pub(super) mod disk;
+pub(super) mod locks;
+pub(super) mod status;

@@ -1,0 +1,135 @@
+//! Finds the file that a path names.
+
+use super::inode::{Body, Inode, Name};
+use crate::io::errors::require;
+use crate::kernel::Kernel;
+use crate::outcome::{Errno, Result};
+use std::collections::BTreeSet;
+use std::rc::Rc;
+
+pub(in crate::io) const NAME_MAX: usize = 255;
+const LINKS_MAX: u32 = 40;
+
+/// The last name of a path, which need not exist.
+pub(in crate::io) struct Place {
+    pub(in crate::io) directory: Rc<Inode>,
+    /// `.` for the root.
+    pub(in crate::io) name: Name,
+    pub(in crate::io) inode: Option<Rc<Inode>>,
+    pub(in crate::io) ends_in_slash: bool,
+}
+
+/// What a call does with the last name.
+#[derive(Clone, Copy)]
+pub(in crate::io) struct Lookup {
+    pub(in crate::io) follows_link: bool,
+    pub(in crate::io) creates: bool,
+}
+
+impl Lookup {
+    pub(in crate::io) const EXISTING_NAME: Self = Self { follows_link: false, creates: false };
+    pub(in crate::io) const NEW_NAME: Self = Self { follows_link: false, creates: true };
+}
+
+impl Place {
+    pub(in crate::io) fn existing(&self) -> Result<Rc<Inode>> {
+        let inode = self.inode.clone().ok_or(Errno::NOENT)?;
+        require(!self.ends_in_slash || inode.is_directory(), Errno::NOTDIR)?;
+        Ok(inode)
+    }
+
+    pub(in crate::io) fn is_dot(&self) -> bool {
+        matches!(self.name.as_slice(), b"." | b"..")
+    }
+}
+
+/// The file at a path. A relative path begins at `start`.
+pub(in crate::io) fn find(
+    kernel: &mut Kernel,
+    start: Rc<Inode>,
+    path: &[u8],
+    follows_link: bool,
+) -> Result<Rc<Inode>> {
+    let lookup = Lookup { follows_link: follows_link || path.ends_with(b"/"), creates: false };
+    resolve(kernel, start, path, lookup)?.existing()
+}
+
+pub(in crate::io) fn resolve(
+    kernel: &mut Kernel,
+    start: Rc<Inode>,
+    path: &[u8],
+    lookup: Lookup,
+) -> Result<Place> {
+    walk(kernel, start, path, lookup, &mut 0)
+}
+
+fn walk(
+    kernel: &mut Kernel,
+    start: Rc<Inode>,
+    path: &[u8],
+    lookup: Lookup,
+    links: &mut u32,
+) -> Result<Place> {
+    require(!path.is_empty(), Errno::NOENT)?;
+    let mut directory = if path.starts_with(b"/") { kernel.io.root() } else { start };
+    let mut names = path.split(|byte| *byte == b'/').filter(|name| !name.is_empty());
+    let last = names.next_back().unwrap_or(b".");
+    for name in names {
+        directory = step(kernel, directory, name, Lookup { follows_link: true, creates: false }, links)?
+            .existing()?;
+    }
+    let mut place = step(kernel, directory, last, lookup, links)?;
+    place.ends_in_slash |= path.ends_with(b"/");
+    Ok(place)
+}
+
+fn step(
+    kernel: &mut Kernel,
+    directory: Rc<Inode>,
+    name: &[u8],
+    lookup: Lookup,
+    links: &mut u32,
+) -> Result<Place> {
+    let entries = &directory.directory()?.entries;
+    directory.check_access(libc::X_OK)?;
+    require(name.len() <= NAME_MAX, Errno::NAMETOOLONG)?;
+    let mut inode = match name {
+        b"." => Some(Rc::clone(&directory)),
+        b".." => Some(directory.parent()),
+        // A new file in /tmp does not collide with what the real machine happens to have there.
+        _ if lookup.creates && directory.volume.is_writable() => entries.borrow().get(name).cloned(),
+        _ => child(kernel, &directory, name),
+    };
+    match inode.as_ref().filter(|_| lookup.follows_link).map(|inode| &inode.body) {
+        Some(Body::Link(target)) => {
+            *links += 1;
+            require(*links <= LINKS_MAX, Errno::LOOP)?;
+            return walk(kernel, directory, target, lookup, links);
+        }
+        Some(Body::Shortcut(target)) => inode = Some(Rc::clone(target)),
+        _ => {}
+    }
+    Ok(Place { directory, name: name.to_vec(), inode, ends_in_slash: false })
+}
+
+pub(in crate::io) fn child(kernel: &mut Kernel, directory: &Rc<Inode>, name: &[u8]) -> Option<Rc<Inode>> {
+    let Body::Directory(body) = &directory.body else { return None };
+    let known = body.entries.borrow().get(name).cloned();
+    known.or_else(|| body.source.as_ref()?.find(kernel, directory, name))
+}
+
+/// The entries of a directory, with `.` and `..`.
+pub(in crate::io) fn list(kernel: &mut Kernel, directory: &Rc<Inode>) -> Result<Vec<(Name, Rc<Inode>)>> {
+    let body = directory.directory()?;
+    let mut names: BTreeSet<Name> = body.entries.borrow().keys().cloned().collect();
+    names.extend(body.source.iter().flat_map(|source| source.names(kernel)));
+    let mut entries = vec![(b".".to_vec(), Rc::clone(directory)), (b"..".to_vec(), directory.parent())];
+    entries.extend(
+        names.into_iter().filter_map(|name| child(kernel, directory, &name).map(|inode| (name, inode))),
+    );
+    // As on ext4, a program cannot rely on the order of its own files.
+    if directory.volume.is_writable() {
+        entries[2..].sort_by_cached_key(|(name, _)| xxhash_rust::xxh3::xxh3_64(name));
+    }
+    Ok(entries)
+}

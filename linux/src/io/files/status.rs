@@ -1,0 +1,162 @@
+//! The structures in which `stat`, `statx` and `statfs` describe a file.
+
+use super::changes::free_blocks;
+use super::content::BLOCK;
+use super::inode::{Body, Device, Inode};
+use super::paths::NAME_MAX;
+use super::volume::VolumeKind;
+use bytemuck::{Pod, Zeroable};
+
+const SECOND: i64 = 1_000_000_000;
+
+/// The unit of `st_blocks`, and the alignment that `O_DIRECT` needs.
+pub(in crate::io) const SECTOR: u64 = 512;
+
+#[repr(C)]
+#[derive(Clone, Copy, Pod, Zeroable)]
+pub(in crate::io) struct Status {
+    device: u64,
+    number: u64,
+    links: u64,
+    mode: u32,
+    user: u32,
+    group: u32,
+    padding: u32,
+    special_device: u64,
+    size: u64,
+    block_size: u64,
+    sectors: u64,
+    /// Accessed, modified and changed: seconds and nanoseconds.
+    times: [[i64; 2]; 3],
+    unused: [u64; 3],
+}
+
+#[repr(C)]
+#[derive(Clone, Copy, Pod, Zeroable)]
+pub(in crate::io) struct ExtendedStatus {
+    mask: u32,
+    block_size: u32,
+    attributes: u64,
+    links: u32,
+    user: u32,
+    group: u32,
+    mode: u32,
+    number: u64,
+    size: u64,
+    sectors: u64,
+    attributes_mask: u64,
+    /// Accessed, created, changed and modified.
+    times: [[i64; 2]; 4],
+    special_device: [u32; 2],
+    device: [u32; 2],
+    unused: [u64; 14],
+}
+
+#[repr(C)]
+#[derive(Clone, Copy, Pod, Zeroable)]
+pub(in crate::io) struct VolumeStatus {
+    magic: i64,
+    block_size: u64,
+    blocks: u64,
+    free_blocks: u64,
+    available_blocks: u64,
+    files: u64,
+    free_files: u64,
+    id: u64,
+    name_max: u64,
+    fragment_size: u64,
+    flags: u64,
+    unused: [u64; 4],
+}
+
+impl Status {
+    pub(in crate::io) fn of(inode: &Inode) -> Self {
+        let times = inode.times.get();
+        let links = match &inode.body {
+            // Programs take 1 to mean that the number of subdirectories is not known.
+            Body::Directory(_) | Body::Input(_) | Body::Link(_) if !inode.volume.is_writable() => 1,
+            Body::Directory(directory) if inode.names.get() > 0 => {
+                2 + directory.entries.borrow().values().filter(|child| child.is_directory()).count() as u64
+            }
+            Body::Text(_) | Body::Shortcut(_) => 1,
+            _ => inode.names.get(),
+        };
+        let blocks = match &inode.body {
+            Body::File(content) => content.borrow().blocks(),
+            Body::Link(_) => 0,
+            _ => inode.size().div_ceil(BLOCK),
+        };
+        let special_device = match inode.body {
+            Body::Device(Device::Null) => 0x103,
+            Body::Device(Device::Zero) => 0x105,
+            Body::Device(Device::Full) => 0x107,
+            Body::Device(Device::Random) if inode.path() == b"/dev/random" => 0x108,
+            Body::Device(Device::Random) => 0x109,
+            _ => 0,
+        };
+        Self {
+            device: inode.volume.device,
+            number: inode.number,
+            links,
+            mode: inode.mode.get(),
+            user: inode.owner,
+            group: inode.owner,
+            special_device,
+            size: inode.size(),
+            block_size: BLOCK,
+            sectors: blocks * (BLOCK / SECTOR),
+            times: [times.accessed, times.modified, times.changed]
+                .map(|time| [time.div_euclid(SECOND), time.rem_euclid(SECOND)]),
+            ..Self::zeroed()
+        }
+    }
+
+    pub(in crate::io) fn extended(self) -> ExtendedStatus {
+        let split = |device: u64| [(device >> 8) as u32, (device & 0xff) as u32];
+        let [accessed, modified, changed] = self.times;
+        ExtendedStatus {
+            mask: libc::STATX_BASIC_STATS,
+            block_size: BLOCK as u32,
+            links: self.links as u32,
+            user: self.user,
+            group: self.group,
+            mode: self.mode,
+            number: self.number,
+            size: self.size,
+            sectors: self.sectors,
+            times: [accessed, [0, 0], changed, modified],
+            special_device: split(self.special_device),
+            device: split(self.device),
+            ..ExtendedStatus::zeroed()
+        }
+    }
+}
+
+impl VolumeStatus {
+    pub(in crate::io) fn of(inode: &Inode) -> Self {
+        const READ_ONLY: u64 = 1;
+        const FLAGS_ARE_VALID: u64 = 0x20;
+        const FILES: u64 = 1 << 20;
+        let volume = &inode.volume;
+        let magic = match volume.kind {
+            VolumeKind::Disk | VolumeKind::Inputs => 0xef53,
+            VolumeKind::Scratch => 0x0102_1994,
+            VolumeKind::Proc => 0x9fa0,
+            VolumeKind::Sys => 0x6265_6572,
+        };
+        Self {
+            magic,
+            block_size: BLOCK,
+            blocks: volume.total_blocks,
+            free_blocks: free_blocks(inode),
+            available_blocks: free_blocks(inode),
+            files: FILES,
+            free_files: FILES,
+            id: volume.device,
+            name_max: NAME_MAX as u64,
+            fragment_size: BLOCK,
+            flags: FLAGS_ARE_VALID | if volume.is_writable() { 0 } else { READ_ONLY },
+            unused: [0; 4],
+        }
+    }
+}

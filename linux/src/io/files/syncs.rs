@@ -1,0 +1,82 @@
+//! Calls that wait for the disk.
+
+use super::mappings::report_mapped_writes;
+use crate::kernel::Kernel;
+use crate::outcome::{Errno, Outcome, Wait};
+use crate::protocol::Call;
+use crate::scheduler::Channel;
+use std::collections::BTreeMap;
+
+/// What must become durable. A file is the simulator's number.
+#[derive(Clone, Copy)]
+pub(in crate::io) enum Scope {
+    Everything,
+    File(u64),
+    /// A length of 0 means up to the end.
+    Data {
+        file: u64,
+        offset: u64,
+        length: u64,
+    },
+}
+
+#[derive(Default)]
+pub(in crate::io) struct Syncs {
+    last_id: u64,
+    /// By the id of the sync that is under way, which is also the progress of the call.
+    waiting: BTreeMap<u64, Waiting>,
+}
+
+struct Waiting {
+    channel: Channel,
+    /// `Some` once the sync has ended.
+    has_failed: Option<bool>,
+    /// The further syncs of the same call, the next one last.
+    rest: Vec<Scope>,
+    result: u64,
+}
+
+/// Syncs one scope after the other, and then returns `result`. The next attempts of the call must begin with [`resume`].
+pub(in crate::io) fn begin(
+    kernel: &mut Kernel,
+    scopes: impl IntoIterator<Item = Scope>,
+    result: u64,
+) -> Outcome {
+    let mut rest: Vec<Scope> = scopes.into_iter().collect();
+    rest.reverse();
+    start_next(kernel, rest, result)
+}
+
+/// The outcome of a call that has begun a sync in an earlier attempt.
+pub(in crate::io) fn resume(kernel: &mut Kernel) -> Option<Outcome> {
+    let id = kernel.attempt().progress;
+    let waiting = kernel.io.syncs.waiting.get(&id)?;
+    let Some(has_failed) = waiting.has_failed else {
+        return Some(Err(Wait::on(waiting.channel).uninterruptible().into()));
+    };
+    let Waiting { rest, result, .. } = kernel.io.syncs.waiting.remove(&id)?;
+    Some(if has_failed { Err(Errno::IO.into()) } else { start_next(kernel, rest, result) })
+}
+
+fn start_next(kernel: &mut Kernel, mut rest: Vec<Scope>, result: u64) -> Outcome {
+    let Some(scope) = rest.pop() else { return Ok(result) };
+    report_mapped_writes(kernel)?;
+    kernel.io.syncs.last_id += 1;
+    let id = kernel.io.syncs.last_id;
+    kernel.output.call(&match scope {
+        Scope::Everything => Call::Sync { file: 0, id },
+        Scope::File(file) => Call::Sync { file, id },
+        Scope::Data { file, offset, length } => Call::SyncData { file, id, offset, length },
+    });
+    let channel = kernel.scheduler.new_channel();
+    kernel.io.syncs.waiting.insert(id, Waiting { channel, has_failed: None, rest, result });
+    kernel.attempt_mut().progress = id;
+    Err(Wait::on(channel).uninterruptible().into())
+}
+
+pub(in crate::io) fn on_synced(kernel: &mut Kernel, id: u64, has_failed: bool) {
+    if let Some(waiting) = kernel.io.syncs.waiting.get_mut(&id) {
+        waiting.has_failed = Some(has_failed);
+        kernel.scheduler.wake(waiting.channel);
+    }
+}

@@ -1,0 +1,110 @@
+//! The watches of inotify, and the events that changes of files add to their queues.
+
+use super::inode::{Inode, Name};
+use crate::io::wait_queue::{READABLE, WaitQueue};
+use crate::kernel::Kernel;
+use std::cell::RefCell;
+use std::collections::{BTreeMap, VecDeque};
+use std::rc::Rc;
+
+const QUEUED_MAX: usize = 16384;
+
+#[derive(Default)]
+pub(in crate::io) struct Watches {
+    /// By the id of the inode.
+    pub(in crate::io) by_file: BTreeMap<u64, Vec<Watch>>,
+    /// Connects the two events of a rename.
+    last_cookie: u32,
+}
+
+pub(in crate::io) struct Watch {
+    pub(in crate::io) notices: Rc<Notices>,
+    pub(in crate::io) number: i32,
+    pub(in crate::io) mask: u32,
+}
+
+/// The queue of one inotify instance.
+pub(in crate::io) struct Notices {
+    pub(in crate::io) queued: RefCell<VecDeque<Notice>>,
+    pub(in crate::io) queue: WaitQueue,
+}
+
+#[derive(PartialEq, Eq)]
+pub(in crate::io) struct Notice {
+    pub(in crate::io) watch: i32,
+    pub(in crate::io) mask: u32,
+    pub(in crate::io) cookie: u32,
+    pub(in crate::io) name: Name,
+}
+
+impl Notices {
+    fn push(&self, kernel: &mut Kernel, mut notice: Notice) {
+        let mut queued = self.queued.borrow_mut();
+        if QUEUED_MAX <= queued.len() {
+            notice = Notice { watch: -1, mask: libc::IN_Q_OVERFLOW, cookie: 0, name: Name::new() };
+        }
+        if queued.back() != Some(&notice) {
+            queued.push_back(notice);
+            drop(queued);
+            self.queue.wake(kernel, READABLE);
+        }
+    }
+}
+
+impl Watch {
+    /// Tells its instance that the watch is gone.
+    pub(in crate::io) fn end(self, kernel: &mut Kernel) {
+        let notice = Notice { watch: self.number, mask: libc::IN_IGNORED, cookie: 0, name: Name::new() };
+        self.notices.push(kernel, notice);
+    }
+}
+
+/// Reports an event of a file to its own watches, and to those of its directory.
+pub(in crate::io) fn notify(kernel: &mut Kernel, inode: &Inode, event: u32) {
+    if kernel.io.watches.by_file.is_empty() {
+        return;
+    }
+    if let (Some(directory), name) = &*inode.place.borrow() {
+        notify_directory(kernel, directory, name, inode, event, 0);
+    }
+    deliver(kernel, inode, event | directory_bit(inode), 0, b"");
+}
+
+/// Reports an event to the watches of the file alone.
+pub(in crate::io) fn notify_self(kernel: &mut Kernel, inode: &Inode, event: u32) {
+    deliver(kernel, inode, event, 0, b"");
+}
+
+pub(in crate::io) fn notify_directory(
+    kernel: &mut Kernel,
+    directory: &Inode,
+    name: &[u8],
+    child: &Inode,
+    event: u32,
+    cookie: u32,
+) {
+    deliver(kernel, directory, event | directory_bit(child), cookie, name);
+}
+
+pub(in crate::io) fn new_cookie(kernel: &mut Kernel) -> u32 {
+    kernel.io.watches.last_cookie = kernel.io.watches.last_cookie.wrapping_add(1);
+    kernel.io.watches.last_cookie
+}
+
+fn directory_bit(inode: &Inode) -> u32 {
+    if inode.is_directory() { libc::IN_ISDIR } else { 0 }
+}
+
+fn deliver(kernel: &mut Kernel, inode: &Inode, mask: u32, cookie: u32, name: &[u8]) {
+    for watch in kernel.io.watches.by_file.remove(&inode.id()).unwrap_or_default() {
+        let is_wanted = watch.mask & mask & libc::IN_ALL_EVENTS != 0;
+        if is_wanted {
+            watch.notices.push(kernel, Notice { watch: watch.number, mask, cookie, name: name.to_vec() });
+        }
+        if mask & libc::IN_DELETE_SELF != 0 || is_wanted && watch.mask & libc::IN_ONESHOT != 0 {
+            watch.end(kernel);
+        } else {
+            kernel.io.watches.by_file.entry(inode.id()).or_default().push(watch);
+        }
+    }
+}

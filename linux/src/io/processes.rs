@@ -1,0 +1,111 @@
+//! What the loader, `mmap` and the driver need of files and descriptors.
+
+use super::calls::opening::open_inode;
+use super::description::{Description, nameless_inode};
+use super::descriptors::{Table, description, table_of};
+use super::endpoints::pipe_end::{PipeEnd, pipe_inode};
+use super::errors::require;
+use super::files::inode::{Body, Device, Inode};
+use super::files::mappings::map;
+use super::files::paths::find;
+use super::pipe::Pipe;
+use crate::kernel::Kernel;
+use crate::memory::MappedFile;
+use crate::outcome::{Errno, Result};
+use crate::process::Pid;
+use std::cell::Cell;
+use std::rc::Rc;
+
+/// Where a standard stream of a new process leads.
+pub(crate) enum Stdio {
+    Null,
+    Log,
+    Pipe(DriverPipe),
+}
+
+/// A pipe between the driver and a process. It is never full.
+#[derive(Clone)]
+pub(crate) struct DriverPipe {
+    pipe: Rc<Pipe>,
+    inode: Rc<Inode>,
+    is_closed: Rc<Cell<bool>>,
+}
+
+impl DriverPipe {
+    pub(crate) fn new(kernel: &mut Kernel) -> Self {
+        let pipe = Pipe::new(kernel);
+        pipe.capacity.set(usize::MAX);
+        pipe.open_end(kernel, &pipe.readers);
+        pipe.open_end(kernel, &pipe.writers);
+        Self { inode: pipe_inode(kernel, &pipe), pipe, is_closed: Rc::default() }
+    }
+
+    pub(crate) fn write(&self, kernel: &mut Kernel, bytes: &[u8]) {
+        self.pipe.push(kernel, bytes);
+    }
+
+    /// Ends the input of the process.
+    pub(crate) fn close(&self, kernel: &mut Kernel) {
+        if !self.is_closed.replace(true) {
+            self.pipe.close_end(kernel, &self.pipe.writers);
+        }
+    }
+
+    /// Removes all that processes have written.
+    pub(crate) fn take(&self, _: &mut Kernel) -> Vec<u8> {
+        self.pipe.take_all()
+    }
+}
+
+/// Gives a process of the driver its first descriptors, and its current directory.
+pub(crate) fn spawn(kernel: &mut Kernel, pid: Pid, directory: &[u8], stdio: [Stdio; 3]) -> Result<()> {
+    let directory = find(kernel, kernel.io.root(), directory, true)?;
+    directory.directory()?;
+    let standard = stdio.iter().zip([libc::O_RDONLY, libc::O_WRONLY, libc::O_WRONLY]);
+    let standard =
+        standard.map(|(stream, access)| open_stream(kernel, stream, access)).collect::<Result<_>>()?;
+    kernel.io.tables.insert(pid, Table::new(directory, standard));
+    Ok(())
+}
+
+fn open_stream(kernel: &mut Kernel, stream: &Stdio, access: i32) -> Result<Rc<Description>> {
+    let inode = match stream {
+        Stdio::Null => find(kernel, kernel.io.root(), b"/dev/null", true)?,
+        Stdio::Log => nameless_inode(kernel, libc::S_IFIFO | 0o600, Body::Device(Device::Log), |number| {
+            format!("pipe:[{number}]")
+        }),
+        Stdio::Pipe(DriverPipe { pipe, inode, .. }) => return Ok(PipeEnd::open(kernel, inode, pipe, access)),
+    };
+    open_inode(kernel, inode, access)
+}
+
+/// The file that a process wants to execute. An empty path stands for `at` itself.
+pub(crate) fn open_program(kernel: &mut Kernel, pid: Pid, at: i32, path: &[u8]) -> Result<Rc<MappedFile>> {
+    let table = table_of(kernel, pid);
+    let start = if at == libc::AT_FDCWD || path.starts_with(b"/") {
+        &table.directory
+    } else {
+        &table.get(at).ok_or(Errno::BADF)?.description.inode
+    };
+    let start = Rc::clone(start);
+    let inode =
+        if path.is_empty() && at != libc::AT_FDCWD { start } else { find(kernel, start, path, true)? };
+    require(inode.kind() == libc::S_IFREG, Errno::ACCESS)?;
+    inode.check_access(libc::X_OK)?;
+    map(kernel, &inode)
+}
+
+/// The file behind a descriptor, for `mmap`. `None` stands for zeros.
+pub(crate) fn file_to_map(
+    kernel: &mut Kernel,
+    fd: i32,
+    writes_through: bool,
+) -> Result<Option<Rc<MappedFile>>> {
+    let description = description(kernel, fd)?;
+    require(description.is_readable() && (description.is_writable() || !writes_through), Errno::ACCESS)?;
+    if matches!(description.inode.body, Body::Device(Device::Zero)) {
+        Ok(None)
+    } else {
+        map(kernel, &description.inode).map(Some)
+    }
+}

@@ -1,0 +1,135 @@
+//! Reading and writing a file that has positions.
+
+use super::buffers::Buffers;
+use super::description::{Description, View};
+use super::errors::require;
+use super::files::changes::{self, PART_SIZE};
+use super::files::inode::Body;
+use super::files::mappings::report_mapped_writes;
+use super::files::status::SECTOR;
+use super::files::syncs::{self, Scope};
+use super::files::volume::VolumeKind;
+use super::files::watches::notify;
+use crate::kernel::Kernel;
+use crate::outcome::{Errno, Outcome, Result, Stop};
+
+/// Up to `most` bytes of the file.
+pub(super) fn read_at(
+    kernel: &mut Kernel,
+    description: &Description,
+    offset: u64,
+    most: usize,
+) -> Result<Vec<u8>> {
+    match &description.inode.body {
+        Body::File(content) => content.borrow().read(offset, most),
+        Body::Input(input) => input.read(kernel, offset, most),
+        Body::Text(text) => {
+            let mut view = description.view.borrow_mut();
+            if offset == 0 || !matches!(*view, View::Text(_)) {
+                *view = View::Text(text.read(kernel));
+            }
+            let View::Text(bytes) = &*view else { unreachable!("it has just been set") };
+            Ok(bytes.iter().skip(offset as usize).take(most).copied().collect())
+        }
+        _ => Err(Errno::ISDIR.into()),
+    }
+}
+
+fn check_range(description: &Description, buffers: &Buffers, offset: u64) -> Result<()> {
+    require(
+        offset.checked_add(buffers.left() as u64).is_some_and(|end| i64::try_from(end).is_ok()),
+        Errno::INVAL,
+    )?;
+    let is_direct = description.has_flag(libc::O_DIRECT) && description.inode.volume.kind == VolumeKind::Disk;
+    require(!is_direct || offset.is_multiple_of(SECTOR) && buffers.is_aligned(SECTOR as usize), Errno::INVAL)
+}
+
+/// Repeats a step that returns whether more can follow. An error counts only if no byte has been transferred.
+fn in_parts(buffers: &mut Buffers, mut step: impl FnMut(&mut Buffers) -> Result<bool>) -> Outcome {
+    loop {
+        match step(buffers) {
+            Ok(true) if buffers.left() > 0 => {}
+            Ok(_) => return Ok(buffers.done() as u64),
+            Err(Stop::Error(_)) if buffers.done() > 0 => return Ok(buffers.done() as u64),
+            Err(stop) => return Err(stop),
+        }
+    }
+}
+
+/// Without a `position`, it uses and advances that of the description.
+pub(super) fn read(
+    kernel: &mut Kernel,
+    description: &Description,
+    buffers: &mut Buffers,
+    position: Option<u64>,
+) -> Outcome {
+    let offset = position.unwrap_or(description.offset.get());
+    check_range(description, buffers, offset)?;
+    let count = in_parts(buffers, |buffers| {
+        let bytes =
+            read_at(kernel, description, offset + buffers.done() as u64, buffers.left().min(PART_SIZE))?;
+        Ok(buffers.fill(kernel, &bytes)? == PART_SIZE)
+    })?;
+    if position.is_none() {
+        description.offset.set(offset + count);
+    }
+    if count > 0 {
+        notify(kernel, &description.inode, libc::IN_ACCESS);
+    }
+    Ok(count)
+}
+
+/// The size that `RLIMIT_FSIZE` allows. Fails if that is less than `needed`.
+pub(super) fn check_size_limit(kernel: &mut Kernel, needed: u64) -> Result<u64> {
+    let limit = kernel.process().limits[libc::RLIMIT_FSIZE as usize].soft;
+    if limit < needed {
+        kernel.raise(libc::SIGXFSZ);
+        return Err(Errno::FBIG.into());
+    }
+    Ok(limit)
+}
+
+/// `flags` can add `O_APPEND`, `O_SYNC` or `O_DSYNC` to those of the description. `on_written` gets the number of bytes before any sync.
+pub(super) fn write(
+    kernel: &mut Kernel,
+    description: &Description,
+    buffers: &mut Buffers,
+    position: Option<u64>,
+    flags: i32,
+    on_written: impl FnOnce(&mut Kernel, u64) -> Result<()>,
+) -> Outcome {
+    if let Some(outcome) = syncs::resume(kernel) {
+        return outcome;
+    }
+    let (inode, flags) = (&description.inode, flags | description.flags.get());
+    if let Body::Text(text) = &inode.body {
+        let bytes = buffers.take(kernel, PART_SIZE)?;
+        text.write(kernel, &bytes);
+        return Ok(bytes.len() as u64);
+    }
+    let offset =
+        if flags & libc::O_APPEND != 0 { inode.size() } else { position.unwrap_or(description.offset.get()) };
+    check_range(description, buffers, offset)?;
+    if buffers.left() == 0 {
+        return Ok(0);
+    }
+    let limit = check_size_limit(kernel, offset + 1)?;
+    report_mapped_writes(kernel)?;
+    let count = in_parts(buffers, |buffers| {
+        let start = offset + buffers.done() as u64;
+        let bytes = buffers.peek(kernel, (limit - start).min(PART_SIZE as u64) as usize)?;
+        let count = changes::write(kernel, inode, start, &bytes)?;
+        buffers.advance(count);
+        Ok(count == PART_SIZE)
+    })?;
+    if position.is_none() {
+        description.offset.set(offset + count);
+    }
+    on_written(kernel, count)?;
+    let scope = inode.stored.get().and_then(|file| match flags & libc::O_SYNC {
+        libc::O_SYNC => Some(Scope::File(file)),
+        libc::O_DSYNC => Some(Scope::Data { file, offset, length: count }),
+        _ => None,
+    });
+    syncs::begin(kernel, scope, count)
+}

@@ -1,0 +1,162 @@
+//! The addresses of sockets and of hosts.
+
+use crate::io::errors::require;
+use crate::kernel::Kernel;
+use crate::machine::OPERATOR;
+use crate::memory::Address;
+use crate::outcome::{Errno, Result};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+
+/// The length of the prefix that all hosts share.
+pub(in crate::io) const SUBNET_BITS: u8 = 16;
+pub(in crate::io) const SUBNET_BROADCAST: Ipv4Addr = Ipv4Addr::new(10, 0, 255, 255);
+
+const STORAGE_SIZE: usize = 128;
+const UNIX_SIZE: usize = 110;
+
+/// The IP address of a host.
+pub(crate) fn address_of(host: u64) -> Ipv4Addr {
+    let index = host.checked_sub(OPERATOR).map_or(host, |client| 256 + client);
+    Ipv4Addr::from_bits(0x0a00_0000 + index as u32)
+}
+
+/// The other host that has an address.
+pub(super) fn host_at(kernel: &Kernel, ip: IpAddr) -> Result<u64> {
+    let IpAddr::V4(ip) = ip else { return Err(Errno::NETUNREACH.into()) };
+    match ip.octets() {
+        [10, 0, 0, node] if kernel.machine.nodes.contains(&node.into()) => Ok(node.into()),
+        [10, 0, 1, client] => Ok(OPERATOR + u64::from(client)),
+        [10, 0, ..] => Err(Errno::HOSTUNREACH.into()),
+        _ => Err(Errno::NETUNREACH.into()),
+    }
+}
+
+pub(super) fn own_ip(kernel: &Kernel) -> IpAddr {
+    address_of(kernel.machine.host).into()
+}
+
+pub(super) fn is_local(kernel: &Kernel, ip: IpAddr) -> bool {
+    ip.is_loopback() || ip.is_unspecified() || ip == own_ip(kernel)
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Family {
+    Ipv4 = libc::AF_INET as isize,
+    Ipv6 = libc::AF_INET6 as isize,
+    Unix = libc::AF_UNIX as isize,
+    Netlink = libc::AF_NETLINK as isize,
+}
+
+#[derive(Clone, PartialEq, Eq)]
+pub(super) enum SocketAddress {
+    /// An IPv4 address is never in its mapped form.
+    Internet(SocketAddr),
+    /// Empty for a socket without a name. An abstract name begins with a zero.
+    Unix(Vec<u8>),
+    /// The kernel has the port 0.
+    Netlink { port: u32 },
+}
+
+impl Family {
+    pub(super) fn is_internet(self) -> bool {
+        matches!(self, Self::Ipv4 | Self::Ipv6)
+    }
+
+    /// That of a socket which is not bound.
+    pub(super) fn no_address(self) -> SocketAddress {
+        match self {
+            Self::Ipv4 => SocketAddress::Internet((Ipv4Addr::UNSPECIFIED, 0).into()),
+            Self::Ipv6 => SocketAddress::Internet((Ipv6Addr::UNSPECIFIED, 0).into()),
+            Self::Unix => SocketAddress::Unix(Vec::new()),
+            Self::Netlink => SocketAddress::Netlink { port: 0 },
+        }
+    }
+
+    /// Reads a `sockaddr`. `None` for the family `AF_UNSPEC`.
+    pub(super) fn read(
+        self,
+        kernel: &mut Kernel,
+        address: Address,
+        length: i32,
+    ) -> Result<Option<SocketAddress>> {
+        require((2..=STORAGE_SIZE as i32).contains(&length), Errno::INVAL)?;
+        let raw = kernel.memory.read_bytes(address, length as usize)?;
+        let family = i32::from(u16::from_ne_bytes([raw[0], raw[1]]));
+        if family == libc::AF_UNSPEC {
+            return Ok(None);
+        }
+        let (least, other_family) = match self {
+            Self::Ipv4 => (16, Errno::AFNOSUPPORT),
+            Self::Ipv6 => (24, Errno::AFNOSUPPORT),
+            Self::Unix => (2, Errno::INVAL),
+            Self::Netlink => (12, Errno::INVAL),
+        };
+        require(least <= raw.len() && (self != Self::Unix || raw.len() <= UNIX_SIZE), Errno::INVAL)?;
+        require(family == self as i32, other_family)?;
+        let internet = |ip: IpAddr| {
+            SocketAddress::Internet((ip.to_canonical(), u16::from_be_bytes([raw[2], raw[3]])).into())
+        };
+        Ok(Some(match self {
+            Self::Ipv4 => internet(bytemuck::pod_read_unaligned::<[u8; 4]>(&raw[4..8]).into()),
+            Self::Ipv6 => internet(bytemuck::pod_read_unaligned::<[u8; 16]>(&raw[8..24]).into()),
+            Self::Unix if raw.get(2) == Some(&0) => SocketAddress::Unix(raw[2..].to_vec()),
+            Self::Unix => {
+                SocketAddress::Unix(raw[2..].iter().copied().take_while(|byte| *byte != 0).collect())
+            }
+            Self::Netlink => SocketAddress::Netlink { port: bytemuck::pod_read_unaligned(&raw[4..8]) },
+        }))
+    }
+
+    pub(super) fn encode(self, address: &SocketAddress) -> Vec<u8> {
+        let family = &(self as u16).to_ne_bytes()[..];
+        match address {
+            SocketAddress::Internet(address) => {
+                let port = &address.port().to_be_bytes();
+                match (self, address.ip()) {
+                    (Self::Ipv4, IpAddr::V4(ip)) => [family, port, &ip.octets(), &[0; 8]].concat(),
+                    (_, ip) => [family, port, &[0; 4], &as_ipv6(ip).octets(), &[0; 4]].concat(),
+                }
+            }
+            SocketAddress::Unix(name) if name.first().is_none_or(|byte| *byte == 0) => {
+                [family, name].concat()
+            }
+            SocketAddress::Unix(path) => [family, path, &[0]].concat(),
+            SocketAddress::Netlink { port } => [family, &[0; 2], &port.to_ne_bytes(), &[0; 4]].concat(),
+        }
+    }
+}
+
+impl SocketAddress {
+    pub(super) fn internet(&self) -> Option<SocketAddr> {
+        match self {
+            Self::Internet(address) => Some(*address),
+            _ => None,
+        }
+    }
+}
+
+pub(super) fn as_ipv6(ip: IpAddr) -> Ipv6Addr {
+    match ip {
+        IpAddr::V4(ip) => ip.to_ipv6_mapped(),
+        IpAddr::V6(ip) => ip,
+    }
+}
+
+/// Stores as much of an encoded address as the length at `length` allows, and then its whole length.
+pub(super) fn store(kernel: &mut Kernel, raw: &[u8], address: Address, length: Address) -> Result<()> {
+    let room = usize::try_from(kernel.memory.read::<i32>(length)?).map_err(|_| Errno::INVAL)?;
+    kernel.memory.write_bytes(address, &raw[..room.min(raw.len())])?;
+    kernel.memory.write(length, &(raw.len() as i32))
+}
+
+/// Completes the source and the destination of a connection or a datagram.
+pub(super) fn route(kernel: &Kernel, mut from: SocketAddr, mut to: SocketAddr) -> (SocketAddr, SocketAddr) {
+    let loopback = if to.is_ipv4() { Ipv4Addr::LOCALHOST.into() } else { Ipv6Addr::LOCALHOST.into() };
+    if to.ip().is_unspecified() {
+        to.set_ip(loopback);
+    }
+    if from.ip().is_unspecified() {
+        from.set_ip(if to.ip().is_loopback() { loopback } else { own_ip(kernel) });
+    }
+    (from, to)
+}

@@ -1,0 +1,219 @@
+//! Which socket has which port or name.
+
+use super::address::{SocketAddress, is_local, own_ip};
+use super::options::{BINDS_FREELY, ONLY_IPV6, REUSES_ADDRESS, REUSES_PORT};
+use super::socket::{Binding, Kind, PortUse, Socket, State};
+use crate::clock::SECOND;
+use crate::io::descriptors::table;
+use crate::io::errors::require;
+use crate::io::files::changes::create;
+use crate::io::files::inode::Body;
+use crate::io::files::paths::{Lookup, find, resolve};
+use crate::kernel::Kernel;
+use crate::outcome::{Errno, Result, unsupported};
+use std::net::{IpAddr, SocketAddr};
+use std::ops::RangeInclusive;
+use std::rc::Rc;
+
+pub(in crate::io) const EPHEMERAL_PORTS: RangeInclusive<u16> = 32768..=60999;
+const TIME_WAIT: u64 = 60 * SECOND;
+
+impl PortUse {
+    /// Whether what is sent to this address can be for it.
+    fn covers(self, ip: IpAddr) -> bool {
+        let has_family = if self.ip.is_ipv4() { ip.is_ipv4() } else { ip.is_ipv6() || !self.only_ipv6 };
+        self.ip == ip || self.ip.is_unspecified() && has_family
+    }
+
+    fn excludes(self, other: Self, other_listens: bool) -> bool {
+        let may_share = self.reuses_port && other.reuses_port
+            || self.reuses_address && other.reuses_address && !other_listens;
+        (self.covers(other.ip) || other.covers(self.ip)) && !may_share
+    }
+}
+
+fn bound_to<'a>(kernel: &'a Kernel, binding: &Binding) -> &'a [Rc<Socket>] {
+    kernel.io.network.bound.get(binding).map_or(&[], Vec::as_slice)
+}
+
+/// The socket that gets what `from` sends to an address, among those that `accepts` chooses.
+pub(super) fn socket_at(
+    kernel: &Kernel,
+    kind: Kind,
+    from: SocketAddr,
+    to: SocketAddr,
+    accepts: impl Fn(&Socket) -> bool,
+) -> Option<Rc<Socket>> {
+    let sockets = bound_to(kernel, &Binding::Port(kind, to.port())).iter().filter(|socket| accepts(socket));
+    let mut fitting: Vec<_> =
+        sockets.filter(|socket| socket.port_use().is_some_and(|it| it.covers(to.ip()))).collect();
+    let exactness = |socket: &Socket| {
+        (socket.remote.borrow().is_some(), socket.port_use().is_some_and(|it| it.ip == to.ip()))
+    };
+    let best = fitting.iter().map(|socket| exactness(socket)).max()?;
+    fitting.retain(|socket| exactness(socket) == best);
+    // Sockets with SO_REUSEPORT share the senders.
+    let index = if fitting[0].has_option(REUSES_PORT) {
+        usize::from(from.port()) % fitting.len()
+    } else {
+        fitting.len() - 1
+    };
+    Some(Rc::clone(fitting[index]))
+}
+
+pub(super) fn listener_at(kernel: &Kernel, from: SocketAddr, to: SocketAddr) -> Option<Rc<Socket>> {
+    socket_at(kernel, Kind::Stream, from, to, |socket| socket.state.get() == State::Listening)
+}
+
+/// Whether other hosts can connect to a port.
+pub(super) fn is_public(kernel: &Kernel, port: u16) -> bool {
+    let address = SocketAddr::new(own_ip(kernel), port);
+    listener_at(kernel, address, address).is_some()
+}
+
+/// The TCP ports to which other hosts can connect.
+pub(crate) fn listening_ports(kernel: &Kernel) -> Vec<u16> {
+    let ports = kernel.io.network.bound.keys().filter_map(|binding| match binding {
+        Binding::Port(Kind::Stream, port) => Some(*port),
+        _ => None,
+    });
+    ports.filter(|port| is_public(kernel, *port)).collect()
+}
+
+/// The Unix socket with this name.
+pub(super) fn socket_named(kernel: &mut Kernel, kind: Kind, name: &[u8]) -> Result<Rc<Socket>> {
+    let binding = if *name.first().ok_or(Errno::INVAL)? == 0 {
+        Binding::AbstractName(kind, name.to_vec())
+    } else {
+        let start = Rc::clone(&table(kernel).directory);
+        let inode = find(kernel, start, name, true)?;
+        require(inode.kind() == libc::S_IFSOCK, Errno::CONNREFUSED)?;
+        inode.check_access(libc::W_OK)?;
+        Binding::File(inode.id())
+    };
+    let socket = bound_to(kernel, &binding).first().ok_or(Errno::CONNREFUSED)?;
+    require(socket.kind == kind, Errno::PROTOTYPE)?;
+    Ok(Rc::clone(socket))
+}
+
+/// An ephemeral port that no socket of this kind has.
+fn free_port(kernel: &mut Kernel, kind: Kind) -> Option<u16> {
+    let (first, count) = (*EPHEMERAL_PORTS.start(), EPHEMERAL_PORTS.len() as u16);
+    let last =
+        kernel.io.network.last_port.unwrap_or_else(|| first + kernel.random.below(count.into()) as u16);
+    let mut ports = (1..=count).map(|step| first + (last - first + step) % count);
+    let port = ports.find(|port| bound_to(kernel, &Binding::Port(kind, *port)).is_empty())?;
+    kernel.io.network.last_port = Some(port);
+    Some(port)
+}
+
+impl Socket {
+    fn port_use(&self) -> Option<PortUse> {
+        self.internet_address().map(|address| self.port_use_at(address.ip()))
+    }
+
+    fn port_use_at(&self, ip: IpAddr) -> PortUse {
+        let [only_ipv6, reuses_address, reuses_port] =
+            [ONLY_IPV6, REUSES_ADDRESS, REUSES_PORT].map(|it| self.has_option(it));
+        PortUse { ip, only_ipv6, reuses_address, reuses_port }
+    }
+
+    pub(super) fn is_bound(&self) -> bool {
+        self.binding.borrow().is_some()
+    }
+
+    pub(super) fn bind(&self, kernel: &mut Kernel, address: SocketAddress) -> Result<()> {
+        match address {
+            SocketAddress::Internet(address) => self.bind_port(kernel, address),
+            SocketAddress::Unix(name) => self.bind_name(kernel, name),
+            SocketAddress::Netlink { port } => {
+                let port = if port == 0 { kernel.pid() as u32 } else { port };
+                self.local.replace(SocketAddress::Netlink { port });
+                Ok(())
+            }
+        }
+    }
+
+    /// Gives a socket of the Internet a port, if it has none.
+    pub(super) fn bind_if_needed(&self, kernel: &mut Kernel) -> Result<()> {
+        match self.internet_address() {
+            Some(address) if !self.is_bound() => self.bind_port(kernel, address),
+            _ => Ok(()),
+        }
+    }
+
+    fn bind_port(&self, kernel: &mut Kernel, mut address: SocketAddr) -> Result<()> {
+        if address.ip().is_multicast() {
+            return Err(unsupported("multicast"));
+        }
+        require(is_local(kernel, address.ip()) || self.has_option(BINDS_FREELY), Errno::ADDRNOTAVAIL)?;
+        require(!self.is_bound() && !(address.is_ipv4() && self.has_option(ONLY_IPV6)), Errno::INVAL)?;
+        if address.port() == 0 {
+            address.set_port(free_port(kernel, self.kind).ok_or(Errno::ADDRINUSE)?);
+        } else {
+            self.check_port(kernel, address)?;
+            let (wanted, now) = (self.port_use_at(address.ip()), kernel.clock.now());
+            let lingering = &mut kernel.io.network.lingering;
+            lingering.retain(|_, end| now < *end);
+            let is_taken = lingering
+                .keys()
+                .any(|(port, earlier)| *port == address.port() && wanted.excludes(*earlier, false));
+            require(!is_taken || self.kind != Kind::Stream, Errno::ADDRINUSE)?;
+        }
+        self.register(kernel, Binding::Port(self.kind, address.port()), SocketAddress::Internet(address));
+        Ok(())
+    }
+
+    /// Checks that no other socket keeps it from having this address.
+    pub(super) fn check_port(&self, kernel: &Kernel, address: SocketAddr) -> Result<()> {
+        let wanted = self.port_use_at(address.ip());
+        let mut others = bound_to(kernel, &Binding::Port(self.kind, address.port())).iter();
+        let is_in_the_way = |other: &Rc<Self>| {
+            let listens = other.state.get() == State::Listening;
+            !std::ptr::eq(&**other, self)
+                && other.port_use().is_some_and(|theirs| wanted.excludes(theirs, listens))
+        };
+        require(!others.any(is_in_the_way), Errno::ADDRINUSE)
+    }
+
+    fn bind_name(&self, kernel: &mut Kernel, mut name: Vec<u8>) -> Result<()> {
+        require(!self.is_bound(), Errno::INVAL)?;
+        if name.is_empty() {
+            name = format!("\0{:05x}", free_port(kernel, self.kind).ok_or(Errno::NOSPC)?).into_bytes();
+        }
+        let binding = if name[0] == 0 {
+            Binding::AbstractName(self.kind, name.clone())
+        } else {
+            let (start, umask) = (Rc::clone(&table(kernel).directory), table(kernel).umask);
+            let place = resolve(kernel, start, &name, Lookup::NEW_NAME)?;
+            require(place.inode.is_none(), Errno::ADDRINUSE)?;
+            Binding::File(create(kernel, &place, libc::S_IFSOCK | 0o777 & !umask, Body::Other)?.id())
+        };
+        require(bound_to(kernel, &binding).is_empty(), Errno::ADDRINUSE)?;
+        self.register(kernel, binding, SocketAddress::Unix(name));
+        Ok(())
+    }
+
+    pub(super) fn register(&self, kernel: &mut Kernel, binding: Binding, address: SocketAddress) {
+        kernel.io.network.bound.entry(binding.clone()).or_default().push(self.shared());
+        self.binding.replace(Some(binding));
+        self.local.replace(address);
+    }
+
+    /// Frees its port or its name. A port stays in TIME_WAIT if this side has ended a connection first.
+    pub(super) fn unbind(&self, kernel: &mut Kernel) {
+        let Some(binding) = self.binding.take() else { return };
+        let network = &mut kernel.io.network;
+        if let Some(sockets) = network.bound.get_mut(&binding) {
+            sockets.retain(|socket| !std::ptr::eq(&**socket, self));
+            if sockets.is_empty() {
+                network.bound.remove(&binding);
+            }
+        }
+        if let (Binding::Port(_, port), Some(port_use), true) =
+            (binding, self.port_use(), self.has_ended_first.get())
+        {
+            network.lingering.insert((port, port_use), kernel.clock.now() + TIME_WAIT);
+        }
+    }
+}

@@ -1,0 +1,115 @@
+//! A socket as an open file.
+
+use super::address::{Family, SocketAddress};
+use super::inbox::{Envelope, Receipt};
+use super::socket::{Kind, Socket, State};
+use crate::io::buffers::Buffers;
+use crate::io::description::{Description, Endpoint, nameless_inode};
+use crate::io::errors::{is_error, require};
+use crate::io::files::inode::Body;
+use crate::io::wait_queue::{ENDED, Events, FAILED, HUNG_UP, READABLE, WRITABLE, WaitQueue, events_if};
+use crate::kernel::Kernel;
+use crate::outcome::{Errno, Result};
+use std::rc::Rc;
+
+pub(super) fn socket_of(description: &Description) -> Result<Rc<Socket>> {
+    Ok(description.endpoint_as().ok_or(Errno::NOTSOCK)?)
+}
+
+/// What a send has besides its bytes.
+#[derive(Default)]
+pub(super) struct Sending {
+    pub(super) to: Option<SocketAddress>,
+    pub(super) envelope: Envelope,
+    /// `MSG_NOSIGNAL`.
+    pub(super) is_quiet: bool,
+}
+
+impl Socket {
+    /// Of `flags`, it takes `O_NONBLOCK`.
+    pub(super) fn open(self: Rc<Self>, kernel: &mut Kernel, flags: i32) -> Rc<Description> {
+        let inode = nameless_inode(kernel, libc::S_IFSOCK | 0o777, Body::Other, |number| {
+            format!("socket:[{number}]")
+        });
+        Description::new(kernel, inode, Some(self), libc::O_RDWR | flags & libc::O_NONBLOCK)
+    }
+
+    pub(super) fn receive(&self, kernel: &mut Kernel, buffers: &mut Buffers, peeks: bool) -> Result<Receipt> {
+        if self.has_connections() {
+            self.receive_from_peer(kernel, buffers, peeks)
+        } else {
+            self.receive_datagram(kernel, buffers, peeks)
+        }
+    }
+
+    pub(super) fn send(
+        &self,
+        kernel: &mut Kernel,
+        buffers: &mut Buffers,
+        sending: &mut Sending,
+    ) -> Result<()> {
+        if !self.has_connections() {
+            return self.send_datagram(kernel, buffers, sending.to.as_ref(), &mut sending.envelope);
+        }
+        let result = self.send_to_peer(kernel, buffers, &mut sending.envelope);
+        if is_error(&result, Errno::PIPE) && self.kind == Kind::Stream && !sending.is_quiet {
+            kernel.raise(libc::SIGPIPE);
+        }
+        result
+    }
+
+    /// The answer to `SIOCOUTQ`. What is on its way to another host counts as acknowledged.
+    pub(in crate::io) fn unsent_bytes(&self) -> usize {
+        if self.family == Family::Unix { self.unread_by_peer() } else { 0 }
+    }
+
+    fn is_writable(&self, kernel: &Kernel) -> bool {
+        match self.state.get() {
+            _ if !self.has_connections() => self.local_peer().is_none_or(|peer| self.has_room_at(&peer)),
+            State::Listening | State::Connecting => false,
+            State::Connected => self.sends_no_more.get() || self.room(kernel) > 0,
+            State::Unconnected | State::Gone => true,
+        }
+    }
+}
+
+impl Endpoint for Socket {
+    fn read(&self, kernel: &mut Kernel, buffers: &mut Buffers) -> Result<()> {
+        if buffers.left() > 0 {
+            self.receive(kernel, buffers, false)?.envelope.discard(kernel);
+        }
+        Ok(())
+    }
+
+    fn write(&self, kernel: &mut Kernel, buffers: &mut Buffers) -> Result<()> {
+        self.send(kernel, buffers, &mut Sending::default())
+    }
+
+    fn readiness(&self, kernel: &mut Kernel) -> Events {
+        let is_idle = self.has_connections() && self.state.get() == State::Unconnected;
+        events_if(!self.inbox.borrow().is_empty() || !self.backlog.borrow().is_empty(), READABLE)
+            | events_if(self.receives_no_more.get(), READABLE | ENDED)
+            | events_if(self.is_writable(kernel), WRITABLE)
+            | events_if(is_idle || self.receives_no_more.get() && self.sends_no_more.get(), HUNG_UP)
+            | events_if(self.error.get().is_some(), FAILED)
+    }
+
+    fn queue(&self) -> Option<&WaitQueue> {
+        Some(&self.queue)
+    }
+
+    fn unread_bytes(&self) -> Result<usize> {
+        require(self.state.get() != State::Listening, Errno::INVAL)?;
+        let inbox = self.inbox.borrow();
+        Ok(if self.has_connections() { inbox.unread() } else { inbox.next_length() })
+    }
+
+    fn close(&self, kernel: &mut Kernel) {
+        if self.state.get() == State::Listening {
+            self.stop_listening(kernel);
+        }
+        let resets = self.is_tcp() && self.options.borrow().linger == Some(0);
+        self.end(kernel, resets);
+        self.wake_senders(kernel);
+    }
+}

@@ -1,0 +1,62 @@
+//! What the simulator reports about the network.
+
+use super::address::{address_of, own_ip};
+use super::connections::on_accepted;
+use super::datagrams::{deliver_udp, on_refused};
+use super::inbox::Envelope;
+use super::socket::{Socket, State};
+use crate::io::wait_queue::{ANY_CHANGE, WRITABLE};
+use crate::kernel::Kernel;
+use crate::outcome::Errno;
+use crate::protocol::{Call, Event, StreamError};
+use std::net::SocketAddr;
+
+pub(in crate::io) fn on_event(kernel: &mut Kernel, event: Event) {
+    let own_ip = own_ip(kernel);
+    let at = |host: u64, port: u16| SocketAddr::from((address_of(host), port));
+    match event {
+        Event::Accepted { stream, port, from, from_port } => {
+            on_accepted(kernel, stream, at(from, from_port), port)
+        }
+        Event::Connected { stream } => on_stream(kernel, stream, |socket, kernel| {
+            socket.state.set(State::Connected);
+            socket.queue.wake(kernel, ANY_CHANGE);
+        }),
+        Event::Received { stream, data } => {
+            on_stream(kernel, stream, |socket, kernel| socket.deliver(kernel, data, Envelope::default()));
+        }
+        Event::Writable { stream, bytes } => on_stream(kernel, stream, |socket, kernel| {
+            let was_full = socket.room(kernel) == 0;
+            socket.unconfirmed.update(|unconfirmed| unconfirmed - bytes as usize);
+            if was_full {
+                socket.queue.wake(kernel, WRITABLE);
+            }
+        }),
+        Event::Ended { stream } => on_stream(kernel, stream, Socket::on_ended),
+        Event::Failed { stream, error } => {
+            let error = match error {
+                StreamError::Refused => Errno::CONNREFUSED,
+                StreamError::Reset => Errno::CONNRESET,
+                StreamError::TimedOut => Errno::TIMEDOUT,
+            };
+            on_stream(kernel, stream, |socket, kernel| socket.fail(kernel, error));
+        }
+        Event::Datagram { port, from, from_port, data } => {
+            let is_taken = deliver_udp(kernel, at(from, from_port), (own_ip, port).into(), data);
+            if !is_taken && kernel.io.network.faults.refused_datagram {
+                kernel.output.call(&Call::RefuseDatagram { to: from, port: from_port, from_port: port });
+            }
+        }
+        Event::DatagramRefused { port, to, to_port } => {
+            on_refused(kernel, (own_ip, port).into(), at(to, to_port))
+        }
+        other => unreachable!("{other:?} is no event of the network"),
+    }
+}
+
+/// An earlier event of the same step may have made the host reset the stream.
+fn on_stream(kernel: &mut Kernel, stream: u64, handle: impl FnOnce(&Socket, &mut Kernel)) {
+    if let Some(socket) = kernel.io.network.streams.get(&stream).cloned() {
+        handle(&socket, kernel);
+    }
+}

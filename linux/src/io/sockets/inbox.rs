@@ -1,0 +1,117 @@
+//! What has arrived at a socket, and has not been read.
+
+use super::address::SocketAddress;
+use crate::io::buffers::Buffers;
+use crate::io::description::Description;
+use crate::kernel::Kernel;
+use crate::outcome::Result;
+use crate::process::Pid;
+use std::collections::VecDeque;
+use std::net::IpAddr;
+use std::rc::Rc;
+
+/// What comes with the bytes of a message.
+#[derive(Clone, Default)]
+pub(super) struct Envelope {
+    /// Of a datagram.
+    pub(super) from: Option<SocketAddress>,
+    pub(super) destination: Option<IpAddr>,
+    /// Of a message between Unix sockets. The descriptions must be installed or released.
+    pub(super) descriptions: Vec<Rc<Description>>,
+    pub(super) sender: Pid,
+}
+
+struct Message {
+    bytes: Vec<u8>,
+    /// How many of them have been read.
+    start: usize,
+    envelope: Envelope,
+}
+
+#[derive(Default)]
+pub(super) struct Inbox {
+    messages: VecDeque<Message>,
+    unread: usize,
+}
+
+/// What a read has found, besides the bytes in its buffers.
+#[derive(Default)]
+pub(super) struct Receipt {
+    pub(super) envelope: Envelope,
+    /// The length of a datagram, which may be more than the buffers have taken.
+    pub(super) whole_length: usize,
+}
+
+impl Envelope {
+    pub(super) fn discard(self, kernel: &mut Kernel) {
+        self.descriptions.into_iter().for_each(|description| description.release(kernel));
+    }
+}
+
+impl Inbox {
+    pub(super) fn is_empty(&self) -> bool {
+        self.messages.is_empty()
+    }
+
+    pub(super) fn unread(&self) -> usize {
+        self.unread
+    }
+
+    pub(super) fn next_length(&self) -> usize {
+        self.messages.front().map_or(0, |message| message.bytes.len())
+    }
+
+    pub(super) fn push(&mut self, bytes: Vec<u8>, envelope: Envelope) {
+        self.unread += bytes.len();
+        self.messages.push_back(Message { bytes, start: 0, envelope });
+    }
+
+    /// Reads across messages, but not beyond one that has descriptions.
+    pub(super) fn read_stream(
+        &mut self,
+        kernel: &mut Kernel,
+        buffers: &mut Buffers,
+        peeks: bool,
+    ) -> Result<Receipt> {
+        let mut receipt = Receipt::default();
+        let mut index = 0;
+        while buffers.left() > 0
+            && receipt.envelope.descriptions.is_empty()
+            && let Some(message) = self.messages.get_mut(index)
+        {
+            let count = buffers.fill(kernel, &message.bytes[message.start..])?;
+            if peeks {
+                receipt.envelope = message.envelope.clone();
+                index += 1;
+                continue;
+            }
+            receipt.envelope.sender = message.envelope.sender;
+            receipt.envelope.descriptions = std::mem::take(&mut message.envelope.descriptions);
+            message.start += count;
+            self.unread -= count;
+            self.messages.pop_front_if(|message| message.start == message.bytes.len());
+        }
+        Ok(receipt)
+    }
+
+    /// Reads one message, and drops what the buffers cannot take.
+    pub(super) fn read_message(
+        &mut self,
+        kernel: &mut Kernel,
+        buffers: &mut Buffers,
+        peeks: bool,
+    ) -> Result<Receipt> {
+        let Some(message) = self.messages.front() else { return Ok(Receipt::default()) };
+        buffers.fill(kernel, &message.bytes)?;
+        let receipt = Receipt { envelope: message.envelope.clone(), whole_length: message.bytes.len() };
+        if !peeks {
+            self.unread -= receipt.whole_length;
+            self.messages.pop_front();
+        }
+        Ok(receipt)
+    }
+
+    pub(super) fn discard(self, kernel: &mut Kernel) {
+        self.messages.into_iter().for_each(|message| message.envelope.discard(kernel));
+    }
+}

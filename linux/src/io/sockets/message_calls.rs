@@ -1,0 +1,349 @@
+//! The calls that send and receive with flags, addresses or control messages.
+
+use super::address::{Family, SocketAddress, as_ipv6, store};
+use super::endpoint::{Sending, socket_of};
+use super::inbox::{Envelope, Receipt};
+use super::options::{PASSES_CREDENTIALS, Side, WANTS_DESTINATION, WANTS_IPV6_DESTINATION};
+use super::socket::{Kind, Socket};
+use crate::io::blocking::{Patience, Transfer};
+use crate::io::buffers::Buffers;
+use crate::io::description::Description;
+use crate::io::descriptors::{any_description, install, with_description};
+use crate::io::errors::require;
+use crate::kernel::Kernel;
+use crate::machine::USER;
+use crate::memory::Address;
+use crate::outcome::{Errno, Outcome, Result, Stop, unsupported};
+use bytemuck::{Pod, Zeroable, bytes_of, pod_read_unaligned};
+use std::mem::offset_of;
+use std::net::IpAddr;
+use std::rc::Rc;
+
+const DESCRIPTIONS_MAX: usize = 253;
+const CONTROL_SIZE_MAX: usize = 20 << 10;
+const MESSAGES_MAX: u32 = 1024;
+/// An `mmsghdr` is a header and the length of its message.
+const BATCH_ITEM_SIZE: u64 = size_of::<Header>() as u64 + 8;
+
+/// A `msghdr`.
+#[repr(C)]
+#[derive(Clone, Copy, Pod, Zeroable)]
+struct Header {
+    name: Address,
+    name_length: i32,
+    padding: i32,
+    parts: Address,
+    part_count: usize,
+    control: Address,
+    control_length: usize,
+    flags: i32,
+    end_padding: i32,
+}
+
+/// A `cmsghdr`.
+#[repr(C)]
+#[derive(Clone, Copy, Pod, Zeroable)]
+struct ControlHeader {
+    length: usize,
+    level: i32,
+    kind: i32,
+}
+
+const CONTROL_HEADER_SIZE: usize = size_of::<ControlHeader>();
+
+fn patience(description: &Description, socket: &Socket, side: Side, flags: i32) -> Patience {
+    if flags & libc::MSG_DONTWAIT != 0 {
+        Patience::None
+    } else {
+        Patience::of(description, socket.timeout(side))
+    }
+}
+
+fn buffers_of(kernel: &mut Kernel, header: &Header) -> Result<Buffers> {
+    require(header.part_count <= MESSAGES_MAX as usize, Errno::MSGSIZE)?;
+    Buffers::vector(kernel, header.parts, header.part_count)
+}
+
+pub(crate) fn sendto(
+    kernel: &mut Kernel,
+    fd: i32,
+    buffer: Address,
+    count: usize,
+    flags: i32,
+    name: Address,
+    name_length: i32,
+) -> Outcome {
+    with_description(kernel, fd, |kernel, description| {
+        send(
+            kernel,
+            description,
+            Buffers::one(buffer, count)?,
+            &Header { name, name_length, ..Header::zeroed() },
+            flags,
+        )
+    })
+}
+
+pub(crate) fn sendmsg(kernel: &mut Kernel, fd: i32, header: Address, flags: i32) -> Outcome {
+    with_description(kernel, fd, |kernel, description| send_message(kernel, description, header, flags))
+}
+
+pub(crate) fn sendmmsg(kernel: &mut Kernel, fd: i32, headers: Address, count: u32, flags: i32) -> Outcome {
+    with_description(kernel, fd, |kernel, description| {
+        batch(kernel, headers, count, |kernel, header, more_flags| {
+            send_message(kernel, description, header, flags | more_flags)
+        })
+    })
+}
+
+fn send_message(kernel: &mut Kernel, description: &Description, header: Address, flags: i32) -> Outcome {
+    let header: Header = kernel.memory.read(header)?;
+    let buffers = buffers_of(kernel, &header)?;
+    send(kernel, description, buffers, &header, flags)
+}
+
+fn send(
+    kernel: &mut Kernel,
+    description: &Description,
+    mut buffers: Buffers,
+    header: &Header,
+    flags: i32,
+) -> Outcome {
+    let socket = socket_of(description)?;
+    if flags & libc::MSG_FASTOPEN != 0 {
+        return Err(kernel.lacks("TCP Fast Open", Errno::OPNOTSUPP));
+    } else if flags & libc::MSG_OOB != 0 {
+        return Err(unsupported("urgent data"));
+    } else if flags & libc::MSG_MORE != 0 && !socket.has_connections() {
+        return Err(unsupported("MSG_MORE for a datagram"));
+    }
+    let mut sending = Sending { is_quiet: flags & libc::MSG_NOSIGNAL != 0, ..Sending::default() };
+    if header.name != 0 && header.name_length != 0 && !socket.has_connections() {
+        sending.to = socket.family.read(kernel, header.name, header.name_length)?;
+    }
+    // An earlier attempt has sent them with its first bytes.
+    if kernel.attempt().progress == 0 {
+        sending.envelope.descriptions = read_control(kernel, &socket, header)?;
+    }
+    let transfer = Transfer {
+        description,
+        patience: patience(description, &socket, Side::Sending, flags),
+        wants_all: true,
+    };
+    transfer.run(kernel, &mut buffers, |kernel, buffers| socket.send(kernel, buffers, &mut sending))
+}
+
+/// Returns the descriptions that the control messages pass. Those for IP choose a source or a priority, which have no effect.
+fn read_control(kernel: &mut Kernel, socket: &Socket, header: &Header) -> Result<Vec<Rc<Description>>> {
+    require(header.control_length <= CONTROL_SIZE_MAX, Errno::NOBUFS)?;
+    let bytes = kernel.memory.read_bytes(header.control, header.control_length)?;
+    let (mut rest, mut descriptions) = (&bytes[..], Vec::new());
+    while let Some(raw) = rest.get(..CONTROL_HEADER_SIZE) {
+        let ControlHeader { length, level, kind } = pod_read_unaligned(raw);
+        let body = rest.get(CONTROL_HEADER_SIZE..length).ok_or(Errno::INVAL)?;
+        match (level, kind) {
+            (libc::SOL_SOCKET, libc::SCM_RIGHTS) if socket.family == Family::Unix => {
+                for fd in body.chunks_exact(4) {
+                    descriptions.push(any_description(kernel, pod_read_unaligned(fd))?);
+                }
+            }
+            (libc::SOL_SOCKET, libc::SCM_RIGHTS | libc::SCM_CREDENTIALS)
+            | (libc::IPPROTO_IP | libc::IPPROTO_IPV6, _) => {}
+            (libc::IPPROTO_UDP, _) => return Err(kernel.lacks("UDP segmentation", Errno::INVAL)),
+            _ => return Err(Errno::INVAL.into()),
+        }
+        rest = rest.get(length.next_multiple_of(8)..).unwrap_or_default();
+    }
+    require(descriptions.len() <= DESCRIPTIONS_MAX, Errno::INVAL)?;
+    Ok(descriptions)
+}
+
+/// Handles several messages, and returns their number. Only the first one may wait.
+fn batch(
+    kernel: &mut Kernel,
+    headers: Address,
+    count: u32,
+    mut handle: impl FnMut(&mut Kernel, Address, i32) -> Outcome,
+) -> Outcome {
+    let count = u64::from(count.min(MESSAGES_MAX));
+    for index in 0..count {
+        let header = headers.wrapping_add(index * BATCH_ITEM_SIZE);
+        match handle(kernel, header, if index == 0 { 0 } else { libc::MSG_DONTWAIT }) {
+            Ok(length) => kernel.memory.write(header + size_of::<Header>() as u64, &(length as u32))?,
+            Err(Stop::Error(_)) if index > 0 => return Ok(index),
+            Err(stop) => return Err(stop),
+        }
+        kernel.attempt_mut().progress = 0;
+    }
+    Ok(count)
+}
+
+pub(crate) fn recvfrom(
+    kernel: &mut Kernel,
+    fd: i32,
+    buffer: Address,
+    count: usize,
+    flags: i32,
+    name: Address,
+    name_length: Address,
+) -> Outcome {
+    with_description(kernel, fd, |kernel, description| {
+        let socket = socket_of(description)?;
+        let (length, mut receipt) =
+            receive(kernel, description, &socket, &mut Buffers::one(buffer, count)?, flags)?;
+        let from = receipt.envelope.from.take();
+        receipt.envelope.discard(kernel);
+        store_sender(kernel, &socket, from, name, name_length)?;
+        Ok(length)
+    })
+}
+
+pub(crate) fn recvmsg(kernel: &mut Kernel, fd: i32, header: Address, flags: i32) -> Outcome {
+    with_description(kernel, fd, |kernel, description| receive_message(kernel, description, header, flags))
+}
+
+pub(crate) fn recvmmsg(kernel: &mut Kernel, fd: i32, headers: Address, count: u32, flags: i32) -> Outcome {
+    with_description(kernel, fd, |kernel, description| {
+        let returns_early = flags & (libc::MSG_WAITFORONE | libc::MSG_DONTWAIT) != 0
+            || description.has_flag(libc::O_NONBLOCK);
+        if count > 1 && !returns_early {
+            return Err(unsupported("a wait for several messages"));
+        }
+        batch(kernel, headers, count, |kernel, header, more_flags| {
+            receive_message(kernel, description, header, flags | more_flags)
+        })
+    })
+}
+
+fn receive_message(kernel: &mut Kernel, description: &Description, address: Address, flags: i32) -> Outcome {
+    let socket = socket_of(description)?;
+    let header: Header = kernel.memory.read(address)?;
+    let mut buffers = buffers_of(kernel, &header)?;
+    let (length, mut receipt) = receive(kernel, description, &socket, &mut buffers, flags)?;
+    let from = receipt.envelope.from.take();
+    let mut control = Control { bytes: Vec::new(), room: header.control_length, is_cut: false };
+    control.add_envelope(kernel, &socket, receipt.envelope, flags);
+    kernel.memory.write_bytes(header.control, &control.bytes)?;
+    let cut = if buffers.done() < receipt.whole_length { libc::MSG_TRUNC } else { 0 };
+    let result_flags =
+        cut | flags & libc::MSG_CMSG_CLOEXEC | if control.is_cut { libc::MSG_CTRUNC } else { 0 };
+    kernel.memory.write(address + offset_of!(Header, control_length) as u64, &control.bytes.len())?;
+    kernel.memory.write(address + offset_of!(Header, flags) as u64, &result_flags)?;
+    store_sender(kernel, &socket, from, header.name, address + offset_of!(Header, name_length) as u64)?;
+    Ok(length)
+}
+
+/// Returns the result of the call too.
+fn receive(
+    kernel: &mut Kernel,
+    description: &Description,
+    socket: &Socket,
+    buffers: &mut Buffers,
+    flags: i32,
+) -> Result<(u64, Receipt)> {
+    require(flags & libc::MSG_OOB == 0, Errno::INVAL)?;
+    require(flags & libc::MSG_ERRQUEUE == 0, Errno::AGAIN)?;
+    let (peeks, is_stream) = (flags & libc::MSG_PEEK != 0, socket.kind == Kind::Stream);
+    let patience = patience(description, socket, Side::Receiving, flags);
+    let wants_all = is_stream && flags & libc::MSG_WAITALL != 0;
+    if socket.is_tcp() && (flags & libc::MSG_TRUNC != 0 || peeks && wants_all) {
+        return Err(unsupported("MSG_TRUNC, or MSG_PEEK with MSG_WAITALL, on a TCP socket"));
+    }
+    let mut receipt = Receipt::default();
+    let count = Transfer { description, patience, wants_all: wants_all && !peeks }.run(
+        kernel,
+        buffers,
+        |kernel, buffers| {
+            // Descriptions end a read. An error after some bytes is left to the next call.
+            if receipt.envelope.descriptions.is_empty() && (buffers.done() == 0 || !socket.has_only_error()) {
+                receipt = socket.receive(kernel, buffers, peeks)?;
+            }
+            Ok(())
+        },
+    )?;
+    Ok((
+        if flags & libc::MSG_TRUNC != 0 && !is_stream { receipt.whole_length as u64 } else { count },
+        receipt,
+    ))
+}
+
+fn store_sender(
+    kernel: &mut Kernel,
+    socket: &Socket,
+    from: Option<SocketAddress>,
+    name: Address,
+    length: Address,
+) -> Result<()> {
+    if name == 0 {
+        return Ok(());
+    }
+    store(kernel, &from.map_or_else(Vec::new, |from| socket.family.encode(&from)), name, length)
+}
+
+/// The control messages of one read.
+struct Control {
+    bytes: Vec<u8>,
+    room: usize,
+    is_cut: bool,
+}
+
+impl Control {
+    /// The most bytes that the body of the next message can have.
+    fn body_room(&self) -> Option<usize> {
+        self.room.checked_sub(self.bytes.len() + CONTROL_HEADER_SIZE)
+    }
+
+    fn add(&mut self, level: i32, kind: i32, body: &[u8]) {
+        let room = self.body_room();
+        self.is_cut |= room.is_none_or(|room| room < body.len());
+        if let Some(body) = room.map(|room| &body[..room.min(body.len())]) {
+            self.bytes.extend(bytes_of(&ControlHeader {
+                length: CONTROL_HEADER_SIZE + body.len(),
+                level,
+                kind,
+            }));
+            self.bytes.extend(body);
+            self.bytes.resize(self.bytes.len().next_multiple_of(8).min(self.room), 0);
+        }
+    }
+
+    fn add_envelope(&mut self, kernel: &mut Kernel, socket: &Socket, envelope: Envelope, flags: i32) {
+        if let Some(ip) = envelope.destination {
+            let interface: &[u8] = &if ip.is_loopback() { 1_u32 } else { 2 }.to_ne_bytes();
+            if socket.has_option(WANTS_IPV6_DESTINATION) {
+                self.add(
+                    libc::IPPROTO_IPV6,
+                    libc::IPV6_PKTINFO,
+                    &[&as_ipv6(ip).octets(), interface].concat(),
+                );
+            }
+            if let (IpAddr::V4(ip), true) = (ip, socket.has_option(WANTS_DESTINATION)) {
+                self.add(
+                    libc::IPPROTO_IP,
+                    libc::IP_PKTINFO,
+                    &[interface, &ip.octets(), &ip.octets()].concat(),
+                );
+            }
+        }
+        if socket.family == Family::Unix && socket.has_option(PASSES_CREDENTIALS) {
+            self.add(
+                libc::SOL_SOCKET,
+                libc::SCM_CREDENTIALS,
+                bytes_of(&[envelope.sender as u32, USER, USER]),
+            );
+        }
+        let install_flags = if flags & libc::MSG_CMSG_CLOEXEC != 0 { libc::O_CLOEXEC } else { 0 };
+        let (sent, mut numbers) = (envelope.descriptions.len(), Vec::new());
+        for description in envelope.descriptions {
+            if numbers.len() < self.body_room().unwrap_or(0) / 4 {
+                numbers.extend(install(kernel, description, install_flags).ok().map(|fd| fd as i32));
+            } else {
+                description.release(kernel);
+            }
+        }
+        if !numbers.is_empty() {
+            self.add(libc::SOL_SOCKET, libc::SCM_RIGHTS, bytemuck::cast_slice(&numbers));
+        }
+        self.is_cut |= numbers.len() < sent;
+    }
+}

@@ -1,0 +1,192 @@
+//! `setsockopt` and `getsockopt`.
+
+use super::address::Family;
+use super::options::{self, BUFFER_SIZE, OptionName, Side, Values, is_optional, values_of};
+use super::setup_calls::socket_at;
+use super::socket::{Socket, State};
+use crate::clock::Timeval;
+use crate::io::errors::require;
+use crate::kernel::Kernel;
+use crate::machine::USER;
+use crate::memory::Address;
+use crate::outcome::{Errno, Outcome, Result, Stop, unsupported};
+use bytemuck::bytes_of;
+use libc::{IPPROTO_IP, IPPROTO_IPV6, IPPROTO_TCP, SOL_SOCKET};
+
+/// Linux has no option with a higher number.
+const NAME_MAX: i32 = 127;
+
+fn check_level(socket: &Socket, level: i32) -> Result<()> {
+    let has_level = match level {
+        SOL_SOCKET => true,
+        IPPROTO_IP => socket.family.is_internet(),
+        IPPROTO_IPV6 => socket.family == Family::Ipv6,
+        IPPROTO_TCP => socket.is_tcp(),
+        libc::IPPROTO_UDP => socket.family.is_internet() && !socket.is_tcp(),
+        libc::SOL_NETLINK => socket.family == Family::Netlink,
+        _ => false,
+    };
+    require(has_level, if socket.family == Family::Unix { Errno::OPNOTSUPP } else { Errno::NOPROTOOPT })
+}
+
+fn missing(kernel: &mut Kernel, option @ (level, name): OptionName) -> Stop {
+    let what = format!("the socket option {name} of the level {level}");
+    match option {
+        _ if !(1..=NAME_MAX).contains(&name) => Errno::NOPROTOOPT.into(),
+        (IPPROTO_IP, libc::IP_ADD_MEMBERSHIP | libc::IP_MULTICAST_IF | libc::MCAST_JOIN_GROUP)
+        | (IPPROTO_IPV6, libc::IPV6_ADD_MEMBERSHIP | libc::IPV6_MULTICAST_IF | libc::MCAST_JOIN_GROUP) => {
+            unsupported("multicast")
+        }
+        _ if is_optional(option) => kernel.lacks(&what, Errno::NOPROTOOPT),
+        _ => unsupported(what),
+    }
+}
+
+fn side_of(name: i32) -> Side {
+    if name == libc::SO_RCVTIMEO { Side::Receiving } else { Side::Sending }
+}
+
+pub(crate) fn setsockopt(
+    kernel: &mut Kernel,
+    fd: i32,
+    level: i32,
+    name: i32,
+    value: Address,
+    length: i32,
+) -> Outcome {
+    let socket = socket_at(kernel, fd)?;
+    check_level(&socket, level)?;
+    match (level, name) {
+        (SOL_SOCKET, libc::SO_RCVTIMEO | libc::SO_SNDTIMEO) => {
+            require(size_of::<Timeval>() as i32 <= length, Errno::INVAL)?;
+            let time: Timeval = kernel.memory.read(value)?;
+            require((0..1_000_000).contains(&time.microseconds), Errno::DOM)?;
+            // 0 is no limit, and a negative time ends at once.
+            let timeout = time.nanoseconds().map_or(Some(0), |timeout| (timeout > 0).then_some(timeout));
+            socket.options.borrow_mut().timeouts[side_of(name) as usize] = timeout;
+        }
+        (SOL_SOCKET, libc::SO_LINGER) => {
+            require(8 <= length, Errno::INVAL)?;
+            let [is_on, seconds] = kernel.memory.read::<[i32; 2]>(value)?;
+            socket.options.borrow_mut().linger = (is_on != 0).then_some(seconds);
+        }
+        (SOL_SOCKET, libc::SO_RCVBUFFORCE | libc::SO_SNDBUFFORCE) => return Err(Errno::PERM.into()),
+        (
+            SOL_SOCKET,
+            libc::SO_TYPE | libc::SO_ERROR | libc::SO_DOMAIN | libc::SO_PROTOCOL | libc::SO_ACCEPTCONN,
+        )
+        | (SOL_SOCKET, libc::SO_PEERCRED | libc::SO_SNDLOWAT) => return Err(Errno::NOPROTOOPT.into()),
+        option => {
+            let values = values_of(option).ok_or_else(|| missing(kernel, option))?;
+            let number = match length {
+                4.. => kernel.memory.read::<i32>(value)?,
+                1.. if level == IPPROTO_IP => kernel.memory.read::<u8>(value)?.into(),
+                _ => return Err(Errno::INVAL.into()),
+            };
+            set_number(kernel, &socket, option, values, number)?;
+        }
+    }
+    Ok(0)
+}
+
+fn set_number(
+    kernel: &mut Kernel,
+    socket: &Socket,
+    option: OptionName,
+    values: Values,
+    number: i32,
+) -> Result<()> {
+    if option == (SOL_SOCKET, libc::SO_RCVLOWAT) && number > 1 {
+        return Err(unsupported("SO_RCVLOWAT"));
+    }
+    require(option != options::ONLY_IPV6 || !socket.is_bound(), Errno::INVAL)?;
+    let number = match values {
+        Values::Switch => (number != 0).into(),
+        Values::Range(_, least, most) => {
+            Some(number).filter(|it| (least..=most).contains(it)).ok_or(Errno::INVAL)?
+        }
+        // Linux adds as much again for its bookkeeping.
+        Values::Size(least) => (2 * (number as u32).min(BUFFER_SIZE as u32) as i32).max(least),
+    };
+    let before = socket.option(option);
+    socket.options.borrow_mut().numbers.insert(option, number);
+    let is_of_probes =
+        [options::IDLE_SECONDS, options::PROBE_SECONDS, options::PROBE_COUNT].contains(&option);
+    let matters = is_of_probes && socket.has_option(options::KEEPS_ALIVE)
+        || [options::KEEPS_ALIVE, options::USER_TIMEOUT].contains(&option);
+    if matters && number != before {
+        socket.report_timeouts(kernel);
+    }
+    Ok(())
+}
+
+pub(crate) fn getsockopt(
+    kernel: &mut Kernel,
+    fd: i32,
+    level: i32,
+    name: i32,
+    value: Address,
+    length: Address,
+) -> Outcome {
+    let socket = socket_at(kernel, fd)?;
+    check_level(&socket, level)?;
+    let room = usize::try_from(kernel.memory.read::<i32>(length)?).map_err(|_| Errno::INVAL)?;
+    let mut bytes = encode(&socket, (level, name)).ok_or_else(|| missing(kernel, (level, name)))?;
+    bytes.truncate(room);
+    kernel.memory.write_bytes(value, &bytes)?;
+    kernel.memory.write(length, &(bytes.len() as i32))?;
+    Ok(0)
+}
+
+fn encode(socket: &Socket, option: OptionName) -> Option<Vec<u8>> {
+    let number = match option {
+        (SOL_SOCKET, name @ (libc::SO_RCVTIMEO | libc::SO_SNDTIMEO)) => {
+            return Some(bytes_of(&Timeval::of(socket.timeout(side_of(name)).unwrap_or(0))).to_vec());
+        }
+        (SOL_SOCKET, libc::SO_LINGER) => {
+            return Some(
+                bytes_of(&socket.options.borrow().linger.map_or([0, 0], |seconds| [1, seconds])).to_vec(),
+            );
+        }
+        (SOL_SOCKET, libc::SO_PEERCRED) => {
+            let pid = if socket.family == Family::Unix { socket.peer_pid.get() as u32 } else { 0 };
+            let user = if pid == 0 { u32::MAX } else { USER };
+            return Some(bytes_of(&[pid, user, user]).to_vec());
+        }
+        // All statistics are zeros.
+        (IPPROTO_TCP, libc::TCP_INFO) => return Some([&[tcp_state(socket)][..], &[0; 231]].concat()),
+        (IPPROTO_IP, libc::IP_OPTIONS) => return Some(Vec::new()),
+        (SOL_SOCKET, libc::SO_TYPE) => socket.kind as i32,
+        (SOL_SOCKET, libc::SO_DOMAIN) => socket.family as i32,
+        (SOL_SOCKET, libc::SO_PROTOCOL) if socket.is_tcp() => IPPROTO_TCP,
+        (SOL_SOCKET, libc::SO_PROTOCOL) => {
+            if socket.family.is_internet() {
+                libc::IPPROTO_UDP
+            } else {
+                0
+            }
+        }
+        (SOL_SOCKET, libc::SO_ACCEPTCONN) => (socket.state.get() == State::Listening).into(),
+        (SOL_SOCKET, libc::SO_ERROR) => socket.error.take().map_or(0, Errno::raw_os_error),
+        (SOL_SOCKET, libc::SO_SNDLOWAT) => 1,
+        _ => values_of(option).map(|_| socket.option(option))?,
+    };
+    Some(bytes_of(&number).to_vec())
+}
+
+fn tcp_state(socket: &Socket) -> u8 {
+    const ESTABLISHED: u8 = 1;
+    const SYN_SENT: u8 = 2;
+    const FIN_WAIT_2: u8 = 5;
+    const CLOSED: u8 = 7;
+    const CLOSE_WAIT: u8 = 8;
+    const LISTEN: u8 = 10;
+    match socket.state.get() {
+        State::Unconnected | State::Gone => CLOSED,
+        State::Listening => LISTEN,
+        State::Connecting => SYN_SENT,
+        State::Connected if socket.peer_has_ended.get() => CLOSE_WAIT,
+        State::Connected if socket.sends_no_more.get() => FIN_WAIT_2,
+        State::Connected => ESTABLISHED,
+    }
+}

@@ -1,0 +1,137 @@
+//! The options that a program has set on a socket.
+
+use libc::{IPPROTO_IP, IPPROTO_IPV6, IPPROTO_TCP, SOL_NETLINK, SOL_SOCKET};
+use std::collections::BTreeMap;
+
+/// A level and a name.
+pub(super) type OptionName = (i32, i32);
+
+pub(super) const REUSES_ADDRESS: OptionName = (SOL_SOCKET, libc::SO_REUSEADDR);
+pub(super) const REUSES_PORT: OptionName = (SOL_SOCKET, libc::SO_REUSEPORT);
+pub(super) const KEEPS_ALIVE: OptionName = (SOL_SOCKET, libc::SO_KEEPALIVE);
+pub(super) const MAY_BROADCAST: OptionName = (SOL_SOCKET, libc::SO_BROADCAST);
+pub(super) const PASSES_CREDENTIALS: OptionName = (SOL_SOCKET, libc::SO_PASSCRED);
+pub(super) const RECEIVE_BUFFER: OptionName = (SOL_SOCKET, libc::SO_RCVBUF);
+pub(super) const SEND_BUFFER: OptionName = (SOL_SOCKET, libc::SO_SNDBUF);
+pub(super) const IDLE_SECONDS: OptionName = (IPPROTO_TCP, libc::TCP_KEEPIDLE);
+pub(super) const PROBE_SECONDS: OptionName = (IPPROTO_TCP, libc::TCP_KEEPINTVL);
+pub(super) const PROBE_COUNT: OptionName = (IPPROTO_TCP, libc::TCP_KEEPCNT);
+pub(super) const USER_TIMEOUT: OptionName = (IPPROTO_TCP, libc::TCP_USER_TIMEOUT);
+pub(super) const BINDS_FREELY: OptionName = (IPPROTO_IP, libc::IP_FREEBIND);
+pub(super) const WANTS_DESTINATION: OptionName = (IPPROTO_IP, libc::IP_PKTINFO);
+pub(super) const WANTS_IPV6_DESTINATION: OptionName = (IPPROTO_IPV6, libc::IPV6_RECVPKTINFO);
+pub(super) const ONLY_IPV6: OptionName = (IPPROTO_IPV6, libc::IPV6_V6ONLY);
+
+/// The values of an option that is an `int`.
+#[derive(Clone, Copy)]
+pub(super) enum Values {
+    /// 0 or 1, and at first 0.
+    Switch,
+    /// The default, the least and the most.
+    Range(i32, i32, i32),
+    /// The size of a buffer, with its least value.
+    Size(i32),
+}
+
+/// The default and the limit of the size of a buffer.
+pub(super) const BUFFER_SIZE: i32 = 212_992;
+
+/// Those without a constant above only tune what the simulator decides. They are just read back.
+pub(super) fn values_of(option: OptionName) -> Option<Values> {
+    Some(match option {
+        REUSES_ADDRESS | REUSES_PORT | KEEPS_ALIVE | MAY_BROADCAST | PASSES_CREDENTIALS | BINDS_FREELY => {
+            Values::Switch
+        }
+        WANTS_DESTINATION | WANTS_IPV6_DESTINATION | ONLY_IPV6 => Values::Switch,
+        (SOL_SOCKET, libc::SO_OOBINLINE | libc::SO_DONTROUTE | libc::SO_NO_CHECK | libc::SO_DEBUG) => {
+            Values::Switch
+        }
+        (IPPROTO_TCP, libc::TCP_NODELAY | libc::TCP_CORK | libc::TCP_THIN_LINEAR_TIMEOUTS) => Values::Switch,
+        (IPPROTO_IP, libc::IP_RECVERR | libc::IP_RECVTOS | libc::IP_BIND_ADDRESS_NO_PORT) => Values::Switch,
+        (IPPROTO_IPV6, libc::IPV6_RECVERR | libc::IPV6_RECVTCLASS | libc::IPV6_DONTFRAG) => Values::Switch,
+        (SOL_NETLINK, libc::NETLINK_EXT_ACK | libc::NETLINK_GET_STRICT_CHK | libc::NETLINK_CAP_ACK) => {
+            Values::Switch
+        }
+        RECEIVE_BUFFER => Values::Size(2304),
+        SEND_BUFFER => Values::Size(4608),
+        IDLE_SECONDS => Values::Range(7200, 1, 32767),
+        PROBE_SECONDS => Values::Range(75, 1, 32767),
+        PROBE_COUNT => Values::Range(9, 1, 127),
+        USER_TIMEOUT => Values::Range(0, 0, i32::MAX),
+        (SOL_SOCKET, libc::SO_PRIORITY) => Values::Range(0, 0, 6),
+        (SOL_SOCKET, libc::SO_RCVLOWAT) => Values::Range(1, 0, 1),
+        (IPPROTO_TCP, libc::TCP_MAXSEG) => Values::Range(1448, 0, 32767),
+        (IPPROTO_TCP, libc::TCP_SYNCNT) => Values::Range(6, 1, 127),
+        (IPPROTO_TCP, libc::TCP_LINGER2) => Values::Range(60, i32::MIN, i32::MAX),
+        (IPPROTO_TCP, libc::TCP_QUICKACK) => Values::Range(1, i32::MIN, i32::MAX),
+        (IPPROTO_TCP, libc::TCP_DEFER_ACCEPT | libc::TCP_NOTSENT_LOWAT) => {
+            Values::Range(0, i32::MIN, i32::MAX)
+        }
+        (IPPROTO_TCP, libc::TCP_FASTOPEN | libc::TCP_WINDOW_CLAMP) => Values::Range(0, 0, i32::MAX),
+        (IPPROTO_IP, libc::IP_TOS) | (IPPROTO_IPV6, libc::IPV6_TCLASS) => Values::Range(0, -1, 255),
+        (IPPROTO_IP, libc::IP_TTL) | (IPPROTO_IPV6, libc::IPV6_UNICAST_HOPS) => Values::Range(64, -1, 255),
+        (IPPROTO_IP, libc::IP_MTU_DISCOVER) | (IPPROTO_IPV6, libc::IPV6_MTU_DISCOVER) => {
+            Values::Range(1, 0, 5)
+        }
+        (IPPROTO_IP, libc::IP_MULTICAST_TTL | libc::IP_MULTICAST_LOOP | libc::IP_MULTICAST_ALL)
+        | (IPPROTO_IPV6, libc::IPV6_MULTICAST_HOPS | libc::IPV6_MULTICAST_LOOP | libc::IPV6_MULTICAST_ALL) => {
+            Values::Range(1, -1, 255)
+        }
+        _ => return None,
+    })
+}
+
+/// Whether programs know that Linux may lack an option. These only make a socket faster, or tell more about it.
+pub(super) fn is_optional(option: OptionName) -> bool {
+    match option {
+        (SOL_SOCKET, name) => [
+            libc::SO_TIMESTAMP,
+            libc::SO_TIMESTAMPNS,
+            libc::SO_TIMESTAMPING,
+            libc::SO_ZEROCOPY,
+            libc::SO_BUSY_POLL,
+            libc::SO_INCOMING_CPU,
+            libc::SO_INCOMING_NAPI_ID,
+            libc::SO_MAX_PACING_RATE,
+            libc::SO_RXQ_OVFL,
+            libc::SO_TXTIME,
+            libc::SO_MEMINFO,
+            libc::SO_COOKIE,
+            libc::SO_PEERSEC,
+            libc::SO_PEERGROUPS,
+            libc::SO_BINDTODEVICE,
+            libc::SO_MARK,
+        ]
+        .contains(&name),
+        (IPPROTO_IP, name) => {
+            [libc::IP_MTU, libc::IP_RECVTTL, libc::IP_OPTIONS, libc::SO_ORIGINAL_DST].contains(&name)
+        }
+        (IPPROTO_IPV6, name) => [libc::IPV6_MTU, libc::IPV6_RECVHOPLIMIT].contains(&name),
+        (level, _) => [IPPROTO_TCP, libc::IPPROTO_UDP, SOL_NETLINK].contains(&level),
+    }
+}
+
+#[derive(Clone, Copy)]
+pub(in crate::io) enum Side {
+    Receiving,
+    Sending,
+}
+
+#[derive(Clone, Default)]
+pub(super) struct Options {
+    pub(super) numbers: BTreeMap<OptionName, i32>,
+    /// Nanoseconds, by [`Side`].
+    pub(super) timeouts: [Option<u64>; 2],
+    /// The seconds of `SO_LINGER`. With 0, closing resets the connection.
+    pub(super) linger: Option<i32>,
+}
+
+impl Options {
+    pub(super) fn get(&self, option: OptionName) -> i32 {
+        self.numbers.get(&option).copied().unwrap_or_else(|| match values_of(option) {
+            Some(Values::Range(default, ..)) => default,
+            Some(Values::Size(_)) => BUFFER_SIZE,
+            Some(Values::Switch) | None => 0,
+        })
+    }
+}

@@ -1,0 +1,240 @@
+//! The state of a socket, and that of all sockets of the host.
+
+use super::address::{Family, SocketAddress};
+use super::inbox::{Envelope, Inbox};
+use super::options::{OptionName, Options, Side};
+use crate::io::wait_queue::{ANY_CHANGE, READABLE, WaitQueue};
+use crate::kernel::Kernel;
+use crate::outcome::{Errno, Result};
+use crate::process::Pid;
+use crate::protocol::HostStart;
+use std::cell::{Cell, RefCell};
+use std::collections::{BTreeMap, VecDeque};
+use std::net::{IpAddr, SocketAddr};
+use std::rc::{Rc, Weak};
+
+#[derive(Default)]
+pub(in crate::io) struct Network {
+    /// The bytes that a stream may send before the peer has read any.
+    pub(super) window: usize,
+    pub(super) faults: Faults,
+    /// The connections to other hosts, by the number of their stream.
+    pub(super) streams: BTreeMap<u64, Rc<Socket>>,
+    pub(super) streams_opened: u64,
+    /// The sockets that have an address. A TCP connection shares the port of its listener.
+    pub(super) bound: BTreeMap<Binding, Vec<Rc<Socket>>>,
+    /// The ports of TCP connections in TIME_WAIT, each with the time at which that ends.
+    pub(super) lingering: BTreeMap<(u16, PortUse), u64>,
+    pub(super) last_port: Option<u16>,
+}
+
+/// The host faults that concern sockets.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Faults {
+    pub(super) short_write: bool,
+    pub(super) refused_datagram: bool,
+    pub(super) keep_alive_probes: bool,
+}
+
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Binding {
+    Port(Kind, u16),
+    /// The id of the inode of a Unix socket.
+    File(u64),
+    AbstractName(Kind, Vec<u8>),
+}
+
+/// What decides whether two sockets can have the same port.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct PortUse {
+    pub(super) ip: IpAddr,
+    pub(super) only_ipv6: bool,
+    pub(super) reuses_address: bool,
+    pub(super) reuses_port: bool,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Kind {
+    Stream = libc::SOCK_STREAM as isize,
+    Datagrams = libc::SOCK_DGRAM as isize,
+    /// A connection of Unix sockets that keeps the borders of messages.
+    Packets = libc::SOCK_SEQPACKET as isize,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum State {
+    Unconnected,
+    Listening,
+    Connecting,
+    Connected,
+    /// A TCP connection has failed, or both sides have ended it.
+    Gone,
+}
+
+/// The way to the peer.
+#[derive(Clone, Default)]
+pub(super) enum Link {
+    #[default]
+    None,
+    Local(Weak<Socket>),
+    /// The number of a stream of the simulator.
+    Remote(u64),
+}
+
+pub(in crate::io) struct Socket {
+    pub(super) family: Family,
+    pub(super) kind: Kind,
+    pub(super) this: Weak<Self>,
+    pub(super) queue: WaitQueue,
+    pub(super) options: RefCell<Options>,
+    pub(super) state: Cell<State>,
+    pub(super) local: RefCell<SocketAddress>,
+    pub(super) binding: RefCell<Option<Binding>>,
+    /// Whether its address comes from `bind`.
+    pub(super) has_chosen_address: Cell<bool>,
+    pub(super) remote: RefCell<Option<SocketAddress>>,
+    pub(super) link: RefCell<Link>,
+    pub(super) inbox: RefCell<Inbox>,
+    /// The connections of a listener that have not been accepted.
+    pub(super) backlog: RefCell<VecDeque<Rc<Self>>>,
+    /// An error that no call has reported yet.
+    pub(super) error: Cell<Option<Errno>>,
+    /// Whether a `connect` has begun whose result no `connect` has reported.
+    pub(super) owes_connect_result: Cell<bool>,
+    /// Nothing more arrives: the peer has ended, or the program has shut this side down.
+    pub(super) receives_no_more: Cell<bool>,
+    pub(super) sends_no_more: Cell<bool>,
+    pub(super) peer_has_ended: Cell<bool>,
+    /// The side that ends a connection first has TIME_WAIT.
+    pub(super) has_ended_first: Cell<bool>,
+    /// Bytes that were sent to another host, and that it has not reported as read.
+    pub(super) unconfirmed: Cell<usize>,
+    /// Bytes that were read, and that the simulator has not been told of.
+    pub(super) unreported: Cell<usize>,
+    /// Unix sockets that wait for room in its inbox.
+    pub(super) blocked_senders: RefCell<Vec<Weak<Self>>>,
+    /// The process that has made it listen, or that is at the other end of a Unix connection.
+    pub(super) peer_pid: Cell<Pid>,
+}
+
+impl Network {
+    pub(in crate::io) fn new(host: &HostStart, now: u64) -> Self {
+        let has_fault = |name: &str| host.faults.iter().any(|fault| fault == name);
+        // The options of those connections are not known. SO_REUSEADDR on the new socket is enough.
+        let earlier_use = PortUse {
+            ip: std::net::Ipv4Addr::UNSPECIFIED.into(),
+            only_ipv6: false,
+            reuses_address: true,
+            reuses_port: true,
+        };
+        Self {
+            window: host.window as usize,
+            faults: Faults {
+                short_write: has_fault("short_write"),
+                refused_datagram: has_fault("refused_datagram"),
+                keep_alive_probes: has_fault("keep_alive_probes"),
+            },
+            lingering: host
+                .lingering
+                .iter()
+                .map(|it| ((it.port, earlier_use), now + it.left * 1_000))
+                .collect(),
+            ..Self::default()
+        }
+    }
+}
+
+impl Socket {
+    pub(super) fn new(kernel: &mut Kernel, family: Family, kind: Kind) -> Rc<Self> {
+        Rc::new_cyclic(|this| Self {
+            family,
+            kind,
+            this: Weak::clone(this),
+            queue: WaitQueue::new(kernel),
+            options: RefCell::default(),
+            state: Cell::new(State::Unconnected),
+            local: RefCell::new(family.no_address()),
+            binding: RefCell::default(),
+            has_chosen_address: Cell::default(),
+            remote: RefCell::default(),
+            link: RefCell::default(),
+            inbox: RefCell::default(),
+            backlog: RefCell::default(),
+            error: Cell::default(),
+            owes_connect_result: Cell::default(),
+            receives_no_more: Cell::default(),
+            sends_no_more: Cell::default(),
+            peer_has_ended: Cell::default(),
+            has_ended_first: Cell::default(),
+            unconfirmed: Cell::default(),
+            unreported: Cell::default(),
+            blocked_senders: RefCell::default(),
+            peer_pid: Cell::default(),
+        })
+    }
+
+    pub(super) fn shared(&self) -> Rc<Self> {
+        self.this.upgrade().expect("a socket is always in an Rc")
+    }
+
+    pub(super) fn is_tcp(&self) -> bool {
+        self.family.is_internet() && self.kind == Kind::Stream
+    }
+
+    pub(super) fn has_connections(&self) -> bool {
+        self.kind != Kind::Datagrams
+    }
+
+    pub(super) fn option(&self, option: OptionName) -> i32 {
+        self.options.borrow().get(option)
+    }
+
+    pub(super) fn has_option(&self, option: OptionName) -> bool {
+        self.option(option) != 0
+    }
+
+    /// How long a blocking call may wait, in nanoseconds.
+    pub(in crate::io) fn timeout(&self, side: Side) -> Option<u64> {
+        self.options.borrow().timeouts[side as usize]
+    }
+
+    /// Its own address, if it is a socket of the Internet.
+    pub(super) fn internet_address(&self) -> Option<SocketAddr> {
+        self.local.borrow().internet()
+    }
+
+    /// The socket of this host to which it is connected, while that is open.
+    pub(super) fn local_peer(&self) -> Option<Rc<Self>> {
+        match &*self.link.borrow() {
+            Link::Local(peer) => peer.upgrade(),
+            _ => None,
+        }
+    }
+
+    pub(super) fn stream(&self) -> Option<u64> {
+        match *self.link.borrow() {
+            Link::Remote(stream) => Some(stream),
+            _ => None,
+        }
+    }
+
+    /// Whether the next read would report an error.
+    pub(super) fn has_only_error(&self) -> bool {
+        self.error.get().is_some() && self.inbox.borrow().is_empty()
+    }
+
+    /// Reports the pending error, once.
+    pub(super) fn check_error(&self) -> Result<()> {
+        self.error.take().map_or(Ok(()), |error| Err(error.into()))
+    }
+
+    pub(super) fn set_error(&self, kernel: &mut Kernel, error: Errno) {
+        self.error.set(Some(error));
+        self.queue.wake(kernel, ANY_CHANGE);
+    }
+
+    pub(super) fn deliver(&self, kernel: &mut Kernel, bytes: Vec<u8>, envelope: Envelope) {
+        self.inbox.borrow_mut().push(bytes, envelope);
+        self.queue.wake(kernel, READABLE);
+    }
+}

@@ -1,0 +1,217 @@
+//! The bytes of a connection, and its end.
+
+use super::address::Family;
+use super::inbox::{Envelope, Receipt};
+use super::options::{IDLE_SECONDS, KEEPS_ALIVE, PROBE_COUNT, PROBE_SECONDS, USER_TIMEOUT};
+use super::socket::{Kind, Link, Socket, State};
+use crate::io::buffers::Buffers;
+use crate::io::errors::require;
+use crate::io::files::mappings::report_mapped_writes;
+use crate::io::wait_queue::{ANY_CHANGE, WRITABLE};
+use crate::kernel::Kernel;
+use crate::outcome::{Errno, Result};
+use crate::protocol::Call;
+
+/// The most bytes of one send with the fault `short_write`.
+const SHORT_WRITE: usize = 32 << 10;
+
+impl Socket {
+    /// The bytes that it has sent, and that the peer has not read.
+    pub(super) fn unread_by_peer(&self) -> usize {
+        self.local_peer().map_or(self.unconfirmed.get(), |peer| peer.inbox.borrow().unread())
+    }
+
+    /// How many more bytes it may send.
+    pub(super) fn room(&self, kernel: &Kernel) -> usize {
+        kernel.io.network.window.saturating_sub(self.unread_by_peer())
+    }
+
+    pub(super) fn receive_from_peer(
+        &self,
+        kernel: &mut Kernel,
+        buffers: &mut Buffers,
+        peeks: bool,
+    ) -> Result<Receipt> {
+        let state = self.state.get();
+        if self.inbox.borrow().is_empty() {
+            if !(self.is_tcp() && self.peer_has_ended.get()) {
+                self.check_error()?;
+            }
+            if matches!(state, State::Unconnected | State::Listening) {
+                let is_unix_stream = self.family == Family::Unix && self.kind == Kind::Stream;
+                return Err(if is_unix_stream { Errno::INVAL } else { Errno::NOTCONN }.into());
+            }
+            require(self.receives_no_more.get(), Errno::AGAIN)?;
+            return Ok(Receipt::default());
+        }
+        let mut inbox = self.inbox.borrow_mut();
+        let before = inbox.unread();
+        let receipt = match self.kind {
+            Kind::Stream => inbox.read_stream(kernel, buffers, peeks),
+            _ => inbox.read_message(kernel, buffers, peeks),
+        };
+        let count = before - inbox.unread();
+        drop(inbox);
+        self.confirm(kernel, count, before);
+        receipt
+    }
+
+    /// Gives the peer room for `count` more bytes.
+    fn confirm(&self, kernel: &mut Kernel, count: usize, unread_before: usize) {
+        let window = kernel.io.network.window;
+        if let Some(stream) = self.stream() {
+            self.unreported.update(|unreported| unreported + count);
+            if window / 4 <= self.unreported.get() {
+                kernel.output.call(&Call::Consume { stream, bytes: self.unreported.take() as u64 });
+            }
+        } else if let Some(peer) = self.local_peer().filter(|_| count > 0 && window <= unread_before) {
+            peer.queue.wake(kernel, WRITABLE);
+        }
+    }
+
+    /// The first bytes that it sends take the descriptions of `envelope` with them.
+    pub(super) fn send_to_peer(
+        &self,
+        kernel: &mut Kernel,
+        buffers: &mut Buffers,
+        envelope: &mut Envelope,
+    ) -> Result<()> {
+        // A call that has sent something returns that count, and leaves the error to the next one.
+        let is_broken = self.error.get().is_some() || self.sends_no_more.get();
+        if is_broken && buffers.done() > 0 {
+            return Ok(());
+        }
+        if self.is_tcp() {
+            self.check_error()?;
+        }
+        match self.state.get() {
+            State::Connecting => return Err(Errno::AGAIN.into()),
+            State::Connected => require(!self.sends_no_more.get(), Errno::PIPE)?,
+            _ => return Err(if self.is_tcp() { Errno::PIPE } else { Errno::NOTCONN }.into()),
+        }
+        if buffers.left() == 0 && self.kind == Kind::Stream {
+            return Ok(());
+        }
+        let room = self.room(kernel);
+        require(self.kind == Kind::Stream || buffers.left() <= kernel.io.network.window, Errno::MSGSIZE)?;
+        require(room > 0, Errno::AGAIN)?;
+        let is_cut =
+            self.is_tcp() && kernel.io.network.faults.short_write && SHORT_WRITE < room.min(buffers.left());
+        let most = if is_cut {
+            SHORT_WRITE
+        } else if self.kind == Kind::Stream {
+            room
+        } else {
+            usize::MAX
+        };
+        let bytes = buffers.take(kernel, most)?;
+        if is_cut {
+            self.queue.wake(kernel, WRITABLE);
+        }
+        if let Some(stream) = self.stream() {
+            // What the peer hears may depend on them.
+            report_mapped_writes(kernel)?;
+            self.unconfirmed.update(|unconfirmed| unconfirmed + bytes.len());
+            kernel.output.call(&Call::Send { stream, data: &bytes });
+        } else if let Some(peer) = self.local_peer() {
+            peer.deliver(kernel, bytes, Envelope { sender: kernel.pid(), ..std::mem::take(envelope) });
+        } else {
+            // A TCP peer that has closed its socket answers with a reset.
+            self.fail(kernel, Errno::CONNRESET);
+        }
+        Ok(())
+    }
+
+    /// Tells the simulator of the options for keep-alive and of `TCP_USER_TIMEOUT`.
+    pub(super) fn report_timeouts(&self, kernel: &mut Kernel) {
+        let Some(stream) = self.stream() else { return };
+        let microseconds = |option| self.option(option) as u64 * 1_000_000;
+        let keep_alive = if self.has_option(KEEPS_ALIVE) { microseconds(IDLE_SECONDS) } else { 0 };
+        if keep_alive > 0 && kernel.io.network.faults.keep_alive_probes {
+            let (interval, count) = (microseconds(PROBE_SECONDS), self.option(PROBE_COUNT) as u32);
+            kernel.output.call(&Call::SetProbes { stream, interval, count });
+        }
+        kernel.output.call(&Call::SetTimeouts {
+            stream,
+            keep_alive,
+            user_timeout: microseconds(USER_TIMEOUT) / 1_000,
+        });
+    }
+
+    /// The peer sends no more.
+    pub(super) fn on_ended(&self, kernel: &mut Kernel) {
+        self.peer_has_ended.set(true);
+        self.receives_no_more.set(true);
+        self.note_end_of_both(kernel);
+    }
+
+    /// The TCP connection is gone.
+    pub(super) fn fail(&self, kernel: &mut Kernel, error: Errno) {
+        if let Link::Remote(stream) = self.link.take() {
+            kernel.io.network.streams.remove(&stream);
+        }
+        if self.state.replace(State::Gone) == State::Gone {
+            return;
+        }
+        self.receives_no_more.set(true);
+        self.sends_no_more.set(true);
+        self.has_ended_first.set(false);
+        self.set_error(
+            kernel,
+            if error == Errno::CONNRESET && self.peer_has_ended.get() { Errno::PIPE } else { error },
+        );
+    }
+
+    fn note_end_of_both(&self, kernel: &mut Kernel) {
+        if self.is_tcp() && self.peer_has_ended.get() && self.sends_no_more.get() {
+            self.state.set(State::Gone);
+        }
+        self.queue.wake(kernel, ANY_CHANGE);
+    }
+
+    pub(super) fn shut_down(&self, kernel: &mut Kernel, receiving: bool, sending: bool) {
+        let peer = self.local_peer().filter(|_| self.has_connections());
+        if receiving {
+            self.receives_no_more.set(true);
+            if let Some(peer) = peer.as_ref().filter(|_| self.family == Family::Unix) {
+                peer.sends_no_more.set(true);
+                peer.queue.wake(kernel, ANY_CHANGE);
+            }
+        }
+        if sending && !self.sends_no_more.replace(true) {
+            self.has_ended_first.set(self.is_tcp() && !self.peer_has_ended.get());
+            if let Some(stream) = self.stream() {
+                kernel.output.call(&Call::Shutdown { stream });
+            } else if let Some(peer) = peer {
+                peer.on_ended(kernel);
+            }
+        }
+        self.note_end_of_both(kernel);
+    }
+
+    /// Ends its connection, if it has one. As on Linux, unread data makes that a reset.
+    pub(super) fn disconnect(&self, kernel: &mut Kernel, resets: bool) {
+        let resets = resets || !self.inbox.borrow().is_empty();
+        if resets {
+            self.has_ended_first.set(false);
+        } else if self.is_tcp() && self.state.get() == State::Connected && !self.peer_has_ended.get() {
+            self.has_ended_first.set(true);
+        }
+        let peer = self.local_peer();
+        if let Link::Remote(stream) = self.link.take() {
+            kernel.io.network.streams.remove(&stream);
+            kernel.output.call(&if resets { Call::Reset { stream } } else { Call::Close { stream } });
+        }
+        let Some(peer) = peer else { return };
+        peer.link.take();
+        match (self.is_tcp(), resets) {
+            (true, true) => return peer.fail(kernel, Errno::CONNRESET),
+            (true, false) => {}
+            (false, _) => {
+                peer.sends_no_more.set(true);
+                peer.error.set(resets.then_some(Errno::CONNRESET));
+            }
+        }
+        peer.on_ended(kernel);
+    }
+}

@@ -1,0 +1,45 @@
+//! The files of `/etc` that describe the machine: its name, the other hosts, its user and its time zone.
+
+use super::tree::{add, add_link};
+use crate::io::files::inode::{Body, Inode};
+use crate::io::sockets::address::address_of;
+use crate::kernel::Kernel;
+use crate::machine::{OPERATOR, USER, name_of};
+use std::rc::Rc;
+
+/// So many clients have a name on each host.
+const NAMED_CLIENTS: u64 = 32;
+
+const NAME_SERVICES: &str = "passwd: files\ngroup: files\nshadow: files\nhosts: files\nnetworks: files\nprotocols: files\nservices: files\n";
+
+pub(super) fn add_files(kernel: &mut Kernel, root: &Rc<Inode>) {
+    let machine = &kernel.machine;
+    let hosts = machine.nodes.iter().copied().chain(OPERATOR..=machine.host.max(OPERATOR + NAMED_CLIENTS));
+    let addresses: String = hosts.map(|host| format!("{} {}\n", address_of(host), name_of(host))).collect();
+    let users = format!(
+        "root:x:0:0:root:/root:/bin/sh\nuser:x:{USER}:{USER}::/data:/bin/sh\nnobody:x:65534:65534::/:/bin/false\n"
+    );
+    let files = [
+        ("hosts", format!("127.0.0.1 localhost\n{addresses}")),
+        ("hostname", format!("{}\n", machine.name())),
+        ("machine-id", format!("{:032x}\n", machine.host)),
+        ("passwd", users),
+        ("group", format!("root:x:0:\nuser:x:{USER}:\nnogroup:x:65534:\n")),
+        ("nsswitch.conf", NAME_SERVICES.to_owned()),
+        ("resolv.conf", String::new()),
+        ("host.conf", "multi on\n".to_owned()),
+        ("timezone", "Etc/UTC\n".to_owned()),
+    ];
+    for (name, text) in files {
+        let body = Body::empty_file(&root.volume);
+        if let Body::File(content) = &body {
+            content
+                .borrow_mut()
+                .write(0, text.as_bytes())
+                .expect("the real machine has memory for a few lines");
+        }
+        add(kernel, root, &format!("etc/{name}"), libc::S_IFREG | 0o644, body);
+    }
+    add_link(kernel, root, "etc/localtime", "/usr/share/zoneinfo/Etc/UTC");
+    add_link(kernel, root, "etc/mtab", "/proc/self/mounts");
+}

@@ -1,0 +1,80 @@
+//! What a host has instead of the real machine's `/proc`, `/sys`, `/dev`, `/tmp`, `/run` and parts of `/etc`.
+
+mod tree;
+mod etc;
+mod mounts;
+mod process_files;
+mod proc;
+mod sys;
+
+use super::files::inode::{Body, Device, Directory, Inode};
+use super::files::inputs::RealFolder;
+use super::files::volume::{Volume, VolumeKind};
+use crate::kernel::Kernel;
+use mounts::{DEV, INPUTS, PROC, RUN, SHARED_MEMORY, SYS, TMP, VAR_TMP};
+use std::path::Path;
+use std::rc::Rc;
+use tree::{add, add_link, directory_for};
+
+pub(super) use mounts::{DATA, NAMELESS_DEVICE};
+
+/// Returns the root directory, in which `data` is `/data`. `seed` differs between the starts of a host.
+pub(super) fn build(kernel: &mut Kernel, data: &Rc<Inode>, seed: u64) -> Rc<Inode> {
+    let (real_root, inputs) =
+        (kernel.machine.root.clone(), Volume::new(VolumeKind::Inputs, INPUTS.device, 0));
+    let body = Body::directory_of(RealFolder::new(real_root.clone(), &inputs));
+    let root = Rc::new(Inode { owner: 0, ..Inode::new(&inputs, 2, libc::S_IFDIR | 0o755, body) });
+    let mount = |kernel: &mut Kernel, path: &str, volume: Rc<Volume>, mode: u32, body: Body| {
+        let top = Rc::new(Inode::new(&volume, volume.take_number(), libc::S_IFDIR | mode, body));
+        let (directory, name) = directory_for(kernel, &root, path.as_bytes());
+        directory.attach(name, &top);
+        top
+    };
+    let empty = || Body::Directory(Directory::default());
+    root.attach(&DATA.path.as_bytes()[1..], data);
+    let dev = mount(kernel, DEV.path, Volume::new(VolumeKind::Inputs, DEV.device, 0), 0o755, empty());
+    add_devices(kernel, &dev);
+    // Users keep programs in the real /tmp. What else is there does not show in a listing.
+    for place in [TMP, VAR_TMP] {
+        let real = RealFolder::new(real_root.join(&place.path[1..]), &inputs).unlisted();
+        mount(kernel, place.path, Volume::scratch(place.device), 0o1777, Body::directory_of(real));
+    }
+    for place in [RUN, SHARED_MEMORY] {
+        mount(kernel, place.path, Volume::scratch(place.device), 0o1777, empty());
+    }
+    add_link(kernel, &root, "var/run", "/run");
+    add_link(kernel, &root, "var/lock", "/run");
+    let processes = Body::directory_of(process_files::Processes);
+    let proc = mount(kernel, PROC.path, Volume::new(VolumeKind::Proc, PROC.device, 0), 0o555, processes);
+    proc::add_files(kernel, &proc, seed);
+    let sys = mount(kernel, SYS.path, Volume::new(VolumeKind::Sys, SYS.device, 0), 0o555, empty());
+    sys::add_files(kernel, &sys);
+    etc::add_files(kernel, &root);
+    root
+}
+
+fn add_devices(kernel: &mut Kernel, dev: &Rc<Inode>) {
+    let devices = [
+        ("null", Body::Device(Device::Null)),
+        ("zero", Body::Device(Device::Zero)),
+        ("full", Body::Device(Device::Full)),
+        ("random", Body::Device(Device::Random)),
+        ("urandom", Body::Device(Device::Random)),
+        // No process has a terminal.
+        ("tty", Body::Other),
+    ];
+    for (name, body) in devices {
+        add(kernel, dev, name, libc::S_IFCHR | 0o666, body);
+    }
+    for (name, target) in [("fd", ""), ("stdin", "/0"), ("stdout", "/1"), ("stderr", "/2")] {
+        add_link(kernel, dev, name, &format!("/proc/self/fd{target}"));
+    }
+}
+
+/// Makes a real folder visible at its own absolute path.
+pub(super) fn show_folder(kernel: &mut Kernel, root: &Rc<Inode>, real: &Path) {
+    let (directory, name) = directory_for(kernel, root, real.as_os_str().as_encoded_bytes());
+    let body = Body::directory_of(RealFolder::new(real.to_owned(), &root.volume));
+    directory
+        .attach(name, &Rc::new(Inode::below(&directory, &root.volume, name, libc::S_IFDIR | 0o755, body)));
+}

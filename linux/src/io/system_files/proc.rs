@@ -1,0 +1,133 @@
+//! The files of `/proc` that describe the whole machine.
+
+use super::tree::{add_line, add_link, add_text};
+use crate::clock::SECOND;
+use crate::io::calls::control::PIPE_SIZE_MAX;
+use crate::io::files::inode::Inode;
+use crate::io::sockets::bindings::EPHEMERAL_PORTS;
+use crate::io::sockets::interfaces::interfaces;
+use crate::kernel::Kernel;
+use crate::machine::{MEMORY_SIZE, RELEASE};
+use std::rc::Rc;
+
+/// The settings below `/proc/sys`. They have the values that servers ask for.
+const SETTINGS: [(&str, &str); 16] = [
+    ("fs/file-max", "1048576"),
+    ("fs/file-nr", "0\t0\t1048576"),
+    ("fs/nr_open", "1048576"),
+    ("kernel/cap_last_cap", "40"),
+    ("kernel/core_pattern", "core"),
+    ("kernel/ngroups_max", "65536"),
+    ("kernel/osrelease", RELEASE),
+    ("kernel/ostype", "Linux"),
+    ("kernel/pid_max", "4194304"),
+    ("kernel/threads-max", "65536"),
+    ("net/core/somaxconn", "4096"),
+    ("net/core/rmem_max", "212992"),
+    ("net/core/wmem_max", "212992"),
+    ("vm/max_map_count", "1048576"),
+    ("vm/overcommit_memory", "1"),
+    ("vm/swappiness", "1"),
+];
+
+pub(super) fn add_files(kernel: &mut Kernel, proc: &Rc<Inode>, seed: u64) {
+    for (path, value) in SETTINGS {
+        add_line(kernel, proc, &format!("sys/{path}"), value);
+    }
+    let ports = format!("{}\t{}", EPHEMERAL_PORTS.start(), EPHEMERAL_PORTS.end());
+    add_line(kernel, proc, "sys/net/ipv4/ip_local_port_range", ports);
+    add_line(kernel, proc, "sys/fs/pipe-max-size", PIPE_SIZE_MAX);
+    add_line(kernel, proc, "sys/kernel/hostname", kernel.machine.name());
+    add_line(
+        kernel,
+        proc,
+        "sys/kernel/random/boot_id",
+        uuid(xxhash_rust::xxh3::xxh3_128(&seed.to_le_bytes())),
+    );
+    add_text(kernel, proc, "sys/kernel/random/uuid", |kernel: &mut Kernel| {
+        let mut bytes = [0; 16];
+        kernel.random.fill(&mut bytes);
+        uuid(u128::from_le_bytes(bytes)) + "\n"
+    });
+    add_line(kernel, proc, "version", format!("Linux version {RELEASE} #1 SMP"));
+    add_line(kernel, proc, "cmdline", "");
+    add_line(kernel, proc, "filesystems", "nodev\tsysfs\nnodev\ttmpfs\nnodev\tproc\nnodev\tdevtmpfs\n\text4");
+    add_line(kernel, proc, "swaps", "Filename\tType\tSize\tUsed\tPriority");
+    add_line(kernel, proc, "diskstats", format!("   8       0 sda{}", " 0".repeat(17)));
+    add_line(kernel, proc, "vmstat", "pgpgin 0\npgpgout 0\npswpin 0\npswpout 0\npgfault 0\npgmajfault 0");
+    add_link(kernel, proc, "mounts", "self/mounts");
+    add_text(kernel, proc, "cpuinfo", processors);
+    add_text(kernel, proc, "meminfo", memory);
+    add_text(kernel, proc, "stat", statistics);
+    add_text(kernel, proc, "net/dev", traffic);
+    add_text(kernel, proc, "loadavg", |kernel: &mut Kernel| {
+        format!("0.00 0.00 0.00 1/{} {}\n", kernel.threads.len(), kernel.last_pid)
+    });
+    add_text(kernel, proc, "uptime", |kernel: &mut Kernel| {
+        let hundredths = kernel.clock.uptime() / (SECOND / 100);
+        format!("{0}.{1:02} {0}.{1:02}\n", hundredths / 100, hundredths % 100)
+    });
+}
+
+/// A random UUID, of version 4.
+fn uuid(bits: u128) -> String {
+    let digits = format!("{bits:032x}");
+    format!("{}-{}-4{}-8{}-{}", &digits[..8], &digits[8..12], &digits[13..16], &digits[17..20], &digits[20..])
+}
+
+/// The flags are those that every x86-64 has. Programs that choose their code ask `cpuid`.
+fn processors(kernel: &mut Kernel) -> String {
+    let count = kernel.machine.processors;
+    let describe = |number| {
+        format!(
+            "processor\t: {number}\nmodel name\t: Virtual processor\ncpu MHz\t\t: 2000.000\ncache size\t: 4096 KB\n\
+             physical id\t: 0\nsiblings\t: {count}\ncore id\t\t: {number}\ncpu cores\t: {count}\n\
+             flags\t\t: fpu tsc cx8 cmov mmx fxsr sse sse2 syscall nx lm\nbogomips\t: 4000.00\ncache_alignment\t: 64\n\n"
+        )
+    };
+    (0..count).map(describe).collect()
+}
+
+fn memory(_: &mut Kernel) -> String {
+    let (total, free) = (MEMORY_SIZE >> 10, (MEMORY_SIZE >> 10) / 4 * 3);
+    let amounts = [
+        ("MemTotal", total),
+        ("MemFree", free),
+        ("MemAvailable", free),
+        ("CommitLimit", total),
+        ("Hugepagesize", 2048),
+    ];
+    let unused = [
+        "Buffers",
+        "Cached",
+        "SwapCached",
+        "Active",
+        "Inactive",
+        "SwapTotal",
+        "SwapFree",
+        "Dirty",
+        "Shmem",
+        "Slab",
+        "Committed_AS",
+    ];
+    let all = amounts.into_iter().chain(unused.map(|name| (name, 0)));
+    all.map(|(name, amount)| format!("{:<16}{amount:>8} kB\n", format!("{name}:"))).collect()
+}
+
+/// All processors seem to have been idle.
+fn statistics(kernel: &mut Kernel) -> String {
+    let (count, ticks) = (u64::from(kernel.machine.processors), kernel.clock.uptime() / (SECOND / 100));
+    let each: String = (0..count).map(|number| format!("cpu{number} 0 0 0 {ticks} 0 0 0 0 0 0\n")).collect();
+    let started = (kernel.clock.wall() - kernel.clock.uptime()) / SECOND;
+    format!(
+        "cpu  0 0 0 {} 0 0 0 0 0 0\n{each}intr 0\nctxt 0\nbtime {started}\nprocesses {}\nprocs_running 1\nprocs_blocked 0\n",
+        ticks * count,
+        kernel.last_pid
+    )
+}
+
+fn traffic(kernel: &mut Kernel) -> String {
+    let columns = "bytes packets errs drop fifo frame compressed multicast|bytes packets errs drop fifo colls carrier compressed";
+    let lines = interfaces(kernel).map(|interface| format!("{:>6}:{}\n", interface.name, " 0".repeat(16)));
+    format!("Inter-|   Receive|  Transmit\n face |{columns}\n{}", lines.concat())
+}

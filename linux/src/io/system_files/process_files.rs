@@ -1,0 +1,261 @@
+//! The directory of each process and thread in `/proc`. Nothing here is kept: each lookup makes a new inode.
+
+use super::mounts;
+use crate::clock::SECOND;
+use crate::io::files::inode::{Body, Inode, Name, Source, Text};
+use crate::kernel::Kernel;
+use crate::machine::USER;
+use crate::process::{Pid, Process};
+use std::rc::Rc;
+
+const PAGE: u64 = 4096;
+
+/// What each process seems to have in memory. The real amount is not the same in each run.
+const RESIDENT_SIZE: u64 = 64 << 20;
+
+const DIRECTORY: u32 = libc::S_IFDIR | 0o555;
+const LINK: u32 = libc::S_IFLNK | 0o777;
+
+/// Makes the text of a file from the id of a thread, and from the process of that thread.
+type Describe = fn(&Kernel, Pid, &Process) -> Vec<u8>;
+
+const FILES: [(&str, Describe); 11] = [
+    ("cgroup", |_, _, _| b"0::/\n".to_vec()),
+    ("cmdline", |_, _, process| terminated(&process.arguments)),
+    ("environ", |_, _, process| terminated(&process.environment)),
+    ("io", |_, _, _| {
+        b"rchar: 0\nwchar: 0\nsyscr: 0\nsyscw: 0\nread_bytes: 0\nwrite_bytes: 0\ncancelled_write_bytes: 0\n"
+            .to_vec()
+    }),
+    ("limits", limits),
+    ("maps", |kernel, id, _| kernel.maps_text(pid_of(kernel, id)).into_bytes()),
+    ("mountinfo", |_, _, _| mounts::long_list().into_bytes()),
+    ("mounts", |_, _, _| mounts::short_list().into_bytes()),
+    ("stat", statistics),
+    ("statm", |kernel, id, _| {
+        format!("{} {} 0 0 0 0 0\n", mapped_size(kernel, id) / PAGE, RESIDENT_SIZE / PAGE).into_bytes()
+    }),
+    ("status", status),
+];
+
+/// The names that are not in [`FILES`].
+const OTHER_NAMES: [&str; 8] = ["comm", "cwd", "exe", "fd", "net", "oom_score_adj", "root", "task"];
+
+fn entry(directory: &Rc<Inode>, name: &[u8], mode: u32, body: Body) -> Rc<Inode> {
+    Rc::new(Inode { owner: USER, ..Inode::below(directory, &directory.volume, name, mode, body) })
+}
+
+fn as_number(name: &[u8]) -> Option<i32> {
+    let text = str::from_utf8(name).ok()?;
+    text.parse().ok().filter(|number: &i32| number.to_string() == text)
+}
+
+fn as_names(numbers: impl IntoIterator<Item = i32>) -> Vec<Name> {
+    numbers.into_iter().map(|number| number.to_string().into_bytes()).collect()
+}
+
+fn process_of(kernel: &Kernel, id: Pid) -> Option<&Process> {
+    kernel.processes.get(&pid_of(kernel, id))
+}
+
+fn pid_of(kernel: &Kernel, id: Pid) -> Pid {
+    kernel.threads.get(&id).map_or(id, |thread| thread.pid)
+}
+
+fn mapped_size(kernel: &Kernel, id: Pid) -> u64 {
+    kernel.mapped_size(pid_of(kernel, id))
+}
+
+/// The entries of `/proc` itself.
+pub(super) struct Processes;
+
+impl Source for Processes {
+    fn find(&self, kernel: &mut Kernel, directory: &Rc<Inode>, name: &[u8]) -> Option<Rc<Inode>> {
+        let caller = kernel.threads.get(&kernel.tid()).map(|thread| thread.pid);
+        let (mode, body) = match name {
+            b"self" => (LINK, Body::Link(caller?.to_string().into_bytes())),
+            b"thread-self" => (LINK, Body::Link(format!("{}/task/{}", caller?, kernel.tid()).into_bytes())),
+            _ => (
+                DIRECTORY,
+                Body::directory_of(Task(as_number(name).filter(|id| process_of(kernel, *id).is_some())?)),
+            ),
+        };
+        Some(entry(directory, name, mode, body))
+    }
+
+    fn names(&self, kernel: &mut Kernel) -> Vec<Name> {
+        [as_names(kernel.processes.keys().copied()), vec![b"self".to_vec(), b"thread-self".to_vec()]].concat()
+    }
+}
+
+/// The directory of a process or a thread.
+struct Task(Pid);
+
+impl Source for Task {
+    fn find(&self, kernel: &mut Kernel, directory: &Rc<Inode>, name: &[u8]) -> Option<Rc<Inode>> {
+        let (id, pid) = (self.0, pid_of(kernel, self.0));
+        let process = process_of(kernel, id)?;
+        let (mode, body) = match name {
+            b"comm" => (libc::S_IFREG | 0o644, Body::Text(Box::new(ThreadName(id)))),
+            b"oom_score_adj" => {
+                (libc::S_IFREG | 0o644, Body::Text(Box::new(|_: &mut Kernel| "0\n".to_owned())))
+            }
+            b"cwd" => (LINK, Body::Shortcut(Rc::clone(&kernel.io.tables.get(&pid)?.directory))),
+            b"exe" => (LINK, Body::Link(process.program.clone())),
+            b"root" => (LINK, Body::Link(b"/".to_vec())),
+            b"net" => (LINK, Body::Link(b"/proc/net".to_vec())),
+            b"fd" => (DIRECTORY, Body::directory_of(Descriptors(pid))),
+            b"task" => (DIRECTORY, Body::directory_of(Threads(pid))),
+            _ => {
+                let (_, describe) = FILES.iter().find(|(known, _)| known.as_bytes() == name)?;
+                (libc::S_IFREG | 0o444, Body::Text(Box::new(TaskFile(id, *describe))))
+            }
+        };
+        Some(entry(directory, name, mode, body))
+    }
+
+    fn names(&self, _: &mut Kernel) -> Vec<Name> {
+        FILES.iter().map(|(name, _)| name).chain(&OTHER_NAMES).map(|name| name.as_bytes().to_vec()).collect()
+    }
+}
+
+struct Threads(Pid);
+
+impl Source for Threads {
+    fn find(&self, kernel: &mut Kernel, directory: &Rc<Inode>, name: &[u8]) -> Option<Rc<Inode>> {
+        let tid = as_number(name)
+            .filter(|tid| kernel.threads.get(tid).is_some_and(|thread| thread.pid == self.0))?;
+        Some(entry(directory, name, DIRECTORY, Body::directory_of(Task(tid))))
+    }
+
+    fn names(&self, kernel: &mut Kernel) -> Vec<Name> {
+        as_names(
+            kernel.processes.get(&self.0).into_iter().flat_map(|process| process.threads.iter().copied()),
+        )
+    }
+}
+
+struct Descriptors(Pid);
+
+impl Source for Descriptors {
+    fn find(&self, kernel: &mut Kernel, directory: &Rc<Inode>, name: &[u8]) -> Option<Rc<Inode>> {
+        let descriptor = kernel.io.tables.get(&self.0)?.get(as_number(name)?)?;
+        Some(entry(directory, name, LINK, Body::Shortcut(Rc::clone(&descriptor.description.inode))))
+    }
+
+    fn names(&self, kernel: &mut Kernel) -> Vec<Name> {
+        as_names(kernel.io.tables.get(&self.0).into_iter().flat_map(|table| table.numbers()))
+    }
+}
+
+struct TaskFile(Pid, Describe);
+
+impl Text for TaskFile {
+    fn read(&self, kernel: &mut Kernel) -> Vec<u8> {
+        process_of(kernel, self.0).map_or_else(Vec::new, |process| self.1(kernel, self.0, process))
+    }
+}
+
+struct ThreadName(Pid);
+
+impl Text for ThreadName {
+    fn read(&self, kernel: &mut Kernel) -> Vec<u8> {
+        format!("{}\n", thread_name(kernel, self.0)).into_bytes()
+    }
+
+    fn write(&self, kernel: &mut Kernel, name: &[u8]) {
+        if let Some(thread) = kernel.threads.get_mut(&self.0) {
+            let length = name.len().min(thread.name.len() - 1);
+            thread.name.fill(0);
+            thread.name[..length].copy_from_slice(&name[..length]);
+        }
+    }
+}
+
+fn thread_name(kernel: &Kernel, id: Pid) -> String {
+    let bytes =
+        kernel.threads.get(&id).into_iter().flat_map(|thread| thread.name).take_while(|byte| *byte != 0);
+    String::from_utf8_lossy(&Vec::from_iter(bytes)).into_owned()
+}
+
+fn terminated(texts: &[Vec<u8>]) -> Vec<u8> {
+    texts.iter().flat_map(|text| text.iter().copied().chain([0])).collect()
+}
+
+fn state(kernel: &Kernel, id: Pid, process: &Process) -> &'static str {
+    match process.exit {
+        Some(_) => "Z (zombie)",
+        None if id == kernel.tid() => "R (running)",
+        None => "S (sleeping)",
+    }
+}
+
+fn statistics(kernel: &Kernel, id: Pid, process: &Process) -> Vec<u8> {
+    let Process { parent, group, session, .. } = process;
+    let (name, state) = (thread_name(kernel, id), &state(kernel, id, process)[..1]);
+    let (ticks, threads) = (kernel.cpu_time(process) / (SECOND / 100), process.threads.len());
+    let (size, resident, rest) = (mapped_size(kernel, id), RESIDENT_SIZE / PAGE, " 0".repeat(27));
+    let unlimited = u64::MAX;
+    format!("{id} ({name}) {state} {parent} {group} {session} 0 -1 0 0 0 0 0 {ticks} 0 0 0 20 0 {threads} 0 1 {size} {resident} {unlimited}{rest}\n")
+        .into_bytes()
+}
+
+fn status(kernel: &Kernel, id: Pid, process: &Process) -> Vec<u8> {
+    let (pid, processors) = (pid_of(kernel, id), kernel.machine.processors);
+    let users = format!("{USER}\t{USER}\t{USER}\t{USER}");
+    let amount = |bytes: u64| format!("{:>8} kB", bytes >> 10);
+    let fields = [
+        ("Name", thread_name(kernel, id)),
+        ("Umask", format!("{:04o}", kernel.io.tables.get(&pid).map_or(0, |table| table.umask))),
+        ("State", state(kernel, id, process).to_owned()),
+        ("Tgid", pid.to_string()),
+        ("Pid", id.to_string()),
+        ("PPid", process.parent.to_string()),
+        ("TracerPid", "0".to_owned()),
+        ("Uid", users.clone()),
+        ("Gid", users),
+        ("VmPeak", amount(mapped_size(kernel, id))),
+        ("VmSize", amount(mapped_size(kernel, id))),
+        ("VmHWM", amount(RESIDENT_SIZE)),
+        ("VmRSS", amount(RESIDENT_SIZE)),
+        ("VmSwap", amount(0)),
+        ("Threads", process.threads.len().to_string()),
+        ("CapEff", "0".repeat(16)),
+        ("Cpus_allowed_list", format!("0-{}", processors - 1)),
+        ("Mems_allowed_list", "0".to_owned()),
+        ("voluntary_ctxt_switches", "0".to_owned()),
+        ("nonvoluntary_ctxt_switches", "0".to_owned()),
+    ];
+    fields.iter().flat_map(|(name, value)| format!("{name}:\t{value}\n").into_bytes()).collect()
+}
+
+fn limits(_: &Kernel, _: Pid, process: &Process) -> Vec<u8> {
+    const NAMES: [(&str, &str); 16] = [
+        ("cpu time", "seconds"),
+        ("file size", "bytes"),
+        ("data size", "bytes"),
+        ("stack size", "bytes"),
+        ("core file size", "bytes"),
+        ("resident set", "bytes"),
+        ("processes", "processes"),
+        ("open files", "files"),
+        ("locked memory", "bytes"),
+        ("address space", "bytes"),
+        ("file locks", "locks"),
+        ("pending signals", "signals"),
+        ("msgqueue size", "bytes"),
+        ("nice priority", ""),
+        ("realtime priority", ""),
+        ("realtime timeout", "us"),
+    ];
+    let show =
+        |limit: u64| if limit == libc::RLIM_INFINITY { "unlimited".to_owned() } else { limit.to_string() };
+    let line = |name: &str, soft: &str, hard: &str, unit: &str| {
+        format!("{name:<26}{soft:<21}{hard:<21}{unit:<10}\n")
+    };
+    let lines = NAMES
+        .iter()
+        .zip(&process.limits)
+        .map(|((name, unit), it)| line(&format!("Max {name}"), &show(it.soft), &show(it.hard), unit));
+    (line("Limit", "Soft Limit", "Hard Limit", "Units") + &String::from_iter(lines)).into_bytes()
+}
