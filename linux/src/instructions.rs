@@ -50,9 +50,13 @@ impl Processor {
 
 impl Kernel {
     /// Carries out a failed instruction if it is the host's doing, and otherwise sends its signal.
-    pub(crate) fn on_fault(&mut self, fault: Fault) {
-        if fault.is_write() && self.memory.allow_watched_write(fault.address) {
-            return;
+    pub(crate) fn on_fault(&mut self, mut fault: Fault) {
+        if fault.is_write() && self.memory.is_watched_and_writable(fault.address) {
+            if self.memory.allow_watched_write(fault.address) {
+                return;
+            }
+            // The page is beyond the end of its file.
+            (fault.signal, fault.code) = (libc::SIGBUS, libc::BUS_ADRERR);
         }
         let mut registers = self.thread().context.registers;
         let mut code = [0; 3];

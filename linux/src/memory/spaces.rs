@@ -112,7 +112,7 @@ impl Memory {
     pub(crate) fn clear(&mut self) {
         pages::unmap(&MAPPABLE).expect("unmapping everything splits no mapping");
         let space = self.space_mut();
-        *space = Space::empty(space.turn, space.users);
+        *space = Space { generation: space.generation, ..Space::empty(space.turn, space.users) };
     }
 
     pub(crate) fn take_fork(&mut self) -> Option<Handover> {

@@ -34,18 +34,19 @@ impl Memory {
         space.unprotected.clear();
     }
 
+    pub(crate) fn is_watched_and_writable(&self, address: Address) -> bool {
+        self.mapping_at(address).is_some_and(|(_, mapping)| mapping.real_protection() != mapping.protection)
+    }
+
     /// Handles a write that has failed. Returns whether it may be tried again.
     pub(crate) fn allow_watched_write(&mut self, address: Address) -> bool {
         let page = address - address % PAGE;
-        let Some((start, mapping)) = self.mapping_at(page) else { return false };
-        let Some(file) = mapping.file.clone().filter(|_| mapping.real_protection() != mapping.protection)
-        else {
-            return false;
-        };
         // A page beyond the end of the file cannot be read either.
-        if self.peek::<u8>(page).is_err() {
+        if !self.is_watched_and_writable(page) || self.peek::<u8>(page).is_err() {
             return false;
         }
+        let (start, mapping) = self.mapping_at(page).expect("the page is watched");
+        let file = mapping.file.clone().expect("a watched mapping has a file");
         let (offset, protection) = (mapping.offset + page - start, mapping.protection);
         if pages::protect(&(page..page + PAGE), protection).is_err() {
             // Linux limits the number of mappings. Protecting the other pages again joins theirs.
@@ -55,10 +56,7 @@ impl Memory {
                 .expect("the real machine allows two further mappings");
         }
         self.written.insert((file.inode, offset), file);
-        let generation = self.generation;
-        let space = self.space_mut();
-        space.generation = generation;
-        space.unprotected.push(page);
+        self.space_mut().unprotected.push(page);
         true
     }
 }

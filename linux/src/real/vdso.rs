@@ -98,6 +98,8 @@ fn library(code: &[u8]) -> Vec<u8> {
     const SEGMENTS: u64 = 64;
     const DYNAMIC: u64 = 0x100;
     const HASH: u64 = 0x200;
+    const VERSION: u64 = 0x240;
+    const SYMBOL_VERSIONS: u64 = 0x280;
     const SYMBOLS: u64 = 0x300;
     const NAMES: u64 = 0x400;
     const CODE: u64 = 0x500;
@@ -116,7 +118,7 @@ fn library(code: &[u8]) -> Vec<u8> {
         [segment(PT_LOAD, PF_R | PF_X, 0, 4096), segment(PT_DYNAMIC, PF_R, DYNAMIC, HASH - DYNAMIC)];
     put(SEGMENTS, bytes_of(&segments));
 
-    let mut names = b"\0linux-vdso.so.1\0".to_vec();
+    let mut names = b"\0linux-vdso.so.1\0LINUX_2.6\0".to_vec();
     for (index, name) in (0..).zip(FUNCTIONS) {
         let kind = u64::from(STB_GLOBAL << 4 | STT_FUNC);
         // The symbol's section only has to be defined.
@@ -127,8 +129,13 @@ fn library(code: &[u8]) -> Vec<u8> {
     put(NAMES, &names);
     // One bucket, whose chain has all symbols.
     put(HASH, bytes_of(&[1_u32, 5, 1, 0, 2, 3, 4, 0]));
-    let tags = [DT_SONAME, DT_HASH, DT_SYMTAB, DT_SYMENT, DT_STRTAB, DT_STRSZ];
-    let values = [1, HASH, SYMBOLS, 24, NAMES, names.len() as u64];
+    // The one version has the index 2. Its hash and the place of its name follow.
+    put(VERSION, bytes_of(&[1_u16, 0, 2, 1]));
+    put(VERSION + 8, bytes_of(&[0x03ae_75f6_u32, 20, 0, 17, 0]));
+    put(SYMBOL_VERSIONS, bytes_of(&[0_u16, 2, 2, 2, 2]));
+    let tags =
+        [DT_SONAME, DT_HASH, DT_SYMTAB, DT_SYMENT, DT_STRTAB, DT_STRSZ, DT_VERDEF, DT_VERDEFNUM, DT_VERSYM];
+    let values = [1, HASH, SYMBOLS, 24, NAMES, names.len() as u64, VERSION, 1, SYMBOL_VERSIONS];
     for (index, (tag, value)) in (0..).zip(tags.into_iter().zip(values)) {
         put(DYNAMIC + 16 * index, bytes_of(&[tag as u64, value]));
     }

@@ -1,0 +1,63 @@
+//! Each case prints the same on the host as on real Linux, and ends in the same way.
+
+use crate::compile;
+use crate::simulator::run;
+use std::process::Command;
+
+fn lines_on_linux(command: &str) -> Vec<String> {
+    let folder = tempfile::tempdir().expect("a folder can be made");
+    let output = Command::new("sh").args(["-c", command]).current_dir(&folder).output().expect("`sh` runs");
+    String::from_utf8_lossy(&output.stdout).lines().map(String::from).collect()
+}
+
+fn compare(name: &str) {
+    for program in [compile(name, &[]), compile(name, &["-static"])] {
+        let cases = lines_on_linux(&format!("'{program}'"));
+        assert!(!cases.is_empty());
+        for case in cases {
+            // The shell's own words about a signal go nowhere.
+            let command =
+                format!("exec 2>/dev/null; set +e; ulimit -c 0; '{program}' {case}; echo status $?");
+            let expected = lines_on_linux(&command);
+            for seed in 1..=3 {
+                let run = run(&command, seed);
+                // The host adds the stack of a crash to the log.
+                let printed =
+                    run.log.iter().filter(|line| !line.starts_with("    ") && !line.contains("killed by"));
+                assert_eq!(
+                    Vec::from_iter(printed.cloned()),
+                    expected,
+                    "{program} {case}, seed {seed}: {}",
+                    run.last
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn threads() {
+    compare("threads");
+}
+
+#[test]
+fn processes() {
+    compare("processes");
+}
+
+#[test]
+fn signals_and_clocks() {
+    compare("signals");
+}
+
+#[test]
+fn memory() {
+    compare("memory");
+}
+
+#[test]
+fn a_script_gets_its_interpreter() {
+    let command = r"set +e; printf '#! /bin/echo  a  b \n' > one; printf '#!./one\n' > two; printf '#!./loop\n' > loop
+                    chmod +x one two loop; ./two c; ./loop 2>/dev/null; echo $?";
+    assert_eq!(run(command, 1).log, lines_on_linux(command));
+}

@@ -1,0 +1,115 @@
+// Programs whose results on Linux depend on the machine, on chance or on real time.
+#include "cases.h"
+#include <sys/auxv.h>
+#include <sys/random.h>
+#include <sys/sem.h>
+#include <x86intrin.h>
+
+static volatile int is_set;
+static volatile long rounds, depth;
+
+static void *set_later(void *unused) {
+  usleep(3000);
+  printf("%ld %ld\n", rounds, depth);
+  is_set = 1;
+  return unused;
+}
+
+CASE(spin) {
+  start(set_later, NULL);
+  while (!is_set) _mm_pause();
+  puts("done");
+}
+
+// The registers repeat within a round, and only memory tells its parts apart.
+CASE(spin_with_state_in_memory) {
+  start(set_later, NULL);
+  asm volatile("1: incq %0; andq $7, %0; cmpl $0, %1; je 1b" : "+m"(depth) : "m"(is_set));
+  printf("%ld\n", depth);
+}
+
+CASE(counting_spin) {
+  start(set_later, NULL);
+  while (!is_set) __atomic_fetch_add(&rounds, 1, __ATOMIC_SEQ_CST);
+  printf("%ld\n", rounds);
+}
+
+// It takes many ticks, and ends by itself.
+CASE(long_computation) {
+  pthread_t thread = start(set_later, NULL);
+  asm volatile("1: lock incq %0; cmpq $8000000, %0; jne 1b" : "+m"(rounds));
+  pthread_join(thread, NULL);
+}
+
+__attribute__((target("rdrnd,rdseed"))) CASE(chance) {
+  unsigned long long wide = 0, seed = 0, drawn = 0;
+  unsigned narrow = 0;
+  if (!_rdrand64_step(&wide) || !_rdrand32_step(&narrow) || !_rdseed64_step(&seed)) abort();
+  if (getrandom(&drawn, sizeof drawn, 0) != sizeof drawn) abort();
+  printf("%llx\n%x\n%llx\n%llx\n%lx\n", wide, narrow, seed, drawn, *(long *)getauxval(AT_RANDOM));
+}
+
+CASE(machine) {
+  unsigned processor;
+  unsigned long long cycles = __rdtscp(&processor);
+  printf("%p %p %p %d %ld %llu %llu %u\n", (void *)&cycles, malloc(1), malloc(1 << 20), getpid(), time(NULL), cycles,
+         __rdtsc(), processor);
+}
+
+// The bytes of `rdrand eax` as the operand of another instruction.
+CASE(bytes_like_rdrand) {
+  unsigned constant;
+  asm volatile("movl $0x90f0c70f, %0" : "=r"(constant));
+  printf("%x\n", constant);
+}
+
+static void *print_letters(void *letter) {
+  for (int i = 0; i < 20; i++)
+    if (write(1, letter, 1) != 1) abort();
+  return NULL;
+}
+
+CASE(race) {
+  pthread_t thread = start(print_letters, "a");
+  print_letters("b");
+  pthread_join(thread, NULL);
+}
+
+__attribute__((noipa)) static void write_through(volatile int *pointer) { *pointer = 1; }
+
+__attribute__((noipa)) static void pass_a_bad_pointer(void) {
+  write_through(BAD);
+  puts("not reached");
+}
+
+CASE(crash) { pass_a_bad_pointer(); }
+
+static void abort_in_handler(int number) { (void)number, abort(); }
+
+CASE(crash_with_handler) {
+  signal(SIGSEGV, abort_in_handler);
+  pass_a_bad_pointer();
+}
+
+CASE(missing_call) { SHOW(syscall(SYS_lookup_dcookie, 0, 0, 0)); }
+
+CASE(call_that_programs_do_without) { SHOW(syscall(SYS_get_mempolicy, 0, 0, 0, 0, 0)); }
+
+// Differs only in an argument of a call.
+CASE(silent) { kill(atoi(arguments[2]), 0); }
+
+CASE(family) {
+  if (!fork()) setsid(), fork(), pause();
+  sleep(1);
+  for (;;) rounds++;
+}
+
+CASE(clocks) {
+  struct timespec wall, monotonic, later;
+  for (int i = 0; i < 2; i++) {
+    clock_gettime(CLOCK_REALTIME, &wall), clock_gettime(CLOCK_MONOTONIC, &monotonic);
+    printf("%ld %ld\n", wall.tv_sec, monotonic.tv_sec);
+    later = (struct timespec){wall.tv_sec + 100, 0};
+    clock_nanosleep(CLOCK_REALTIME, TIMER_ABSTIME, &later, NULL);
+  }
+}

@@ -1,0 +1,111 @@
+//! The least simulator for one host: time passes, syncs succeed, and nobody connects.
+
+use serde_json::{Value, json};
+use std::io::{BufRead, BufReader, Write};
+use std::process::{Child, ChildStdout, Command, Stdio};
+use tempfile::TempDir;
+
+/// A host that runs one shell command.
+pub(crate) struct Host {
+    pub(crate) process: Child,
+    outputs: Option<BufReader<ChildStdout>>,
+    /// In microseconds.
+    now: u64,
+    pub(crate) run: Run,
+    _folder: TempDir,
+}
+
+/// What a host has reported.
+#[derive(Debug, Default, PartialEq)]
+pub(crate) struct Run {
+    pub(crate) log: Vec<String>,
+    pub(crate) marks: Vec<String>,
+    pub(crate) last: Value,
+}
+
+/// Runs a command to its end.
+pub(crate) fn run(command: &str, seed: u64) -> Run {
+    Host::start(command, seed, &[]).finish()
+}
+
+impl Host {
+    /// The host's program with its arguments. It needs the folder while it runs.
+    pub(crate) fn command_line(command: &str) -> (Vec<String>, TempDir) {
+        let folder = tempfile::tempdir().expect("a folder can be made");
+        let command = format!("cd /data; {command}");
+        ([env!("CARGO_BIN_EXE_linux-host"), "/bin/sh", "-c", &command].map(String::from).into(), folder)
+    }
+
+    pub(crate) fn start(command: &str, seed: u64, variables: &[(&str, &str)]) -> Self {
+        let (line, folder) = Self::command_line(command);
+        let mut program = Command::new(&line[0]);
+        program.args(&line[1..]).envs(variables.iter().copied());
+        program.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+        let mut process = program.spawn().expect("the host starts");
+        let outputs = process.stdout.take().map(BufReader::new);
+        let mut host = Self { process, outputs, now: 0, run: Run::default(), _folder: folder };
+        let size = 1 << 30;
+        let root = json!({"file": 1, "kind": "directory", "mode": 0o755});
+        host.send(json!({"type": "start", "node": 1, "seed": seed, "nodes": [1], "host": {
+            "is_blank": true, "keeps_log": true, "disk_size": size, "max_data": size, "max_log": size,
+            "window": 1 << 18, "next_file": 2, "files": [root],
+        }}));
+        host
+    }
+
+    pub(crate) fn send(&mut self, mut input: Value) {
+        input["now"] = self.now.into();
+        let pipe = self.process.stdin.as_mut().expect("the input is open");
+        pipe.write_all(format!("{input}\n").as_bytes()).expect("the host reads its input");
+    }
+
+    pub(crate) fn receive(&mut self) {
+        let mut line = String::new();
+        self.outputs
+            .as_mut()
+            .expect("the output is open")
+            .read_line(&mut line)
+            .expect("the host prints text");
+        let output: Value = serde_json::from_str(&line).expect("the host prints JSON");
+        assert_eq!(output["internal_error"], Value::Null);
+        let texts =
+            |field: &str| serde_json::from_value::<Vec<String>>(output[field].clone()).unwrap_or_default();
+        self.run.log.extend(texts("log"));
+        self.run.marks.extend(texts("marks"));
+        self.run.last = output;
+    }
+
+    /// Answers the last output. Returns `false` if nothing more can happen.
+    pub(crate) fn answer(&mut self) -> bool {
+        let calls = self.run.last["calls"].as_array().into_iter().flatten();
+        let syncs = calls.filter(|call| call["type"] == "sync" || call["type"] == "sync_data");
+        let events = Vec::from_iter(syncs.map(|call| json!({"type": "synced", "id": call["id"]})));
+        match self.run.last["deadline"].as_u64() {
+            _ if !events.is_empty() => self.now += 1,
+            Some(deadline) => self.now = deadline,
+            None => return false,
+        }
+        self.send(json!({"type": "events", "events": events}));
+        true
+    }
+
+    /// As when the simulator is killed.
+    pub(crate) fn close_pipes(&mut self) {
+        (self.process.stdin, self.outputs) = (None, None);
+    }
+
+    pub(crate) fn finish(mut self) -> Run {
+        self.receive();
+        while self.answer() {
+            self.receive();
+        }
+        std::mem::take(&mut self.run)
+    }
+}
+
+impl Drop for Host {
+    fn drop(&mut self) {
+        let _ = self.process.kill();
+        let _ = self.process.wait();
+    }
+}
