@@ -136,9 +136,9 @@ impl Environment {
         self.refuse_with(|place| describe(what, place, advice));
     }
 
-    /// Only the first refusal counts. `text` gets its place.
+    /// Only the first refusal counts, and none after a panic. `text` gets its place.
     fn refuse_with(&self, text: impl FnOnce(Option<String>) -> String) {
-        if !self.is_excused() {
+        if self.ending.borrow().is_none() {
             let refusal = outside_of_host(|| text(self.place(&backtrace())));
             self.ending.replace(Some(Ending::Refusal(refusal)));
             self.polls_left.set(POLLS_AFTER_REFUSAL);
