@@ -111,6 +111,7 @@ impl RunReport {
     pub(crate) fn undecided_after_overrun(mut self) -> Self {
         let Some(text) = self.reached.overrun.clone() else { return self };
         self.reached.unsupported = Some(text);
+        self.reached.not_judged.blame_limit();
         Self { verdict: Verdict::Cutoff, violation: None, missed: None, cutoff: Some(Cutoff::Steps), ..self }
     }
 

@@ -43,6 +43,15 @@ impl NotJudged {
         Self { excuses: all, never: Some(never), runs_without_answer: lacks_answer.into() }
     }
 
+    /// What looked like a violation has turned out to be a limit, which is then why the run was too short.
+    pub(super) fn blame_limit(&mut self) {
+        for counts in self.excuses.values_mut() {
+            if let Some(count) = counts.remove(&Excuse::ShortRun) {
+                counts.insert(Excuse::Undecided, count);
+            }
+        }
+    }
+
     pub(crate) fn remove(&mut self, name: &str) {
         self.excuses.remove(name);
         self.never.iter_mut().for_each(|never| _ = never.remove(name));
