@@ -299,6 +299,9 @@ impl Generator {
         let declaration = &system.declaration;
         (self.applies_to)(&declaration.capabilities)
             && (declaration.server.is_some() || !self.is_for_servers())
+            && (declaration.design.cluster_sizes.iter().max() != Some(&1)
+                || self.is_for_servers()
+                || self.name == UPGRADES.name)
             && (declaration.design.upgrades || self.name != UPGRADES.name)
     }
 

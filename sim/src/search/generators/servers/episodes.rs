@@ -8,7 +8,7 @@ use super::{STALL, START};
 use crate::base::fault::FaultKind;
 use crate::base::quorums::Quorum;
 use crate::base::time::Span;
-use crate::scenarios::model::{Action, Distribution, FaultPointRule};
+use crate::scenarios::model::{Action, CrashPoint, Distribution, FaultPointRule};
 use crate::scenarios::scalar::{Ppm, Target};
 use crate::search::generators::language::draw::whole_micros;
 use crate::search::generators::language::script::Script;
@@ -69,6 +69,16 @@ impl Script<'_> {
             && system.design.quorums.size(Quorum::Both, nodes) < nodes
     }
 
+    /// Whether a correct server can hide the loss of one disk. A convergent node acknowledges an update alone, so it can only if no
+    /// check follows single updates, as in another process.
+    pub(super) fn can_spare_a_disk(&self) -> bool {
+        let (system, nodes) = (&self.system.declaration, self.scenario.cluster.nodes as usize);
+        match system.converges {
+            true => 1 < nodes && !system.is_linked,
+            false => 1 < system.design.quorums.size(Quorum::Commit, nodes),
+        }
+    }
+
     /// One strike after the other, each at nodes of its own.
     pub(super) fn strikes(&mut self, strike: Strike) {
         let prelude = self.prelude(strike);
@@ -110,6 +120,30 @@ impl Script<'_> {
             script.schedule.wait(script.time_to_elect());
             script.burst(script.units(1), 2);
             script.schedule.act(Action::Heal {});
+        });
+    }
+
+    /// What a killed process has not synced, the next one can read, and show to clients. Then the power fails before another sync.
+    pub(super) fn kills_and_power_losses(&mut self) {
+        let point = CrashPoint::BeforeSync;
+        self.episodes(&|script| {
+            let one = Target::Node(script.any_node());
+            let (node, window) =
+                (script.draw.of(&[(Target::All, 3), (one, 1)]), script.fraction_of_election());
+            let start = script.draw.any_of(&[Span::millis(2), script.time_to_elect()]);
+            script.schedule.act(Action::KillAt { node, point });
+            script.schedule.write_as(0, Target::Leader);
+            for ending in [Action::Kill(vec![node]), Action::Crash(vec![node])] {
+                let is_first = matches!(ending, Action::Kill(_));
+                script.schedule.wait(window);
+                script.schedule.act(ending);
+                script.schedule.act(Action::Restart(vec![Target::All]));
+                script.schedule.wait(start);
+                if is_first {
+                    script.schedule.act(Action::CrashAt { node, point });
+                }
+                (1..BURST_CLIENTS).for_each(|client| script.schedule.read_as(client, Target::Any));
+            }
         });
     }
 

@@ -24,12 +24,13 @@ pub(super) enum Move {
     SteadyLoss,
     Strikes(Strike),
     BareQuorums(Strike),
+    KillThenPowerLoss,
     DamagedDisk,
     LostDisk,
 }
 
 /// The moves that are series of episodes. They are one class, because two series would cut each other short.
-const EPISODES: [Move; 19] = [
+const EPISODES: [Move; 21] = [
     Strikes(Strike::PowerLoss),
     Strikes(Strike::PowerLoss),
     Strikes(Strike::PowerLoss),
@@ -44,6 +45,8 @@ const EPISODES: [Move; 19] = [
     Strikes(Strike::Isolation),
     BareQuorums(Strike::PowerLoss),
     BareQuorums(Strike::Kill),
+    KillThenPowerLoss,
+    KillThenPowerLoss,
     DamagedDisk,
     DamagedDisk,
     LostDisk,
@@ -116,7 +119,12 @@ impl Script<'_> {
                 self.allows_strike(strike) && system.supports(FaultKind::Partition) && self.can_spare_a_node()
             }
             DamagedDisk => system.supports(FaultKind::CorruptDisk) && self.can_spare_a_node(),
-            LostDisk => system.server.is_some() && system.supports(FaultKind::Wipe) && 1 < nodes,
+            KillThenPowerLoss => [FaultKind::Kill, FaultKind::KillAt, FaultKind::CrashAt]
+                .iter()
+                .all(|kind| system.supports(*kind)),
+            LostDisk => {
+                system.server.is_some() && system.supports(FaultKind::Wipe) && self.can_spare_a_disk()
+            }
         }
     }
 
@@ -155,6 +163,7 @@ impl Script<'_> {
             }
             Strikes(strike) => self.strikes(strike),
             BareQuorums(strike) => self.bare_quorums(strike),
+            KillThenPowerLoss => self.kills_and_power_losses(),
             DamagedDisk => self.damaged_disk(),
             LostDisk => self.lost_disk(),
         }

@@ -82,7 +82,7 @@ fn every_fault_occurs_and_a_run_has_few() {
         fill_disk slow_disk slow_leader_disk partition isolate_leader isolate_any one_way sever bridge clog loss_burst \
         latency_burst duplicate_burst pause pause_leader reset_connections cut_client jump_clock operate timeline:crash \
         timeline:stop timeline:isolate timeline:partition timeline:heal timeline:slow_disk timeline:latency timeline:operate \
-        timeline:kill timeline:restart timeline:pause timeline:loss timeline:corrupt_disk stall:before_a_crash \
+        timeline:kill timeline:restart timeline:pause timeline:loss timeline:corrupt_disk timeline:kill_at timeline:crash_at stall:before_a_crash \
         stall:at_random yield:at_random";
     assert_eq!(names, expected.split(' ').map(str::to_owned).collect());
 }
