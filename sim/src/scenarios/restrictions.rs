@@ -43,7 +43,7 @@ pub(super) fn remove_unsupported(scenario: &mut Scenario, system: &Declaration) 
     if !system.design.upgrades && !mem::take(&mut scenario.old_nodes).is_empty() {
         remover.removed.push(Unsupported { path: "old_nodes".into(), needs: Need::OldVersion });
     }
-    let Scenario { cluster, network, liveness, timeline, nemesis, rules, host_faults, .. } = scenario;
+    let Scenario { cluster, network, liveness, timeline, nemesis, rules, host_faults, clocks, .. } = scenario;
     remover.feature("cluster.learners", &mut cluster.learners, Feature::Learners);
     remover.feature("cluster.spares", &mut cluster.spares, Feature::MembershipChanges);
     remover.feature("cluster.lease_drift", &mut cluster.lease_drift, Feature::Leases);
@@ -60,6 +60,14 @@ pub(super) fn remove_unsupported(scenario: &mut Scenario, system: &Declaration) 
     for link in &mut network.links {
         remover.fault("network.links", &mut link.loss, None, FaultKind::Drop);
         remover.fault("network.links", &mut link.duplicate, None, FaultKind::Duplicate);
+    }
+    for (position, clock) in clocks.iter_mut().enumerate().filter(|_| system.server.is_some()) {
+        remover.fault(
+            &format!("clocks[{position}].drift_ppm"),
+            &mut clock.drift_ppm,
+            0,
+            FaultKind::ClockDrift,
+        );
     }
     remover.list("timeline", timeline, |event| fault_needs(system, event.action.fault_kind()?));
     remover.list("nemesis", nemesis, |nemesis| {

@@ -36,8 +36,11 @@ pub(crate) struct PendingSync {
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Supervisor {
     /// The number of exits in a row, and the time of the last one.
-    pub(crate) exits: u32,
+    exits: u32,
     last_exit: Time,
+    /// When the process starts after that exit, and how long it had lived before it.
+    next_start: Time,
+    last_life: Span,
 }
 
 impl Supervisor {
@@ -47,15 +50,52 @@ impl Supervisor {
     /// An exit within this time of the last one continues the row.
     const ROW: Span = Span::seconds(10);
 
+    /// So many exits in a row are no longer a wait for other nodes.
+    const EXITS_OF_LOOP: u32 = 6;
+
     /// Returns the time of the next start.
     pub(crate) fn on_exit(&mut self, now: Time) -> Time {
         let earlier = if self.is_in_row(now) { self.exits } else { 0 };
-        *self = Self { exits: earlier + 1, last_exit: now };
-        now + Span(Self::FIRST_DELAY.0 << earlier.min(16)).min(Self::DELAY_MAX)
+        let next_start = now + Span(Self::FIRST_DELAY.0 << earlier.min(16)).min(Self::DELAY_MAX);
+        *self = Self {
+            exits: earlier + 1,
+            last_exit: now,
+            next_start,
+            last_life: now - self.next_start.min(now),
+        };
+        next_start
+    }
+
+    /// Faults have ended, so their exits count as one.
+    pub(crate) fn begin_anew(&mut self) {
+        self.exits = self.exits.min(1);
     }
 
     /// Whether the process has exited lately.
     pub(crate) fn is_in_row(&self, now: Time) -> bool {
         0 < self.exits && now < self.last_exit + Self::ROW
+    }
+
+    /// Whether it has exited many times in a row, and has not lived clearly longer since.
+    pub(crate) fn is_in_loop(&self, now: Time) -> bool {
+        Self::EXITS_OF_LOOP <= self.exits
+            && now <= self.next_start + Span(2 * self.last_life.0) + Self::FIRST_DELAY
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_process_is_in_a_loop_until_it_outlives_its_earlier_starts() {
+        let (mut supervisor, mut start, life) = (Supervisor::default(), Time::ZERO, Span::seconds(2));
+        for _ in 0..Supervisor::EXITS_OF_LOOP {
+            assert!(!supervisor.is_in_loop(start));
+            start = supervisor.on_exit(start + life);
+        }
+        assert!(supervisor.is_in_loop(start + life) && !supervisor.is_in_loop(start + Span::seconds(5)));
+        supervisor.begin_anew();
+        assert!(supervisor.is_in_row(start) && !supervisor.is_in_loop(start));
     }
 }

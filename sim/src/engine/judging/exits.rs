@@ -21,9 +21,6 @@ pub(crate) enum Exit {
     Supervised,
 }
 
-/// So many exits in a row after the last fault are no longer a wait for other nodes.
-const EXITS_OF_LOOP: u32 = 6;
-
 /// The exits of a run that were no violations.
 #[derive(Default)]
 pub(super) struct Exits {
@@ -51,14 +48,15 @@ impl<R: Replica> Judge<R> {
             is_chosen && run.declaration.server.as_ref().is_some_and(|server| server.is_supervised);
         let (exit, excuse) = match host.process.disk_fault {
             _ if host.process.is_stopping => return Ok(Exit::Stopped),
+            Some(_) if is_supervised => (Exit::Supervised, Excuse::DiskFault),
             Some(fault) => (Exit::AfterFault(fault), Excuse::DiskFault),
             None if host.disk.faults.is_damaged => (Exit::OnDamagedDisk, Excuse::DiskFault),
-            None if is_supervised => {
-                self.exits.supervised.insert(host.id, violation);
-                (Exit::Supervised, Excuse::Supervised)
-            }
+            None if is_supervised => (Exit::Supervised, Excuse::Supervised),
             None => return Err(violation),
         };
+        if exit == Exit::Supervised {
+            self.exits.supervised.insert(host.id, violation);
+        }
         self.exits.excuse.get_or_insert(excuse);
         Ok(exit)
     }
@@ -70,8 +68,7 @@ impl<R: Replica> Judge<R> {
 
     /// The time to recover is over. A node may go on exiting only if another one, which it may need, is down for good.
     pub(super) fn check_exit_loops(&self, run: &Situation<'_, R>) -> Result<(), Violation> {
-        let loops =
-            |host: &&Host<R>| EXITS_OF_LOOP <= host.supervisor.exits && host.supervisor.is_in_row(run.now);
+        let loops = |host: &&Host<R>| host.supervisor.is_in_loop(run.now);
         let Some(host) =
             run.hosts.iter().find(loops).filter(|_| run.hosts.iter().all(|host| !host.shut_down))
         else {

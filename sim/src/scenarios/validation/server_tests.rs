@@ -82,6 +82,12 @@ fn the_faults_of_a_host_need_a_server_whose_sdk_has_them() {
         assert!(error(&first, text).ends_with("which its SDK lacks"), "{text}");
         assert!(error(&SystemDescription::default(), text).ends_with("which is only for servers"), "{text}");
     }
+    let drift = r#"{"name": "x", "claim": "It holds.", "clocks": [{"node": 1, "drift_ppm": 5}]}"#;
+    assert!(first.parse_scenario("x.json", drift).is_ok());
+    assert_eq!(
+        error(&server(ServerDesign::new().without_fault("clock_drift")), drift),
+        "mine does not support the fault `clock_drift`"
+    );
     let without_jumps = server(ServerDesign::new().revision(2).without_fault("clock_jump"));
     assert_eq!(error(&without_jumps, &back), "mine does not support the fault `wall_clock_back`");
 }

@@ -7,23 +7,38 @@ use crate::engine::report::{RunReport, Verdict};
 use crate::engine::run::Simulator;
 use crate::scenarios::Scenario;
 
-/// Runs a failing scenario without each such fault that has had an effect. Returns a note for each without which it passes.
+/// These shift all later events of a run, so that any rare failure may go away without them.
+const SHIFTING: [FaultKind; 4] =
+    [FaultKind::ClockDrift, FaultKind::SplitRead, FaultKind::ShortWrite, FaultKind::RefusedDatagram];
+
+/// Looks for the fewest such faults without which a failing run passes, and returns a note for each.
 pub(super) fn needed_faults(simulator: &Simulator, scenario: &Scenario, failed: &RunReport) -> Vec<String> {
     let has_happened =
         |kind: &FaultKind| kind.first_revision().is_some() && failed.faults.contains_key(kind.name());
-    let mut kinds = Vec::from_iter(FAULT_KINDS.iter().copied().filter(has_happened));
+    let mut needed = Vec::from_iter(FAULT_KINDS.iter().copied().filter(has_happened));
+    let run =
+        |kinds: &[FaultKind], seed| catch_panic(|| simulator.simulate(&without(scenario, kinds), seed)).ok();
     let passes = |kinds: &[FaultKind]| {
-        catch_panic(|| simulator.simulate(&without(scenario, kinds), failed.seed))
-            .is_ok_and(|report| report.violation.is_none() && report.verdict != Verdict::Cutoff)
+        !kinds.is_empty()
+            && run(kinds, failed.seed)
+                .is_some_and(|report| report.violation.is_none() && report.verdict != Verdict::Cutoff)
     };
     // One run suffices for most failures.
-    if failed.violation.is_none() || kinds.is_empty() || !passes(&kinds) {
+    if failed.violation.is_none() || !passes(&needed) {
         return Vec::new();
     }
-    if 1 < kinds.len() {
-        kinds.retain(|kind| passes(&[*kind]));
+    let mut suspects = needed.clone();
+    suspects.sort_by_key(|kind| !SHIFTING.contains(kind));
+    for suspect in suspects {
+        let others = Vec::from_iter(needed.iter().copied().filter(|kind| *kind != suspect));
+        if passes(&others) {
+            needed = others;
+        }
     }
-    kinds.into_iter().map(note).collect()
+    let is_frequent =
+        || run(&[], failed.seed.wrapping_add(1)).is_some_and(|report| report.cause() == failed.cause());
+    let note = |kind| if SHIFTING.contains(&kind) && !is_frequent() { doubt(kind) } else { advice(kind) };
+    needed.into_iter().map(note).collect()
 }
 
 fn without(scenario: &Scenario, kinds: &[FaultKind]) -> Scenario {
@@ -36,7 +51,15 @@ fn without(scenario: &Scenario, kinds: &[FaultKind]) -> Scenario {
     kinder
 }
 
-fn note(kind: FaultKind) -> String {
+fn doubt(kind: FaultKind) -> String {
+    format!(
+        "Without the fault `{}`, this seed does not fail. That may be chance, because the fault shifts all later events. Shrinking keeps \
+         it only if the failure needs it.",
+        kind.name()
+    )
+}
+
+fn advice(kind: FaultKind) -> String {
     let words = match HostFault::ALL.iter().find(|fault| fault.kind() == kind) {
         Some(fault) => fault.words(),
         None if kind == FaultKind::ClockDrift => "The clocks of two hosts run at different rates.",

@@ -17,7 +17,7 @@ pub(super) struct KeepAlive {
     pub(super) idle: Span,
     pub(super) interval: Span,
     pub(super) count: u32,
-    unanswered: u32,
+    pub(super) unanswered: u32,
     /// The time of the alarm that counts.
     due: Option<Time>,
 }
@@ -31,7 +31,6 @@ impl Default for KeepAlive {
 impl Streams {
     /// Sets the alarm for an end that is idle `since` then.
     pub(super) fn await_keep_alive(&mut self, id: EndId, since: Time) {
-        self.ends[id.0].keep_alive.unanswered = 0;
         self.await_probe(id, since + self.ends[id.0].keep_alive.idle);
     }
 
@@ -66,7 +65,7 @@ impl Streams {
         } else if is_reachable && is_forgotten {
             self.fail(id, StreamError::Reset);
         } else if is_reachable {
-            end.heard_at = now;
+            end.hear(now);
             self.await_keep_alive(id, now);
         } else if gives_up && end.stall.is_none() {
             self.fail(id, StreamError::TimedOut);

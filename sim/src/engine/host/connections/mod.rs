@@ -303,7 +303,7 @@ impl Streams {
         if self.ends[sender.0].delivered < first {
             return;
         }
-        self.ends[id.0].heard_at = now;
+        self.ends[id.0].hear(now);
         while self.ends[sender.0].delivered < end {
             if self.refuses(id) {
                 // The sender tries again if the reset is lost.
@@ -315,7 +315,7 @@ impl Streams {
             self.take(now, id, item);
         }
         let from = &mut self.ends[sender.0];
-        from.heard_at = now;
+        from.hear(now);
         if from.stall.take_if(|stall| !stall.is_waiting).is_some()
             && !from.queue.is_empty()
             && from.state != State::Gone
@@ -451,6 +451,11 @@ impl End {
             user_timeout: Span::ZERO,
             lingers_until: Time::ZERO,
         }
+    }
+
+    /// A packet or an acknowledgement of its peer has arrived.
+    fn hear(&mut self, now: Time) {
+        (self.heard_at, self.keep_alive.unanswered) = (now, 0);
     }
 
     /// Whether its program knows it.

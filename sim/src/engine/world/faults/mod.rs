@@ -19,7 +19,6 @@ use crate::base::quorums::Quorum;
 use crate::base::randomness::Stream;
 use crate::base::time::Span;
 use crate::engine::event::Event;
-use crate::engine::host::process::Supervisor;
 use crate::engine::host::{Host, position};
 use crate::engine::nemesis::target::{ClusterStatus, NodeStatus, resolve};
 use crate::engine::network::Owner;
@@ -318,7 +317,8 @@ impl<R: Replica> World<'_, R> {
         }
         for node in 0..self.hosts.len() {
             let id = self.hosts[node].id;
-            (self.hosts[node].crash_mid_step, self.hosts[node].supervisor) = (false, Supervisor::default());
+            self.hosts[node].crash_mid_step = false;
+            self.hosts[node].supervisor.begin_anew();
             self.heal_disk(node)?;
             self.resume(id);
             self.restart(id)?;
@@ -355,7 +355,8 @@ impl<R: Replica> World<'_, R> {
             configurations.extend(pending.flat_map(memberships_in::<R>).map(|(_, membership)| membership));
         }
         let keeps_quorum = |survivors: &[NodeId]| {
-            let is_left = |voter| survivors.contains(&voter);
+            // A server that has lost its disk may run, but may still need the others.
+            let is_left = |voter| survivors.contains(&voter) && !self.hosts[position(voter)].wiped;
             let quorums = &self.declaration.design.quorums;
             configurations
                 .iter()

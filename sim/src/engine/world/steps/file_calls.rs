@@ -66,7 +66,7 @@ impl<R: Replica> World<'_, R> {
         // Linux reports no error for a sync of everything.
         let failed = file != 0 && std::mem::take(&mut self.hosts[node].disk.faults.fails_next_sync);
         if failed {
-            self.files(node).fail_sync(file, last_change);
+            self.files(node).fail_sync(file, last_change, bytes);
             self.hosts[node].process.disk_fault = Some(DiskFailure::Sync);
             self.counts.fault(FaultKind::FailSync);
             self.observers.touch(id);

@@ -153,6 +153,11 @@ fn a_supervisor_excuses_an_exit_and_starts_the_node_but_a_panic_stays_a_violatio
     assert_eq!(report.verdict, Verdict::Ok, "{}", headline(&report).1);
     assert!(report.reached.not_judged.excuses["no_panic"].contains_key(&Excuse::Supervised));
     assert!(matches!(&lines(&recording, "n2 booted")[..], [_, again] if again.starts_with("110")));
+    let (_, recording) = run_as(ServerDesign::supervised, "", &[("1s", r#"{"fail_sync": 1}"#)], 1);
+    assert!(
+        lines(&recording, "n1 booted")[1].starts_with("11"),
+        "it does not wait for the end of the faults"
+    );
     assert_eq!(command("panic").0.violated(), Some(Property::NoPanic));
 }
 

@@ -46,9 +46,11 @@ impl ServerFiles {
     }
 
     /// As Linux does after an error, takes the data of a sync for written. It stays in the cache.
-    pub(crate) fn fail_sync(&mut self, file: u64, last: u64) {
+    pub(crate) fn fail_sync(&mut self, file: u64, last: u64, bytes: Option<Range<u64>>) {
+        let pages =
+            pages_of(&bytes.filter(|_| self.faults.contains(&HostFault::RangeSync)).unwrap_or(0..u64::MAX));
         if let Some(inode) = self.inodes.get_mut(&file) {
-            inode.dirty.retain(|sector| last < sector.change);
+            inode.dirty.retain(|sector| last < sector.change || !pages.contains(&sector.page()));
         }
     }
 
@@ -101,7 +103,7 @@ impl Inode {
 
     /// The same for the pages that have one of these bytes. Returns whether other writes up to `last` are left.
     fn write_back_range(&mut self, last: u64, bytes: &Range<u64>) -> bool {
-        let pages = bytes.start / PAGE..bytes.end.div_ceil(PAGE);
+        let pages = pages_of(bytes);
         for sector in std::mem::take(&mut self.dirty) {
             if sector.change <= last && pages.contains(&sector.page()) {
                 self.store(sector)
@@ -127,6 +129,10 @@ impl Inode {
             sector.end = size;
         }
     }
+}
+
+fn pages_of(bytes: &Range<u64>) -> Range<u64> {
+    bytes.start / PAGE..bytes.end.div_ceil(PAGE)
 }
 
 impl DirtySector {

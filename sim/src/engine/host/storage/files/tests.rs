@@ -140,7 +140,7 @@ fn linux_writes_names_back_after_five_seconds_and_data_after_35() {
 #[test]
 fn the_data_of_a_failed_sync_can_be_read_but_no_later_sync_stores_it() {
     let mut files = after(false, &[create(A, "a"), write(A, 0, &[1; 512])]);
-    files.fail_sync(A, files.changes);
+    files.fail_sync(A, files.changes, None);
     files.change(Time::ZERO, &write(A, 512, &[2])).expect("it is valid");
     files.sync(A, files.changes, None);
     assert_eq!(contents(&files)["a"][0], 1);
@@ -275,6 +275,9 @@ fn a_sync_of_a_range_covers_its_whole_pages_and_no_others() {
     assert_eq!(outcomes(4_000, 1), [vec!["a=211111112"], vec!["a=211111111", "a=211111112"]]);
     assert_eq!(outcomes(4_096, 1), [vec!["a=211111112"], vec!["a=111111112", "a=211111112"]]);
     assert_eq!(outcomes(4_095, 2), [["a=211111112"]; 2]);
+    let mut files = carry_out(ServerFiles::new(false, &[HostFault::RangeSync]), &start);
+    files.fail_sync(A, files.changes, Some(0..1));
+    assert_eq!(outcomes_after(&carry_out(files, &[sync(A)]), Span::ZERO), ["a=111111112"]);
 }
 
 #[test]
