@@ -56,6 +56,21 @@ fn memory() {
 }
 
 #[test]
+fn files() {
+    compare("files");
+}
+
+#[test]
+fn descriptors() {
+    compare("descriptors");
+}
+
+#[test]
+fn sockets() {
+    compare("sockets");
+}
+
+#[test]
 fn a_script_gets_its_interpreter() {
     let command = r"set +e; printf '#! /bin/echo  a  b \n' > one; printf '#!./one\n' > two; printf '#!./loop\n' > loop
                     chmod +x one two loop; ./two c; ./loop 2>/dev/null; echo $?";

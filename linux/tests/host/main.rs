@@ -6,6 +6,7 @@ mod simulator;
 mod like_linux;
 mod repeating;
 mod failing;
+mod own_files;
 
 use std::process::Command;
 
