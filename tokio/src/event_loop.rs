@@ -67,6 +67,7 @@ impl EventLoop {
             return None;
         }
         self.environment.now.set(now);
+        self.kernel.lock().now = now;
         self.progress.rounds.set(0);
         let mut begin = Some(begin);
         let until_idle = poll_fn(|context| {
@@ -86,6 +87,11 @@ impl EventLoop {
             let _context = self.runtime().enter();
             work()
         })
+    }
+
+    /// The offset is in microseconds.
+    pub(crate) fn set_wall_offset(&self, offset: i64) {
+        self.environment.wall_offset.set(offset);
     }
 
     /// Why the host must end, if that has become known since the last call.

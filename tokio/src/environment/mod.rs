@@ -48,6 +48,8 @@ thread_local! {
 /// The clock and the random numbers of a host, and the reason for which it must end.
 pub(crate) struct Environment {
     pub(crate) now: Cell<Duration>,
+    /// The microseconds by which faults have moved the wall clock alone.
+    pub(crate) wall_offset: Cell<i64>,
     random: Cell<u64>,
     machine: Box<dyn Machine>,
     polls_left: Cell<u64>,
@@ -88,6 +90,7 @@ impl Environment {
     pub(crate) fn new(seed: u64, machine: impl Machine + 'static) -> Self {
         Self {
             now: Cell::default(),
+            wall_offset: Cell::new(0),
             random: Cell::new(seed),
             machine: Box::new(machine),
             polls_left: Cell::new(u64::MAX),

@@ -3,6 +3,7 @@
 use super::in_background;
 use super::metadata::Metadata;
 use crate::kernel::{Event, SharedKernel, fail};
+use seaworthy_sim::host::Call;
 use std::io::{self, ErrorKind, SeekFrom};
 use std::path::Path;
 use std::pin::Pin;
@@ -125,13 +126,11 @@ impl File {
     }
 
     pub async fn sync_all(&self) -> io::Result<()> {
-        let Description { kernel, file, .. } = &*self.description;
-        let id = kernel.lock().begin_sync(*file);
-        kernel.wait(Event::Synced(id), |kernel| kernel.take_sync_result(id)).await
+        self.sync(|file, id| Call::Sync { file, id }).await
     }
 
     pub async fn sync_data(&self) -> io::Result<()> {
-        self.sync_all().await
+        self.sync(|file, id| Call::SyncData { file, id, offset: 0, length: 0 }).await
     }
 
     pub async fn set_len(&self, size: u64) -> io::Result<()> {
@@ -143,6 +142,12 @@ impl File {
 
     pub async fn metadata(&self) -> io::Result<Metadata> {
         in_background(|kernel| Ok(Metadata(kernel.status(self.description.file)))).await
+    }
+
+    async fn sync(&self, call: fn(u64, u64) -> Call) -> io::Result<()> {
+        let Description { kernel, file, .. } = &*self.description;
+        let id = kernel.lock().begin_sync(|id| call(*file, id));
+        kernel.wait(Event::Synced(id), |kernel| kernel.take_sync_result(id)).await
     }
 
     fn poll_idle(&mut self, context: &mut Context<'_>) -> Poll<()> {

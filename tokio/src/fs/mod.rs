@@ -12,6 +12,8 @@ pub use metadata::{DirEntry, FileType, Metadata, ReadDir};
 use crate::kernel::{Kernel, SharedKernel};
 use std::io::{self, ErrorKind};
 use std::path::Path;
+use std::pin::{Pin, pin};
+use std::task::{Context, Waker};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 pub async fn read(path: impl AsRef<Path>) -> io::Result<Vec<u8>> {
@@ -26,16 +28,22 @@ pub async fn read_to_string(path: impl AsRef<Path>) -> io::Result<String> {
 
 pub async fn write(path: impl AsRef<Path>, data: impl AsRef<[u8]>) -> io::Result<()> {
     let data = data.as_ref().to_vec();
-    let mut file = File::create(path).await?;
-    file.write_all(&data).await?;
-    file.flush().await
+    even_if_cancelled(async {
+        let mut file = File::create(path).await?;
+        file.write_all(&data).await?;
+        file.flush().await
+    })
+    .await
 }
 
 pub async fn copy(from: impl AsRef<Path>, to: impl AsRef<Path>) -> io::Result<u64> {
-    if metadata(from.as_ref()).await?.is_dir() {
-        return Err(io::Error::new(ErrorKind::InvalidInput, "the source is not a regular file"));
-    }
-    tokio::io::copy(&mut File::open(from).await?, &mut File::create(to).await?).await
+    even_if_cancelled(async {
+        if metadata(from.as_ref()).await?.is_dir() {
+            return Err(io::Error::new(ErrorKind::InvalidInput, "the source is not a regular file"));
+        }
+        tokio::io::copy(&mut File::open(from).await?, &mut File::create(to).await?).await
+    })
+    .await
 }
 
 pub async fn metadata(path: impl AsRef<Path>) -> io::Result<Metadata> {
@@ -113,5 +121,22 @@ fn remove_all(kernel: &mut Kernel, path: &Path) -> io::Result<()> {
 async fn in_background<T>(operation: impl FnOnce(&mut Kernel) -> io::Result<T>) -> io::Result<T> {
     let result = operation(&mut SharedKernel::current()?.lock());
     tokio::task::yield_now().await;
+    result
+}
+
+/// For several operations that tokio leaves to its thread as one. They may yield, but must not wait for a sync.
+async fn even_if_cancelled<T>(operations: impl Future<Output = T>) -> T {
+    struct Rest<'a, F: Future>(Pin<&'a mut F>, /** Whether it is still pending. */ bool);
+    impl<F: Future> Drop for Rest<'_, F> {
+        fn drop(&mut self) {
+            if self.1 && !std::thread::panicking() {
+                let mut rest = pin!(tokio::task::coop::unconstrained(self.0.as_mut()));
+                while rest.as_mut().poll(&mut Context::from_waker(Waker::noop())).is_pending() {}
+            }
+        }
+    }
+    let mut rest = Rest(pin!(operations), true);
+    let result = rest.0.as_mut().await;
+    rest.1 = false;
     result
 }

@@ -1,8 +1,8 @@
 //! UDP sockets.
 
-use super::addresses::{Route, covers};
+use super::addresses::{Route, address, covers};
 use super::{Event, Kernel, fail};
-use seaworthy_sim::host::Call;
+use seaworthy_sim::host::{Call, HostId};
 use std::collections::VecDeque;
 use std::io;
 use std::net::SocketAddr;
@@ -18,7 +18,7 @@ pub(crate) struct Mailbox {
     pub(crate) peer: Option<SocketAddr>,
     datagrams: VecDeque<(SocketAddr, Vec<u8>)>,
     queued: usize,
-    /// A datagram to this host has found no socket, and no operation has reported that.
+    /// A datagram to its peer has found no socket, and no operation has reported that.
     was_refused: bool,
 }
 
@@ -82,8 +82,8 @@ impl Kernel {
         to: Option<SocketAddr>,
     ) -> io::Result<usize> {
         let mailbox = self.mailbox(number);
-        let (local, peer) = (mailbox.local, mailbox.peer);
-        let Some(to) = to.or(peer) else { return fail(libc::EDESTADDRREQ) };
+        let local = mailbox.local;
+        let Some(to) = to.or(mailbox.peer) else { return fail(libc::EDESTADDRREQ) };
         if to.port() == 0 {
             return fail(libc::EINVAL);
         } else if DATAGRAM_MAX < data.len() {
@@ -97,15 +97,31 @@ impl Kernel {
         };
         if let Some(host) = host {
             self.calls.push(Call::Datagram { to: host, port: to.port(), from_port: from.port(), data });
-        } else if !self.deliver(from, to, data) && peer == Some(to) {
-            self.mailbox(number).was_refused = true;
-            self.signal(Event::Readable(number));
+        } else if !self.deliver(from, to, data) {
+            self.on_refused(from, to);
         }
         Ok(length)
     }
 
+    pub(super) fn on_datagram(&mut self, port: u16, from: HostId, from_port: u16, data: Vec<u8>) {
+        if !self.deliver(address(from, from_port), address(self.id, port), data)
+            && self.faults.refused_datagram
+        {
+            self.calls.push(Call::RefuseDatagram { to: from, port: from_port, from_port: port });
+        }
+    }
+
+    /// Only a socket that is connected to `to` learns of it.
+    pub(super) fn on_refused(&mut self, from: SocketAddr, to: SocketAddr) {
+        let has_sent = |mailbox: &Mailbox| mailbox.local == from && mailbox.peer == Some(to);
+        if let Some((&number, mailbox)) = self.mailboxes.iter_mut().find(|(_, mailbox)| has_sent(mailbox)) {
+            mailbox.was_refused = true;
+            self.signal(Event::Readable(number));
+        }
+    }
+
     /// Returns whether a socket is there.
-    pub(super) fn deliver(&mut self, from: SocketAddr, to: SocketAddr, data: Vec<u8>) -> bool {
+    fn deliver(&mut self, from: SocketAddr, to: SocketAddr, data: Vec<u8>) -> bool {
         let takes =
             |mailbox: &Mailbox| covers(mailbox.local, to) && mailbox.peer.is_none_or(|peer| peer == from);
         let found = self.mailboxes.iter_mut().find(|(_, mailbox)| takes(mailbox));

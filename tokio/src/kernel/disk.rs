@@ -140,10 +140,10 @@ impl Kernel {
         }
     }
 
-    /// Returns the number of the sync.
-    pub(crate) fn begin_sync(&mut self, file: u64) -> u64 {
+    /// Returns the number of the sync, which `call` gets too.
+    pub(crate) fn begin_sync(&mut self, call: impl FnOnce(u64) -> Call) -> u64 {
         let id = self.new_number();
-        self.calls.push(Call::Sync { file, id });
+        self.calls.push(call(id));
         id
     }
 

@@ -5,6 +5,7 @@
 pub(crate) mod addresses;
 pub(crate) mod streams;
 mod listeners;
+mod time_wait;
 mod datagrams;
 pub(crate) mod disk;
 mod names;
@@ -18,8 +19,10 @@ use listeners::Listener;
 use seaworthy_sim::host::{HostEvent, HostId, HostStart};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
+use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, TryLockError};
 use std::task::{Context, Poll, Waker, ready};
+use std::time::Duration;
 use std::{fmt, io};
 use streams::Stream;
 
@@ -31,6 +34,9 @@ pub(crate) struct Kernel {
     pub(crate) id: HostId,
     pub(crate) nodes: Vec<HostId>,
     pub(crate) calls: Calls,
+    /// The monotonic clock.
+    pub(crate) now: Duration,
+    faults: Faults,
     waiting: BTreeMap<Event, Vec<Waker>>,
     /// The tasks whose events have happened since tokio has last looked.
     woken: Vec<Waker>,
@@ -40,7 +46,16 @@ pub(crate) struct Kernel {
     streams: BTreeMap<u64, Stream>,
     listeners: BTreeMap<u64, Listener>,
     mailboxes: BTreeMap<u64, Mailbox>,
+    /// Until when each local address is in TIME_WAIT.
+    time_waits: BTreeMap<SocketAddr, Duration>,
     disk: Disk,
+}
+
+/// The host faults of the scenario that concern the kernel.
+struct Faults {
+    short_write: bool,
+    time_wait: bool,
+    refused_datagram: bool,
 }
 
 /// What a task can wait for, by the number of a socket or of a sync.
@@ -57,11 +72,18 @@ pub(crate) struct SharedKernel(Arc<Mutex<Kernel>>);
 
 impl SharedKernel {
     /// Its disk must be [mounted](Kernel::mount) next.
-    pub(crate) fn new(start: &HostStart, nodes: Vec<HostId>) -> Self {
-        let kernel = Kernel {
+    pub(crate) fn new(start: &HostStart, nodes: Vec<HostId>, now: Duration) -> Self {
+        let is_on = |fault| start.faults.contains(&fault);
+        let mut kernel = Kernel {
             id: start.id,
             nodes,
             calls: Calls::new(start),
+            now,
+            faults: Faults {
+                short_write: is_on("short_write"),
+                time_wait: is_on("time_wait"),
+                refused_datagram: is_on("refused_datagram"),
+            },
             waiting: BTreeMap::new(),
             woken: Vec::new(),
             last_number: 1,
@@ -69,8 +91,10 @@ impl SharedKernel {
             streams: BTreeMap::new(),
             listeners: BTreeMap::new(),
             mailboxes: BTreeMap::new(),
+            time_waits: BTreeMap::new(),
             disk: Disk::default(),
         };
+        kernel.inherit_ports(&start.lingering);
         Self(Arc::new(Mutex::new(kernel)))
     }
 
@@ -175,7 +199,10 @@ impl Kernel {
             HostEvent::Failed { stream, error } => self.on_failed(stream, error),
             HostEvent::Writable { stream, bytes } => self.on_writable(stream, bytes as usize),
             HostEvent::Datagram { port, from, from_port, data } => {
-                self.deliver(addresses::address(from, from_port), addresses::address(self.id, port), data);
+                self.on_datagram(port, from, from_port, data)
+            }
+            HostEvent::DatagramRefused { port, to, to_port } => {
+                self.on_refused(addresses::address(self.id, port), addresses::address(to, to_port));
             }
             HostEvent::Synced { id, failed } => self.on_synced(id, failed),
             HostEvent::Disk { is_full } => self.disk.is_full = is_full,

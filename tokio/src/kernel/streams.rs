@@ -1,7 +1,7 @@
 //! The ends of TCP connections.
 
 use super::{Event, Kernel, fail};
-use seaworthy_sim::host::{Call, StreamError, WINDOW};
+use seaworthy_sim::host::{Call, SEND_BUFFER, StreamError, WINDOW};
 use std::collections::VecDeque;
 use std::io::{self, IoSlice};
 use std::net::SocketAddr;
@@ -61,6 +61,10 @@ impl Stream {
         if self.is_gone { fail(libc::ENOTCONN) } else { Ok(self.remote) }
     }
 
+    fn address_if_it_ends_first(&self) -> Option<SocketAddr> {
+        (self.is_connected && !self.is_gone && !self.has_ended && !self.peer_has_ended).then_some(self.local)
+    }
+
     pub(crate) fn take_error(&mut self) -> io::Result<()> {
         self.error.take().map_or(Ok(()), fail)
     }
@@ -118,13 +122,14 @@ impl Kernel {
     }
 
     pub(crate) fn send(&mut self, number: u64, pieces: &[IoSlice<'_>]) -> io::Result<usize> {
+        let limit = if self.faults.short_write { SEND_BUFFER } else { usize::MAX };
         let stream = self.stream(number);
         stream.check_writable()?;
         stream.take_error()?;
         if stream.has_ended || stream.is_gone {
             return fail(libc::EPIPE);
         }
-        let count = stream.room.min(pieces.iter().map(|piece| piece.len()).sum());
+        let count = stream.room.min(limit).min(pieces.iter().map(|piece| piece.len()).sum());
         stream.room -= count;
         let mut data = Vec::with_capacity(count);
         for piece in pieces {
@@ -142,6 +147,9 @@ impl Kernel {
 
     /// Ends the stream in this direction. Like tokio, it ignores that the connection is gone.
     pub(crate) fn shut_down(&mut self, number: u64) {
+        if let Some(local) = self.stream(number).address_if_it_ends_first() {
+            self.begin_time_wait(local);
+        }
         let stream = self.stream(number);
         if !stream.is_gone && !std::mem::replace(&mut stream.has_ended, true) {
             match stream.twin {
@@ -156,6 +164,9 @@ impl Kernel {
         let Some(stream) = self.streams.remove(&number).filter(|stream| !stream.is_gone) else { return };
         // Linux tells the peer that some of its data was never read.
         let resets = stream.options.resets_at_close || !stream.inbox.is_empty();
+        if let Some(local) = stream.address_if_it_ends_first().filter(|_| !resets) {
+            self.begin_time_wait(local);
+        }
         match (stream.twin, resets) {
             (Some(twin), true) => self.on_failed(twin, StreamError::Reset),
             (Some(twin), false) => self.on_ended(twin),

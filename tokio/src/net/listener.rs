@@ -20,7 +20,14 @@ pub struct TcpListener {
 
 /// The simulated [`tokio::net::TcpSocket`], which documents the methods. It takes its port only when it listens.
 #[derive(Debug)]
-pub struct TcpSocket(Mutex<(SocketAddr, StreamOptions)>);
+pub struct TcpSocket(Mutex<Unconnected>);
+
+#[derive(Clone, Copy, Debug)]
+struct Unconnected {
+    local: SocketAddr,
+    options: StreamOptions,
+    reuses_address: bool,
+}
 
 #[allow(missing_docs)]
 impl TcpListener {
@@ -59,49 +66,55 @@ impl Drop for TcpListener {
 #[allow(missing_docs)]
 impl TcpSocket {
     pub fn new_v4() -> io::Result<Self> {
-        Ok(Self(Mutex::new(((Ipv4Addr::UNSPECIFIED, 0).into(), StreamOptions::default()))))
+        let (local, options) = ((Ipv4Addr::UNSPECIFIED, 0).into(), StreamOptions::default());
+        Ok(Self(Mutex::new(Unconnected { local, options, reuses_address: false })))
     }
 
     pub fn new_v6() -> io::Result<Self> {
         fail(libc::EAFNOSUPPORT)
     }
 
-    /// A port is always free as soon as its listener is closed.
-    pub fn set_reuseaddr(&self, _: bool) -> io::Result<()> {
+    /// It matters only with the host fault `time_wait`. [`TcpListener::bind`] always sets it.
+    pub fn set_reuseaddr(&self, reuseaddr: bool) -> io::Result<()> {
+        self.state().reuses_address = reuseaddr;
         Ok(())
     }
 
     pub fn set_keepalive(&self, keepalive: bool) -> io::Result<()> {
-        self.state().1.keep_alive = keepalive;
+        self.state().options.keep_alive = keepalive;
         Ok(())
     }
 
     pub fn set_nodelay(&self, nodelay: bool) -> io::Result<()> {
-        self.state().1.no_delay = nodelay;
+        self.state().options.no_delay = nodelay;
         Ok(())
     }
 
     pub fn bind(&self, address: SocketAddr) -> io::Result<()> {
-        self.state().0 = SharedKernel::current()?.lock().claim_for_stream(address)?;
+        let (kernel, mut state) = (SharedKernel::current()?, self.state());
+        if !state.reuses_address {
+            kernel.lock().check_no_connection_at(address)?;
+        }
+        state.local = kernel.lock().claim_for_stream(address)?;
         Ok(())
     }
 
     pub fn local_addr(&self) -> io::Result<SocketAddr> {
-        Ok(self.state().0)
+        Ok(self.state().local)
     }
 
     pub async fn connect(self, address: SocketAddr) -> io::Result<TcpStream> {
-        let (local, options) = *self.state();
+        let Unconnected { local, options, .. } = *self.state();
         TcpStream::connect_from(local, address, options).await
     }
 
     /// The queue of a listener has no limit.
     pub fn listen(self, _backlog: u32) -> io::Result<TcpListener> {
-        let (local, options) = *self.state();
+        let Unconnected { local, options, .. } = *self.state();
         TcpListener::new(local, options)
     }
 
-    fn state(&self) -> MutexGuard<'_, (SocketAddr, StreamOptions)> {
+    fn state(&self) -> MutexGuard<'_, Unconnected> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

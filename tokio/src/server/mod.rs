@@ -90,12 +90,12 @@ pub trait Server: Default + 'static {
         ))
     }
 
-    /// Its timeouts, by which faults and the limits for progress scale, and its numbers of nodes.
+    /// Its timeouts, by which faults and the limits for progress scale, and its numbers of nodes, which may be just 1.
     fn design() -> Design {
         Design::new()
     }
 
-    /// Its disk, its operator commands, and the faults that it does not claim to survive.
+    /// Its disk, its operator commands, its supervisor, and the faults that it does not claim to survive.
     fn server_design() -> ServerDesign {
         ServerDesign::new()
     }

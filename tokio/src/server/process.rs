@@ -16,6 +16,9 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 use tokio::task::spawn_local;
 
+/// That of the protocol of servers.
+const REVISION: u32 = 2;
+
 /// The system under test that runs the server `S`, as in `System::<Process<S>>::new()`.
 pub struct Process<S: Server> {
     /// `None` if it could not start, which ends the run.
@@ -66,10 +69,11 @@ impl<S: Server> Process<S> {
 }
 
 impl<S: Server> Running<S> {
-    fn new(kernel: SharedKernel, seed: u64, now: Instant) -> Result<Self, Ending> {
+    fn new(kernel: SharedKernel, seed: u64, now: Instant, wall_offset: i64) -> Result<Self, Ending> {
         let event_loop = catch_panic(|| EventLoop::new(kernel, seed, Duration::from_nanos(now.0)))
             .map_err(|panic| Ending::InternalError(panic.to_string()))?
             .map_err(Ending::Refusal)?;
+        event_loop.set_wall_offset(wall_offset);
         match event_loop.enter(|| Rc::new(S::default())) {
             Some(server) => Ok(Self { event_loop, server }),
             None => Err(event_loop.take_ending().expect("code that does not return has an ending")),
@@ -91,7 +95,7 @@ impl<S: Server> Replica for Process<S> {
     type DurableState = ();
 
     fn design() -> Design {
-        S::design().server(S::server_design())
+        S::design().server(S::server_design().revision(REVISION))
     }
 
     fn guarantees() -> Guarantees<Self> {
@@ -101,7 +105,7 @@ impl<S: Server> Replica for Process<S> {
     fn boot(boot: &Boot<'_>, now: Instant, (): &(), effects: &mut Effects<Self>) -> Self {
         let start = boot.host().expect("it is a server");
         let nodes = Vec::from_iter(boot.founders.nodes().map(HostId::from));
-        let kernel = SharedKernel::new(start, nodes.clone());
+        let kernel = SharedKernel::new(start, nodes.clone(), Duration::from_nanos(now.0));
         let host = Host(Arc::new(Shared {
             kernel: kernel.clone(),
             node: Node(start.id),
@@ -114,7 +118,7 @@ impl<S: Server> Replica for Process<S> {
         }));
         let running = catch_panic(|| kernel.lock().mount(start))
             .map_err(|panic| Ending::InternalError(panic.to_string()))
-            .and_then(|()| Running::new(kernel, boot.config.seed, now))
+            .and_then(|()| Running::new(kernel, boot.config.seed, now, start.wall_offset))
             .map_err(|ending| effects.call(last_call(ending)))
             .ok();
         let (replies, deadline) = (Rc::default(), Instant::NEVER);
@@ -128,6 +132,12 @@ impl<S: Server> Replica for Process<S> {
     }
 
     fn on_host_events(&mut self, now: Instant, events: Vec<HostEvent>, effects: &mut Effects<Self>) {
+        for event in &events {
+            if let (HostEvent::WallClock { offset }, Some(running)) = (event, &self.running) {
+                running.event_loop.set_wall_offset(*offset);
+            }
+        }
+        let are_timers_late = matches!(events.first(), Some(HostEvent::LateTimers));
         self.run(now, effects, |server, host| {
             for event in events {
                 match event {
@@ -138,6 +148,10 @@ impl<S: Server> Replica for Process<S> {
                     }
                     event => host.0.kernel.lock().handle(event),
                 }
+            }
+            // tokio fires its timers whenever it looks for ready sockets. Until then, these tasks run, and those that they wake.
+            if are_timers_late {
+                host.0.kernel.wake_tasks();
             }
         });
     }
@@ -203,7 +217,7 @@ impl<S: Server> Drop for Process<S> {
 
 fn last_call(ending: Ending) -> Call {
     match ending {
-        Ending::Panic(text) => Call::Exit { text },
+        Ending::Panic(text) => Call::Panic { text },
         Ending::Refusal(text) => Call::Unsupported { text },
         Ending::InternalError(text) => Call::InternalError { text },
     }

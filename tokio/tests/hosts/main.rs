@@ -15,6 +15,7 @@ macro_rules! undecided {
 
 mod like_tokio;
 mod runtime;
+mod host_faults;
 mod guards;
 mod hooks;
 mod waiting;
@@ -64,6 +65,9 @@ programs! {
     waiting::endless_loop, waiting::block_on_in_a_task,
     limits::growing_file, limits::rewritten_file, limits::flood_of_lines, limits::huge_hole,
     libraries::health_check,
+    host_faults::large_message, host_faults::used_port, host_faults::unheard_datagrams, host_faults::lease_by_timer,
+    host_faults::lease_by_clock, host_faults::two_clocks, host_faults::second_attempt, host_faults::first_start_panics,
+    host_faults::synced_file, host_faults::cancelled_writes,
 }
 
 #[derive(Default)]
@@ -76,7 +80,12 @@ impl Server for Programs {
     type Application = NoClients;
 
     fn server_design() -> ServerDesign {
-        ServerDesign::new().disk_size(16 << 20).operator_command("greet")
+        let design = ServerDesign::new().disk_size(16 << 20).operator_command("greet");
+        if std::env::var_os(host_faults::DECLARES).is_some() {
+            design.supervised().survives_lost_disk()
+        } else {
+            design
+        }
     }
 
     async fn start(&self, host: &Host) -> Result<(), Error> {

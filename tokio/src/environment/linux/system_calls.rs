@@ -104,8 +104,12 @@ pub(super) unsafe fn answer(host: &Environment, number: c_long, [a, b, c, ..]: A
 /// The time of a clock of the host.
 pub(super) fn now(host: &Environment, clock: clockid_t) -> Duration {
     host.count_poll();
-    let is_wall_clock = [CLOCK_REALTIME, CLOCK_REALTIME_COARSE].contains(&clock);
-    host.now.get() + if is_wall_clock { EPOCH } else { Duration::ZERO }
+    if ![CLOCK_REALTIME, CLOCK_REALTIME_COARSE].contains(&clock) {
+        return host.now.get();
+    }
+    let (unmoved, offset) = (EPOCH + host.now.get(), host.wall_offset.get());
+    let distance = Duration::from_micros(offset.unsigned_abs());
+    if offset < 0 { unmoved.saturating_sub(distance) } else { unmoved + distance }
 }
 
 /// # Safety
