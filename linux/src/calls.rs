@@ -1,6 +1,8 @@
 //! The table of system calls. A call that is not in it ends the run undecided.
 
-use crate::io::calls::{control, locking, metadata, names, older, opening, polling, space, transfers};
+use crate::io::calls::{
+    control, extended_attributes, locking, metadata, names, older, opening, polling, space, transfers,
+};
 use crate::io::endpoints::{epoll, eventfd, inotify, signalfd, timerfd};
 use crate::io::sockets::{message_calls, option_calls, setup_calls};
 use crate::kernel::Kernel;
@@ -151,18 +153,18 @@ table! {
     utimes(path, times) => older::utimes,
     futimesat(at, path, times) => metadata::futimesat,
     utimensat(at, path, times, flags) => metadata::utimensat,
-    getxattr(path) => lacks(OPNOTSUPP),
-    lgetxattr(path) => lacks(OPNOTSUPP),
-    fgetxattr(fd) => lacks(OPNOTSUPP),
-    listxattr(path) => lacks(OPNOTSUPP),
-    llistxattr(path) => lacks(OPNOTSUPP),
-    flistxattr(fd) => lacks(OPNOTSUPP),
-    setxattr(path) => lacks(OPNOTSUPP),
-    lsetxattr(path) => lacks(OPNOTSUPP),
-    fsetxattr(fd) => lacks(OPNOTSUPP),
-    removexattr(path) => lacks(OPNOTSUPP),
-    lremovexattr(path) => lacks(OPNOTSUPP),
-    fremovexattr(fd) => lacks(OPNOTSUPP),
+    getxattr(path) => extended_attributes::find,
+    lgetxattr(path) => extended_attributes::find_of_link,
+    fgetxattr(fd) => extended_attributes::find_of_open,
+    listxattr(path) => extended_attributes::list,
+    llistxattr(path) => extended_attributes::list_of_link,
+    flistxattr(fd) => extended_attributes::list_of_open,
+    setxattr(path, name) => extended_attributes::set,
+    lsetxattr(path, name) => extended_attributes::set,
+    fsetxattr(fd, name) => extended_attributes::set,
+    removexattr(path) => extended_attributes::find,
+    lremovexattr(path) => extended_attributes::find_of_link,
+    fremovexattr(fd) => extended_attributes::find_of_open,
 
     // Waiting for descriptors
     poll(entries, count, timeout) => polling::poll,

@@ -7,6 +7,7 @@ pub(crate) mod locking;
 pub(crate) mod control;
 pub(crate) mod names;
 pub(crate) mod metadata;
+pub(crate) mod extended_attributes;
 pub(crate) mod space;
 pub(crate) mod polling;
 pub(crate) mod older;

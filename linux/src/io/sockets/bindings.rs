@@ -147,7 +147,8 @@ impl Socket {
             return Err(unsupported("multicast"));
         }
         require(is_local(kernel, address.ip()) || self.has_option(BINDS_FREELY), Errno::ADDRNOTAVAIL)?;
-        require(!self.is_bound() && !(address.is_ipv4() && self.has_option(ONLY_IPV6)), Errno::INVAL)?;
+        require(!self.is_bound(), Errno::INVAL)?;
+        require(address.is_ipv6() || !self.has_option(ONLY_IPV6), Errno::INVAL)?;
         if address.port() == 0 {
             address.set_port(free_port(kernel, self.kind).ok_or(Errno::ADDRINUSE)?);
         } else {

@@ -94,7 +94,7 @@ impl Inbox {
         Ok(receipt)
     }
 
-    /// Reads one message, and drops what the buffers cannot take.
+    /// Reads one message, and drops what the buffers cannot take. As on Linux, a bad buffer loses the message.
     pub(super) fn read_message(
         &mut self,
         kernel: &mut Kernel,
@@ -102,11 +102,15 @@ impl Inbox {
         peeks: bool,
     ) -> Result<Receipt> {
         let Some(message) = self.messages.front() else { return Ok(Receipt::default()) };
-        buffers.fill(kernel, &message.bytes)?;
+        let filled = buffers.fill(kernel, &message.bytes);
         let receipt = Receipt { envelope: message.envelope.clone(), whole_length: message.bytes.len() };
         if !peeks {
             self.unread -= receipt.whole_length;
             self.messages.pop_front();
+        }
+        if let Err(stop) = filled {
+            receipt.envelope.discard(kernel);
+            return Err(stop);
         }
         Ok(receipt)
     }

@@ -6,6 +6,7 @@ use super::setup_calls::socket_at;
 use super::socket::{Socket, State};
 use crate::clock::Timeval;
 use crate::io::errors::require;
+use crate::io::wait_queue::WRITABLE;
 use crate::kernel::Kernel;
 use crate::machine::USER;
 use crate::memory::Address;
@@ -110,6 +111,9 @@ fn set_number(
     };
     let before = socket.option(option);
     socket.options.borrow_mut().numbers.insert(option, number);
+    if option == options::SEND_BUFFER {
+        socket.queue.wake(kernel, WRITABLE);
+    }
     let is_of_probes =
         [options::IDLE_SECONDS, options::PROBE_SECONDS, options::PROBE_COUNT].contains(&option);
     let matters = is_of_probes && socket.has_option(options::KEEPS_ALIVE)

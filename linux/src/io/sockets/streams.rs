@@ -2,7 +2,7 @@
 
 use super::address::Family;
 use super::inbox::{Envelope, Receipt};
-use super::options::{IDLE_SECONDS, KEEPS_ALIVE, PROBE_COUNT, PROBE_SECONDS, USER_TIMEOUT};
+use super::options::{IDLE_SECONDS, KEEPS_ALIVE, PROBE_COUNT, PROBE_SECONDS, SEND_BUFFER, USER_TIMEOUT};
 use super::socket::{Kind, Link, Socket, State};
 use crate::io::buffers::Buffers;
 use crate::io::errors::require;
@@ -21,9 +21,18 @@ impl Socket {
         self.local_peer().map_or(self.unconfirmed.get(), |peer| peer.inbox.borrow().unread())
     }
 
+    /// How many bytes it may send before the peer reads any. `SO_SNDBUF` can make that less than the window.
+    fn capacity(&self, kernel: &Kernel) -> usize {
+        let window = kernel.io.network.window;
+        // A TCP peer has a buffer too. It must hold more than the quarter of a window after which reads are reported.
+        let of_peer = if self.is_tcp() { window / 2 } else { 0 };
+        let chosen = self.options.borrow().numbers.get(&SEND_BUFFER).copied();
+        chosen.map_or(window, |size| window.min(size as usize + of_peer))
+    }
+
     /// How many more bytes it may send.
     pub(super) fn room(&self, kernel: &Kernel) -> usize {
-        kernel.io.network.window.saturating_sub(self.unread_by_peer())
+        self.capacity(kernel).saturating_sub(self.unread_by_peer())
     }
 
     pub(super) fn receive_from_peer(
@@ -64,7 +73,9 @@ impl Socket {
             if window / 4 <= self.unreported.get() {
                 kernel.output.call(&Call::Consume { stream, bytes: self.unreported.take() as u64 });
             }
-        } else if let Some(peer) = self.local_peer().filter(|_| count > 0 && window <= unread_before) {
+        } else if let Some(peer) =
+            self.local_peer().filter(|peer| count > 0 && peer.capacity(kernel) <= unread_before)
+        {
             peer.queue.wake(kernel, WRITABLE);
         }
     }

@@ -1,0 +1,40 @@
+//! Extended attributes. No file has any, and none can be set.
+
+use super::arguments::inode_at;
+use crate::io::descriptors::description;
+use crate::kernel::Kernel;
+use crate::memory::Address;
+use crate::outcome::{Errno, Outcome, unsupported};
+
+pub(crate) fn list(kernel: &mut Kernel, path: Address) -> Outcome {
+    inode_at(kernel, libc::AT_FDCWD, path, 0).map(|_| 0)
+}
+
+pub(crate) fn list_of_link(kernel: &mut Kernel, path: Address) -> Outcome {
+    inode_at(kernel, libc::AT_FDCWD, path, libc::AT_SYMLINK_NOFOLLOW).map(|_| 0)
+}
+
+pub(crate) fn list_of_open(kernel: &mut Kernel, fd: i32) -> Outcome {
+    description(kernel, fd).map(|_| 0)
+}
+
+/// Reads or removes one.
+pub(crate) fn find(kernel: &mut Kernel, path: Address) -> Outcome {
+    list(kernel, path).and(Err(Errno::NODATA.into()))
+}
+
+pub(crate) fn find_of_link(kernel: &mut Kernel, path: Address) -> Outcome {
+    list_of_link(kernel, path).and(Err(Errno::NODATA.into()))
+}
+
+pub(crate) fn find_of_open(kernel: &mut Kernel, fd: i32) -> Outcome {
+    list_of_open(kernel, fd).and(Err(Errno::NODATA.into()))
+}
+
+/// Tools that copy files set access control lists and labels, and do without them. A server needs attributes of its own.
+pub(crate) fn set(kernel: &mut Kernel, _file: u64, name: Address) -> Outcome {
+    if kernel.memory.read_path(name)?.starts_with(b"user.") {
+        return Err(unsupported("extended attributes"));
+    }
+    Err(kernel.lacks("access control lists and labels of files", Errno::OPNOTSUPP))
+}
