@@ -112,3 +112,27 @@ func testHostFaults(t *testing.T, s builtServer) {
 		s.simulate(t, "idle alone", "sweep", "servers", "--seeds", "2").expect(0, "ok: 2 runs")
 	})
 }
+
+func TestTheDefaultSweepTellsMistakesOfAStoreFromIdioms(t *testing.T) {
+	if !*isLong {
+		t.Skip("sdk/go/long-test runs it")
+	}
+	s := buildServer(t, "testdata/store")
+	mistakes := map[string]string{
+		"zero-tail": "invalid argument", "no-reuseaddr": "address already in use", "udp-refused": "write: connection refused",
+		"read-once": "a request has no end",
+	}
+	for mistake := range strings.FieldsSeq(`no-sync sync-file-range mmap-no-msync mmap-wrong-range rename-no-file-sync
+		rename-no-folder-sync rename-then-other-sync ring-no-folder-sync truncate-in-place torn-tail no-sync-at-start retry-fsync
+		short-file-write wall-clock-versions lease-wall`) {
+		mistakes[mistake] = lostWrite
+	}
+	for mistake, pattern := range mistakes {
+		t.Run("mistakes/"+mistake, func(t *testing.T) {
+			s.simulate(t, mistake, "sweep", "--swarm-seeds", "1", "--max-failures", "1").expect(1, pattern)
+		})
+	}
+	for idiom := range strings.FieldsSeq("ok o-dsync fallocate-fdatasync mmap-msync ring-ok half-close udp-ok lease-monotonic") {
+		t.Run("idioms/"+idiom, func(t *testing.T) { s.simulate(t, idiom, "sweep", "servers", "--seeds", "30").expect(0, "ok: 30 runs") })
+	}
+}
