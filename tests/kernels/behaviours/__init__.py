@@ -5,8 +5,8 @@ import importlib
 from steps import BEHAVIOURS, Behaviour
 
 # In the order of the table.
-_TOPICS = """files names random_calls locks mappings pipes streams datagrams unix_sockets options clocks processes
-    pointers"""
+_TOPICS = """files names random_calls locks mappings pipes streams time_wait datagrams unix_sockets options clocks
+    processes pointers"""
 
 
 def load() -> list[Behaviour]:

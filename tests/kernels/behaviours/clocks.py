@@ -4,7 +4,7 @@ from time import CLOCK_MONOTONIC, CLOCK_REALTIME
 
 from steps import Node, behaviour
 
-from .setup import MIB, POSITIVE, create
+from .setup import MIB, POSITIVE, at_least, create
 
 _YEAR = 365 * 86_400
 
@@ -13,9 +13,19 @@ _YEAR = 365 * 86_400
 def a_sleep_moves_both_clocks(n1: Node) -> None:
     monotonic, wall = n1.stopwatch(CLOCK_MONOTONIC), n1.stopwatch(CLOCK_REALTIME)
     n1.sleep(20)
-    n1.elapsed(monotonic).gives(range(20_000, POSITIVE.stop), simulated=range(22_000))
+    n1.elapsed(monotonic).gives(at_least(20_000), simulated=range(22_000))
     # The real wall clock may be set at any time.
-    n1.elapsed(wall).gives(range(-POSITIVE.stop, POSITIVE.stop), simulated=range(20_000, 22_000))
+    n1.elapsed(wall).gives(at_least(-POSITIVE.stop), simulated=range(20_000, 22_000))
+
+
+@behaviour("clocks")
+def a_step_of_the_wall_clock_moves_no_other(n1: Node) -> None:
+    """Its source is clock_gettime(2). Each event takes 200 ms, during which the node sleeps."""
+    for seconds in [5, -20]:
+        monotonic, wall = n1.stopwatch(CLOCK_MONOTONIC), n1.stopwatch(CLOCK_REALTIME)
+        n1.step_wall_clock(seconds)
+        n1.elapsed(monotonic).gives(range(200_000, 210_000))
+        n1.elapsed(wall).gives(range(seconds * 1_000_000 + 200_000, seconds * 1_000_000 + 210_000))
 
 
 @behaviour("clocks")

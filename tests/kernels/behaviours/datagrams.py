@@ -56,6 +56,30 @@ def a_datagram_on_loopback_is_refused(n1: Node) -> None:
         n1.recv(socket, 1).fails("ECONNREFUSED")
 
 
+@behaviour("UDP", "refused_datagram")
+def a_connected_socket_hears_of_a_refusal_once(n1: Node, n2: Node) -> None:
+    socket = udp(n1)
+    n1.connect(socket, n2.address())
+    n1.send(socket, "a").gives(1)
+    n1.recv(socket, 1).fails("ECONNREFUSED")
+    n1.send(socket, "b").gives(1)
+    n1.sleep(100)
+    receiver = udp(n2)
+    n1.send(socket, "c").fails("ECONNREFUSED")
+    n1.send(socket, "d").gives(1)
+    n2.recv(receiver, 1).gives("d")
+
+
+@behaviour("UDP", "refused_datagram")
+def another_socket_hears_of_no_refusal(n1: Node, n2: Node) -> None:
+    socket = udp(n1)
+    n1.sendto(socket, "a", n2.address())
+    n1.sleep(100)
+    receiver = udp(n2)
+    n1.sendto(socket, "b", n2.address()).gives(1)
+    n2.recv(receiver, 1).gives("b")
+
+
 @behaviour("`recvmsg`")
 def a_datagram_that_is_cut_off(n1: Node, n2: Node) -> None:
     receiver, sender = udp(n1), udp(n2)

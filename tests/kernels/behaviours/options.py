@@ -4,16 +4,22 @@ from socket import (
     IPPROTO_TCP,
     MSG_DONTWAIT,
     SO_ACCEPTCONN,
+    SO_KEEPALIVE,
     SO_RCVTIMEO,
     SO_SNDBUF,
     SOCK_STREAM,
     SOL_SOCKET,
+    TCP_KEEPCNT,
+    TCP_KEEPIDLE,
+    TCP_KEEPINTVL,
     TCP_NODELAY,
+    TCP_USER_TIMEOUT,
 )
+from time import CLOCK_MONOTONIC
 
 from steps import Node, behaviour
 
-from .setup import connection, listening, tcp
+from .setup import POSITIVE, at_least, connection, listening, tcp
 
 
 @behaviour("`TCP_NODELAY`")
@@ -58,25 +64,27 @@ def a_small_buffer_of_a_unix_socket_fills(n1: Node) -> None:
     n1.send(sender, "x", MSG_DONTWAIT).fails("EAGAIN")
 
 
-@behaviour("`SO_REUSEADDR` and TIME_WAIT")
-def the_side_that_closes_first_keeps_its_port(n1: Node, n2: Node) -> None:
-    listener = listening(n1)
-    server, client = connection(n1, n2, listener)
-    n1.close(listener)
-    n1.close(server)
-    n2.recv(client, 1).gives("")
-    n2.close(client)
-    n1.bind(tcp(n1), n1.address()).fails("EADDRINUSE")
+@behaviour("`TCP_KEEPIDLE`, `TCP_KEEPINTVL` and `TCP_KEEPCNT`", "keep_alive_probes")
+def keep_alive_notices_a_silent_peer(n1: Node, n2: Node) -> None:
+    watch = n2.stopwatch(CLOCK_MONOTONIC)
+    server, client = connection(n1, n2)
+    n1.disconnect(server)
+    for name, default, value in [(TCP_KEEPIDLE, 7200, 1), (TCP_KEEPINTVL, 75, 2), (TCP_KEEPCNT, 9, 1)]:
+        n2.getsockopt(client, IPPROTO_TCP, name).gives(POSITIVE, simulated=default)
+        n2.setsockopt(client, IPPROTO_TCP, name, 0).fails("EINVAL")
+        n2.setsockopt(client, IPPROTO_TCP, name, value)
+    n2.setsockopt(client, SOL_SOCKET, SO_KEEPALIVE, 1)
+    n2.recv(client, 1).fails("ETIMEDOUT")
+    # The idle time, and an interval for each probe.
+    n2.elapsed(watch).gives(at_least(2_900_000), simulated=range(3_900_000))
 
 
-@behaviour("`SO_REUSEADDR` and TIME_WAIT")
-def the_side_that_closes_last_frees_its_port(n1: Node, n2: Node) -> None:
-    listener = listening(n1)
-    server, client = connection(n1, n2, listener)
-    n1.close(listener)
-    n2.close(client)
-    n1.recv(server, 1).gives("")
-    n1.close(server)
-    # The port is free when the last packet has arrived.
-    n1.sleep(100)
-    n1.bind(tcp(n1), n1.address())
+@behaviour("`TCP_USER_TIMEOUT`")
+def a_user_timeout_notices_a_silent_peer(n1: Node, n2: Node) -> None:
+    server, client = connection(n1, n2)
+    n2.setsockopt(client, IPPROTO_TCP, TCP_USER_TIMEOUT, 500)
+    n1.disconnect(server)
+    watch = n2.stopwatch(CLOCK_MONOTONIC)
+    n2.send(client, "x")
+    n2.recv(client, 1).fails("ETIMEDOUT")
+    n2.elapsed(watch).gives(at_least(490_000), simulated=range(1_000_000))

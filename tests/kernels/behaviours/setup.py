@@ -6,8 +6,12 @@ from socket import AF_INET, SOCK_DGRAM, SOCK_STREAM
 from steps import Node, Step
 
 KIB, MIB, GIB = 1 << 10, 1 << 20, 1 << 30
-POSITIVE = range(1, 1 << 63)
 NEVER_OPEN = 1999
+POSITIVE = range(1, 1 << 63)
+
+
+def at_least(least: int) -> range:
+    return range(least, POSITIVE.stop)
 
 
 def create(node: Node, path: str, text: str = "") -> Step:

@@ -4,7 +4,7 @@ from socket import MSG_DONTWAIT, MSG_PEEK, MSG_WAITALL, SHUT_WR, SO_ERROR, SO_LI
 
 from steps import Error, Node, behaviour
 
-from .setup import MIB, connected, connection, listening, tcp
+from .setup import KIB, MIB, connected, connection, listening, tcp
 
 
 @behaviour("TCP")
@@ -80,6 +80,24 @@ def a_stalled_reader_stops_the_writer(n1: Node, n2: Node) -> None:
     _, client = connection(n1, n2)
     n2.until_error("send", client, n2.repeat("x", MIB), MSG_DONTWAIT).fails("EAGAIN")
     n2.shutdown(client, SHUT_WR)
+
+
+@behaviour("TCP", "short_write")
+def a_send_that_must_not_wait_takes_a_part(n1: Node, n2: Node) -> None:
+    """How much Linux takes depends on the size of its packets, which is large on loopback."""
+    server, client = connection(n1, n2)
+    count = n2.send(client, n2.repeat("x", 32 * MIB), MSG_DONTWAIT).gives(range(1, 32 * MIB), simulated=32 * KIB)
+    n2.close(client)
+    n1.length(n1.read_to_end(server)).gives(count)
+
+
+@behaviour("TCP", "short_write", "split_read")
+def a_send_that_waits_takes_all(n1: Node, n2: Node) -> None:
+    server, client = connection(n1, n2)
+    reading, data = n1.start("read_to_end", server), n2.repeat("0123456", 20_000)
+    n2.send(client, data).gives(140_000)
+    n2.close(client)
+    n1.join(reading).gives(data)
 
 
 @behaviour("TCP")
