@@ -30,7 +30,7 @@ fn sweep(program: &str, fault: &str, actions: &[&str], seeds: u64) -> Result<(),
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("test.json");
     std::fs::write(&file, scenario).unwrap();
-    catch_panic(|| _ = Sweep::<Process<Programs>>::file(file).seeds(0..seeds).assert_holds())
+    catch_panic(|| Sweep::<Process<Programs>>::file(file).seeds(0..seeds).assert_holds())
         .map_err(|panic| panic.message)
 }
 
