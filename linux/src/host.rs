@@ -6,7 +6,7 @@ use crate::kernel::Kernel;
 use crate::outcome::Stop;
 use crate::output::Ending;
 use crate::protocol::{Event, Input, InputKind, Start};
-use crate::real::{confinement, turns, vdso};
+use crate::real::{confinement, heap, turns, vdso};
 use rustix::io::Errno;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -14,6 +14,9 @@ use std::process::ExitCode;
 
 /// Runs the host until the simulator closes its input.
 pub fn main() -> ExitCode {
+    if let Err(error) = heap::share() {
+        return fail(&format!("the host cannot reserve the addresses of its heap: {error}"));
+    }
     confinement::leave_low_addresses();
     let driver = match Driver::from_arguments(std::env::args_os().skip(1).collect()) {
         Ok(driver) => driver,

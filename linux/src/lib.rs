@@ -1,7 +1,7 @@
 //! A host that runs unchanged x86-64 Linux programs deterministically, and speaks Seaworthy's protocol of servers.
 //!
-//! The crate is a program of its own, because it needs its own allocator and its own address space. [`program!`] is the
-//! whole source of that program. `README.md` has the design and a map of the modules.
+//! The host needs a process of its own, and its own allocator. So a program makes `heap` its global allocator, and calls `main`
+//! before it starts any thread. `README.md` has the design and a map of the modules.
 
 #![deny(unsafe_code)]
 
@@ -27,6 +27,7 @@ cfg_if::cfg_if! {
         mod stack;
         mod code;
         mod io;
+        mod system_file;
         mod driver;
         mod protocol;
         mod output;
@@ -35,10 +36,15 @@ cfg_if::cfg_if! {
         mod real;
 
         #[doc(hidden)]
-        pub use {host::main, real::heap::SharedHeap};
+        pub use {host::main, real::heap::{Heap, heap}};
     } else {
         #[doc(hidden)]
-        pub use std::alloc::System as SharedHeap;
+        pub type Heap<Usual> = Usual;
+
+        #[doc(hidden)]
+        pub const fn heap<Usual>(usual: Usual) -> Heap<Usual> {
+            usual
+        }
 
         #[doc(hidden)]
         pub fn main() -> std::process::ExitCode {
@@ -47,17 +53,4 @@ cfg_if::cfg_if! {
             std::process::ExitCode::from(2)
         }
     }
-}
-
-/// Defines `main` and the global allocator of the host's program. That program must start no thread.
-#[macro_export]
-macro_rules! program {
-    () => {
-        #[global_allocator]
-        static HEAP: $crate::SharedHeap = $crate::SharedHeap;
-
-        fn main() -> ::std::process::ExitCode {
-            $crate::main()
-        }
-    };
 }

@@ -1,3 +1,10 @@
 //! The host as a program.
 
-seaworthy_linux::program!();
+use std::alloc::System;
+
+#[global_allocator]
+static HEAP: seaworthy_linux::Heap<System> = seaworthy_linux::heap(System);
+
+fn main() -> std::process::ExitCode {
+    seaworthy_linux::main()
+}

@@ -36,6 +36,7 @@ pub(crate) struct Output {
     last_lines: VecDeque<String>,
     /// The bytes in `lists`.
     size: usize,
+    sends: u64,
 }
 
 impl Output {
@@ -50,11 +51,18 @@ impl Output {
             open_line: Vec::new(),
             last_lines: VecDeque::new(),
             size: 0,
+            sends: 0,
         }
     }
 
     pub(crate) fn call(&mut self, call: &Call<'_>) {
+        self.sends += u64::from(matches!(call, Call::Send { .. } | Call::Datagram { .. }));
         self.push("calls", call);
+    }
+
+    /// How often this host has sent data to another one.
+    pub(crate) fn sends(&self) -> u64 {
+        self.sends
     }
 
     pub(crate) fn reply(&mut self, reply: Value) {
@@ -118,10 +126,15 @@ impl Output {
 
     /// Shows a line in a recorded run. It does not count as printed.
     pub(crate) fn log(&mut self, line: &str) {
+        self.record("log", line);
+    }
+
+    /// Adds to a list that only a recorded run has.
+    pub(crate) fn record(&mut self, field: &'static str, text: &str) {
         if self.keeps_log {
             // The size decides when a step ends, which must not depend on whether the run is recorded.
             let size = self.size;
-            self.push("log", &line);
+            self.push(field, &text);
             self.size = size;
         }
     }

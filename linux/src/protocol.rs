@@ -34,6 +34,8 @@ pub(crate) struct Start {
     pub(crate) now: u64,
     pub(crate) seed: u64,
     pub(crate) bugs: Vec<String>,
+    /// The fault points that fire.
+    pub(crate) fires: Vec<String>,
     pub(crate) settings: Value,
     pub(crate) nodes: Vec<u64>,
     pub(crate) role: String,
@@ -96,6 +98,8 @@ pub(crate) struct LingeringPort {
 #[derive(Debug, Deserialize)]
 pub(crate) struct Request {
     pub(crate) token: u64,
+    pub(crate) client: u64,
+    pub(crate) sequence: u64,
     pub(crate) command: Value,
     pub(crate) to: u64,
 }

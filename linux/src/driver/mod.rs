@@ -1,64 +1,139 @@
-//! Decides which commands a host runs. So far it runs its own arguments as a program.
+//! Runs the commands of a system file on a host: those of a node, of a client, or of the operator.
+//!
+//! The kernel's hooks only note what has happened. [`advance`] acts on it, so no hook runs within another.
 
-use crate::io::Stdio;
+mod launch;
+mod shell;
+mod node;
+mod watches;
+mod answer;
+mod operations;
+mod line_client;
+mod operator;
+
+use crate::clock::SECOND;
+use crate::io;
 use crate::kernel::Kernel;
-use crate::machine::Machine;
+use crate::machine::{Machine, OPERATOR};
 use crate::output::Ending;
-use crate::process::{Command, Exit, Pid};
+use crate::process::{Exit, Pid};
 use crate::protocol::{Request, Start};
-use serde_json::{Value, json};
+use crate::system_file::Commands;
+use launch::Launch;
+use line_client::LineClient;
+use node::Node;
+use operations::Operations;
+use operator::Operator;
+use serde_json::Value;
+use shell::Shell;
+use std::collections::BTreeMap;
 use std::ffi::OsString;
-use std::os::unix::ffi::OsStringExt;
 
 pub(crate) struct Driver {
-    arguments: Vec<Vec<u8>>,
+    launch: Launch,
+    /// `None` before the start, and while it acts.
+    user: Option<User>,
+    /// The commands that have ended, until their owners ask.
+    exits: BTreeMap<Pid, Exit>,
+}
+
+/// The user of a host.
+enum User {
+    Node(Box<Node>),
+    Operations(Operations),
+    LineClient(Box<LineClient>),
+    Operator(Operator),
 }
 
 impl Driver {
     pub(crate) fn from_arguments(arguments: Vec<OsString>) -> Result<Self, String> {
-        if arguments.is_empty() {
-            return Err("name a program and its arguments".into());
-        }
-        Ok(Self { arguments: arguments.into_iter().map(OsString::into_vec).collect() })
+        Ok(Self { launch: Launch::of(arguments)?, user: None, exits: BTreeMap::new() })
     }
 
     pub(crate) fn hello(&self) -> Value {
-        json!({"protocol": 1, "name": "a program", "clients": false, "server": {}})
+        self.launch.hello.clone()
     }
 
-    pub(crate) fn configure(&self, _: &mut Machine) {}
+    pub(crate) fn configure(&self, machine: &mut Machine) {
+        let Commands { processors, root, .. } = &self.launch.commands;
+        machine.processors = processors.unwrap_or(machine.processors);
+        machine.root = root.clone().unwrap_or_else(|| "/".into());
+    }
 }
 
-pub(crate) fn start(kernel: &mut Kernel, _: &Start) {
-    let arguments = kernel.driver.arguments.clone();
-    let command = Command {
-        path: arguments[0].clone(),
-        arguments,
-        environment: vec![b"PATH=/usr/bin:/bin".to_vec()],
-        directory: b"/data".to_vec(),
-        stdio: [Stdio::Null, Stdio::Log, Stdio::Log],
+pub(crate) fn start(kernel: &mut Kernel, start: &Start) {
+    let commands = std::mem::take(&mut kernel.driver.launch.commands);
+    kernel.output.record("inputs", &commands.path);
+    if io::show_folder(kernel, &commands.folder).is_err() {
+        let text = format!(
+            "the folder {} of the system file; /data is the disk of a host",
+            commands.folder.display()
+        );
+        return kernel.output.end(Ending::Unsupported(text));
+    }
+    let shell = Shell::new(kernel, start, &commands);
+    let setting = |name: &str| start.settings[name].as_u64().unwrap_or(0) * 1_000;
+    let of_client = commands.client_timeout.map(|microseconds| microseconds * 1_000);
+    let timeout = of_client.unwrap_or(SECOND.max(2 * setting("election_timeout_max")));
+    let user = match (start.node, &commands.client) {
+        (..OPERATOR, _) => {
+            let watches = watches::Watches::new(&commands, setting("election_timeout_min"), timeout);
+            User::Node(Box::new(Node::start(kernel, start, commands, shell, watches)))
+        }
+        (OPERATOR, _) => User::Operator(Operator::new(commands, shell)),
+        (_, Some(_)) => User::LineClient(Box::new(LineClient::new(commands, shell, timeout))),
+        (_, None) => User::Operations(Operations::new(commands, shell, timeout)),
     };
-    if let Err(stop) = kernel.spawn(command) {
-        kernel.output.end(Ending::Unsupported(format!("the program cannot start: {stop:?}")));
-    }
+    kernel.driver.user = Some(user);
 }
 
-pub(crate) fn on_request(_: &mut Kernel, _: Request) {}
+pub(crate) fn on_request(kernel: &mut Kernel, request: Request) {
+    act(kernel, |user, kernel| match user {
+        User::Operations(operations) => operations.perform(kernel, request),
+        User::LineClient(client) => client.enqueue(kernel, request),
+        User::Node(_) | User::Operator(_) => unreachable!("only a client gets requests"),
+    });
+}
 
-pub(crate) fn on_operate(_: &mut Kernel, _command: String, _to: u64) {}
+pub(crate) fn on_operate(kernel: &mut Kernel, command: String, to: u64) {
+    act(kernel, |user, kernel| {
+        let User::Operator(operator) = user else { unreachable!("only the operator gets commands") };
+        operator.operate(kernel, &command, to);
+    });
+}
 
 pub(crate) fn on_terminate(kernel: &mut Kernel) {
-    kernel.signal_job(crate::process::FIRST_PID, libc::SIGTERM);
+    act(kernel, |user, kernel| {
+        let User::Node(node) = user else { unreachable!("only a node is stopped") };
+        node.terminate(kernel);
+    });
 }
 
-pub(crate) fn on_exit(kernel: &mut Kernel, _: Pid, exit: Exit) {
-    let code = match exit {
-        Exit::Code(code) => code.into(),
-        Exit::Signal(signal) => 128 + signal,
-    };
-    kernel.output.end(Ending::Exit { code, text: kernel.output.last_lines() });
+pub(crate) fn on_exit(kernel: &mut Kernel, pid: Pid, exit: Exit) {
+    kernel.driver.exits.insert(pid, exit);
 }
 
-pub(crate) fn advance(_: &mut Kernel) -> Option<u64> {
-    None
+/// Returns the time at which it must be called again.
+pub(crate) fn advance(kernel: &mut Kernel) -> Option<u64> {
+    let deadline = act(kernel, |user, kernel| match user {
+        User::Node(node) => node.advance(kernel),
+        User::Operations(operations) => operations.advance(kernel),
+        User::LineClient(client) => client.advance(kernel),
+        User::Operator(operator) => {
+            operator.advance(kernel);
+            None
+        }
+    });
+    for path in io::take_inputs(kernel) {
+        kernel.output.record("inputs", &path.to_string_lossy());
+    }
+    deadline.flatten()
+}
+
+/// `None` if the host has ended.
+fn act<T>(kernel: &mut Kernel, action: impl FnOnce(&mut User, &mut Kernel) -> T) -> Option<T> {
+    let mut user = kernel.driver.user.take_if(|_| !kernel.output.has_ended())?;
+    let result = action(&mut user, kernel);
+    kernel.driver.user = Some(user);
+    Some(result)
 }

@@ -3,6 +3,7 @@
 //! It has no lock: the host has no threads, and its processes take turns.
 
 use super::call;
+use rustix::io::Errno;
 use std::alloc::{GlobalAlloc, Layout};
 use std::ptr::null_mut;
 use std::sync::atomic::{AtomicPtr, Ordering::Relaxed};
@@ -13,9 +14,17 @@ const PAGE: usize = 4096;
 /// The pages of a free block of this size go back to Linux.
 const LARGE: usize = 8 << 20;
 
-/// An allocator with a list of free blocks for each power of two.
+/// The global allocator of a program that may become a host. Until then, it is the `Usual` one.
 #[derive(Debug)]
-pub struct SharedHeap;
+pub struct Heap<Usual>(Usual);
+
+/// The allocator that falls back on `usual`.
+pub const fn heap<Usual>(usual: Usual) -> Heap<Usual> {
+    Heap(usual)
+}
+
+/// An allocator with a list of free blocks for each power of two.
+struct SharedHeap;
 
 /// The first page of the heap. Zeros are an empty heap.
 struct Header {
@@ -27,15 +36,56 @@ struct Header {
 /// Set before the first fork, so that it is the same in all processes.
 static HEADER: AtomicPtr<Header> = AtomicPtr::new(null_mut());
 
+/// Takes all further blocks from the shared heap. No earlier block may be in use: a program's memory can take its place.
+pub(crate) fn share() -> Result<(), Errno> {
+    let protection = (libc::PROT_READ | libc::PROT_WRITE) as u64;
+    let flags = (libc::MAP_SHARED | libc::MAP_ANONYMOUS | libc::MAP_NORESERVE) as u64;
+    // SAFETY: Linux chooses unused addresses.
+    let address = unsafe { call(libc::SYS_mmap, [0, SIZE as u64, protection, flags, u64::MAX]) }?;
+    HEADER.store(address as *mut Header, Relaxed);
+    Ok(())
+}
+
+#[inline]
 fn header() -> *mut Header {
-    if HEADER.load(Relaxed).is_null() {
-        let protection = (libc::PROT_READ | libc::PROT_WRITE) as u64;
-        let flags = (libc::MAP_SHARED | libc::MAP_ANONYMOUS | libc::MAP_NORESERVE) as u64;
-        // SAFETY: Linux chooses unused addresses.
-        let address = unsafe { call(libc::SYS_mmap, [0, SIZE as u64, protection, flags, u64::MAX]) };
-        HEADER.store(address.unwrap_or(0) as *mut Header, Relaxed);
-    }
     HEADER.load(Relaxed)
+}
+
+// SAFETY: Each block goes back to the allocator that has made it, because none is in use when `share` is called.
+unsafe impl<Usual: GlobalAlloc> GlobalAlloc for Heap<Usual> {
+    #[inline]
+    unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
+        // SAFETY: Both allocators have the same contract, here and below.
+        unsafe { if header().is_null() { self.0.alloc(layout) } else { SharedHeap.alloc(layout) } }
+    }
+
+    #[inline]
+    unsafe fn alloc_zeroed(&self, layout: Layout) -> *mut u8 {
+        // SAFETY: See `alloc`.
+        unsafe {
+            if header().is_null() { self.0.alloc_zeroed(layout) } else { SharedHeap.alloc_zeroed(layout) }
+        }
+    }
+
+    #[inline]
+    unsafe fn dealloc(&self, block: *mut u8, layout: Layout) {
+        // SAFETY: See `alloc`.
+        unsafe {
+            if header().is_null() { self.0.dealloc(block, layout) } else { SharedHeap.dealloc(block, layout) }
+        }
+    }
+
+    #[inline]
+    unsafe fn realloc(&self, block: *mut u8, layout: Layout, size: usize) -> *mut u8 {
+        // SAFETY: See `alloc`.
+        unsafe {
+            if header().is_null() {
+                self.0.realloc(block, layout, size)
+            } else {
+                SharedHeap.realloc(block, layout, size)
+            }
+        }
+    }
 }
 
 fn block_size(size: usize, layout: Layout) -> usize {

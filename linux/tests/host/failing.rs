@@ -77,7 +77,7 @@ fn no_process_is_left_when_the_simulator_or_the_host_is_killed() {
 
 #[test]
 fn a_machine_that_forbids_seccomp_gets_a_clear_error() {
-    let (line, _folder) = Host::command_line("true");
+    let (line, _file) = Host::command_line("true");
     let output = Command::new(compile("without_seccomp", &[])).args(line).output().expect("it runs");
     let error = String::from_utf8_lossy(&output.stderr);
     assert!(error.starts_with("error: this machine forbids the seccomp filter"), "{error}");
@@ -86,7 +86,7 @@ fn a_machine_that_forbids_seccomp_gets_a_clear_error() {
 
 #[test]
 fn an_unlimited_stack_leaves_the_programs_addresses_free() {
-    let (line, _folder) = Host::command_line("true");
+    let (line, _file) = Host::command_line("true");
     let script = "ulimit -s \"$(ulimit -H -s)\"; echo '{\"type\":\"hello\"}' | \"$@\"";
     let output = Command::new("sh").args(["-c", script, "sh"]).args(line).output().expect("`sh` runs");
     assert!(String::from_utf8_lossy(&output.stdout).contains("\"protocol\":1"), "{output:?}");

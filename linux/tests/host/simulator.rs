@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use std::io::{BufRead, BufReader, Write};
 use std::process::{Child, ChildStdout, Command, Stdio};
-use tempfile::TempDir;
+use tempfile::NamedTempFile;
 
 /// A host that runs one shell command.
 pub(crate) struct Host {
@@ -12,7 +12,7 @@ pub(crate) struct Host {
     /// In microseconds.
     now: u64,
     pub(crate) run: Run,
-    _folder: TempDir,
+    _file: NamedTempFile,
 }
 
 /// What a host has reported.
@@ -29,21 +29,25 @@ pub(crate) fn run(command: &str, seed: u64) -> Run {
 }
 
 impl Host {
-    /// The host's program with its arguments. It needs the folder while it runs.
-    pub(crate) fn command_line(command: &str) -> (Vec<String>, TempDir) {
-        let folder = tempfile::tempdir().expect("a folder can be made");
-        let command = format!("cd /data; {command}");
-        ([env!("CARGO_BIN_EXE_linux-host"), "/bin/sh", "-c", &command].map(String::from).into(), folder)
+    /// The host's program with its arguments. It needs the system file while it runs.
+    pub(crate) fn command_line(command: &str) -> (Vec<String>, NamedTempFile) {
+        // A command starts in the folder of its file, which must be the same in each run.
+        let file = NamedTempFile::new_in(env!("CARGO_TARGET_TMPDIR")).expect("a file can be made");
+        let start = json!(format!("set +e; cd /data; {command}"));
+        // With a client, the exit code 0 ends the host too.
+        let text = format!("name = 'test'\ncluster_sizes = [1]\nclient = 'true'\nstart = {start}");
+        std::fs::write(&file, text).expect("the file can be written");
+        (vec![env!("CARGO_BIN_EXE_linux-host").into(), file.path().display().to_string()], file)
     }
 
     pub(crate) fn start(command: &str, seed: u64, variables: &[(&str, &str)]) -> Self {
-        let (line, folder) = Self::command_line(command);
+        let (line, file) = Self::command_line(command);
         let mut program = Command::new(&line[0]);
         program.args(&line[1..]).envs(variables.iter().copied());
         program.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         let mut process = program.spawn().expect("the host starts");
         let outputs = process.stdout.take().map(BufReader::new);
-        let mut host = Self { process, outputs, now: 0, run: Run::default(), _folder: folder };
+        let mut host = Self { process, outputs, now: 0, run: Run::default(), _file: file };
         let size = 1 << 30;
         let root = json!({"file": 1, "kind": "directory", "mode": 0o755});
         host.send(json!({"type": "start", "node": 1, "seed": seed, "nodes": [1], "host": {

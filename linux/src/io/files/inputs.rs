@@ -91,7 +91,8 @@ impl Source for RealFolder {
         }
         kernel.io.inputs.add(&self.path);
         let entries = self.path.read_dir().into_iter().flatten().flatten();
-        entries.map(|entry| entry.file_name().into_vec()).collect()
+        // The simulator saves failures there, which must not change the runs after them.
+        entries.map(|entry| entry.file_name().into_vec()).filter(|name| name != b"seaworthy.out").collect()
     }
 }
 

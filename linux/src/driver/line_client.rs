@@ -1,0 +1,146 @@
+//! A client that is one program, which answers each line of JSON with one line.
+//!
+//! It gets one operation at a time. If it exits or takes too long, the next operation starts it again. So the program can be a plain
+//! loop, without threads and timeouts.
+
+use super::answer::Attempt;
+use super::shell::{self, Job, Shell, Variables};
+use crate::io::{DriverPipe, Stdio};
+use crate::kernel::Kernel;
+use crate::output::Ending;
+use crate::protocol::Request;
+use crate::system_file::Commands;
+use serde::{Deserialize, Deserializer};
+use serde_json::{Value, json};
+
+pub(super) struct LineClient {
+    commands: Commands,
+    shell: Shell,
+    timeout: u64,
+    program: Option<Program>,
+    current: Option<Attempt>,
+    /// The simulator has given up on each earlier request, so only the newest one waits.
+    waiting: Option<Request>,
+}
+
+struct Program {
+    job: Job,
+    stdin: DriverPipe,
+    stdout: DriverPipe,
+    /// The beginning of its next line.
+    unread: Vec<u8>,
+}
+
+/// A line that the program prints.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Line {
+    #[serde(default, deserialize_with = "present")]
+    answer: Option<Value>,
+    #[serde(default)]
+    refused: bool,
+    #[serde(default)]
+    unknown: bool,
+    versions: Option<Value>,
+    #[serde(default)]
+    facts: Vec<Value>,
+    #[serde(default)]
+    marks: Vec<String>,
+}
+
+impl LineClient {
+    pub(super) fn new(commands: Commands, shell: Shell, timeout: u64) -> Self {
+        Self { commands, shell, timeout, program: None, current: None, waiting: None }
+    }
+
+    pub(super) fn enqueue(&mut self, kernel: &mut Kernel, request: Request) {
+        if let Some(older) = self.waiting.replace(request) {
+            Attempt::new(kernel, older, 0).end_without_answer(kernel, true);
+        }
+    }
+
+    pub(super) fn advance(&mut self, kernel: &mut Kernel) -> Option<u64> {
+        if let Some(mut program) = self.program.take() {
+            program.unread.extend(program.stdout.take(kernel));
+            while let Some(length) = memchr::memchr(b'\n', &program.unread) {
+                let line = Vec::from_iter(program.unread.drain(..=length));
+                self.take_line(kernel, &line);
+            }
+            let exit = program.job.exit(kernel);
+            if exit.is_none()
+                && self.current.as_ref().is_none_or(|attempt| kernel.clock.now() < attempt.deadline)
+            {
+                self.program = Some(program);
+            } else {
+                if let Some(attempt) = self.current.take() {
+                    attempt.fail(kernel, &self.shell, &mut program.job);
+                }
+                program.job.signal(kernel, libc::SIGKILL);
+            }
+        }
+        if let Some(request) = self.waiting.take_if(|_| self.current.is_none()) {
+            self.begin(kernel, request);
+        }
+        self.current.as_ref().map(|attempt| attempt.deadline)
+    }
+
+    fn begin(&mut self, kernel: &mut Kernel, request: Request) {
+        let attempt = Attempt::new(kernel, request, self.timeout);
+        let Request { to, client, sequence, .. } = attempt.request;
+        let program = self.program.get_or_insert_with(|| {
+            let [stdin, stdout] = [(); 2].map(|()| DriverPipe::new(kernel));
+            let stdio = [Stdio::Pipe(stdin.clone()), Stdio::Pipe(stdout.clone()), Stdio::Log];
+            let script = self.commands.client.as_ref().expect("the file has a client");
+            let job = self.shell.run(
+                kernel,
+                script,
+                Variables::from([("CLIENT".into(), client.to_string())]),
+                stdio,
+            );
+            Program { job, stdin, stdout, unread: Vec::new() }
+        });
+        let mut line = json!({"id": to, "ip": shell::address(to), "sequence": sequence});
+        attempt.fields().for_each(|(name, value)| line[name] = value);
+        program.stdin.write(kernel, format!("{line}\n").as_bytes());
+        self.current = Some(attempt);
+    }
+
+    fn take_line(&mut self, kernel: &mut Kernel, text: &[u8]) {
+        // Many libraries log to stdout.
+        if !text.trim_ascii_start().starts_with(b"{") {
+            return kernel.output.print(text);
+        }
+        let result = serde_json::from_slice(text).map_err(|error| error.to_string());
+        if let Err(mistake) = result.and_then(|line| self.take_outcome(kernel, line)) {
+            let text = String::from_utf8_lossy(text.trim_ascii());
+            kernel.output.end(Ending::Error(format!(
+                "the `client` has printed {text}, which is not valid: {mistake}"
+            )));
+        }
+    }
+
+    fn take_outcome(&mut self, kernel: &mut Kernel, line: Line) -> Result<(), String> {
+        if [line.answer.is_some(), line.refused, line.unknown].iter().filter(|is_set| **is_set).count() != 1 {
+            return Err(r#"a line has one of "answer", "refused":true and "unknown":true"#.into());
+        }
+        let attempt = self.current.take().ok_or("each operation has had its line already")?;
+        line.facts.iter().for_each(|fact| kernel.output.push("facts", fact));
+        line.marks.iter().for_each(|mark| kernel.output.push("marks", mark));
+        match line.answer {
+            Some(answer) => {
+                attempt.answer(
+                    kernel,
+                    self.commands.guarantee,
+                    json!({"answer": answer, "versions": line.versions}),
+                );
+            }
+            None => attempt.end_without_answer(kernel, line.refused),
+        }
+        Ok(())
+    }
+}
+
+/// Tells `"answer":null` from no answer.
+fn present<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Value>, D::Error> {
+    Value::deserialize(deserializer).map(Some)
+}

@@ -1,0 +1,115 @@
+//! The life of a node: the install of a blank disk, its server, and its end.
+
+use super::shell::{Job, Shell, Variables};
+use super::watches::Watches;
+use crate::io::{self, Stdio};
+use crate::kernel::Kernel;
+use crate::output::Ending;
+use crate::process::Exit;
+use crate::protocol::Start;
+use crate::system_file::{Commands, FINISHED};
+
+pub(super) struct Node {
+    shell: Shell,
+    watches: Watches,
+    start: String,
+    tests_itself: bool,
+    phase: Phase,
+    /// The command of the phase.
+    job: Job,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Phase {
+    Installing,
+    Running,
+    /// A program that tests itself has passed.
+    Finished,
+    /// Its processes have had SIGTERM.
+    Stopping,
+}
+
+impl Node {
+    pub(super) fn start(
+        kernel: &mut Kernel,
+        start: &Start,
+        commands: Commands,
+        shell: Shell,
+        watches: Watches,
+    ) -> Self {
+        let tests_itself = commands.tests_itself();
+        let role = commands.roles.into_iter().find(|role| role.name == start.role);
+        let (of_role, install) = role.map_or((None, None), |role| (role.start, role.install));
+        let command = of_role.or(commands.start).expect("each role has a command");
+        let install = install.or(commands.install).filter(|_| start.host.is_blank);
+        for name in &commands.fault_points {
+            kernel.output.push("asked", name);
+        }
+        let phase = if install.is_some() { Phase::Installing } else { Phase::Running };
+        if phase == Phase::Installing {
+            io::begin_install(kernel);
+        }
+        let job = run(kernel, &shell, install.as_ref().unwrap_or(&command));
+        Self { shell, watches, start: command, tests_itself, phase, job }
+    }
+
+    pub(super) fn terminate(&mut self, kernel: &mut Kernel) {
+        if self.phase == Phase::Installing {
+            return kernel
+                .output
+                .end(Ending::Exit { code: 128 + libc::SIGTERM, text: "stopped during `install`".into() });
+        }
+        self.watches.stop(kernel);
+        self.job.signal(kernel, libc::SIGTERM);
+        self.phase = Phase::Stopping;
+    }
+
+    pub(super) fn advance(&mut self, kernel: &mut Kernel) -> Option<u64> {
+        if let Some(exit) = self.job.exit(kernel) {
+            self.after_exit(kernel, exit);
+        }
+        let is_watched = matches!(self.phase, Phase::Running | Phase::Finished);
+        let deadline = is_watched.then(|| self.watches.advance(kernel, &self.shell)).flatten();
+        self.watches.report(kernel);
+        deadline
+    }
+
+    /// The shell may end long before its server: if that is a daemon, or if SIGTERM has ended the shell at once.
+    fn after_exit(&mut self, kernel: &mut Kernel, exit: Exit) {
+        match (self.phase, exit) {
+            (Phase::Installing, Exit::Code(0)) if self.job.has_processes(kernel) => {
+                self.job.signal(kernel, libc::SIGKILL)
+            }
+            (Phase::Installing, Exit::Code(0)) => {
+                io::finish_install(kernel);
+                (self.phase, self.job) = (Phase::Running, run(kernel, &self.shell, &self.start));
+            }
+            (Phase::Running, Exit::Code(0)) if self.tests_itself => {
+                kernel.output.push("marks", &FINISHED);
+                self.phase = Phase::Finished;
+            }
+            (Phase::Finished, _) => {}
+            (Phase::Running, Exit::Code(0)) | (Phase::Stopping, _) if self.job.has_processes(kernel) => {}
+            _ => self.end(kernel, exit),
+        }
+    }
+
+    fn end(&self, kernel: &mut Kernel, exit: Exit) {
+        let code = match exit {
+            Exit::Code(code) => code.into(),
+            Exit::Signal(signal) => 128 + signal,
+        };
+        let text = self.shell.missing_command(kernel, exit).unwrap_or_else(|| kernel.output.last_lines());
+        let place = if self.phase == Phase::Installing { " (in `install`)" } else { "" };
+        // A shell reports the signal of its command in its exit code. Nothing reports that of a daemon.
+        let ending = match kernel.take_crash().filter(|_| code == 0 || 128 < code) {
+            Some(crash) => Ending::Error(crash),
+            None => Ending::Exit { code, text: text + place },
+        };
+        kernel.output.end(ending);
+    }
+}
+
+fn run(kernel: &mut Kernel, shell: &Shell, script: &str) -> Job {
+    shell.run(kernel, script, Variables::new(), [Stdio::Null, Stdio::Log, Stdio::Log])
+}

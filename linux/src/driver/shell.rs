@@ -1,0 +1,164 @@
+//! Starts the commands of a system file, each in a shell with the variables of its host.
+
+use crate::io::{self, DriverPipe, Stdio};
+use crate::kernel::Kernel;
+use crate::machine::OPERATOR;
+use crate::outcome::Stop;
+use crate::output::Ending;
+use crate::process::{Command, Exit, Pid};
+use crate::protocol::Start;
+use crate::system_file::Commands;
+use std::collections::BTreeMap;
+
+const SHELL: &str = "/bin/sh";
+
+/// A run must not depend on the shell from which it is started, so the real `PATH` does not count.
+const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+
+/// The exit codes of a shell that cannot run a command, or does not find it.
+const NOT_RUN: [u8; 2] = [126, 127];
+
+pub(super) type Variables = BTreeMap<String, String>;
+
+pub(super) struct Shell {
+    folder: String,
+    /// Those that Seaworthy sets for each command of this host.
+    given: Variables,
+    /// Those of the file, which may use the others.
+    declared: Variables,
+}
+
+/// A command that has been started, with all processes that descend from it.
+pub(super) struct Job {
+    /// That of its shell.
+    pid: Pid,
+    exit: Option<Exit>,
+}
+
+impl Shell {
+    pub(super) fn new(kernel: &Kernel, start: &Start, commands: &Commands) -> Self {
+        let folder = commands.folder.to_string_lossy().into_owned();
+        let of_nodes =
+            |text: fn(u64) -> String| Vec::from_iter(start.nodes.iter().copied().map(text)).join(" ");
+        let mut given = variables([
+            ("PATH", PATH.to_owned()),
+            ("PWD", folder.clone()),
+            ("HOME", "/data".to_owned()),
+            ("USER", "user".to_owned()),
+            ("HOSTNAME", kernel.machine.name()),
+            ("TZ", "UTC0".to_owned()),
+            ("IDS", of_nodes(|id| id.to_string())),
+            ("IPS", of_nodes(address)),
+            ("BUGS", start.bugs.join(" ")),
+        ]);
+        if start.node < OPERATOR {
+            given.extend(of_node(start.node));
+            given.extend(variables([("ROLE", start.role.clone()), ("FAULT_POINTS", start.fires.join(" "))]));
+        }
+        Self { folder, given, declared: commands.variables.clone() }
+    }
+
+    /// Starts a command, with these further variables. If the shell does not start, the host ends.
+    pub(super) fn run(
+        &self,
+        kernel: &mut Kernel,
+        script: &str,
+        further: Variables,
+        stdio: [Stdio; 3],
+    ) -> Job {
+        let mut all = self.given.clone();
+        all.extend(further.clone());
+        let declared =
+            Vec::from_iter(self.declared.iter().map(|(name, value)| (name.clone(), expand(value, &all))));
+        all.extend(declared.into_iter().chain(further));
+        let command = Command {
+            path: SHELL.into(),
+            arguments: ["sh", "-ec", script].map(Vec::from).into(),
+            environment: all.iter().map(|(name, value)| format!("{name}={value}").into_bytes()).collect(),
+            directory: self.folder.clone().into_bytes(),
+            stdio,
+        };
+        match kernel.spawn(command) {
+            Ok(pid) => Job { pid, exit: None },
+            Err(stop) => {
+                let cause = match stop {
+                    Stop::Error(error) => error.to_string(),
+                    Stop::Unsupported(text) => text,
+                    Stop::Wait(_) => unreachable!("a start does not wait"),
+                };
+                kernel
+                    .output
+                    .end(Ending::Unsupported(format!("{SHELL} does not start in {}: {cause}", self.folder)));
+                Job { pid: 0, exit: Some(Exit::Code(NOT_RUN[0])) }
+            }
+        }
+    }
+
+    /// The shell's complaint with its remedy, if the exit code says that a command could not be run.
+    pub(super) fn missing_command(&self, kernel: &Kernel, exit: Exit) -> Option<String> {
+        matches!(exit, Exit::Code(code) if NOT_RUN.contains(&code)).then(|| {
+            let path =
+                self.declared.get("PATH").map_or_else(|| PATH.to_owned(), |path| expand(path, &self.given));
+            let cause = kernel.output.last_lines().lines().last().unwrap_or_default().to_owned();
+            format!("{cause} (PATH is {path}; `variables` can change it)")
+        })
+    }
+}
+
+impl Job {
+    /// How its shell has ended; `None` while that runs.
+    pub(super) fn exit(&mut self, kernel: &mut Kernel) -> Option<Exit> {
+        self.exit = self.exit.or_else(|| kernel.driver.exits.remove(&self.pid));
+        self.exit
+    }
+
+    pub(super) fn has_processes(&self, kernel: &Kernel) -> bool {
+        kernel.has_job(self.pid)
+    }
+
+    pub(super) fn signal(&self, kernel: &mut Kernel, signal: i32) {
+        kernel.signal_job(self.pid, signal);
+    }
+}
+
+/// The variables that name a node.
+pub(super) fn of_node(id: u64) -> Variables {
+    variables([("ID", id.to_string()), ("IP", address(id))])
+}
+
+pub(super) fn address(id: u64) -> String {
+    io::address_of(id).to_string()
+}
+
+/// All that a command has written to a pipe, without the line breaks at its end.
+pub(super) fn printed(kernel: &mut Kernel, pipe: &DriverPipe) -> String {
+    String::from_utf8_lossy(&pipe.take(kernel)).trim_end_matches(['\r', '\n']).to_owned()
+}
+
+fn variables<const N: usize>(pairs: [(&str, String); N]) -> Variables {
+    pairs.into_iter().map(|(name, value)| (name.to_owned(), value)).collect()
+}
+
+/// Replaces `$NAME` and `${NAME}` for these names. Any other dollar sign stays.
+fn expand(text: &str, known: &Variables) -> String {
+    let mut parts = text.split('$');
+    let mut expanded = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        let length =
+            part.find(|next: char| !next.is_ascii_alphanumeric() && next != '_').unwrap_or(part.len());
+        let braced = part.strip_prefix('{').and_then(|rest| rest.split_once('}'));
+        let (name, rest) = braced.unwrap_or(part.split_at(length));
+        expanded.extend(known.get(name).map_or(["$", part], |value| [value, rest]));
+    }
+    expanded
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_known_variables_are_expanded() {
+        assert_eq!(expand("$IP:${ID}x $IPX $ ${ID $(id) $", &of_node(2)), "10.0.0.2:2x $IPX $ ${ID $(id) $");
+    }
+}

@@ -1,0 +1,134 @@
+//! The commands that look at a node from time to time: whether it leads, its value, and the properties of the file.
+
+use super::shell::{Job, Shell, Variables, printed};
+use crate::clock::SECOND;
+use crate::io::{DriverPipe, Stdio};
+use crate::kernel::Kernel;
+use crate::output::Ending;
+use crate::process::Exit;
+use crate::system_file::Commands;
+use serde_json::{Value, json};
+
+/// Each look starts processes, which costs more than most servers need in this time.
+const PERIOD_MIN: u64 = SECOND / 4;
+
+pub(super) struct Watches {
+    all: Vec<Watch>,
+    period: u64,
+    timeout: u64,
+}
+
+struct Watch {
+    script: String,
+    subject: Subject,
+    look: Option<Look>,
+    /// The time of the next look, or at which the current one is given up. `None` before the server has started.
+    due: Option<u64>,
+    /// Only a new complaint goes into the log.
+    last_complaint: String,
+}
+
+/// What is watched, with the last finding.
+enum Subject {
+    Leads(bool),
+    Value,
+    Property { name: String, unmet: Option<String> },
+}
+
+struct Look {
+    job: Job,
+    stdout: DriverPipe,
+    stderr: DriverPipe,
+}
+
+impl Watches {
+    pub(super) fn new(commands: &Commands, election_timeout: u64, timeout: u64) -> Self {
+        let properties = commands.properties.iter().map(|property| {
+            let unmet =
+                property.holds.starts_with("eventually").then(|| "its check has not succeeded yet".into());
+            (property.check.clone(), Subject::Property { name: property.name.clone(), unmet })
+        });
+        let leads = commands.leads.clone().map(|script| (script, Subject::Leads(false)));
+        let value = commands.value.clone().map(|script| (script, Subject::Value));
+        let watch = |(script, subject)| Watch {
+            script,
+            subject,
+            look: None,
+            due: None,
+            last_complaint: String::new(),
+        };
+        let all = leads.into_iter().chain(value).chain(properties).map(watch).collect();
+        Self { all, period: election_timeout.max(PERIOD_MIN), timeout }
+    }
+
+    pub(super) fn advance(&mut self, kernel: &mut Kernel, shell: &Shell) -> Option<u64> {
+        let now = kernel.clock.now();
+        for watch in &mut self.all {
+            let is_due = *watch.due.get_or_insert(now + self.period) <= now;
+            let exit = watch.look.as_mut().and_then(|look| look.job.exit(kernel));
+            if let Some(look) = watch.look.take_if(|_| is_due || exit.is_some()) {
+                watch.finish(kernel, shell, &look, exit);
+                watch.due = Some(now + self.period);
+            } else if is_due {
+                let [stdout, stderr] = [(); 2].map(|()| DriverPipe::new(kernel));
+                let stdio = [Stdio::Null, Stdio::Pipe(stdout.clone()), Stdio::Pipe(stderr.clone())];
+                let job = shell.run(kernel, &watch.script, Variables::new(), stdio);
+                (watch.look, watch.due) = (Some(Look { job, stdout, stderr }), Some(now + self.timeout));
+            }
+        }
+        self.all.iter().filter_map(|watch| watch.due).min()
+    }
+
+    pub(super) fn stop(&mut self, kernel: &mut Kernel) {
+        for look in self.all.iter_mut().filter_map(|watch| watch.look.take()) {
+            look.job.signal(kernel, libc::SIGKILL);
+        }
+    }
+
+    /// Each output must repeat these findings.
+    pub(super) fn report(&self, kernel: &mut Kernel) {
+        let mut all_unmet = None;
+        for watch in &self.all {
+            match &watch.subject {
+                Subject::Leads(leads) => kernel.output.set("leads", (*leads).into()),
+                Subject::Property { name, unmet } => {
+                    let unmet = unmet.as_ref().map(|text| json!({"name": name, "text": text}));
+                    all_unmet.get_or_insert_with(Vec::new).extend(unmet);
+                }
+                Subject::Value => {}
+            }
+        }
+        if let Some(unmet) = all_unmet {
+            kernel.output.set("unmet", Value::Array(unmet));
+        }
+    }
+}
+
+impl Watch {
+    /// `exit` is `None` if the command has taken too long.
+    fn finish(&mut self, kernel: &mut Kernel, shell: &Shell, look: &Look, exit: Option<Exit>) {
+        look.job.signal(kernel, libc::SIGKILL);
+        let (text, complaint) = (printed(kernel, &look.stdout), printed(kernel, &look.stderr));
+        let key = match self.subject {
+            Subject::Leads(_) => "leads",
+            Subject::Value => "value",
+            Subject::Property { .. } => "check",
+        };
+        if !complaint.is_empty() && complaint != self.last_complaint {
+            kernel.output.print(format!("`{key}`: {complaint}\n").as_bytes());
+        }
+        match (&mut self.subject, exit) {
+            (_, Some(exit)) if let Some(cause) = shell.missing_command(kernel, exit) => {
+                kernel.output.end(Ending::Error(cause));
+            }
+            (Subject::Leads(leads), _) => *leads = matches!(exit, Some(Exit::Code(0))),
+            (Subject::Value, Some(Exit::Code(0))) => kernel.output.set("value", text.into()),
+            (Subject::Property { unmet, .. }, Some(Exit::Code(0))) => *unmet = None,
+            (Subject::Property { unmet, .. }, Some(Exit::Code(1))) => {
+                *unmet = Some(if text.is_empty() { "its check exits with 1".into() } else { text });
+            }
+            (Subject::Value | Subject::Property { .. }, _) => {}
+        }
+        self.last_complaint = complaint;
+    }
+}

@@ -1,0 +1,102 @@
+//! Turns the keys of a valid system file into the fields of `hello`.
+
+use super::{Commands, FINISHED};
+use serde_json::{Value, json};
+
+/// The keys that `hello` has under the same names.
+const OF_HELLO: [&str; 18] = [
+    "name",
+    "cluster_sizes",
+    "roles",
+    "properties",
+    "requests",
+    "session_guarantees",
+    "unique_versions",
+    "timeouts",
+    "features",
+    "assumes",
+    "unsupported_faults",
+    "unchecked",
+    "downgrades",
+    "answers_every_request",
+    "recovers_answer_rate",
+    "bugs",
+    "fault_points",
+    "marks",
+];
+
+/// The same for its field `server`.
+const OF_SERVER: [&str; 4] = ["disk_size", "posix_names", "supervised", "survives_lost_disk"];
+
+/// The keys of a role or a property that only a host needs. Two versions of a system may differ in them.
+const OF_HOST: [&str; 3] = ["start", "install", "check"];
+
+/// The operations that need no description, with their commands.
+pub(super) const BUILT_IN: [(&str, &str); 3] = [
+    ("read", r#"{"type":"read","key":"$key"}"#),
+    ("write", r#"{"type":"write","key":"$key","value":"$random"}"#),
+    ("cas", r#"{"type":"cas","key":"$key","from":"$small","to":"$small"}"#),
+];
+
+/// The revision of the protocol of servers that a host speaks.
+const REVISION: u64 = 2;
+
+pub(super) fn of(fields: &Value, commands: &Commands) -> Value {
+    let copy = |keys: &[&str]| {
+        Value::from_iter(keys.iter().filter_map(|key| Some((*key, fields.get(key)?.clone()))))
+    };
+    let (mut hello, mut server) = (copy(&OF_HELLO), copy(&OF_SERVER));
+    for key in ["roles", "properties"] {
+        let items = hello.get_mut(key).and_then(Value::as_array_mut).into_iter().flatten();
+        items
+            .filter_map(Value::as_object_mut)
+            .for_each(|item| item.retain(|key, _| !OF_HOST.contains(&key.as_str())));
+    }
+    server["revision"] = REVISION.into();
+    server["operator_commands"] = commands.operator_commands.keys().cloned().collect();
+    (hello["protocol"], hello["server"]) = (1.into(), server);
+    (hello["guarantee"], hello["clients"]) = (json!(commands.guarantee), commands.has_clients().into());
+    if commands.has_clients() {
+        hello["commands"] = templates(fields, commands).into();
+    }
+    if commands.tests_itself() {
+        let marks = fields["marks"].as_array().into_iter().flatten().cloned();
+        hello["marks"] = marks.chain([FINISHED.into()]).collect();
+        if fields["cluster_sizes"].is_null() && commands.roles.is_empty() {
+            hello["cluster_sizes"] = json!([1]);
+        }
+    }
+    hello
+}
+
+/// The `type` of each command that clients choose from.
+pub(super) fn command_types(fields: &Value, commands: &Commands) -> Vec<String> {
+    let name =
+        |command: &Value| command.get("type").unwrap_or(command).as_str().unwrap_or_default().to_owned();
+    let is_performed = |name: &&str| match commands.operations.is_empty() {
+        true => *name != "cas",
+        false => commands.operations.contains_key(*name),
+    };
+    match fields["commands"].as_array() {
+        Some(listed) => listed.iter().map(name).collect(),
+        None => BUILT_IN.iter().map(|(name, _)| *name).filter(is_performed).map(str::to_owned).collect(),
+    }
+}
+
+fn templates(fields: &Value, commands: &Commands) -> Vec<Value> {
+    let types = command_types(fields, commands);
+    let template = |(position, name): (usize, &String)| {
+        let described = fields["commands"].get(position).filter(|command| command.is_object()).cloned();
+        described.unwrap_or_else(|| {
+            let (_, text) =
+                BUILT_IN.iter().find(|(known, _)| known == name).expect("the rules have checked it");
+            serde_json::from_str(text).expect("the table has JSON")
+        })
+    };
+    let mut templates = Vec::from_iter(types.iter().enumerate().map(template));
+    // A `cas` expects a small number, which no other write would store.
+    if ["write", "cas"].iter().all(|name| types.iter().any(|listed| listed == name)) {
+        templates.push(json!({"type": "write", "key": "$key", "value": "$small"}));
+    }
+    templates
+}

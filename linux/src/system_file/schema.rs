@@ -1,0 +1,187 @@
+//! Checks a document against the JSON Schema of system files, and turns it into JSON. The remedies are the schema's examples.
+
+use super::Mistake;
+use serde_json::{Map, Value};
+use std::ops::Range;
+use toml::Spanned;
+use toml::de::{DeTable, DeValue};
+
+pub(super) const SCHEMA: &str = include_str!("../../system.schema.json");
+
+/// The microseconds of each unit of time.
+const UNITS: [(&str, u64); 4] = [("us", 1), ("ms", 1_000), ("s", 1_000_000), ("min", 60_000_000)];
+
+/// An hour, in microseconds.
+const TIME_MAX: u64 = 3_600_000_000;
+
+pub(super) fn convert(document: &DeTable<'_>) -> Result<Value, Vec<Mistake>> {
+    let schema = serde_json::from_str(SCHEMA).expect("the schema is JSON");
+    let mut converter = Converter { schema: &schema, mistakes: Vec::new() };
+    let fields = converter.table(document, 0..0, &schema, "");
+    if converter.mistakes.is_empty() { Ok(fields) } else { Err(converter.mistakes) }
+}
+
+/// A line with a key of the top level and its example.
+pub(super) fn example(key: &str) -> String {
+    let schema: Value = serde_json::from_str(SCHEMA).expect("the schema is JSON");
+    format!("{key} = {}", as_toml(&schema["properties"][key]["examples"][0]))
+}
+
+/// The name that a misspelled one probably stands for.
+pub(super) fn closest<'a>(name: &str, names: &[&'a str]) -> Option<&'a str> {
+    let distance = |other: &str| strsim::osa_distance(&name.to_lowercase(), other);
+    names
+        .iter()
+        .copied()
+        .min_by_key(|other| distance(other))
+        .filter(|other| distance(other) <= name.len().div_ceil(4))
+}
+
+struct Converter<'a> {
+    schema: &'a Value,
+    mistakes: Vec<Mistake>,
+}
+
+impl Converter<'_> {
+    /// `path` has the keys that lead to the value, with dots between them.
+    fn value(&mut self, value: &Spanned<DeValue<'_>>, schema: &Value, path: &str) -> Value {
+        let span = value.span();
+        let kind = match value.get_ref() {
+            DeValue::Table(_) => "object",
+            other => other.type_str(),
+        };
+        let kinds = schema["type"].as_array().map_or(std::slice::from_ref(&schema["type"]), Vec::as_slice);
+        if !kinds.iter().any(|allowed| allowed == kind || allowed.is_null()) {
+            let expected = in_words(kinds[0].as_str().unwrap_or_default());
+            return self.wrong(span, path, &format!("has {} where it needs {expected}", in_words(kind)));
+        }
+        let is_short = |length: usize, key: &str| (length as u64) < schema[key].as_u64().unwrap_or(0);
+        match value.get_ref() {
+            DeValue::String(text) if is_short(text.trim().len(), "minLength") => {
+                self.wrong(span, path, "is empty")
+            }
+            DeValue::Array(items) if is_short(items.len(), "minItems") => self.wrong(span, path, "is empty"),
+            DeValue::Table(table) if is_short(table.len(), "minProperties") => {
+                self.wrong(span, path, "is empty")
+            }
+            DeValue::String(text) => self.string(text, span, schema, path),
+            DeValue::Array(items) => {
+                items.iter().map(|item| self.value(item, &schema["items"], path)).collect()
+            }
+            DeValue::Table(table) => self.table(table, span, schema, path),
+            DeValue::Boolean(flag) => (*flag).into(),
+            DeValue::Integer(integer) => {
+                let least = schema["minimum"].as_i64().unwrap_or(i64::MIN);
+                let most = schema["maximum"].as_i64().unwrap_or(i64::MAX);
+                match i64::from_str_radix(integer.as_str(), integer.radix()) {
+                    Ok(number) if (least..=most).contains(&number) => number.into(),
+                    _ => self.wrong(span, path, &format!("takes numbers from {least} to {most}")),
+                }
+            }
+            DeValue::Float(_) | DeValue::Datetime(_) => {
+                self.wrong(span, path, &format!("cannot have {}", in_words(kind)))
+            }
+        }
+    }
+
+    fn string(&mut self, text: &str, span: Range<usize>, schema: &Value, path: &str) -> Value {
+        let allowed = names(&schema["enum"]);
+        if !allowed.is_empty() && !allowed.contains(&text) {
+            let help = format!("write one of: {}", allowed.join(", "));
+            self.mistakes.push(Mistake::at(span, format!("`{path}` cannot be {text:?}"), help));
+            return Value::Null;
+        }
+        match schema["format"].as_str() {
+            _ if text.contains('\0') => self.wrong(span, path, "has a null character"),
+            Some("time") => match microseconds(text) {
+                Some(time) => time.into(),
+                None => self.wrong(
+                    span,
+                    path,
+                    "needs a time of up to an hour: a whole number above 0 with us, ms, s or min",
+                ),
+            },
+            Some("word") if text.is_empty() || text.contains(char::is_whitespace) => {
+                self.wrong(span, path, "takes single words")
+            }
+            _ => text.into(),
+        }
+    }
+
+    fn table(&mut self, table: &DeTable<'_>, span: Range<usize>, schema: &Value, path: &str) -> Value {
+        let below = |key: &str| if path.is_empty() { key.to_owned() } else { format!("{path}.{key}") };
+        let known = Vec::from_iter(
+            schema["properties"].as_object().into_iter().flat_map(Map::keys).map(String::as_str),
+        );
+        let (mut fields, mut misspelled) = (Map::new(), Vec::new());
+        for (key, value) in table {
+            let name: &str = key.get_ref();
+            let of_value = schema["properties"].get(name).unwrap_or(&schema["additionalProperties"]);
+            let is_of_top = !path.is_empty() && self.schema["properties"].get(name).is_some();
+            // In TOML, all keys below a header belong to its table.
+            let move_up = || format!("move `{name}` above the first header in brackets");
+            let is_no_text = of_value["type"] == "string" && !value.get_ref().is_str();
+            if *of_value == false || is_of_top && is_no_text && !known.contains(&name) {
+                misspelled.extend(closest(name, &known));
+                let help = match closest(name, &known) {
+                    _ if is_of_top => move_up(),
+                    Some(right) => format!("write `{right}`"),
+                    None => format!("the keys are: {}", known.join(", ")),
+                };
+                self.mistakes.push(Mistake::at(
+                    key.span(),
+                    format!("there is no key `{}`", below(name)),
+                    help,
+                ));
+            } else {
+                fields.insert(name.to_owned(), self.value(value, of_value, &below(name)));
+            }
+        }
+        for name in names(&schema["required"]) {
+            if !fields.contains_key(name) && !misspelled.contains(&name) {
+                self.wrong(span.clone(), &below(name), "is missing");
+            }
+        }
+        fields.into()
+    }
+
+    fn wrong(&mut self, span: Range<usize>, path: &str, how: &str) -> Value {
+        let help = format!("write it as in: {}", example(path.split('.').next().unwrap_or(path)));
+        self.mistakes.push(Mistake::at(span, format!("`{path}` {how}"), help));
+        Value::Null
+    }
+}
+
+fn names(list: &Value) -> Vec<&str> {
+    list.as_array().into_iter().flatten().filter_map(Value::as_str).collect()
+}
+
+fn in_words(kind: &str) -> &'static str {
+    match kind {
+        "string" => "a string",
+        "integer" => "a whole number",
+        "float" => "a fraction",
+        "boolean" => "true or false",
+        "array" => "a list",
+        "object" => "a table",
+        _ => "a date",
+    }
+}
+
+fn microseconds(text: &str) -> Option<u64> {
+    let (number, unit) = text.split_at(text.find(|character: char| !character.is_ascii_digit())?);
+    let (_, factor) = UNITS.iter().find(|(name, _)| *name == unit)?;
+    number.parse::<u64>().ok()?.checked_mul(*factor).filter(|time| (1..=TIME_MAX).contains(time))
+}
+
+fn as_toml(value: &Value) -> String {
+    match value {
+        Value::Array(items) => format!("[{}]", Vec::from_iter(items.iter().map(as_toml)).join(", ")),
+        Value::Object(fields) => {
+            let fields =
+                Vec::from_iter(fields.iter().map(|(key, value)| format!("{key} = {}", as_toml(value))));
+            format!("{{ {} }}", fields.join(", "))
+        }
+        other => other.to_string(),
+    }
+}

@@ -1,0 +1,47 @@
+//! Reads the text of a system file, however an editor has saved it.
+
+use super::Mistake;
+use std::fs::File;
+use std::io::Read;
+use std::path::{Path, PathBuf};
+
+/// The commands reach each host in one argument, which Linux limits to 128 KiB.
+const BYTES_MAX: u64 = 32 << 10;
+
+/// The text, and the absolute path of its folder.
+pub(super) fn read(path: &Path) -> Result<(String, PathBuf), Mistake> {
+    let mistake = |message: String, help: &str| Mistake { message, help: help.into(), span: None };
+    let unreadable = |error| {
+        let help = "name a system file; `seaworthy new --system DIR --program` writes one";
+        mistake(format!("the file cannot be read: {error}"), help)
+    };
+    let mut bytes = Vec::new();
+    File::open(path).and_then(|file| file.take(BYTES_MAX + 1).read_to_end(&mut bytes)).map_err(unreadable)?;
+    if BYTES_MAX < bytes.len() as u64 {
+        return Err(mistake(
+            "the file is larger than 32 KiB".into(),
+            "move long commands into scripts beside it",
+        ));
+    }
+    let text = decode(&bytes).ok_or_else(|| mistake("the file is not a text".into(), "save it as UTF-8"))?;
+    let folder = path.parent().filter(|folder| *folder != Path::new("")).unwrap_or(Path::new("."));
+    let folder = folder.canonicalize().map_err(unreadable)?;
+    if folder.to_str().is_none() {
+        return Err(mistake("the path of its folder is not UTF-8".into(), "rename the folder"));
+    }
+    Ok((text, folder))
+}
+
+/// A shell would take the carriage return of a line break for a part of the last word.
+pub(super) fn decode(bytes: &[u8]) -> Option<String> {
+    let utf16 = |unit: fn([u8; 2]) -> u16| {
+        let (pairs, rest) = bytes.as_chunks();
+        String::from_utf16(&Vec::from_iter(pairs.iter().copied().map(unit))).ok().filter(|_| rest.is_empty())
+    };
+    let text = match bytes {
+        [0xff, 0xfe, ..] | [1..=255, 0, ..] => utf16(u16::from_le_bytes)?,
+        [0xfe, 0xff, ..] | [0, 1..=255, ..] => utf16(u16::from_be_bytes)?,
+        _ => String::from_utf8(bytes.to_vec()).ok()?,
+    };
+    Some(text.trim_start_matches('\u{feff}').replace("\r\n", "\n"))
+}
