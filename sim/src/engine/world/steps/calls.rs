@@ -185,6 +185,15 @@ impl<R: Replica> World<'_, R> {
     pub(super) fn apply_server_effects(&mut self, node: usize) -> Result<(), Stop> {
         let id = self.hosts[node].id;
         let mut calls = std::mem::take(&mut self.effects.calls);
+        // An install is whole or missing: a program would take a part of one for an installed disk.
+        if let Some(last) = calls.iter().rposition(|call| matches!(call, Call::Install)) {
+            let faults = std::mem::take(&mut self.hosts[node].disk.faults);
+            let flow = self.carry_out(id.into(), id, calls.drain(..=last).collect())?;
+            self.hosts[node].disk.faults = faults;
+            if flow == Flow::ProcessEnded {
+                return Ok(());
+            }
+        }
         let has_effect = |call: &Call| !matches!(call, Call::Print { .. } | Call::Fingerprint { .. });
         let count = calls.iter().filter(|call| has_effect(call)).count() as u64;
         let crashes = self.hosts[node].crash_mid_step && 0 < count;
