@@ -1,12 +1,19 @@
-//! `seaworthy`: the command line for the built-in system.
+//! `seaworthy`: the command line for the built-in system, and the host of Linux programs.
 
 #![forbid(unsafe_code)]
+
+use mimalloc::MiMalloc;
+use seaworthy_sim::process::{HOST_ARGUMENT, use_this_program_as_host};
 
 /// Interleaved runs free small blocks long after their last use. The allocator of glibc then reads their neighbours too, which
 /// are not in the cache.
 #[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+static ALLOCATOR: seaworthy_linux::Heap<MiMalloc> = seaworthy_linux::heap(MiMalloc);
 
 fn main() -> std::process::ExitCode {
+    if std::env::args_os().nth(1).is_some_and(|argument| argument == HOST_ARGUMENT) {
+        return seaworthy_linux::main();
+    }
+    use_this_program_as_host();
     seaworthy_sim::run::Simulator::default().main()
 }

@@ -9,6 +9,7 @@ use crate::engine::network::Owner;
 use crate::interface::replica::Firing;
 use crate::scenarios::model::{Action, Expectation};
 use seaworthy_core::types::NodeId;
+use std::collections::BTreeSet;
 
 /// All events of a run. Empty unless recording was requested.
 #[derive(Clone, Debug, Default)]
@@ -47,6 +48,8 @@ pub struct Recording {
     /// The records of the trace, of a run that keeps nothing else.
     pub(crate) records: Vec<(Time, Record)>,
     pub(crate) omitted: Omitted,
+    /// The paths of the real files and folders that the hosts have read.
+    pub(crate) inputs: BTreeSet<String>,
 }
 
 /// What a recording lacks. The default is nothing.

@@ -101,6 +101,7 @@ impl<R: Replica> World<'_, R> {
         };
         let judge = &self.observers.judge;
         let recording = Recording {
+            inputs: Default::default(),
             has_own_words: self.observers.trace.has_own_words(),
             is_shrunk: self.options.record && self.scenario.is_shrunk(),
             is_of_server: self.servers.is_some(),

@@ -22,6 +22,8 @@ mod assertions;
 mod demanded_marks;
 mod failure_message;
 mod crash_notice;
+#[cfg(feature = "process")]
+mod system_file;
 
 #[cfg(test)]
 mod tests;
@@ -29,6 +31,7 @@ mod tests;
 use crate::base::property::Property;
 use crate::base::safe_text::safe_text;
 use crate::engine::report::FoundViolation;
+use crate::engine::run::Simulator;
 use crate::frontend::system::{Simulated, System};
 use crate::interface::custom_property::{Cluster, PropertyResult};
 use crate::output::artifact::out_of_environment;
@@ -39,12 +42,19 @@ use demanded_marks::DemandedMarks;
 use scenarios::{Scenarios, batches, seed_of_environment, with_bugs};
 use std::ops::Range;
 use std::path::Path;
+#[cfg(feature = "process")]
+pub use system_file::SystemFileSweep;
 
 /// A test that runs scenarios on the system `S` with many seeds. `S` is `Raft` for the key-value store, `Raft<A>` for the
 /// application `A`, or a [`Replica`](crate::Replica).
 #[must_use = "a sweep only runs when `assert_holds` is called"]
 pub struct Sweep<S: Simulated> {
     system: System<S>,
+    runs: Runs,
+}
+
+/// The part of a sweep that is the same for every system.
+struct Runs {
     scenarios: Scenarios,
     seeds: Range<u64>,
     marks: DemandedMarks,
@@ -106,18 +116,13 @@ impl<S: Simulated> Sweep<S> {
     }
 
     fn of(scenarios: Scenarios) -> Self {
-        Self {
-            system: System::new(),
-            scenarios,
-            seeds: 0..10,
-            marks: DemandedMarks::default(),
-            bugs: Vec::new(),
-        }
+        let runs = Runs { scenarios, seeds: 0..10, marks: DemandedMarks::default(), bugs: Vec::new() };
+        Self { system: System::new(), runs }
     }
 
     /// Sets the seeds. The default is 0..10. Seeds that the scenario itself lists are run as well.
     pub fn seeds(self, seeds: Range<u64>) -> Self {
-        Self { seeds, ..self }
+        Self { runs: Runs { seeds, ..self.runs }, ..self }
     }
 
     /// Injects one of the system's [bugs](crate::Replica::BUGS) into every run, to test that it is found.
@@ -128,7 +133,7 @@ impl<S: Simulated> Sweep<S> {
     /// Sweep::<Raft>::random().inject("votes_twice").assert_violates(Property::VoteOnce);
     /// ```
     pub fn inject(mut self, bug: &str) -> Self {
-        self.bugs.push(bug.to_owned());
+        self.runs.bugs.push(bug.to_owned());
         self
     }
 
@@ -196,13 +201,13 @@ impl<S: Simulated> Sweep<S> {
 
     /// Demands of [`assert_holds`](Self::assert_holds) that at least one run reaches a [mark](crate::replica::Effects::mark).
     pub fn reaches(mut self, mark: &str) -> Self {
-        self.marks.names.push(mark.to_owned());
+        self.runs.marks.names.push(mark.to_owned());
         self
     }
 
     /// The same for each mark in [`Replica::MARKS`](crate::Replica::MARKS).
     pub fn reaches_all_marks(mut self) -> Self {
-        self.marks.all = true;
+        self.runs.marks.all = true;
         self
     }
 
@@ -214,15 +219,7 @@ impl<S: Simulated> Sweep<S> {
     /// demanded mark, unless `SEAWORTHY_SEED` selects a single seed.
     #[track_caller]
     pub fn assert_holds(self) {
-        let simulator = self.system.simulator();
-        let batches = batches(&simulator, self.scenarios, &self.seeds)
-            .and_then(|all| with_bugs(&simulator, all, &self.bugs));
-        let marks = if seed_of_environment().is_none() { self.marks } else { DemandedMarks::default() };
-        if let Err(failure) =
-            batches.and_then(|batches| check(&simulator, &batches, &marks, &out_of_environment()))
-        {
-            panic!("{}", safe_text(&failure));
-        }
+        self.runs.assert_holds(&self.system.simulator());
     }
 
     /// Runs seeds until one violates `property`, and returns the violation: a test that a known bug is found.
@@ -231,10 +228,28 @@ impl<S: Simulated> Sweep<S> {
     /// If no seed does, the first runs are all undecided for one cause, or a scenario is not valid.
     #[track_caller]
     pub fn assert_violates(self, property: Property) -> FoundViolation {
-        let simulator = self.system.simulator();
-        let batches = batches(&simulator, self.scenarios, &self.seeds)
-            .and_then(|all| with_bugs(&simulator, all, &self.bugs));
-        match batches.and_then(|batches| find_violation(&simulator, &batches, property)) {
+        self.runs.assert_violates(&self.system.simulator(), property)
+    }
+}
+
+impl Runs {
+    #[track_caller]
+    fn assert_holds(self, simulator: &Simulator) {
+        let batches = batches(simulator, self.scenarios, &self.seeds)
+            .and_then(|all| with_bugs(simulator, all, &self.bugs));
+        let marks = if seed_of_environment().is_none() { self.marks } else { DemandedMarks::default() };
+        if let Err(failure) =
+            batches.and_then(|batches| check(simulator, &batches, &marks, &out_of_environment()))
+        {
+            panic!("{}", safe_text(&failure));
+        }
+    }
+
+    #[track_caller]
+    fn assert_violates(self, simulator: &Simulator, property: Property) -> FoundViolation {
+        let batches = batches(simulator, self.scenarios, &self.seeds)
+            .and_then(|all| with_bugs(simulator, all, &self.bugs));
+        match batches.and_then(|batches| find_violation(simulator, &batches, property)) {
             Ok(found) => found,
             Err(failure) => panic!("{}", safe_text(&failure)),
         }

@@ -28,6 +28,8 @@ use crate::output::artifact::{ArtifactError, shell_quoted};
 use crate::scenarios::SystemDescription;
 use crate::search::shrink::ShrinkError;
 use crate::search::sweep::{Source, SourceError, skipped_paths};
+#[cfg(feature = "process")]
+use crate::systems::process::system_file::FileError;
 use arguments::Arguments;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{CommandFactory, FromArgMatches};
@@ -54,6 +56,10 @@ pub(crate) enum Error {
     #[cfg(feature = "process")]
     #[error(transparent)]
     Process(#[from] crate::systems::process::StartError),
+    /// The system file of `--system` is not valid, or cannot be run here.
+    #[cfg(feature = "process")]
+    #[error(transparent)]
+    SystemFile(#[from] FileError),
     /// That process is not deterministic, so that no failure could be repeated.
     #[cfg(feature = "process")]
     #[error("the system is not deterministic: {0}")]
@@ -115,7 +121,11 @@ impl Simulator {
         }
         let matches = command.try_get_matches();
         let exit = match matches.and_then(|matches| Arguments::from_arg_matches(&matches)) {
-            Ok(arguments) => {
+            #[cfg_attr(not(feature = "process"), allow(unused_mut, reason = "only --system is completed"))]
+            Ok(mut arguments) => {
+                output::set_quiet(arguments.quiet);
+                #[cfg(feature = "process")]
+                arguments.system.complete(&arguments.command, self.system().program.is_none());
                 #[cfg(feature = "process")]
                 let name = variable("SEAWORTHY_SYSTEM_COMMAND")
                     .unwrap_or_else(|| name + &arguments.system.as_options())
@@ -169,7 +179,10 @@ fn for_program(mut command: clap::Command, name: &str, system: &SystemDescriptio
                 );
         }
         if !system.shows_raft_state() || !cfg!(feature = "process") {
-            help = help.split_inclusive('\n').filter(|line| !line.contains("raft.js")).collect();
+            help = help
+                .split_inclusive('\n')
+                .filter(|line| !line.contains("raft.js") && !line.contains("redis.toml"))
+                .collect();
         }
         command = command.after_help(help.replace("seaworthy ", &format!("{name} ")));
     }
@@ -222,12 +235,14 @@ fn report_error(error: &Error) -> Exit {
                 output::note(format_args!("\nExplain: {} explain {}", program(), first.code));
             }
         }
+        #[cfg(feature = "process")]
+        Error::SystemFile(FileError::Invalid(diagnostics)) => output::print_diagnostics(diagnostics),
         error => stderr_line!("{}error:{:#} {error}", output::BAD, output::BAD),
     }
     match error {
         Error::Input(_) | Error::Source(_) | Error::Artifact(_) => Exit::BadInput,
         #[cfg(feature = "process")]
-        Error::Process(_) => Exit::BadInput,
+        Error::Process(_) | Error::SystemFile(_) => Exit::BadInput,
         #[cfg(feature = "process")]
         Error::NotDeterministic(_) => Exit::NotDeterministic,
         #[cfg(feature = "process")]

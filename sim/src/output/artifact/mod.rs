@@ -7,6 +7,7 @@
 //! | `history.jsonl` | the operations of the clients, one event per line |
 //! | `trace.jsonl.zst` | the trace, one record per line; of a long run, its end |
 //! | `repro.txt` | for people: the explanation of the failure, and commands to examine it |
+//! | `inputs.json` | of Linux programs: the real files that they have read, with hashes, and the processor |
 //! | `shrink-result.json` | added by the command `shrink`: its result, which `keep` then uses |
 //!
 //! The folder is created completely or not at all. Its contents are a function of (binary, scenario, seed).
@@ -15,6 +16,8 @@ mod replay_comparison;
 mod difference_text;
 mod json_lines_reader;
 mod fuzz_input;
+#[cfg_attr(not(feature = "system-cli"), allow(dead_code, reason = "only `replay` compares them"))]
+mod inputs;
 mod long_runs;
 mod read;
 mod record;
@@ -248,6 +251,9 @@ fn contents(
     let mut files = Vec::new();
     if let Some(Recording { trace, omitted, .. }) = recording {
         files.push((TRACE, compressed_lines(trace[omitted.carried_lines..].iter().map(TraceRecord::from))?));
+    }
+    if let Some(Recording { inputs, .. }) = recording.filter(|recording| !recording.inputs.is_empty()) {
+        files.push((inputs::INPUTS, file_text(&serde_json::to_string_pretty(&inputs::Inputs::of(inputs))?)));
     }
     files.extend([
         (REPRO, file_text(&repro(target, report, recording))),

@@ -124,6 +124,23 @@ impl Diagnostics {
         Self { problems: vec![diagnostic], ..Self::new(name, text) }
     }
 
+    /// The errors of a file that is no scenario, each with the bytes of the text that it is about.
+    #[cfg(feature = "process")]
+    pub(crate) fn of_other_file(
+        name: &str,
+        text: &str,
+        problems: impl Iterator<Item = (Problem, Option<Range<usize>>)>,
+    ) -> Self {
+        let mut all = Self::new(name, text);
+        for (problem, span) in problems {
+            match span {
+                Some(span) => all.add(problem, span),
+                None => return Self::unread(name, problem.code, problem.message, &problem.help),
+            }
+        }
+        all
+    }
+
     /// Whether further errors will only be counted.
     pub(super) fn is_full(&self) -> bool {
         self.problems.len() == LIMIT

@@ -64,6 +64,8 @@ pub(super) struct Connection {
     reports_votes: [bool; 2],
     /// Lines of stderr that are not in the trace yet.
     pub(super) stderr: Vec<String>,
+    /// What the hosts have read of the real machine.
+    pub(super) inputs: BTreeSet<String>,
     placement: Placement,
     has_failed_in_batch: bool,
     /// A mistake that an SDK has reported of itself. It has stopped the run like a violation.
@@ -118,6 +120,7 @@ impl Connection {
             snapshot_hashes: BTreeSet::new(),
             reports_votes: [false; 2],
             stderr: Vec::new(),
+            inputs: BTreeSet::new(),
             placement: if hello.server.is_some() { Placement::ProcessPerStart } else { placement },
             has_failed_in_batch: false,
             internal_error: None,

@@ -194,7 +194,7 @@ impl ProcessSystem {
     pub(crate) fn naming(&self, program: &Self, mut failure: DeterminismFailure) -> DeterminismFailure {
         let (DeterminismFailure::Differs(text) | DeterminismFailure::NoOutput(text)) = &mut failure;
         if self.old.is_some() {
-            *text = format!("in `{}`, {text}", program.pool.command);
+            *text = format!("in `{}`, {text}", program.pool.name);
         }
         failure
     }

@@ -43,6 +43,7 @@ mod stopwatch;
 mod usage;
 pub(crate) mod debugger;
 mod determinism;
+pub(crate) mod system_file;
 pub mod conformance;
 
 use crate::base::interleaving;
@@ -73,6 +74,9 @@ use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
+use system_file::SystemFile;
+#[doc(hidden)]
+pub use system_file::{HOST_ARGUMENT, use_this_program_as_host};
 
 /// The default for the time that a process may take for one output.
 pub const TIMEOUT: Duration = Duration::from_secs(5);
@@ -92,6 +96,8 @@ pub struct ProcessSystem {
     description: SystemDescription,
     kind: Kind,
     old: Option<Arc<Self>>,
+    /// `None` unless it is the system of a file.
+    file: Option<SystemFile>,
 }
 
 /// The kind of a program, with the way in which it is tested.
@@ -117,11 +123,16 @@ impl ProcessSystem {
     /// # Errors
     /// If it gives no valid answer.
     pub fn start(command: &str, timeout: Duration) -> Result<Self, StartError> {
+        Self::start_named(command, command, timeout)
+    }
+
+    /// The same, with what messages show in place of the command.
+    fn start_named(name: &str, command: &str, timeout: Duration) -> Result<Self, StartError> {
         let (child, hello) = Child::start(command, timeout)
-            .map_err(|Violation { detail, .. }| StartError { command: command.to_owned(), detail })?;
+            .map_err(|Violation { detail, .. }| StartError { command: name.to_owned(), detail })?;
         let (description, kind) = Self::describe(&hello);
-        let pool = Arc::new(Pool::new(command, timeout, child));
-        Ok(Self { pool, hello: Arc::new(hello), description, kind, old: None })
+        let pool = Arc::new(Pool::new(name, command, timeout, child));
+        Ok(Self { pool, hello: Arc::new(hello), description, kind, old: None, file: None })
     }
 
     /// This program as the new version of `old`. Scenarios then use what both support. `docs/upgrades.md` is the guide.
@@ -130,8 +141,8 @@ impl ProcessSystem {
     /// If the two cannot be one cluster.
     pub fn upgrade_from(self, old: Self) -> Result<Self, StartError> {
         let both = pair::combined(&old.hello, &self.hello).map_err(|mistake| StartError {
-            command: old.pool.command.clone(),
-            detail: format!("it cannot be in one cluster with `{}`: {mistake}", self.pool.command),
+            command: old.pool.name.clone(),
+            detail: format!("it cannot be in one cluster with `{}`: {mistake}", self.pool.name),
         })?;
         let (mut description, kind) = Self::describe(&both);
         description.declaration.design.upgrades = true;
@@ -268,13 +279,14 @@ impl ProcessSystem {
         random: &mut Randomness,
         settings: Settings<'_>,
     ) -> (RunReport, Recording) {
-        let (mut report, recording) = match &self.kind {
+        let (mut report, mut recording) = match &self.kind {
             Kind::Raft(store) => run_world::<ProcessReplica>(connection, store, scenario, random, settings),
             Kind::Other(commands) => {
                 run_world::<AnyReplica>(connection, commands, scenario, random, settings)
             }
         };
         let mut connection = connection.borrow_mut();
+        recording.inputs = std::mem::take(&mut connection.inputs);
         // After a surplus line, each output was taken for that of a later input: no other verdict can be trusted.
         if let Err(violation) = connection.finish() {
             let found = FoundViolation::new(violation.into(), Time::ZERO + report.virtual_time, report.steps);

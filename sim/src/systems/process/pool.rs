@@ -11,7 +11,9 @@ use std::time::Duration;
 
 /// A new process is started only if there is none.
 pub(super) struct Pool {
-    pub(super) command: String,
+    /// The system as the user has named it.
+    pub(super) name: String,
+    command: String,
     timeout: Duration,
     /// The group of the process that has answered `hello` first. That of a server may launch its hosts.
     first_group: u32,
@@ -21,8 +23,9 @@ pub(super) struct Pool {
 }
 
 impl Pool {
-    pub(super) fn new(command: &str, timeout: Duration, first: Child) -> Self {
+    pub(super) fn new(name: &str, command: &str, timeout: Duration, first: Child) -> Self {
         Self {
+            name: name.to_owned(),
             command: command.to_owned(),
             timeout,
             first_group: first.pipes.group(),

@@ -15,6 +15,7 @@ mod other_systems;
 mod reports;
 mod same_commands;
 mod signals;
+mod system_files;
 mod upgrades;
 
 use crate::amount::short_or_full;

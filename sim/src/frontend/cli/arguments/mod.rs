@@ -39,6 +39,7 @@ Examples:
   seaworthy run elections/first-election    run one bundled scenario
   seaworthy new my.json                     start a scenario of your own
   seaworthy --system 'node raft.js' sweep   test your own Raft
+  seaworthy --system redis.toml sweep       test any Linux program
 
 Exit codes:
     0  all results as expected
@@ -221,7 +222,11 @@ pub(crate) enum Command {
         name: Option<String>,
     },
     /// Print the JSON Schema of scenario files, for editors
-    Schema,
+    Schema {
+        /// Print that of system files instead
+        #[arg(long)]
+        system: bool,
+    },
     /// Create a scenario file, or a project to test your own protocol
     New(new::NewArguments),
     /// Print a completion script for your shell
@@ -260,6 +265,10 @@ pub(crate) struct TraceArguments {
     /// Print the trace of this node only, such as 1 or n1
     #[arg(long, value_name = "N", requires = "trace", value_parser = node)]
     pub(crate) node: Option<NodeId>,
+    /// Also print each system call of the programs of a system file
+    #[arg(long, requires = "trace")]
+    #[cfg(feature = "process")]
+    pub(crate) calls: bool,
     /// Do not shorten messages, writes and states in the trace and the HTML file
     #[arg(long)]
     pub(crate) whole_values: bool,

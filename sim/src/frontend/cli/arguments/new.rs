@@ -28,6 +28,9 @@ pub(crate) struct NewArguments {
     /// Let it be a server with its own sockets and files; in Rust, Python or Go
     #[arg(long, requires = "system", conflicts_with_all = ["random", "kind"])]
     pub(crate) server: bool,
+    /// Let it be an ordinary Linux program, with a system file
+    #[arg(long, requires = "system", conflicts_with_all = ["random", "kind", "language", "server"])]
+    pub(crate) program: bool,
     /// Write a random scenario of this generator, such as staged; `seaworthy list scenarios` shows the names
     #[arg(long, value_name = "NAME", group = "random")]
     generator: Option<String>,

@@ -1,32 +1,44 @@
 //! The options of `--system` and of `seaworthy process`.
 
+use super::Command;
 use super::values::seed;
 use crate::base::time::Span;
 use crate::frontend::cli::Error;
+use crate::frontend::cli::terminal::output;
 use crate::output::artifact::shell_quoted;
-use crate::systems::process::{ProcessSystem, StartError, TIMEOUT};
+use crate::systems::process::system_file::{FILE_TIMEOUT, SystemFile};
+use crate::systems::process::{ProcessSystem, TIMEOUT};
 use clap::{Args, Subcommand};
+use std::path::Path;
+
+/// The system file that needs no `--system`.
+const DEFAULT_FILE: &str = "seaworthy.toml";
 
 const EXAMPLES: &str = "\
 The program answers lines of JSON: docs/process-protocol.md specifies them.
+For a system file, `check` starts the cluster, and performs a few operations.
 
 Examples:
   seaworthy process check 'node raft.js'
+  seaworthy process check redis.toml
   seaworthy --system 'node raft.js' sweep
   seaworthy --system 'node raft.js' process transcript swarm --seed 7";
 
 /// The system under test.
 #[derive(Debug, Args)]
 pub(crate) struct SystemArguments {
-    /// Test the system that this shell command starts, in any language
+    /// Test the system of this shell command or system file [default: seaworthy.toml, if it exists]
     #[arg(long, value_name = "COMMAND")]
     pub(crate) system: Option<String>,
-    /// Test upgrades to --system from the version that this shell command starts
+    /// Test upgrades to --system from the version of this shell command or system file
     #[arg(long, value_name = "OLD", global = true, display_order = 99)]
     upgrade_from: Option<String>,
-    /// CPU or idle time after which a step is too slow [default: 5s]
+    /// CPU or idle time after which a step is too slow [default: 5s; 20s for a system file]
     #[arg(long, value_name = "T", env = "SEAWORTHY_SYSTEM_TIMEOUT", hide_env_values = true)]
     system_timeout: Option<Span>,
+    /// Whether the command has `--calls`.
+    #[arg(skip)]
+    traces_calls: bool,
 }
 
 #[derive(Debug, Args)]
@@ -38,9 +50,9 @@ pub(crate) struct ProcessArguments {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ProcessCommand {
-    /// Check that a program speaks the protocol, and name what is missing
+    /// Check that a program speaks the protocol, or that a system file works, and name what is missing
     Check {
-        /// Shell command that starts the program [default: that of --system]
+        /// Shell command that starts the program, or system file [default: that of --system]
         #[arg(value_name = "COMMAND", trailing_var_arg = true)]
         words: Vec<String>,
     },
@@ -58,8 +70,36 @@ pub(crate) enum ProcessCommand {
 }
 
 impl SystemArguments {
+    /// Takes what concerns the system from the command. A program without a system of its own looks for a file in the current folder.
+    pub(crate) fn complete(&mut self, command: &Command, has_own_system: bool) {
+        let needs_system = match command {
+            Command::Run(arguments) => {
+                self.traces_calls = arguments.trace.calls;
+                true
+            }
+            Command::Replay(arguments) => {
+                self.traces_calls = arguments.trace.calls;
+                true
+            }
+            Command::Process(ProcessArguments { command: ProcessCommand::Check { words } }) => {
+                words.is_empty()
+            }
+            Command::New(arguments) => !arguments.system,
+            Command::Sweep(_) | Command::Merge(_) | Command::Bugs(_) | Command::Process(_) => true,
+            Command::Shrink(_) | Command::Harm(_) | Command::Keep(_) | Command::List(_) => true,
+            _ => false,
+        };
+        if needs_system && !has_own_system && self.system.is_none() && Path::new(DEFAULT_FILE).is_file() {
+            output::note(format_args!("using the system file {DEFAULT_FILE}"));
+            self.system = Some(DEFAULT_FILE.into());
+        }
+    }
+
     /// The process of `--system`, with that of `--upgrade-from`; `None` without these options.
     pub(crate) fn start(&self) -> Result<Option<ProcessSystem>, Error> {
+        if self.traces_calls && !self.system.as_deref().is_some_and(SystemFile::is_named_by) {
+            return Err(Error::Input("--calls needs a system file, as in: --system redis.toml".into()));
+        }
         let Some(command) = &self.system else {
             let right =
                 "name the new version with --system; a Rust system declares `Design::upgrades` instead";
@@ -73,8 +113,17 @@ impl SystemArguments {
         }))
     }
 
-    pub(crate) fn start_command(&self, command: &str) -> Result<ProcessSystem, StartError> {
-        ProcessSystem::start(command, self.system_timeout.map_or(TIMEOUT, Into::into))
+    pub(crate) fn start_command(&self, command: &str) -> Result<ProcessSystem, Error> {
+        let timeout = |default| self.system_timeout.map_or(default, Into::into);
+        if !SystemFile::is_named_by(command) {
+            return Ok(ProcessSystem::start(command, timeout(TIMEOUT))?);
+        }
+        let file = SystemFile {
+            path: command.into(),
+            timeout: timeout(FILE_TIMEOUT),
+            traces_calls: self.traces_calls,
+        };
+        Ok(file.start()?)
     }
 
     /// `--upgrade-from` as a part of the commands that reports suggest.

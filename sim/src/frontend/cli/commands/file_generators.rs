@@ -1,5 +1,6 @@
 //! `schema` and `new`: the commands that generate a file.
 
+use super::sdk_files::SYSTEM_SCHEMA;
 use crate::base::program::program;
 use crate::base::safe_text::path_argument;
 use crate::engine::run::Simulator;
@@ -10,9 +11,9 @@ use crate::search::sweep::Source;
 use std::fs::OpenOptions;
 use std::io::{ErrorKind, Write};
 
-/// Prints the JSON Schema of scenario files.
-pub(crate) fn schema(output: &mut Output) -> Result<Exit, Error> {
-    output.line(scenarios::schema().trim_end())?;
+/// Prints the JSON Schema of scenario files, or of system files.
+pub(crate) fn schema(is_of_system: bool, output: &mut Output) -> Result<Exit, Error> {
+    output.line(if is_of_system { SYSTEM_SCHEMA.into() } else { scenarios::schema() }.trim_end())?;
     output.flush()?;
     Ok(Exit::Ok)
 }

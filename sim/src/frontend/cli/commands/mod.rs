@@ -32,7 +32,6 @@ use crate::engine::run::Simulator;
 
 /// Runs the command of `arguments`.
 pub(super) fn dispatch(simulator: &Simulator, arguments: Arguments) -> Result<Exit, Error> {
-    output::set_quiet(arguments.quiet);
     #[cfg(unix)]
     super::terminal::interrupt::keep_exit_statuses();
     check_output_file(&arguments.command)?;
@@ -68,7 +67,7 @@ pub(super) fn dispatch(simulator: &Simulator, arguments: Arguments) -> Result<Ex
         Command::Go { .. } => go::go(),
         Command::List(arguments) => list::list(simulator.system(), &arguments, &mut output),
         Command::Explain { name } => explain::explain(simulator.system(), name.as_deref(), &mut output),
-        Command::Schema => file_generators::schema(&mut output),
+        Command::Schema { system } => file_generators::schema(system, &mut output),
         Command::New(arguments) if arguments.system => starter::create(&arguments, &mut output),
         Command::New(arguments) => file_generators::new(simulator, &arguments, &mut output),
         Command::Completions(arguments) => {

@@ -10,6 +10,7 @@ use crate::frontend::cli::terminal::output::{BAD, FAINT, GOOD, UNSURE};
 use crate::frontend::cli::{Error, Exit, Output, find_source};
 use crate::output::artifact::shell_quoted;
 use crate::systems::process::conformance::{self, CheckResult};
+use crate::systems::process::system_file::SystemFile;
 use crate::systems::process::{DeterminismFailure, Exchange, HELLO, ProcessSystem};
 use std::time::{Duration, Instant};
 
@@ -57,7 +58,12 @@ pub(crate) fn process(
 fn check(arguments: &SystemArguments, command: &str, output: &mut Output) -> Result<Exit, Error> {
     let results = match arguments.start_command(command) {
         Ok(system) => conformance::check(&system),
-        Err(error) => vec![("hello, reset", CheckResult::Failed(error.detail))],
+        Err(Error::Process(error)) => vec![("hello, reset", CheckResult::Failed(error.detail))],
+        Err(error) => return Err(error),
+    };
+    let (guide, success) = match SystemFile::is_named_by(command) {
+        true => ("docs/programs.md is the guide", "The system works without faults"),
+        false => ("docs/process-protocol.md has an example of each line", "The program speaks the protocol"),
     };
     let indented = |text: &str| text.replace('\n', "\n       ");
     for (name, result) in &results {
@@ -72,10 +78,7 @@ fn check(arguments: &SystemArguments, command: &str, output: &mut Output) -> Res
     }
     let failed = results.iter().filter(|(_, result)| matches!(result, CheckResult::Failed(_))).count();
     if 0 < failed {
-        output.line(format_args!(
-            "\n{} failed; docs/process-protocol.md has an example of each line",
-            counted(failed as u64, "check")
-        ))?;
+        output.line(format_args!("\n{} failed; {guide}", counted(failed as u64, "check")))?;
         return Ok(Exit::Failed);
     }
     if results.iter().any(|(_, result)| matches!(result, CheckResult::Warning(_))) {
@@ -87,10 +90,7 @@ fn check(arguments: &SystemArguments, command: &str, output: &mut Output) -> Res
     } else {
         format!(" --system {}", shell_quoted(command))
     };
-    output.line(format_args!(
-        "\nThe program speaks the protocol. Next: {}{option} sweep --seeds 1 --swarm-seeds 1",
-        program()
-    ))?;
+    output.line(format_args!("\n{success}. Next: {}{option} sweep --seeds 1 --swarm-seeds 1", program()))?;
     Ok(Exit::Ok)
 }
 

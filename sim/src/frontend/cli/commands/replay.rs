@@ -117,6 +117,7 @@ fn by_artifact(
             }
         };
     compare_versions(simulator, arguments, &artifact.scenario, (&report, &mut recording));
+    let changed_inputs = artifact.changed_inputs(report.fingerprint, &recording.inputs)?;
     let comparison = compare(&artifact, &report, &recording.trace)?;
     let source = Source::find(&dir.join(SCENARIO).to_string_lossy(), simulator.system()).ok();
     show(arguments, source.as_ref(), (&report, &recording), output)?;
@@ -134,6 +135,10 @@ fn by_artifact(
             human_output::difference(output, difference)?;
         }
         output.line(replay_summary(&artifact, comparison.outcome, &report))?;
+    }
+    output.flush()?;
+    for sentence in changed_inputs {
+        stderr_line!("{UNSURE}warning:{UNSURE:#} {sentence}");
     }
     write_page(arguments.trace.html.as_deref(), &artifact.scenario, &report, &recording)?;
     let is_open = matches!(comparison.outcome, ReplayOutcome::NotJudged | ReplayOutcome::NotRepeated);

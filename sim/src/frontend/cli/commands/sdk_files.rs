@@ -20,6 +20,17 @@ pub(super) static GO: SdkFiles = listed_in!("go-files");
 #[cfg(all(unix, feature = "cli"))]
 pub(super) static GO_TOOL: SdkFiles = listed_in!("go-tool-files");
 
+pub(super) const SYSTEM_SCHEMA: &str = include_str!("../../../../included/system.schema.json");
+
+/// The starter with a system file.
+pub(super) static PROGRAM_STARTER: SdkFiles = &[
+    ("seaworthy.toml", include_str!("../../../../included/program_starter/seaworthy.toml")),
+    ("server.py", include_str!("../../../../included/program_starter/server.py")),
+    ("client.py", include_str!("../../../../included/program_starter/client.py")),
+    ("system.schema.json", SYSTEM_SCHEMA),
+    (".gitignore", "/seaworthy.out\n"),
+];
+
 /// Writes each text to its path below `folder`.
 pub(super) fn write<S: AsRef<str>>(folder: &Path, files: &[(S, S)]) -> io::Result<()> {
     for (path, text) in files {

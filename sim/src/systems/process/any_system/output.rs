@@ -51,6 +51,8 @@ pub(in crate::systems::process) struct NodeOutput {
     pub(super) calls: Vec<Call>,
     #[serde(default, deserialize_with = "or_default")]
     pub(super) log: Vec<String>,
+    #[serde(default, deserialize_with = "or_default")]
+    pub(super) inputs: Vec<String>,
     pub(super) exit: Option<ExitJson>,
     pub(super) unsupported: Option<String>,
     pub(super) hash: Option<Number>,

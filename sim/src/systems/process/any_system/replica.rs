@@ -252,6 +252,7 @@ impl AnyReplica {
         self.value = output.value.or(self.value.take());
         self.versions = output.versions.or(self.versions.take());
         if self.hello.server.is_some() {
+            self.connection.borrow_mut().inputs.extend(output.inputs);
             effects.calls.extend(output.log.into_iter().map(|line| Call::Print { line }));
             effects.calls.extend(output.hash.map(|hash| Call::Fingerprint { hash: hash.0 }));
             effects.calls.extend(output.calls);

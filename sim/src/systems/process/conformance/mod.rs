@@ -9,6 +9,7 @@ mod design;
 mod rules;
 mod spelling;
 mod short_runs;
+mod first_run;
 mod cluster;
 mod step;
 
@@ -54,6 +55,9 @@ impl CheckResult {
 
 /// Makes all checks, and returns their names and results. `hello` and `reset` were checked when the system started.
 pub fn check(system: &ProcessSystem) -> Vec<(&'static str, CheckResult)> {
+    if let Some(file) = &system.file {
+        return first_run::check(system, file);
+    }
     let mut results =
         Results(vec![("hello", spelling::of_hello(&system.hello)), ("reset", CheckResult::Passed)]);
     let mut of_outputs = Results(Vec::new());

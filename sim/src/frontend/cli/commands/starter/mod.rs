@@ -26,7 +26,7 @@ pub(crate) fn create(arguments: &NewArguments, output: &mut Output) -> Result<Ex
             && name.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c))
     };
     let name = folder.file_name().and_then(|name| name.to_str()).filter(is_name).ok_or_else(|| {
-        let project = if starter.is_some() { "project" } else { "crate" };
+        let project = if starter.is_some() || arguments.program { "project" } else { "crate" };
         Error::Input(format!(
             "{shown} is no name for a {project}: use a letter, then letters, digits and dashes, as in my-protocol"
         ))
@@ -36,6 +36,10 @@ pub(crate) fn create(arguments: &NewArguments, output: &mut Output) -> Result<Ex
     }
     let files = match &starter {
         Some(starter) => starter.files(name, of_kind)?,
+        None if arguments.program => {
+            let file = |(path, text): &(&str, &str)| ((*path).to_owned(), text.replace("my-protocol", name));
+            sdk_files::PROGRAM_STARTER.iter().map(file).collect()
+        }
         None => rust_crate::files(name, kind, arguments.server)?,
     };
     // `create_dir` fails if a path such as new/../old leads to a folder that exists.
@@ -43,11 +47,13 @@ pub(crate) fn create(arguments: &NewArguments, output: &mut Output) -> Result<Ex
         .and_then(|()| fs::create_dir(folder))
         .and_then(|()| sdk_files::write(folder, &files))
         .map_err(|error| Error::Input(format!("cannot create {shown}: {error}")))?;
-    if let Some(starter) = starter {
+    let of_program =
+        arguments.program.then_some("seaworthy process check && seaworthy sweep --max-failures 1");
+    if let Some(test_command) = of_program.or(starter.map(|starter| starter.test_command)) {
         let (node, _) =
             files.iter().find(|(_, text)| text.contains("The bug:")).expect("a starter has a bug");
         output.line(format_args!("wrote {shown}; its protocol in {node} has a bug. To find it:"))?;
-        output.line(format_args!("cd {shown} && {}", starter.test_command))?;
+        output.line(format_args!("cd {shown} && {test_command}"))?;
     } else {
         let node = if arguments.server { "src/store.rs" } else { "src/lib.rs" };
         output.line(format_args!(

@@ -1,0 +1,97 @@
+//! A sweep of the Linux programs of a system file.
+
+use super::{Runs, Sweep};
+use crate::base::property::Property;
+use crate::base::safe_text::safe_text;
+use crate::base::time::Span;
+use crate::engine::report::FoundViolation;
+use crate::engine::run::Simulator;
+use crate::frontend::system::System;
+use crate::systems::process::system_file::{FILE_TIMEOUT, SystemFile};
+use seaworthy_core::Raft;
+use std::path::Path;
+
+/// A [`Sweep`] of a system file. It needs the program `seaworthy`: on the path, or named by the variable `SEAWORTHY`.
+#[must_use = "a sweep only runs when `assert_holds` is called"]
+pub struct SystemFileSweep {
+    runs: Runs,
+    path: String,
+    old_path: Option<String>,
+}
+
+impl Sweep<Raft> {
+    /// Runs the Linux programs of a system file, in place of a system in Rust. `docs/programs.md` is the guide.
+    ///
+    /// ```no_run
+    /// seaworthy_sim::Sweep::generator("servers").seeds(0..20).system_file("redis.toml").assert_holds();
+    /// ```
+    ///
+    /// # Panics
+    /// If the sweep has added or removed properties. The file declares those.
+    #[track_caller]
+    pub fn system_file(self, path: impl AsRef<Path>) -> SystemFileSweep {
+        let System { specification, switched_off, switched_off_rules, harms_only } = self.system;
+        assert!(
+            specification.properties.is_empty()
+                && switched_off.is_empty()
+                && switched_off_rules.is_empty()
+                && !harms_only,
+            "a system file declares its own `properties`, and those that are `unchecked`"
+        );
+        SystemFileSweep {
+            runs: self.runs,
+            path: path.as_ref().to_string_lossy().into_owned(),
+            old_path: None,
+        }
+    }
+}
+
+impl SystemFileSweep {
+    /// Tests upgrades from the version in another system file.
+    pub fn upgrade_from(self, path: impl AsRef<Path>) -> Self {
+        Self { old_path: Some(path.as_ref().to_string_lossy().into_owned()), ..self }
+    }
+
+    /// See [`Sweep::assert_holds`].
+    ///
+    /// # Panics
+    /// Also if the file is not valid.
+    #[track_caller]
+    pub fn assert_holds(self) {
+        let simulator = self.simulator();
+        self.runs.assert_holds(&simulator);
+    }
+
+    /// See [`Sweep::assert_violates`].
+    ///
+    /// # Panics
+    /// Also if the file is not valid.
+    #[track_caller]
+    pub fn assert_violates(self, property: Property) -> FoundViolation {
+        let simulator = self.simulator();
+        self.runs.assert_violates(&simulator, property)
+    }
+
+    #[track_caller]
+    fn simulator(&self) -> Simulator {
+        match self.start() {
+            Ok(simulator) => simulator,
+            Err(error) => panic!("{}", safe_text(&error.to_string())),
+        }
+    }
+
+    fn start(&self) -> Result<Simulator, Box<dyn std::error::Error>> {
+        let timeout = match std::env::var("SEAWORTHY_SYSTEM_TIMEOUT") {
+            Ok(text) => {
+                text.parse::<Span>().map_err(|error| format!("SEAWORTHY_SYSTEM_TIMEOUT: {error}"))?.into()
+            }
+            Err(_) => FILE_TIMEOUT,
+        };
+        let start = |path: &String| SystemFile { path: path.clone(), timeout, traces_calls: false }.start();
+        let new = start(&self.path)?;
+        Ok(match &self.old_path {
+            Some(old) => new.upgrade_from(start(old)?)?.simulator(),
+            None => new.simulator(),
+        })
+    }
+}

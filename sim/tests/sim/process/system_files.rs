@@ -1,0 +1,280 @@
+//! The programs of a system file, with shell commands and the starter as the systems.
+
+#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
+
+use crate::program::{CommandResult, PROGRAM};
+use crate::test_directory::{TestDirectory, json};
+use std::fs;
+
+/// A client keeps the values itself, so that no server is needed. That is linearizable with one client.
+const OWN_VALUES: &str = r#"
+cluster_sizes = [1]
+start = "sleep 1000"
+[operations]
+read = 'cat /tmp/value 2>/dev/null || true'
+write = 'set -- $VALUE; [ $# = 1 ] && printf %s $VALUE >/tmp/value'
+"#;
+
+/// A folder with a `seaworthy.toml`.
+fn system(keys: &str) -> TestDirectory {
+    let directory = TestDirectory::new();
+    fs::write(directory.path("seaworthy.toml"), format!("name = 'test'\n{keys}")).unwrap();
+    directory
+}
+
+/// The starter with one change in one file. `None` without Python.
+fn starter(file: &str, from: &str, to: &str) -> Option<TestDirectory> {
+    if !fs::exists("/usr/bin/python3").unwrap() {
+        crate::skip::needs("/usr/bin/python3");
+        return None;
+    }
+    let directory = TestDirectory::new();
+    directory
+        .shell("seaworthy new --system store --program && mv store/* .")
+        .expect(0, "server.py has a bug");
+    let text = fs::read_to_string(directory.path(file)).unwrap();
+    assert!(text.contains(from), "{text}");
+    fs::write(directory.path(file), text.replace(from, to)).unwrap();
+    Some(directory)
+}
+
+/// Runs a scenario of two seconds with these further fields, and prints its trace.
+fn run(directory: &TestDirectory, fields: &str, options: &str) -> CommandResult {
+    let defaults = r#"{"name": "x", "claim": "It works.", "duration": "2s", "cluster": {"nodes": 1}}"#;
+    let mut scenario = json(defaults);
+    scenario.as_object_mut().unwrap().append(json(&format!("{{{fields}}}")).as_object_mut().unwrap());
+    fs::write(directory.path("x.json"), scenario.to_string()).unwrap();
+    directory.run(format!("run x.json --trace {options}").trim_end())
+}
+
+/// A timeline in which client 1 gives these commands, 200 ms apart.
+fn invocations(commands: &[&str]) -> String {
+    let event = |(position, command)| {
+        format!(
+            r#"{{"at": "{}ms", "do": {{"invoke": {{"client": 1, "command": {command}}}}}}}"#,
+            200 * position + 200
+        )
+    };
+    let events = Vec::from_iter(commands.iter().enumerate().map(event));
+    format!(r#""liveness": {{"check": false}}, "timeline": [{}]"#, events.join(","))
+}
+
+const WRITE: &str = r#"{"type": "write", "key": "a", "value": 7}"#;
+const READ: &str = r#"{"type": "read", "key": "a"}"#;
+
+#[test]
+fn a_mistake_in_the_file_has_a_caret_and_a_remedy() {
+    system("strat = 'true'")
+        .run("sweep")
+        .expect(2, "2 | strat = 'true'\n  | ^^^^^\n")
+        .expect(2, "write `start`");
+    let directory = system("start = 'true'\nunsupported_faults = ['crush']");
+    directory.run("sweep").expect(2, "seaworthy.toml:3:23").expect(2, "write one of crash");
+    directory.run("explain E0401").expect(0, "a system file is not valid");
+    directory.run("--system other.toml sweep").expect(2, "the file cannot be read");
+}
+
+#[test]
+fn the_exit_code_of_a_program_without_operations_is_its_result() {
+    run(&system("start = 'sleep 1'"), "", "").expect(0, "using the system file seaworthy.toml");
+    run(&system("start = 'sleep 1; echo wrong sum; exit 3'"), "", "").expect(1, "exit code 3: wrong sum");
+    run(&system("start = 'kill -SEGV $$'"), "", "").expect(1, "SIGSEGV");
+    run(&system("start = 'no-such-server'"), "", "")
+        .expect(1, "no-such-server: not found (PATH is /usr/local/sbin:");
+}
+
+#[test]
+fn the_trace_has_the_system_calls_on_request() {
+    let directory = system("start = 'mkdir /data/x'");
+    assert!(!run(&directory, "", "").stdout.contains("mkdir("));
+    run(&directory, "", "--calls").expect(0, "mkdir(\"/data/x\"");
+}
+
+#[test]
+fn an_install_happens_once_and_as_a_whole() {
+    let directory = system(
+        "install = 'sleep 0.3; echo a >>/data/a; sleep 0.3; echo b >>/data/b'\nstart = 'test \"$(cat /data/*|xargs)\" = \"a b\"; echo started'",
+    );
+    for fault in
+        [r#"{"crash": 1}"#, r#"{"stop": 1}"#, r#"{"crash_at": {"node": 1, "point": "after_append"}}"#]
+    {
+        let timeline = format!(
+            r#""timeline": [{{"at": "400ms", "do": {fault}}}, {{"at": "700ms", "do": {{"restart": 1}}}},
+            {{"at": "1500ms", "do": {{"crash": 1}}}}, {{"at": "1600ms", "do": {{"restart": 1}}}}]"#
+        );
+        assert_eq!(
+            run(&directory, &timeline, "").expect(0, "").stdout.matches("prints: started").count(),
+            2,
+            "{fault}"
+        );
+    }
+}
+
+#[test]
+fn each_role_has_its_commands_and_variables() {
+    let directory = system(
+        r#"cluster_sizes = [3]
+        start = 'echo $ROLE $ID $PLACE of $IPS'
+        roles = [{ name = "proxy", count = 1, start = 'echo own $ROLE' }, { name = "store" }]
+        variables = { PLACE = "$HOSTNAME/${IP}" }"#,
+    );
+    let result = run(&directory, r#""cluster": {"nodes": 3}"#, "").expect(0, "own proxy");
+    result.expect(0, "store 3 n3/10.0.0.3 of 10.0.0.1 10.0.0.2 10.0.0.3");
+}
+
+#[test]
+fn a_daemon_lives_until_its_last_process_ends_and_gets_sigterm() {
+    let daemon = |script: &str| {
+        system(&OWN_VALUES.replace("\"sleep 1000\"", &format!("'''setsid sh -c '{script}' &'''")))
+    };
+    run(&daemon("sleep 1; echo last words"), "", "").expect(1, "exit code 0: last words");
+    let stop = r#""timeline": [{"at": "1s", "do": {"stop": 1}}]"#;
+    run(&daemon("trap \"sleep 0.1; echo tidy; exit\" TERM; sleep 100 & wait"), stop, "")
+        .expect(0, "exit code 0: tidy");
+}
+
+#[test]
+fn a_value_reaches_a_command_as_data() {
+    for value in [r#""$(exit 3); `false` 'a'  \"b\"""#, r#""/*""#, r#""two\nlines""#, "-7"] {
+        let write = WRITE.replace('7', value);
+        let result = run(&system(OWN_VALUES), &invocations(&[&write, READ]), "--format json").expect(0, "");
+        assert_eq!(json(result.stdout.lines().last().unwrap())["operations"]["ok"], 2, "{value}");
+    }
+}
+
+/// The write has an effect in each case, so a refusal is a violation, and an unknown outcome is none.
+#[test]
+fn a_failed_command_is_refused_only_if_it_says_so_or_has_sent_nothing() {
+    const SEND: &str = "bash -c \"echo >/dev/udp/$IP/1\";";
+    for (end, code) in
+        [(&*format!("{SEND} exit 1"), 0), (&format!("{SEND} exit 111"), 1), ("exit 1", 1), ("sleep 9", 0)]
+    {
+        let file = OWN_VALUES.replace(">/tmp/value'", &format!(">/tmp/value; {end}'"));
+        let directory = system(&format!("client_timeout = '50ms'{file}"));
+        let commands = [WRITE, READ].into_iter().chain([READ; 7]).collect::<Vec<_>>();
+        run(&directory, &format!(r#""duration": "5s", {}"#, invocations(&commands)), "")
+            .expect(code, "the write at n1 has failed");
+    }
+}
+
+#[test]
+fn a_client_is_started_again_after_an_exit_and_after_its_timeout() {
+    for end in ["exit 1", "sleep 100"] {
+        let client = format!(r#"echo a banner; read line; echo '{{"answer":null}}'; read line; {end}"#);
+        let directory = system(&format!(
+            "cluster_sizes = [1]\nstart = 'sleep 100'\nclient_timeout = '50ms'\nclient = '''{client} '''"
+        ));
+        let result = run(&directory, &invocations(&[READ; 3]), "--format json").expect(0, "a banner");
+        assert_eq!(json(result.stdout.lines().last().unwrap())["operations"]["ok"], 3, "{end}");
+    }
+}
+
+#[test]
+fn a_client_states_facts_and_is_told_of_a_wrong_line() {
+    let client = |line: &str| {
+        let script = format!(r#"n=0; while read line; do n=$((n+1)); echo '{line}'; done"#);
+        system(&format!("cluster_sizes = [1]\nstart = 'sleep 100'\nclient = '''{script}'''"))
+    };
+    let reads = invocations(&[READ; 2]);
+    run(&client(r#"{"answer":null,"facts":[{"key":"count","value":'$n'}]}"#), &reads, "")
+        .expect(1, "facts_agree");
+    run(&client(r#"{"value":1}"#), &reads, "").expect(1, "unknown field `value`");
+}
+
+#[test]
+fn faults_hit_the_node_that_leads_and_the_operator_gets_its_address() {
+    let keys = "cluster_sizes = [3]\nstart = 'sleep 100'\nleads = '[ $ID = 2 ]'\noperator_commands.greet = 'echo hello $IP'";
+    let fields = r#""cluster": {"nodes": 3}, "timeline": [{"at": "1s", "do": {"operate": {"node": "leader", "command": "greet"}}}]"#;
+    run(&system(keys), fields, "").expect(0, "hello 10.0.0.2");
+}
+
+#[test]
+fn values_must_converge_and_properties_must_hold() {
+    let three = r#""cluster": {"nodes": 3}"#;
+    let with_value = |value| {
+        system(&format!(
+            "cluster_sizes = [3]\nguarantee = 'convergence'\nstart = 'sleep 1000'\nvalue = '{value}'"
+        ))
+    };
+    run(&with_value("echo same"), three, "").expect(0, "");
+    run(&with_value("echo $ID"), three, "").expect(1, "convergence");
+    let with_property = |start| {
+        system(&format!(
+            "start = '{start}'\nproperties = [{{ name = 'ready', holds = 'eventually', check = 'test -e /tmp/x' }}]"
+        ))
+    };
+    run(&with_property("sleep 3; touch /tmp/x"), "", "").expect(0, "");
+    run(&with_property("sleep 1000"), "", "").expect(1, "its check exits with 1");
+}
+
+#[test]
+fn the_new_version_of_an_upgrade_starts_on_the_old_disk() {
+    let directory = system("cluster_sizes = [3]\nstart = 'echo new reads $(cat /data/file)'");
+    fs::write(
+        directory.path("old.toml"),
+        "name = 'test'\ncluster_sizes = [3]\nstart = 'echo old data >/data/file'",
+    )
+    .unwrap();
+    let fields =
+        r#""cluster": {"nodes": 3}, "old_nodes": "all", "timeline": [{"at": "1s", "do": {"upgrade": 1}}]"#;
+    run(&directory, fields, "--upgrade-from old.toml").expect(0, "new reads old data");
+}
+
+#[test]
+fn a_root_hides_the_other_files_of_the_machine() {
+    let directory = system(
+        "root = 'image'\nstart = 'read text </etc/image; read own <own; echo $text $own; ! test -e /bin/cat'",
+    );
+    let make = "mkdir -p image/etc && echo inside >image/etc/image && echo beside >own && cp --parents /bin/sh $(ldd /bin/sh | grep -o '/[^ ]*') image";
+    directory.shell(make).expect(0, "");
+    run(&directory, "", "").expect(0, "inside beside");
+}
+
+#[test]
+fn replay_names_the_files_that_have_changed() {
+    let directory = system("start = 'cat input; exit 1'");
+    fs::write(directory.path("input"), "one").unwrap();
+    run(&directory, "", "").expect(1, "exit code 1: one");
+    assert!(!directory.replay().expect(1, "same fingerprint").stderr.contains("warning"));
+    fs::write(directory.path("input"), "two").unwrap();
+    directory.edit_artifact("inputs.json", r#""processor": ""#, r#""processor": "old "#);
+    let input = directory.path("input").canonicalize().unwrap();
+    let result =
+        directory.replay().expect(1, &format!("changed since the run was saved: {}\n", input.display()));
+    result.expect(1, "the processor was old ");
+}
+
+#[test]
+fn the_first_check_names_a_mistake_in_the_terms_of_the_user() {
+    for (file, from, to, text) in [
+        ("server.py", "import json", "import jsno", "No module named 'jsno'"),
+        (
+            "server.py",
+            "7000",
+            "7001",
+            "c1 connects to port 7000 of n1, where nothing listens. n1 listens on 7001",
+        ),
+        ("server.py", "0.0.0.0", "127.0.0.1", "let it listen on $IP or 0.0.0.0"),
+        ("client.py", "answer.strip()", "'value: ' + answer.strip()", "answer: \"value: "),
+    ] {
+        let Some(directory) = starter(file, from, to) else { return };
+        directory.run("process check").expect(1, text);
+    }
+}
+
+/// The variable cannot be set in a process with threads, so the test runs itself again.
+#[test]
+fn a_sweep_in_a_test_runs_a_system_file() {
+    if std::env::var_os("SEAWORTHY").is_none() {
+        let name = std::thread::current().name().unwrap().to_owned();
+        let mut again = std::process::Command::new(std::env::current_exe().unwrap());
+        CommandResult::of(again.args(["--exact", &name]).env("SEAWORTHY", PROGRAM)).expect(0, "1 passed");
+        return;
+    }
+    let sweep = |directory: &TestDirectory| {
+        seaworthy_sim::Sweep::generator("servers").seeds(0..2).system_file(directory.path("seaworthy.toml"))
+    };
+    sweep(&system("start = 'true'")).assert_holds();
+    let found = sweep(&system("start = 'exit 3'")).assert_violates(seaworthy_sim::Property::NoPanic);
+    assert!(found.detail.contains("exit code 3"), "{found}");
+}
