@@ -16,6 +16,8 @@ for program in "${!package_of[@]}"; do
 done
 command -v google-chrome >/dev/null || command -v chromium >/dev/null || missing+=(chromium)
 { /usr/bin/python3 -c 'import redis' || python3 -c 'import redis'; } 2>/dev/null || missing+=(python3-redis)
+# A host of Linux programs has only the folders of the system on its path.
+[[ -x /usr/bin/python3 ]] || missing+=(python3)
 python3 -c 'import pip' 2>/dev/null || missing+=(python3-pip)
 if ((${#missing[@]} > 0)); then
     apt-get update -q
