@@ -8,6 +8,7 @@ use crate::output::Ending;
 use crate::process::Exit;
 use crate::protocol::Start;
 use crate::system_file::{Commands, FINISHED};
+use serde_json::json;
 
 pub(super) struct Node {
     shell: Shell,
@@ -86,6 +87,8 @@ impl Node {
             }
             (Phase::Running, Exit::Code(0)) if self.tests_itself => {
                 kernel.output.push("marks", &FINISHED);
+                // Without clients, a run has tested nothing until it states a fact.
+                kernel.output.push("facts", &json!({"key": "the exit code of the program", "value": 0}));
                 self.phase = Phase::Finished;
             }
             (Phase::Finished, _) => {}

@@ -69,7 +69,7 @@ fn a_mistake_in_the_file_has_a_caret_and_a_remedy() {
         .expect(2, "2 | strat = 'true'\n  | ^^^^^\n")
         .expect(2, "write `start`");
     let directory = system("start = 'true'\nunsupported_faults = ['crush']");
-    directory.run("sweep").expect(2, "seaworthy.toml:3:23").expect(2, "write one of crash");
+    directory.run("sweep").expect(2, "seaworthy.toml:3:23").expect(2, "write one of partition, ");
     directory.run("explain E0401").expect(0, "a system file is not valid");
     directory.run("--system other.toml sweep").expect(2, "the file cannot be read");
 }
@@ -78,6 +78,7 @@ fn a_mistake_in_the_file_has_a_caret_and_a_remedy() {
 fn the_exit_code_of_a_program_without_operations_is_its_result() {
     run(&system("start = 'sleep 1'"), "", "").expect(0, "using the system file seaworthy.toml");
     run(&system("start = 'sleep 1; echo wrong sum; exit 3'"), "", "").expect(1, "exit code 3: wrong sum");
+    run(&system("start = 'sleep 100'"), "", "").expect(4, "no fact or property of its own was checked");
     run(&system("start = 'kill -SEGV $$'"), "", "").expect(1, "SIGSEGV");
     run(&system("start = 'no-such-server'"), "", "")
         .expect(1, "no-such-server: not found (PATH is /usr/local/sbin:");
@@ -87,7 +88,7 @@ fn the_exit_code_of_a_program_without_operations_is_its_result() {
 fn the_trace_has_the_system_calls_on_request() {
     let directory = system("start = 'mkdir /data/x'");
     assert!(!run(&directory, "", "").stdout.contains("mkdir("));
-    run(&directory, "", "--calls").expect(0, "mkdir(\"/data/x\"");
+    run(&directory, "", "--calls").expect(0, "mkdir(path=\"/data/x\"");
 }
 
 #[test]
@@ -183,7 +184,7 @@ fn a_client_states_facts_and_is_told_of_a_wrong_line() {
 
 #[test]
 fn faults_hit_the_node_that_leads_and_the_operator_gets_its_address() {
-    let keys = "cluster_sizes = [3]\nstart = 'sleep 100'\nleads = '[ $ID = 2 ]'\noperator_commands.greet = 'echo hello $IP'";
+    let keys = "cluster_sizes = [3]\nstart = 'true'\nleads = '[ $ID = 2 ]'\noperator_commands.greet = 'echo hello $IP'";
     let fields = r#""cluster": {"nodes": 3}, "timeline": [{"at": "1s", "do": {"operate": {"node": "leader", "command": "greet"}}}]"#;
     run(&system(keys), fields, "").expect(0, "hello 10.0.0.2");
 }
