@@ -7,7 +7,7 @@ use crate::io::endpoints::{epoll, eventfd, inotify, signalfd, timerfd};
 use crate::io::sockets::{message_calls, option_calls, setup_calls};
 use crate::kernel::Kernel;
 use crate::memory::{mapping_calls, segments};
-use crate::outcome::{Errno, Outcome, unsupported};
+use crate::outcome::{Errno, Outcome, Stop, unsupported};
 use crate::process::{attributes, creation, ending, execution};
 use crate::real::cpu::Registers;
 use crate::signals::{frame, signal_calls};
@@ -34,7 +34,7 @@ macro_rules! table {
                     let [$($argument,)* ..] = values;
                     entry!(kernel, $name($($argument),*) => $($function)::+ $(($($error)?))?)
                 })*
-                _ => Err(unsupported("a system call")),
+                _ => Err(missing(kernel, call.id().into(), call.name())),
             }
         }
     };
@@ -231,14 +231,13 @@ table! {
     set_mempolicy() => lacks(NOSYS),
     mbind() => lacks(NOSYS),
     move_pages() => lacks(NOSYS),
+    migrate_pages() => lacks(NOSYS),
     pkey_alloc() => lacks(NOSPC),
-    mseal() => lacks(NOSYS),
-    map_shadow_stack() => lacks(NOSYS),
     userfaultfd() => fails(PERM),
 
     // Threads and processes
     clone(flags, stack, parent_tid, child_tid, tls) => creation::clone,
-    clone3(arguments, size) => creation::clone3,
+    clone3() => lacks(NOSYS),
     fork() => creation::fork,
     vfork() => creation::vfork,
     execve(path, arguments, environment) => execution::execve,
@@ -268,9 +267,8 @@ table! {
     rseq() => lacks(NOSYS),
     pidfd_open() => lacks(NOSYS),
     pidfd_send_signal() => lacks(NOSYS),
-    futex_waitv() => lacks(NOSYS),
     seccomp() => lacks(NOSYS),
-    landlock_create_ruleset() => lacks(NOSYS),
+    pidfd_getfd() => lacks(NOSYS),
     kcmp() => lacks(NOSYS),
     process_vm_readv() => lacks(NOSYS),
     ptrace() => fails(PERM),
@@ -362,6 +360,8 @@ table! {
     syslog() => fails(PERM),
     bpf() => fails(PERM),
     perf_event_open() => fails(ACCESS),
+    add_key() => lacks(NOSYS),
+    request_key() => lacks(NOSYS),
     keyctl() => lacks(NOSYS),
 }
 
@@ -393,10 +393,17 @@ impl Call {
     pub(crate) fn perform(&self, kernel: &mut Kernel) -> Outcome {
         match self.known {
             Some(call) => perform(kernel, call, self.values),
-            // A program that knows a newer Linux than the host's must expect an older one too.
-            None => Err(kernel.lacks(&self.name(), Errno::NOSYS)),
+            None => Err(missing(kernel, (self.number as u32).into(), &self.name())),
         }
     }
+}
+
+fn missing(kernel: &mut Kernel, number: i64, name: &str) -> Stop {
+    // The version of Linux that the host claims to be has no later call either.
+    if libc::SYS_process_madvise < number {
+        return kernel.lacks(&format!("`{name}`"), Errno::NOSYS);
+    }
+    unsupported("a missing system call")
 }
 
 /// An error as the result of a call.

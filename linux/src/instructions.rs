@@ -62,14 +62,19 @@ impl Kernel {
         let mut code = [0; 3];
         // An instruction at the end of its mapping is shorter.
         let _ = self.memory.peek_into(registers.rip, &mut code);
+        let is_cpuid = fault.exception == GENERAL_PROTECTION && code.starts_with(&[0x0f, 0xa2]);
+        // Whether and how often `cpuid` traps depends on the machine, and must not change the run.
+        if !is_cpuid {
+            self.clock.spend(TRAP_TIME);
+            self.scheduler.offer_switch();
+        }
         match (fault.exception, code) {
-            (GENERAL_PROTECTION, [0x0f, 0xa2, _]) => {
+            _ if is_cpuid => {
                 let answer = self.processor.cpuid(registers.rax as u32, registers.rcx as u32);
                 [registers.rax, registers.rbx, registers.rcx, registers.rdx] = answer.map(u64::from);
                 registers.rip += 2;
             }
             (GENERAL_PROTECTION, [0x0f, 0x31, _] | [0x0f, 0x01, 0xf9]) => {
-                self.clock.advance_to(self.clock.now() + TRAP_TIME);
                 let cycles = self.clock.uptime() * CYCLES_PER_NANOSECOND;
                 (registers.rax, registers.rdx) = (cycles & 0xffff_ffff, cycles >> 32);
                 registers.rip += 2;
@@ -77,13 +82,10 @@ impl Kernel {
                     // `rdtscp` also gives the number of the processor.
                     (registers.rcx, registers.rip) = (0, registers.rip + 1);
                 }
-                self.scheduler.offer_switch();
             }
             (INVALID_OPCODE, _) if let Some(after) = self.run_replaced(registers) => registers = after,
             _ => {
-                self.clock.spend(TRAP_TIME);
                 self.memory.fingerprint.add(registers.rip);
-                self.scheduler.offer_switch();
                 return self.signal_fault(&fault);
             }
         }

@@ -30,6 +30,9 @@ const LARGEST_STEP: usize = 4 << 20;
 /// An idle host wakes at a multiple of this, so that timers which are close share a step.
 const TIMER_SLACK: u64 = 1_000_000;
 
+/// The protocol's limit, in bytes.
+const LONGEST_MARK: usize = 100;
+
 /// All state of a host. It lives in the shared heap, and belongs to the real process whose turn it is.
 pub(crate) struct Kernel {
     pub(crate) machine: Machine,
@@ -227,7 +230,10 @@ impl Kernel {
             Some(value) => thread.context.registers.rax = value,
             None => thread.context.registers.rip -= calls::INSTRUCTION_LENGTH,
         }
-        if result != Some(calls::encode(Errno::INTR)) {
+        if result.is_none_or(|value| value == calls::encode(Errno::INTR)) {
+            // At once, or another thread could take the signal that has interrupted the call.
+            self.deliver_signals();
+        } else {
             self.restore_signal_mask();
         }
     }
@@ -242,7 +248,8 @@ impl Kernel {
     /// Reports a missing feature without which programs are known to work, and returns the error for the program.
     pub(crate) fn lacks(&mut self, what: &str, error: Errno) -> Stop {
         if self.lacked.insert(what.to_owned()) {
-            self.output.push("marks", &format!("a program did without {what}"));
+            let mark = format!("a program did without {}", what.escape_debug());
+            self.output.push("marks", &&mark[..mark.floor_char_boundary(LONGEST_MARK)]);
         }
         error.into()
     }

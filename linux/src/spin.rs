@@ -44,6 +44,9 @@ type Search<T> = Result<T, Trap>;
 /// The pages that a round has written, each with the hash of its bytes at the beginning.
 type WrittenPages = BTreeMap<Address, u64>;
 
+/// The hash of the general registers, and that of the floats and the memory, which only breaks a tie.
+type StateHash = (u64, u64);
+
 impl Kernel {
     /// Returns `None` if the current thread spins, and otherwise the trap to handle.
     pub(crate) fn on_tick(&mut self) -> Option<Trap> {
@@ -104,7 +107,7 @@ impl Kernel {
     }
 
     /// Steps until registers and memory are as at the beginning. Returns the hash of each state of that round.
-    fn measure_round(&mut self, limit: u64) -> Search<Vec<u64>> {
+    fn measure_round(&mut self, limit: u64) -> Search<Vec<StateHash>> {
         let (mut written, now) = (WrittenPages::new(), self.clock.now());
         let mut hashes = vec![self.state_hash(&written)];
         self.step_until(limit, |kernel| {
@@ -115,7 +118,7 @@ impl Kernel {
         hashes.pop();
         // So far each hash is relative to the memory at the beginning, which depends on the tick.
         let base = written.values().fold(0, |sum, hash| sum ^ hash);
-        Ok(hashes.into_iter().map(|hash| hash ^ base).collect())
+        Ok(hashes.into_iter().map(|(registers, rest)| (registers, rest ^ base)).collect())
     }
 
     fn step_until(&mut self, limit: u64, mut step: impl FnMut(&mut Self) -> Search<bool>) -> Search<()> {
@@ -155,12 +158,11 @@ impl Kernel {
         }
     }
 
-    /// Covers the registers, and how the memory differs from that at the beginning of the round.
-    fn state_hash(&self, written: &WrittenPages) -> u64 {
+    /// Memory counts by how it differs from that at the beginning of the round.
+    fn state_hash(&self, written: &WrittenPages) -> StateHash {
         let context = &self.thread().context;
-        let registers =
-            xxh3_64_with_seed(bytemuck::bytes_of(&context.registers), xxh3_64(&context.floats.to_bytes()));
-        written.iter().fold(registers, |sum, (page, first)| sum ^ first ^ self.page_hash(*page))
+        let memory = written.iter().fold(0, |sum, (page, first)| sum ^ first ^ self.page_hash(*page));
+        (xxh3_64(bytemuck::bytes_of(&context.registers)), memory ^ xxh3_64(&context.floats.to_bytes()))
     }
 
     fn page_hash(&self, page: Address) -> u64 {

@@ -108,11 +108,6 @@ pub(crate) fn vfork(kernel: &mut Kernel) -> Outcome {
     clone(kernel, CLONE_VM | CLONE_VFORK | libc::SIGCHLD, 0, 0, 0, 0)
 }
 
-/// Each C library then uses `clone`.
-pub(crate) fn clone3(_: &mut Kernel, _: Address, _: u64) -> Outcome {
-    Err(Errno::NOSYS.into())
-}
-
 pub(crate) fn clone(
     kernel: &mut Kernel,
     flags: i32,
