@@ -84,5 +84,18 @@ def _asyncio(seaworthy: Path, _: Path) -> Kernel:
     return Kernel(lambda folder: [*interpreter, folder / "n1.json"], simulate)
 
 
-KERNELS: dict[str, Callable[[Path, Path], Kernel]] = {"Go": _go, "asyncio": _asyncio}
+def _tokio(tests: Path, _: Path) -> Kernel:
+    """The program is that of the tests in tokio/tests/hosts, which has the simulator too."""
+
+    def command(variable: str, folder: Path) -> list[str | Path]:
+        return ["env", f"{variable}={folder}", tests, "--exact", "suite::the_kernel_behaves_as_linux", "--nocapture"]
+
+    def simulate(folder: Path) -> Run:
+        run = start(command("SIMULATED_PLANS", folder), folder)
+        return Run(run.printed, UNDECIDED) if "needs what cannot be simulated" in run.ending else run
+
+    return Kernel(lambda folder: command("NATIVE_PLANS", folder), lambda folders: list(map(simulate, folders)))
+
+
+KERNELS: dict[str, Callable[[Path, Path], Kernel]] = {"Go": _go, "asyncio": _asyncio, "tokio": _tokio}
 """By their columns in the table. Each gets the program on the command line, and an empty folder."""

@@ -13,7 +13,8 @@ macro_rules! undecided {
     };
 }
 
-mod like_tokio;
+mod suite;
+mod disk;
 mod runtime;
 mod host_faults;
 mod guards;
@@ -49,8 +50,7 @@ macro_rules! programs {
 }
 
 programs! {
-    like_tokio::random_files, like_tokio::tcp_on_loopback, like_tokio::tcp_between_hosts, like_tokio::udp_on_loopback,
-    like_tokio::files_across_a_crash, like_tokio::small_disk,
+    suite::interpreter, disk::files_across_a_crash, disk::small_disk,
     runtime::random_choices, runtime::long_sleep, runtime::busy_wait, runtime::panicking_task, runtime::failing_start,
     runtime::graceful_stop, runtime::cores, runtime::shared_counter, runtime::panic_in_first_run,
     guards::std_socket, guards::tokio_socket, guards::std_lookup, guards::std_thread, guards::tokio_file,

@@ -1,4 +1,4 @@
-//! Random operations on a few paths, most of which conflict.
+//! Random operations with tokio's types and functions on a few paths, most of which conflict.
 
 use super::tokio;
 use crate::Transcript;
@@ -20,7 +20,8 @@ fn summary(data: &[u8]) -> (usize, u64) {
     (data.len(), data.iter().fold(0, |sum, byte| sum.wrapping_mul(31).wrapping_add(u64::from(*byte))))
 }
 
-pub(crate) async fn random_operations(root: &Path, seed: u64) -> io::Result<Transcript> {
+pub(super) async fn random_operations(root: &Path, seed: u64) -> io::Result<Transcript> {
+    fs::create_dir(root).await?;
     let (mut random, mut transcript, mut open) = (StdRng::seed_from_u64(seed), Vec::new(), None);
     for _ in 0..4_000 {
         let names = [(); 2].map(|()| PATHS[random.random_range(0..PATHS.len())]);
@@ -48,6 +49,9 @@ pub(crate) async fn random_operations(root: &Path, seed: u64) -> io::Result<Tran
             _ => on_paths(operation, names.map(|name| root.join(name))).await,
         };
         transcript.push(format!("{operation} {names:?}: {result}"));
+    }
+    for kind in ["NotFound", "AlreadyExists", "IsADirectory", "NotADirectory", "DirectoryNotEmpty"] {
+        assert!(transcript.iter().any(|line| line.contains(kind)), "{kind}");
     }
     Ok(transcript)
 }
