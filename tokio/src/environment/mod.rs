@@ -198,6 +198,13 @@ pub(crate) fn refuse_excess(bytes: u64, what: &str, variable: &str) {
     });
 }
 
+/// Ends the run undecided, because the host that is running needs a device.
+pub(crate) fn refuse_device(path: &str) {
+    in_host(|host| {
+        host.refuse(&format!("the device {path}"), "the simulated disk has only files and folders")
+    });
+}
+
 fn step_seconds() -> u32 {
     *STEP_SECONDS.as_ref().expect("`prepare` has checked it")
 }

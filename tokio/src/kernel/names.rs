@@ -43,6 +43,9 @@ impl Kernel {
 
     /// Returns the number of the file, which the caller must [release](Self::release). `flags` are those of `open`.
     pub(crate) fn open(&mut self, path: &Path, flags: i32) -> io::Result<u64> {
+        if path.starts_with("/dev") && self.resolve(path).is_err() {
+            crate::environment::refuse_device(&path.to_string_lossy());
+        }
         let (place, has) = (self.resolve(path)?, |flag| flags & flag != 0);
         let file = match place.file {
             _ if has(libc::O_CREAT) && place.ends_with_slash => return fail(libc::EISDIR),
