@@ -150,7 +150,6 @@ impl Kernel {
         {
             match alarm {
                 Alarm::Thread(tid) => self.scheduler.wake_thread(tid),
-                Alarm::Channel(channel) => self.scheduler.wake(channel),
                 Alarm::Timer(pid, id) => self.expire_timer(pid, id),
             }
         }

@@ -23,7 +23,6 @@ impl Channel {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Alarm {
     Thread(Pid),
-    Channel(Channel),
     /// A timer of a process expires.
     Timer(Pid, i32),
 }
@@ -73,10 +72,6 @@ impl Scheduler {
         while let Some(&(_, tid)) = self.listeners.range((channel, 0)..=(channel, Pid::MAX)).next() {
             self.wake_thread(tid);
         }
-    }
-
-    pub(crate) fn wake_at(&mut self, channel: Channel, time: u64) {
-        self.set_alarm(time, Alarm::Channel(channel));
     }
 
     pub(crate) fn wake_thread(&mut self, tid: Pid) {

@@ -23,7 +23,6 @@ mod processes;
 pub(crate) use descriptors::{exec, exit, fork};
 pub(crate) use processes::{DriverPipe, Stdio, file_to_map, open_program, spawn};
 pub(crate) use sockets::address::address_of;
-pub(crate) use sockets::bindings::listening_ports;
 
 use crate::kernel::Kernel;
 use crate::machine::OPERATOR;

@@ -13,7 +13,6 @@ use crate::kernel::Kernel;
 use crate::memory::MappedFile;
 use crate::outcome::{Errno, Result};
 use crate::process::Pid;
-use std::cell::Cell;
 use std::rc::Rc;
 
 /// Where a standard stream of a new process leads.
@@ -28,7 +27,6 @@ pub(crate) enum Stdio {
 pub(crate) struct DriverPipe {
     pipe: Rc<Pipe>,
     inode: Rc<Inode>,
-    is_closed: Rc<Cell<bool>>,
 }
 
 impl DriverPipe {
@@ -37,18 +35,11 @@ impl DriverPipe {
         pipe.capacity.set(usize::MAX);
         pipe.open_end(kernel, &pipe.readers);
         pipe.open_end(kernel, &pipe.writers);
-        Self { inode: pipe_inode(kernel, &pipe), pipe, is_closed: Rc::default() }
+        Self { inode: pipe_inode(kernel, &pipe), pipe }
     }
 
     pub(crate) fn write(&self, kernel: &mut Kernel, bytes: &[u8]) {
         self.pipe.push(kernel, bytes);
-    }
-
-    /// Ends the input of the process.
-    pub(crate) fn close(&self, kernel: &mut Kernel) {
-        if !self.is_closed.replace(true) {
-            self.pipe.close_end(kernel, &self.pipe.writers);
-        }
     }
 
     /// Removes all that processes have written.

@@ -196,6 +196,12 @@ pub(crate) fn madvise(kernel: &mut Kernel, address: Address, length: u64, advice
     Ok(0)
 }
 
+/// No page is ever swapped out, so locking and unlocking only check their range.
+pub(crate) fn mlock(kernel: &mut Kernel, address: Address, length: u64) -> Outcome {
+    let range = pages_from(address - address % PAGE, length.saturating_add(address % PAGE))?;
+    if kernel.memory.space().map.covers(&range) { Ok(0) } else { Err(Errno::NOMEM.into()) }
+}
+
 /// All pages are in memory.
 pub(crate) fn mincore(kernel: &mut Kernel, address: Address, length: u64, vector: Address) -> Outcome {
     let range = pages_from(address, length)?;

@@ -71,15 +71,6 @@ pub(super) fn is_public(kernel: &Kernel, port: u16) -> bool {
     listener_at(kernel, address, address).is_some()
 }
 
-/// The TCP ports to which other hosts can connect.
-pub(crate) fn listening_ports(kernel: &Kernel) -> Vec<u16> {
-    let ports = kernel.io.network.bound.keys().filter_map(|binding| match binding {
-        Binding::Port(Kind::Stream, port) => Some(*port),
-        _ => None,
-    });
-    ports.filter(|port| is_public(kernel, *port)).collect()
-}
-
 /// The Unix socket with this name.
 pub(super) fn socket_named(kernel: &mut Kernel, kind: Kind, name: &[u8]) -> Result<Rc<Socket>> {
     let binding = if *name.first().ok_or(Errno::INVAL)? == 0 {
