@@ -97,5 +97,24 @@ def _tokio(tests: Path, _: Path) -> Kernel:
     return Kernel(lambda folder: command("NATIVE_PLANS", folder), lambda folders: list(map(simulate, folders)))
 
 
-KERNELS: dict[str, Callable[[Path, Path], Kernel]] = {"Go": _go, "asyncio": _asyncio, "tokio": _tokio}
+def _linux(seaworthy: Path, work: Path) -> Kernel:
+    """The host of Linux programs runs the very program that runs on real Linux."""
+    native = work / "native"
+    _build(["go", "build", "-o", native], HERE / "go")
+
+    def system_file(folder: Path) -> Path:
+        command = f"cd /data; exec {_shell(native)} {_shell(folder)}/n$ID.json"
+        file = folder / "system.toml"
+        file.write_text(f'name = "interpreter"\ncluster_sizes = [1, 2]\nstart = {json.dumps(command)}\n')
+        return file
+
+    return Kernel(lambda folder: [native, folder / "n1.json"], _one_by_one(seaworthy, system_file))
+
+
+KERNELS: dict[str, Callable[[Path, Path], Kernel]] = {
+    "Go": _go,
+    "asyncio": _asyncio,
+    "tokio": _tokio,
+    "programs": _linux,
+}
 """By their columns in the table. Each gets the program on the command line, and an empty folder."""
