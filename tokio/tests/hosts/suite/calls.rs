@@ -172,7 +172,7 @@ fn on_unconnected(name: &str, socket: &TcpSocket, arguments: &[Value]) -> Outcom
 async fn on_stream(name: &str, stream: &mut TcpStream, arguments: &[Value]) -> Outcome {
     match (name, arguments) {
         ("send", [data]) => plain(stream.write_all(data.bytes()).await.map(|()| data.bytes().len())?),
-        ("send", [data, flags]) if flags.number() == MSG_DONTWAIT.into() => {
+        ("send", [data, flags]) if flags.number() == i64::from(MSG_DONTWAIT) => {
             plain(stream.try_write(data.bytes())?)
         }
         ("recv", [size, flags @ ..]) => {
