@@ -22,6 +22,8 @@ class Kernel:
     native_command: Callable[[Path], list[str | Path]]
     """Follows `n1.json` of a folder on real Linux, in the working directory."""
     simulate: Callable[[list[Path]], list[Run]]
+    kept_differences: tuple[str, ...] = ()
+    """The behaviours that it cannot get, because kept scenarios would have other runs."""
 
 
 def start(command: list[str | Path], folder: Path, **variables: str | Path) -> Run:
@@ -94,7 +96,11 @@ def _tokio(tests: Path, _: Path) -> Kernel:
         run = start(command("SIMULATED_PLANS", folder), folder)
         return Run(run.printed, UNDECIDED) if "needs what cannot be simulated" in run.ending else run
 
-    return Kernel(lambda folder: command("NATIVE_PLANS", folder), lambda folders: list(map(simulate, folders)))
+    return Kernel(
+        lambda folder: command("NATIVE_PLANS", folder),
+        lambda folders: list(map(simulate, folders)),
+        kept_differences=("a_large_write_takes_time",),
+    )
 
 
 def _linux(seaworthy: Path, work: Path) -> Kernel:

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from plans import EVENTS, Placement
 from steps import Address, Behaviour, Error, Expectation, Step
 
-YES, UNDECIDED, NO_CALL = "yes", "undecided", "no call"
+YES, UNDECIDED, NO_CALL, DIFFERS = "yes", "undecided", "no call", "differs"
 
 # The names of one number differ between the tools that print them.
 _SYNONYMS = {"EWOULDBLOCK": "EAGAIN", "ENOTSUP": "EOPNOTSUPP"}
@@ -51,7 +51,7 @@ def compare(behaviour: Behaviour, placement: Placement, run: Run, native: Run) -
         return results[expected.number] if isinstance(expected, Step) else expected
 
     for step in behaviour.steps:
-        if step.call in EVENTS:
+        if step.call in EVENTS and results.get(step.number) is not NotImplemented:
             continue
         if step.number not in results:
             if run.ending == UNDECIDED:

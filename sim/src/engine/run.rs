@@ -11,7 +11,7 @@ use crate::engine::specification::Specification;
 use crate::engine::trace::{Recording, RecordingLimit};
 use crate::engine::world::{Options, World};
 use crate::interface::replica::Replica;
-use crate::output::journal::{self, NotedRun};
+use crate::scenarios::journal::{self, NotedRun};
 use crate::scenarios::{Scenario, SystemDescription};
 use std::any::Any;
 use std::borrow::Cow;

@@ -3,6 +3,5 @@
 pub mod explanation;
 pub(crate) mod viewer;
 pub(crate) mod artifact;
-pub(crate) mod journal;
 #[cfg(feature = "link")]
 pub mod link;

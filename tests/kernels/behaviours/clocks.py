@@ -28,7 +28,7 @@ def a_step_of_the_wall_clock_moves_no_other(n1: Node) -> None:
         n1.elapsed(wall).gives(range(seconds * 1_000_000 + 200_000, seconds * 1_000_000 + 210_000))
 
 
-@behaviour("clocks")
+@behaviour("time passes during a large write")
 def a_large_write_takes_time(n1: Node) -> None:
     file, data, watch = create(n1, "a"), n1.repeat("x", 8 * MIB), n1.stopwatch(CLOCK_MONOTONIC)
     n1.write(file, data).gives(8 * MIB)

@@ -106,6 +106,9 @@ impl Kernel {
     pub(crate) fn remove(&mut self, path: &Path, wants_directory: bool) -> io::Result<()> {
         let place = self.resolve(path)?;
         let file = place.existing()?;
+        if wants_directory && path.to_string_lossy().trim_end_matches('/').rsplit('/').next() == Some(".") {
+            return fail(libc::EINVAL);
+        }
         self.check_removable(file, wants_directory)?;
         let (directory, name) = place.entry()?;
         self.detach(directory, &name);

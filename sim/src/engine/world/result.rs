@@ -99,8 +99,13 @@ impl<R: Replica> World<'_, R> {
                 ..self.take_reached()
             },
         };
+        let recording = self.into_recording(&report);
+        (report, recording)
+    }
+
+    fn into_recording(mut self, report: &RunReport) -> Recording {
         let judge = &self.observers.judge;
-        let recording = Recording {
+        Recording {
             inputs: Default::default(),
             has_own_words: self.observers.trace.has_own_words(),
             is_shrunk: self.options.record && self.scenario.is_shrunk(),
@@ -127,8 +132,7 @@ impl<R: Replica> World<'_, R> {
                 .contradiction()
                 .filter(|_| report.violated() == Some(Property::Linearizability))
                 .cloned(),
-        };
-        (report, recording)
+        }
     }
 
     /// Lets the judge make its last checks at the regular end of a run.

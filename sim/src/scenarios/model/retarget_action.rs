@@ -49,6 +49,13 @@ impl Action {
             Self::TransferLeadership(target) => {
                 aim(*target).into_iter().take(1).map(Self::TransferLeadership).collect()
             }
+            _ => self.map_single_target(aim),
+        }
+    }
+
+    /// The same for the other actions, which have at most one target.
+    fn map_single_target(&self, aim: &mut dyn FnMut(Target) -> Vec<Target>) -> Vec<Self> {
+        match self {
             Self::Isolate(target) => each(*target, aim, Self::Isolate),
             Self::Clog(target) => each(*target, aim, Self::Clog),
             Self::CrashMidStep(target) => each(*target, aim, Self::CrashMidStep),
@@ -90,6 +97,18 @@ impl Action {
             | Self::Latency(_)
             | Self::StepDown {}
             | Self::Invoke { node: None, .. } => vec![self.clone()],
+            Self::Partition { .. }
+            | Self::Cut { .. }
+            | Self::Sever { .. }
+            | Self::Crash(_)
+            | Self::Kill(_)
+            | Self::Restart(_)
+            | Self::Upgrade(_)
+            | Self::Downgrade(_)
+            | Self::CutClient { .. }
+            | Self::ChangeMembership { .. }
+            | Self::Invoke { .. }
+            | Self::TransferLeadership(_) => unreachable!("`map_targets` handles these"),
         }
     }
 }

@@ -14,7 +14,7 @@ use crate::output::artifact::{ArtifactError, compare_traces, is_repetition, next
 use crate::output::explanation::Explanation;
 #[cfg(feature = "system-cli")]
 use crate::output::explanation::explanation_text;
-use crate::output::journal;
+use crate::scenarios::journal;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 

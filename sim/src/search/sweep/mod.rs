@@ -61,8 +61,8 @@ pub use summary::{
 };
 
 use crate::engine::report::{RunReport, Verdict};
-use crate::output::journal;
 use crate::scenarios::Scenario;
+use crate::scenarios::journal;
 use std::num::NonZeroUsize;
 use std::ops::{ControlFlow, Range};
 use std::sync::atomic::AtomicBool;

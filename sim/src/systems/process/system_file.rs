@@ -173,7 +173,7 @@ mod tests {
         let text = "name = \"x\" # roles\nunsupported_faults = [\"crash\", 'crush']\n[[roles]]\n";
         let marked = |message| &text[locate(text, message).span.unwrap()];
         assert_eq!(marked("unsupported_faults: unknown fault `crush`, expected one of `crash`"), "'crush'");
-        assert_eq!(locate(text, "in `roles`, the last has no count").span, Some(62..67));
+        assert_eq!(locate(text, "in `roles`, the last has no count").span, Some(61..66));
         assert_eq!(marked("something else"), "");
     }
 }

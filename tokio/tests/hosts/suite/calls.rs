@@ -62,7 +62,10 @@ pub(super) async fn without_object(name: &str, arguments: &[Value]) -> Outcome {
         ("pipe", _) => refused_by_a_host(tokio::net::unix::pipe::pipe()?),
         ("repeat", [text, times]) => Ok(Value::Data(text.bytes().repeat(times.number() as usize).into())),
         ("length", [data]) => plain(data.bytes().len()),
-        ("sleep", [length]) => plain(tokio::time::sleep(Duration::from_millis(length.number() as u64)).await),
+        ("sleep", [length]) => {
+            tokio::time::sleep(Duration::from_millis(length.number() as u64)).await;
+            plain(())
+        }
         ("stopwatch", _) => match constants(arguments)[..] {
             [libc::CLOCK_REALTIME] => Ok(Object::WallWatch(SystemTime::now()).into()),
             _ => Ok(Object::MonotonicWatch(Instant::now()).into()),

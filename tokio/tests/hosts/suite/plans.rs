@@ -41,6 +41,10 @@ pub(crate) async fn follow(plan: &str, report: fn(u64, String)) {
             Ok(words) => perform(words).await,
             Err(failure) => Err(failure),
         };
+        if let Err(Failure::Error(_)) = outcome {
+            // A host gives an error for what it refuses, and ends the run with this step. Then the error does not count.
+            tokio::time::sleep(Duration::from_millis(1)).await;
+        }
         report(step[0].as_u64().unwrap(), shown(&outcome).to_string());
         if let Err(Failure::NoCall) = outcome {
             return;

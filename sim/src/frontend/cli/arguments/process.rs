@@ -33,7 +33,7 @@ pub(crate) struct SystemArguments {
     /// Test upgrades to --system from the version of this shell command or system file
     #[arg(long, value_name = "OLD", global = true, display_order = 99)]
     upgrade_from: Option<String>,
-    /// CPU or idle time after which a step is too slow [default: 5s; 20s for a system file]
+    /// CPU or idle time after which a step is too slow; 20s for a system file [default: 5s]
     #[arg(long, value_name = "T", env = "SEAWORTHY_SYSTEM_TIMEOUT", hide_env_values = true)]
     system_timeout: Option<Span>,
     /// Whether the command has `--calls`.

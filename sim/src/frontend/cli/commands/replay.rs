@@ -15,8 +15,8 @@ use crate::frontend::cli::terminal::output::{BAD, GOOD, UNSURE, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output, no_failure};
 use crate::output::artifact::{Artifact, Difference, ReplayOutcome, SCENARIO, compare, find_artifact, read};
 use crate::output::explanation::explanation_text;
-use crate::output::journal;
 use crate::scenarios::Scenario;
+use crate::scenarios::journal;
 use crate::search::sweep::{Source, catch_panic, compare_with_controls};
 use std::path::Path;
 

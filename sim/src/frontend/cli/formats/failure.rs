@@ -3,7 +3,7 @@
 use crate::engine::trace::Recording;
 use crate::frontend::cli::terminal::output::{BAD, Output, is_quiet, stderr_line};
 use crate::output::explanation::Explanation;
-use crate::output::journal;
+use crate::scenarios::journal;
 use crate::search::sweep::{ExaminedRun, Panic, Source, explanation, panic_report};
 use std::io;
 use std::path::Path;

@@ -8,7 +8,7 @@ use super::arguments::{Arguments, Command, Format};
 use super::{Error, Exit, report_error};
 use crate::engine::run::Simulator;
 use crate::output::artifact::{out_of_environment, unfinished_prefix};
-use crate::output::journal::NotedRun;
+use crate::scenarios::journal::NotedRun;
 use crate::search::sweep::{ExaminedRun, Source, run_seed};
 use crash_report::CrashReport;
 use signal_hook::consts::{SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGSYS, SIGTRAP};

@@ -1,7 +1,7 @@
 //! The worker process: how it is started, how it knows its role, and how signals reach it.
 
 use crate::frontend::cli::terminal::interrupt::{HAS_SUPERVISOR, TICK};
-use crate::output::journal::{self, NotedRun};
+use crate::scenarios::journal::{self, NotedRun};
 use crate::search::sweep::Failure;
 use rustix::process::{Pid, Signal, kill_process};
 use signal_hook::consts::{SIGINT, SIGTERM};

@@ -6,7 +6,7 @@
     allow(dead_code, reason = "only the command line reads the notes")
 )]
 
-use crate::scenarios::Scenario;
+use super::model::Scenario;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
