@@ -9,8 +9,8 @@ servers: dict[str, http.client.HTTPConnection] = {}
 
 
 def perform(server: http.client.HTTPConnection, operation: dict[str, str]) -> dict[str, object]:
-    fields = {name: base64.b64encode(operation[name].encode()).decode() for name in ("key", "value") if name in operation}
-    server.request("POST", "/v3/kv/put" if operation["type"] == "write" else "/v3/kv/range", json.dumps(fields).encode())
+    fields = {key: base64.b64encode(operation[key].encode()).decode() for key in ("key", "value") if key in operation}
+    server.request("POST", "/v3/kv/put" if "value" in fields else "/v3/kv/range", json.dumps(fields).encode())
     response = server.getresponse()
     found = json.load(response).get("kvs")
     if response.status != 200:
