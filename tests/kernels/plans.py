@@ -136,7 +136,7 @@ class Plans:
         else:
             # The socket drops each packet without an answer, since none has such a time to live.
             deaf = self._encoded(step.arguments[0])
-            self.starts[host][-1].append([0, "setsockopt", deaf, socket.IPPROTO_IP, _IP_MINTTL, 255])
+            self.starts[host][-1].append([step.number, "setsockopt", deaf, socket.IPPROTO_IP, _IP_MINTTL, 255])
         self._sleep(2 * turn_ms)
 
     def _schedule(self, after_ms: int, action: object) -> None:
