@@ -8,7 +8,7 @@ use crate::code::Code;
 use crate::kernel::Kernel;
 use crate::memory::{Address, MappedFile, Mapping, PAGE};
 use crate::outcome::Result;
-use crate::real::cpu::Registers;
+use crate::real::cpu::{ARITHMETIC_FLAGS, Registers};
 use crate::real::pages::FileView;
 use iced_x86::{Decoder, DecoderOptions, Mnemonic};
 use std::collections::BTreeMap;
@@ -62,14 +62,11 @@ impl Kernel {
         registers.rip += 3;
         if !is_rdpid {
             // The carry means success, and the other arithmetic flags are cleared.
-            registers.flags = registers.flags & !0x8d5 | 1;
+            registers.flags = registers.flags & !ARITHMETIC_FLAGS | 1;
         }
         let value = if is_rdpid { 0 } else { self.random.next() };
-        let Registers {
-            rax, rcx, rdx, rbx, rsp, rbp, rsi, rdi, r8, r9, r10, r11, r12, r13, r14, r15, ..
-        } = &mut registers;
-        let by_number = [rax, rcx, rdx, rbx, rsp, rbp, rsi, rdi, r8, r9, r10, r11, r12, r13, r14, r15];
-        let target = by_number.into_iter().nth(usize::from(operand & 7 | (extension & 1) << 3))?;
+        let target =
+            registers.by_number().into_iter().nth(usize::from(operand & 7 | (extension & 1) << 3))?;
         *target = match (extension & 8 != 0, is_short) {
             (true, _) => value,
             (false, true) => *target & !0xffff | value & 0xffff,

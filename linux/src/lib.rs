@@ -24,6 +24,7 @@ cfg_if::cfg_if! {
         mod instructions;
         mod hardware_random;
         mod spin;
+        mod counters;
         mod stack;
         mod code;
         mod io;

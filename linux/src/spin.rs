@@ -5,14 +5,19 @@
 //! round forever, and the number of its rounds leaves no trace. It stops in the state of the round that has the lowest
 //! hash, wherever the tick has found it. So the run does not depend on real time.
 //!
-//! A loop that changes anything, such as a counter, is never interrupted. If it does not end by itself, the simulator's
-//! time limit ends the run undecided.
+//! The one exception is a [counter](crate::counters) on which the loop does not depend. The loop is then taken forward to a round
+//! whose number does not depend on real time either.
+//!
+//! A loop that changes anything else is never interrupted. If it does not end by itself, the simulator's time limit ends the
+//! run undecided.
 
+use crate::counters::{self, Uses};
 use crate::kernel::Kernel;
 use crate::memory::{Address, PAGE};
 use crate::outcome::Wait;
 use crate::real::cpu::{self, Trap};
 use crate::real::{pages, turns};
+use iced_x86::{Decoder, DecoderOptions};
 use std::collections::BTreeMap;
 use std::ops::Range;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
@@ -41,8 +46,14 @@ impl SpinSearch {
 /// The error is the trap that has ended the search. `Trap::Tick` means that nothing was found.
 type Search<T> = Result<T, Trap>;
 
-/// The pages that a round has written, each with the hash of its bytes at the beginning.
-type WrittenPages = BTreeMap<Address, u64>;
+/// What is known about a round while it is stepped.
+struct Round {
+    uses: Uses,
+    /// The words that do not count as a change.
+    counters: Vec<Address>,
+    /// The pages that it has written, each with the hash of its bytes at the beginning.
+    written: BTreeMap<Address, u64>,
+}
 
 /// The hash of the general registers, and that of the floats and the memory, which only breaks a tie.
 type StateHash = (u64, u64);
@@ -76,27 +87,92 @@ impl Kernel {
         self.scheduler.park(Wait::forever().until(self.clock.now() + pause));
     }
 
-    /// Succeeds if the current thread is in a round of at most `limit` instructions that changes nothing.
+    /// Succeeds if the current thread is in a round of at most `limit` instructions that changes nothing but counters.
     fn find_loop(&mut self, limit: u64) -> Search<()> {
-        // Watching the memory is slow, so the registers must repeat first.
-        let first = self.thread().context.registers;
-        self.step_until(limit, |kernel| {
-            kernel.step(None)?;
-            Ok(kernel.thread().context.registers == first)
+        // Decoding is slow, and watching the memory is slower. So the registers must repeat first.
+        self.repeat_registers(limit, |kernel| kernel.step(None))?;
+        let mut uses = Uses::new();
+        self.repeat_registers(limit, |kernel| {
+            kernel.note_instruction(&mut uses);
+            kernel.step(None)
         })?;
+        let mut round = Round { counters: uses.counters(), uses, written: BTreeMap::new() };
+        let before = self.values_of(&round.counters);
         let writable =
             self.memory.mappings().filter(|(_, mapping)| mapping.protection & libc::PROT_WRITE != 0);
         let writable = Vec::from_iter(writable.map(|(start, map)| (start..map.end, map.real_protection())));
         protect_all(&writable, !libc::PROT_WRITE);
-        let round = self.measure_round(limit);
+        let hashes = self.measure_round(limit, &mut round);
         protect_all(&writable, !0);
-        let hashes = round?;
+        let hashes = hashes?;
+        let after = self.values_of(&round.counters);
+        let steps = after.iter().zip(before).map(|(after, before)| after.wrapping_sub(before));
+        let counters = Vec::from_iter(round.counters.into_iter().zip(steps).filter(|(_, step)| *step != 0));
         self.spin_search.longest_round = self.spin_search.longest_round.max(hashes.len() as u64);
-        let lowest = (0..hashes.len()).min_by_key(|index| hashes[*index]).unwrap_or(0);
-        let mut steps = 0;
-        while steps < lowest {
+        self.take_steps((0..hashes.len()).min_by_key(|index| hashes[*index]).unwrap_or(0))?;
+        self.skip_rounds(&counters, hashes.len())
+    }
+
+    fn repeat_registers(&mut self, limit: u64, mut step: impl FnMut(&mut Self) -> Search<()>) -> Search<()> {
+        let registers = |kernel: &Self| kernel.thread().context.registers.without_arithmetic_flags();
+        let first = registers(self);
+        self.step_until(limit, |kernel| step(kernel).map(|()| registers(kernel) == first))
+    }
+
+    /// Steps until registers and memory are as at the beginning. Returns the hash of each state of that round.
+    fn measure_round(&mut self, limit: u64, round: &mut Round) -> Search<Vec<StateHash>> {
+        let now = self.clock.now();
+        let mut hashes = vec![self.state_hash(round)];
+        self.step_until(limit, |kernel| {
+            kernel.note_instruction(&mut round.uses);
+            kernel.step(Some(round))?;
+            hashes.push(kernel.state_hash(round));
+            Ok(hashes.first() == hashes.last() && kernel.clock.now() == now)
+        })?;
+        if round.uses.counters() != round.counters {
+            return Err(Trap::Tick);
+        }
+        hashes.pop();
+        // So far each hash is relative to the memory at the beginning, which depends on the tick.
+        let base = round.written.values().fold(0, |sum, hash| sum ^ hash);
+        Ok(hashes.into_iter().map(|(registers, rest)| (registers, rest ^ base)).collect())
+    }
+
+    /// Takes a loop of this length forward. Each counter comes with what a round adds to it.
+    fn skip_rounds(&mut self, counters: &[(Address, i64)], length: usize) -> Search<()> {
+        let Some(&(first, step)) = counters.first() else { return Ok(()) };
+        let rounds = counters::rounds_to_skip(self.value_at(first), step).ok_or(Trap::Tick)?;
+        for (word, step) in counters {
+            let value = self.value_at(*word).wrapping_add(rounds.wrapping_mul(*step));
+            self.memory.poke(*word, &value.to_ne_bytes()).expect("the loop has written it");
+        }
+        // The flags may still describe an old value.
+        self.take_steps(length)
+    }
+
+    fn values_of(&self, words: &[Address]) -> Vec<i64> {
+        words.iter().map(|word| self.value_at(*word)).collect()
+    }
+
+    fn value_at(&self, word: Address) -> i64 {
+        self.memory.peek(word).expect("the loop has added to it")
+    }
+
+    /// Of the instruction that runs next.
+    fn note_instruction(&self, uses: &mut Uses) {
+        let (context, mut code) = (&self.thread().context, [0; 15]);
+        // An instruction at the end of its mapping is shorter.
+        let _ = self.memory.peek_into(context.registers.rip, &mut code);
+        uses.note(
+            &Decoder::with_ip(64, &code, context.registers.rip, DecoderOptions::NONE).decode(),
+            context,
+        );
+    }
+
+    fn take_steps(&mut self, mut count: usize) -> Search<()> {
+        while 0 < count {
             match self.step(None) {
-                Ok(()) => steps += 1,
+                Ok(()) => count -= 1,
                 // Protecting all has also protected the watched pages again.
                 Err(Trap::Fault(fault))
                     if fault.is_write() && self.memory.allow_watched_write(fault.address) => {}
@@ -104,21 +180,6 @@ impl Kernel {
             }
         }
         Ok(())
-    }
-
-    /// Steps until registers and memory are as at the beginning. Returns the hash of each state of that round.
-    fn measure_round(&mut self, limit: u64) -> Search<Vec<StateHash>> {
-        let (mut written, now) = (WrittenPages::new(), self.clock.now());
-        let mut hashes = vec![self.state_hash(&written)];
-        self.step_until(limit, |kernel| {
-            kernel.step(Some(&mut written))?;
-            hashes.push(kernel.state_hash(&written));
-            Ok(hashes.first() == hashes.last() && kernel.clock.now() == now)
-        })?;
-        hashes.pop();
-        // So far each hash is relative to the memory at the beginning, which depends on the tick.
-        let base = written.values().fold(0, |sum, hash| sum ^ hash);
-        Ok(hashes.into_iter().map(|(registers, rest)| (registers, rest ^ base)).collect())
     }
 
     fn step_until(&mut self, limit: u64, mut step: impl FnMut(&mut Self) -> Search<bool>) -> Search<()> {
@@ -130,14 +191,14 @@ impl Kernel {
         Err(Trap::Tick)
     }
 
-    /// Runs one instruction. With `written`, all memory is read-only, and this allows and records the writes.
-    fn step(&mut self, mut written: Option<&mut WrittenPages>) -> Search<()> {
+    /// Runs one instruction. With a round, all memory is read-only, and this allows and records the writes.
+    fn step(&mut self, mut round: Option<&mut Round>) -> Search<()> {
         loop {
             let before = self.thread().context.registers;
-            match (cpu::step(&mut self.thread_mut().context), &mut written) {
+            match (cpu::step(&mut self.thread_mut().context), &mut round) {
                 (Trap::Stepped, _) => return Ok(()),
                 (Trap::Tick, _) if self.thread().context.registers == before => {}
-                (Trap::Fault(fault), Some(written)) if fault.is_write() => {
+                (Trap::Fault(fault), Some(Round { written, counters, .. })) if fault.is_write() => {
                     let page = fault.address - fault.address % PAGE;
                     let mapping = self.memory.mapping_at(page).map(|(_, mapping)| mapping);
                     let protection = mapping.map_or(0, |mapping| mapping.protection);
@@ -148,7 +209,7 @@ impl Kernel {
                     {
                         return Err(Trap::Tick);
                     }
-                    written.insert(page, self.page_hash(page));
+                    written.insert(page, self.page_hash(page, counters));
                     if !self.memory.allow_watched_write(page) {
                         pages::protect(&(page..page + PAGE), protection).map_err(|_| Trap::Tick)?;
                     }
@@ -159,14 +220,23 @@ impl Kernel {
     }
 
     /// Memory counts by how it differs from that at the beginning of the round.
-    fn state_hash(&self, written: &WrittenPages) -> StateHash {
+    fn state_hash(&self, Round { uses, counters, written }: &Round) -> StateHash {
         let context = &self.thread().context;
-        let memory = written.iter().fold(0, |sum, (page, first)| sum ^ first ^ self.page_hash(*page));
-        (xxh3_64(bytemuck::bytes_of(&context.registers)), memory ^ xxh3_64(&context.floats.to_bytes()))
+        let registers = match uses.has_flags_of(counters) {
+            true => context.registers.without_arithmetic_flags(),
+            false => context.registers,
+        };
+        let memory =
+            written.iter().fold(0, |sum, (page, first)| sum ^ first ^ self.page_hash(*page, counters));
+        (xxh3_64(bytemuck::bytes_of(&registers)), memory ^ xxh3_64(&context.floats.to_bytes()))
     }
 
-    fn page_hash(&self, page: Address) -> u64 {
-        xxh3_64_with_seed(&self.memory.peek(page).unwrap_or([0; PAGE as usize]), page)
+    fn page_hash(&self, page: Address, counters: &[Address]) -> u64 {
+        let mut bytes = self.memory.peek(page).unwrap_or([0; PAGE as usize]);
+        for word in counters.iter().filter(|word| (page..page + PAGE).contains(word)) {
+            bytes[(word - page) as usize..][..counters::SIZE as usize].fill(0);
+        }
+        xxh3_64_with_seed(&bytes, page)
     }
 }
 

@@ -36,6 +36,18 @@ pub(crate) struct Registers {
     pub(crate) flags: u64,
 }
 
+impl Registers {
+    /// The general registers, as instructions number them.
+    pub(crate) fn by_number(&mut self) -> [&mut u64; 16] {
+        let Self { rax, rcx, rdx, rbx, rsp, rbp, rsi, rdi, r8, r9, r10, r11, r12, r13, r14, r15, .. } = self;
+        [rax, rcx, rdx, rbx, rsp, rbp, rsi, rdi, r8, r9, r10, r11, r12, r13, r14, r15]
+    }
+
+    pub(crate) fn without_arithmetic_flags(self) -> Self {
+        Self { flags: self.flags & !ARITHMETIC_FLAGS, ..self }
+    }
+}
+
 /// All that the processor knows about a thread.
 #[derive(Clone)]
 #[repr(C)]
@@ -82,6 +94,7 @@ impl Fault {
     }
 }
 
+pub(crate) const ARITHMETIC_FLAGS: u64 = 0x8d5;
 /// The flags that a program can set: arithmetic, direction, alignment check, and the one that shows `cpuid`.
 const PROGRAM_FLAGS: u64 = 0x24_0cd5;
 /// Interrupts are enabled, and a reserved bit is set.

@@ -39,8 +39,8 @@ fn a_call_that_programs_do_without_is_counted() {
 }
 
 #[test]
-fn a_spin_loop_that_counts_never_goes_on_and_names_its_place() {
-    let mut host = Host::start(&hazard("counting_spin"), 1, &[]);
+fn a_spin_loop_that_depends_on_its_count_never_goes_on_and_names_its_place() {
+    let mut host = Host::start(&hazard("spin_that_tests_its_counter"), 1, &[]);
     let (pid, errors) = (host.process.id().to_string(), host.process.stderr.take().expect("it is a pipe"));
     // The host ignores the question while its kernel runs.
     let script = "while kill -WINCH $0; do sleep 0.1; done";
@@ -48,7 +48,11 @@ fn a_spin_loop_that_counts_never_goes_on_and_names_its_place() {
         Command::new("sh").args(["-c", script, &pid]).stderr(Stdio::null()).spawn().expect("`sh` runs");
     let mut places = BufReader::new(errors).lines().map(|line| line.expect("the host prints text"));
     assert_eq!(
-        places.by_ref().filter(|line| line.starts_with("seaworthy: at counting_spin")).take(3).count(),
+        places
+            .by_ref()
+            .filter(|line| line.starts_with("seaworthy: at spin_that_tests_its_counter"))
+            .take(3)
+            .count(),
         3
     );
     drop(host);

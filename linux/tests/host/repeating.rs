@@ -49,7 +49,12 @@ fn a_spin_loop_stops_in_the_same_state_of_memory() {
 }
 
 #[test]
-fn a_loop_that_counts_is_never_interrupted() {
+fn a_spin_loop_that_counts_ends_with_the_same_counts() {
+    assert_eq!(repeated("counting_spin", 1).log[1], "0");
+}
+
+#[test]
+fn a_loop_that_counts_to_its_end_is_never_interrupted() {
     assert_eq!(repeated("long_computation", 1).log, ["8000000 0"]);
 }
 

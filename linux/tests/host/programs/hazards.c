@@ -30,8 +30,14 @@ CASE(spin_with_state_in_memory) {
 
 CASE(counting_spin) {
   start(set_later, NULL);
-  while (!is_set) __atomic_fetch_add(&rounds, 1, __ATOMIC_SEQ_CST);
-  printf("%ld\n", rounds);
+  asm volatile("1: lock incq %0; subq $3, %1; cmpl $0, %2; je 1b" : "+m"(rounds), "+m"(depth) : "m"(is_set));
+  printf("%ld\n", 3 * rounds + depth);
+}
+
+// It would end by itself, if it ran for years.
+CASE(spin_that_tests_its_counter) {
+  start(set_later, NULL);
+  asm volatile("1: lock incq %0; js 2f; cmpl $0, %1; je 1b; 2:" : "+m"(rounds) : "m"(is_set));
 }
 
 // It takes many ticks, and ends by itself.

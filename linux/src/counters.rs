@@ -1,0 +1,112 @@
+//! Finds the counters of a loop: words of memory to which it adds, and on which it never depends.
+//!
+//! Such a counter, for example the statistics of a lock, cannot end the loop. But it tells how long the loop has really run.
+//! [`rounds_to_skip`] takes that away.
+
+use crate::memory::Address;
+use crate::real::cpu::Context;
+use iced_x86::{Instruction, InstructionInfoFactory, InstructionInfoOptions, Mnemonic, OpKind, Register};
+use rangemap::RangeSet;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The bytes of a counter. A narrower one would overflow.
+pub(crate) const SIZE: u64 = 8;
+/// A loop is taken forward to a multiple of so many rounds. Half as many take several minutes.
+const PERIOD: i128 = 1 << 42;
+/// What an instruction such as `xsave` may use, whose size the decoder does not know.
+const LARGEST_OPERAND: u64 = 16 << 10;
+
+/// What the instructions so far have done with memory.
+pub(crate) struct Uses {
+    decoder: InstructionInfoFactory,
+    added_to: BTreeSet<Address>,
+    /// The memory that anything else has read or written.
+    used: RangeSet<Address>,
+    /// The flags that still describe the sum in a word, as the decoder numbers them.
+    flags: BTreeMap<Address, u32>,
+}
+
+impl Uses {
+    pub(crate) fn new() -> Self {
+        let (added_to, used, flags) = Default::default();
+        Self { decoder: InstructionInfoFactory::new(), added_to, used, flags }
+    }
+
+    pub(crate) fn counters(&self) -> Vec<Address> {
+        self.added_to.iter().copied().filter(|word| !self.used.overlaps(&(*word..word + SIZE))).collect()
+    }
+
+    /// Whether the flags depend on one of these words.
+    pub(crate) fn has_flags_of(&self, words: &[Address]) -> bool {
+        words.iter().any(|word| self.flags.contains_key(word))
+    }
+
+    /// Takes note of an instruction that has begun in this context.
+    pub(crate) fn note(&mut self, instruction: &Instruction, context: &Context) {
+        use Mnemonic::{Add, And, Cmp, Dec, Inc, Or, Sub, Test, Xor};
+        let mnemonic = instruction.mnemonic();
+        // Others, such as a shift, may leave the flags as they are.
+        let sets_flags = matches!(mnemonic, Add | Sub | Cmp | Test | And | Or | Xor | Inc | Dec);
+        self.flags.retain(|word, flags| {
+            if *flags & instruction.rflags_read() != 0 {
+                self.used.insert(*word..word + SIZE);
+            }
+            *flags &= if sets_flags { !instruction.rflags_modified() } else { !0 };
+            *flags != 0
+        });
+        let adds = matches!(mnemonic, Add | Sub | Inc | Dec) && instruction.op0_kind() == OpKind::Memory;
+        let info = self.decoder.info_options(instruction, InstructionInfoOptions::NO_REGISTER_USAGE);
+        for operand in info.used_memory() {
+            let size = operand.memory_size().size() as u64;
+            match operand.virtual_address(0, |register, _, _| value_of(register, context)) {
+                Some(word) if adds && size == SIZE && word.is_multiple_of(SIZE) => {
+                    self.added_to.insert(word);
+                    self.flags.insert(word, instruction.rflags_modified());
+                }
+                Some(start) if start < Address::MAX - LARGEST_OPERAND => {
+                    self.used.insert(start..start + if size == 0 { LARGEST_OPERAND } else { size });
+                }
+                _ => self.used.insert(0..Address::MAX),
+            }
+        }
+    }
+}
+
+/// For a segment, its base. `None` for a vector of addresses.
+fn value_of(register: Register, context: &Context) -> Option<u64> {
+    match register {
+        Register::FS => Some(context.fs),
+        _ if register.is_segment_register() => Some(0),
+        _ if register.is_gpr64() || register.is_gpr32() => {
+            Some(*{ context.registers }.by_number()[register.number()])
+        }
+        _ => None,
+    }
+}
+
+/// The further rounds after which a counter has a value that does not depend on how many it has had in real time.
+///
+/// `step` is what a round adds, and not 0. It gives `None` near the middle of a period, where real time would choose the side.
+pub(crate) fn rounds_to_skip(value: i64, step: i64) -> Option<i64> {
+    let rounds = i128::from(value).div_euclid(step.into());
+    let past_nearest = (rounds + PERIOD / 2).rem_euclid(PERIOD) - PERIOD / 2;
+    (past_nearest.abs() < PERIOD / 4).then_some((PERIOD - past_nearest) as i64)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_counter_gets_the_same_value_after_any_number_of_real_rounds() {
+        for (first, step) in [(0, 1), (-7, 1), (5, 3), (100, -4), (1 << 42, 1), (-(1 << 43) - 9, 2)] {
+            let after = |rounds: i64| {
+                let value = first + rounds * step;
+                value + rounds_to_skip(value, step).expect("it is far from the middle") * step
+            };
+            assert_eq!([1, 2, 1_000, 1 << 36].map(after), [after(0); 4], "{first} {step}");
+            assert_eq!((after(0) - first) % step, 0);
+        }
+        assert_eq!(rounds_to_skip(1 << 41, 1), None);
+    }
+}
