@@ -110,10 +110,13 @@ fn set_flags(description: &Description, mask: i32, flags: i32) -> Outcome {
 }
 
 pub(crate) fn ioctl(kernel: &mut Kernel, fd: i32, command: u32, argument: u64) -> Outcome {
-    const ENTROPY_COUNT: u64 = 0x8004_5200;
-    const IS_AT_URGENT_MARK: u64 = 0x8905;
+    // The type of a command is signed in musl, and wider in glibc.
+    const ENTROPY_COUNT: libc::Ioctl = 0x8004_5200_u32 as _;
+    const IS_AT_URGENT_MARK: libc::Ioctl = 0x8905;
+    const UNSENT_BYTES: libc::Ioctl = libc::SIOCOUTQNSD as _;
     let description = description(kernel, fd)?;
-    let (socket, command) = (description.endpoint_as::<Socket>(), u64::from(command));
+    let (socket, number, command) =
+        (description.endpoint_as::<Socket>(), u64::from(command), command as libc::Ioctl);
     let answer = match (command, &socket) {
         (libc::FIOCLEX | libc::FIONCLEX, _) => {
             return set_closes_on_exec(kernel, fd, command == libc::FIOCLEX);
@@ -131,10 +134,10 @@ pub(crate) fn ioctl(kernel: &mut Kernel, fd: i32, command: u32, argument: u64) -
             None if description.inode.is_directory() => return Err(Errno::NOTTY.into()),
             None => description.inode.size().wrapping_sub(description.offset.get()) as i32,
         },
-        (libc::TIOCOUTQ | libc::SIOCOUTQNSD, Some(socket)) => socket.unsent_bytes() as i32,
+        (libc::TIOCOUTQ | UNSENT_BYTES, Some(socket)) => socket.unsent_bytes() as i32,
         (IS_AT_URGENT_MARK, Some(_)) => 0,
         (0x8900..=0x89ff, Some(_)) => {
-            return interfaces::control(kernel, command, argument)
+            return interfaces::control(kernel, number, argument)
                 .unwrap_or_else(|| Err(unsupported(format!("the command {command:#x}"))));
         }
         (ENTROPY_COUNT, _) if matches!(description.inode.body, Body::Device(Device::Random)) => 256,
