@@ -1,4 +1,4 @@
-"""Speaks ZooKeeper's own protocol. A read is a sync and a get, as its manual advises."""
+"""Speaks ZooKeeper's own protocol. A read is a sync and a get."""
 
 import io
 import json
