@@ -15,9 +15,9 @@ use crate::counters::{self, Uses};
 use crate::kernel::Kernel;
 use crate::memory::{Address, PAGE};
 use crate::outcome::Wait;
-use crate::real::cpu::{self, Trap};
+use crate::real::cpu::{self, Registers, TRAP_FLAG, Trap};
 use crate::real::{pages, turns};
-use iced_x86::{Decoder, DecoderOptions};
+use iced_x86::{Decoder, DecoderOptions, Instruction, Mnemonic};
 use std::collections::BTreeMap;
 use std::ops::Range;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
@@ -160,13 +160,28 @@ impl Kernel {
 
     /// Of the instruction that runs next.
     fn note_instruction(&self, uses: &mut Uses) {
-        let (context, mut code) = (&self.thread().context, [0; 15]);
+        let context = &self.thread().context;
+        uses.note(&self.instruction_at(context.registers.rip), context);
+    }
+
+    fn instruction_at(&self, address: Address) -> Instruction {
+        let mut code = [0; 15];
         // An instruction at the end of its mapping is shorter.
-        let _ = self.memory.peek_into(context.registers.rip, &mut code);
-        uses.note(
-            &Decoder::with_ip(64, &code, context.registers.rip, DecoderOptions::NONE).decode(),
-            context,
-        );
+        let _ = self.memory.peek_into(address, &mut code);
+        Decoder::with_ip(64, &code, address, DecoderOptions::NONE).decode()
+    }
+
+    /// A `pushf` that is stepped stores the flag for stepping too. The program would get SIGTRAP when it loads that.
+    fn hide_trap_flag(&mut self, before: &Registers) {
+        let top = self.thread().context.registers.rsp;
+        if top < before.rsp
+            && let Ok(flags) = self.memory.peek::<u16>(top)
+            && flags & TRAP_FLAG as u16 != 0
+            && matches!(self.instruction_at(before.rip).mnemonic(), Mnemonic::Pushf | Mnemonic::Pushfq)
+        {
+            let flags = flags & !(TRAP_FLAG as u16);
+            self.memory.poke(top, &flags.to_ne_bytes()).expect("the instruction has written it");
+        }
     }
 
     fn take_steps(&mut self, mut count: usize) -> Search<()> {
@@ -196,7 +211,10 @@ impl Kernel {
         loop {
             let before = self.thread().context.registers;
             match (cpu::step(&mut self.thread_mut().context), &mut round) {
-                (Trap::Stepped, _) => return Ok(()),
+                (Trap::Stepped, _) => {
+                    self.hide_trap_flag(&before);
+                    return Ok(());
+                }
                 (Trap::Tick, _) if self.thread().context.registers == before => {}
                 (Trap::Fault(fault), Some(Round { written, counters, .. })) if fault.is_write() => {
                     let page = fault.address - fault.address % PAGE;

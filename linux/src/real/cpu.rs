@@ -99,7 +99,7 @@ pub(crate) const ARITHMETIC_FLAGS: u64 = 0x8d5;
 const PROGRAM_FLAGS: u64 = 0x24_0cd5;
 /// Interrupts are enabled, and a reserved bit is set.
 const FIXED_FLAGS: u64 = 0x202;
-const TRAP_FLAG: u64 = 0x100;
+pub(crate) const TRAP_FLAG: u64 = 0x100;
 
 impl Context {
     pub(crate) fn new(rip: u64, rsp: u64) -> Self {

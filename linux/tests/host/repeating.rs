@@ -59,6 +59,11 @@ fn a_loop_that_counts_to_its_end_is_never_interrupted() {
 }
 
 #[test]
+fn a_program_does_not_notice_that_it_is_stepped() {
+    assert_eq!(run(&hazard("long_computation_that_saves_flags"), 1).log, ["0"]);
+}
+
+#[test]
 fn the_hash_covers_calls_that_print_nothing() {
     let hash = |pid| run(&hazard(&format!("silent {pid}")), 1).last["hash"].clone();
     assert_eq!(hash(7_001), hash(7_001));

@@ -47,6 +47,14 @@ CASE(long_computation) {
   pthread_join(thread, NULL);
 }
 
+// Its flags are on the stack nearly all the time, below the red zone. A JVM saves them in this way.
+CASE(long_computation_that_saves_flags) {
+  long left = 20000000, seen = 0;
+  asm volatile("subq $128, %%rsp; pushfq; 1: orq (%%rsp), %1; popfq; pushfq; decq %0; jnz 1b; addq $136, %%rsp"
+               : "+r"(left), "+r"(seen));
+  printf("%lx\n", seen & 0x100);
+}
+
 __attribute__((target("rdrnd,rdseed"))) CASE(chance) {
   unsigned long long wide = 0, seed = 0, drawn = 0;
   unsigned narrow = 0;
