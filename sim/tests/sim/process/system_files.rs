@@ -263,6 +263,19 @@ fn the_first_check_names_a_mistake_in_the_terms_of_the_user() {
     }
 }
 
+/// The host does not search generated code for `rdrand`.
+#[test]
+fn the_first_check_names_the_first_call_at_which_two_runs_differ() {
+    const CHANCE: &str = "import ctypes, mmap, os
+code = mmap.mmap(-1, 4096, prot=7)
+code.write(bytes.fromhex('0fc7f0c3'))
+rdrand = ctypes.CFUNCTYPE(ctypes.c_uint)(ctypes.addressof(ctypes.c_char.from_buffer(code)))
+os.path.exists(f'/data/chance-{rdrand()}')
+import json";
+    let Some(directory) = starter("server.py", "import json", CHANCE) else { return };
+    directory.run("process check").expect(1, "differ on n1").expect(1, "path=\"/data/chance-");
+}
+
 /// The variable cannot be set in a process with threads, so the test runs itself again.
 #[test]
 fn a_sweep_in_a_test_runs_a_system_file() {

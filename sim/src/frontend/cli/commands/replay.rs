@@ -145,14 +145,16 @@ fn by_artifact(
     Ok(if is_open { Exit::Undecided } else { report.verdict.into() })
 }
 
-/// Further runs would stop at a breakpoint too.
+/// Further runs would stop at a breakpoint too. And they only add to the explanation, which a trace replaces.
 fn compare_versions(
     simulator: &Simulator,
     arguments: &ReplayArguments,
     scenario: &Scenario,
     (report, recording): (&RunReport, &mut Recording),
 ) {
-    if arguments.break_at.is_none() {
+    let trace = &arguments.trace;
+    let shows_only_trace = trace.trace && trace.html.is_none() && arguments.format == HumanOrJson::Human;
+    if arguments.break_at.is_none() && !shows_only_trace {
         compare_with_controls(simulator, scenario, report, recording);
     }
 }
