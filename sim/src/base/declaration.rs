@@ -206,6 +206,16 @@ impl Declaration {
         self.server.as_ref().is_some_and(|server| server.changes_members)
     }
 
+    /// Whether an operator can ask it for something that has a reply. The commands of a server's operator have none.
+    pub(crate) fn replies_to_operators(&self) -> bool {
+        let features = [Feature::MembershipChanges, Feature::LeadershipTransfer, Feature::StepDown];
+        features.into_iter().any(|feature| self.capabilities.has(feature)) || self.changes_members()
+    }
+
+    pub(crate) fn has_operator(&self) -> bool {
+        self.replies_to_operators() || !self.operator_commands().is_empty()
+    }
+
     /// Whether it is a server that restarts on a blank disk, instead of being replaced.
     pub(crate) fn survives_lost_disk(&self) -> bool {
         self.server.as_ref().is_some_and(|server| server.survives_lost_disk)

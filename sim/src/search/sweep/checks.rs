@@ -1,6 +1,6 @@
 //! What a sweep checks. The result of a shard carries it, because the machine that merges may lack the system.
 
-use crate::base::capabilities::{Feature, Shows};
+use crate::base::capabilities::Shows;
 use crate::base::declaration::Declaration;
 use crate::base::program::program;
 use crate::base::property::{PropertyRule, rule};
@@ -66,17 +66,32 @@ pub(super) fn violated_names(found: &FoundViolation) -> impl Iterator<Item = &'s
 /// Every system has `liveness`, but only the rules about parts that it has. A weaker promise waives rules of a workload.
 fn applies(checked: &PropertyRule, declaration: &Declaration) -> bool {
     let capabilities = &declaration.capabilities;
-    let of_operators = [Feature::MembershipChanges, Feature::LeadershipTransfer, Feature::StepDown];
-    let has_operator = of_operators.into_iter().any(|feature| capabilities.has(feature))
-        || declaration.changes_members()
-        || !declaration.operator_commands().is_empty();
     let needs = [
         (rule::HAS_LEADER, capabilities.shows_raft_state()),
         (rule::OPERATIONS_END, declaration.has_clients),
         (rule::MEMBERS_CATCH_UP, capabilities.shows != Shows::Answers),
-        (rule::OPERATORS_ARE_OBEYED, has_operator),
+        (rule::OPERATORS_ARE_OBEYED, declaration.has_operator()),
     ];
     let promises = promises(declaration.workloads());
     let is_waived = Rule::ALL.iter().any(|rule| rule.name() == checked.name && rule.is_waived_by(&promises));
     !is_waived && needs.into_iter().all(|(rule, is_met)| is_met || rule != checked)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::server_design::ServerDesign;
+    use crate::base::workloads::Workload;
+
+    #[test]
+    fn a_rule_that_a_weaker_promise_waives_is_not_listed() {
+        let lists_repeated = |queue: Workload| {
+            let mut declaration = SystemDescription::default().declaration;
+            declaration.server = Some(ServerDesign::new().workload(queue));
+            applies(PropertyRule::named("queue.repeated").unwrap(), &declaration)
+        };
+        assert!(
+            lists_repeated(Workload::queue()) && !lists_repeated(Workload::queue().repeated_deliveries())
+        );
+    }
 }
