@@ -207,6 +207,10 @@ impl Checkers {
             }
             Observation::VoteRequest { voter, last } => self.on_vote_request(voter, last),
             Observation::SnapshotStored { bytes } => self.on_snapshot_size(bytes),
+            Observation::TransferRequest { node } => {
+                self.observed.environment.told_to_transfer =
+                    Some((self.observed.node(node).last_view.term, node));
+            }
             Observation::Graded { at, grades } => self.on_grades(at, grades),
             Observation::Mishap { mishap, at, until } => self.on_mishap(mishap, at, until),
         }

@@ -36,6 +36,10 @@ pub(crate) enum Observation<'a> {
     SnapshotStored {
         bytes: u64,
     },
+    /// An operator has told a node to transfer its leadership.
+    TransferRequest {
+        node: NodeId,
+    },
     /// The hosts and links have these grades from `at` on. It takes the place of [`Fact::EnvironmentChanged`].
     Graded {
         at: Time,

@@ -3,7 +3,7 @@
 use crate::base::health::{Health, HostGrade};
 use crate::base::node_sets::{Nodes, only};
 use crate::base::time::Time;
-use seaworthy_core::types::NodeId;
+use seaworthy_core::types::{NodeId, Term};
 
 /// The environment as the observations describe it.
 #[derive(Clone, Debug)]
@@ -17,6 +17,8 @@ pub(crate) struct ObservedEnvironment {
     pub(crate) led_at: Time,
     /// When a server last campaigned that cannot know of its committed removal.
     pub(crate) removed_campaigned_at: Time,
+    /// The last node that was told to transfer its leadership, with its term at that time.
+    pub(crate) told_to_transfer: Option<(Term, NodeId)>,
     /// The nodes that have written to a disk that does not work, since the last change of the health.
     stalled: Nodes,
     /// When the last of them did so for the first time. The fault of a disk has no effect before that.
@@ -31,6 +33,7 @@ impl ObservedEnvironment {
             reconfigured_at: Time::ZERO,
             led_at: Time::ZERO,
             removed_campaigned_at: Time::ZERO,
+            told_to_transfer: None,
             stalled: 0,
             stalled_at: Time::ZERO,
         }

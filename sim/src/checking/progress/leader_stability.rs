@@ -4,7 +4,8 @@
 //! Slow disks and many requests are no reason for a change: neither a leader nor its followers need a disk to hear each
 //! other. A fault, an operator, and a lost or late message are. A
 //! change of the membership is one too: the leader may remove itself, and a server that does not know of its removal may
-//! campaign endlessly (thesis §4.2.3).
+//! campaign endlessly (thesis §4.2.3). A leader that was told to transfer its leadership may first let the target catch up,
+//! for any time.
 
 use crate::base::excuse::{Attempts, Excuse};
 use crate::base::health::LastFault;
@@ -49,6 +50,9 @@ impl LeaderStability {
 
 fn last_disturbance(observed: &ObservedCluster) -> LastFault {
     let environment = &observed.environment;
+    if environment.told_to_transfer.is_some_and(|told| observed.leaders.latest() == Some(told)) {
+        return LastFault::change(environment.now);
+    }
     let of_removed = LastFault::at(environment.removed_campaigned_at, Excuse::MembershipChange);
     environment.health.last_disturbance().max(LastFault::change(environment.reconfigured_at)).max(of_removed)
 }
@@ -66,7 +70,7 @@ fn check(observed: &ObservedCluster, view: &View, at: Time, settling: Span) -> R
     if !former.leads() || former.last_view.term != term || stepped_down && leader != view.node {
         return Ok(());
     }
-    let calm_for = at - last_disturbance(observed).until;
+    let calm_for = at - last_disturbance(observed).until.min(at);
     // It steps down when its removal is committed, which slow disks can delay for any time.
     let leader_is_removed = !former.membership.voters.contains(leader);
     if calm_for <= settling || leader_is_removed {

@@ -4,6 +4,8 @@ use super::scripted_cluster::ScriptedCluster;
 use crate::base::observation::{Environment, Fact};
 use crate::base::property::Property::LeaderStability;
 use crate::base::time::{Span, Time};
+use crate::checking::observation::Observation;
+use seaworthy_core::types::NodeId;
 
 /// n1 leads. Since 1,000 ns nothing has disturbed a node, if `calm` is true.
 fn led(calm: bool) -> ScriptedCluster {
@@ -26,6 +28,18 @@ fn a_leader_that_is_replaced_or_steps_down_without_a_disturbance_is_a_violation(
     cluster.now = Time(1_101);
     cluster.adopt(1, 1, Some(1));
     cluster.assert_violation(LeaderStability, "n1@1 lost its leadership");
+}
+
+#[test]
+fn a_leader_that_was_told_to_transfer_may_do_so_late_but_its_successor_must_stay() {
+    let mut cluster = led(true);
+    cluster.checkers.check(Observation::TransferRequest { node: NodeId::new(1) }).unwrap();
+    cluster.now = Time(2_000);
+    cluster.elect(3, &[2]);
+    cluster.assert_no_violation();
+    cluster.now = Time(3_000);
+    cluster.adopt(3, 2, Some(3));
+    cluster.assert_violation(LeaderStability, "n3@2 lost its leadership");
 }
 
 #[test]

@@ -122,6 +122,9 @@ impl<R: Replica> World<'_, R> {
                         self.unwritten_changes.on_request(&self.hosts[node].view, token, changes);
                     }
                 }
+                if let Instruction::TransferLeadership(_) = instruction {
+                    self.observers.judge.observe(Observation::TransferRequest { node: at })?;
+                }
                 self.step_replica(node, Input::Instruct { token, instruction })
             }
             Event::Timeout { timer_id, .. } => self.on_timer(node, timer_id),
