@@ -170,6 +170,11 @@ impl Checker {
         self.behind.get(operation) == Some(&true)
     }
 
+    /// Whether acknowledged messages of the queue were not delivered, and takes without an answer can explain that.
+    pub fn may_have_swallowed(&self) -> bool {
+        self.queue.may_have_swallowed(&self.record)
+    }
+
     /// Whether an answer could have been wrong: something was read after an update, or was delivered.
     pub fn was_tested(&self, workload: Workload) -> bool {
         self.tested.contains(&workload)

@@ -115,8 +115,11 @@ impl Queue {
             Outcome::Failed => {}
             _ => self.unknown_takes.push(take),
         }
-        let swallowed = if redelivers(record) { 0 } else { self.unknown_takes.len() };
-        Ending { is_behind: swallowed < self.due_copies, is_test }
+        Ending { is_behind: 0 < self.due_copies && !self.may_have_swallowed(record), is_test }
+    }
+
+    pub(super) fn may_have_swallowed(&self, record: &Record) -> bool {
+        !redelivers(record) && (1..=self.unknown_takes.len()).contains(&self.due_copies)
     }
 
     fn deliver(&mut self, record: &Record, take: usize, value: &Value) {

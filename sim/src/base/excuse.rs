@@ -117,6 +117,9 @@ excuses! {
     NoReadBack = "not read back",
         "An acknowledged update was not read at the end, so its loss would not have shown.",
         "Set `read_back` in the scenario. If it is set, see with --trace why the last reads end early.";
+    UnknownTake = "a take without an answer",
+        "A message is missing, and a take whose outcome is unknown may have swallowed it.",
+        "If the client certainly gives the message back after an error, let it refuse the take.";
 }
 
 impl Excuse {

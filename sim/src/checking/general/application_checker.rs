@@ -38,6 +38,11 @@ pub(crate) trait ApplicationChecker<A: Application> {
         None
     }
 
+    /// Whether messages of a queue are missing, which takes without an answer may have swallowed.
+    fn may_have_swallowed(&self) -> bool {
+        false
+    }
+
     /// Whether a search has exceeded its budget.
     fn is_undecided(&self) -> bool {
         false

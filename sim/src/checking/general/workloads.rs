@@ -84,6 +84,10 @@ impl<A: Application> ApplicationChecker<A> for WorkloadChecker<A> {
         self.contradiction.as_ref()
     }
 
+    fn may_have_swallowed(&self) -> bool {
+        self.checker.may_have_swallowed()
+    }
+
     fn is_undecided(&self) -> bool {
         Kind::ALL.iter().any(|kind| self.checker.is_undecided(kind.checked()))
     }

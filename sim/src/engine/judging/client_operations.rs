@@ -109,6 +109,10 @@ impl<A: Application> ClientOperations<A> {
         self.checkers.iter().any(|checker| checker.was_fed(property))
     }
 
+    pub(super) fn may_have_swallowed(&self) -> bool {
+        self.checkers.iter().any(|checker| checker.may_have_swallowed())
+    }
+
     pub(super) fn is_undecided(&self) -> bool {
         self.checkers.iter().any(|checker| checker.is_undecided())
     }

@@ -1,7 +1,7 @@
 //! Collects the excuses of a run: the properties and rules that apply to the system, and that the run has not judged.
 
 use super::{Judge, Situation, Stop};
-use crate::base::capabilities::{Feature, Shows};
+use crate::base::capabilities::Shows;
 use crate::base::excuse::Excuse;
 use crate::base::property::reported::rule_in;
 use crate::base::property::{Definition, Property, PropertyRule, TABLE, rule};
@@ -11,6 +11,7 @@ use crate::checking::Checkers;
 use crate::engine::report::NotJudged;
 use crate::interface::custom_property::When;
 use crate::interface::replica::Replica;
+use seaworthy_history::workloads::Rule;
 
 type Judged = Result<(), Excuse>;
 
@@ -161,15 +162,8 @@ impl<R: Replica> Ending<'_, R> {
 
     /// `None` if the system has no operator.
     fn operators(&self) -> Option<Judged> {
-        let declaration = self.run.declaration;
-        let features = [Feature::MembershipChanges, Feature::LeadershipTransfer, Feature::StepDown];
-        if !features.into_iter().any(|feature| declaration.capabilities.has(feature))
-            && !declaration.changes_members()
-        {
-            // The commands of a server's operator have no reply.
-            return (!declaration.operator_commands().is_empty()).then_some(Err(Excuse::NotShown));
-        }
-        Some(match () {
+        self.run.declaration.has_operator().then(|| match () {
+            () if !self.run.declaration.replies_to_operators() => Err(Excuse::NotShown),
             () if self.last_requests.has_open_change => Err(Excuse::OpenRequest),
             () if self.last_requests.of_operators => self.recovery(),
             () => self.recovery().and(Err(Excuse::Settings)),
@@ -185,6 +179,9 @@ impl<R: Replica> Ending<'_, R> {
             let is_off = |rule: &&PropertyRule| unchecked.names(rule) && declaration.checks(rule.property);
             results
                 .extend(PropertyRule::all().filter(is_off).map(|rule| (rule.name, Err(Excuse::SwitchedOff))));
+        }
+        if declaration.checks(Property::QUEUE) && self.judge.operations.may_have_swallowed() {
+            results.push((Rule::QueueLost.name(), Err(Excuse::UnknownTake)));
         }
         for kind in &self.last_requests.unread {
             let lost =
