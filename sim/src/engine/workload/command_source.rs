@@ -92,6 +92,8 @@ pub(crate) enum Sending<A: Application> {
 /// The next step of a client that reads back.
 pub(crate) enum ReadBack<C> {
     Ask(C, NodeId),
+    /// The same, but no other node is asked if that one refuses.
+    AskOnly(C, NodeId),
     WaitUntil(Time),
     Done,
 }

@@ -59,15 +59,12 @@ impl<A: Application> Client<A> {
     /// The next operation of the read-back; `None` if the client waits, or has done its part.
     pub(super) fn read_back(&mut self, end: Time, context: &mut Context<'_, A>) -> Option<Task<A>> {
         let is_over = end <= context.now;
-        match if is_over { ReadBack::Done } else { context.shared.commands.read_back(context.now, self.id) } {
-            ReadBack::Ask(command, node) => {
-                return Some(Task {
-                    command,
-                    mode: ReadMode::Leader,
-                    node: Some(node),
-                    stay: false,
-                    probe: None,
-                });
+        let next =
+            if is_over { ReadBack::Done } else { context.shared.commands.read_back(context.now, self.id) };
+        let stay = matches!(next, ReadBack::AskOnly(..));
+        match next {
+            ReadBack::Ask(command, node) | ReadBack::AskOnly(command, node) => {
+                return Some(Task { command, mode: ReadMode::Leader, node: Some(node), stay, probe: None });
             }
             ReadBack::WaitUntil(time) => self.sleep(time, context.effects),
             ReadBack::Done => self.reads_back_until = None,

@@ -133,6 +133,7 @@ impl<A: Application> CommandSource<A> for WorkloadCommands<A> {
         };
         match next {
             ReadBack::Ask(command, node) => ReadBack::Ask((self.carrier.pack_command)(command), node),
+            ReadBack::AskOnly(command, node) => ReadBack::AskOnly((self.carrier.pack_command)(command), node),
             ReadBack::WaitUntil(time) => ReadBack::WaitUntil(time),
             ReadBack::Done => ReadBack::Done,
         }

@@ -183,6 +183,10 @@ impl LastReads {
             }
             _ => match task.pause.take() {
                 Some(pause) => ReadBack::WaitUntil(now + pause),
+                // The answer of another node would say nothing about the one that has missed an update.
+                None if task.is_stuck && task.kind != Kind::Queue => {
+                    ReadBack::AskOnly(task.command(is_subscribed), task.node)
+                }
                 None => ReadBack::Ask(task.command(is_subscribed), task.node),
             },
         };
