@@ -33,6 +33,8 @@ enum Part {
         file: String,
         until: Option<u64>,
         end: Option<&'static str>,
+        /// Otherwise the bytes show no value, and an operation such as `add c 2` stands in for it.
+        is_value: bool,
     },
     Loss {
         node: String,
@@ -97,7 +99,7 @@ pub(super) fn data_path(
                     copy.written,
                     &trail.name,
                     format!("writes to {file}"),
-                    Part::Write { node, file, until, end },
+                    Part::Write { node, file, until, end, is_value: trail.is_value },
                 );
             }
             if let Some((copy, gone)) = loss.and_then(|copy| Some((copy, copy.gone?))) {

@@ -71,7 +71,8 @@ fn follow<'a>(
     (operations, lead.unwrap_or_default())
 }
 
-/// The way of the values that the failure of a server is about. Empty for any other run.
+/// The way of the values that the failure of a server is about. Empty for any other run. It is followed a second time, because the
+/// released [`Explanation`] has no field for it.
 pub(crate) fn path_of_data(report: &RunReport, recording: &Recording) -> Vec<PathItem> {
     if !recording.is_of_server {
         return Vec::new();

@@ -88,8 +88,7 @@ function rowsOfHop(run, hop, text = run.lines[hop.line][4]) {
     case "write": {
       const lane = diskOf(hop.node),
         write = { ...row, shape: "write", from: hop.node, lane, label: "write" };
-      // An operation, such as `add c 2`, stands in for a value that the bytes do not show.
-      if (!value.includes(" ")) write.text += `, for ${value}`;
+      if (hop.is_value) write.text += `, for ${value}`;
       if (hop.end === "lost") write.text += " (never synced)";
       if (hop.end !== "synced" || hop.until === null) return [write];
       const sync = lineAtNode(run, hop.until, hop.node, ["sync"]);
