@@ -28,8 +28,8 @@ const OF_HELLO: [&str; 18] = [
 ];
 
 /// The same for its field `server`.
-const OF_SERVER: [&str; 5] =
-    ["disk_size", "max_value_size", "posix_names", "supervised", "survives_lost_disk"];
+const OF_SERVER: [&str; 6] =
+    ["disk_size", "max_value_size", "nodes_losing_power", "posix_names", "supervised", "survives_lost_disk"];
 
 /// The keys of a role or a property that only a host needs. Two versions of a system may differ in them.
 const OF_HOST: [&str; 3] = ["start", "install", "check"];

@@ -212,6 +212,12 @@ impl Declaration {
         features.into_iter().any(|feature| self.capabilities.has(feature)) || self.changes_members()
     }
 
+    /// Whether a run can end with a read-back. Without workloads, no last read would judge a cluster that need not recover.
+    pub(crate) fn can_read_back(&self, must_recover: bool) -> bool {
+        !self.workloads().is_empty()
+            || self.server.is_some() && self.has_all(&[Need::Linearizability]) && must_recover
+    }
+
     pub(crate) fn has_operator(&self) -> bool {
         self.replies_to_operators() || !self.operator_commands().is_empty()
     }

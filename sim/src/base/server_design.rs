@@ -14,6 +14,8 @@ pub struct ServerDesign {
     pub(crate) posix_names: bool,
     pub(crate) is_supervised: bool,
     pub(crate) survives_lost_disk: bool,
+    /// The most nodes that may lose power in one run; `None` for all.
+    pub(crate) nodes_losing_power: Option<u64>,
     pub(crate) revision: u32,
     pub(crate) workloads: Vec<Workload>,
     pub(crate) max_value_size: u64,
@@ -37,6 +39,7 @@ impl ServerDesign {
             posix_names: false,
             is_supervised: false,
             survives_lost_disk: false,
+            nodes_losing_power: None,
             revision: 1,
             workloads: Vec::new(),
             max_value_size: 60_000,

@@ -9,6 +9,8 @@ pub(crate) struct Counts {
     pub(crate) messages: MessageCounts,
     pub(crate) operations: OperationCounts,
     pub(crate) elections: u64,
+    /// The most that one `file_fault` has counted.
+    pub(crate) file_operations: u32,
     pub(crate) faults: SortedMap<FaultKind, u64>,
 }
 

@@ -34,6 +34,8 @@ pub(crate) struct Host<R: Replica> {
     pub(crate) process: Process,
     pub(crate) supervisor: Supervisor,
     pub(crate) has_power: bool,
+    /// Whether it is one of the limited number of hosts that may lose power.
+    pub(crate) loses_power: bool,
     /// Frozen: events that arrive wait in `backlog`.
     pub(crate) paused: bool,
     /// The number of pauses that have begun.

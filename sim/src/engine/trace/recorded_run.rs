@@ -50,6 +50,8 @@ pub struct Recording {
     pub(crate) omitted: Omitted,
     /// The paths of the real files and folders that the hosts have read.
     pub(crate) inputs: BTreeSet<String>,
+    /// The most file operations that one `file_fault` has counted. It is known without a recording, too.
+    pub(crate) file_operations: u32,
 }
 
 impl Recording {

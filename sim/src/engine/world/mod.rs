@@ -23,7 +23,7 @@ use crate::base::declaration::Declaration;
 use crate::base::fault::FaultKind;
 use crate::base::observation::{LogFacts, View};
 use crate::base::randomness::Randomness;
-use crate::base::time::Time;
+use crate::base::time::{Span, Time};
 use crate::checking::Visibility;
 use crate::engine::agenda::{Agenda, AnyEvent};
 use crate::engine::call_watcher::CallWatcher;
@@ -38,7 +38,7 @@ use crate::engine::specification::{Specification, TestedApplication};
 use crate::engine::trace::Record;
 use crate::engine::workload::{ClientEffect, Clients};
 use crate::interface::replica::{Effects, Replica, deviations};
-use crate::scenarios::model::{Action, Scenario};
+use crate::scenarios::model::{Action, Scenario, TimelineEvent};
 use expected_violation::StartOfRun;
 use operators::Operators;
 use operators::after_faults::RecoveryCheck;
@@ -232,8 +232,14 @@ impl<'a, R: Replica> World<'a, R> {
 
     /// Schedules the timeline, the expectations and the end of the run.
     fn schedule_scenario(&mut self) {
+        // A fault that waits for a file operation must not miss those of the first step.
+        let is_before_start = |event: &&TimelineEvent| {
+            event.at == Span::ZERO && matches!(event.action, Action::FileFault { .. })
+        };
+        let early = self.scenario.timeline.iter().take_while(is_before_start).count();
+        (0..early).for_each(|position| self.queue.schedule(Time::ZERO, Event::TimelineEvent { position }));
         self.queue.schedule(Time::ZERO, Event::Start);
-        for (position, moment) in self.scenario.timeline.iter().enumerate() {
+        for (position, moment) in self.scenario.timeline.iter().enumerate().skip(early) {
             self.queue.schedule(Time::ZERO + moment.at, Event::TimelineEvent { position });
         }
         for (position, expectation) in self.scenario.expect.iter().enumerate() {

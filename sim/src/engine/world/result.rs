@@ -114,6 +114,7 @@ impl<R: Replica> World<'_, R> {
         let judge = &self.observers.judge;
         Recording {
             inputs: Default::default(),
+            file_operations: self.counts.file_operations,
             has_own_words: self.observers.trace.has_own_words(),
             is_shrunk: self.options.record && self.scenario.is_shrunk(),
             is_of_server: self.servers.is_some(),

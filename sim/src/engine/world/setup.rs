@@ -45,6 +45,7 @@ pub(super) fn host<R: Replica>(
         replica: None,
         process: Process::default(),
         has_power: false,
+        loses_power: false,
         wall_offset: 0,
         supervisor: Supervisor::default(),
         paused: false,

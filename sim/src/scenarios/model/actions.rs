@@ -255,5 +255,8 @@ actions! {
         /// its middle. Of the files whose paths differ only in words with digits, three count.
         #[schemars(range(min = 1))]
         nth: u32,
+        /// Counts every repetition of an operation too, and goes on counting after a restart.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        counts_all: bool,
     },
 }

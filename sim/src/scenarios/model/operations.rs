@@ -15,7 +15,8 @@ pub(crate) struct Operations {
     /// The number of keys, counters and lists for which clients compete at a time.
     #[schemars(range(min = 1, max = 26))]
     pub(crate) keys: u32,
-    /// The probability that an operation on a register or a log uses a key that is written only once.
+    /// The probability that an operation on a register or a log uses a key that is written only once, or that transactions
+    /// use new lists.
     pub(crate) fresh_keys: Ppm,
     /// The most bytes of a value in a register, a log or a queue. 0: all values are numbers.
     pub(crate) value_size: u64,

@@ -186,7 +186,7 @@ const SHARED_STATE: &str =
     "All runs share state that cannot be reset, such as each `static` and the seeds of hashbrown and ahash.";
 
 /// Whether the system is a server in this process. Its libraries were not written for a simulator.
-fn shares_state(simulator: &Simulator) -> bool {
+pub(crate) fn shares_state(simulator: &Simulator) -> bool {
     let declaration = &simulator.system().declaration;
     declaration.is_linked && declaration.server.is_some()
 }

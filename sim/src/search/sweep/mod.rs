@@ -9,6 +9,7 @@ mod limits;
 mod seeds_and_shards;
 mod selection;
 mod scenario_source;
+mod crash_points;
 mod scenario_folder;
 mod scenario_names;
 #[cfg(feature = "system-cli")]
@@ -43,8 +44,10 @@ pub(crate) use controls::compare_with_controls;
 #[cfg(feature = "system-cli")]
 pub(crate) use controls::has_slow_controls;
 #[cfg(feature = "system-cli")]
+pub(crate) use crash_points::CRASH_POINT;
+#[cfg(feature = "system-cli")]
 pub(crate) use failing_run::panic_report;
-pub(crate) use failing_run::{ExaminedRun, explanation};
+pub(crate) use failing_run::{ExaminedRun, explanation, shares_state};
 #[cfg(feature = "system-cli")]
 pub(crate) use failures_by_cause::FailuresByCause;
 #[cfg(feature = "system-cli")]

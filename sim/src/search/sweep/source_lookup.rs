@@ -1,5 +1,6 @@
 //! Finds the scenarios that an argument names: those of a generator, of files, or bundled ones.
 
+use super::crash_points::CRASH_POINT;
 use super::scenario_folder::{ScenarioFolder, SkippedPath};
 use super::scenario_names::{
     bare, folder, name_in_path, names_in_topic, names_where, nearest, parse_if_it_holds, stem, topic_of,
@@ -70,7 +71,8 @@ fn why_unsupported(argument: &str) -> String {
 
 impl Source {
     /// Finds what `argument` names: random scenarios, a file, or a bundled scenario by its name, with or without its topic.
-    /// `#without-bugs` after it leaves out its injected bugs, and `#inject=NAME` adds one. `-` is the standard input.
+    /// `#without-bugs` after it leaves out its injected bugs, `#inject=NAME` adds one, and `#crash=N` adds a crash. `-` is the
+    /// standard input.
     pub(crate) fn find(argument: &str, system: &SystemDescription) -> Result<Self, SourceError> {
         if let Some(argument) = argument.strip_suffix(WITHOUT_BUGS) {
             let control = Self::find(argument, system)?.without_bugs();
@@ -80,6 +82,12 @@ impl Source {
             argument.rsplit_once(INJECT).filter(|(_, bug)| system.bug(bug).is_some())
         {
             return Ok(Self::find(argument, system)?.with_bug(bug));
+        }
+        if let Some((rest, number)) = argument.rsplit_once(CRASH_POINT)
+            && let Ok(nth @ 1..) = number.parse()
+            && let Ok(source) = Self::find(rest, system)?.with_crash_point(nth, system)
+        {
+            return Ok(source);
         }
         if let Some(generator) = Generator::named(argument) {
             if !generator.suits(system) {

@@ -5,6 +5,7 @@ use crate::base::design::Design;
 use crate::base::server_design::ServerDesign;
 use crate::base::workloads::Workload;
 use serde::Deserialize;
+use std::num::NonZeroU64;
 use std::time::Duration;
 
 /// Each field stands for the method of [`Design`] with the same name.
@@ -53,6 +54,7 @@ pub(super) struct ServerJson {
     posix_names: Option<bool>,
     supervised: Option<bool>,
     survives_lost_disk: Option<bool>,
+    nodes_losing_power: Option<NonZeroU64>,
     revision: Option<u32>,
     #[serde(default, deserialize_with = "super::workloads::deserialize")]
     pub(super) workloads: Vec<Workload>,
@@ -75,6 +77,7 @@ impl ServerJson {
             posix_names: self.posix_names.unwrap_or(false),
             is_supervised: self.supervised.unwrap_or(false),
             survives_lost_disk: self.survives_lost_disk.unwrap_or(false),
+            nodes_losing_power: self.nodes_losing_power.map(NonZeroU64::get),
             can_be_copied: self.copies.unwrap_or(false),
             has_costly_operations: self.costly_operations.unwrap_or(false),
             mount: self.mount.as_deref().unwrap_or_default().trim_end_matches('/').to_owned(),

@@ -73,6 +73,8 @@ pub(super) fn combined(old: &Hello, new: &Hello) -> Result<Hello, String> {
     if let (Some(old), Some(new)) = (&old.design.server, &new.design.server) {
         json["server"]["revision"] = old.revision.min(new.revision).into();
         json["server"]["max_value_size"] = old.max_value_size.min(new.max_value_size).into();
+        let limits = [old.nodes_losing_power, new.nodes_losing_power];
+        json["server"]["nodes_losing_power"] = limits.into_iter().flatten().min().into();
         let mut common = super::workloads::by_name(&json["server"]["workloads"]).expect("it has been parsed");
         common.retain(|name, _| {
             new.workloads.iter().any(|it| it.kind.name() == *name && old.workloads.contains(it))

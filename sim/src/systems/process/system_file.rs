@@ -157,9 +157,7 @@ fn locate(text: &str, message: &str) -> MistakeJson {
     };
     let (message, help) = match message.split_once(", expected ") {
         Some((message, expected)) => (message.to_owned(), format!("write {expected}")),
-        None => {
-            (message.to_owned(), "docs/programs.md lists the keys, and where each is described".to_owned())
-        }
+        None => (message.to_owned(), "docs/system-file.md describes the keys".to_owned()),
     };
     MistakeJson { message, help, span: value.or_else(|| quoted.chain(words()).find_map(key)).or(Some(0..0)) }
 }

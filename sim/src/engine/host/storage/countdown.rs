@@ -1,5 +1,5 @@
-//! Counts the file operations of a server until a fault is due. A repetition does not count, so the rename of a manifest is as
-//! likely a target as the thousand appends to a log together.
+//! Counts the file operations of a server until a fault is due. Usually a repetition does not count, so the rename of a manifest
+//! is as likely a target as the thousand appends to a log together.
 
 use crate::scenarios::model::{CrashPoint, FileFault};
 use std::collections::{BTreeMap, BTreeSet};
@@ -10,15 +10,17 @@ const FILES_PER_SERIES: usize = 3;
 #[derive(Debug)]
 pub(crate) struct Countdown {
     pub(crate) fault: FileFault,
-    left: u32,
+    nth: u32,
+    pub(crate) counts_all: bool,
+    pub(crate) count: u32,
     /// The paths that have counted, by the point and their series.
     counted: BTreeMap<(CrashPoint, String), BTreeSet<String>>,
 }
 
 impl Countdown {
-    /// `nth` is counted from 1.
-    pub(crate) fn new(fault: FileFault, nth: u32) -> Self {
-        Self { fault, left: nth, counted: BTreeMap::new() }
+    /// The arguments are the fields of the action `file_fault`.
+    pub(crate) fn new(fault: FileFault, nth: u32, counts_all: bool) -> Self {
+        Self { fault, nth, counts_all, count: 0, counted: BTreeMap::new() }
     }
 
     /// An operation on the file at `path` gets to a point. Returns whether the fault is due there.
@@ -42,10 +44,12 @@ impl Countdown {
         if !can_happen {
             return false;
         }
-        let paths = self.counted.entry((point, series(path))).or_default();
-        let counts = paths.len() < FILES_PER_SERIES && paths.insert(path.to_owned());
-        self.left = self.left.saturating_sub(counts.into());
-        self.left == 0
+        let counts = self.counts_all || {
+            let paths = self.counted.entry((point, series(path))).or_default();
+            paths.len() < FILES_PER_SERIES && paths.insert(path.to_owned())
+        };
+        self.count += u32::from(counts);
+        self.nth <= self.count
     }
 }
 
@@ -77,14 +81,15 @@ mod tests {
             (AfterSync, "/manifest.new"),
             (AfterRename, "/manifest.new"),
         ];
-        let targets = |fault| {
+        let targets = |fault, counts_all| {
             Vec::from_iter((1..).map_while(|nth| {
-                let mut countdown = Countdown::new(fault, nth);
+                let mut countdown = Countdown::new(fault, nth, counts_all);
                 operations.iter().position(|(point, path)| countdown.reach(*point, path))
             }))
         };
-        assert_eq!(targets(FileFault::Crash), [0, 2, 5, 6, 7, 9, 10, 11]);
-        assert_eq!(targets(FileFault::FailSync), [2, 10]);
-        assert_eq!(targets(FileFault::HangSync), [1]);
+        assert_eq!(targets(FileFault::Crash, false), [0, 2, 5, 6, 7, 9, 10, 11]);
+        assert_eq!(targets(FileFault::FailSync, false), [2, 10]);
+        assert_eq!(targets(FileFault::HangSync, false), [1]);
+        assert_eq!(targets(FileFault::Crash, true), [0, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11]);
     }
 }

@@ -394,7 +394,7 @@ impl<R: Replica> Disk<R> {
 
     /// Cancels a failing sync, a crash and a kill that have not happened yet.
     pub fn disarm(&mut self) {
-        self.countdown = None;
+        self.countdown.take_if(|countdown| !countdown.counts_all);
         self.faults = DiskFaults { fails_next_sync: false, crash_at: None, kill_at: None, ..self.faults };
     }
 }

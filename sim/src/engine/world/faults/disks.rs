@@ -17,6 +17,9 @@ use seaworthy_core::types::NodeId;
 
 impl<R: Replica> World<'_, R> {
     pub(super) fn apply_disk_action(&mut self, node: NodeId, action: &Action) -> Result<(), Stop> {
+        if action.fault_kind() == Some(FaultKind::CrashAt) && !self.may_lose_power(node) {
+            return Ok(());
+        }
         let (host, full) = (&mut self.hosts[position(node)], matches!(action, Action::FillDisk(_)));
         match *action {
             Action::CrashAt { point, .. } if host.disk.crash_at(point) => {
@@ -25,8 +28,8 @@ impl<R: Replica> World<'_, R> {
             Action::KillAt { point, .. } if host.disk.kill_at(point) => {
                 self.note(Record::KillPointSet { node, point });
             }
-            Action::FileFault { fault, nth, .. } => {
-                host.disk.countdown = Some(Countdown::new(fault, nth));
+            Action::FileFault { fault, nth, counts_all, .. } => {
+                host.disk.countdown = Some(Countdown::new(fault, nth, counts_all));
                 self.observers.trace.note_bytes(format!("{node} {} {nth}", fault.kind().name()).as_bytes());
             }
             Action::FailSync(_) if host.replica.is_some() && host.disk.fail_sync() => {
@@ -131,6 +134,7 @@ impl<R: Replica> World<'_, R> {
     pub(super) fn heal_disk(&mut self, node: usize) -> Result<(), Stop> {
         let id = self.hosts[node].id;
         self.hosts[node].disk.disarm();
+        self.hosts[node].disk.countdown = None;
         self.change_disk_latency(node, base_sync(&self.scenario, id));
         if self.hosts[node].disk.fill(false) && self.servers.is_some() {
             self.on_change_of_space(id, false);

@@ -185,7 +185,7 @@ impl<R: Replica> World<'_, R> {
         match action {
             Action::Crash(targets) => {
                 for node in self.resolve_targets(owner, targets) {
-                    if self.hosts[position(node)].can_crash() {
+                    if self.hosts[position(node)].can_crash() && self.may_lose_power(node) {
                         self.count_fault_if(FaultKind::Crash, true);
                         self.crash(position(node))?;
                     }
@@ -253,6 +253,9 @@ impl<R: Replica> World<'_, R> {
     }
 
     fn apply_node_action(&mut self, node: NodeId, action: &Action) {
+        if matches!(action, Action::CrashMidStep(_)) && !self.may_lose_power(node) {
+            return;
+        }
         let up = self.is_up(node);
         let now = self.now;
         let host = &mut self.hosts[position(node)];

@@ -13,6 +13,7 @@ use crate::engine::world::recording::data_flow::Scope;
 use crate::interface::custom_property::ActiveFault;
 use crate::interface::host::{HostEvent, HostId};
 use crate::interface::replica::Replica;
+use seaworthy_core::types::NodeId;
 
 /// The time from SIGTERM to a kill: the default of Kubernetes.
 const STOP_TIME: Span = Span::seconds(30);
@@ -48,6 +49,18 @@ impl<R: Replica> World<'_, R> {
             self.note_host(id, Description::Loss, |_| text);
         }
         Ok(())
+    }
+
+    /// Whether a fault may cut the power of a node. If a server limits such nodes, they are the first ones that are asked for.
+    pub(super) fn may_lose_power(&mut self, id: NodeId) -> bool {
+        let Some(limit) = self.declaration.server.as_ref().and_then(|server| server.nodes_losing_power)
+        else {
+            return true;
+        };
+        let chosen = self.hosts.iter().filter(|host| host.loses_power).count() as u64;
+        let host = &mut self.hosts[position(id)];
+        host.loses_power |= chosen < limit;
+        host.loses_power
     }
 
     /// Crashes a host, if that changes anything.

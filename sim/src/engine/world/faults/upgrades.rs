@@ -31,7 +31,8 @@ impl<R: Replica> World<'_, R> {
                 Some(FaultKind::Kill) => {
                     self.end_process(node, &format!("killed for a restart as {version}"))?
                 }
-                _ => self.crash(node)?,
+                _ if self.may_lose_power(*id) => self.crash(node)?,
+                _ => {}
             }
         }
         nodes.into_iter().try_for_each(|node| self.restart(node))

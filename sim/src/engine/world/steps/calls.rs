@@ -199,9 +199,11 @@ impl<R: Replica> World<'_, R> {
         let mut calls = std::mem::take(&mut self.effects.calls);
         // An install is whole or missing: a program would take a part of one for an installed disk.
         if let Some(last) = calls.iter().rposition(|call| matches!(call, Call::Install)) {
-            let faults = std::mem::take(&mut self.hosts[node].disk.faults);
+            let disk = &mut self.hosts[node].disk;
+            let (faults, countdown) = (std::mem::take(&mut disk.faults), disk.countdown.take());
             let flow = self.carry_out(id.into(), id, calls.drain(..=last).collect())?;
-            self.hosts[node].disk.faults = faults;
+            let disk = &mut self.hosts[node].disk;
+            (disk.faults, disk.countdown) = (faults, countdown);
             if flow == Flow::ProcessEnded {
                 return Ok(());
             }

@@ -120,7 +120,9 @@ impl<R: Replica> World<'_, R> {
         let disk = &mut self.hosts[node].disk;
         let (countdown, files) = disk.countdown.as_mut().zip(disk.files.as_ref())?;
         let path = path(files);
-        let (point, fault) = (*points.find(|point| countdown.reach(**point, &path))?, countdown.fault);
+        let due = points.find(|point| countdown.reach(**point, &path));
+        self.counts.file_operations = self.counts.file_operations.max(countdown.count);
+        let (point, fault) = (*due?, countdown.fault);
         disk.countdown = None;
         match fault {
             FileFault::Crash => _ = disk.crash_at(point),

@@ -185,3 +185,24 @@ fn a_server_that_declares_it_returns_from_a_wipe_with_a_blank_disk() {
     );
     assert_eq!(report.violated(), Some(Property::Linearizability));
 }
+
+#[test]
+fn only_the_first_nodes_lose_power_if_a_server_limits_them() {
+    let events = [
+        ("500ms", r#"{"crash": [2]}"#),
+        ("600ms", r#"{"restart": [2]}"#),
+        ("700ms", r#"{"crash_at": {"node": 1, "point": "before_sync"}}"#),
+        ("800ms", r#"{"file_fault": {"node": 1, "fault": "crash", "nth": 1}}"#),
+        ("900ms", r#"{"crash_mid_step": 1}"#),
+        ("1500ms", r#"{"crash": ["all"]}"#),
+    ];
+    let losers = |declare| {
+        let losses = lines(&run_as(declare, "", &events, 1).1, "power loss");
+        BTreeSet::from_iter(
+            losses.iter().flat_map(|line| (1..=3).find(|node| line.contains(&format!("n{node}")))),
+        )
+    };
+    assert_eq!(losers(|server| server), [1, 2, 3].into());
+    assert_eq!(losers(|server| ServerDesign { nodes_losing_power: Some(1), ..server }), [2].into());
+    assert_eq!(losers(|server| ServerDesign { nodes_losing_power: Some(2), ..server }), [1, 2].into());
+}

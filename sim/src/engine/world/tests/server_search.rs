@@ -9,6 +9,7 @@ use crate::frontend::system::System;
 use crate::scenarios::Scenario;
 use crate::search::generators::{FILE_FAULTS, Generator, RETURNS, SERVERS, UPGRADES};
 use crate::search::shrink::{Options, ShrunkScenario, shrink};
+use crate::search::sweep::Source;
 use seaworthy_core::kv::Store;
 use std::collections::BTreeSet;
 use std::num::NonZeroUsize;
@@ -84,7 +85,7 @@ fn a_command_just_after_a_start_is_found() {
 
 #[test]
 fn a_backlog_of_some_hundred_writes_is_found() {
-    assert_finds(&RETURNS, 30, &[], "short-backlog", "is too far behind");
+    assert_finds(&RETURNS, 80, &[], "short-backlog", "is too far behind");
 }
 
 #[test]
@@ -100,6 +101,33 @@ fn each_fault_at_a_file_happens_and_a_correct_server_survives_it() {
     for kind in ["crash_at", "kill_at", "fail_sync", "slow_disk", "fill_disk"] {
         assert!(kinds.contains(kind), "{kind}");
     }
+}
+
+#[test]
+fn each_crash_point_of_a_run_is_tried_also_after_a_restart() {
+    let simulator = toy_with(&[]);
+    let text = r#"{"name": "x", "claim": "It holds.", "duration": "2s", "cluster": {"nodes": 1}, "old_nodes": [1], "timeline": [
+        {"at": "100ms", "do": {"invoke": {"client": 1, "command": "SET a 1"}}},
+        {"at": "200ms", "do": {"invoke": {"client": 1, "command": "SET b 2"}}},
+        {"at": "500ms", "do": {"upgrade": [1]}},
+        {"at": "1s", "do": {"restart": [1]}},
+        {"at": "1500ms", "do": {"invoke": {"client": 1, "command": "GET a"}}}]}"#;
+    let source = Source::parsed("x.json", None, simulator.system().parse_scenario("x.json", text).unwrap());
+    // The points at which the power fails, and the first at which some seed fails.
+    let results = |source: &Source| {
+        let points = source.at_each_crash_point(&simulator, 0).unwrap();
+        let run = |point: &Source, seed| simulator.simulate(&point.scenario(seed), seed);
+        assert!(points.iter().all(|point| run(point, 0).faults.get("crash_at") == Some(&1)));
+        let fails = |point: &&Source| (0..60).any(|seed| run(point, seed).violation.is_some());
+        (points.len(), points.iter().find(fails).map(|point| point.argument().to_owned()))
+    };
+    // The log is created, and each command has three points. The migration adds a copy, a removal and a sync.
+    assert_eq!(results(&source), (10, None));
+    let failing = "x.json#inject=unsynced-migration#crash=11".to_owned();
+    assert_eq!(results(&source.clone().with_bug("unsynced-migration")), (15, Some(failing)));
+    let generated = Source::of_generator(&SERVERS, simulator.system());
+    assert!(generated.at_each_crash_point(&simulator, 0).unwrap_err().contains("--generator servers"));
+    assert!(source.at_each_crash_point(&Simulator::default(), 0).unwrap_err().contains("only a server"));
 }
 
 #[test]

@@ -305,6 +305,9 @@ pub(crate) struct SweepArguments {
     /// Run part K of N, to split the sweep among N machines
     #[arg(long, value_name = "K/N", value_parser = shard, allow_hyphen_values = true)]
     pub(crate) shard: Option<Shard>,
+    /// Let a server lose power at each file operation of the scenario in turn [default seeds: 1]
+    #[arg(long, requires = "scenarios", conflicts_with = "swarm_seeds")]
+    pub(crate) crash_points: bool,
     /// Run no random scenarios
     #[arg(long)]
     pub(crate) no_swarm: bool,

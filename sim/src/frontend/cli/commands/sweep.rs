@@ -33,6 +33,8 @@ struct DefaultSeeds {
 const SEEDS: DefaultSeeds = DefaultSeeds { bundled: 20, named: 100, mix: 1000 };
 /// With `--test-defaults`, which the SDKs pass.
 const SEEDS_OF_TEST: DefaultSeeds = DefaultSeeds { bundled: 1, named: 20, mix: 2 };
+/// Each is run before the sweep begins, to count its points.
+const CRASH_POINT_SEEDS_MAX: u64 = 100;
 /// Default seeds of everything with `--for`.
 const ALL_SEEDS: Range<u64> = 0..u64::MAX;
 
@@ -117,7 +119,7 @@ fn requested(simulator: &Simulator, arguments: &SweepArguments) -> Result<Vec<(S
         (found.collect::<Result<Vec<_>, _>>()?.concat(), defaults.named)
     };
     let default = |seeds| if arguments.time_limit.is_some() { ALL_SEEDS } else { 0..seeds };
-    let seeds = arguments.seeds.clone().unwrap_or(default(seeds));
+    let seeds = arguments.seeds.clone().unwrap_or(if arguments.crash_points { 0..1 } else { default(seeds) });
     let mut all: Vec<_> =
         sources.into_iter().inspect(print_warnings).map(|source| (source, seeds.clone())).collect();
     let swarm = (by_default && !arguments.no_swarm).then_some(default(defaults.mix));
@@ -125,7 +127,30 @@ fn requested(simulator: &Simulator, arguments: &SweepArguments) -> Result<Vec<(S
         all.extend(Mix::random(simulator.system()).into_parts(seeds));
     }
     all.retain(|(source, seeds)| !seeds.is_empty() || !source.listed_seeds().is_empty());
-    all.into_iter().map(|(source, seeds)| Ok((arguments.inject.apply(simulator, source)?, seeds))).collect()
+    let inject = |(source, seeds)| Ok((arguments.inject.apply(simulator, source)?, seeds));
+    let all: Vec<_> = all.into_iter().map(inject).collect::<Result<_, Error>>()?;
+    if arguments.crash_points { with_crash_points(simulator, all) } else { Ok(all) }
+}
+
+/// Adds each crash point of each run to the requested scenarios.
+fn with_crash_points(
+    simulator: &Simulator,
+    mut requested: Vec<(Source, Range<u64>)>,
+) -> Result<Vec<(Source, Range<u64>)>, Error> {
+    if requested.iter().any(|(_, seeds)| CRASH_POINT_SEEDS_MAX < seeds.end - seeds.start) {
+        return Err(Error::Input(format!("--crash-points takes at most {CRASH_POINT_SEEDS_MAX} seeds")));
+    }
+    for (source, seeds) in requested.clone() {
+        // Seeds differ in their numbers of points. A point beyond the end of a run changes nothing.
+        let mut points = Vec::new();
+        for seed in seeds.clone() {
+            let of_seed = source.at_each_crash_point(simulator, seed).map_err(Error::Input)?;
+            points = std::cmp::max_by_key(points, of_seed, Vec::len);
+        }
+        note(format!("{} has {} crash points", source.argument(), points.len()));
+        requested.extend(points.into_iter().map(|point| (point, seeds.clone())));
+    }
+    Ok(requested)
 }
 
 fn plan(simulator: &Simulator, arguments: &SweepArguments, requested: &[(Source, Range<u64>)]) -> Plan {

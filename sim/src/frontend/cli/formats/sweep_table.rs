@@ -3,7 +3,7 @@
 use super::human_output::{grouped, short_duration, short_number};
 use crate::frontend::cli::terminal::output::is_raft;
 use crate::scenarios::bundled;
-use crate::search::sweep::{ScenarioFigures, Summary, Tally};
+use crate::search::sweep::{CRASH_POINT, ScenarioFigures, Summary, Tally};
 use std::time::Duration;
 
 /// If more bundled scenarios have passed, they share one row.
@@ -67,7 +67,15 @@ fn rows(summary: &Summary, all_rows: bool) -> Vec<(String, Vec<&Tally>)> {
     if all_rows || passed.len() <= BUNDLED_ROWS_MAX {
         (passed, own) = (Vec::new(), run.collect());
     }
-    let mut rows = Vec::from_iter(own.iter().map(|figures| (figures.scenario.clone(), vec![&figures.tally])));
+    let of_points = |figures: &ScenarioFigures| {
+        let (scenario, _) = figures.argument.rsplit_once(CRASH_POINT).filter(|_| !all_rows)?;
+        Some(format!("crash points of {scenario}"))
+    };
+    let groups = own.chunk_by(|one, next| of_points(one).is_some() && of_points(one) == of_points(next));
+    let mut rows = Vec::from_iter(groups.map(|group| {
+        let name = of_points(group[0]).unwrap_or_else(|| group[0].scenario.clone());
+        (name, Vec::from_iter(group.iter().map(|figures| &figures.tally)))
+    }));
     if !passed.is_empty() {
         let name = format!("{} bundled (see --all-rows)", grouped(passed.len() as u64));
         rows.insert(0, (name, passed.iter().map(|figures| &figures.tally).collect()));

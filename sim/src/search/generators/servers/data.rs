@@ -1,26 +1,26 @@
 //! What clients ask of a server's workloads, and how much data they bring.
 
 use super::START;
-use crate::base::property::Need;
+use super::episodes::BURST_CLIENTS;
+use crate::base::time::Span;
 use crate::base::workloads::Kind;
 use crate::scenarios::model::Operations;
 use crate::scenarios::scalar::{Ppm, Target};
+use crate::search::generators::language::draw::whole_micros;
 use crate::search::generators::language::script::Script;
 
 /// Large values begin at this size, or else at the largest that the server allows.
 const LARGE: u64 = 500;
 
+/// The clients of a large volley.
+const RIVALS: u32 = 8;
+
 impl Script<'_> {
     /// Mostly one workload, whose operations then meet each other often. Sometimes all, since they share the server's storage.
     pub(crate) fn choose_operations(&mut self) {
         let system = &self.system.declaration;
-        let (Some(server), false) = (&system.server, system.workloads().is_empty()) else {
-            // Other commands have no last read that would judge a cluster which need not recover.
-            self.scenario.read_back = system.server.is_some()
-                && system.has_all(&[Need::Linearizability])
-                && self.scenario.liveness.check;
-            return;
-        };
+        self.scenario.read_back = system.can_read_back(self.scenario.liveness.check);
+        let (Some(server), false) = (&system.server, system.workloads().is_empty()) else { return };
         // A log has the most to choose: the node, the start and the speed of each subscriber.
         let weight = |kind| if kind == Kind::Log { 3 } else { 1 };
         let kinds =
@@ -35,19 +35,32 @@ impl Script<'_> {
             fresh_keys: Ppm::new(self.draw.of(&[(0, 3), (400_000, 2), (900_000, 1)])),
             value_size: if has_large_values { size.min(server.max_value_size) } else { 0 },
         };
-        self.scenario.read_back = true;
     }
 
-    /// Clients that think between their operations hardly ever meet within one. In a volley, several begin at the same moment.
+    /// Clients that think between their operations hardly ever meet within one. In a volley, several begin at nearly the same moment.
     pub(super) fn volleys(&mut self) {
-        let chosen = &self.scenario.operations.workloads;
-        let is_about_isolation = chosen.contains(&Kind::Transactions);
-        if self.system.declaration.workloads().is_empty() || !is_about_isolation && !self.draw.one_in(4) {
+        let (declared, chosen) = (self.system.declaration.workloads(), &self.scenario.operations.workloads);
+        let mut used =
+            declared.iter().filter(|workload| chosen.is_empty() || chosen.contains(&workload.kind));
+        let is_about_isolation = used.all(|workload| workload.kind == Kind::Transactions);
+        if declared.is_empty() || !is_about_isolation && !self.draw.one_in(4) {
             return;
         }
-        for _ in 0..if is_about_isolation { 12 } else { 4 } {
-            self.schedule.now = self.any_span(self.units(START), self.scenario.duration);
-            for client in (0..4).flat_map(|_| 0..super::episodes::BURST_CLIENTS) {
+        // With fresh keys, the transactions of a large volley are rings.
+        let (volleys, clients, rounds) = match is_about_isolation {
+            true if self.draw.one_in(4) => (12, BURST_CLIENTS, 4),
+            true => (self.affordable(40), RIVALS, 1),
+            false => (4, BURST_CLIENTS, 4),
+        };
+        if clients == RIVALS && !self.draw.one_in(4) {
+            self.scenario.operations.fresh_keys = Ppm::new(900_000);
+        }
+        for _ in 0..volleys {
+            // Some operations also begin when others have just ended.
+            let spread = Span::millis(if rounds == 1 { self.draw.any_of(&[5, 30, 60, 60, 120]) } else { 0 });
+            let start = self.any_span(self.units(START), self.scenario.duration);
+            for client in (0..rounds).flat_map(|_| 0..clients) {
+                self.schedule.now = whole_micros(Span(start.0 + self.draw.between(0, spread.0)));
                 match self.draw.one_in(4) {
                     true => self.schedule.read_as(client, Target::Any),
                     false => self.schedule.write_as(client, Target::Any),

@@ -65,20 +65,13 @@ impl Script<'_> {
             self.schedule.act(strike.action(node, Span::ZERO));
         }
         let nth = self.any_file_operation(fault);
-        self.schedule.act(Action::FileFault { node, fault, nth });
+        self.schedule.act(Action::FileFault { node, fault, nth, counts_all: false });
         match occasion {
             Occasion::Writes => self.burst(self.units(1), 8),
-            Occasion::Command => {
-                let command = self.any_operator_command().expect("the system has one");
-                // A second attempt may succeed, although the first one has lost data.
-                let repeats = fault == FileFault::FailSync && self.draw.one_in(2);
-                for _ in 0..=u32::from(repeats) {
-                    self.schedule.act(Action::Operate { command: command.clone(), node });
-                    // New writes meet the command, but they can also repair its damage.
-                    let writes = self.draw.any_of(&[0, 0, 2]);
-                    self.burst(short, writes);
-                }
+            Occasion::Command if fault == FileFault::FailSync && !self.draw.one_in(4) => {
+                self.commands_with_failing_syncs(node, short);
             }
+            Occasion::Command => self.command_beside_writes(node, 1, short),
             Occasion::Stop => {
                 self.schedule.act(Action::Stop(node));
                 self.schedule.wait(short);
@@ -91,6 +84,28 @@ impl Script<'_> {
         }
         self.outlast(fault, node, short);
         self.strike(strike, node, Span::millis(10));
+    }
+
+    /// A second attempt may succeed, although the first one has lost data. That shows only after a power loss, which is costly.
+    /// So several syncs fail before it, one after the other.
+    fn commands_with_failing_syncs(&mut self, node: Target, window: Span) {
+        self.command_beside_writes(node, 2, window);
+        let first = self.draw.between(1, 6) as u32;
+        for nth in first..first + self.draw.between(0, 5) as u32 {
+            self.burst(window, 3);
+            self.schedule.act(Action::FileFault { node, fault: FileFault::FailSync, nth, counts_all: false });
+            self.command_beside_writes(node, 2, window);
+        }
+    }
+
+    fn command_beside_writes(&mut self, node: Target, attempts: u32, window: Span) {
+        let command = self.any_operator_command().expect("the system has one");
+        for _ in 0..attempts {
+            self.schedule.act(Action::Operate { command: command.clone(), node });
+            // New writes meet the command, but they can also repair its damage.
+            let writes = self.draw.any_of(&[0, 0, 2]);
+            self.burst(window, writes);
+        }
     }
 
     /// Nothing tells how many operations a server will count, so the range varies too.

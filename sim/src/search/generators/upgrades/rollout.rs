@@ -266,7 +266,12 @@ impl<'s, 'a> Rollout<'s, 'a> {
         for nth in 1..=self.script.draw.any_of(&[1, 2, 4]) {
             let schedule = &mut self.script.schedule;
             for node in &nodes {
-                schedule.act(Action::FileFault { node: *node, fault: FileFault::HangSync, nth });
+                schedule.act(Action::FileFault {
+                    node: *node,
+                    fault: FileFault::HangSync,
+                    nth,
+                    counts_all: false,
+                });
             }
             schedule.act(if nth == 1 {
                 Action::Upgrade(nodes.clone())

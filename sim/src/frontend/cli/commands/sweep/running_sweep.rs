@@ -9,6 +9,7 @@ use crate::frontend::cli::arguments::SweepArguments;
 use crate::frontend::cli::formats::failure::save;
 use crate::frontend::cli::formats::marks_output::warn_of_unused;
 use crate::frontend::cli::terminal::interrupt;
+use crate::frontend::cli::terminal::output::note;
 use crate::frontend::cli::{Error, Output, threads};
 use crate::scenarios::Scenario;
 use crate::search::protocol_coverage::Coverage;
@@ -21,7 +22,10 @@ use std::io;
 use std::ops::ControlFlow;
 use std::sync::atomic::Ordering;
 use std::sync::{Mutex, MutexGuard, OnceLock};
-use std::time::Instant;
+use std::time::{Duration, Instant};
+
+/// A sweep that takes so much longer than its time limit says why.
+const OVERRUN: Duration = Duration::from_secs(20);
 
 /// Runs the batches until they end or a limit is reached, and reports each outcome. Also returns the failing runs.
 pub(super) fn run_batches<'a>(
@@ -62,6 +66,11 @@ pub(super) fn run_batches<'a>(
             ControlFlow::Break(())
         }
     });
+    if arguments.time_limit.is_some_and(|limit| started.elapsed() >= OVERRUN + limit.into()) {
+        note(
+            "--for was exceeded: a sweep waits for a run that has begun, and repeats a failure to explain it",
+        );
+    }
     written.and_then(|()| check(&summary, &failures, true))?;
     failures.finish(&mut summary, |run| record_smallest(run, arguments));
     summary.hash_in_order();

@@ -1,0 +1,61 @@
+//! Tries every crash point of a server's run in turn. The run with a crash is the same as that without, up to the crash.
+
+use super::scenario_source::Source;
+use crate::base::time::Span;
+use crate::scenarios::SystemDescription;
+use crate::scenarios::model::{Action, FileFault, TimelineEvent};
+use crate::scenarios::scalar::Target;
+
+/// After the name of a scenario file, and before a number, this selects the scenario with a crash at that point.
+pub(crate) const CRASH_POINT: &str = "#crash=";
+
+impl Source {
+    /// The same scenario, in which each node loses power at its `nth` file operation. If the server rules that out, it is
+    /// killed. The error says why the scenario has no crash points.
+    pub(crate) fn with_crash_point(&self, nth: u32, system: &SystemDescription) -> Result<Self, String> {
+        if system.declaration.server.is_none() {
+            return Err(format!("only a server has crash points, and {} is none", system.name));
+        }
+        let Some(fault) =
+            [FileFault::Crash, FileFault::Kill].into_iter().find(|it| system.supports(it.kind()))
+        else {
+            return Err(format!(
+                "{} has no crash points: it rules out `crash_at` and `kill_at`",
+                system.name
+            ));
+        };
+        let mut source = self.clone();
+        let Self::Fixed { argument, scenario, diagnostics, .. } = &mut source else {
+            return Err(format!(
+                "crash points need a scenario file: `new my.json --generator {} --seed N` writes one",
+                self.argument()
+            ));
+        };
+        *argument = format!("{argument}{CRASH_POINT}{nth}");
+        scenario.name = format!("{}-crash-{nth}", scenario.name);
+        // They would spare the start, and expect a run without this crash.
+        (scenario.faults_after_first_answer, scenario.shared_start) = (false, None);
+        (scenario.seeds, scenario.expect) = (Vec::new(), Vec::new());
+        // The operations of the scenario may all come before the crash, or find the node down.
+        scenario.read_back |= system.declaration.can_read_back(scenario.liveness.check);
+        let action = Action::FileFault { node: Target::All, fault, nth, counts_all: true };
+        scenario.timeline.retain(|event| !matches!(event.action, Action::FileFault { .. }));
+        scenario.timeline.insert(0, TimelineEvent { at: Span::ZERO, action });
+        // The places in its text no longer fit the timeline.
+        *diagnostics = None;
+        Ok(source)
+    }
+
+    /// Makes the run of a seed, and returns its scenario with each of its crash points.
+    #[cfg(any(test, feature = "system-cli"))]
+    pub(crate) fn at_each_crash_point(
+        &self,
+        simulator: &crate::engine::run::Simulator,
+        seed: u64,
+    ) -> Result<Vec<Self>, String> {
+        let never = self.with_crash_point(u32::MAX, simulator.system())?;
+        let random = crate::base::randomness::Randomness::seeded(seed);
+        let (_, recording) = simulator.simulate_with(&never.scenario(seed), random, seed, Default::default());
+        (1..=recording.file_operations).map(|nth| self.with_crash_point(nth, simulator.system())).collect()
+    }
+}
