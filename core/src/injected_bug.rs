@@ -114,6 +114,8 @@ named_bugs! {
     OwnSnapshotReplacesInstalled = "own_snapshot_replaces_installed",
     /// A learner does not count as caught up while it has no entry behind the leader's snapshot.
     IdleLearnerNeverPromoted = "idle_learner_never_promoted",
+    /// A transfer of the leadership holds writes back for as long as its target is catching up.
+    TransferWaitsForCatchUp = "transfer_waits_for_catch_up",
 }
 
 impl NamedBug {

@@ -52,6 +52,8 @@ pub(crate) struct RandomOperations {
     latest: BTreeMap<String, String>,
     /// The keys that were written once.
     fresh: BTreeMap<Kind, Vec<String>>,
+    /// The transactions of a [ring](Self::ring) that are still to come.
+    planned: Vec<Vec<Access>>,
 }
 
 impl RandomOperations {
@@ -68,6 +70,7 @@ impl RandomOperations {
             count: 0,
             latest: BTreeMap::new(),
             fresh: BTreeMap::new(),
+            planned: Vec::new(),
         }
     }
 
@@ -149,6 +152,14 @@ impl RandomOperations {
             Kind::Counter => {
                 Command::Add { key: self.current("counter", dice), value: 1 + dice.below(5).cast_signed() }
             }
+            Kind::Transactions
+                if !self.planned.is_empty() || dice.0.chance(dice.1, self.settings.fresh_keys.get()) =>
+            {
+                if self.planned.is_empty() {
+                    self.planned = self.ring(dice);
+                }
+                Command::Transaction { accesses: self.planned.remove(0) }
+            }
             Kind::Transactions => {
                 let length = 1 + dice.below(4);
                 let append = dice.below(length);
@@ -169,6 +180,27 @@ impl RandomOperations {
             }
             Kind::Queue => Command::Put { value: self.value(dice) },
         }
+    }
+
+    /// Transactions on new lists, each of which reads one and appends to the next. If they overlap, their dependencies can form a
+    /// cycle, which random accesses seldom do. Then one or two others only append, and so replace what the ring depends on.
+    fn ring(&mut self, dice: &mut Dice<'_>) -> Vec<Vec<Access>> {
+        let size = *dice.any_of(&[2, 2, 3]);
+        let lists = Vec::from_iter((0..size).map(|_| format!("list{}", self.number(dice))));
+        let mut append = |key: &String, dice: &mut Dice<'_>| Access::Append {
+            key: key.clone(),
+            value: self.number(dice).to_string(),
+        };
+        let mut transactions = Vec::new();
+        for (read, next) in lists.iter().zip(lists.iter().cycle().skip(1)) {
+            let mut accesses = vec![Access::Read { key: read.clone() }, append(next, dice)];
+            accesses.rotate_left(dice.below(2) as usize);
+            transactions.push(accesses);
+        }
+        for _ in 0..=dice.below(2) {
+            transactions.push(vec![append(dice.any_of(&lists), dice)]);
+        }
+        transactions
     }
 
     /// An update of a new key, which hides no earlier one.

@@ -81,14 +81,22 @@ impl<B: Bugs> Node<B> {
     /// After a step of a leader: how a change of the membership or a transfer of the leadership goes on.
     pub(super) fn distort_membership(&mut self, now: Instant, before: &Before, effects: &mut Effects) {
         let bugs = self.bugs;
-        let State::Leader(_) = &before.state else { return };
+        let State::Leader(earlier) = &before.state else { return };
         let latest = self.configurations.latest();
         let has_removed_itself = !latest.is_joint() && !latest.voters.contains(self.config.id);
         let leaves_joint = latest.is_joint() && latest.auto_leave && before.commit < self.commit;
         let is_uncommitted = self.commit < self.configurations.latest_index();
         match &mut self.state {
             State::Leader(leadership) => {
+                let has_gained = NamedBug::TransferWaitsForCatchUp.is_in(bugs)
+                    && leadership.transfer.as_ref().is_some_and(|transfer| {
+                        let [was, is] = [earlier.follower(transfer.to), leadership.follower(transfer.to)];
+                        was.zip(is).is_some_and(|(was, is)| was.matched < is.matched)
+                    });
                 let told = leadership.transfer.as_mut().map(|transfer| {
+                    if has_gained {
+                        transfer.deadline = now + self.config.election_timeout_max;
+                    }
                     if bugs.has(Bug::TransferNeverExpires) {
                         transfer.deadline = Instant::NEVER;
                     }

@@ -10,6 +10,7 @@ pub(super) mod leader_changes;
 mod reconfigurations;
 mod aftermaths;
 mod recoveries;
+mod backlogs;
 mod storms;
 mod storage_histories;
 mod handovers;
@@ -161,7 +162,7 @@ generators! {
     SERVERS {
         name: "servers",
         description: "Random scenarios for a real server: busy clients, and a few kinds of faults once it answers.",
-        shares: Shares { raft: 0, other: 0, server: 70 },
+        shares: Shares { raft: 0, other: 0, server: 60 },
         applies_to: |_| true,
         write: servers::write,
     }
@@ -175,7 +176,7 @@ generators! {
     RETURNS {
         name: "returns",
         description: "Random scenarios for a real server, with commands and faults just as a node returns, often from far behind.",
-        shares: Shares { raft: 0, other: 0, server: 10 },
+        shares: Shares { raft: 0, other: 0, server: 20 },
         applies_to: |_| true,
         write: servers::write_returns,
     }

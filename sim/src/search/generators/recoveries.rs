@@ -11,6 +11,9 @@ use crate::scenarios::model::{Action, CommandName, Distribution, ReadModeName, W
 use crate::scenarios::scalar::Target;
 
 pub(super) fn write(script: &mut Script<'_>) {
+    if script.varies(8) {
+        return super::backlogs::write(script);
+    }
     let nodes = script.draw.of(&[(3, 5), (5, 1)]);
     script.cluster_of(nodes, 100);
     script.choose(&[PreVote(OneIn(2)), HeartbeatMillis(&[(20, 1), (30, 2)])]);

@@ -11,6 +11,7 @@ mod operators;
 mod starts;
 mod file_faults;
 mod returns;
+mod relays;
 #[cfg(test)]
 mod tests;
 
@@ -21,6 +22,7 @@ use super::language::settings::Setting::SurvivingQuorum;
 use crate::base::capabilities::Feature;
 use crate::base::design::Timeouts;
 use crate::base::time::Span;
+use crate::base::workloads::Kind;
 use crate::scenarios::model::{Distribution, FaultPointRule, Workload};
 use crate::scenarios::scalar::Ppm;
 
@@ -124,6 +126,15 @@ impl Script<'_> {
         let up_to = |millis| up_to(Span::millis(millis).min(Span(heartbeat.0 / 5)));
         scenario.network.latency = up_to(self.draw.of(&[(1, 3), (10, 1)]));
         scenario.network.client_latency = up_to(1);
+        // A transaction that is held up between two statements sees others begin and end.
+        if system.workloads().iter().any(|workload| workload.kind == Kind::Transactions)
+            && !self.draw.one_in(4)
+        {
+            let (min, max, tail) =
+                (Span::micros(100), Span::millis(1), Span::millis(40).min(Span(heartbeat.0 / 2)));
+            scenario.network.client_latency =
+                Distribution::HeavyTail { min, max, tail: tail.max(max), probability: Ppm::new(100_000) };
+        }
         // With slow syncs, more crashes happen while a write is not durable.
         scenario.disk.sync = up_to(self.draw.any_of(&[2, 20]));
         scenario.disk.files = system.server.is_some() || system.capabilities.has(Feature::Files);

@@ -30,18 +30,41 @@ pub(super) fn write(script: &mut Script<'_>) {
     let strike = script.draw.any_of(&strikes);
     script.end_at(script.units(units));
     script.serve_until_the_end();
-    // A slow server may still be working on the backlog when the faults end.
-    script.scenario.liveness.within.0 += script.units(backlog / u64::from(BURST_CLIENTS)).0 / 2;
-    let first_episode = script.units(START + 1);
-    script.episodes(&|script| {
-        // A long backlog takes most of the time of a run, so there is only one.
-        let writes = if script.schedule.now <= first_episode { backlog } else { 0 };
-        script.absence_and_return(strike, writes);
-    });
+    match script.peers().len() {
+        3.. if script.draw.one_in(2) => script.absences_of_several(&strikes),
+        _ => script.absences_of_one(strike, backlog),
+    }
     script.choose_operations();
 }
 
 impl Script<'_> {
+    fn absences_of_one(&mut self, strike: Strike, backlog: u64) {
+        // A slow server may still be working on the backlog when the faults end.
+        self.scenario.liveness.within.0 += self.units(backlog / u64::from(BURST_CLIENTS)).0 / 2;
+        let first_episode = self.units(START + 1);
+        self.episodes(&|script| {
+            // A long backlog takes most of the time of a run, so there is only one.
+            let writes = if script.schedule.now <= first_episode { backlog } else { 0 };
+            script.absence_and_return(strike, writes);
+        });
+    }
+
+    fn absences_of_several(&mut self, strikes: &[Strike]) {
+        // A node that is cut off keeps its memory, and needs no costly start.
+        let weight = |strike: &Strike| (*strike, if *strike == Strike::Isolation { 8 } else { 1 });
+        let absence = self.draw.of(&Vec::from_iter(strikes.iter().map(weight)));
+        let ending = strikes.iter().copied().find(|strike| strike.ends_process());
+        self.episodes(&|script| {
+            let mut peers = script.peers();
+            let first = script.draw.below(peers.len() as u64);
+            peers.rotate_left(first as usize);
+            match ending.filter(|_| script.draw.one_in(2)) {
+                Some(ending) => script.last_copy(&peers, absence, ending),
+                None => script.relay(&peers, absence),
+            }
+        });
+    }
+
     /// A number of writes; 0 in half of the runs, and for a single node.
     fn any_backlog(&mut self) -> u64 {
         let writes = self.draw.of(&[(0, 4), (200, 2), (600, 1), (1_500, 1)]);

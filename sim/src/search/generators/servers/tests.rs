@@ -2,6 +2,7 @@ use crate::base::capabilities::{Capabilities, Feature, Shows};
 use crate::base::design::Design;
 use crate::base::fault::{FAULT_KINDS, FaultKind};
 use crate::base::host_fault::HostFault;
+use crate::base::node_role::{NodeRole, NodeRoles};
 use crate::base::serialized_name::serialized_name;
 use crate::base::server_design::ServerDesign;
 use crate::base::time::Span;
@@ -192,6 +193,29 @@ fn only_a_server_that_survives_it_must_recover_with_a_bare_quorum() {
     tolerant.declaration.capabilities.features = &[Feature::MinorityDown];
     assert_eq!(count(&plain), 0);
     assert!(400 < count(&tolerant));
+}
+
+#[test]
+fn all_nodes_of_the_largest_role_but_one_are_cut_off_before_that_one_loses_power() {
+    const ROLES: &[NodeRole] = &[NodeRole::fixed("controller", 1), NodeRole::rest("broker")];
+    let mut system = server();
+    system.declaration.roles = NodeRoles(ROLES);
+    system.declaration.design.cluster_sizes = vec![4];
+    let strikes_last_broker = |seed: &u64| {
+        let mut away = BTreeSet::new();
+        RETURNS.scenario(*seed, &system).timeline.iter().any(|event| {
+            match &event.action {
+                Action::Isolate(Target::Node(node)) => _ = away.insert(*node),
+                Action::Heal {} => away.clear(),
+                Action::Crash(nodes) => {
+                    return away.len() == 2 && *nodes == [Target::Node(2 + 3 + 4 - away.iter().sum::<u64>())];
+                }
+                _ => {}
+            }
+            false
+        })
+    };
+    assert!(15 < (0..100).filter(strikes_last_broker).count());
 }
 
 #[test]

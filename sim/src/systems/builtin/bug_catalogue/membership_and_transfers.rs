@@ -258,4 +258,12 @@ pub const BUGS: &[InjectedBug] = &[
         &[P::Liveness],
         2,
     ),
+    bug(
+        "transfer_waits_for_catch_up",
+        &[],
+        "a leadership transfer holds writes back for as long as its target is catching up",
+        "redpanda#2592",
+        NO_PROGRESS,
+        3,
+    ),
 ];

@@ -1,0 +1,76 @@
+//! A part of the runs of `recoveries`: a follower misses hundreds or thousands of entries, and needs many election timeouts to
+//! catch up. Meanwhile it is told to lead, or the log is compacted, or the leader changes.
+
+use super::language::draw::Odds::{Always, Never};
+use super::language::script::{LATENCY, ROUNDS, Script};
+use super::language::settings::Setting::*;
+use crate::base::capabilities::Feature;
+use crate::base::shared_sort::tree_of;
+use crate::base::time::Span;
+use crate::scenarios::model::{Action, CommandName, CpuOfNode, Distribution, Link, Workload};
+use crate::scenarios::scalar::Target;
+
+/// So many keys make a state of about a kilobyte.
+const KEYS: u32 = 32;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Sequel {
+    Transfer,
+    Snapshot,
+    ChangeOfLeader,
+}
+
+pub(super) fn write(script: &mut Script<'_>) {
+    script.variations = None;
+    script.cluster_of(3, 100);
+    // The node that returns must not depose the leader, and only CheckQuorum promises answers meanwhile.
+    script.choose(&[PreVote(Always), CheckQuorum(Always), Learner(Never), HeartbeatMillis(&[(30, 1)])]);
+    script.choose(&[SnapshotInterval(&[(0, 1)]), TrailingEntries(&[(0, 1)]), InflightMessages(&[(1, 1)])]);
+    script.prepare_moves();
+    let system = script.system;
+    let sequel = script.draw.of(&[
+        (Sequel::Transfer, 2 * u32::from(system.has(Feature::LeadershipTransfer))),
+        (Sequel::Snapshot, 2 * u32::from(system.has(Feature::Snapshots))),
+        (Sequel::ChangeOfLeader, 1),
+    ]);
+    // One message has an entry of each client, so a follower on a slower link hardly gains on the leader.
+    let clients = script.draw.of(&[(2, 4), (8, 1)]);
+    script.choose(&[BatchEntries(&[(clients, 1)])]);
+    let (leader, victim) = (script.leader, script.victim);
+    script.start();
+    script.schedule.wait(ROUNDS);
+    script.scenario.workload = Some(Workload {
+        clients,
+        keys: KEYS,
+        think_time: Distribution::Constant(Span::millis(1)),
+        attempt_timeout: script.timeouts(2),
+        commands: tree_of([(CommandName::Set, 1)]),
+        start: script.schedule.now,
+        ..Workload::default()
+    });
+    script.schedule.wait(script.timeouts(2));
+    script.isolate_victim();
+    script.schedule.wait(script.timeouts(if sequel == Sequel::Snapshot { 3 } else { 35 }));
+    if sequel == Sequel::Snapshot {
+        // The backlog grows while the follower installs a state that counts as large.
+        script.scenario.cpu.nodes = vec![CpuOfNode { node: victim, slowdown: 1 }];
+        script.scenario.cpu.state_scale = script.draw.any_of(&[100_000, 300_000, 600_000]);
+        script.schedule.act(Action::TakeSnapshot(Target::Node(leader)));
+        script.schedule.wait(ROUNDS);
+    } else {
+        let latency = Some(Distribution::Constant(Span(2 * LATENCY.0)));
+        let link = |(from, to)| Link { from, to, latency: latency.clone(), loss: None, duplicate: None };
+        script.scenario.network.links = [(leader, victim), (victim, leader)].map(link).into();
+    }
+    script.release(100);
+    script.wait_one_of(&[script.heartbeat(), script.timeouts(2)]);
+    match sequel {
+        Sequel::Transfer => script.schedule.act(Action::TransferLeadership(Target::Node(victim))),
+        Sequel::ChangeOfLeader => {
+            let next = script.bystander();
+            script.elect(next);
+        }
+        Sequel::Snapshot => {}
+    }
+    script.schedule.wait(script.time_to_notice(3));
+}
