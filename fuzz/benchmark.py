@@ -28,6 +28,9 @@ COMMANDS = {"message_orders": ["seaworthy"], "raft_harms": ["seaworthy", "--harm
 # No generator restores a backup, so that no random run can show this bug.
 NOT_BY_RANDOM_RUNS = "lost_acknowledgement_ignored"
 
+# The only bug whose runs differ, and what the fuzzer then says.
+DOES_NOT_REPEAT, NOT_DETERMINISTIC = "address_leak", "the system is not deterministic"
+
 
 def build(programs: Path, fuzzers: Path) -> None:
     subprocess.run(["cargo", "build", "--release", "-p", "seaworthy-sim", "-p", "seaworthy-examples"], check=True)
@@ -54,13 +57,15 @@ def bugs_of(target: Target) -> list[str]:
     return [str(bug["name"]) for bug in objects(target.program, "list", "bugs")]
 
 
-def is_confirmed(target: Target, folder: Path) -> bool:
+def is_confirmed(target: Target, bug: str, folder: Path) -> bool:
     """Whether the fuzzer's artifact fails, and the same run passes without the bug."""
 
     def replay(*arguments: str | Path) -> int:
         command: list[str | Path] = [target.program, "replay", *target.flags, *arguments, "--out", folder / "replayed"]
         return subprocess.run(command, capture_output=True, check=False).returncode
 
+    if NOT_DETERMINISTIC in (folder / "log").read_text():
+        return bug == DOES_NOT_REPEAT
     [artifact], [saved] = folder.glob("crash-*"), folder.glob("seaworthy.out/*/result.json")
     seed = json.loads(saved.read_text())["seed"]
     return (replay(artifact), replay(f"{saved.parent}/scenario.json#without-bugs", f"--seed={seed}")) == (1, 0)
@@ -87,7 +92,7 @@ def fuzz(target: Target, bug: str, budget: int, seed: int, start: str = "random"
             if code >= 0:
                 sys.exit(f"{target.fuzzer} has ended without a failure:\n{output}")
             return math.inf
-        if not is_confirmed(target, folder):
+        if not is_confirmed(target, bug, folder):
             sys.exit(f"{bug}, -seed={seed}: the failure does not come from the bug:\n{output}")
         return seconds
 

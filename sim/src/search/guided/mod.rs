@@ -25,8 +25,9 @@ use crate::engine::report::{RunReport, Verdict};
 use crate::engine::run::Simulator;
 use crate::engine::trace::Record;
 use crate::output::artifact::FuzzInput;
-use crate::scenarios::Diagnostics;
+use crate::scenarios::{Diagnostics, Scenario};
 use crate::search::generators::language::draw::Draw;
+use crate::search::injected_bug_search::run_within_limit;
 use crate::search::sweep::Mix;
 use branches::Branches;
 use continuation::calm;
@@ -41,7 +42,12 @@ const STEPS_MAX: u64 = 300_000;
 /// The work of making an input and of judging its coverage, in steps.
 const STEPS_PER_INPUT: u64 = 100;
 
-/// So many steps of new scenarios come before any other work, because they find most bugs.
+/// A search begins like a sweep of a few seconds, which finds most bugs. Its **plain** runs are checked, but teach no goals, and so
+/// are faster. They take so many steps in all, and so many per step of other runs.
+const PLAIN_STEPS: u64 = 2_500_000;
+const PLAIN_STEPS_PER_STEP: u64 = 12;
+
+/// So many steps of new scenarios teach goals before the first mutant.
 const FIRST_STEPS: u64 = 100_000;
 
 /// The steps of mutants per step of new scenarios rise from none to this number, by one in [`STEPS_PER_RISE`].
@@ -78,6 +84,9 @@ pub(crate) struct GuidedSearch {
     turn: Option<Turn>,
     /// The input that was made last, with its bytes.
     made: Option<(Vec<u8>, Arc<FuzzInput>)>,
+    /// Whether its run is [plain](PLAIN_STEPS).
+    is_plain: bool,
+    plain_steps: u64,
     steps_of_new: u64,
     /// With those of the runs that are repeated to learn something.
     steps_of_mutants: u64,
@@ -98,6 +107,8 @@ impl GuidedSearch {
             runs: 0,
             turn: None,
             made: None,
+            is_plain: false,
+            plain_steps: 0,
             steps_of_new: 0,
             steps_of_mutants: 0,
         }
@@ -113,9 +124,15 @@ impl GuidedSearch {
 
     /// Runs an input. If it passes, calls `reach` with each of its facets, and leaves only the system's branches in the counters.
     pub(crate) fn run(&mut self, input: &Arc<FuzzInput>, reach: &mut dyn FnMut(usize)) -> RunReport {
+        let is_made = self.made.as_ref().is_some_and(|(_, made)| Arc::ptr_eq(made, input));
+        if is_made && self.is_plain {
+            let report = run_within_limit(&self.simulator, &input.scenario, input.seed);
+            self.plain_steps += report.steps + STEPS_PER_INPUT;
+            self.branches.show(&[]);
+            return report;
+        }
         let (report, records) = run_with_records(&self.simulator, input, None);
         let mut taken = self.branches.take();
-        let is_made = self.made.as_ref().is_some_and(|(_, made)| Arc::ptr_eq(made, input));
         let (turn, steps) =
             (self.turn.as_ref().filter(|_| is_made).map(|turn| turn.number), report.steps + STEPS_PER_INPUT);
         *if turn.is_some() { &mut self.steps_of_mutants } else { &mut self.steps_of_new } += steps;
@@ -142,12 +159,23 @@ impl GuidedSearch {
         report
     }
 
+    /// Two runs that leave the counters of branches as they are.
+    pub(crate) fn run_twice(&self, scenario: &Scenario, seed: u64) -> [RunReport; 2] {
+        let shown =
+            Vec::from_iter(self.branches.take().into_iter().filter(|branch| self.branches.is_own(*branch)));
+        let reports = [(); 2].map(|()| run_within_limit(&self.simulator, scenario, seed));
+        self.branches.show(&shown);
+        reports
+    }
+
     /// The bytes of the next input, at most `length_max` of them; `None` if there is none so short. `seed` is a random number.
     pub(crate) fn next_input(&mut self, length_max: usize, seed: u64) -> Option<&[u8]> {
         let mut draw = Draw::seeded(seed);
+        self.is_plain = false;
         if self.turn.as_ref().is_none_or(|turn| turn.end <= self.steps_of_mutants) {
+            self.is_plain = self.plain_steps < self.steps_for_plain_runs();
             let is_due = self.steps_of_mutants < self.steps_for_mutants();
-            self.turn = if is_due { self.begin_turn(&mut draw) } else { None };
+            self.turn = if is_due && !self.is_plain { self.begin_turn(&mut draw) } else { None };
         }
         self.made = (0..2 * ATTEMPTS).find_map(|attempt| {
             self.turn.take_if(|_| ATTEMPTS <= attempt);
@@ -160,6 +188,11 @@ impl GuidedSearch {
             (bytes.len() <= length_max).then(|| (bytes, Arc::new(input)))
         });
         self.made.as_ref().map(|(bytes, _)| &bytes[..])
+    }
+
+    fn steps_for_plain_runs(&self) -> u64 {
+        let others = if self.options.starts_calm { 0 } else { self.steps_of_new + self.steps_of_mutants };
+        (PLAIN_STEPS_PER_STEP * others).min(PLAIN_STEPS)
     }
 
     fn steps_for_mutants(&self) -> u64 {

@@ -155,7 +155,7 @@ fn a_bug_that_only_stops_progress_is_found() {
 #[test]
 fn correct_code_passes_and_the_same_random_numbers_give_the_same_inputs() {
     let mut mutating = search(None, false);
-    mutating.steps_of_new = 10 * STEPS_PER_RISE;
+    (mutating.steps_of_new, mutating.plain_steps) = (10 * STEPS_PER_RISE, PLAIN_STEPS);
     let before = mutating.steps_for_mutants();
     mutating.steps_of_mutants = before;
     assert_eq!(fuzz(&mut mutating, 300).1, None);
@@ -163,6 +163,14 @@ fn correct_code_passes_and_the_same_random_numbers_give_the_same_inputs() {
     let (corpus, _) = fuzz(&mut search(None, true), 150);
     assert!(50 < corpus.len(), "{}", corpus.len());
     assert!(corpus.starts_with(&fuzz(&mut search(None, true), 40).0));
+}
+
+#[test]
+fn a_search_begins_with_the_runs_of_a_sweep_and_few_of_them_teach_goals() {
+    let mut search = search(None, false);
+    assert_eq!(fuzz(&mut search, 150).1, None);
+    assert_eq!((search.drawn.map(|(_, count)| count), search.steps_of_mutants), (Some(150), 0));
+    assert!((2..50).contains(&search.runs), "{}", search.runs);
 }
 
 #[test]

@@ -16,7 +16,7 @@ use crate::engine::run::Simulator;
 use crate::output::artifact::{FuzzInput, out_of_environment};
 use crate::scenarios::SystemDescription;
 use crate::search::guided::{GuidedSearch, Options};
-use crate::search::sweep::{ExaminedRun, Outcome, Source};
+use crate::search::sweep::{ExaminedRun, Outcome, Source, difference, shares_state};
 use arbitrary::{Arbitrary, Unstructured};
 use std::fmt;
 use std::path::Path;
@@ -69,12 +69,17 @@ macro_rules! fuzz_message_orders {
 /// So many invalid inputs are not from a corpus.
 const INVALID_INPUTS_MAX: u32 = 2_000;
 
+/// Of so many inputs, the first is run again, and must have the same run.
+const INPUTS_PER_REPETITION: u64 = 200;
+
 /// The state of the target.
 pub struct MessageOrders {
     search: GuidedSearch,
     has_warned_of_length: bool,
     /// Inputs in a row that were no scenario; `None` once the fuzzer has called [`Self::mutate`].
     invalid_inputs: Option<u32>,
+    /// The inputs that have passed; `None` if none is to be repeated.
+    passed: Option<u64>,
 }
 
 /// The bytes of an input. `cargo fuzz` ends its report with their `Debug` form, which says what to do with them.
@@ -90,11 +95,13 @@ impl MessageOrders {
     pub fn with_counters(simulator: Simulator, counters: &'static [AtomicU64]) -> Self {
         set_program(program_of(simulator.system()).to_owned());
         let variable = |name| std::env::var_os(name).map(|value| value.to_string_lossy().into_owned());
+        let repeats = variable("SEAWORTHY_FUZZ_NO_REPETITION").is_none() && !shares_state(&simulator);
         match options(&simulator, variable("SEAWORTHY_INJECT"), variable("SEAWORTHY_FUZZ_START")) {
             Ok(options) => Self {
                 search: GuidedSearch::new(simulator, options, counters),
                 has_warned_of_length: false,
                 invalid_inputs: Some(0),
+                passed: repeats.then_some(0),
             },
             Err(error) => {
                 eprintln!("error: {error}");
@@ -106,7 +113,7 @@ impl MessageOrders {
     /// Runs an input, and returns whether it may enter the corpus. `reach` gets the number of each of its facets.
     ///
     /// # Panics
-    /// If a property is violated. The failure is saved first. Also if the fuzzer makes its inputs without
+    /// If a property is violated. The failure is saved first. Also if a run does not repeat, or if the fuzzer makes its inputs without
     /// [`Self::mutate`], so that none is valid.
     pub fn run(&mut self, bytes: &InputBytes, reach: &mut dyn FnMut(usize)) -> bool {
         self.try_run(bytes, reach).unwrap_or_else(|failure| panic!("{failure}"))
@@ -147,7 +154,25 @@ impl MessageOrders {
             Verdict::Violation => {
                 Err(save(&self.search.simulator, FuzzInput::clone(&input), report, &out_of_environment()))
             }
-            verdict => Ok(verdict == Verdict::Ok),
+            Verdict::Ok => self.repeat_if_due(&input).map(|()| true),
+            _ => Ok(false),
+        }
+    }
+
+    /// Mutants rely on the run of their parent, and a saved failure on its own.
+    fn repeat_if_due(&mut self, FuzzInput { scenario, seed }: &FuzzInput) -> Result<(), String> {
+        let is_due = self.passed.is_some_and(|passed| passed.is_multiple_of(INPUTS_PER_REPETITION));
+        self.passed = self.passed.map(|passed| passed + 1);
+        if !is_due {
+            return Ok(());
+        }
+        let [first, second] = self.search.run_twice(scenario, *seed);
+        match first == second {
+            true => Ok(()),
+            false => Err(format!(
+                "the system is not deterministic: {}. Set SEAWORTHY_FUZZ_NO_REPETITION=1 to fuzz it anyway",
+                difference(&first, &second)
+            )),
         }
     }
 
@@ -221,11 +246,14 @@ impl fmt::Debug for InputBytes {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::engine::report::tests::sample;
+    use std::sync::atomic::Ordering;
 
     fn run_invalid_inputs(is_mutated: bool) -> bool {
         let search =
             GuidedSearch::new(Simulator::default(), Options { injected: None, starts_calm: true }, &[]);
-        let mut target = MessageOrders { search, has_warned_of_length: false, invalid_inputs: Some(0) };
+        let mut target =
+            MessageOrders { search, has_warned_of_length: false, invalid_inputs: Some(0), passed: None };
         if is_mutated {
             target.mutate(&mut [0; 4096], 0, 4096, 1);
         }
@@ -236,6 +264,23 @@ mod tests {
     #[should_panic(expected = "nothing is tested")]
     fn a_fuzzer_that_never_calls_the_mutator_is_stopped() {
         run_invalid_inputs(false);
+    }
+
+    #[test]
+    fn a_system_whose_runs_do_not_repeat_fails_unless_the_check_is_off() {
+        let fuzz = |change: u64, passed| {
+            let state = AtomicU64::new(0);
+            let simulator = Simulator::new(Default::default(), move |_, _, _| {
+                let fingerprint = state.fetch_add(change, Ordering::Relaxed);
+                (RunReport { fingerprint, ..sample(0, Verdict::Ok) }, Default::default())
+            });
+            let search = GuidedSearch::new(simulator, Options::default(), &[]);
+            let mut target =
+                MessageOrders { search, has_warned_of_length: false, invalid_inputs: None, passed };
+            target.try_run(&InputBytes(br#"{"name": "a", "claim": "B."}"#.into()), &mut |_| ())
+        };
+        assert!(fuzz(1, Some(0)).unwrap_err().contains("not deterministic"));
+        assert_eq!([fuzz(1, None), fuzz(0, Some(0))], [Ok(true), Ok(true)]);
     }
 
     #[test]
