@@ -8,9 +8,15 @@ use seaworthy_sim::workloads::Workload;
 
 const CRASH: &str = r#"{"crash": [1]}, {"restart": [1]}"#;
 const READ: &str = r#"{"type": "read", "key": "b"}"#;
+const WRITE: &str = r#"{"type": "write", "key": "b", "value": 7000001}"#;
 
-/// The report of the first seed that fails, in one line. The actions come a tenth of a second apart.
+/// That of the first seed that fails.
 fn report(behaviour: &str, actions: &str) -> String {
+    reports(behaviour, actions).swap_remove(0)
+}
+
+/// The report of each seed that fails, in one line. The actions come a tenth of a second apart.
+fn reports(behaviour: &str, actions: &str) -> Vec<String> {
     DESIGN.set(ServerDesign::new().workload(Workload::register()).workload(Workload::counter()));
     let actions: Vec<serde_json::Value> = serde_json::from_str(&format!("[{actions}]")).unwrap();
     let event = |(tenth, action): (u32, serde_json::Value)| {
@@ -27,15 +33,18 @@ fn report(behaviour: &str, actions: &str) -> String {
     });
     let simulator = System::<Server>::new().simulator();
     let (scenario, _) = simulator.system().parse("x.json", &scenario.to_string()).unwrap();
-    let mut runs = (0..20).map(|seed| simulator.run_recorded(&scenario, seed));
-    let (report, recording) = runs.find(|(report, _)| report.violation.is_some()).expect("a seed fails");
-    Vec::from_iter(explain(&report, &recording).join(" ").split_whitespace()).join(" ")
+    let runs = (0..20).map(|seed| simulator.run_recorded(&scenario, seed));
+    let texts =
+        Vec::from_iter(runs.filter(|(report, _)| report.violation.is_some()).map(|(report, recording)| {
+            Vec::from_iter(explain(&report, &recording).join(" ").split_whitespace()).join(" ")
+        }));
+    assert!(!texts.is_empty(), "no seed fails");
+    texts
 }
 
 #[test]
 fn a_lost_write_is_followed_from_its_client_to_the_power_loss() {
-    let text =
-        report("no sync", &format!(r#"{{"type": "write", "key": "b", "value": 7000001}}, {CRASH}, {READ}"#));
+    let text = report("no sync", &format!("{WRITE}, {CRASH}, {READ}"));
     let lead = "What happened: n1 wrote 7000001 to /journal, and answered before any sync. The power loss at 0.200s destroyed it.";
     assert!(text.starts_with(lead), "{text}");
     for line in [
@@ -80,4 +89,43 @@ fn no_sync_is_blamed_if_the_disk_has_kept_the_update() {
     let text = report("forgets deletes", &format!("{actions}, {CRASH}, {READ}"));
     let lead = text.split("Property:").next().unwrap();
     assert!(lead.contains("after it had started again") && !lead.contains("sync"), "{text}");
+}
+
+#[test]
+fn a_copy_without_a_sync_is_not_called_synced_because_its_original_was() {
+    let texts = reports("unsynced checkpoint", &format!("{WRITE}, {CRASH}, {READ}"));
+    let lead = "What happened: What n1 had synced in /journal was gone at";
+    assert!(texts.iter().any(|text| text.starts_with(lead) && text.contains("without a sync")), "{texts:#?}");
+    assert!(!texts.iter().any(|text| text.contains("/copy2, and synced it")), "{texts:#?}");
+}
+
+#[test]
+fn no_sync_is_blamed_if_a_synced_write_may_have_the_value_in_another_form() {
+    for text in reports("scrambles", &format!("{WRITE}, {CRASH}, {READ}")) {
+        assert!(!text.contains("before any sync") && !text.contains("destroyed it"), "{text}");
+    }
+}
+
+#[test]
+fn a_proxy_has_got_the_value_that_it_has_passed_on() {
+    for text in reports("proxy forgets", &format!("{WRITE}, {READ}")) {
+        assert!(!text.contains("never reached"), "{text}");
+    }
+}
+
+#[test]
+fn a_loss_that_a_take_without_an_answer_excuses_is_counted() {
+    DESIGN.set(ServerDesign::new().workload(Workload::queue()));
+    let put = serde_json::json!({"invoke": {"client": 1, "command": {"type": "put", "value": 1}}});
+    let take = serde_json::json!({"invoke": {"client": 1, "command": {"type": "take"}}});
+    let simulator = System::<Server>::new().simulator();
+    let is_excused = |bugs: &[&str]| {
+        let scenario = serde_json::json!({
+            "name": "x", "claim": "It holds.", "duration": "3s", "cluster": {"nodes": 2},
+            "injected": bugs, "timeline": [{"at": "1s", "do": put}, {"at": "2s", "do": take}],
+        });
+        let (scenario, _) = simulator.system().parse("x.json", &scenario.to_string()).unwrap();
+        format!("{:?}", simulator.run_recorded(&scenario, 0).0).contains("UnknownTake")
+    };
+    assert!(is_excused(&["swallows"]) && !is_excused(&[]));
 }

@@ -20,6 +20,11 @@ thread_local! {
 pub(super) struct Server {
     behaviour: &'static str,
     store: Store,
+    /// Whether it passes each request on to node 2, and keeps nothing.
+    is_proxy: bool,
+    /// What leaves the journal after its sync.
+    checkpoint: Option<Vec<u8>>,
+    next_file: u64,
     /// The number and the size of the journal.
     journal: (u64, u64),
     /// The beginning of a line, or a reply that waits for its sync, by stream.
@@ -40,6 +45,7 @@ impl Replica for Server {
         "misses own appends", "writes overtake", "readers overtake",
         "positions descend", "starts late", "starts early", "skips", "stalls", "never redelivers", "takes remove",
         "false at a node", "false at a client", "never promotes", "exits until promoted", "never reads", "swallows",
+        "unsynced checkpoint", "scrambles", "proxy forgets", "blank replica",
     ];
 
     type Application = Workloads;
@@ -59,7 +65,8 @@ impl Replica for Server {
         let host = boot.host().expect("it is a server");
         let behaviour = Self::BUGS.iter().copied().find(|name| boot.has_bug(name)).unwrap_or_default();
         let mut server = Self { behaviour, store: Store::new(behaviour), ..Self::default() };
-        if host.id == PRIMARY.into() {
+        server.is_proxy = behaviour == "proxy forgets" && host.id == PRIMARY.into();
+        if host.id == PRIMARY.into() || behaviour == "proxy forgets" && host.id == NodeId::new(2).into() {
             server.recover(host, effects);
         } else if host.joins {
             let members = Vec::from_iter(host.members.iter().map(HostId::to_string)).join(" ");
@@ -117,7 +124,15 @@ impl Replica for Server {
                     effects.call(Call::Send { stream, data: line_of(&self.requests[&stream].1) });
                 }
                 HostEvent::Received { stream, data } => self.receive(now, stream, &data, effects),
-                HostEvent::Synced { id: stream, .. } => self.answer(stream, effects),
+                HostEvent::Synced { id: stream, .. } => {
+                    self.answer(stream, effects);
+                    if let Some(data) = self.checkpoint.take() {
+                        self.copy_without_sync(data, effects);
+                        self.journal.1 = 0;
+                        effects.call(Call::Resize { file: self.journal.0, size: 0 });
+                        effects.call(Call::Sync { file: self.journal.0, id: u64::MAX });
+                    }
+                }
                 HostEvent::Failed { stream, error: StreamError::Refused } => {
                     self.end(stream, Reply::Refused, effects)
                 }
@@ -145,6 +160,7 @@ fn line_of(value: &impl serde::Serialize) -> Vec<u8> {
 impl Server {
     fn recover(&mut self, host: &HostStart, effects: &mut Effects<Self>) {
         effects.call(Call::Listen { port: PORT });
+        self.next_file = host.next_file;
         let Some(journal) = host.files.iter().find(|stored| stored.kind == FileKind::File) else {
             let (name, file) = ("journal".into(), host.next_file);
             self.journal = (file, 0);
@@ -177,7 +193,8 @@ impl Server {
         self.streams += 2;
         let stream = self.streams + 1;
         self.requests.insert(stream, (token, asked));
-        effects.call(Call::Connect { stream, to: PRIMARY.into(), port: PORT, from_port: stream as u16 });
+        let to = if self.is_proxy { NodeId::new(2).into() } else { PRIMARY.into() };
+        effects.call(Call::Connect { stream, to, port: PORT, from_port: stream as u16 });
     }
 
     fn receive(&mut self, now: Instant, stream: u64, data: &[u8], effects: &mut Effects<Self>) {
@@ -192,8 +209,19 @@ impl Server {
         }
         let asked = Asked { at: now.0 / 1_000_000, ..serde_json::from_slice(line).unwrap() };
         *line = line_of(&self.store.apply(&asked));
-        let ((file, offset), data) = (self.journal, line_of(&asked));
+        if self.is_proxy {
+            self.store = Store::new(self.behaviour);
+            self.send(None, asked, effects);
+            return self.answer(stream, effects);
+        }
+        let ((file, offset), mut data) = (self.journal, line_of(&asked));
         self.journal.1 += data.len() as u64;
+        if self.behaviour == "scrambles" {
+            self.copy_without_sync(data.clone(), effects);
+            data.reverse();
+        } else if self.behaviour == "unsynced checkpoint" {
+            self.checkpoint = Some(data.clone());
+        }
         effects.call(Call::Write { file, offset, data });
         let holds = self.behaviour != "false at a node" || offset < 2_000;
         effects.call(Call::Assert { name: "the journal is short".into(), holds, text: String::new() });
@@ -201,6 +229,13 @@ impl Server {
             "no sync" => self.answer(stream, effects),
             _ => effects.call(Call::Sync { file, id: stream }),
         }
+    }
+
+    fn copy_without_sync(&mut self, data: Vec<u8>, effects: &mut Effects<Self>) {
+        self.next_file += 1;
+        let (file, name) = (self.next_file, format!("copy{}", self.next_file));
+        effects.call(Call::Create { directory: ROOT, name, file, kind: FileKind::File, mode: 0o600 });
+        effects.call(Call::Write { file, offset: 0, data });
     }
 
     fn answer(&mut self, stream: u64, effects: &mut Effects<Self>) {

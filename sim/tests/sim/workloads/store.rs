@@ -93,6 +93,12 @@ impl Store {
                 self.queue.pop();
                 return Reply::Silence;
             }
+            Command::Read { .. } if self.behaviour == "blank replica" && asked.node == 2 => {
+                if self.requests.is_multiple_of(4) {
+                    return Reply::Refused;
+                }
+                Answer::Value(None)
+            }
             Command::Read { key } => {
                 let mut value = self.visible(key, asked, lag).pop().flatten();
                 if self.now_and_then("invents") {
