@@ -8,9 +8,11 @@ from pathlib import Path
 from typing import Any
 
 from rediscovery import cause, recorded
+from servers import servers as whole_servers
 from systems import COLUMNS, ROOT, SERVERS, SYSTEMS, System
 
 FILE = ROOT / "docs/crash-test.md"
+SERVERS_FILE = ROOT / "docs/crash-test/servers.md"
 
 Finding = dict[str, Any]
 
@@ -163,6 +165,21 @@ class ServerRow:
         return "\n".join([*lines, "## Limits of this test", *(f"- {limit}" for limit in self.notes["limits"]), ""])
 
 
+def page_of_servers() -> str:
+    lines = ["<!-- Made from adapters/findings/servers.json by adapters/crash-test/run. -->", "# Findings in whole servers", ""]
+    lines += ["Each command runs in a clone of this repository, with `seaworthy` installed, and repeats one finding. Most take minutes."]
+    lines += ["**✗** is a defect, and **△** the documented behaviour of a setting."]
+    lines += [f"[The measurements]({link('docs/measurements.md', SERVERS_FILE)}#published-bugs-of-servers) say how soon the default sweep finds them.", ""]
+    for server in whole_servers():
+        lines += [f"## {server['server']}"]
+        for finding in server["findings"]:
+            sign, source = {"defect": "✗", "setting": "△"}[finding["kind"]], finding.get("source")
+            words = "Draft of a report" if source and source.startswith("docs/") else "Report"
+            report = f" [{words}]({link(source, SERVERS_FILE)})." if source else ""
+            lines += [f"**{sign} {finding['version']}.** {finding['summary']}{report}", "", "```sh", finding["command"], "```", ""]
+    return "\n".join([*lines, "Each night, CI runs all these commands with `adapters/crash-test/servers.py SEAWORTHY`.", ""])
+
+
 def heading(finding: Finding) -> list[str]:
     title = f"### {label(finding)} {Path(finding['scenario']).stem}"
     return [anchor(f"finding-{finding['number']}"), title, finding["summary"], f"- At stake: {STAKES[finding['stake']]}."]
@@ -236,4 +253,4 @@ def render():
         servers=table(["", "findings", "runs that hold"], map(ServerRow.overview, servers)),
         coverage=table(["", *COVERAGE.values()], map(Row.coverage, rows)),
     )
-    return {FILE: overview} | {row.file: row.page() for row in rows + servers}
+    return {FILE: overview, SERVERS_FILE: page_of_servers()} | {row.file: row.page() for row in rows + servers}

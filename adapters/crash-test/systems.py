@@ -117,5 +117,5 @@ SYSTEMS = [
     System("seaworthy"),
 ]
 
-# Whole servers, which have only a page. examples/servers/test repeats their findings.
+# Whole servers, which have only a page. servers.py repeats their findings.
 SERVERS = ["etcd-server", "nats-server"]
