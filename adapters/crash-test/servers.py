@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Repeats each finding of a whole server, with the command that its page shows. `run --only page` writes that page.
 
-Usage: adapters/crash-test/servers.py SEAWORTHY_PROGRAM [WORD]...    With words, only the commands that contain one of them.
+Usage: adapters/crash-test/servers.py SEAWORTHY_PROGRAM [WORD]...
+With words, it runs only the commands that contain one of them.
 """
 
 import json
@@ -19,18 +20,20 @@ FAILED = 1
 
 
 def servers() -> list[dict[str, Any]]:
-    """Each has its `findings`. Their `command` must fail, or end with their `code`, and print what it `shows`. A `control` must pass."""
+    """Each has its `findings`. Their `command` must fail, or end with their `code`, and print what it `shows`.
+
+    The command in `control` must pass.
+    """
     return list(json.loads(NOTES.read_text()))
 
 
 def has_result(command: str, code: int, text: str, environment: dict[str, str]) -> bool:
-    result = subprocess.run(
-        ["bash", "-ec", command], cwd=ROOT, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False
-    )
+    shell = ["bash", "-ec", f"exec 2>&1\n{command}"]
+    result = subprocess.run(shell, cwd=ROOT, env=environment, stdout=subprocess.PIPE, text=True, check=False)
     # A report wraps its lines.
     is_right = result.returncode == code and text in " ".join(result.stdout.split())
     if not is_right:
-        print(result.stdout[-6000:], f"It has ended with {result.returncode}; expected were {code} and: {text}", sep="\n")
+        print(f"{result.stdout[-6000:]}\nIt has ended with {result.returncode}; expected were {code} and: {text}")
     print("ok    " if is_right else "FAILED", command.replace("\n", "; "), flush=True)
     return is_right
 
@@ -44,10 +47,9 @@ def main(program: str, *words: str) -> None:
         Path(folder, "seaworthy").symlink_to(Path(program).resolve(strict=True))
         environment = os.environ | {"PATH": f"{folder}:{os.environ['PATH']}", "SEAWORTHY_OUT": f"{folder}/out"}
         environment.setdefault("SEAWORTHY_SYSTEM_TIMEOUT", "120s")
-        results = [
-            has_result(finding["command"], finding.get("code", FAILED), finding["shows"], environment) for finding in chosen
-        ]
-        results += [has_result(finding["control"], 0, "", environment) for finding in chosen if "control" in finding]
+        checks = [(finding["command"], finding.get("code", FAILED), finding["shows"]) for finding in chosen]
+        checks += [(finding["control"], 0, "") for finding in chosen if "control" in finding]
+        results = [has_result(*check, environment) for check in checks]
     if not all(results):
         sys.exit(f"{results.count(False)} of {len(results)} commands do not show what the page says")
 

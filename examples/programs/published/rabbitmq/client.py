@@ -1,4 +1,4 @@
-"""Publishes with confirms, and acknowledges by hand. After an error it closes the connection, which returns its messages."""
+"""Publishes with confirms, and acknowledges by hand. An error closes the connection, which returns its messages."""
 
 import contextlib
 import json
@@ -27,10 +27,12 @@ for operation in map(json.loads, sys.stdin):
     ip, tag = receipts.pop(operation.get("value"), (operation["ip"], 0))
     try:
         if ip not in channels:
-            channels[ip] = pika.BlockingConnection(pika.ConnectionParameters(ip, heartbeat=0, stack_timeout=2)).channel()
+            address = pika.ConnectionParameters(ip, heartbeat=0, stack_timeout=2)
+            channels[ip] = pika.BlockingConnection(address).channel()
             channels[ip].confirm_delivery()
             # The queue is created only in a complete cluster.
-            channels[ip].queue_declare("q", not do_all_nodes_run(), durable=True, arguments={"x-queue-type": QUEUE_TYPE})
+            passive = not do_all_nodes_run()
+            channels[ip].queue_declare("q", passive, durable=True, arguments={"x-queue-type": QUEUE_TYPE})
         if operation["type"] == "put":
             outcome = {"unknown": True}
             channels[ip].basic_publish("", "q", operation["value"], PERSISTENT, mandatory=True)

@@ -51,6 +51,7 @@ pub struct Recording {
     /// The paths of the real files and folders that the hosts have read.
     pub(crate) inputs: BTreeSet<String>,
     /// The most file operations that one `file_fault` has counted. It is known without a recording, too.
+    #[cfg_attr(not(feature = "system-cli"), allow(dead_code))]
     pub(crate) file_operations: u32,
 }
 
