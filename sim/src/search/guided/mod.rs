@@ -25,9 +25,9 @@ use crate::engine::report::{RunReport, Verdict};
 use crate::engine::run::Simulator;
 use crate::engine::trace::Record;
 use crate::output::artifact::FuzzInput;
-use crate::scenarios::{Diagnostics, Scenario};
+use crate::scenarios::Diagnostics;
 use crate::search::generators::language::draw::Draw;
-use crate::search::injected_bug_search::run_within_limit;
+use crate::search::injected_bug_search::{MAX_STEPS, run_within_limit};
 use crate::search::sweep::Mix;
 use branches::Branches;
 use continuation::calm;
@@ -35,9 +35,6 @@ use goals::{Goals, Passed};
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 use turn::Turn;
-
-/// The step limit of a run. Hardly any random scenario reaches it.
-const STEPS_MAX: u64 = 300_000;
 
 /// The work of making an input and of judging its coverage, in steps.
 const STEPS_PER_INPUT: u64 = 100;
@@ -159,13 +156,13 @@ impl GuidedSearch {
         report
     }
 
-    /// Two runs that leave the counters of branches as they are.
-    pub(crate) fn run_twice(&self, scenario: &Scenario, seed: u64) -> [RunReport; 2] {
+    /// A run that leaves the counters of branches as they are.
+    pub(crate) fn repeat(&self, FuzzInput { scenario, seed }: &FuzzInput) -> RunReport {
         let shown =
             Vec::from_iter(self.branches.take().into_iter().filter(|branch| self.branches.is_own(*branch)));
-        let reports = [(); 2].map(|()| run_within_limit(&self.simulator, scenario, seed));
+        let report = run_within_limit(&self.simulator, scenario, *seed);
         self.branches.show(&shown);
-        reports
+        report
     }
 
     /// The bytes of the next input, at most `length_max` of them; `None` if there is none so short. `seed` is a random number.
@@ -219,6 +216,6 @@ fn run_with_records(
     FuzzInput { scenario, seed }: &FuzzInput,
     watcher: Option<&dyn CallWatcher>,
 ) -> (RunReport, Vec<(Time, Record)>) {
-    let (report, recording) = simulator.run_with_records(scenario, *seed, STEPS_MAX, watcher);
+    let (report, recording) = simulator.run_with_records(scenario, *seed, MAX_STEPS, watcher);
     (report, recording.records)
 }

@@ -46,16 +46,16 @@ impl Source {
         Ok(source)
     }
 
-    /// Makes the run of a seed, and returns its scenario with each of its crash points.
+    /// Makes the run of a seed, and returns the number of its crash points.
     #[cfg(any(test, feature = "system-cli"))]
-    pub(crate) fn at_each_crash_point(
+    pub(crate) fn count_crash_points(
         &self,
         simulator: &crate::engine::run::Simulator,
         seed: u64,
-    ) -> Result<Vec<Self>, String> {
+    ) -> Result<u32, String> {
         let never = self.with_crash_point(u32::MAX, simulator.system())?;
         let random = crate::base::randomness::Randomness::seeded(seed);
         let (_, recording) = simulator.simulate_with(&never.scenario(seed), random, seed, Default::default());
-        (1..=recording.file_operations).map(|nth| self.with_crash_point(nth, simulator.system())).collect()
+        Ok(recording.file_operations)
     }
 }

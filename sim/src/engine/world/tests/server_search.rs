@@ -115,7 +115,9 @@ fn each_crash_point_of_a_run_is_tried_also_after_a_restart() {
     let source = Source::parsed("x.json", None, simulator.system().parse_scenario("x.json", text).unwrap());
     // The points at which the power fails, and the first at which some seed fails.
     let results = |source: &Source| {
-        let points = source.at_each_crash_point(&simulator, 0).unwrap();
+        let points = 1..=source.count_crash_points(&simulator, 0).unwrap();
+        let points =
+            Vec::from_iter(points.map(|nth| source.with_crash_point(nth, simulator.system()).unwrap()));
         let run = |point: &Source, seed| simulator.simulate(&point.scenario(seed), seed);
         assert!(points.iter().all(|point| run(point, 0).faults.get("crash_at") == Some(&1)));
         let fails = |point: &&Source| (0..60).any(|seed| run(point, seed).violation.is_some());
@@ -126,8 +128,8 @@ fn each_crash_point_of_a_run_is_tried_also_after_a_restart() {
     let failing = "x.json#inject=unsynced-migration#crash=11".to_owned();
     assert_eq!(results(&source.clone().with_bug("unsynced-migration")), (15, Some(failing)));
     let generated = Source::of_generator(&SERVERS, simulator.system());
-    assert!(generated.at_each_crash_point(&simulator, 0).unwrap_err().contains("--generator servers"));
-    assert!(source.at_each_crash_point(&Simulator::default(), 0).unwrap_err().contains("only a server"));
+    assert!(generated.count_crash_points(&simulator, 0).unwrap_err().contains("--generator servers"));
+    assert!(source.count_crash_points(&Simulator::default(), 0).unwrap_err().contains("only a server"));
 }
 
 #[test]

@@ -142,13 +142,15 @@ fn with_crash_points(
     }
     for (source, seeds) in requested.clone() {
         // Seeds differ in their numbers of points. A point beyond the end of a run changes nothing.
-        let mut points = Vec::new();
+        let mut points = 0;
         for seed in seeds.clone() {
-            let of_seed = source.at_each_crash_point(simulator, seed).map_err(Error::Input)?;
-            points = std::cmp::max_by_key(points, of_seed, Vec::len);
+            points = points.max(source.count_crash_points(simulator, seed).map_err(Error::Input)?);
         }
-        note(format!("{} has {} crash points", source.argument(), points.len()));
-        requested.extend(points.into_iter().map(|point| (point, seeds.clone())));
+        note(format!("{} has {points} crash points", source.argument()));
+        for nth in 1..=points {
+            let crashing = source.with_crash_point(nth, simulator.system()).map_err(Error::Input)?;
+            requested.push((crashing, seeds.clone()));
+        }
     }
     Ok(requested)
 }

@@ -154,24 +154,24 @@ impl MessageOrders {
             Verdict::Violation => {
                 Err(save(&self.search.simulator, FuzzInput::clone(&input), report, &out_of_environment()))
             }
-            Verdict::Ok => self.repeat_if_due(&input).map(|()| true),
+            Verdict::Ok => self.repeat_if_due(&input, &report).map(|()| true),
             _ => Ok(false),
         }
     }
 
     /// Mutants rely on the run of their parent, and a saved failure on its own.
-    fn repeat_if_due(&mut self, FuzzInput { scenario, seed }: &FuzzInput) -> Result<(), String> {
+    fn repeat_if_due(&mut self, input: &FuzzInput, first: &RunReport) -> Result<(), String> {
         let is_due = self.passed.is_some_and(|passed| passed.is_multiple_of(INPUTS_PER_REPETITION));
         self.passed = self.passed.map(|passed| passed + 1);
         if !is_due {
             return Ok(());
         }
-        let [first, second] = self.search.run_twice(scenario, *seed);
-        match first == second {
+        let second = self.search.repeat(input);
+        match *first == second {
             true => Ok(()),
             false => Err(format!(
                 "the system is not deterministic: {}. Set SEAWORTHY_FUZZ_NO_REPETITION=1 to fuzz it anyway",
-                difference(&first, &second)
+                difference(first, &second)
             )),
         }
     }

@@ -47,17 +47,17 @@ impl Script<'_> {
             return;
         }
         // With fresh keys, the transactions of a large volley are rings.
-        let (volleys, clients, rounds) = match is_about_isolation {
-            true if self.draw.one_in(4) => (12, BURST_CLIENTS, 4),
+        let is_large = is_about_isolation && !self.draw.one_in(4);
+        let (volleys, clients, rounds) = match is_large {
             true => (self.affordable(40), RIVALS, 1),
-            false => (4, BURST_CLIENTS, 4),
+            false => (if is_about_isolation { 12 } else { 4 }, BURST_CLIENTS, 4),
         };
-        if clients == RIVALS && !self.draw.one_in(4) {
+        if is_large && !self.draw.one_in(4) {
             self.scenario.operations.fresh_keys = Ppm::new(900_000);
         }
         for _ in 0..volleys {
             // Some operations also begin when others have just ended.
-            let spread = Span::millis(if rounds == 1 { self.draw.any_of(&[5, 30, 60, 60, 120]) } else { 0 });
+            let spread = Span::millis(if is_large { self.draw.any_of(&[5, 30, 60, 60, 120]) } else { 0 });
             let start = self.any_span(self.units(START), self.scenario.duration);
             for client in (0..rounds).flat_map(|_| 0..clients) {
                 self.schedule.now = whole_micros(Span(start.0 + self.draw.between(0, spread.0)));

@@ -8,7 +8,6 @@
 
 mod leads;
 
-use super::STEPS_MAX;
 use crate::base::catch_panic::catch_panic;
 use crate::base::property::{Property, PropertyRule};
 use crate::base::time::Span;
@@ -17,6 +16,7 @@ use crate::engine::run::Simulator;
 use crate::scenarios::Scenario;
 use crate::scenarios::scalar::MAX_SPAN;
 use crate::search::generators::language::draw::Draw;
+use crate::search::injected_bug_search::MAX_STEPS;
 use crate::search::sweep::{Panic, run_parallel_ordered};
 use leads::{Lead, Leads};
 use std::num::NonZeroUsize;
@@ -193,7 +193,7 @@ impl<'a> HarmSearch<'a> {
     /// If the search `has_harm` already, a weak one does not count.
     fn examine(&self, mut scenario: Scenario, leads: &Leads, has_harm: bool) -> Outcome {
         let (simulator, broken_rules) = self.simulator.noting_broken_rules();
-        let further = if scenario.liveness.check { STEPS_MAX } else { FURTHER_STEPS_MAX };
+        let further = if scenario.liveness.check { MAX_STEPS } else { FURTHER_STEPS_MAX };
         let (report, mut recording) =
             simulator.run_with_records(&scenario, self.seed, self.broken.step + further, None);
         let mut notes = std::mem::take(&mut *broken_rules.notes());
