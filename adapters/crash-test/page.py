@@ -32,6 +32,7 @@ COVERAGE = {
 # The name of the link and the status of a limit that a library documents.
 DOCUMENTED = ("documentation", "documented")
 
+SIGNS = {"defect": "✗", "documented_limit": "△"}
 # What a finding puts at stake, with its words.
 STAKES = {
     "safety": "safety",
@@ -173,10 +174,10 @@ def page_of_servers() -> str:
     for server in whole_servers():
         lines += [f"## {server['server']}"]
         for finding in server["findings"]:
-            sign, source = {"defect": "✗", "setting": "△"}[finding["kind"]], finding.get("source")
-            words = "Draft of a report" if source and source.startswith("docs/") else "Report"
-            report = f" [{words}]({link(source, SERVERS_FILE)})." if source else ""
-            lines += [f"**{sign} {finding['version']}.** {finding['summary']}{report}", "", "```sh", finding["command"], "```", ""]
+            text = f"**{SIGNS[finding['kind']]} {finding['version']}.** {finding['summary']}"
+            if "report" in finding:
+                text += f" [{report_words(finding).capitalize()}]({link(finding['report'], SERVERS_FILE)})."
+            lines += [text, "", "```sh", finding["command"], "```", ""]
     return "\n".join([*lines, "Each night, CI runs all these commands with `adapters/crash-test/servers.py SEAWORTHY`.", ""])
 
 
@@ -205,7 +206,7 @@ def anchor(name: str) -> str:
 
 
 def label(finding):
-    return {"defect": "✗", "documented_limit": "△"}[finding["kind"]] + str(finding["number"])
+    return SIGNS[finding["kind"]] + str(finding["number"])
 
 
 def mark(finding: Finding) -> str:
