@@ -234,7 +234,6 @@ impl Kernel {
         let thread = self.thread_mut();
         thread.call = Some(Attempt { began, is_first: true, progress: 0 });
         thread.cpu_time += TRAP_TIME;
-        thread.spins = 0;
         self.scheduler.offer_switch();
     }
 
@@ -261,6 +260,10 @@ impl Kernel {
         // The call may have ended its thread.
         let Some(thread) = self.threads.get_mut(&self.scheduler.current) else { return };
         thread.call = None;
+        if std::mem::take(&mut thread.spins) != 0 {
+            // The call may have woken the waiter of a lock, which the loop would take again before its next pause.
+            self.scheduler.release_current();
+        }
         match result {
             Some(value) => thread.context.registers.rax = value,
             None => thread.context.registers.rip -= calls::INSTRUCTION_LENGTH,

@@ -128,6 +128,26 @@ CASE(each_thread_has_its_own_floating_point_state) {
   SHOW(pthread_join(thread, NULL));
 }
 
+static void *count_once(void *unused) {
+  pthread_mutex_lock(&mutex);
+  count++;
+  pthread_mutex_unlock(&mutex);
+  return unused;
+}
+
+// The loop holds the mutex nearly all the time, and its only call is the one that wakes the waiter.
+CASE(a_waiter_gets_the_mutex_of_a_spinning_thread) {
+  pthread_mutex_lock(&mutex);
+  start(count_once, NULL);
+  usleep(10000);
+  while (!count) {
+    pthread_mutex_unlock(&mutex);
+    pthread_mutex_lock(&mutex);
+    asm volatile(".fill 500, 1, 0x90");
+  }
+  SHOW(count);
+}
+
 static void *outlive(void *first) {
   pthread_join((pthread_t)first, NULL);
   puts("the first thread has ended");
