@@ -92,6 +92,14 @@ fn the_trace_has_the_system_calls_on_request() {
 }
 
 #[test]
+fn a_file_that_grows_in_many_steps_takes_one_line_of_the_trace() {
+    let directory = system("start = 'echo x >/data/x; dd if=/dev/zero of=/data/x bs=4096 count=50'");
+    let trace = run(&directory, "", "").stdout;
+    let sizes = trace.lines().filter_map(|line| Some(line.split_once("sets the size of /data/x to ")?.1));
+    assert_eq!(Vec::from_iter(sizes), ["0", "204800"], "{trace}");
+}
+
+#[test]
 fn an_install_happens_once_and_as_a_whole() {
     let directory = system(
         "install = 'sleep 0.3; echo a >>/data/a; sleep 0.3; echo b >>/data/b'\nstart = 'test \"$(cat /data/*|xargs)\" = \"a b\"; echo started'",

@@ -114,6 +114,17 @@ fn a_proxy_has_got_the_value_that_it_has_passed_on() {
 }
 
 #[test]
+fn a_message_that_does_not_come_again_is_told_from_its_take() {
+    DESIGN.set(ServerDesign::new().workload(Workload::queue().redelivers()));
+    let sweep =
+        || Sweep::<Server>::generator("servers").inject("never redelivers").seeds(0..200).assert_holds();
+    let panic = std::panic::catch_unwind(sweep).unwrap_err();
+    let text = Vec::from_iter(panic.downcast_ref::<String>().unwrap().split_whitespace()).join(" ");
+    assert!(text.contains("and did not confirm it. It never came again"), "{text}");
+    assert!(!text.contains("answered without it"), "{text}");
+}
+
+#[test]
 fn a_loss_that_a_take_without_an_answer_excuses_is_counted() {
     DESIGN.set(ServerDesign::new().workload(Workload::queue()));
     let put = serde_json::json!({"invoke": {"client": 1, "command": {"type": "put", "value": 1}}});

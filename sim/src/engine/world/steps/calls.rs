@@ -234,7 +234,8 @@ impl<R: Replica> World<'_, R> {
         if !effects.writes.is_empty() || !effects.sends.is_empty() {
             return Err(mistake(host, "a server has calls, and neither writes nor messages".into()));
         }
-        for call in calls {
+        let mut calls = calls.into_iter().peekable();
+        while let Some(call) = calls.next() {
             // Only a recorded run has all lines of the log.
             if !matches!(call, Call::Print { .. } | Call::Fingerprint { .. }) {
                 self.count_data(host, &call)?;
@@ -275,7 +276,7 @@ impl<R: Replica> World<'_, R> {
                 | Call::SetMode { .. }
                 | Call::Sync { .. }
                 | Call::SyncData { .. }
-                | Call::Install => self.file_call(host, call)?,
+                | Call::Install => self.file_call(host, call, calls.peek())?,
                 _ => self.socket_call(host, call).map(|()| Flow::GoesOn)?,
             };
             if flow == Flow::ProcessEnded {

@@ -21,7 +21,7 @@ const HUNG: Time = Time(u64::MAX);
 
 impl<R: Replica> World<'_, R> {
     /// The files of a client's host live in its program alone, because that is never stopped.
-    pub(super) fn file_call(&mut self, host: HostId, call: Call) -> Result<Flow, Stop> {
+    pub(super) fn file_call(&mut self, host: HostId, call: Call, next: Option<&Call>) -> Result<Flow, Stop> {
         let (mut call, bytes) = match call {
             Call::SyncData { file, id, offset, length } => {
                 let end = if length == 0 { u64::MAX } else { offset.saturating_add(length) };
@@ -48,7 +48,9 @@ impl<R: Replica> World<'_, R> {
                 data.truncate(interrupted_length(*offset, data.len()));
             }
         }
-        self.note_host(id, Description::File, |world| text(&call, world.files(node)));
+        if !grows_further(&call, next, self.files(node)) {
+            self.note_host(id, Description::File, |world| text(&call, world.files(node)));
+        }
         if let Call::Sync { file, id: number } = call {
             let last_change = self.files(node).begin_sync(file).map_err(|text| mistake(host, text))?;
             let awaits_hung = |sync: &PendingSync| sync.due == HUNG && (sync.file == file || file == 0);
@@ -173,6 +175,15 @@ fn path(call: &Call, files: &ServerFiles) -> String {
         Call::Write { file, .. } | Call::Sync { file, .. } => synced(*file, files),
         _ => String::new(),
     }
+}
+
+/// Whether both calls make one file larger. A server may preallocate it in thousands of steps, of which the trace has the last.
+fn grows_further(call: &Call, next: Option<&Call>, files: &ServerFiles) -> bool {
+    let (Call::Resize { file, size }, Some(Call::Resize { file: next_file, size: next_size })) = (call, next)
+    else {
+        return false;
+    };
+    file == next_file && files.size(*file) < *size && size < next_size
 }
 
 /// A call in words, before it is carried out.

@@ -70,7 +70,7 @@ pub(crate) struct KeepArguments {
 /// When to stop looking for a smaller scenario.
 #[derive(Debug, Args)]
 pub(crate) struct ShrinkLimits {
-    /// Time after which no further candidate is tried
+    /// Time after which no further candidate is tried; the runs in progress and that of the result come on top
     #[arg(long, value_name = "T", default_value = "60s")]
     pub(crate) budget: Span,
     /// Maximum number of smaller scenarios to try; a multiple of the default also gives up later

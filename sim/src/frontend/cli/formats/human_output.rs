@@ -46,16 +46,19 @@ pub(crate) fn run(output: &mut Output, report: &RunReport) -> io::Result<()> {
         short_duration(report.virtual_time.into()),
     ))?;
     let messages = report.messages;
-    row(
-        output,
-        "messages",
-        &[
-            ("sent", messages.sent),
-            ("delivered", messages.delivered),
-            ("dropped", messages.dropped),
-            ("duplicated", messages.duplicated),
-        ],
-    )?;
+    // Only messages between nodes count, so a single node has none.
+    if 0 < messages.sent {
+        row(
+            output,
+            "messages",
+            &[
+                ("sent", messages.sent),
+                ("delivered", messages.delivered),
+                ("dropped", messages.dropped),
+                ("duplicated", messages.duplicated),
+            ],
+        )?;
+    }
     let operations = report.operations;
     row(
         output,

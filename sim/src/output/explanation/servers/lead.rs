@@ -80,6 +80,9 @@ pub(super) fn lead<'a>(
         lead.trails.extend(sentence.is_some().then_some(returned));
         lead.sentences.extend(sentence);
     }
+    if lead.sentences.is_empty() && found.rule() == "queue.lost" {
+        lead.sentences.extend(case.unconfirmed_take(&operations[1..]));
+    }
     if lead.sentences.is_empty() {
         lead.sentences.extend(missed.as_ref().and_then(|missed| case.whereabouts(missed)));
     }
@@ -321,6 +324,15 @@ impl<'a> Case<'a> {
                 Some(format!("{name} came from the client {count} times, and the server did not notice."))
             }
         }
+    }
+
+    /// The rule names a take that got the message only if the queue had to deliver it again.
+    fn unconfirmed_take(&self, others: &[Operation]) -> Option<String> {
+        let take = others.iter().find(|it| it.command == "take")?;
+        let (client, message, at) = (take.client.0, take.answer.as_ref()?, self.time(take.ended?));
+        Some(format!(
+            "c{client} took {message} at {at}, and did not confirm it. It never came again, although the server declares `redelivers`."
+        ))
     }
 
     /// Where the update was, if it was not destroyed.

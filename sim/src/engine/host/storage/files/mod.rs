@@ -182,6 +182,11 @@ impl ServerFiles {
         self.inodes.get(&file).is_some_and(|inode| inode.kind == FileKind::Directory)
     }
 
+    /// As its process sees it; 0 if there is no such file.
+    pub(crate) fn size(&self, file: u64) -> u64 {
+        self.inodes.get(&file).map_or(0, |inode| inode.cached.content.size)
+    }
+
     /// The memory that it takes: a sector for each version of one, for each file and name, and for each entry of the journal.
     pub(crate) fn held_bytes(&self) -> u64 {
         let sectors = |Inode { durable, dirty, .. }: &Inode| {
