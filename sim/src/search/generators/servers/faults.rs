@@ -31,7 +31,7 @@ pub(super) enum Move {
 }
 
 /// The moves that are series of episodes. They are one class, because two series would cut each other short.
-const EPISODES: [Move; 27] = [
+const EPISODES: [Move; 31] = [
     Strikes(Strike::PowerLoss),
     Strikes(Strike::PowerLoss),
     Strikes(Strike::PowerLoss),
@@ -48,6 +48,11 @@ const EPISODES: [Move; 27] = [
     BareQuorums(Strike::Kill),
     KillThenPowerLoss,
     KillThenPowerLoss,
+    // Most damage hits no data that a client asks for.
+    DamagedDisk,
+    DamagedDisk,
+    DamagedDisk,
+    DamagedDisk,
     DamagedDisk,
     DamagedDisk,
     LostDisk,
