@@ -9,7 +9,7 @@ import sys
 import pika
 from pika.exceptions import AMQPError
 
-QUEUE_TYPE, PERSISTENT = "classic", pika.BasicProperties(delivery_mode=2)
+QUEUE_TYPE, PERSISTENT = os.environ.get("QUEUE_TYPE", "classic"), pika.BasicProperties(delivery_mode=2)
 channels: dict[str, pika.adapters.blocking_connection.BlockingChannel] = {}
 receipts: dict[str, tuple[str, int]] = {}
 
