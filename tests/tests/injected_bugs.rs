@@ -226,7 +226,7 @@ fn rare_schedules_find_the_bugs_that_they_are_made_for() {
     }
 }
 
-/// Each row of `docs/recent-bugs.md`. With `SEARCHES=15` it also demands a median of at most 20 seeds, which a single
+/// Each row of `tests/recent-bugs.txt`. With `SEARCHES=15` it also demands a median of at most 20 seeds, which a single
 /// search cannot judge. `--nocapture` shows the medians.
 #[test]
 fn recent_bugs_are_found_by_their_properties() {
@@ -236,17 +236,17 @@ fn recent_bugs_are_found_by_their_properties() {
         let found = properties().into_iter().find(|it| it.to_string() == name);
         found.unwrap_or_else(|| panic!("there is no property {name}"))
     };
-    let text = std::fs::read_to_string(root().join("docs/recent-bugs.md")).expect("the document exists");
-    let rows: Vec<&str> = text.lines().filter(|line| line.contains(" | `")).collect();
-    assert!(20 <= rows.len(), "the document has a table of bugs");
+    let text = std::fs::read_to_string(root().join("tests/recent-bugs.txt")).expect("the table exists");
+    let rows: Vec<&str> = text.lines().filter(|line| !line.is_empty() && !line.starts_with('#')).collect();
+    assert!(20 <= rows.len(), "the table has its bugs");
     let mut late = Vec::new();
     for row in rows {
-        let cells: Vec<&str> = row.split(" | ").map(|cell| cell.trim_matches('`')).collect();
-        let [_, bug, expected, ignored, scenario, _] = cells[..] else { panic!("not six cells: {row}") };
+        let cells: Vec<&str> = row.split(" | ").collect();
+        let [_, bug, expected, ignored, scenario] = cells[..] else { panic!("not five cells: {row}") };
         let visibility =
-            if ignored == "–" { Visibility::All } else { Visibility::AllExcept(property(ignored)) };
+            if ignored == "-" { Visibility::All } else { Visibility::AllExcept(property(ignored)) };
         let search = match scenario {
-            "–" => BugSearch::in_swarm(find(bug)),
+            "-" => BugSearch::in_swarm(find(bug)),
             name => BugSearch::in_scenario(find(bug), name).expect("the scenario is bundled"),
         };
         let seeds_from =

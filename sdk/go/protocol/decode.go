@@ -11,7 +11,8 @@ import (
 // decode reads a line as json.Unmarshal does.
 //
 // The usual inputs are read by hand, as the simulator writes them: without spaces and escapes. Every other line is left
-// to encoding/json, which also words the errors. docs/measurements.md has the gain.
+// to encoding/json, which also words the errors. For 67,700 recorded inputs, etcd's adapter takes 0.56 CPU-seconds
+// instead of 0.92 (medians of seven runs in turn).
 func (r *reader) decode(line []byte, in *Input) error {
 	if *r = (reader{line: line}); r.input(in) && r.position == len(line) {
 		return nil

@@ -2,7 +2,7 @@
 //!
 //! A B-tree is several times as much code, which is compiled again for each type of key and value, also in the crates of
 //! users. Use one only for a collection that can be large and changes anywhere but at its end: here that takes linear time.
-//! `docs/measurements.md` has the gain.
+//! With B-trees, one `dev` build of the library took 210 CPU-seconds instead of 177, and a sweep as many instructions.
 
 use std::cmp::Ordering;
 use std::fmt::{self, Debug};
