@@ -485,19 +485,17 @@ fn python() -> Option<&'static str> {
     pythons.find(|python| runs(python, &["-c", "import redis"]) && runs("redis-server", &["--version"]))
 }
 
-/// The program in `docs/check.md` records what the page says: a server of Redis is linearizable, and a replica that lags
+/// The program of `docs/check.md` records what the page says: a server of Redis is linearizable, and a replica that lags
 /// is not.
 #[test]
 fn the_documented_recorder_finds_stale_reads_of_a_redis_replica() {
     let Some(python) = python() else { return skip::needs("redis-server and the Python module redis") };
-    let page = fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/check.md")).unwrap();
-    let (program, _) = page.split_once("```python\n").unwrap().1.split_once("```").unwrap();
+    let program = Path::new(env!("CARGO_MANIFEST_DIR")).join("../examples/python/record.py");
     let folder = tempfile::tempdir().unwrap();
-    fs::write(folder.path().join("record.py"), program).unwrap();
+
     let check = |primary: &Redis, replica: &Redis| {
         let ports = [primary.port.to_string(), replica.port.to_string()];
-        let recorder =
-            Command::new(python).current_dir(&folder).arg("record.py").args(ports).status().unwrap();
+        let recorder = Command::new(python).current_dir(&folder).arg(&program).args(ports).status().unwrap();
         assert!(recorder.success());
         as_text(&seaworthy(folder.path()).args(["check", "--quiet", "history.csv"]).output().unwrap())
     };
