@@ -32,12 +32,26 @@ pub(crate) struct ExaminedRun<'a> {
     failure: Option<Failure>,
     /// Whether the repetition differed, and the failure was kept because the system [shares state](shares_state).
     has_differed: bool,
+    /// Whether the recording lacks what [`add_controls`](Self::add_controls) adds.
+    awaits_controls: bool,
     explained: OnceLock<Explanation>,
 }
 
 impl<'a> ExaminedRun<'a> {
     /// Repeats a failing run with recording. With `record`, any other run is repeated, too.
     pub(crate) fn new(
+        simulator: &'a Simulator,
+        (source, seed): (&'a Source, u64),
+        outcome: Outcome,
+        record: Option<RecordingLimit>,
+    ) -> Self {
+        let mut run = Self::without_controls(simulator, (source, seed), outcome, record);
+        run.add_controls();
+        run
+    }
+
+    /// The first part of [`new`](Self::new), after which the trace is complete.
+    pub(crate) fn without_controls(
         simulator: &'a Simulator,
         (source, seed): (&'a Source, u64),
         outcome: Outcome,
@@ -66,6 +80,7 @@ impl<'a> ExaminedRun<'a> {
             artifact: None,
             failure,
             has_differed: false,
+            awaits_controls: false,
             explained: OnceLock::new(),
         }
     }
@@ -77,18 +92,11 @@ impl<'a> ExaminedRun<'a> {
         match catch_panic(|| {
             self.simulator.run_recorded_using(process_use, limit, &self.source.scenario(self.seed), self.seed)
         }) {
-            Ok((second, mut recording))
+            Ok((second, recording))
                 if second == *report || report.fails() && is_repetition(report, &second) =>
             {
                 // With kept outputs, the run only adds to a cause that another one explains.
-                if !matches!(process_use, ProcessUse::KeptOutputs { .. }) {
-                    compare_with_controls(
-                        self.simulator,
-                        &self.source.scenario(self.seed),
-                        report,
-                        &mut recording,
-                    );
-                }
+                self.awaits_controls = !matches!(process_use, ProcessUse::KeptOutputs { .. });
                 (self.recording, self.explained) = (Some(recording), OnceLock::new());
             }
             Ok((second, _)) if second.is_interrupted() => {}
@@ -112,6 +120,16 @@ impl<'a> ExaminedRun<'a> {
                 }),
             },
             Err(panic) => self.replace_outcome(Outcome::Panicked(panic)),
+        }
+    }
+
+    /// Makes the further runs that the explanation of a recorded run needs. For a server, they take several times as long as the run.
+    pub(crate) fn add_controls(&mut self) {
+        if let (true, Outcome::Finished(report), Some(recording)) =
+            (std::mem::take(&mut self.awaits_controls), &self.outcome, &mut self.recording)
+        {
+            let _noted = journal::begin_named(self.source.argument(), self.seed);
+            compare_with_controls(self.simulator, &self.source.scenario(self.seed), report, recording);
         }
     }
 

@@ -114,7 +114,7 @@ fn run_one(
     if let Outcome::Finished(report) = &outcome {
         announce_controls(simulator, &source.scenario(seed), report);
     }
-    let mut run = ExaminedRun::new(simulator, (source, seed), outcome.clone(), record);
+    let mut run = ExaminedRun::without_controls(simulator, (source, seed), outcome.clone(), record);
     // SIGTERM may have ended the process of the repetition too.
     if run.recording.is_none() && interrupt::is_terminated() {
         run = ExaminedRun::unrecorded(simulator, (source, seed), outcome);
@@ -123,7 +123,9 @@ fn run_one(
         .then(|| sparing_runs(|| simulator.run_recorded_within(limit, &source.scenario(seed), seed).1));
     if let Some(recording) = whole.as_ref().or(run.recording.as_ref()).filter(|_| is_traced) {
         print_trace(&arguments.trace, format, recording, output)?;
+        output.flush()?;
     }
+    run.add_controls();
     if let Outcome::Finished(report) = &run.outcome {
         format.reporter().verdict_of_single_run(output, report)?;
     }

@@ -203,6 +203,7 @@ fn record_smallest<'a>(run: &ExaminedRun<'a>, arguments: &SweepArguments) -> Opt
 fn repeated<'a>(run: &ExaminedRun<'a>, process_use: ProcessUse) -> ExaminedRun<'a> {
     let mut again = ExaminedRun::unrecorded(run.simulator, (run.source, run.seed), run.outcome.clone());
     again.record(process_use, RecordingLimit::WHOLE_HISTORY);
+    again.add_controls();
     again
 }
 
