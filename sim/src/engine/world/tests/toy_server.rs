@@ -52,6 +52,7 @@ impl Replica for ToyServer {
         "no-sync",
         "no-reuse",
         "never-joins",
+        "never-restarts",
         "ticks",
         "ignores-failed-rewrite",
         "unsynced-migration",
@@ -107,6 +108,13 @@ impl Replica for ToyServer {
             effects.call(Call::Exit { text: "the address is in use".into() });
         } else if boot.has_bug("never-joins") && host.id == HostId(2) {
             effects.call(Call::Exit { text: "cannot join".into() });
+        } else if boot.has_bug("never-restarts")
+            && host.files.iter().any(|stored| stored.kind == FileKind::File)
+        {
+            for line in ["page 45 is corrupt", "no engine", "no plugin", "no table", "no user", "aborting"] {
+                effects.call(Call::Print { line: line.into() });
+            }
+            effects.call(Call::Exit { text: "aborting".into() });
         }
         if host.wall_offset != 0 {
             effects.log(format!("it starts with the offset {}", host.wall_offset));

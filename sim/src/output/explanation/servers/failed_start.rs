@@ -1,18 +1,28 @@
 //! For a node that fails after a restart: what had happened to its files when it went down.
 
 use super::super::summary::rounded;
+use super::exit_loops::exit_loops;
 use super::lines::{ends_process, is_lossy_crash, is_of_kind, losses, remark, time};
 use crate::base::property::Property;
 use crate::base::time::Span;
 use crate::engine::report::FoundViolation;
 use crate::engine::trace::{Description, Record, TraceLine};
+use seaworthy_core::types::NodeId;
 
 /// The most losses that are named.
 const NAMED_MAX: usize = 2;
 
 /// The sentences, and the lines that they mention.
 pub(super) fn sentences(found: &FoundViolation, trace: &[TraceLine]) -> Option<(Vec<String>, Vec<usize>)> {
-    let node = found.node.filter(|_| found.property == Property::NoPanic)?;
+    let is_cause = |node: NodeId| match found.property {
+        Property::NoPanic => found.node == Some(node),
+        property => property == Property::Liveness,
+    };
+    let lasting = exit_loops(trace).into_iter().filter(|each| each.lasts && is_cause(each.node));
+    let (node, trace, failed_at) = match lasting.min_by_key(|each| each.first) {
+        Some(first) => (first.node, &trace[..first.first], trace[first.first].at),
+        None => (found.node.filter(|_| found.property == Property::NoPanic)?, trace, found.at),
+    };
     let own = |line: &usize| trace[*line].node == Some(node);
     let is_start = |line: &usize| matches!(trace[*line].record, Some(Record::Booted { .. }));
     let mut starts = (0..trace.len()).rev().filter(own).filter(is_start);
@@ -35,7 +45,7 @@ pub(super) fn sentences(found: &FoundViolation, trace: &[TraceLine]) -> Option<(
         (end, format!("its process ended ({how}). Its last call on a file: {last}"), vec![call])
     };
     let sentences = vec![
-        match found.at - trace[start].at {
+        match failed_at - trace[start].at {
             Span::ZERO => format!("{node} failed as it started again."),
             time => format!("{node} failed {} after it had started again.", rounded(time)),
         },

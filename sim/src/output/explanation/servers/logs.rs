@@ -91,7 +91,7 @@ pub(super) fn last_different(
 }
 
 /// The first words without a digit.
-fn pattern(text: &str) -> String {
+pub(super) fn pattern(text: &str) -> String {
     let text = without_time(text);
     let words = text.split(|c: char| !c.is_alphanumeric());
     let words = words.filter(|word| !word.is_empty() && !word.contains(|c: char| c.is_ascii_digit()));

@@ -8,6 +8,7 @@ mod lines;
 mod operations;
 mod trail;
 mod lead;
+mod exit_loops;
 mod failed_start;
 mod data_path;
 mod stalls;
@@ -25,6 +26,7 @@ use crate::base::time::Time;
 use crate::engine::report::RunReport;
 use crate::engine::trace::{Description, Detail, Record, Recording, TraceLine};
 use crate::scenarios::model::Action;
+use exit_loops::{ExitLoop, exit_loops};
 use lead::Lead;
 use lines::{is_lossy_crash, is_of_kind, losses};
 use operations::{Operation, operations};
@@ -40,6 +42,7 @@ const FAULTS_MAX: usize = 24;
 const STALLS_MAX: usize = 10;
 const YIELDS_MAX: usize = 3;
 const LEADERS_MAX: usize = 3;
+const LOOPS_MAX: usize = 3;
 const NAMES_MAX: usize = 6;
 const RARE_LINES_MAX: usize = 18;
 const PRINTS_PER_NODE: usize = 4;
@@ -57,6 +60,7 @@ struct Story<'a> {
     chosen: BTreeMap<usize, bool>,
     /// The nodes that the failure is about.
     nodes: BTreeSet<NodeId>,
+    loops: Vec<ExitLoop>,
 }
 
 /// The operations that contradict each other, and what became of their data.
@@ -89,7 +93,8 @@ pub(super) fn explain(
     subjects: &Subjects,
 ) -> Explanation {
     let (trace, nodes) = (&recording.trace[..], subjects.nodes.iter().copied().collect());
-    let mut story = Story { trace, chosen: BTreeMap::new(), nodes };
+    let mut story = Story { trace, chosen: BTreeMap::new(), nodes, loops: exit_loops(trace) };
+    explanation.notes.extend(story.loops.iter().rev().take(LOOPS_MAX).rev().map(|each| each.note(trace)));
     let (operations, mut lead) = follow(report, recording, subjects);
     story.add(lead.lines.iter().copied().chain(data_path::data_path(trace, &lead.trails, &operations).1));
     story.add_operations(&operations);
@@ -139,9 +144,14 @@ pub(super) fn explain(
 impl Story<'_> {
     /// Chooses the last `count` lines before `end` that are `wanted`, and returns them, the latest first.
     fn last(&mut self, end: usize, count: usize, wanted: &dyn Fn(&TraceLine) -> bool) -> Vec<usize> {
-        let found = Vec::from_iter((0..end).rev().filter(|line| wanted(&self.trace[*line])).take(count));
+        let is_wanted = |line: &usize| wanted(&self.trace[*line]) && !self.is_repetition(*line);
+        let found = Vec::from_iter((0..end).rev().filter(is_wanted).take(count));
         self.add(found.iter().copied());
         found
+    }
+
+    fn is_repetition(&self, line: usize) -> bool {
+        self.loops.iter().any(|each| each.repeats(self.trace, line))
     }
 
     fn add(&mut self, lines: impl IntoIterator<Item = usize>) {
@@ -240,7 +250,8 @@ impl Story<'_> {
         let texts = Vec::from_iter(trace[..lines.end].iter().enumerate().filter_map(|(position, line)| {
             let (kind, text) = line.description()?;
             let is_note = kind == Description::Note && !is_stall(line) && !is_yield(line);
-            (kind == Description::Print || is_note).then_some((position, text))
+            ((kind == Description::Print || is_note) && !self.is_repetition(position))
+                .then_some((position, text))
         }));
         let first_answer = recording.history.iter().find_map(|event| match event {
             HistoryEvent::Completed { completion: Completion::Ok(_), at, .. } => Some(*at),
