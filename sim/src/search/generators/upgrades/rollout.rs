@@ -64,9 +64,12 @@ impl<'s, 'a> Rollout<'s, 'a> {
     pub(super) fn write(mut self) -> Option<Span> {
         let plan = self.begin();
         // Busy clients replace the old data before all nodes have had to read it. The other plans need writes.
-        if matches!(plan, Plan::Rolling | Plan::FullStop | Plan::InterruptedStarts | Plan::NewMember)
-            && self.script.draw.one_in(2)
-        {
+        let is_quiet = match plan {
+            Plan::InterruptedStarts => !self.script.draw.one_in(8),
+            Plan::Rolling | Plan::FullStop | Plan::NewMember => self.script.draw.one_in(2),
+            _ => false,
+        };
+        if is_quiet {
             self.quiet_since = Some(self.script.schedule.now);
             self.wait(2, 4);
         }
