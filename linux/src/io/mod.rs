@@ -150,6 +150,7 @@ pub(crate) fn finish_install(kernel: &mut Kernel) {
 /// Makes a real folder visible at its own absolute path, whatever the root is. Fails for a folder below `/data`.
 pub(crate) fn show_folder(kernel: &mut Kernel, real: &Path) -> Result<()> {
     errors::require(!real.starts_with(DATA.path), Errno::EXIST)?;
+    kernel.io.inputs.own_folder = real.to_owned();
     // The real /tmp shows through already, and must stay writable.
     let is_visible =
         kernel.machine.root == Path::new("/") && !["/run", "/dev"].iter().any(|own| real.starts_with(own));

@@ -78,6 +78,31 @@ fn real_files_cannot_be_changed_and_show_nothing_that_varies() {
 }
 
 #[test]
+fn a_leftover_in_the_real_tmp_that_is_in_the_way_is_named() {
+    for parent in ["/tmp", "/var/tmp"] {
+        let file = tempfile::NamedTempFile::new_in(parent).expect("a file can be made");
+        let folder = tempfile::tempdir_in(parent).expect("a folder can be made");
+        let (file, folder) = (file.path().display(), folder.path().display());
+        for (path, command) in [
+            (&file, "cat $P; echo 1 >$P"),
+            (&file, "test -e $P; mkdir $P"),
+            (&folder, "test -e $P; touch $P"),
+            (&folder, "test -d $P || mkdir $P; echo 1 >$P/pid"),
+        ] {
+            let last = run(&format!("P={path}; {command}"), 1).last;
+            let cause = format!("{path}, which exists on the real machine");
+            assert!(
+                last["unsupported"].as_str().is_some_and(|text| text.contains(&cause)),
+                "{command}: {last}"
+            );
+        }
+        for before in ["true", "rm -f $P"] {
+            assert_eq!(run(&format!("P={file}; {before}; echo 1 >$P; cat $P"), 1).log, ["1"], "{before}");
+        }
+    }
+}
+
+#[test]
 fn a_missing_feature_is_named() {
     let run = run(r#"echo > "$(printf '\377')""#, 1);
     let text = run.last["unsupported"].as_str().unwrap_or_default();

@@ -61,7 +61,7 @@ fn a_long_value_passes_through_variables_and_pipes() {
     let value = "7_".repeat(65_000);
     let mut client = Client::new(
         "register",
-        "operations = { write = 'env printf %s $VALUE | cat >/tmp/$KEY', read = 'cat /tmp/$KEY' }",
+        "operations = { write = 'env printf %s $VALUE | cat >/run/$KEY', read = 'cat /run/$KEY' }",
     );
     assert_eq!(client.ask(json!({"type": "write", "key": "a", "value": value})), json!({"answer": ""}));
     assert!(client.ask(json!({"type": "read", "key": "a"}))["answer"] == value);
@@ -72,7 +72,7 @@ fn a_long_value_passes_through_variables_and_pipes() {
 #[test]
 fn a_transaction_has_a_line_for_each_access_and_prints_one_for_each_read() {
     let script = r#"echo "$ACCESSES" | while read type key value; do
-        touch /tmp/$key; if [ $type = read ]; then xargs </tmp/$key; else echo $value >>/tmp/$key; fi
+        touch /run/$key; if [ $type = read ]; then xargs </run/$key; else echo $value >>/run/$key; fi
     done"#;
     let with_script =
         |script: &str| Client::new("transactions", &format!("operations.transaction = {}", json!(script)));

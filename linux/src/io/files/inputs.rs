@@ -2,7 +2,7 @@
 //! It does not see their numbers, owners or times, and it sees no device, pipe or socket.
 
 use super::inode::{Body, Inode, Input, Name, Source, Times};
-use super::volume::Volume;
+use super::volume::{Volume, VolumeKind};
 use crate::kernel::Kernel;
 use crate::machine::USER;
 use crate::outcome::{Errno, Result, unsupported};
@@ -23,6 +23,8 @@ use std::rc::Rc;
 pub(in crate::io) struct InputRecord {
     all: BTreeSet<PathBuf>,
     pub(in crate::io) unreported: Vec<PathBuf>,
+    /// The folder of the system file.
+    pub(in crate::io) own_folder: PathBuf,
 }
 
 impl InputRecord {
@@ -32,6 +34,25 @@ impl InputRecord {
             self.unreported.push(path.to_owned());
         }
     }
+}
+
+/// Ends the run if a program creates a file in or over `inode`, and that is a leftover in the real `/tmp`. The error of a read-only file
+/// would look like the program's own failure. A folder with inputs is no leftover.
+pub(super) fn refuse_leftover(kernel: &Kernel, inode: &Rc<Inode>) -> Result<()> {
+    let ancestors = std::iter::successors(Some(Rc::clone(inode)), |inode| inode.place.borrow().0.clone());
+    let mut inputs = ancestors.take_while(|inode| inode.volume.kind == VolumeKind::Inputs);
+    let Some(top) = inputs.find(|inode| inode.parent().volume.is_writable()) else { return Ok(()) };
+    let (path, record) = (top.path(), &kernel.io.inputs);
+    let real = kernel.machine.root.join(OsStr::from_bytes(&path[1..]));
+    if record.own_folder.starts_with(OsStr::from_bytes(&path))
+        || top.is_directory() && record.all.iter().any(|input| input.starts_with(&real))
+    {
+        return Ok(());
+    }
+    Err(unsupported(format!(
+        "a write to {}, which exists on the real machine: remove it there, or use a path in /run",
+        real.display()
+    )))
 }
 
 pub(in crate::io) struct RealFolder {

@@ -1,6 +1,7 @@
 //! Finds the file that a path names.
 
 use super::inode::{Body, Inode, Name};
+use super::inputs::refuse_leftover;
 use crate::io::errors::require;
 use crate::kernel::Kernel;
 use crate::outcome::{Errno, Result};
@@ -60,7 +61,11 @@ pub(in crate::io) fn resolve(
     path: &[u8],
     lookup: Lookup,
 ) -> Result<Place> {
-    walk(kernel, start, path, lookup, &mut 0)
+    let place = walk(kernel, start, path, lookup, &mut 0)?;
+    if lookup.creates {
+        refuse_leftover(kernel, place.inode.as_ref().unwrap_or(&place.directory))?;
+    }
+    Ok(place)
 }
 
 fn walk(

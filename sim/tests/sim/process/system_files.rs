@@ -11,8 +11,8 @@ const OWN_VALUES: &str = r#"
 cluster_sizes = [1]
 start = "sleep 1000"
 [operations]
-read = 'cat /tmp/value 2>/dev/null || true'
-write = 'set -- $VALUE; [ $# = 1 ] && printf %s $VALUE >/tmp/value'
+read = 'cat /run/value 2>/dev/null || true'
+write = 'set -- $VALUE; [ $# = 1 ] && printf %s $VALUE >/run/value'
 "#;
 
 /// A folder with a `seaworthy.toml`.
@@ -158,7 +158,7 @@ fn a_failed_command_is_refused_only_if_it_says_so_or_has_sent_nothing() {
     for (end, code) in
         [(&*format!("{SEND} exit 1"), 0), (&format!("{SEND} exit 111"), 1), ("exit 1", 1), ("sleep 9", 0)]
     {
-        let file = OWN_VALUES.replace(">/tmp/value'", &format!(">/tmp/value; {end}'"));
+        let file = OWN_VALUES.replace(">/run/value'", &format!(">/run/value; {end}'"));
         let directory = system(&format!("client_timeout = '50ms'{file}"));
         let commands = [WRITE, READ].into_iter().chain([READ; 7]).collect::<Vec<_>>();
         run(&directory, &format!(r#""duration": "5s", {}"#, invocations(&commands)), "")
@@ -209,10 +209,10 @@ fn values_must_converge_and_properties_must_hold() {
     run(&with_value("echo $ID"), three, "").expect(1, "convergence");
     let with_property = |start| {
         system(&format!(
-            "start = '{start}'\nproperties = [{{ name = 'ready', holds = 'eventually', check = 'test -e /tmp/x' }}]"
+            "start = '{start}'\nproperties = [{{ name = 'ready', holds = 'eventually', check = 'test -e /run/x' }}]"
         ))
     };
-    run(&with_property("sleep 3; touch /tmp/x"), "", "").expect(0, "");
+    run(&with_property("sleep 3; touch /run/x"), "", "").expect(0, "");
     run(&with_property("sleep 1000"), "", "").expect(1, "its check exits with 1");
 }
 
@@ -313,7 +313,7 @@ fn a_sweep_in_a_test_runs_a_system_file() {
 #[test]
 fn a_standstill_quotes_the_error_of_a_client_that_always_fails() {
     let directory =
-        system(&OWN_VALUES.replace("cat /tmp/value 2>/dev/null || true", "echo no such flag >&2; exit 2"));
+        system(&OWN_VALUES.replace("cat /run/value 2>/dev/null || true", "echo no such flag >&2; exit 2"));
     let scenario = r#"{"name": "x", "claim": "It works.", "duration": "100ms", "cluster": {"nodes": 1}, "workload": {"clients": 1},
         "liveness": {"within": "500ms"}, "timeline": [{"at": "1ms", "do": {"wall_clock_back": {"node": 1, "by": "1s"}}}]}"#;
     fs::write(directory.path("x.json"), scenario).unwrap();
