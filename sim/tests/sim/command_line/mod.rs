@@ -21,5 +21,6 @@ mod marks;
 mod not_judged;
 mod fuzz_inputs;
 mod check;
+mod recorder;
 mod whole_language;
 mod check_guesses;
