@@ -21,8 +21,8 @@ impl Redis {
     fn start(folder: &Path, options: &[&str]) -> Self {
         let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
         let mut command = Command::new("redis-server");
-        command.current_dir(folder).args(["--save", "", "--port", &port.to_string()]).args(options);
-        let mut process = command.stdout(Stdio::piped()).spawn().unwrap();
+        command.current_dir(folder).args(["--save", "", "--bind", "127.0.0.1", "--port", &port.to_string()]);
+        let mut process = command.args(options).stdout(Stdio::piped()).spawn().unwrap();
         let log = BufReader::new(process.stdout.take().unwrap());
         let mut server = Self { process, port, log };
         let mut line = String::new();
