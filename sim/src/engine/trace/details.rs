@@ -76,6 +76,8 @@ pub(crate) enum Detail {
         refusal: Option<String>,
     },
     ReplyArrived(Token),
+    /// The next end of this node's process is an exit, after which its supervisor starts it again.
+    SupervisedExit(NodeId),
     /// Values in the packets or files of a server.
     Data(DataFlow),
     /// A node at the line from which a recording is complete.

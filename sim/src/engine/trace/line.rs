@@ -67,9 +67,6 @@ impl Description {
 }
 
 impl TraceLine {
-    /// In the line of an exit after which the node is started again.
-    pub(crate) const UNDER_SUPERVISOR: &str = "under its supervisor";
-
     /// Whether a node changed its role.
     pub fn is_role_change(&self) -> bool {
         self.node.is_some() && self.text.split(' ').nth(1) == Some("⇨")

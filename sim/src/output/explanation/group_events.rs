@@ -204,7 +204,7 @@ impl<'a> Grouping<'a> {
             Detail::Disk { node, is_write: true, ref removed, .. } => {
                 self.text_write_is_durable(node, removed)
             }
-            Detail::Disk { .. } | Detail::Data(_) => {}
+            Detail::Disk { .. } | Detail::Data(_) | Detail::SupervisedExit(_) => {}
             Detail::Disagreement(ref disagreement) => self.run.add_disagreement(disagreement),
             Detail::SoFar(node, ref state) => self.resume(node, state),
             Detail::StateText(node, ref text) => {

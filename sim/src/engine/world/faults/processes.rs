@@ -8,7 +8,7 @@ use crate::base::time::Span;
 use crate::engine::agenda::ServerEvent;
 use crate::engine::host::position;
 use crate::engine::judging::Exit;
-use crate::engine::trace::{Description, Record, TraceLine};
+use crate::engine::trace::{Description, Detail, Record};
 use crate::engine::world::recording::data_flow::Scope;
 use crate::interface::custom_property::ActiveFault;
 use crate::interface::host::{HostEvent, HostId};
@@ -132,7 +132,10 @@ impl<R: Replica> World<'_, R> {
             Exit::Stopped => "after SIGTERM".to_owned(),
             Exit::AfterFault(fault) => format!("after a fault ({fault})"),
             Exit::OnDamagedDisk => "on its damaged disk".to_owned(),
-            Exit::Supervised => TraceLine::UNDER_SUPERVISOR.to_owned(),
+            Exit::Supervised => {
+                self.observers.note_detail(|| Detail::SupervisedExit(id));
+                "under its supervisor".to_owned()
+            }
         };
         self.end_process(
             position(id),

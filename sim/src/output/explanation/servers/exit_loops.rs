@@ -1,11 +1,10 @@
 //! A node that ends in the same way each time that its supervisor starts it. The first exit has the cause, and the others would
 //! fill the report.
 
-use super::lines::{ends_process, time};
+use super::lines::{ends_process, nodes_in, time};
 use super::logs::pattern;
-use crate::engine::trace::{Description, Record, TraceLine};
+use crate::engine::trace::{Description, Detail, Record, Recording, TraceLine};
 use seaworthy_core::types::NodeId;
-use std::collections::BTreeSet;
 
 /// Fewer exits are shown one by one.
 const EXITS_MIN: usize = 3;
@@ -20,13 +19,17 @@ pub(super) struct ExitLoop {
     pub(super) lasts: bool,
 }
 
-pub(super) fn exit_loops(trace: &[TraceLine]) -> Vec<ExitLoop> {
+pub(super) fn exit_loops(recording: &Recording) -> Vec<ExitLoop> {
+    let trace = &recording.trace[..];
+    let supervised = Vec::from_iter(recording.details.iter().filter_map(|placed| {
+        let Detail::SupervisedExit(node) = placed.detail else { return None };
+        (placed.lines_before..trace.len()).find(|line| ends_process(&trace[*line], node))
+    }));
     let is_repeated = |one: &usize, next: &usize| {
-        trace[*one].text.contains(TraceLine::UNDER_SUPERVISOR)
-            && pattern(&trace[*one].text) == pattern(&trace[*next].text)
+        supervised.contains(one) && pattern(&trace[*one].text) == pattern(&trace[*next].text)
     };
     let mut loops = Vec::new();
-    for node in BTreeSet::from_iter(trace.iter().filter_map(|line| line.node)) {
+    for node in nodes_in(trace) {
         let ends = Vec::from_iter((0..trace.len()).filter(|line| ends_process(&trace[*line], node)));
         for row in ends.chunk_by(is_repeated).filter(|row| EXITS_MIN <= row.len()) {
             let (before, last) = (row[row.len() - 2], row[row.len() - 1]);

@@ -1,7 +1,8 @@
 //! For a node that fails after a restart: what had happened to its files when it went down.
 
 use super::super::summary::rounded;
-use super::exit_loops::exit_loops;
+use super::exit_loops::ExitLoop;
+use super::lead::Lead;
 use super::lines::{ends_process, is_lossy_crash, is_of_kind, losses, remark, time};
 use crate::base::property::Property;
 use crate::base::time::Span;
@@ -12,13 +13,12 @@ use seaworthy_core::types::NodeId;
 /// The most losses that are named.
 const NAMED_MAX: usize = 2;
 
-/// The sentences, and the lines that they mention.
-pub(super) fn sentences(found: &FoundViolation, trace: &[TraceLine]) -> Option<(Vec<String>, Vec<usize>)> {
+pub(super) fn lead(found: &FoundViolation, trace: &[TraceLine], loops: &[ExitLoop]) -> Option<Lead<'static>> {
     let is_cause = |node: NodeId| match found.property {
         Property::NoPanic => found.node == Some(node),
         property => property == Property::Liveness,
     };
-    let lasting = exit_loops(trace).into_iter().filter(|each| each.lasts && is_cause(each.node));
+    let lasting = loops.iter().filter(|each| each.lasts && is_cause(each.node));
     let (node, trace, failed_at) = match lasting.min_by_key(|each| each.first) {
         Some(first) => (first.node, &trace[..first.first], trace[first.first].at),
         None => (found.node.filter(|_| found.property == Property::NoPanic)?, trace, found.at),
@@ -51,5 +51,5 @@ pub(super) fn sentences(found: &FoundViolation, trace: &[TraceLine]) -> Option<(
         },
         format!("Before that start, at {}, {what}.", time(&trace[fault])),
     ];
-    Some((sentences, [lines, vec![fault]].concat()))
+    Some(Lead { sentences, lines: [lines, vec![fault]].concat(), ..Lead::default() })
 }

@@ -4,7 +4,6 @@
 //! because a server may compress or encrypt them.
 
 use super::super::summary::rounded;
-use super::failed_start;
 use super::lines::{ends_process, is_lossy_crash, is_of_kind, is_power_loss, losses, remark, time};
 use super::operations::Operation;
 use super::trail::{CopyLife, Trail};
@@ -51,17 +50,14 @@ struct Missed<'a, 'o> {
     node: NodeId,
 }
 
-/// The first of `operations` is the wrong one.
+/// The first of `operations` is the wrong one. `None` if no node has answered it.
 pub(super) fn lead<'a>(
     found: &FoundViolation,
     recording: &'a Recording,
     operations: &[Operation],
-) -> Lead<'a> {
-    let Some((wrong, (line, node))) = operations.first().and_then(|wrong| Some((wrong, wrong.answered()?)))
-    else {
-        let (sentences, lines) = failed_start::sentences(found, &recording.trace).unwrap_or_default();
-        return Lead { sentences, lines, ..Lead::default() };
-    };
+) -> Option<Lead<'a>> {
+    let wrong = operations.first()?;
+    let (line, node) = wrong.answered()?;
     let (case, mut lead) = (Case { recording, line, node }, Lead::default());
     let named = Vec::from_iter(long_numbers(found.detail.as_bytes()).into_iter().map(|(_, value)| value));
     let mut missed = case.missed_updates(&named, wrong, &operations[1..]);
@@ -91,7 +87,7 @@ pub(super) fn lead<'a>(
         lead.sentences.extend(case.last_disturbance(since));
     }
     lead.trails.splice(..0, missed.map(|missed| missed.trail));
-    lead
+    Some(lead)
 }
 
 impl<'a> Case<'a> {

@@ -1,7 +1,13 @@
 //! What the lines in the trace of a server say about its faults and files.
 
+use crate::base::shared_sort::tree_of;
 use crate::engine::trace::{Description, Record, TraceLine};
 use seaworthy_core::types::NodeId;
+use std::collections::BTreeSet;
+
+pub(super) fn nodes_in(trace: &[TraceLine]) -> BTreeSet<NodeId> {
+    tree_of(trace.iter().filter_map(|line| line.node))
+}
 
 pub(super) fn is_of_kind(line: &TraceLine, wanted: Description) -> bool {
     line.description().is_some_and(|(kind, _)| kind == wanted)

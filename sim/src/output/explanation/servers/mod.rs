@@ -28,7 +28,7 @@ use crate::engine::trace::{Description, Detail, Record, Recording, TraceLine};
 use crate::scenarios::model::Action;
 use exit_loops::{ExitLoop, exit_loops};
 use lead::Lead;
-use lines::{is_lossy_crash, is_of_kind, losses};
+use lines::{is_lossy_crash, is_of_kind, losses, nodes_in};
 use operations::{Operation, operations};
 use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
@@ -68,11 +68,11 @@ fn follow<'a>(
     report: &RunReport,
     recording: &'a Recording,
     subjects: &Subjects,
-) -> (Vec<Operation>, Lead<'a>) {
+) -> (Vec<Operation>, Option<Lead<'a>>) {
     let operations =
         operations(recording, &subjects.operations[..subjects.operations.len().min(OPERATIONS_MAX)]);
-    let lead = report.violation.as_ref().map(|found| lead::lead(found, recording, &operations));
-    (operations, lead.unwrap_or_default())
+    let lead = report.violation.as_ref().and_then(|found| lead::lead(found, recording, &operations));
+    (operations, lead)
 }
 
 /// The way of the values that the failure of a server is about. Empty for any other run. It is followed a second time, because the
@@ -82,7 +82,7 @@ pub(crate) fn path_of_data(report: &RunReport, recording: &Recording) -> Vec<Pat
         return Vec::new();
     }
     let (operations, lead) = follow(report, recording, &Subjects::of(report, recording));
-    data_path::data_path(&recording.trace, &lead.trails, &operations).0
+    data_path::data_path(&recording.trace, &lead.unwrap_or_default().trails, &operations).0
 }
 
 /// Adds the first sentences, the steps and the states to the explanation of a server's run.
@@ -93,9 +93,11 @@ pub(super) fn explain(
     subjects: &Subjects,
 ) -> Explanation {
     let (trace, nodes) = (&recording.trace[..], subjects.nodes.iter().copied().collect());
-    let mut story = Story { trace, chosen: BTreeMap::new(), nodes, loops: exit_loops(trace) };
+    let mut story = Story { trace, chosen: BTreeMap::new(), nodes, loops: exit_loops(recording) };
     explanation.notes.extend(story.loops.iter().rev().take(LOOPS_MAX).rev().map(|each| each.note(trace)));
-    let (operations, mut lead) = follow(report, recording, subjects);
+    let (operations, lead) = follow(report, recording, subjects);
+    let of_failed_start = || failed_start::lead(report.violation.as_ref()?, trace, &story.loops);
+    let mut lead = lead.or_else(of_failed_start).unwrap_or_default();
     story.add(lead.lines.iter().copied().chain(data_path::data_path(trace, &lead.trails, &operations).1));
     story.add_operations(&operations);
     story.add_disagreement(recording);
@@ -265,9 +267,8 @@ impl Story<'_> {
         if conflict.is_some() {
             return;
         }
-        let all = BTreeSet::from_iter(trace.iter().filter_map(|line| line.node));
         let (nodes, count) = if self.nodes.is_empty() {
-            (all, PRINTS_PER_NODE / 2)
+            (nodes_in(trace), PRINTS_PER_NODE / 2)
         } else {
             (self.nodes.clone(), PRINTS_PER_NODE)
         };
