@@ -49,7 +49,7 @@ impl<R: Replica> World<'_, R> {
 
     /// Continues with the recovery check, or ends the run, if all operations are answered and the nodes have converged.
     pub(super) fn check_settled(&mut self) -> Result<(), Stop> {
-        if self.servers.is_some() && self.waits_for_server()? {
+        if Self::MAY_BE_SERVER && self.servers.is_some() && self.waits_for_server()? {
             return Ok(());
         } else if !self.scenario.liveness.check {
             return if self.clients.open() == 0 { Err(Stop::Ended) } else { Ok(()) };

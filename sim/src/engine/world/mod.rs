@@ -330,7 +330,9 @@ impl<'a, R: Replica> World<'a, R> {
                 }
                 self.handle_node_event(to, Event::Deliver { from, to, message })
             }
-            Event::Request { node, client, token, request, .. } if self.servers.is_some() => {
+            Event::Request { node, client, token, request, .. }
+                if Self::MAY_BE_SERVER && self.servers.is_some() =>
+            {
                 self.perform(client, node, token, request)
             }
             Event::Request { node, .. }

@@ -50,7 +50,9 @@ impl<R: Replica> World<'_, R> {
                 self.note(Record::BackedUp { node });
             }
             Action::Wipe(_)
-                if self.declaration.changes_members() && !self.declaration.survives_lost_disk() =>
+                if Self::MAY_BE_SERVER
+                    && self.declaration.changes_members()
+                    && !self.declaration.survives_lost_disk() =>
             {
                 self.replace_member(node)?;
             }
@@ -72,7 +74,7 @@ impl<R: Replica> World<'_, R> {
     /// A server hears of it at once, and any other node when a write fails.
     pub(crate) fn on_change_of_space(&mut self, node: NodeId, is_full: bool) {
         self.note(Record::DiskSpaceChanged { node, full: is_full });
-        if self.servers.is_some() {
+        if Self::MAY_BE_SERVER && self.servers.is_some() {
             self.hosts[position(node)].process.disk_fault.get_or_insert(DiskFailure::Full);
             self.count_fault_if(FaultKind::FillDisk, is_full);
             self.tell(node.into(), HostEvent::Disk { is_full });
@@ -139,7 +141,11 @@ impl<R: Replica> World<'_, R> {
         if self.hosts[node].disk.fill(false) && self.servers.is_some() {
             self.on_change_of_space(id, false);
         }
-        if self.servers.is_some() && self.is_up(id) && self.hosts[node].process.disk_fault.is_some() {
+        if Self::MAY_BE_SERVER
+            && self.servers.is_some()
+            && self.is_up(id)
+            && self.hosts[node].process.disk_fault.is_some()
+        {
             self.end_process(node, "killed for a restart after the fault of its disk")?;
         }
         Ok(())

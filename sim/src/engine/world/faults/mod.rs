@@ -299,9 +299,10 @@ impl<R: Replica> World<'_, R> {
         if host.paused {
             host.paused = false;
             self.note(Record::Resumed { node });
-            match self.servers.is_some() {
-                true => self.resume_process(node),
-                false => self.queue.schedule(self.now, Event::Backlog { node }),
+            if Self::MAY_BE_SERVER && self.servers.is_some() {
+                self.resume_process(node);
+            } else {
+                self.queue.schedule(self.now, Event::Backlog { node });
             }
         }
     }

@@ -74,11 +74,16 @@ impl<R: Replica> World<'_, R> {
         let host = &mut self.hosts[node];
         let (id, pending, is_awaited) = (host.id, host.disk.pending_len(), host.process.is_awaited);
         host.disk.stop();
-        let Some(servers) = self.servers.as_mut() else { return self.go_down(node, pending, how) };
-        servers.streams.end_process(self.now, id.into(), || self.random.below(Stream::Disk(id), 2) == 0);
-        self.go_down(node, pending, how)?;
-        self.follow_streams()?;
-        if is_awaited { self.restart(id) } else { Ok(()) }
+        if Self::MAY_BE_SERVER
+            && let Some(servers) = self.servers.as_mut()
+        {
+            servers.streams.end_process(self.now, id.into(), || self.random.below(Stream::Disk(id), 2) == 0);
+            self.go_down(node, pending, how)?;
+            self.follow_streams()?;
+            if is_awaited { self.restart(id) } else { Ok(()) }
+        } else {
+            self.go_down(node, pending, how)
+        }
     }
 
     /// Marks a node as down. `pending` writes were not yet reported durable. Only the trace of a server says `how`.

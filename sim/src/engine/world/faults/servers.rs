@@ -13,7 +13,10 @@ use seaworthy_core::types::NodeId;
 
 impl<R: Replica> World<'_, R> {
     pub(super) fn apply_server_action(&mut self, owner: Owner, action: &Action) -> Result<(), Stop> {
-        assert!(self.servers.is_some(), "validation allows these actions only for a server");
+        assert!(
+            Self::MAY_BE_SERVER && self.servers.is_some(),
+            "validation allows these actions only for a server"
+        );
         let targets = match action {
             Action::Kill(targets) | Action::CutClient { from: targets, .. } => &targets[..],
             Action::Stop(target)

@@ -104,7 +104,7 @@ impl<R: Replica> World<'_, R> {
     /// Applies an action of an operator.
     pub(super) fn apply_operator_action(&mut self, owner: Owner, action: &Action) -> Result<(), Stop> {
         match action {
-            Action::ChangeMembership { add, remove, .. } if self.servers.is_some() => {
+            Action::ChangeMembership { add, remove, .. } if Self::MAY_BE_SERVER && self.servers.is_some() => {
                 let [add, remove] = [add, remove].map(|targets| self.resolve_targets(owner, targets));
                 self.change_members(&add, &remove)?;
             }

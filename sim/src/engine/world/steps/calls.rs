@@ -48,7 +48,7 @@ pub(crate) struct Servers<R: Replica> {
     pub(crate) own_random: Option<Randomness>,
 }
 
-/// The hosts, if the system is a server. A Raft is none, so its world is compiled without their code.
+/// The hosts, if the system is a server. A Raft is none.
 pub(crate) struct ServersIfAny<R: Replica>(Option<Box<Servers<R>>>);
 
 impl<R: Replica> ServersIfAny<R> {
@@ -94,6 +94,10 @@ pub(super) enum Flow {
 }
 
 impl<R: Replica> World<'_, R> {
+    /// Guards each way into the code for servers, so that a Raft is compiled without it. The compiler skips what only a false
+    /// constant leads to. What a function guards is compiled, and at best removed later.
+    pub(crate) const MAY_BE_SERVER: bool = !ServersIfAny::<R>::IS_RAFT;
+
     pub(crate) fn servers(&mut self) -> &mut Servers<R> {
         self.servers.as_mut().expect("the system is a server")
     }
@@ -104,7 +108,7 @@ impl<R: Replica> World<'_, R> {
 
     #[inline(never)]
     pub(crate) fn handle_server_event(&mut self, event: ServerEvent) -> Result<(), Stop> {
-        assert!(self.servers.is_some(), "only a server has such events");
+        assert!(Self::MAY_BE_SERVER && self.servers.is_some(), "only a server has such events");
         match event {
             ServerEvent::Arrival(packet) => self.receive_packet(packet),
             ServerEvent::Alarm(alarm) => self.wake_stream(alarm),

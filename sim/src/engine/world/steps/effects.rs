@@ -20,7 +20,7 @@ impl<R: Replica> World<'_, R> {
         if !self.effects.facts.is_empty() {
             self.take_stated_facts(node, None)?;
         }
-        if self.servers.is_some() {
+        if Self::MAY_BE_SERVER && self.servers.is_some() {
             return self.apply_server_effects(node);
         }
         assert!(self.effects.calls.is_empty(), "only a server can make calls: see `Design::server`");

@@ -81,7 +81,7 @@ impl<R: Replica> World<'_, R> {
     /// Boots the program of a node or a client, whose clock reads `local`. Its effects are left to the caller.
     pub(super) fn start_program(&mut self, id: HostId, seed: u64, version: Version, local: Instant) -> R {
         let config = config(&self.scenario, &self.declaration.capabilities, NodeId::new(id.0), seed);
-        let start = self.host_start(id);
+        let start = if Self::MAY_BE_SERVER { self.host_start(id) } else { None };
         let boot = Boot {
             config: &config,
             founders: &self.founders,
