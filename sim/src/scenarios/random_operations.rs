@@ -3,6 +3,7 @@
 use super::json_text;
 use super::model::{Action, Operations, TimelineEvent};
 use crate::base::randomness::{Randomness, Stream};
+use crate::base::sorted_map::SortedMap;
 use crate::base::workloads::{Access, Command, Kind, Start, Workload, with_size, without_size};
 use seaworthy_core::kv;
 use std::collections::{BTreeMap, BTreeSet};
@@ -51,7 +52,7 @@ pub(crate) struct RandomOperations {
     /// The value that each key was given last, unless it was deleted since.
     latest: BTreeMap<String, String>,
     /// The keys that were written once.
-    fresh: BTreeMap<Kind, Vec<String>>,
+    fresh: SortedMap<Kind, Vec<String>>,
     /// The transactions of a [ring](Self::ring) that are still to come.
     planned: Vec<Vec<Access>>,
 }
@@ -69,7 +70,7 @@ impl RandomOperations {
             bytes_left: BYTES_MAX,
             count: 0,
             latest: BTreeMap::new(),
-            fresh: BTreeMap::new(),
+            fresh: SortedMap::new(),
             planned: Vec::new(),
         }
     }
@@ -264,7 +265,7 @@ impl RandomOperations {
     /// A key for this value alone.
     fn fresh_key(&mut self, kind: Kind, value: &str) -> String {
         let key = format!("{}k{}", prefix(kind), without_size(value).map_or(value, |(number, _)| number));
-        self.fresh.entry(kind).or_default().push(key.clone());
+        self.fresh.get_or_default(kind).push(key.clone());
         self.latest.insert(key.clone(), value.to_owned());
         key
     }

@@ -3,12 +3,12 @@
 use super::{Judge, Situation};
 use crate::base::excuse::Excuse;
 use crate::base::property::{Property, Violation};
+use crate::base::sorted_map::SortedMap;
 use crate::engine::host::storage::DiskFailure;
 use crate::engine::host::{Host, Standing, position};
 use crate::interface::host::HostId;
 use crate::interface::replica::Replica;
 use seaworthy_core::types::NodeId;
-use std::collections::BTreeMap;
 
 /// Why an exit is no violation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,7 +27,7 @@ pub(super) struct Exits {
     /// `None` if each has followed a signal.
     pub(super) excuse: Option<Excuse>,
     /// What the last exit under a supervisor would have been, by node.
-    supervised: BTreeMap<NodeId, Violation>,
+    supervised: SortedMap<NodeId, Violation>,
 }
 
 impl<R: Replica> Judge<R> {

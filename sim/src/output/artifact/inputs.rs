@@ -1,6 +1,7 @@
 //! What a run of Linux programs has taken from the real machine: programs, other files, and the model of the processor.
 
 use super::{Artifact, ArtifactError, DEFAULT_OUT, at};
+use crate::base::shared_sort::tree_of;
 use crate::base::short_text::printable;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -28,7 +29,7 @@ impl Inputs {
         let model = processors.lines().find_map(|line| line.strip_prefix("model name")?.split_once(':'));
         Self {
             processor: model.map_or("unknown", |(_, name)| name.trim()).to_owned(),
-            files: paths.into_iter().map(|path| (path.clone(), hash(Path::new(path)).ok())).collect(),
+            files: tree_of(paths.into_iter().map(|path| (path.clone(), hash(Path::new(path)).ok()))),
         }
     }
 

@@ -26,10 +26,17 @@ macro_rules! scenario {
     };
     ($visibility:vis, $($(#[$about:meta])* $field:ident: $type:ty,)*) => {
         /// A cluster, its environment, the faults and operations of a run, and what must hold.
-        #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+        #[derive(Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
         #[serde(deny_unknown_fields)]
         $visibility struct Scenario {
             $($(#[$about])* $visibility $field: $type,)*
+        }
+
+        // A derived `clone` is inline, and would be compiled again for each module that calls it.
+        impl Clone for Scenario {
+            fn clone(&self) -> Self {
+                Self { $($field: self.$field.clone(),)* }
+            }
         }
     };
 }

@@ -11,7 +11,6 @@ use crate::scenarios::scalar::Target;
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
-use std::collections::BTreeMap;
 
 /// The applied actions with their times, with or without those of the recovery check. A `heal` of a nemesis only
 /// restores the links that this nemesis has cut, but a `heal` on the timeline restores all links. Therefore the cuts of
@@ -130,7 +129,7 @@ pub(super) fn operations(recording: &Recording, clients: u32) -> Vec<TimelineEve
             _ => {}
         }
     }
-    let ends = BTreeMap::from_iter(recording.history.iter().filter_map(|event| match event {
+    let ends = SortedMap::from_iter(recording.history.iter().filter_map(|event| match event {
         HistoryEvent::Completed { operation, at, .. } => Some((*operation, *at)),
         HistoryEvent::Invoked { .. } => None,
     }));

@@ -3,6 +3,7 @@
 use crate::base::catch_panic::catch_panic;
 use crate::base::fault::{FAULT_KINDS, FaultKind};
 use crate::base::host_fault::HostFault;
+use crate::base::shared_sort::SharedSort;
 use crate::engine::report::{RunReport, Verdict};
 use crate::engine::run::Simulator;
 use crate::scenarios::Scenario;
@@ -36,7 +37,7 @@ pub(super) fn needed_faults(simulator: &Simulator, scenario: &Scenario, failed: 
         return Vec::new();
     }
     let mut in_order = needed.clone();
-    in_order.sort_by_key(|kind| !SHIFTING.contains(kind));
+    in_order.sort_shared_by_key(|kind| !SHIFTING.contains(kind));
     for suspect in in_order {
         let others = Vec::from_iter(needed.iter().copied().filter(|kind| *kind != suspect));
         if passes(&others) {

@@ -1,6 +1,7 @@
 //! The workloads of a server in another process: their declaration in `hello`, and their commands as JSON.
 
 use super::json_commands::{Answer, Command, Commands};
+use crate::base::shared_sort::SharedSort;
 use crate::base::workloads::{self, Carrier, Kind, Options, Workload};
 use crate::engine::specification::{Specification, TextForm};
 use crate::scenarios::json_text;
@@ -36,7 +37,7 @@ pub(super) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<
         Ok(Workload { kind, options: options.unwrap_or_default() })
     };
     let mut workloads = declared.into_iter().map(workload).collect::<Result<Vec<_>, _>>()?;
-    workloads.sort_by_key(|workload| workload.kind);
+    workloads.sort_shared_by_key(|workload| workload.kind);
     Ok(workloads)
 }
 

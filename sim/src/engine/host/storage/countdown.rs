@@ -1,8 +1,9 @@
 //! Counts the file operations of a server until a fault is due. Usually a repetition does not count, so the rename of a manifest
 //! is as likely a target as the thousand appends to a log together.
 
+use crate::base::sorted_map::SortedMap;
 use crate::scenarios::model::{CrashPoint, FileFault};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 /// So many files of a series count, such as the first segments that a merge deletes.
 const FILES_PER_SERIES: usize = 3;
@@ -14,13 +15,13 @@ pub(crate) struct Countdown {
     pub(crate) counts_all: bool,
     pub(crate) count: u32,
     /// The paths that have counted, by the point and their series.
-    counted: BTreeMap<(CrashPoint, String), BTreeSet<String>>,
+    counted: SortedMap<(CrashPoint, String), BTreeSet<String>>,
 }
 
 impl Countdown {
     /// The arguments are the fields of the action `file_fault`.
     pub(crate) fn new(fault: FileFault, nth: u32, counts_all: bool) -> Self {
-        Self { fault, nth, counts_all, count: 0, counted: BTreeMap::new() }
+        Self { fault, nth, counts_all, count: 0, counted: SortedMap::new() }
     }
 
     /// An operation on the file at `path` gets to a point. Returns whether the fault is due there.
@@ -45,7 +46,7 @@ impl Countdown {
             return false;
         }
         let counts = self.counts_all || {
-            let paths = self.counted.entry((point, series(path))).or_default();
+            let paths = self.counted.get_or_default((point, series(path)));
             paths.len() < FILES_PER_SERIES && paths.insert(path.to_owned())
         };
         self.count += u32::from(counts);

@@ -8,6 +8,7 @@ use crate::base::declaration::Declaration;
 use crate::base::history::{ClientId, Completion};
 use crate::base::property::PropertyRule;
 use crate::base::randomness::{Randomness, Stream};
+use crate::base::sorted_map::{SortedMap, SortedSet};
 use crate::base::time::{Span, Time};
 use crate::base::workloads::{Answer, Carrier, Command, Kind, Workload, Workloads};
 use crate::checking::checker_without;
@@ -18,7 +19,6 @@ use read_back::LastReads;
 use seaworthy_core::Application;
 use seaworthy_core::types::NodeId;
 use seaworthy_history::workloads::Checker;
-use std::collections::{BTreeMap, BTreeSet};
 use subscriptions::Subscriptions;
 
 pub(crate) struct WorkloadCommands<A: Application> {
@@ -35,10 +35,10 @@ struct State {
     /// It tells whether an answer misses an update. The judge has its own, so that a run is the same without one.
     checker: Checker,
     /// The open operation of each client: its number, and the node if that was chosen here.
-    open: BTreeMap<ClientId, (usize, Option<NodeId>)>,
+    open: SortedMap<ClientId, (usize, Option<NodeId>)>,
     subscriptions: Subscriptions,
     /// The message that each client has taken and not confirmed, and where.
-    taken: BTreeMap<ClientId, (String, NodeId)>,
+    taken: SortedMap<ClientId, (String, NodeId)>,
     last_reads: LastReads,
 }
 
@@ -63,10 +63,10 @@ impl<A: Application> WorkloadCommands<A> {
             },
             settings: scenario.operations.clone(),
             checker: checker_without(declaration, is_off),
-            open: BTreeMap::new(),
+            open: SortedMap::new(),
             subscriptions: Subscriptions::default(),
-            taken: BTreeMap::new(),
-            last_reads: LastReads::new(&scenario.liveness, BTreeSet::from_iter(lagging.map(|it| it.kind))),
+            taken: SortedMap::new(),
+            last_reads: LastReads::new(&scenario.liveness, SortedSet::from_iter(lagging.map(|it| it.kind))),
         };
         Self { carrier, state }
     }

@@ -5,12 +5,13 @@
 
 use super::ReadBack;
 use crate::base::history::{ClientId, Completion};
+use crate::base::sorted_map::{SortedMap, SortedSet};
 use crate::base::time::{Span, Time};
 use crate::base::workloads::{Access, Answer, Command, Kind, Start};
 use crate::engine::workload::READ_BACK_PATIENCE;
 use crate::scenarios::model::Liveness;
 use seaworthy_core::types::NodeId;
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::VecDeque;
 
 /// For how long a missing update is looked for, unless the server may lag. This only tells "stale" from "lost".
 const SHORT_PATIENCE: Span = Span::seconds(2);
@@ -30,17 +31,17 @@ const FIRST_NUDGE: u64 = 20_000_000;
 pub(super) struct LastReads {
     /// How long a server may lag; `None` if the cluster need not recover.
     patience: Option<Span>,
-    lagging: BTreeSet<Kind>,
+    lagging: SortedSet<Kind>,
     /// The keys that have had an acknowledged update. That of a log or a queue is empty.
-    updated: BTreeSet<(Kind, String)>,
+    updated: SortedSet<(Kind, String)>,
     /// Those that no last read has shown completely; `None` before the read-back.
-    unread: Option<BTreeSet<(Kind, String)>>,
+    unread: Option<SortedSet<(Kind, String)>>,
     /// Says what no node has answered in time.
     pub(super) unanswered: Option<String>,
     began: Time,
     nodes: Vec<NodeId>,
     waiting: VecDeque<Task>,
-    current: BTreeMap<ClientId, Task>,
+    current: SortedMap<ClientId, Task>,
     is_settled: bool,
     /// Whether a fault may have left a connection silent.
     pub(super) has_broken_connections: bool,
@@ -110,17 +111,17 @@ impl Task {
 }
 
 impl LastReads {
-    pub(super) fn new(liveness: &Liveness, lagging: BTreeSet<Kind>) -> Self {
+    pub(super) fn new(liveness: &Liveness, lagging: SortedSet<Kind>) -> Self {
         Self {
             patience: liveness.check.then_some(liveness.within.max(READ_BACK_PATIENCE)),
             lagging,
-            updated: BTreeSet::new(),
+            updated: SortedSet::new(),
             unread: None,
             unanswered: None,
             began: Time::ZERO,
             nodes: Vec::new(),
             waiting: VecDeque::new(),
-            current: BTreeMap::new(),
+            current: SortedMap::new(),
             is_settled: false,
             has_broken_connections: false,
             nudges: 0,
@@ -253,7 +254,7 @@ impl LastReads {
     }
 
     /// The workloads in which a loss may have gone unnoticed. Without a read-back, the ordinary reads suffice unless they may lag.
-    pub(super) fn unread_kinds(&self) -> BTreeSet<Kind> {
+    pub(super) fn unread_kinds(&self) -> SortedSet<Kind> {
         let kinds = self.unread.as_ref().unwrap_or(&self.updated).iter().map(|(kind, _)| *kind);
         kinds.filter(|kind| self.unread.is_some() || self.lagging.contains(kind)).collect()
     }

@@ -1,10 +1,10 @@
 //! The subscriptions of clients to the log, and the positions that clients know.
 
 use crate::base::history::{ClientId, Completion};
+use crate::base::sorted_map::SortedMap;
 use crate::base::workloads::{Answer, Command, Start};
 use crate::scenarios::random_operations::{Dice, WAIT_MS};
 use seaworthy_core::types::NodeId;
-use std::collections::BTreeMap;
 
 /// The most answers of a short subscription. Clients with odd numbers have these, which test the start. Those of the others last
 /// until they end, and so meet faults.
@@ -12,9 +12,9 @@ const SHORT_LIFE: u64 = 3;
 
 #[derive(Default)]
 pub(super) struct Subscriptions {
-    open: BTreeMap<ClientId, Subscription>,
+    open: SortedMap<ClientId, Subscription>,
     /// The node that has told a client of a trim, until the client subscribes again.
-    trimmed_at: BTreeMap<ClientId, NodeId>,
+    trimmed_at: SortedMap<ClientId, NodeId>,
     /// The lowest position that is left, and the one after the highest; `None` until an append is answered.
     known: Option<(u64, u64)>,
     has_trim: bool,

@@ -2,6 +2,7 @@
 #![cfg_attr(not(feature = "cli"), allow(dead_code, reason = "only `check` needs all of it"))]
 
 use crate::base::shared_sort::SharedSort;
+use crate::base::shared_sort::tree_of;
 use crate::base::short_text::printable_character;
 use crate::frontend::cli::Error;
 use flate2::read::MultiGzDecoder;
@@ -56,7 +57,7 @@ const RUN_RESULTS: [&str; 3] = ["results.edn", "test.fressian", "test.jepsen"];
 pub(crate) fn find_histories(arguments: &[String]) -> Result<Vec<InputFile>, Error> {
     let mut files = find_files(arguments)?;
     let in_folders = files.iter().filter(|file| file.is_in_folder).filter_map(|file| file.path.clone());
-    let paths: BTreeSet<PathBuf> = in_folders.collect();
+    let paths: BTreeSet<PathBuf> = tree_of(in_folders);
     let history_of_run = |folder: &Path| {
         let find = |name: &str| {
             ["", ".gz", ".zst"]

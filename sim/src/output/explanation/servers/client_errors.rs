@@ -3,9 +3,10 @@
 use crate::base::history::{ClientId, Completion, HistoryEvent, command_name};
 use crate::base::property::rule;
 use crate::base::short_text::printable;
+use crate::base::sorted_map::SortedMap;
 use crate::engine::report::RunReport;
 use crate::engine::trace::{Description, Recording};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 /// The most lines that are quoted, and the most characters of each.
 const LINES_MAX: usize = 4;
@@ -14,7 +15,7 @@ const LENGTH_MAX: usize = 200;
 /// `None` unless operations have stayed without an answer, and a client has printed something about them.
 pub(in super::super) fn note(report: &RunReport, recording: &Recording) -> Option<String> {
     report.violation.as_ref().filter(|found| found.broken_rule() == Some(rule::OPERATIONS_END))?;
-    let (mut waiting, mut answered) = (BTreeMap::new(), BTreeSet::new());
+    let (mut waiting, mut answered) = (SortedMap::new(), BTreeSet::new());
     for event in &recording.history {
         match event {
             HistoryEvent::Invoked { client, command, .. } => {

@@ -22,6 +22,7 @@ use super::subjects::Subjects;
 use super::{Explanation, LEAD, ShownStep};
 use crate::base::history::{Completion, HistoryEvent};
 use crate::base::shared_sort::SharedSort;
+use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::engine::report::RunReport;
 use crate::engine::trace::{Description, Detail, Record, Recording, TraceLine};
@@ -33,7 +34,7 @@ use operations::{Operation, operations};
 use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
 use stalls::{is_stall, is_yield, remove_ended_stalls};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 /// The most lines of each kind. The last ones before the failure are shown.
@@ -57,7 +58,7 @@ const CALLS_PER_LOSS: usize = 4;
 /// The lines that were chosen, each with whether it is one of the facts.
 struct Story<'a> {
     trace: &'a [TraceLine],
-    chosen: BTreeMap<usize, bool>,
+    chosen: SortedMap<usize, bool>,
     /// The nodes that the failure is about.
     nodes: BTreeSet<NodeId>,
     loops: Vec<ExitLoop>,
@@ -93,7 +94,7 @@ pub(super) fn explain(
     subjects: &Subjects,
 ) -> Explanation {
     let (trace, nodes) = (&recording.trace[..], subjects.nodes.iter().copied().collect());
-    let mut story = Story { trace, chosen: BTreeMap::new(), nodes, loops: exit_loops(recording) };
+    let mut story = Story { trace, chosen: SortedMap::new(), nodes, loops: exit_loops(recording) };
     explanation.notes.extend(story.loops.iter().rev().take(LOOPS_MAX).rev().map(|each| each.note(trace)));
     let (operations, lead) = follow(report, recording, subjects);
     let of_failed_start = || failed_start::lead(report.violation.as_ref()?, trace, &story.loops);
@@ -157,13 +158,17 @@ impl Story<'_> {
     }
 
     fn add(&mut self, lines: impl IntoIterator<Item = usize>) {
-        lines.into_iter().for_each(|line| _ = self.chosen.entry(line).or_default());
+        lines.into_iter().for_each(|line| _ = self.chosen.get_or_default(line));
+    }
+
+    fn add_facts(&mut self, lines: impl IntoIterator<Item = usize>) {
+        lines.into_iter().for_each(|line| _ = self.chosen.insert(line, true));
     }
 
     /// The beginning and the end of each operation, and the node that was asked last.
     fn add_operations(&mut self, operations: &[Operation]) {
         for operation in operations {
-            self.chosen.extend([operation.began].into_iter().chain(operation.ended).map(|line| (line, true)));
+            self.add_facts([operation.began].into_iter().chain(operation.ended));
             self.add(operation.asked.map(|(line, _)| line));
             self.nodes.extend(operation.node);
         }
@@ -176,7 +181,7 @@ impl Story<'_> {
         for statement in &found.statements {
             let text = TraceLine::statement_text(&found.key, statement);
             let line = self.trace.iter().position(|line| line.step == statement.step && line.text == text);
-            self.chosen.extend(line.map(|line| (line, true)));
+            self.add_facts(line);
             self.nodes.insert(statement.node);
         }
     }

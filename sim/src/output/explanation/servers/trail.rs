@@ -1,10 +1,10 @@
 //! The packets and the copies in files by which one update can be followed through a run.
 
 use super::operations::Operation;
+use crate::base::sorted_map::{SortedMap, SortedSet};
 use crate::engine::trace::{DataFlow, FileCopy, Recording};
 use crate::interface::host::HostId;
 use seaworthy_core::types::NodeId;
-use std::collections::{BTreeMap, BTreeSet};
 
 /// All of it is before the wrong answer. A time is the position of a line in the trace.
 pub(super) struct Trail<'a> {
@@ -71,11 +71,11 @@ impl<'a> Trail<'a> {
             // Beside files that are synced while clients work, one that never is holds no data, but such as a log for people.
             let first = recording.trace.iter().position(|line| line.node.is_none() && line.record.is_none());
             let synced = copies.iter().filter(|copy| copy.synced.is_some() && first < Some(copy.written));
-            let with_syncs = BTreeSet::from_iter(synced.map(|copy| copy.last_path));
+            let with_syncs = SortedSet::from_iter(synced.map(|copy| copy.last_path));
             let is_pending =
                 |copy: &CopyLife| [copy.synced, copy.gone].iter().flatten().all(|line| answered < *line);
             copies.retain(|copy| {
-                is_pending(copy) && (with_syncs.is_empty() || with_syncs.contains(copy.last_path))
+                is_pending(copy) && (with_syncs.is_empty() || with_syncs.contains(&copy.last_path))
             });
         }
         Self { name: operation.command.clone(), is_value: false, packets: Vec::new(), copies }
@@ -109,14 +109,14 @@ fn lives<'a>(
     end: usize,
     is_wanted: &dyn Fn(usize, NodeId, &FileCopy) -> bool,
 ) -> Vec<CopyLife<'a>> {
-    let mut lives = BTreeMap::new();
+    let mut lives = SortedMap::new();
     for (line, flow) in recording.flows(end) {
         let DataFlow::File { node, path, copies } = flow else { continue };
         for copy in copies {
             if copy.is_readable && is_wanted(line, *node, copy) {
                 let (synced, gone, back) = (None, None, None);
                 let life = CopyLife { node: *node, path, last_path: path, written: line, synced, gone, back };
-                lives.entry(copy.id).or_insert(life);
+                lives.get_or_insert_with(copy.id, || life);
             }
             let Some(life) = lives.get_mut(&copy.id) else { continue };
             life.last_path = path;

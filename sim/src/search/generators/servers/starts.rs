@@ -3,6 +3,7 @@
 
 use super::episodes::{BURST_CLIENTS, Strike};
 use super::{START, write_faults};
+use crate::base::shared_sort::SharedSort;
 use crate::base::time::Span;
 use crate::scenarios::model::{Operations, SharedStart};
 use crate::scenarios::scalar::Target;
@@ -37,7 +38,7 @@ pub(super) fn write(script: &mut Script<'_>, moves: fn(&mut Script<'_>)) {
     (own.workload, own.clocks) = (of_start.workload, of_start.clocks);
     own.host_faults.retain(|fault| !fault.can_reach_a_running_host());
     own.host_faults.extend(of_start.host_faults.into_iter().filter(|fault| fault.can_reach_a_running_host()));
-    own.host_faults.sort();
+    own.host_faults.sort_shared();
 }
 
 impl Script<'_> {

@@ -3,12 +3,13 @@
 use super::removal::{EVEN, chance_among, remove_parts};
 use super::timeline::{Entry, Operations, Timeline};
 use crate::base::history::command_name;
+use crate::base::shared_sort::SharedSort;
+use crate::base::sorted_map::{SortedMap, SortedSet};
 use crate::scenarios::model::{Action, Scenario};
 use crate::scenarios::scalar::Ppm;
 use crate::search::shrink::recording_to_scenario::without_cuts_of_absent_clients;
 use crate::search::shrink::search::Search;
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
 
 /// A kind with fewer events is not worth a run.
 const KIND_SIZE_MIN: usize = 4;
@@ -33,12 +34,12 @@ enum Kind {
 
 /// Removes all events of one kind at a time, the most frequent kind first. The operations of the contradiction stay.
 pub(super) fn drop_kinds(search: &mut Search<'_>) {
-    let mut tried = BTreeSet::new();
+    let mut tried = SortedSet::new();
     while !search.is_over() {
         let timeline = timeline_of_best(search);
         let mut kinds = Vec::from_iter(kinds(&timeline));
         kinds.retain(|(kind, members)| KIND_SIZE_MIN <= members.len() && !tried.contains(kind));
-        kinds.sort_by_key(|(_, members)| Reverse(members.len()));
+        kinds.sort_shared_by_key(|(_, members)| Reverse(members.len()));
         let taken = search.take(kinds.len(), &|best, number| {
             let mut is_removed = vec![false; timeline.0.len()];
             kinds[number].1.iter().for_each(|position| is_removed[*position] = true);
@@ -50,23 +51,23 @@ pub(super) fn drop_kinds(search: &mut Search<'_>) {
 }
 
 /// The positions of the events of each kind.
-fn kinds(timeline: &Timeline) -> BTreeMap<Kind, Vec<usize>> {
+fn kinds(timeline: &Timeline) -> SortedMap<Kind, Vec<usize>> {
     let operations = timeline.0.iter().filter_map(|entry| entry.operation.as_ref());
-    let keys = BTreeSet::from_iter(operations.filter(|it| it.rank.is_some()).map(|it| &it.command.key));
-    let mut kinds = BTreeMap::<Kind, Vec<usize>>::new();
+    let keys = SortedSet::from_iter(operations.filter(|it| it.rank.is_some()).map(|it| &it.command.key));
+    let mut kinds = SortedMap::<Kind, Vec<usize>>::new();
     for ((position, entry), is_repair) in timeline.0.iter().enumerate().zip(timeline.repairs()) {
         let operation = entry.operation.as_ref();
         let own = match &entry.event.action {
             _ if is_repair || operation.is_some_and(|it| it.rank.is_some()) => Vec::new(),
             Action::Invoke { client, command, .. } => {
                 let has_other_key =
-                    !keys.is_empty() && operation.is_some_and(|it| !keys.contains(&it.command.key));
+                    !keys.is_empty() && operation.is_some_and(|it| !keys.contains(&&it.command.key));
                 let own = [Kind::Command(command_name(command)), Kind::Client(*client)];
                 own.into_iter().chain(has_other_key.then_some(Kind::OtherKeys)).collect()
             }
             fault => Vec::from_iter(fault.fault_kind().map(|kind| Kind::Fault(kind.name()))),
         };
-        own.into_iter().for_each(|kind| kinds.entry(kind).or_default().push(position));
+        own.into_iter().for_each(|kind| kinds.get_or_default(kind).push(position));
     }
     kinds
 }

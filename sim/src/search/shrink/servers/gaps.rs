@@ -2,6 +2,7 @@
 //! comes so late.
 
 use super::removal::{EVEN, chance_among, remove_parts};
+use crate::base::shared_sort::SharedSort;
 use crate::base::time::Span;
 use crate::scenarios::model::{Action, Scenario};
 use crate::search::shrink::candidate_runs::has_last_phase;
@@ -30,7 +31,7 @@ fn shorten_to(search: &mut Search<'_>, most: Span) {
     if has_random_events(&scenario) {
         return;
     }
-    scenario.timeline.sort_by_key(|event| event.at);
+    scenario.timeline.sort_shared_by_key(|event| event.at);
     let excess = excess(&scenario, most, most);
     let chance = |gap: &Range<Span>| {
         let before = scenario.timeline.iter().rfind(|event| event.at <= gap.start);

@@ -3,6 +3,7 @@
 //! Each part has a chance that the failure needs it. A candidate lacks the set of parts with the greatest expected gain. If it passes,
 //! the chances of these parts rise, so that they are next tried in smaller sets.
 
+use crate::base::shared_sort::SharedSort;
 use crate::scenarios::Scenario;
 use crate::scenarios::scalar::Ppm;
 use crate::search::shrink::search::Search;
@@ -65,7 +66,7 @@ impl Chances {
     fn next_set(&self) -> Option<Vec<usize>> {
         let mut open =
             Vec::from_iter((0..self.of_parts.len()).rev().filter(|part| self.of_parts[*part] < CERTAIN));
-        open.sort_by_key(|part| self.of_parts[*part]);
+        open.sort_shared_by_key(|part| self.of_parts[*part]);
         // The expected gain is the size times the chance that no part is needed. It grows while this holds.
         let pays = |size: &usize| {
             *size as u64 * CERTAIN < (*size as u64 + 1) * (CERTAIN - self.of_parts[open[*size]])

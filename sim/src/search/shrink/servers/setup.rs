@@ -1,13 +1,14 @@
 //! Removes the nodes, clients, host faults, fault points and settings that a failure does not need.
 
 use super::removal::{chance_among, remove_parts};
+use crate::base::shared_sort::SharedSort;
+use crate::base::sorted_map::{SortedMap, SortedSet};
 use crate::base::workloads::{Command, without_size};
 use crate::scenarios::model::{Action, Operations, Scenario};
 use crate::scenarios::scalar::{Ppm, Target};
 use crate::search::shrink::recording_to_scenario::renumber;
 use crate::search::shrink::search::Search;
 use crate::search::shrink::simplify_scenario::{all_simplifications, without_node};
-use std::collections::{BTreeMap, BTreeSet};
 
 /// Sets one part of a scenario to its simplest value.
 type Change = Box<dyn Fn(&mut Scenario) + Sync>;
@@ -58,7 +59,7 @@ fn changes(scenario: &Scenario) -> Vec<Change> {
     for fault in scenario.host_faults.clone() {
         changes.push(Box::new(move |scenario| scenario.host_faults.retain(|other| *other != fault)));
     }
-    for name in BTreeSet::from_iter(scenario.fault_points.iter().map(|rule| rule.name.clone())) {
+    for name in SortedSet::from_iter(scenario.fault_points.iter().map(|rule| rule.name.clone())) {
         changes.push(Box::new(move |scenario| scenario.fault_points.retain(|rule| rule.name != name)));
     }
     changes.retain(|change| {
@@ -81,24 +82,24 @@ pub(super) fn drop_idle_nodes(search: &mut Search<'_>) {
         });
     }
     let mut nodes = Vec::from_iter((1..=mentions.len() as u64).rev());
-    nodes.sort_by_key(|node| mentions[*node as usize - 1]);
+    nodes.sort_shared_by_key(|node| mentions[*node as usize - 1]);
     search.take(nodes.len() - 1, &|best, number| {
         // Removing a node changes the higher numbers.
-        let gone = BTreeSet::from_iter(&nodes[..nodes.len() - 1 - number]);
+        let gone = SortedSet::from_iter(&nodes[..nodes.len() - 1 - number]);
         gone.into_iter().rev().try_fold(best.clone(), |fewer, node| without_node(&fewer, *node))
     });
 }
 
 /// Gives the operations of other clients to the busiest one of the timeline, because each client starts a process.
 pub(super) fn merge_clients(search: &mut Search<'_>) {
-    let mut operations = BTreeMap::<u32, u64>::new();
+    let mut operations = SortedMap::<u32, u64>::new();
     for event in &search.best.timeline {
         if let Action::Invoke { client, .. } = event.action {
-            *operations.entry(client).or_default() += 1;
+            *operations.get_or_default(client) += 1;
         }
     }
     let Some((&busiest, _)) = operations.iter().max_by_key(|(_, count)| **count) else { return };
-    let others = Vec::from_iter(operations.into_keys().filter(|client| *client != busiest));
+    let others = Vec::from_iter(operations.keys().copied().filter(|client| *client != busiest));
     remove_parts(search, vec![chance_among(1, 2 * others.len()); others.len()], &|best, is_merged| {
         let is_gone = |client| others.binary_search(&client).is_ok_and(|position| is_merged[position]);
         let mut merged = best.clone();

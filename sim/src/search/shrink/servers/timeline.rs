@@ -1,6 +1,8 @@
 //! The events of a timeline, with what a run has shown about its operations, and with the repair of each fault.
 
 use crate::base::history::{CommandText, Completion, HistoryEvent, OperationId};
+use crate::base::shared_sort::SharedSort;
+use crate::base::sorted_map::SortedMap;
 use crate::base::time::{Span, Time};
 use crate::engine::report::RunReport;
 use crate::engine::trace::{Description, Recording};
@@ -8,7 +10,7 @@ use crate::output::explanation::Explanation;
 use crate::scenarios::model::{self, Action, Scenario, TimelineEvent};
 use crate::scenarios::scalar::Target;
 use seaworthy_core::types::NodeId;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 /// In the order of time.
 pub(super) struct Timeline(pub(super) Vec<Entry>);
@@ -33,13 +35,13 @@ pub(super) struct Operation {
 
 /// The operations of a run, by the numbers of their clients.
 #[derive(Default)]
-pub(super) struct Operations(BTreeMap<u32, VecDeque<Operation>>);
+pub(super) struct Operations(SortedMap<u32, VecDeque<Operation>>);
 
 impl Operations {
     /// The timeline has the clients of the run with numbers that are higher by `offset`.
     pub(super) fn of(report: &RunReport, recording: &Recording, offset: u32) -> Self {
         let evidence = Explanation::new(report, recording).operations;
-        let ranks = BTreeMap::<OperationId, usize>::from_iter(evidence.into_iter().zip(0..));
+        let ranks = SortedMap::<OperationId, usize>::from_iter(evidence.into_iter().zip(0..));
         let mut all = Self::default();
         for event in &recording.history {
             match event {
@@ -47,7 +49,7 @@ impl Operations {
                     let (command, rank) = (command.clone(), ranks.get(operation).copied());
                     let begun =
                         Operation { command, rank, has_failed: false, began: *at, last_attempt: None };
-                    all.0.entry(client.0 + offset).or_default().push_back(begun);
+                    all.0.get_or_default(client.0 + offset).push_back(begun);
                 }
                 HistoryEvent::Completed { client, completion, .. } => {
                     if let Some(open) = all.0.get_mut(&(client.0 + offset)).and_then(VecDeque::back_mut) {
@@ -73,7 +75,7 @@ impl Timeline {
     /// A client begins its `operations` in the order of the timeline. Takes those that the timeline has.
     pub(super) fn of(scenario: &Scenario, operations: &mut Operations) -> Self {
         let mut events = scenario.timeline.clone();
-        events.sort_by_key(|event| event.at);
+        events.sort_shared_by_key(|event| event.at);
         let entry = |event: TimelineEvent| {
             let operation = match event.action {
                 Action::Invoke { client, .. } => operations.0.get_mut(&client).and_then(VecDeque::pop_front),
@@ -104,7 +106,7 @@ impl Timeline {
                 (event.at, *node) = (at.since_start().min(scenario.duration), Some(asked.into()));
             }
         }
-        self.0.sort_by_key(|entry| entry.event.at);
+        self.0.sort_shared_by_key(|entry| entry.event.at);
         self.with_repairs(scenario)
     }
 

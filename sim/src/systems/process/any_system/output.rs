@@ -2,6 +2,7 @@
 
 use super::exit::ExitJson;
 use crate::base::property::Violation;
+use crate::base::shared_sort::SharedSort;
 use crate::base::short_text::printable;
 use crate::interface::host::Call;
 use crate::interface::replica::MessageName;
@@ -159,6 +160,6 @@ fn versions<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Version
     let versions: Option<Versions> = map.into_iter().map(version).collect();
     let mut versions =
         versions.ok_or_else(|| D::Error::custom("a version is a whole number, or an array of them"))?;
-    versions.sort();
+    versions.sort_shared();
     Ok(Some(versions))
 }

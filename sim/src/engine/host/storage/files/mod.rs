@@ -14,6 +14,7 @@ mod tests;
 pub(crate) use power_loss::Losses;
 
 use crate::base::host_fault::HostFault;
+use crate::base::shared_sort::tree_of;
 use crate::base::time::Time;
 use crate::interface::host::{Call, FileKind, ROOT, StoredFile};
 use content::{Content, SECTOR, Sector};
@@ -104,7 +105,7 @@ impl ServerFiles {
     /// A disk with an empty root directory.
     pub(crate) fn new(posix_names: bool, faults: &[HostFault]) -> Self {
         let root = Inode { kind: FileKind::Directory, mode: 0o755, ..Inode::default() };
-        let inodes = BTreeMap::from([(ROOT, root)]);
+        let inodes = tree_of([(ROOT, root)]);
         Self {
             inodes,
             next_file: ROOT + 1,
