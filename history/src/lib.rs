@@ -26,6 +26,9 @@
 //! queues in which each value is written once need no search: let your test write unique values.
 #![forbid(unsafe_code)]
 
+// Most sorts by time use `sort_by_cached_key`, although the key is cheap. Its algorithm is compiled once for each type of key,
+// and that of `sort_by_key` once for each call.
+
 mod operation;
 mod model;
 pub mod models;

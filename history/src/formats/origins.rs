@@ -144,7 +144,7 @@ impl Origins {
         let mut files = Vec::from_iter(
             self.files.iter().filter_map(|file| file.times.map(|(first, last)| (first, last, file))),
         );
-        files.sort_by_key(|(first, ..)| *first);
+        files.sort_by_cached_key(|(first, ..)| *first);
         files
     }
 

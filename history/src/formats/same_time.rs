@@ -12,7 +12,7 @@ pub(super) fn order_by_lines<C, A>(operations: &mut [Operation<C, A>]) {
         .map(|(index, operation)| [(operation.call, FIRST, index, false), (operation.end, LAST, index, true)])
         .collect();
     let mut by_client: Vec<usize> = (0..operations.len()).collect();
-    by_client.sort_by_key(|index| (operations[*index].process, operations[*index].call));
+    by_client.sort_by_cached_key(|index| (operations[*index].process, operations[*index].call));
     for pair in by_client.windows(2) {
         let (earlier, later) = (&operations[pair[0]], &operations[pair[1]]);
         if (earlier.process, earlier.end) == (later.process, later.call) {

@@ -77,7 +77,7 @@ pub(super) fn among_few_reads(
             }
         }
     }
-    by_end.sort_by_key(|read| transactions[read.transaction as usize].end);
+    by_end.sort_by_cached_key(|read| transactions[read.transaction as usize].end);
     let mut checker =
         ReadChecker { model, transactions, writes, checker: PartChecker::new(), steps: 0, steps_end };
     let mut by_register = by_end.clone();

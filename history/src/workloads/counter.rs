@@ -126,7 +126,7 @@ impl Object for Counter {
                 _ => {}
             }
         }
-        reads.sort_by_key(|(_, read)| read.end);
+        reads.sort_by_cached_key(|(_, read)| read.end);
         let mut sums = FxHashSet::from_iter([0]);
         for (sum, mut read) in reads {
             if are_reads_stale {

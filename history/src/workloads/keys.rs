@@ -152,7 +152,7 @@ impl<O: Object> Key<O> {
     ) -> Result<Option<Anomaly>, Undecided> {
         let (model, mut history) =
             (O::Model::default(), self.object.history(record, &self.operations, are_reads_stale));
-        history.sort_by_key(|operation| operation.call);
+        history.sort_by_cached_key(|operation| operation.call);
         let violation = match check(&model, &history, budget).expect("no operation ends before its call") {
             Verdict::Linearizable(_) => return Ok(None),
             Verdict::Undecided(_) => return Err(Undecided),

@@ -68,7 +68,7 @@ impl Schedule {
                 entries.push(Entry { operation, end: view.end, read, added, bit });
             }
         }
-        entries.sort_by_key(|entry| entry.end);
+        entries.sort_by_cached_key(|entry| entry.end);
         let mut by_call: Vec<u32> = (0..entries.len() as u32).collect();
         by_call.sort_by_key(|entry| Reverse(entries[*entry as usize].operation));
         let (mut open, mut starts, mut current) = (Vec::new(), vec![0], Vec::new());

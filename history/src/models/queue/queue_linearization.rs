@@ -86,7 +86,7 @@ pub(super) fn decide<'a>(
         }
     }
     // Operations without an answer may have removed these values. The value that is in the way first gets the first one.
-    never_returned.sort_by_key(|enqueue| enqueue.end);
+    never_returned.sort_by_cached_key(|enqueue| enqueue.end);
     let dequeues = unanswered.into_iter().chain(std::iter::repeat(NEVER));
     elements.extend(
         never_returned.into_iter().zip(dequeues).map(|(enqueue, dequeue)| Element::new(enqueue, dequeue)),
@@ -111,7 +111,7 @@ impl Element {
 fn order(mut elements: Vec<Element>, mut empty: Vec<Interval>) -> Option<Vec<u32>> {
     // A value is certainly in the queue from the end of its enqueue to the call of its dequeue. Each empty answer gets the
     // earliest moment outside of these times.
-    elements.sort_by_key(|element| element.enqueue.end);
+    elements.sort_by_cached_key(|element| element.enqueue.end);
     let (mut added, mut moment) = (elements.iter().peekable(), 0);
     for interval in &mut empty {
         moment = moment.max(interval.call);
@@ -124,7 +124,7 @@ fn order(mut elements: Vec<Element>, mut empty: Vec<Interval>) -> Option<Vec<u32
         interval.call = moment;
     }
     // All values that can be removed before such a moment are. The others can be added after it.
-    elements.sort_by_key(|element| element.dequeue.call);
+    elements.sort_by_cached_key(|element| element.dequeue.call);
     let (mut order, mut rest) = (Vec::new(), &*elements);
     for interval in empty {
         let before;
@@ -139,7 +139,7 @@ fn order(mut elements: Vec<Element>, mut empty: Vec<Interval>) -> Option<Vec<u32
 fn first_in_first_out(elements: &[Element]) -> Option<impl Iterator<Item = u32>> {
     let sorted = |time: fn(&Interval) -> u64| {
         let mut numbers: Vec<usize> = (0..elements.len()).collect();
-        numbers.sort_by_key(|number| time(&elements[*number].enqueue));
+        numbers.sort_by_cached_key(|number| time(&elements[*number].enqueue));
         numbers.into_iter()
     };
     let mut by_call = sorted(|enqueue| enqueue.call).peekable();
@@ -162,6 +162,6 @@ fn first_in_first_out(elements: &[Element]) -> Option<impl Iterator<Item = u32>>
             moments.extend([(added_at, enqueue.operation), (removed_at, dequeue.operation)]);
         }
     }
-    moments.sort_by_key(|(moment, _)| *moment);
+    moments.sort_by_cached_key(|(moment, _)| *moment);
     Some(moments.into_iter().filter_map(|(_, operation)| operation))
 }

@@ -69,6 +69,6 @@ fn order<'a>(
             _ => continue,
         };
     }
-    moments.sort_by_key(|(moment, _)| *moment);
+    moments.sort_by_cached_key(|(moment, _)| *moment);
     Some(moments.into_iter().map(|(_, number)| number).collect())
 }

@@ -39,7 +39,7 @@ impl<R: Reason> Graph<R> {
         let count = transactions.len();
         let mut by_end: Vec<u32> =
             (0..count as u32).filter(|number| transactions[*number as usize].is_required).collect();
-        by_end.sort_by_key(|number| transactions[*number as usize].end);
+        by_end.sort_by_cached_key(|number| transactions[*number as usize].end);
         let times = transactions.iter().map(|transaction| (transaction.call, transaction.end)).collect();
         Self {
             times,

@@ -85,7 +85,7 @@ pub(in crate::report) fn among_lists(transactions: &[Transaction<'_>]) -> Option
     }
     for ((name, list), mut unseen) in lists.iter().zip(unseen) {
         unseen.retain(|(writer, _)| has_effect[*writer as usize]);
-        unseen.sort_by_key(|(writer, _)| graph.end(*writer));
+        unseen.sort_by_cached_key(|(writer, _)| graph.end(*writer));
         for (writer, element) in unseen.into_iter().take(UNSEEN_MAX) {
             list.reads
                 .iter()
@@ -121,7 +121,7 @@ impl<'a> List<'a> {
         if self.has_repeats {
             return Vec::new();
         }
-        self.reads.sort_by_key(|read| graph.end(read.0));
+        self.reads.sort_by_cached_key(|read| graph.end(read.0));
         // For each element of the longest read: its append, and its first reader.
         let mut seen: Vec<(usize, u32)> = Vec::new();
         let possible =

@@ -52,7 +52,7 @@ pub(in crate::report) fn in_set(
         }
     }
     let mut by_end: Vec<_> = (0..).zip(operations).filter(|(_, operation)| operation.is_required).collect();
-    by_end.sort_by_key(|(_, operation)| operation.end);
+    by_end.sort_by_cached_key(|(_, operation)| operation.end);
     // Each member that stays, with the first operation that shows it.
     let mut lasting: Vec<(&Value, u32)> = Vec::new();
     for (number, operation) in by_end {

@@ -192,7 +192,7 @@ impl<'a> Dependencies<'a> {
             (0..record.len()).filter(|operation| self.has_committed[*operation]).collect();
         let mut by_end: Vec<usize> =
             committed.iter().copied().filter(|other| record.is_acknowledged(*other)).collect();
-        by_end.sort_by_key(|transaction| record.end(*transaction));
+        by_end.sort_by_cached_key(|transaction| record.end(*transaction));
         let edge = |kind, from, to| Edge { from, to, kind, list: 0, earlier: 0, later: 0 };
         let first = self.vertices;
         self.vertices += by_end.len() as u32;

@@ -61,7 +61,7 @@ pub(super) fn search(graph: &Graph, unseen: &[Unseen], end: impl Fn(u32) -> u64,
     for groups in by_label.into_values() {
         let mut commits: Vec<u32> =
             groups.iter().flat_map(|group| &group.writers).map(|writer| 2 * writer.0 + 1).collect();
-        commits.sort_by_key(|commit| end(commit / 2));
+        commits.sort_by_cached_key(|commit| end(commit / 2));
         match (Component { earlier: &earlier, labels: &labels, commits, groups }).search(&mut steps) {
             Found::Order => {}
             Found::Undecided => found = Found::Undecided,
