@@ -1,5 +1,6 @@
 //! The one record of what a system shows, assumes, supports and promises.
 
+use super::playground::IS_PLAYGROUND;
 use crate::base::capabilities::{Capabilities, Feature, Shows};
 use crate::base::design::Design;
 use crate::base::excuse::Excuse;
@@ -188,7 +189,10 @@ impl Declaration {
 
     /// The workloads of a server; none if it has other commands.
     pub(crate) fn workloads(&self) -> &[Workload] {
-        self.server.as_ref().map_or(&[], |server| &server.workloads)
+        match &self.server {
+            Some(server) if !IS_PLAYGROUND => &server.workloads,
+            _ => &[],
+        }
     }
 
     /// The assertions that a server declares.

@@ -12,6 +12,7 @@ pub(crate) mod catch_panic;
 pub(crate) mod internal_error;
 pub(crate) mod interleaving;
 pub(crate) mod interruption;
+pub(crate) mod playground;
 pub(crate) mod program;
 pub(crate) mod work_counter;
 pub(crate) mod fault;

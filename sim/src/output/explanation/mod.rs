@@ -39,6 +39,7 @@ pub(crate) use property_text::statement_for;
 pub(crate) use servers::{PathItem, path_of_data};
 
 use crate::base::history::OperationId;
+use crate::base::playground::IS_PLAYGROUND;
 use crate::base::property::Property;
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
@@ -121,7 +122,7 @@ impl Explanation {
         }
         let subjects = Subjects::of(report, recording);
         notes.extend(versions::notes(report, recording));
-        if recording.is_of_server {
+        if !IS_PLAYGROUND && recording.is_of_server {
             notes.extend(servers::client_errors::note(report, recording));
             notes.extend(recording.needed_faults.iter().cloned().chain(omission(recording)));
             return servers::explain(

@@ -6,6 +6,7 @@ use super::logs::{LogChange, Progress, log_changes, progress};
 use super::states::{StateChange, state_changes};
 use super::why::{Order, Why};
 use crate::base::history::OperationId;
+use crate::base::playground::IS_PLAYGROUND;
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::base::workloads::{answer_words, command_words};
@@ -175,7 +176,7 @@ impl PageData {
         let PageDataBuilder {
             lines, bands, absences, calls, client_lines, mut operations, positions, ..
         } = builder;
-        if recording.is_of_server {
+        if !IS_PLAYGROUND && recording.is_of_server {
             operations.iter_mut().for_each(Operation::put_into_words);
         }
         let explanation = (failed || report.violation.is_some()).then(|| Explanation::new(report, recording));

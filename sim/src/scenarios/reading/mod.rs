@@ -16,6 +16,7 @@ pub(super) mod unused;
 
 use super::diagnostic::json_path;
 use super::{Diagnostics, Problem, Scenario, SystemDescription, bundled, validation};
+use crate::base::playground::IS_PLAYGROUND;
 use std::fs::File;
 use std::io::Read;
 use std::path::Path;
@@ -48,7 +49,7 @@ impl SystemDescription {
                 return Err(diagnostics);
             }
         };
-        if bundled().iter().any(|entry| entry.text == text) {
+        if !IS_PLAYGROUND && bundled().iter().any(|entry| entry.text == text) {
             self.fit_bundled_expectations(&mut scenario);
         }
         let (problems, omitted) = validation::problems(&scenario, self);

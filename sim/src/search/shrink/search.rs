@@ -13,6 +13,7 @@ use super::same_failure::{SameFailure, last_answer_of_workload};
 use super::trials::{Failing, Outcome, Trial, outcomes};
 use super::{Failure, Options, Premise, Progress, ShrinkError, ShrunkScenario};
 use crate::base::interruption::has_ended_a_run;
+use crate::base::playground::IS_PLAYGROUND;
 use crate::base::property::Property;
 use crate::base::randomness::Randomness;
 use crate::base::time::{Span, Time};
@@ -153,7 +154,7 @@ impl<'a> Search<'a> {
     }
 
     pub(super) fn is_of_server(&self) -> bool {
-        self.system().declaration.server.is_some()
+        !IS_PLAYGROUND && self.system().declaration.server.is_some()
     }
 
     /// That of the best scenario, or that which the system has built in.

@@ -54,6 +54,7 @@ pub(crate) mod countdown;
 pub use faulty_storage::{DiskFailure, StartFailure};
 pub use file_system::CrashLosses;
 
+use crate::base::playground::IS_PLAYGROUND;
 use crate::base::randomness::{Randomness, Stream};
 use crate::base::time::Time;
 use crate::engine::duration_sampler::Sampler;
@@ -289,8 +290,8 @@ impl<R: Replica> Disk<R> {
     /// As [`Disk::crash`], for any kind of disk.
     pub(crate) fn lose_power(&mut self, now: Time, random: &mut Randomness, stream: Stream) -> Losses {
         match &mut self.files {
-            Some(files) => files.lose_power(now, &mut |bound| random.below(stream, bound)),
-            None => Losses { kinds: self.crash(random, stream), texts: Vec::new() },
+            Some(files) if !IS_PLAYGROUND => files.lose_power(now, &mut |bound| random.below(stream, bound)),
+            _ => Losses { kinds: self.crash(random, stream), texts: Vec::new() },
         }
     }
 
@@ -356,8 +357,8 @@ impl<R: Replica> Disk<R> {
     pub(crate) fn damage(&mut self, random: &mut Randomness, stream: Stream) -> Option<String> {
         let draw = &mut |bound| random.below(stream, bound);
         let text = match &mut self.files {
-            Some(files) => files.damage(draw)?.to_string(),
-            None => self.storage.as_mut()?.corrupt(draw)?.to_string(),
+            Some(files) if !IS_PLAYGROUND => files.damage(draw)?.to_string(),
+            _ => self.storage.as_mut()?.corrupt(draw)?.to_string(),
         };
         self.faults.is_damaged = true;
         Some(text)

@@ -163,6 +163,9 @@ impl<R: Replica> World<'_, R> {
 
     /// Notes what has changed for the values on a disk.
     pub(crate) fn follow_disk(&mut self, node: usize, scope: &Scope) {
+        if !Self::MAY_BE_SERVER {
+            return;
+        }
         let host = &self.hosts[node];
         let (Some(followed), Some(disk)) = (&mut self.observers.followed, &host.disk.files) else { return };
         for change in followed.review(host.id, disk, scope) {

@@ -171,7 +171,7 @@ impl<R: Replica> Observers<R> {
             history.last()
         });
         self.trace.note_client(self.steps, event, recorded);
-        if self.followed.is_some() {
+        if World::<R>::MAY_BE_SERVER && self.followed.is_some() {
             self.follow_client_event();
         }
     }
