@@ -204,12 +204,14 @@ unsafe extern "C" fn leave(context: *mut Context) -> ! {
 
 // A copy that may fault: the handler then skips the instruction, and the count of the remaining bytes is not zero.
 global_asm!(
+    ".pushsection .text",
     ".globl seaworthy_copy, seaworthy_copy_may_fault",
     ".hidden seaworthy_copy, seaworthy_copy_may_fault",
     "seaworthy_copy: mov rcx, rdx",
     "seaworthy_copy_may_fault: rep movsb",
     "mov rax, rcx",
     "ret",
+    ".popsection",
 );
 
 unsafe extern "C" {

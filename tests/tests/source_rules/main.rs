@@ -159,6 +159,19 @@ fn the_linux_host_allows_unsafe_code_in_one_module() {
     assert_eq!(Vec::from_iter(allowing), ["linux/src/lib.rs: mod real;"]);
 }
 
+/// The profile `release` joins the assembly of all crates. Code without a section lands in the last one of another crate,
+/// which the linker may discard.
+#[test]
+fn global_assembly_names_its_section() {
+    for (path, text) in sources(&SHIPPED) {
+        for block in text.split("global_asm!(").skip(1) {
+            let is_placed =
+                block.trim_start().starts_with("\".pushsection ") && block.contains(".popsection");
+            assert!(is_placed, "{}: enclose it in `.pushsection` and `.popsection`", relative(&path));
+        }
+    }
+}
+
 #[test]
 fn no_unfinished_code_and_no_ignored_tests() {
     // Split, so that this file does not match.
