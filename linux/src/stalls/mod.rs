@@ -40,6 +40,7 @@ pub(crate) struct Stalls {
     /// Whether another host has ever sent data to this one.
     is_networked: bool,
     questions: u64,
+    asks_early: bool,
     early_questions_left: u32,
     /// The oldest first.
     firings: VecDeque<Firing>,
@@ -61,8 +62,17 @@ impl Stalls {
     pub(crate) fn new(start: &Start, is_allowed: bool) -> Self {
         let is_on = is_allowed && start.node < OPERATOR;
         let timeout = start.settings["election_timeout_max"].as_u64().map_or(2 * SECOND, |time| time * 1_000);
-        let early_questions_left = if is_on && has_stall(&start.fires) { EARLY_QUESTIONS } else { 0 };
-        Self { seed: start.seed, timeout, is_on, asks: is_on, early_questions_left, ..Self::default() }
+        let asks_early = is_on && has_stall(&start.fires);
+        let early_questions_left = if asks_early { EARLY_QUESTIONS } else { 0 };
+        Self {
+            seed: start.seed,
+            timeout,
+            is_on,
+            asks: is_on,
+            asks_early,
+            early_questions_left,
+            ..Self::default()
+        }
     }
 
     pub(crate) fn asks(&self) -> bool {
@@ -88,9 +98,8 @@ impl Stalls {
             self.firings.push_back(Firing::new(self.seed, self.questions, now, self.timeout));
             self.reads.clear();
         }
-        while self.firings.front().is_some_and(|first| first.deadline < now)
-            || MOST_FIRINGS < self.firings.len()
-        {
+        self.firings.retain(|firing| now <= firing.deadline);
+        if MOST_FIRINGS < self.firings.len() {
             self.firings.pop_front();
         }
     }
@@ -213,6 +222,10 @@ impl Kernel {
         // The runtimes of servers have one worker per processor. If all stalled, nothing could overtake them.
         if self.stalls.is_networked && self.machine.processors.max(2) as usize - 1 <= self.stalls.ends.len() {
             return;
+        }
+        // Otherwise the first stalls of a short program would use up the time of all other firings.
+        if self.stalls.asks_early && !self.stalls.is_networked {
+            self.stalls.firings.iter_mut().for_each(|firing| firing.deadline += length);
         }
         let (tid, end, rip) = (self.tid(), now + length, self.thread().context.registers.rip);
         [tid as u64, end, rip].into_iter().for_each(|word| self.memory.fingerprint.add(word));

@@ -12,9 +12,9 @@ pub(crate) struct Host {
     pub(crate) process: Child,
     outputs: Option<BufReader<ChildStdout>>,
     /// In microseconds.
-    now: u64,
+    pub(crate) now: u64,
     /// The steps so far, if `stall` fires in every other one.
-    steps: Option<u64>,
+    pub(crate) steps: Option<u64>,
     pub(crate) run: Run,
     _file: Option<NamedTempFile>,
 }

@@ -80,6 +80,30 @@ fn a_copy_has_the_breakpoints_of_its_original() {
 }
 
 #[test]
+fn the_firings_of_a_short_program_outlast_its_first_stalls() {
+    const TIMEOUT_MICROS: u64 = 2_000_000;
+    let stalls = |run: &Run| run.notes.iter().filter(|note| note.starts_with("a thread stalls")).count();
+    let stalls_late = |seed| {
+        let mut host = Host::with_stalls(&format!("exec '{}' lock_order", *RACES), seed);
+        host.receive();
+        while stalls(&host.run) == 0 && host.answer() {
+            host.receive();
+        }
+        host.steps = None;
+        let deadline = host.now + TIMEOUT_MICROS;
+        while host.answer() {
+            let before = stalls(&host.run);
+            host.receive();
+            if deadline < host.now && before < stalls(&host.run) {
+                return true;
+            }
+        }
+        false
+    };
+    assert!((1..=20).any(stalls_late));
+}
+
+#[test]
 fn a_process_that_shares_no_memory_never_stalls() {
     let found = stalled("for count in 1 2 3; do sleep 0.1; done; echo done", 1);
     assert_eq!((found.log, found.notes), (vec!["done".to_owned()], Vec::new()));
