@@ -3,6 +3,7 @@
 use crate::chitchat;
 use arbitrary::Arbitrary;
 use chitchat::{Chitchat, ChitchatHandle, ChitchatId, FailureDetectorConfig, transport::UdpTransport};
+use seaworthy_sim::ServerDesign;
 use seaworthy_sim::prelude::{ClientCommand, Guarantees, WithoutModel};
 use seaworthy_tokio::io::{AsyncReadExt, AsyncWriteExt};
 use seaworthy_tokio::net::{TcpListener, TcpStream};
@@ -35,6 +36,11 @@ pub struct Glue(OnceCell<ChitchatHandle>);
 impl Server for Glue {
     const NAME: &'static str = crate::NAME;
     type Application = WithoutModel<Update>;
+
+    /// The generation of a node must grow with each start, and `start` takes it from the wall clock.
+    fn server_design() -> ServerDesign {
+        ServerDesign::new().without_fault("wall_clock_back")
+    }
 
     fn guarantees() -> Guarantees<Process<Self>> {
         Guarantees::convergence(live_keys, |process, _, (node, generation, version)| {
