@@ -3,13 +3,13 @@
 use super::effort::STEPS_PER_START;
 use crate::base::property::Property;
 use crate::base::randomness::Randomness;
-use crate::base::sorted_map::SortedMap;
 use crate::base::time::{Span, Time};
 use crate::engine::report::{Cutoff, RunReport};
 use crate::engine::run::Simulator;
 use crate::engine::trace::Recording;
 use crate::engine::world::Options as WorldOptions;
 use crate::scenarios::model::Scenario;
+use std::collections::BTreeMap;
 use std::sync::Mutex;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
@@ -18,7 +18,7 @@ const ALIKE: usize = 3;
 
 /// The reports of all runs so far, by a hash of scenario and seed.
 #[derive(Default)]
-pub(super) struct KnownRuns(SortedMap<u64, Box<RunReport>>);
+pub(super) struct KnownRuns(BTreeMap<u64, Box<RunReport>>);
 
 /// The runs that one candidate has needed, and that were not known before its round of trials.
 #[derive(Default)]
