@@ -2,7 +2,6 @@
 
 use crate::base::catch_panic::catch_panic;
 use crate::base::declaration::Declaration;
-use crate::base::playground::IS_PLAYGROUND;
 use crate::base::property::{Property, PropertyRule};
 use crate::engine::breakpoint::Handover;
 use crate::engine::run::{Simulator, run_world};
@@ -207,8 +206,7 @@ impl<S: Simulated> System<S> {
     pub fn simulator(self) -> Simulator {
         Simulator::new(self.description(), move |scenario, random, settings| {
             let specification = &self.specification;
-            // The playground has only the world with bugs, which is slower, but gives the same runs.
-            let mut run = || match !IS_PLAYGROUND && scenario.injected.is_empty() {
+            let mut run = || match scenario.injected.is_empty() {
                 true => run_world::<S::Replica>(&(), specification, scenario, random, settings),
                 false => run_world::<S::ReplicaWithBugs>(&(), specification, scenario, random, settings),
             };

@@ -2,6 +2,7 @@
 
 use super::{DataFlow, Detail, PlacedDetail, Record, TraceLine};
 use crate::base::history::RecordedEvent;
+use crate::base::playground::IS_PLAYGROUND;
 use crate::base::time::Time;
 use crate::base::version::Version;
 use crate::checking::linearizability::Contradiction;
@@ -35,8 +36,7 @@ pub struct Recording {
     pub(crate) details: Vec<PlacedDetail>,
     /// Whether the system does not show the state of a Raft.
     pub(crate) has_own_words: bool,
-    /// Whether it has sockets and files.
-    pub(crate) is_of_server: bool,
+    pub(crate) has_sockets_and_files: bool,
     /// Whether its clients open no sessions.
     pub(crate) lacks_sessions: bool,
     /// Whether it is known to be the run of a shrunk scenario.
@@ -56,6 +56,11 @@ pub struct Recording {
 }
 
 impl Recording {
+    #[inline]
+    pub(crate) fn is_of_server(&self) -> bool {
+        !IS_PLAYGROUND && self.has_sockets_and_files
+    }
+
     /// The details about values before the line `end`, each with its line.
     pub(crate) fn flows(&self, end: usize) -> impl Iterator<Item = (usize, &DataFlow)> {
         self.details.iter().take_while(move |placed| placed.lines_before <= end).filter_map(|placed| {

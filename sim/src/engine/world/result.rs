@@ -117,7 +117,7 @@ impl<R: Replica> World<'_, R> {
             file_operations: self.counts.file_operations,
             has_own_words: self.observers.trace.has_own_words(),
             is_shrunk: self.options.record && self.scenario.is_shrunk(),
-            is_of_server: self.servers.is_some(),
+            has_sockets_and_files: self.servers.is_some(),
             lacks_sessions: !self.declaration.has_sessions(),
             records: self.observers.trace.records.take().unwrap_or_default(),
             trace: self.observers.trace.into_lines(),

@@ -39,7 +39,6 @@ pub(crate) use property_text::statement_for;
 pub(crate) use servers::{PathItem, path_of_data};
 
 use crate::base::history::OperationId;
-use crate::base::playground::IS_PLAYGROUND;
 use crate::base::property::Property;
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
@@ -122,7 +121,7 @@ impl Explanation {
         }
         let subjects = Subjects::of(report, recording);
         notes.extend(versions::notes(report, recording));
-        if !IS_PLAYGROUND && recording.is_of_server {
+        if recording.is_of_server() {
             notes.extend(servers::client_errors::note(report, recording));
             notes.extend(recording.needed_faults.iter().cloned().chain(omission(recording)));
             return servers::explain(

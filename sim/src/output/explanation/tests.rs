@@ -148,7 +148,7 @@ fn the_story_of_a_server_has_yields_only_after_shrinking() {
         |text| TraceLine { text: format!("n1 logs: a goroutine {text}"), record: None, ..last.clone() };
     recording.trace.push(note("stalls for 1s at a.go:1"));
     recording.trace.extend(vec![note("lets others go first at a.go:2"); 20]);
-    recording.is_of_server = true;
+    recording.has_sockets_and_files = true;
     for is_shrunk in [false, true] {
         recording.is_shrunk = is_shrunk;
         let text = explain(&report, &recording).join("\n");

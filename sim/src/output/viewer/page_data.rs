@@ -6,7 +6,6 @@ use super::logs::{LogChange, Progress, log_changes, progress};
 use super::states::{StateChange, state_changes};
 use super::why::{Order, Why};
 use crate::base::history::OperationId;
-use crate::base::playground::IS_PLAYGROUND;
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::base::workloads::{answer_words, command_words};
@@ -176,7 +175,7 @@ impl PageData {
         let PageDataBuilder {
             lines, bands, absences, calls, client_lines, mut operations, positions, ..
         } = builder;
-        if !IS_PLAYGROUND && recording.is_of_server {
+        if recording.is_of_server() {
             operations.iter_mut().for_each(Operation::put_into_words);
         }
         let explanation = (failed || report.violation.is_some()).then(|| Explanation::new(report, recording));
@@ -212,7 +211,7 @@ impl PageData {
             progress: progress(recording),
             states: state_changes(recording),
             has_own_words: recording.has_own_words,
-            is_of_server: recording.is_of_server,
+            is_of_server: recording.is_of_server(),
             absences,
             cuts: cut_periods(&recording.trace, end),
             arrows: arrows(&recording.trace),

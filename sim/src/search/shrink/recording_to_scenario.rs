@@ -123,7 +123,7 @@ pub(super) fn operations(recording: &Recording, clients: u32) -> Vec<TimelineEve
                 asked.get_or_default(client).push((line.at, node))
             }
             // A server gets packets instead of requests.
-            Some(Record::ReplyDelivered { client, node }) if recording.is_of_server => {
+            Some(Record::ReplyDelivered { client, node }) if recording.is_of_server() => {
                 asked.get_or_default(client).push((line.at, node));
             }
             _ => {}
@@ -139,7 +139,7 @@ pub(super) fn operations(recording: &Recording, clients: u32) -> Vec<TimelineEve
         let asked = asked.get(client).into_iter().flatten().rev();
         let mut last = asked.filter(|(when, _)| at <= when && *when <= until).peekable();
         let node = last.peek().map(|(_, node)| *node);
-        let at = if recording.is_of_server {
+        let at = if recording.is_of_server() {
             *at - Time::ZERO
         } else {
             // The time from which the client asked only that node.

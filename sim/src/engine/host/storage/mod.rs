@@ -54,7 +54,6 @@ pub(crate) mod countdown;
 pub use faulty_storage::{DiskFailure, StartFailure};
 pub use file_system::CrashLosses;
 
-use crate::base::playground::IS_PLAYGROUND;
 use crate::base::randomness::{Randomness, Stream};
 use crate::base::time::Time;
 use crate::engine::duration_sampler::Sampler;
@@ -133,6 +132,9 @@ impl Settings {
 }
 
 impl<R: Replica> Disk<R> {
+    /// A Raft is no server, so it is compiled without the faults of `files`.
+    const MAY_BE_OF_SERVER: bool = !R::CAPABILITIES.shows_raft_state();
+
     /// A disk that holds `durable`.
     pub fn new(settings: Settings, durable: R::DurableState, sync: Sampler) -> Self {
         Self {
@@ -290,7 +292,9 @@ impl<R: Replica> Disk<R> {
     /// As [`Disk::crash`], for any kind of disk.
     pub(crate) fn lose_power(&mut self, now: Time, random: &mut Randomness, stream: Stream) -> Losses {
         match &mut self.files {
-            Some(files) if !IS_PLAYGROUND => files.lose_power(now, &mut |bound| random.below(stream, bound)),
+            Some(files) if Self::MAY_BE_OF_SERVER => {
+                files.lose_power(now, &mut |bound| random.below(stream, bound))
+            }
             _ => Losses { kinds: self.crash(random, stream), texts: Vec::new() },
         }
     }
@@ -357,7 +361,7 @@ impl<R: Replica> Disk<R> {
     pub(crate) fn damage(&mut self, random: &mut Randomness, stream: Stream) -> Option<String> {
         let draw = &mut |bound| random.below(stream, bound);
         let text = match &mut self.files {
-            Some(files) if !IS_PLAYGROUND => files.damage(draw)?.to_string(),
+            Some(files) if Self::MAY_BE_OF_SERVER => files.damage(draw)?.to_string(),
             _ => self.storage.as_mut()?.corrupt(draw)?.to_string(),
         };
         self.faults.is_damaged = true;

@@ -21,7 +21,6 @@ use super::action_text::action_text;
 use super::subjects::Subjects;
 use super::{Explanation, LEAD, ShownStep};
 use crate::base::history::{Completion, HistoryEvent};
-use crate::base::playground::IS_PLAYGROUND;
 use crate::base::shared_sort::SharedSort;
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
@@ -80,7 +79,7 @@ fn follow<'a>(
 /// The way of the values that the failure of a server is about. Empty for any other run. It is followed a second time, because the
 /// released [`Explanation`] has no field for it.
 pub(crate) fn path_of_data(report: &RunReport, recording: &Recording) -> Vec<PathItem> {
-    if IS_PLAYGROUND || !recording.is_of_server {
+    if !recording.is_of_server() {
         return Vec::new();
     }
     let (operations, lead) = follow(report, recording, &Subjects::of(report, recording));
