@@ -54,7 +54,7 @@ jobs:
 
   long-steps:
     runs-on: ubuntu-24.04
-    timeout-minutes: 300
+    timeout-minutes: 360
     permissions:
       contents: read
     container:
