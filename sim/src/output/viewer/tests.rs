@@ -319,7 +319,7 @@ fn the_data_has_the_documented_fields() {
           "schema_version": 0,
           "seed": "7",
           "verdict": "ok",
-          "version": "0.1.4",
+          "version": "0.1.5",
           "why": null,
           "wrong": null
         }
