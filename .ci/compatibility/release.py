@@ -9,6 +9,7 @@ ROOT = Path(__file__).resolve().parents[2]
 CRATES = ["seaworthy-core", "seaworthy-executor", "seaworthy-history", "seaworthy-server", "seaworthy-sim"]
 CRATES_WITH_FEATURES = ["seaworthy-core", "seaworthy-server", "seaworthy-sim"]
 TOKIO = "seaworthy-tokio"
+LINUX = "seaworthy-linux"
 
 
 @dataclass(frozen=True, order=True)
@@ -39,6 +40,8 @@ class Release:
     crates_with_features: list[str]
     has_signatures: bool = True
     has_sdks: bool = True
+    # Those that have no features, and are not in `CRATES`.
+    further_crates: tuple[str, ...] = ()
 
     def __str__(self) -> str:
         return self.name
@@ -49,7 +52,7 @@ class Release:
 
     @property
     def crates(self) -> list[str]:
-        return sorted({*CRATES, *self.crates_with_features})
+        return sorted({*CRATES, *self.crates_with_features, *self.further_crates})
 
     def paths(self) -> list[PublicPath]:
         lines = (self.folder / "paths.txt").read_text().splitlines()
@@ -77,4 +80,10 @@ RELEASES = [
     Release("681aaf6e", "681aaf6ea8f04f771cae34c8ebcf945d6dab3619", CRATES_WITH_FEATURES, has_sdks=False),
     Release("373902bf", "373902bf47608bb83d2e1f2ed014bc149c1b9ae8", CRATES_WITH_FEATURES),
     Release("d74d3336", "d74d3336523dd3c926eb462d31e65f98eeb197cb", [*CRATES_WITH_FEATURES, TOKIO]),
+    Release(
+        "280ac651",
+        "280ac6511b53b183bc51336ddd9ae5d631a8c87d",
+        [*CRATES_WITH_FEATURES, TOKIO],
+        further_crates=(LINUX,),
+    ),
 ]

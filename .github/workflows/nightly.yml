@@ -106,6 +106,7 @@ jobs:
           - { release: 681aaf6e, program: seaworthy-server }
           - { release: 373902bf, program: seaworthy-server }
           - { release: d74d3336, program: seaworthy-server }
+          - { release: 280ac651, program: seaworthy-server }
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     permissions:

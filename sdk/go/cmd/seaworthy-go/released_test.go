@@ -12,7 +12,7 @@ import (
 	"seaworthy/go/lab/settings"
 )
 
-// These tests have the commands, flags and defaults of 0.1.2 and 0.1.3, on which scripts rely. Add cases, and change none.
+// These tests have the commands, flags and defaults of 0.1.2 to 0.1.4, on which scripts rely. Add cases, and change none.
 
 func TestTheHelpHasTheReleasedFlags(t *testing.T) {
 	for command, patterns := range map[string][]string{
