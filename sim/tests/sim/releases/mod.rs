@@ -1,6 +1,7 @@
 //! The files, programs and scripts that were written with a release keep working.
 
 mod stored_files;
+mod causes;
 mod server_protocol;
 mod scripts;
 mod check_verdicts;

@@ -1,5 +1,6 @@
 //! The files that releases have stored, in `tests/released`, open whole.
 
+use super::causes;
 use super::json_subset::assert_contains;
 use crate::amount::short_or_full;
 use crate::test_directory::{TestDirectory, json};
@@ -7,6 +8,7 @@ use seaworthy_sim::artifact::{self, HistoryRecord, TraceRecord};
 use seaworthy_sim::link::Link;
 use seaworthy_sim::report::{SCHEMA_VERSION, VERSION};
 use serde_json::Value;
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -16,6 +18,7 @@ const SECOND: &str = "2111e44";
 const THIRD: &str = "681aaf6e";
 const FOURTH: &str = "373902bf";
 const FIFTH: &str = "d74d3336";
+const SIXTH: &str = "280ac651";
 
 /// Its bug shows only if a snapshot is half sent at a fixed time, and snapshots are sent faster than it assumes.
 const OUTDATED: &str = "scenarios/planted/snapshots-mixed.json";
@@ -36,8 +39,12 @@ fn names_in(folder: &Path) -> Vec<String> {
 impl TestDirectory {
     /// A folder with the content of an archive.
     pub(super) fn unpacked(release: &str, name: &str) -> Self {
+        Self::of_archive(release, &format!("sim-{name}"))
+    }
+
+    fn of_archive(release: &str, name: &str) -> Self {
         let directory = Self { dir: tempfile::tempdir().unwrap() };
-        let archive = releases().join(release).join(format!("sim-{name}.tar.gz"));
+        let archive = releases().join(release).join(format!("{name}.tar.gz"));
         let mut tar = Command::new("tar");
         let status = tar.arg("--no-same-owner").arg("-xzf").arg(archive).current_dir(&directory.dir).status();
         assert!(status.unwrap().success(), "{release} {name}");
@@ -66,17 +73,23 @@ fn json_lines(text: &str) -> Value {
     text.lines().map(json).collect()
 }
 
-/// Runs every `step`th command of `expected.txt`. Its output must contain the same line of `texts.txt`, if that exists.
-fn changed_results(directory: &TestDirectory, step: usize) -> Vec<String> {
+/// Runs every `step`th command of `expected.txt`. Its output must contain the same line of `texts.txt`, if that exists,
+/// and a line for each of its `causes`.
+fn changed_results(directory: &TestDirectory, causes: &[causes::Cause], step: usize) -> Vec<String> {
     let commands = directory.stored_commands();
     assert!(!commands.is_empty());
+    for (end, _) in causes {
+        assert!(commands.iter().any(|(_, arguments)| arguments.ends_with(end)), "no command ends with {end}");
+    }
     let texts = fs::read_to_string(directory.path("texts.txt")).unwrap_or_default();
     let texts = texts.lines().chain(std::iter::repeat(""));
     let changes = commands.iter().zip(texts).step_by(step).filter_map(|((code, arguments), text)| {
         let result = directory.run(arguments);
         assert!(!result.stdout.is_empty(), "{arguments}\n{}", result.stderr);
         let change = match result.code == *code {
-            true if result.text().contains(text) => return None,
+            true if result.text().contains(text) => {
+                format!("{arguments} lacks {}", causes::lost(causes, arguments, &result.text())?)
+            }
             true => format!("{arguments} lacks {text}"),
             false => format!("{arguments} exits with {}", result.code),
         };
@@ -90,15 +103,42 @@ fn assert_stored_exit_codes(release: &str) {
     let mut archives = names_in(&releases().join(release));
     // The tests of the SDKs run the archives that need their tools.
     archives.retain(|name| name.ends_with(".tar.gz") && !name.starts_with("sdk-"));
-    assert!(4 <= archives.len());
+    assert!(3 <= archives.len());
     for archive in &archives {
         let name = archive.strip_prefix("sim-").and_then(|name| name.strip_suffix(".tar.gz")).unwrap();
         if name == "process" && cfg!(not(unix)) {
             continue;
         }
-        let mut changes = changed_results(&TestDirectory::unpacked(release, name), short_or_full(4, 1));
-        changes.retain(|change| !CORRECTED.contains(&(release, name, change.as_str())));
-        assert!(changes.is_empty(), "{release} {name}: {changes:#?}");
+        assert_stored_results(&TestDirectory::unpacked(release, name), release, name);
+    }
+}
+
+fn assert_stored_results(directory: &TestDirectory, release: &str, name: &str) {
+    let mut changes = changed_results(directory, causes::of(release, name), short_or_full(4, 1));
+    changes.retain(|change| !CORRECTED.contains(&(release, name, change.as_str())));
+    assert!(changes.is_empty(), "{release} {name}: {changes:#?}");
+}
+
+/// Their fingerprints depend on the compiler, the machine's libraries and our version.
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#[test]
+fn linux_programs_give_their_stored_exit_codes_and_causes() {
+    let directory = TestDirectory::of_archive(SIXTH, "sdk-program");
+    // Rust links with `cc`, so the machine has it.
+    directory.shell("./build").expect(0, "");
+    assert_stored_results(&directory, SIXTH, "program");
+}
+
+#[test]
+fn another_rule_is_noticed_although_the_name_of_the_file_has_the_stored_text() {
+    let directory = TestDirectory::unpacked(SIXTH, "histories");
+    let arguments = "check --workload counter counter.jsonl";
+    fs::write(directory.path("expected.txt"), format!("1 {arguments}")).unwrap();
+    fs::write(directory.path("texts.txt"), "counter").unwrap();
+    let changes = |line| changed_results(&directory, &[(arguments, line)], 1);
+    assert_eq!(changes("VIOLATION *: counter.lost"), [""; 0]);
+    for line in ["VIOLATION *: counter.stale", "ok *: counter.lost"] {
+        assert_eq!(changes(line), [format!("{arguments} lacks {line}")]);
     }
 }
 
@@ -108,7 +148,7 @@ fn another_exit_code_and_a_lost_text_are_noticed() {
     fs::write(directory.path("expected.txt"), "0 run calm.json\n1 run calm.json\n0 run calm.json\n").unwrap();
     fs::write(directory.path("texts.txt"), "ok\nok\nVIOLATION\n").unwrap();
     assert_eq!(
-        changed_results(&directory, 1),
+        changed_results(&directory, &[], 1),
         ["run calm.json exits with 0", "run calm.json lacks VIOLATION"]
     );
 }
@@ -122,7 +162,9 @@ fn every_file_of_the_first_release_gives_its_stored_exit_code() {
 fn every_file_of_a_later_release_gives_its_stored_exit_code() {
     let mut later = names_in(&releases());
     later.retain(|name| name != FIRST && name != "README.md");
-    assert!([SECOND, THIRD, FOURTH, FIFTH].iter().all(|release| later.iter().any(|name| name == release)));
+    assert!(
+        [SECOND, THIRD, FOURTH, FIFTH, SIXTH].iter().all(|release| later.iter().any(|name| name == release))
+    );
     later.iter().for_each(|release| assert_stored_exit_codes(release));
 }
 
@@ -136,6 +178,7 @@ fn every_record_of_a_saved_failure_is_read() {
         (FOURTH, "saved-failures"),
         (FIFTH, "saved-failures"),
         (FIFTH, "harm"),
+        (SIXTH, "saved-failures"),
     ] {
         let directory = TestDirectory::unpacked(release, name);
         let mut replays = directory.stored_commands();
@@ -160,6 +203,7 @@ fn every_record_of_a_saved_failure_is_read() {
             let same =
                 if result["verdict"] == "violation" { "same violation" } else { "same missed expectation" };
             let version = match release {
+                SIXTH => "0.1.4",
                 FIFTH => "0.1.3",
                 FOURTH => "0.1.2",
                 THIRD => "0.1.1",
@@ -177,9 +221,15 @@ fn a_saved_trace_has_all_its_lines() {
     let third = [("votes-twice", 14), ("stale-read", 4511), ("progress", 581), ("missed-expectation", 238)];
     let fourth = [("learner-promotes-itself", 261), ("new-leader-drops-reads", 44)];
     let fifth = [("session", 294)];
-    for (release, traces) in
-        [(FIRST, &first[..]), (SECOND, &first), (THIRD, &third), (FOURTH, &fourth), (FIFTH, &fifth)]
-    {
+    let sixth = [("failure", 628)];
+    for (release, traces) in [
+        (FIRST, &first[..]),
+        (SECOND, &first),
+        (THIRD, &third),
+        (FOURTH, &fourth),
+        (FIFTH, &fifth),
+        (SIXTH, &sixth),
+    ] {
         let directory = TestDirectory::unpacked(release, "saved-failures");
         for &(folder, lines) in traces {
             let saved = artifact::read(&directory.path(folder), &Default::default()).unwrap();
@@ -215,6 +265,8 @@ fn merged_shards_give_the_stored_totals() {
         (THIRD, ["failed-1.json", "failed-2.json"]),
         (FOURTH, ["failed-1.json", "failed-2.json"]),
         (FIFTH, ["not-judged-1.json", "not-judged-2.json"]),
+        (SIXTH, ["shard-1.json", "shard-2.json"]),
+        (SIXTH, ["points-1.json", "points-2.json"]),
     ] {
         let directory = TestDirectory::unpacked(release, "shards");
         let merged = json(&directory.run(&format!("merge {} --format json", files.join(" "))).stdout);
@@ -236,6 +288,18 @@ fn merged_shards_give_the_stored_totals() {
     let directory = TestDirectory::unpacked(SECOND, "shards-with-failures");
     let merged = json(&directory.run("merge 1.json 2.jsonl --format json").stdout);
     assert_contains(&merged, &json(&directory.read("merged.json")), "merged");
+}
+
+#[test]
+fn merged_shards_keep_their_causes() {
+    let causes = |summary: &str| {
+        let name = |cause: &Value| ["name", "property", "rule", "after"].map(|key| cause[key].to_string());
+        BTreeSet::from_iter(json(summary)["causes"].as_array().unwrap().iter().map(name))
+    };
+    let directory = TestDirectory::unpacked(SIXTH, "shards");
+    let stored = &causes(&directory.read("shard-1.json")) | &causes(&directory.read("shard-2.json"));
+    assert_eq!(stored.len(), 4);
+    assert_eq!(causes(&directory.run("merge shard-1.json shard-2.json --format json").stdout), stored);
 }
 
 #[test]

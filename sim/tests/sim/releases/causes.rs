@@ -1,0 +1,49 @@
+//! The causes that stored commands must report. A line of `texts.txt` may also match the name or the claim of a scenario.
+
+/// The end of a command, and the beginning of a line of its output. One `*` stands for any text.
+pub(super) type Cause = (&'static str, &'static str);
+
+pub(super) fn of(release: &str, archive: &str) -> &'static [Cause] {
+    match (release, archive) {
+        ("280ac651", "program") => &[
+            ("probes.toml process check", "ok * leader"),
+            ("failure-register", "VIOLATION register *[register.resurrected]"),
+            ("failure-register", "same violation"),
+            ("failure-log", "VIOLATION log *[log.lost]"),
+            ("failure-log", "same violation"),
+            ("failure-asserts", "VIOLATION \"the queue is in order\""),
+            ("failure-asserts", "same violation"),
+            ("failure-complains", "VIOLATION \"no_damage\" *checksum of journal is wrong"),
+            ("failure-complains", "same violation"),
+            ("shrunk-counter.json", "ok expected violation: counter *[counter.lost]"),
+            ("shrunk-transactions.json", "ok expected violation: transactions *[transactions.lost]"),
+            ("shrunk-queue.json", "ok expected violation: queue *[queue.lost]"),
+            ("kept-log.json", "VIOLATION log *[log.lost]"),
+            ("kept-assertion.json", "VIOLATION \"the queue is in order\""),
+            ("kept-stalls.json", "VIOLATION counter *[counter.lost]"),
+        ],
+        ("280ac651", "histories") => &[
+            ("register.jsonl", "VIOLATION *: register.resurrected"),
+            ("counter.jsonl", "VIOLATION *: counter.lost"),
+            ("transactions.jsonl", "VIOLATION *: transactions.lost"),
+            ("log.jsonl", "VIOLATION *: log.lost"),
+            ("queue.jsonl", "VIOLATION *: queue.lost"),
+            ("c2.csv", "VIOLATION *: not linearizable"),
+        ],
+        ("280ac651", "saved-failures") => &[
+            ("failure", "VIOLATION *[monotonicity.snapshot_in_use]"),
+            ("shrunk.json", "ok expected violation: *[monotonicity.snapshot_in_use]"),
+            ("kept.json", "VIOLATION *[monotonicity.snapshot_in_use]"),
+        ],
+        _ => &[],
+    }
+}
+
+/// The first line that the output of this command lacks.
+pub(super) fn lost(causes: &[Cause], arguments: &str, output: &str) -> Option<&'static str> {
+    let mut patterns = causes.iter().filter(|(end, _)| arguments.ends_with(end)).map(|(_, pattern)| *pattern);
+    patterns.find(|pattern| {
+        let (start, part) = pattern.split_once('*').unwrap_or((pattern, ""));
+        !output.lines().filter_map(|line| line.strip_prefix(start)).any(|rest| rest.contains(part))
+    })
+}
