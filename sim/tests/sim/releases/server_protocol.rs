@@ -1,4 +1,4 @@
-//! A server gets every input that it got from 0.1.3, and each of its outputs has the same effect.
+//! A server gets every input that it got from a release, and each of its outputs has the same effect.
 //!
 //! A transcript is one run of the release. The first word of a line says what follows:
 //!
@@ -6,7 +6,8 @@
 //! |---|---|
 //! | `scenario` | the scenario |
 //! | `exit` | the exit code of `run --trace --format json` |
-//! | `prints` | a part of its output |
+//! | `then` | a line of bash that runs afterwards, for an effect that one run does not show |
+//! | `prints` | a part of their output |
 //! | `>` | an input, which may get more fields |
 //! | `<` | the output with which `play_server.sh` answers it |
 
@@ -19,6 +20,9 @@ use serde_json::Value;
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
+
+/// Each with the number of its transcripts.
+const RELEASES: [(&str, usize); 2] = [("d74d3336", 13), ("280ac651", 15)];
 
 const INPUT: &str = ">";
 const OUTPUT: &str = "<";
@@ -35,13 +39,15 @@ struct Run {
 }
 
 fn transcripts() -> Vec<Transcript> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released/d74d3336/server-protocol");
-    let files = BTreeSet::from_iter(fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()));
+    let files = RELEASES.iter().flat_map(|(release, count)| {
+        let folder =
+            Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/released/{release}/server-protocol"));
+        let files = BTreeSet::from_iter(fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()));
+        assert_eq!(files.len(), *count, "{release}");
+        files
+    });
     let line = |line: &str| line.split_once(' ').map(|(word, rest)| (word.into(), rest.into())).unwrap();
-    files
-        .iter()
-        .map(|file| Transcript(fs::read_to_string(file).unwrap().lines().map(line).collect()))
-        .collect()
+    files.map(|file| Transcript(fs::read_to_string(file).unwrap().lines().map(line).collect())).collect()
 }
 
 impl Transcript {
@@ -61,8 +67,9 @@ impl Transcript {
         fs::write(directory.path("play_server.sh"), include_str!("play_server.sh")).unwrap();
         let result = directory
             .shell("seaworthy --system 'bash play_server.sh' run scenario.json --trace --format json");
+        let later = String::from_iter(self.lines("then").map(|line| directory.shell(line).stdout));
         let inputs = directory.read("heard.jsonl").lines().map(json).collect();
-        Run { code: result.code, text: result.text(), inputs }
+        Run { code: result.code, text: result.text() + &later, inputs }
     }
 
     /// The first thing that the release did, and that this run lacks.
@@ -122,9 +129,7 @@ fn fields(transcripts: &[Transcript], word: &str) -> BTreeSet<String> {
 
 #[test]
 fn every_transcript_is_repeated_and_a_renamed_field_of_an_input_is_noticed() {
-    let transcripts = transcripts();
-    assert_eq!(transcripts.len(), 13);
-    for transcript in &transcripts {
+    for transcript in transcripts().iter().step_by(short_or_full(2, 1)) {
         let run = transcript.run();
         if let Some(lost) = transcript.lost_in(&run) {
             let inputs = String::from_iter(run.inputs.iter().map(|input| format!("> {input}\n")));
