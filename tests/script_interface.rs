@@ -9,6 +9,7 @@
 //! | word | keeps |
 //! |---|---|
 //! | `json` | each key, the type of its value, and the values of [`TAGS`] |
+//! | `values` | each value of a JSON object, at its place |
 //! | `help` | each flag with its short form, default, variable and possible values |
 //! | `text` | each line |
 //! | `exit` | nothing |
@@ -73,6 +74,7 @@ fn facts(result: &Path) -> Facts {
     let stdout = read(&result.join("stdout"));
     match read(&result.join("command")).split(' ').next().unwrap() {
         "json" => add_json(&mut facts, "stdout", &stdout),
+        "values" => add_leaves(&mut facts, "stdout ", &serde_json::from_str(&stdout).unwrap_or_default()),
         "help" => add_flags(&mut facts, &stdout),
         "text" => facts.extend(stdout.lines().map(|line| format!("stdout has the line {line}"))),
         other => assert_eq!(other, "exit"),
@@ -80,7 +82,13 @@ fn facts(result: &Path) -> Facts {
     add_files(&mut facts, ".", &result.join("files"));
     // A shrunk scenario lists seeds only if the search has not got as far as a failure with any seed.
     // The scenario that `harm` finds has whichever actions its search has tried.
-    let varying = ["shrink.scenario.seeds", "scenario-HASH.json .seeds", "harm.harm.scenario."];
+    // The system calls that a program tries depend on the machine's libc.
+    let varying = [
+        "shrink.scenario.seeds",
+        "scenario-HASH.json .seeds",
+        "harm.harm.scenario.",
+        "marks.a program did without",
+    ];
     facts.retain(|fact| !varying.iter().any(|place| fact.contains(place)));
     facts
 }
@@ -124,8 +132,9 @@ fn add_value(facts: &mut Facts, place: &str, value: &Value) {
             "a list"
         }
         Value::Object(fields) => {
-            // Which property has which excuse is a result, and no part of the format.
-            let has_results = place.trim_end_matches(".*").ends_with(".not_judged");
+            // Which property has which excuse is a result, and no part of the format. So are the paths of real files.
+            let has_results = place.trim_end_matches(".*").ends_with(".not_judged")
+                || place.ends_with("inputs.json .files");
             for (key, field) in fields {
                 add_value(facts, &format!("{place}.{}", if has_results { "*" } else { key }), field);
             }
@@ -137,6 +146,22 @@ fn add_value(facts: &mut Facts, place: &str, value: &Value) {
         Value::String(_) => "a text",
     };
     facts.insert(format!("{place} is {description}"));
+}
+
+fn add_leaves(facts: &mut Facts, place: &str, value: &Value) {
+    match value {
+        Value::Null => {}
+        Value::Array(elements) => {
+            for (position, element) in elements.iter().enumerate() {
+                add_leaves(facts, &format!("{place}[{position}]"), element);
+            }
+        }
+        Value::Object(fields) => {
+            facts.insert(format!("{place} is an object"));
+            fields.iter().for_each(|(key, field)| add_leaves(facts, &format!("{place}.{key}"), field));
+        }
+        _ => drop(facts.insert(format!("{place} is {value}"))),
+    }
 }
 
 /// Reads lines such as `  -o, --output <FILE>  File to create [default: a.json]`.

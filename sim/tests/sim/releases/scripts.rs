@@ -8,8 +8,15 @@ mod script_interface;
 use crate::program::{CommandResult, PROGRAM, shell};
 use script_interface::{assert_kept, lost_facts, released_results};
 
-const FOLDERS: [&str; 3] =
-    ["tests/released/681aaf6e/scripts", "tests/released/373902bf/scripts", "tests/released/d74d3336/scripts"];
+const FOLDERS: [&str; 4] = [
+    "tests/released/681aaf6e/scripts",
+    "tests/released/373902bf/scripts",
+    "tests/released/d74d3336/scripts",
+    "tests/released/280ac651/scripts",
+];
+
+/// The same for the commands that run system files.
+const SYSTEM_FILES: [&str; 1] = ["tests/released/280ac651/system-files"];
 
 /// The ends of the lines with which the test reports a result that was corrected. Each needs a line in the changelog.
 const CORRECTED: &[&str] = &[
@@ -24,9 +31,15 @@ fn flags_exit_codes_file_names_json_keys_and_runs_per_seed_are_those_of_the_rele
     assert_kept(&FOLDERS, PROGRAM, CORRECTED);
 }
 
-/// The facts that are lost if these commands edit the results of 0.1.3.
-fn lost_by<'a>(edits: impl IntoIterator<Item = &'a str>) -> Vec<String> {
-    let [released, edited] = [FOLDERS[2]; 2].map(released_results);
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#[test]
+fn the_keys_defaults_and_variables_of_system_files_and_the_lines_of_proc_seaworthy_keep_their_effects() {
+    assert_kept(&SYSTEM_FILES, PROGRAM, &[]);
+}
+
+/// The facts that are lost if these commands edit the results in a folder.
+fn lost_by<'a>(folder: &str, edits: impl IntoIterator<Item = &'a str>) -> Vec<String> {
+    let [released, edited] = [folder; 2].map(released_results);
     for edit in edits {
         CommandResult::of(&mut shell(&edited, edit)).expect(0, "");
     }
@@ -54,10 +67,38 @@ fn each_kind_of_change_is_noticed() {
         ("sed -i.old s/unsupported/lacks/g */stdout", "run.unsupported is a text"),
         ("sed -i.old s/broken/first/ */stdout", "harm.broken exists"),
         ("sed -i.old s/confirming_flags/same/ */stdout", "history.guesses[].confirming_flags exists"),
+        ("sed -i.old s/stopped_undecided/stopped/ */stdout", "sweep.stopped_undecided exists"),
+        ("sed -i.old s/joined_files/parts/ */stdout", "history.joined_files exists"),
+        ("rm */files/sweep-causes/*", "./sweep-causes/1.html exists"),
         ("rm */files/*/*/repro.txt", "./seaworthy.out/HASH/repro.txt exists"),
         ("rm */files/scenarios/regressions/*", "./scenarios/regressions/votes-twice.json exists"),
     ];
-    let lost = lost_by(changes.map(|(edit, _)| edit));
+    assert_noticed(FOLDERS[3], &changes);
+}
+
+#[test]
+fn each_kind_of_change_to_system_files_is_noticed() {
+    let changes = [
+        ("sed -i.old '/promote.*NODE_IP/d' */stdout", "<<promote at 1 has NODE_IP=10.0.0.2>>"),
+        ("sed -i.old s/JOINS=true/JOINS=1/ */stdout", "<<start at 2 has JOINS=true>>"),
+        ("sed -i.old s/WAIT_MS/WAIT/ */stdout", "<<take at 2 has WAIT_MS=50>>"),
+        ("sed -i.old '/^.seen/d' */stdout", r#""seen":2"#),
+        ("sed -i.old 's/judged: /&assertion c /' */stdout", "never judged: assertion unreached"),
+        ("sed -i.old '/two nodes/d' */stdout", "the line the text: two nodes"),
+        ("sed -i.old s/posix_names/names/ */stdout", ".server.posix_names is true"),
+        ("sed -i.old s/at_end/always/ */stdout", r#".properties[3].holds is "at_end""#),
+        ("sed -i.old s/:1500/:1/ */stdout", ".timeouts.heartbeat_interval is 1500"),
+        ("sed -i.old 's/ name:/& supervised:/' */stdout", "guarantee: name: value:"),
+        ("sed -i.old s/8589934592/4096/ */stdout", r#""disk_size":8589934592"#),
+        ("sed -i.old 's/^100$/101/' */stdout", "stdout has the line 100"),
+        ("rm */files/*/*/inputs.json", "inputs.json .files.* is a text"),
+    ];
+    assert_noticed(SYSTEM_FILES[0], &changes);
+}
+
+/// Each change is a command that edits the results, and the end of a fact that is then lost.
+fn assert_noticed(folder: &str, changes: &[(&str, &str)]) {
+    let lost = lost_by(folder, changes.iter().map(|(edit, _)| *edit));
     for (edit, fact) in changes {
         assert!(lost.iter().any(|line| line.ends_with(fact)), "{edit}: {lost:#?}");
     }
@@ -65,10 +106,13 @@ fn each_kind_of_change_is_noticed() {
 
 #[test]
 fn additions_pass() {
-    let lost = lost_by([
-        r#"sed -i.old 's/^{"/{"added":1,"/; s/ junit,/ junit, tap,/' */stdout"#,
-        "echo '      --added  A flag' | tee -a $(grep -l ^Usage: */stdout)",
-        "for folder in */files; do touch $folder/added; done",
-    ]);
+    let lost = lost_by(
+        FOLDERS[3],
+        [
+            r#"sed -i.old 's/^{"/{"added":1,"/; s/ junit,/ junit, tap,/' */stdout"#,
+            "echo '      --added  A flag' | tee -a $(grep -l ^Usage: */stdout)",
+            "for folder in */files; do touch $folder/added; done",
+        ],
+    );
     assert!(lost.is_empty(), "{lost:#?}");
 }
