@@ -4,6 +4,7 @@ mod stored_files;
 mod causes;
 mod server_protocol;
 mod scripts;
+mod system_schema;
 mod check_verdicts;
 mod former_names;
 mod former_programs;
