@@ -1,5 +1,5 @@
 //! Measures the single costs of a step: applying an entry, encoding and decoding the state, hashing the log. The
-//! simulator lets steps take time by these figures (`sim/src/engine/host/cpu.rs`).
+//! simulator lets steps take time by these figures (`sim/engine/src/engine/host/cpu.rs`).
 //!
 //! `cargo bench -p seaworthy-core --bench state_machine_and_journal`
 

@@ -134,11 +134,9 @@
 #![forbid(unsafe_code)]
 
 // The layers, from the lowest. Each imports only from those before it.
-mod base;
-mod interface;
-mod checking;
+use seaworthy_engine::{base, checking, engine, interface};
 mod scenarios;
-mod engine;
+mod simulator;
 mod systems;
 mod output;
 mod search;
@@ -147,27 +145,25 @@ mod frontend;
 mod released;
 
 #[cfg(test)]
+mod amount;
+#[cfg(test)]
 use frontend::built_in_shortcuts::in_tests;
 
-pub use base::{capabilities, history, randomness, time, workloads};
-pub use engine::specification;
 pub use frontend::{cargo_test, prelude, system};
-pub use interface::{custom_property, host, replica};
 pub use output::explanation;
 #[cfg(feature = "link")]
 pub use output::link;
 pub use released::documented_modules::{
     artifact, fault, observation, property, report, run, scenario, shrink, swarm, sweep, viewer,
 };
-pub use systems::builtin::raft_replica;
+pub use released::engine_modules::{
+    capabilities, custom_property, history, host, raft_replica, randomness, replica, specification, time,
+    workloads,
+};
 #[cfg(feature = "process")]
 pub use systems::process;
 
 // The inner parts. They stay public for the programs that use them, but a test of a system needs none.
-#[doc(hidden)]
-pub use engine::host::{clock as node_clock, cpu};
-#[doc(hidden)]
-pub use engine::{duration_sampler, event, event_queue, workload, world};
 #[doc(hidden)]
 pub use frontend::built_in_shortcuts::injected_bug_search;
 #[doc(hidden)]
@@ -176,14 +172,15 @@ pub use frontend::fuzz::fuzz_target;
 #[doc(hidden)]
 pub use released::internal_modules::fuzzing;
 #[doc(hidden)]
-pub use released::internal_modules::{check, disk, linearizability, nemesis, network, trace};
+pub use released::internal_modules::{
+    bug_catalogue, check, cpu, disk, duration_sampler, event, event_queue, linearizability, nemesis, network,
+    node_clock, trace, workload, world,
+};
 #[doc(hidden)]
 #[allow(deprecated, reason = "their users are warned")]
 pub use released::removed_modules::{choice, clock, coverage, planted, queue, seaworthy, story, testing};
 #[doc(hidden)]
 pub use search::protocol_coverage;
-#[doc(hidden)]
-pub use systems::builtin::bug_catalogue;
 
 pub use base::design::Design;
 pub use base::property::Property;

@@ -2,23 +2,26 @@
 
 use crate::base::catch_panic::catch_panic;
 use crate::base::declaration::Declaration;
-use crate::base::property::{Property, PropertyRule};
+use crate::base::property::{Property, PropertyExt, PropertyRule};
 use crate::engine::breakpoint::Handover;
-use crate::engine::run::{Simulator, run_world};
-use crate::engine::specification::{Specification, TestedApplication, checker_of, commands_from};
+use crate::engine::run::run_with_or_without_bugs;
+use crate::engine::specification::{
+    Specification, SpecificationExt, TestedApplication, checker_of, commands_from,
+};
 use crate::interface::custom_property::{Cluster, CustomProperty, PropertyResult, When};
 use crate::interface::replica::Replica;
 use crate::scenarios::SystemDescription;
 use crate::search::sweep::spawn_for_runs;
-use crate::systems::builtin::{self, raft_replica::RaftReplica};
+use crate::simulator::Simulator;
+use crate::systems::builtin::{self};
 use arbitrary::Unstructured;
-use seaworthy_core::injected_bug::InjectedBugs;
-use seaworthy_core::{Application, Raft};
+use seaworthy_core::Application;
+use seaworthy_engine::systems::replicas::Replicas;
 use seaworthy_history::Model;
 use std::any::type_name;
 use std::sync::Arc;
 
-/// A type that the simulator can run: [`Raft<A>`] for an application `A`, and every [`Replica`].
+/// A type that the simulator can run: [`Raft<A>`](crate::Raft) for an application `A`, and every [`Replica`].
 pub trait Simulated: 'static {
     /// The state that it replicates.
     type Application: TestedApplication;
@@ -37,22 +40,18 @@ pub trait Simulated: 'static {
     }
 }
 
-impl<A: TestedApplication> Simulated for Raft<A> {
-    type Application = A;
-    type Replica = RaftReplica<A>;
-    type ReplicaWithBugs = RaftReplica<A, InjectedBugs>;
-    const OWN_BUGS: Option<&'static [&'static str]> = None;
+impl<S: Replicas> Simulated for S {
+    type Application = S::Application;
+    type Replica = S::Replica;
+    type ReplicaWithBugs = S::ReplicaWithBugs;
+    const OWN_BUGS: Option<&'static [&'static str]> = S::OWN_BUGS;
 
-    fn describe(description: SystemDescription, specification: &Specification<A>) -> SystemDescription {
-        builtin::describe(description, specification)
+    fn describe(
+        description: SystemDescription,
+        specification: &Specification<S::Application>,
+    ) -> SystemDescription {
+        if S::OWN_BUGS.is_none() { builtin::describe(description, specification) } else { description }
     }
-}
-
-impl<R: Replica<Application: TestedApplication>> Simulated for R {
-    type Application = R::Application;
-    type Replica = R;
-    type ReplicaWithBugs = R;
-    const OWN_BUGS: Option<&'static [&'static str]> = Some(R::BUGS);
 }
 
 /// The commands of a system.
@@ -188,7 +187,7 @@ impl<S: Simulated> System<S> {
         + Sync
         + 'static,
     ) -> Self {
-        self.specification.commands = commands_from(Arc::new(generate));
+        self.specification.set_commands(commands_from(Arc::new(generate)));
         self
     }
 
@@ -198,7 +197,7 @@ impl<S: Simulated> System<S> {
         mut self,
         model: impl Model<Command = CommandOf<S>, Answer = AnswerOf<S>> + Clone + Send + Sync + 'static,
     ) -> Self {
-        self.specification.linearizability = checker_of(model);
+        self.specification.set_linearizability(checker_of(model));
         self
     }
 
@@ -206,9 +205,13 @@ impl<S: Simulated> System<S> {
     pub fn simulator(self) -> Simulator {
         Simulator::new(self.description(), move |scenario, random, settings| {
             let specification = &self.specification;
-            let mut run = || match scenario.injected.is_empty() {
-                true => run_world::<S::Replica>(&(), specification, scenario, random, settings),
-                false => run_world::<S::ReplicaWithBugs>(&(), specification, scenario, random, settings),
+            let mut run = || {
+                run_with_or_without_bugs::<S::Replica, S::ReplicaWithBugs>(
+                    specification,
+                    scenario,
+                    random,
+                    settings,
+                )
             };
             if S::Replica::NEEDS_NEW_THREAD { on_new_thread(&mut run) } else { run() }
         })
@@ -223,15 +226,22 @@ impl<S: Simulated> System<S> {
     }
 
     pub(crate) fn description(&self) -> SystemDescription {
-        let Specification { has_store_commands, properties, .. } = &self.specification;
         let declaration = self.declaration();
-        let name = match *has_store_commands || declaration.converges || !declaration.has_clients {
+        let name = match self.specification.has_store_commands()
+            || declaration.converges
+            || !declaration.has_clients
+        {
             true => S::Replica::SYSTEM.to_owned(),
             false => format!("{} on {}", short_name::<S::Application>(), S::Replica::SYSTEM),
         };
         let (bugs, commands) = (S::ReplicaWithBugs::declared_bugs(), Arc::new(self.specification.clone()));
         let description = SystemDescription {
-            properties: properties.iter().map(|custom| (custom.property, custom.when)).collect(),
+            properties: self
+                .specification
+                .properties()
+                .iter()
+                .map(|custom| (custom.property, custom.when))
+                .collect(),
             marks: S::Replica::MARKS,
             fault_points: S::Replica::FAULT_POINTS,
             type_in_tests: Some(short_name::<S>()),
@@ -241,7 +251,7 @@ impl<S: Simulated> System<S> {
     }
 
     fn with(mut self, custom: CustomProperty<S::Application>) -> Self {
-        self.specification.properties.push(custom);
+        self.specification.properties_mut().push(custom);
         self
     }
 }

@@ -4,7 +4,10 @@
 /// The facts that checkers see, in the order in which they became true. Every [`Replica`](crate::Replica) yields the
 /// same kinds of facts.
 pub mod observation {
-    pub use crate::base::observation::*;
+    pub use crate::base::observation::{
+        CarriedEntries, EntryFact, Environment, Fact, FollowerView, HardStateFact, HostFacts, LogFacts,
+        Promise, ReportedUsage, RequestKind, SnapshotFact, View,
+    };
     #[doc(hidden)]
     pub use crate::released::items::observation::*;
 }
@@ -21,7 +24,7 @@ pub mod property {
 /// The faults that a nemesis injects, and the kinds that reports count. A fault is counted when it takes effect: the
 /// crash of a node that is already down does not count.
 pub mod fault {
-    pub use crate::base::fault::frozen::*;
+    pub use crate::base::fault::frozen::{FAULT_KINDS, FAULTS, Fault, FaultKind, FaultProperties};
     #[doc(hidden)]
     pub use crate::released::items::fault::*;
 }
@@ -36,17 +39,21 @@ pub mod swarm {
 
 /// Runs one scenario with one seed: a `Simulator` for any system, and functions for the built-in one.
 pub mod run {
-    pub use crate::engine::run::*;
+    pub use crate::engine::run::DEFAULT_MAX_STEPS;
     #[doc(hidden)]
     pub use crate::engine::{report::RunReport, trace::Recording};
     #[doc(hidden)]
     pub use crate::released::items::run::*;
     pub use crate::released::run::{run, run_recorded, run_unchecked};
+    pub use crate::simulator::Simulator;
 }
 
 /// The result of a run: verdict and figures, as data, as JSON and as text.
 pub mod report {
-    pub use crate::engine::report::*;
+    pub use crate::engine::report::{
+        Cutoff, Fingerprint, FoundViolation, MessageCounts, OperationCounts, Reached, RunRecord, RunReport,
+        SCHEMA_VERSION, VERSION, Verdict, headline, property_name, run_identity,
+    };
     #[doc(hidden)]
     pub use crate::released::items::report::*;
 }
@@ -103,11 +110,27 @@ pub mod scenario {
     pub use crate::scenarios::model::frozen::Scenario;
     pub use crate::scenarios::*;
 
+    pub mod evaluate_expectations {
+        //! Checks the expectations of a scenario, and explains those that do not hold.
+
+        pub use seaworthy_engine::scenarios::evaluate_expectations::{RunState, holds};
+    }
+
+    pub mod scalar {
+        //! The scalar values of scenario files: durations, probabilities, and targets by number or role.
+
+        pub use seaworthy_engine::scenarios::scalar::{Ppm, Target};
+    }
+
     /// The types of scenario files. Their doc comments are the descriptions in the JSON Schema. Every field but `name` and
     /// `claim` has a default; unknown fields are errors.
     pub mod model {
         pub use crate::scenarios::model::frozen::{Action, Fault, Nemesis, Scenario, TimelineEvent};
-        pub use crate::scenarios::model::*;
+        pub use seaworthy_engine::scenarios::model::{
+            CRASH_POINTS, Clock, Cluster, CommandName, CpuOfNode, Cpus, CrashPoint, Disk, Disks,
+            Distribution, Expectation, FaultPointRule, HoldsFor, InitialDisk, Link, Liveness, Network,
+            Predicate, ReadModeName, Rule, Verdict, Workload,
+        };
 
         #[doc(hidden)]
         #[deprecated = "use `TimelineEvent`"]

@@ -112,11 +112,11 @@ pub(super) mod viewer {
 
 pub(super) mod shrink {
     use crate::engine::report::RunReport;
-    use crate::engine::run::Simulator;
     use crate::engine::trace::Recording;
     use crate::scenarios::model::frozen::Scenario;
     use crate::search::injected_bug_search::shrunk_sizes::ShrinkResult;
     use crate::search::shrink::{self as current, Failure, Options, ShrinkError, Size};
+    use crate::simulator::Simulator;
 
     /// The result of shrinking.
     #[derive(Clone, Debug)]

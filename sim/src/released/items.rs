@@ -32,13 +32,13 @@ pub(crate) mod swarm {
 
 pub(crate) mod run {
     use crate::engine::report::RunReport;
-    use crate::engine::run::Simulator;
     use crate::engine::trace::Recording;
+    use crate::engine::world::{Options, World};
     use crate::randomness::Randomness;
     use crate::replica::Replica;
     use crate::scenarios::model::frozen::Scenario;
+    use crate::simulator::Simulator;
     use crate::specification::TestedApplication;
-    use crate::world::{Options, World};
 
     pub use crate::engine::report::{Cutoff, MessageCounts, OperationCounts, Verdict};
     pub use crate::engine::trace::TraceLine;

@@ -6,6 +6,7 @@
 //! Functions that run the built-in system are `#[inline]`, so that its world is compiled only if a program calls them.
 
 pub(crate) mod documented_modules;
+pub(crate) mod engine_modules;
 mod scenario;
 mod run;
 mod swarm;

@@ -1,22 +1,13 @@
-//! The released functions that run a scenario, or a part of its world.
+//! The released functions that run a scenario.
 
-use crate::base::fault::frozen::FaultKind;
-use crate::engine::host::storage::DiskFailure;
-use crate::engine::nemesis::Nemeses;
-use crate::engine::nemesis::target::ClusterStatus;
-use crate::engine::network::Network;
 use crate::engine::report::RunReport;
-use crate::engine::run::Simulator;
 use crate::engine::trace::Recording;
-use crate::engine::world::{Options, World};
+use crate::engine::world::Options;
 use crate::injected_bug_search::BugSearch;
 use crate::protocol_coverage::Coverage;
 use crate::randomness::Randomness;
-use crate::replica::Replica;
-use crate::scenarios::model::frozen::{Action, Scenario};
-use crate::specification::TestedApplication;
-use crate::time::Time;
-use std::borrow::Cow;
+use crate::scenarios::model::frozen::Scenario;
+use crate::simulator::Simulator;
 
 impl Simulator {
     /// Runs `scenario`, which must be valid for the system, with the random numbers of `seed`.
@@ -69,62 +60,6 @@ pub fn run_recorded(scenario: &Scenario, seed: u64) -> (RunReport, Recording) {
 pub fn run_unchecked(scenario: &Scenario, seed: u64) -> RunReport {
     let options = Options { check: false, ..Options::default() };
     Simulator::default().run_with(scenario, Randomness::seeded(seed), seed, options).0
-}
-
-impl<'a, R: Replica> World<'a, R> {
-    /// The world of `scenario`, which must be valid, before its first event.
-    pub fn new(scenario: &'a Scenario, random: &'a mut Randomness, options: Options) -> Self
-    where
-        R::Application: TestedApplication,
-    {
-        Self::of(Cow::Owned(scenario.current()), random, options)
-    }
-}
-
-impl Network {
-    /// The network of `scenario`.
-    pub fn new(scenario: &Scenario) -> Self {
-        Self::of(&scenario.current())
-    }
-
-    /// Ends all faults of the network.
-    pub fn end_faults(&mut self, scenario: &Scenario) {
-        self.end_faults_of(&scenario.current());
-    }
-}
-
-impl Nemeses {
-    /// The nemeses of `scenario`.
-    pub fn new(scenario: &Scenario) -> Self {
-        Self::of(&scenario.current())
-    }
-
-    /// Begins, continues or ends a fault: adds the actions for the world to `actions`, in order. Returns the time of
-    /// the next wake.
-    ///
-    /// # Panics
-    /// If there is no nemesis at `position`.
-    pub fn wake(
-        &mut self,
-        position: usize,
-        now: Time,
-        status: &ClusterStatus,
-        random: &mut Randomness,
-        actions: &mut Vec<Action>,
-    ) -> Option<Time> {
-        let mut added = Vec::new();
-        let next = self.advance(position, now, status, random, &mut added);
-        actions.extend(
-            added.iter().map(|action| action.frozen().expect("a released fault has released actions")),
-        );
-        next
-    }
-}
-
-impl From<DiskFailure> for FaultKind {
-    fn from(failure: DiskFailure) -> Self {
-        crate::base::fault::FaultKind::from(failure).frozen().expect("the faults of disks are released")
-    }
 }
 
 #[cfg(feature = "process")]

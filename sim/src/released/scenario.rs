@@ -1,12 +1,8 @@
-//! The released `Scenario`, and the functions that read one.
+//! The functions that read a released `Scenario`.
 
-use crate::base::fault::frozen::FaultKind;
 use crate::scenarios::model;
-use crate::scenarios::model::frozen::{Action, Scenario};
-use crate::scenarios::scalar::Target;
+use crate::scenarios::model::frozen::Scenario;
 use crate::scenarios::{Diagnostics, Problem, SystemDescription};
-use std::collections::BTreeSet;
-use std::fmt;
 use std::path::Path;
 
 /// Reads a scenario for the built-in system from the text of the file `name`, which is only used in messages.
@@ -96,49 +92,4 @@ const HELP: &str = "the command line and `Sweep` run it";
 
 fn message(part: &str) -> String {
     format!("the type `Scenario` cannot express `{part}`")
-}
-
-impl Scenario {
-    /// A scenario with every default: three nodes, no clients, no faults.
-    pub fn named(name: &str, claim: &str) -> Self {
-        model::Scenario::named(name, claim).frozen()
-    }
-
-    /// The same scenario with correct code: without its injected bugs, and without the violations that it expects from
-    /// them.
-    #[must_use]
-    pub fn without_bugs(&self) -> Self {
-        self.current().without_bugs().frozen()
-    }
-
-    /// The kinds of faults that can happen in this scenario: by its nemeses, its timeline, its network and its rules.
-    /// Consequences of faults, such as writes that a crash loses, are not included.
-    pub fn enabled_faults(&self) -> BTreeSet<FaultKind> {
-        self.current().enabled_faults().into_iter().filter_map(|kind| kind.frozen()).collect()
-    }
-
-    /// The scenario as formatted JSON with every field. [`parse`] reads it back.
-    pub fn to_json(&self) -> String {
-        self.current().to_json()
-    }
-
-    /// The scenario as formatted JSON without fields that have their default value. [`parse`] reads it back.
-    pub fn to_short_json(&self) -> String {
-        self.current().to_short_json()
-    }
-}
-
-impl fmt::Display for Scenario {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.to_json())
-    }
-}
-
-impl Action {
-    /// The same action with each target replaced by those that `aim` returns for it. An action with a single target
-    /// becomes one action per new target. The result is empty if `aim` returns none for a target that the action needs.
-    /// `aim` is called for the targets in the order of the fields.
-    pub fn map_targets(&self, aim: &mut dyn FnMut(Target) -> Vec<Target>) -> Vec<Self> {
-        model::Action::of_frozen(self).map_targets(aim).iter().filter_map(model::Action::frozen).collect()
-    }
 }

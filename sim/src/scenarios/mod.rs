@@ -13,32 +13,23 @@
 //!
 //! `seaworthy explain` lists the error codes. A new code needs a section in `cli/commands/error_codes.txt`.
 
-pub mod evaluate_expectations;
-pub(crate) mod model;
-pub mod scalar;
-
 pub(crate) mod bundle;
 pub(crate) mod diagnostic;
-mod duration_spelling;
 mod reading;
-mod json_format;
 mod validation;
 mod template;
 mod system_description;
-mod restrictions;
-mod fit_to_design;
-pub(crate) mod random_operations;
 pub(crate) mod journal;
-pub(crate) mod json_text;
 
 pub use bundle::{Bundled, bundled, index};
-pub(crate) use diagnostic::message_wording::shown;
 pub use diagnostic::{Diagnostic, Diagnostics, Problem};
-pub(crate) use model::Scenario;
 pub(crate) use reading::expectation_place::line_of_expectation;
 pub use reading::schema::schema;
-pub(crate) use reading::unused::{Unused, UnusedPart, instead_of};
-pub(crate) use system_description::CommandText;
+pub(crate) use reading::unused::warnings_about;
+pub(crate) use seaworthy_engine::scenarios::{
+    ClusterFeaturesExt, CommandText, Scenario, Unused, UnusedPart, evaluate_expectations, instead_of,
+    json_text, message_wording, model, random_operations, restrictions, scalar, shown,
+};
 pub use system_description::SystemDescription;
 #[cfg(feature = "system-cli")]
 pub(crate) use template::template_for;
@@ -48,30 +39,4 @@ pub(crate) use validation::{MAX_CLIENT, MAX_NODES};
 /// Reads a scenario for the built-in system, for which the bundled ones are written.
 pub(crate) fn parse(name: &str, text: &str) -> Result<Scenario, Diagnostics> {
     SystemDescription::default().parse_scenario(name, text).map(|(scenario, _)| scenario)
-}
-
-impl Scenario {
-    /// The scenario as formatted JSON with every field.
-    pub(crate) fn to_json(&self) -> String {
-        json_format::format_json(&self.flat_json())
-    }
-
-    /// The scenario as formatted JSON without fields that have their default value.
-    pub(crate) fn to_short_json(&self) -> String {
-        let mut defaults = Self::named("", "");
-        // The default is no workload, so that a workload with default values must still have a field.
-        let none = model::Workload { clients: 0, ..model::Workload::default() };
-        defaults.workload = self.workload.as_ref().map(|_| none);
-        json_format::format_json(&json_format::without_defaults(&self.flat_json(), &defaults.flat_json()))
-    }
-
-    pub(crate) fn flat_json(&self) -> String {
-        serde_json::to_string(self).expect("a scenario is plain data with text keys")
-    }
-}
-
-impl std::fmt::Display for Scenario {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str(&self.to_json())
-    }
 }

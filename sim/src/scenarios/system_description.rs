@@ -1,17 +1,19 @@
 //! What scenarios need to know about the system for which they are read or generated.
 
+use super::CommandText;
 use super::model::{Action, FaultPointRule, HoldsFor, Operations, Scenario, TimelineEvent, Workload};
 use super::random_operations::RandomOperations;
 use super::restrictions::restrict;
 use super::scalar::Ppm;
-use crate::base::capabilities::Feature;
+use crate::base::capabilities::{CapabilitiesExt, Feature};
 use crate::base::declaration::Declaration;
 use crate::base::fault::FaultKind;
 use crate::base::nearest_name::nearest;
 use crate::base::program::program;
-use crate::base::property::{Property, PropertyRule};
+use crate::base::property::{Property, PropertyExt, PropertyRule};
 use crate::interface::custom_property::When;
-use crate::interface::replica::InjectedBug;
+use crate::interface::replica::{InjectedBug, InjectedBugExt};
+use crate::scenarios::model::{ExpectationExt, FaultPointRuleExt};
 use std::fmt;
 use std::sync::Arc;
 
@@ -42,21 +44,6 @@ pub struct SystemDescription {
     /// Whether `bugs` saves and prints the run that finds each bug, before its table.
     #[cfg_attr(not(feature = "system-cli"), allow(dead_code))]
     pub(crate) saves_found_bugs: bool,
-}
-
-/// The commands of an application, as text.
-pub(crate) trait CommandText: Send + Sync {
-    /// Says why a text is no command.
-    fn check(&self, text: &str) -> Result<(), String>;
-
-    /// Says what a command looks like.
-    fn help(&self) -> String;
-
-    /// Whether they are those of the key-value store.
-    fn are_of_the_store(&self) -> bool;
-
-    /// The command to send where a random scenario has this one of the key-value store; `None` if it is the same.
-    fn instead_of(&self, store_command: &str, seed: u64) -> Option<String>;
 }
 
 impl fmt::Debug for SystemDescription {

@@ -1,6 +1,8 @@
 //! The scenario that `seaworthy new` writes.
 
 use super::validation::MAX_NAME;
+#[cfg(feature = "system-cli")]
+use crate::base::capabilities::CapabilitiesExt;
 use std::path::Path;
 
 /// The choices in which the scenarios for different systems differ.

@@ -4,11 +4,11 @@
 use crate::base::randomness::Randomness;
 use crate::base::sorted_map::SortedMap;
 use crate::engine::report::RunReport;
-use crate::engine::run::Simulator;
 use crate::engine::trace::{Record, Recording};
 use crate::engine::world::Options;
 use crate::interface::replica::{MessageFacts, MessageKind};
 use crate::scenarios::Scenario;
+use crate::simulator::Simulator;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{LogIndex, NodeId, Term};
 use serde::{Deserialize, Serialize};

@@ -101,6 +101,13 @@ impl Modules {
     }
 }
 
+/// The paths after each `pub use` of a file, without `crate`.
+pub(crate) fn exported_paths(text: &str) -> Vec<Names> {
+    let code = without_comments_and_tests(text);
+    let paths = code.split("pub use ").skip(1).flat_map(|mut rest| take_paths(&mut rest, Vec::new()));
+    paths.map(|(path, _)| path).collect()
+}
+
 fn is_in_name(character: char) -> bool {
     character.is_alphanumeric() || character == '_'
 }
@@ -151,7 +158,7 @@ fn without_comments_and_tests(text: &str) -> String {
     let mut in_test = false;
     let mut code = String::new();
     for line in text.lines() {
-        in_test |= line == "#[cfg(test)]";
+        in_test |= ["#[cfg(test)]", r#"#[cfg(any(test, feature = "testing"))]"#].contains(&line);
         if !in_test && !line.trim_start().starts_with("//") {
             code += line;
         }

@@ -1,20 +1,25 @@
-//! The order of the folders of `sim/src`, which `ARCHITECTURE.md` shows.
+//! The order of the folders of `sim/engine/src` and `sim/src`, which `ARCHITECTURE.md` shows.
 
-use super::imports::{Imports, Modules};
+use super::imports::{Imports, Modules, exported_paths};
 use super::{code, read, relative, sources};
+use std::collections::BTreeSet;
 use std::path::Path;
 
 /// Each layer, from the lowest, with those from which it may import.
-const LAYERS: [(&str, &[&str]); 9] = [
+const LAYERS: [(&str, &[&str]); 10] = [
     ("base", &[]),
     ("interface", &["base"]),
     ("checking", &["base"]),
     ("scenarios", &["base", "interface"]),
     ("engine", &["base", "interface", "checking", "scenarios"]),
-    ("systems", &["base", "interface", "checking", "scenarios", "engine"]),
+    ("simulator", &["base", "interface", "checking", "scenarios", "engine"]),
+    ("systems", &["base", "interface", "checking", "scenarios", "engine", "simulator"]),
     ("output", &["base", "interface", "checking", "scenarios", "engine"]),
-    ("search", &["base", "interface", "checking", "scenarios", "engine", "output"]),
-    ("frontend", &["base", "interface", "checking", "scenarios", "engine", "systems", "output", "search"]),
+    ("search", &["base", "interface", "checking", "scenarios", "engine", "simulator", "output"]),
+    (
+        "frontend",
+        &["base", "interface", "checking", "scenarios", "engine", "simulator", "systems", "output", "search"],
+    ),
 ];
 
 /// The module that leads former names to current ones. It imports from all layers, and only `lib.rs` names it.
@@ -38,9 +43,13 @@ fn violations(imports: &Imports) -> Vec<String> {
 
 #[test]
 fn each_layer_imports_only_from_those_below_it() {
-    let imports = Modules::read("sim/src/lib.rs", &read).of_top_level();
-    assert_eq!(violations(&imports), [] as [&str; 0]);
-    assert_eq!(imports.len(), LAYERS.len() + 1);
+    let mut layers = BTreeSet::new();
+    for root in ["sim/engine/src/lib.rs", "sim/src/lib.rs"] {
+        let imports = Modules::read(root, &read).of_top_level();
+        assert_eq!(violations(&imports), [] as [&str; 0]);
+        layers.extend(imports.into_keys());
+    }
+    assert_eq!(layers.len(), LAYERS.len() + 1);
 }
 
 #[test]
@@ -81,4 +90,24 @@ fn no_layer_below_the_frontend_assumes_our_raft() {
         .filter(|path| !path.contains("/frontend/") && !path.contains("/released/"))
         .collect();
     assert_eq!(found, [&["sim/src/main.rs"][..], &allowed].concat());
+}
+
+/// The engine makes public whatever `seaworthy-sim` needs, so a whole module of it would give users more than they may rely on.
+#[test]
+fn items_of_the_engine_are_exported_one_by_one() {
+    let mut found = Vec::new();
+    for (file, text) in sources(&["sim/src"]) {
+        for path in exported_paths(&text) {
+            let names =
+                path.iter().map(String::as_str).filter(|name| !["seaworthy_engine", "*"].contains(name));
+            let module = Vec::from_iter(names).join("/");
+            let is_in = |root| {
+                [".rs", "/mod.rs"].iter().any(|end| read(format!("{root}/{module}{end}").as_ref()).is_some())
+            };
+            if is_in("sim/engine/src") && (path[0] == "seaworthy_engine" || !is_in("sim/src")) {
+                found.push(format!("{}: {module}", relative(&file)));
+            }
+        }
+    }
+    assert_eq!(found, [] as [&str; 0]);
 }

@@ -10,7 +10,8 @@ use seaworthy_tests::{files, root};
 use std::path::{Path, PathBuf};
 
 /// The code whose files and functions must be short.
-const SHIPPED: [&str; 6] = ["core/src", "history/src", "sim/src", "server/src", "tokio/src", "linux/src"];
+const SHIPPED: [&str; 7] =
+    ["core/src", "history/src", "sim/engine/src", "sim/src", "server/src", "tokio/src", "linux/src"];
 
 /// All source files below `folders`, with their text.
 fn sources(folders: &[&str]) -> Vec<(PathBuf, String)> {
@@ -90,23 +91,23 @@ fn core_history_and_simulator_use_no_outside_randomness() {
     const LEAKS: [&str; 6] = ["{:p}", ":p}", "as_ptr() as usize", "addr()", "thread_local!", "type_name"];
     let allowed = [
         // A breakpoint pauses a run, and does not change it.
-        "sim/src/engine/breakpoint.rs: thread_local!",
+        "sim/engine/src/engine/breakpoint.rs: thread_local!",
         // An injected bug, which the determinism tests must find.
         "core/src/node/injected_bugs/replication.rs: as_ptr() as usize",
         // Keeps the panic of a run for the thread on which the run happened.
-        "sim/src/base/catch_panic.rs: thread_local!",
+        "sim/engine/src/base/catch_panic.rs: thread_local!",
         // Let the runs of a thread share a process. A test shows that no result depends on it.
-        "sim/src/base/interleaving.rs: thread_local!",
-        "sim/src/systems/process/batch.rs: thread_local!",
+        "sim/engine/src/base/interleaving.rs: thread_local!",
+        "sim/engine/src/systems/process/batch.rs: thread_local!",
         // The length of a section of the fuzzer. No run sees it.
         "sim/src/frontend/fuzz/fuzz_target/counters.rs: addr()",
         // Only tests count with it.
-        "sim/src/base/work_counter.rs: thread_local!",
+        "sim/engine/src/base/work_counter.rs: thread_local!",
         // Names the application in reports. No run sees it.
         "sim/src/frontend/system.rs: type_name",
     ];
     let mut found = Vec::new();
-    for (path, text) in sources(&["core/src", "history/src", "sim/src"]) {
+    for (path, text) in sources(&["core/src", "history/src", "sim/engine/src", "sim/src"]) {
         for leak in LEAKS {
             let place = format!("{}: {leak}", relative(&path));
             if code(&text).contains(leak) && !allowed.contains(&place.as_str()) {
@@ -123,7 +124,7 @@ fn checkers_see_only_observations() {
     let names_node = |text: &str| {
         text.lines().any(|line| !line.trim_start().starts_with("//") && line.contains("seaworthy_core::node"))
     };
-    let checkers = sources(&["sim/src/checking"]);
+    let checkers = sources(&["sim/engine/src/checking"]);
     let found: Vec<String> =
         checkers.iter().filter(|(_, text)| names_node(text)).map(|(path, _)| relative(path)).collect();
     assert!(found.is_empty(), "checkers may not look into a node:\n{}", found.join("\n"));
@@ -132,7 +133,7 @@ fn checkers_see_only_observations() {
 /// Modules without circles can be read one after the other, each after those that it imports.
 #[test]
 fn modules_do_not_import_each_other_in_a_circle() {
-    for name in ["core", "history", "sim", "server", "executor", "tokio"] {
+    for name in ["core", "history", "sim/engine", "sim", "server", "executor", "tokio"] {
         let imports = Modules::read(&format!("{name}/src/lib.rs"), &read).between_siblings();
         if let Some(lines) = shortest_circle(&imports) {
             panic!("these lines import modules in a circle:\n{}", lines.join("\n"));
@@ -159,7 +160,7 @@ fn the_linux_host_allows_unsafe_code_in_one_module() {
     assert_eq!(Vec::from_iter(allowing), ["linux/src/lib.rs: mod real;"]);
 }
 
-/// The profile `release` joins the assembly of all crates. Code without a section lands in the last one of another crate,
+/// The profile `dist` joins the assembly of all crates. Code without a section lands in the last one of another crate,
 /// which the linker may discard.
 #[test]
 fn global_assembly_names_its_section() {

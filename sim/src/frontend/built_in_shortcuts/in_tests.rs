@@ -1,10 +1,10 @@
 //! The shortcuts for unit tests, which work with the private form of scenarios.
 
 use crate::engine::report::RunReport;
-use crate::engine::run::Simulator;
 use crate::engine::trace::Recording;
 use crate::scenarios::Scenario;
 use crate::search::generators::{FULL_RAFT, SWARM};
+use crate::simulator::Simulator;
 
 pub(crate) fn run(scenario: &Scenario, seed: u64) -> RunReport {
     Simulator::default().simulate(scenario, seed)

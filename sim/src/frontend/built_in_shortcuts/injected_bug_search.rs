@@ -1,12 +1,12 @@
 //! The search for one injected bug: seed after seed is run, until a checker finds the bug.
 
 use crate::engine::report::RunReport;
-use crate::engine::run::Simulator;
 use crate::interface::replica::InjectedBug;
 use crate::scenarios::SystemDescription;
 use crate::scenarios::model::frozen::Scenario;
 pub use crate::search::injected_bug_search::*;
 use crate::search::sweep::{Mix, Source, SourceError};
+use crate::simulator::Simulator;
 use detection_study::ControlRuns;
 use std::ops::Range;
 use std::sync::atomic::AtomicBool;

@@ -7,9 +7,9 @@ pub mod injected_bug_search;
 #[cfg(test)]
 pub(crate) mod in_tests;
 
-use crate::engine::run::Simulator;
 use crate::frontend::system::System;
 use crate::scenarios::SystemDescription;
+use crate::simulator::Simulator;
 use seaworthy_core::Raft;
 
 impl Default for SystemDescription {
@@ -21,6 +21,6 @@ impl Default for SystemDescription {
 impl Default for Simulator {
     #[cfg_attr(not(feature = "cli"), inline)]
     fn default() -> Self {
-        System::<Raft>::new().simulator()
+        Self::new(SystemDescription::default(), seaworthy_engine::systems::builtin::run)
     }
 }

@@ -6,11 +6,11 @@ use super::failure_message::failure_message;
 use crate::base::program::test_name;
 use crate::base::property::Property;
 use crate::base::safe_text::safe_text;
-use crate::engine::report::{FoundViolation, RunReport, Verdict};
-use crate::engine::run::Simulator;
+use crate::engine::report::{FoundViolation, ReachedExt, RunReport, Verdict};
 use crate::output::artifact::out_of_environment;
 use crate::scenarios::Scenario;
 use crate::search::sweep::{Batch, Options, Outcome, RunsInTurns, Source, Summary, runs};
+use crate::simulator::Simulator;
 use std::io::{self, Write};
 use std::num::NonZeroUsize;
 use std::ops::ControlFlow;
@@ -103,7 +103,7 @@ pub(super) fn check(
         }
     }
     if first.is_none() {
-        let not_judged = &summary.reached.not_judged;
+        let not_judged = &summary.reached.internal().not_judged;
         let test =
             Some(test_name()).filter(|name| !name.is_empty()).map_or_else(String::new, |name| name + ": ");
         for gap in not_judged.gaps(runs(batches)) {

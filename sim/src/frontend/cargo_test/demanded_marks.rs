@@ -2,7 +2,7 @@
 
 use crate::base::nearest_name::nearest;
 use crate::engine::report::Reached;
-use crate::scenarios::diagnostic::message_wording::quoted;
+use crate::scenarios::message_wording::quoted;
 
 /// The marks that at least one run must reach.
 #[derive(Debug, Default)]
@@ -44,7 +44,8 @@ mod tests {
 
     #[test]
     fn each_missing_mark_is_named_once_with_the_nearest_name() {
-        let reached = Reached { marks: [("retry".to_owned(), 2)].into(), ..Reached::default() };
+        let mut reached = Reached::default();
+        reached.marks.insert("retry".to_owned(), 2);
         let check = |names: &[&str], all, declared: &[&str]| {
             let names = names.iter().map(|name| (*name).to_owned()).collect();
             DemandedMarks { names, all }.check(declared, &reached).err().unwrap_or_default()

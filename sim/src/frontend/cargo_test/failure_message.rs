@@ -1,16 +1,17 @@
 //! The message of a test that fails, and the files that it names.
 
 use super::crash_notice::CrashNotice;
-use crate::base::property::Unchecked;
+use crate::base::property::{PropertyExt, Unchecked};
 use crate::base::safe_text::{path_argument, shell_quoted};
-use crate::engine::report::{FoundViolation, Verdict, headline, run_identity};
-use crate::engine::run::Simulator;
-use crate::engine::trace::{Recording, RecordingLimit};
+use crate::engine::report::{FoundViolation, FoundViolationExt, Verdict, headline, run_identity};
+use crate::engine::trace::{Recording, RecordingExt, RecordingLimit};
+use crate::output::artifact::long_runs::WHOLE_HISTORY;
 use crate::output::explanation::explain;
 use crate::output::viewer;
 use crate::scenarios::{Scenario, SystemDescription};
 use crate::search::shrink;
 use crate::search::sweep::{ExaminedRun, Failure, Outcome, Source, compare_with_controls, explanation};
+use crate::simulator::Simulator;
 use std::fs;
 use std::num::NonZeroUsize;
 use std::path::Path;
@@ -31,7 +32,7 @@ pub(super) fn failure_message(
     if let Some(failure) = Failure::of(source.name(), source.argument(), seed, &outcome) {
         announce(&failure.notice());
     }
-    let mut run = ExaminedRun::new(simulator, (source, seed), outcome, Some(RecordingLimit::WHOLE_HISTORY));
+    let mut run = ExaminedRun::new(simulator, (source, seed), outcome, Some(WHOLE_HISTORY));
     run.save(out);
     // A test may run in another folder than its reader.
     let folder = run.folder().map(|folder| folder.canonicalize().unwrap_or_else(|_| folder.to_owned()));
@@ -88,7 +89,7 @@ fn save_shrunk(
     let (report, mut recording) =
         simulator.run_recorded_within(RecordingLimit::END_ONLY, &regression, shrunk.seed);
     // This stays if shrinking has removed the old version.
-    recording.with_one_version.clone_from(&whole.with_one_version);
+    recording.internal_mut().with_one_version.clone_from(&whole.internal().with_one_version);
     compare_with_controls(simulator, &regression, &report, &mut recording);
     let save = |name: &str, text: String| {
         fs::write(dir.join(name), text).ok().map(|()| path_argument(dir.join(name)))

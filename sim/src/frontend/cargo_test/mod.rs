@@ -31,12 +31,13 @@ mod tests;
 use crate::base::property::Property;
 use crate::base::safe_text::safe_text;
 use crate::engine::report::FoundViolation;
-use crate::engine::run::Simulator;
+use crate::engine::specification::SpecificationExt;
 use crate::frontend::system::{Simulated, System};
 use crate::interface::custom_property::{Cluster, PropertyResult};
 use crate::output::artifact::out_of_environment;
 use crate::scenarios::model::frozen::Scenario;
 use crate::search::generators::{MESSAGE_ORDERS, SWARM, TRANSITIONS};
+use crate::simulator::Simulator;
 use assertions::{check, find_violation};
 use demanded_marks::DemandedMarks;
 use scenarios::{Scenarios, batches, seed_of_environment, with_bugs};
@@ -139,7 +140,7 @@ impl<S: Simulated> Sweep<S> {
 
     /// Uses the commands and the model of `system`, and adds its properties.
     pub fn system(mut self, mut system: System<S>) -> Self {
-        system.specification.properties.append(&mut self.system.specification.properties);
+        system.specification.properties_mut().append(self.system.specification.properties_mut());
         system.switched_off.append(&mut self.system.switched_off);
         system.switched_off_rules.append(&mut self.system.switched_off_rules);
         system.harms_only |= self.system.harms_only;

@@ -1,11 +1,11 @@
 //! The scenarios and seeds that a test runs.
 
 use super::assertions::print_now;
-use crate::engine::run::Simulator;
 use crate::scenarios::Scenario;
 use crate::search::sweep::{
     Batch, Mix, Seeds, Source, bundled_name, bundled_sources, find_sources, refuse_topic, skipped_paths,
 };
+use crate::simulator::Simulator;
 use std::ops::Range;
 
 /// The scenarios of a sweep. They are read when the system is complete.

@@ -5,8 +5,9 @@ use crate::base::property::Property;
 use crate::base::safe_text::safe_text;
 use crate::base::time::Span;
 use crate::engine::report::FoundViolation;
-use crate::engine::run::Simulator;
+use crate::engine::specification::SpecificationExt;
 use crate::frontend::system::System;
+use crate::simulator::Simulator;
 use crate::systems::process::system_file::{FILE_TIMEOUT, SystemFile};
 use seaworthy_core::Raft;
 use std::path::Path;
@@ -32,7 +33,7 @@ impl Sweep<Raft> {
     pub fn system_file(self, path: impl AsRef<Path>) -> SystemFileSweep {
         let System { specification, switched_off, switched_off_rules, harms_only } = self.system;
         assert!(
-            specification.properties.is_empty()
+            specification.properties().is_empty()
                 && switched_off.is_empty()
                 && switched_off_rules.is_empty()
                 && !harms_only,

@@ -1,12 +1,12 @@
 use super::failure_message::failure_message;
 use super::*;
 use crate::engine::report::Verdict;
-use crate::engine::report::tests::{line, sample};
-use crate::engine::run::Simulator;
 use crate::engine::trace::Recording;
 use crate::scenarios::{Scenario, parse};
 use crate::search::generators::GENERATORS;
 use crate::search::sweep::{Batch, Outcome, Source};
+use crate::simulator::Simulator;
+use seaworthy_engine::testing::{line, sample};
 use std::fs;
 
 fn check(simulator: &Simulator, batches: &[Batch], out: &Path) -> Result<(), String> {
@@ -25,7 +25,9 @@ fn batch(seeds: Range<u64>) -> Batch {
 fn stub(verdict: Verdict) -> Simulator {
     Simulator::new(Default::default(), move |_, _, _| {
         let trace = vec![line(11, Some(2), "n2@3 ⇨ leader"), line(12, Some(1), "n1@3 ⇨ leader")];
-        (sample(5, verdict), Recording { trace, ..Recording::default() })
+        let mut recording = Recording::default();
+        recording.trace = trace;
+        (sample(5, verdict), recording)
     })
 }
 

@@ -20,7 +20,6 @@ mod commands;
 use crate::base::catch_panic::catch_panic;
 use crate::base::program::{program, set_program};
 use crate::base::safe_text::{path_argument, safe_text};
-use crate::engine::run::Simulator;
 use crate::frontend::cli::terminal::output::stderr_line;
 use crate::frontend::system::{Simulated, System};
 use crate::interface::replica::InjectedBug;
@@ -28,6 +27,7 @@ use crate::output::artifact::{ArtifactError, shell_quoted};
 use crate::scenarios::SystemDescription;
 use crate::search::shrink::ShrinkError;
 use crate::search::sweep::{Source, SourceError, skipped_paths};
+use crate::simulator::Simulator;
 #[cfg(feature = "process")]
 use crate::systems::process::system_file::FileError;
 use arguments::Arguments;

@@ -1,53 +1,53 @@
 //! The history and the trace of a run that is too long to be recorded whole. Their older parts are compressed JSON lines.
 
 use super::{HistoryRecord, compressed_lines, platform, write_lines};
+use crate::engine::trace::RecordingExt;
 use crate::engine::trace::{Recording, RecordingLimit};
 use std::io::{self, Write};
 
 const IN_MEMORY: &str = "plain data is compressed into memory";
 
-impl RecordingLimit {
-    /// For a run that may be saved. A history without its beginning would not be linearizable.
-    pub(crate) const WHOLE_HISTORY: Self = Self {
-        pack_history: Some(|events, first| {
-            compressed_lines(HistoryRecord::all(events).skip(first)).expect(IN_MEMORY)
-        }),
-        ..Self::END_ONLY
-    };
+/// For a run that may be saved. A history without its beginning would not be linearizable.
+pub(crate) const WHOLE_HISTORY: RecordingLimit = RecordingLimit {
+    pack_history: Some(|events, first| {
+        compressed_lines(HistoryRecord::all(events).skip(first)).expect(IN_MEMORY)
+    }),
+    ..RecordingLimit::END_ONLY
+};
 
-    /// For a run whose trace is also printed.
-    #[cfg(feature = "system-cli")]
-    pub(crate) const WHOLE_TRACE: Self = Self {
-        pack_trace: Some(|lines, first| {
-            compressed_lines(lines[first..].iter().map(super::TraceRecord::from)).expect(IN_MEMORY)
-        }),
-        ..Self::WHOLE_HISTORY
-    };
+/// For a run whose trace is also printed.
+#[cfg(feature = "system-cli")]
+pub(crate) const WHOLE_TRACE: RecordingLimit = RecordingLimit {
+    pack_trace: Some(|lines, first| {
+        compressed_lines(lines[first..].iter().map(super::TraceRecord::from)).expect(IN_MEMORY)
+    }),
+    ..WHOLE_HISTORY
+};
+
+/// Writes the history, with the part that [`WHOLE_HISTORY`] has compressed.
+pub(super) fn write_history(recording: &Recording, file: &mut dyn Write) -> io::Result<()> {
+    for part in &recording.internal().omitted.history {
+        io::copy(&mut platform::decompress(&part[..])?, file)?;
+    }
+    write_lines(
+        file,
+        HistoryRecord::all(&recording.history).skip(recording.internal().omitted.carried_events),
+    )
 }
 
-impl Recording {
-    /// Writes the history, with the part that [`RecordingLimit::WHOLE_HISTORY`] has compressed.
-    pub(super) fn write_history(&self, file: &mut dyn Write) -> io::Result<()> {
-        for part in &self.omitted.history {
-            io::copy(&mut platform::decompress(&part[..])?, file)?;
+/// Visits the lines of the trace, with those that [`WHOLE_TRACE`] has compressed.
+#[cfg(feature = "system-cli")]
+pub(crate) fn for_each_line(
+    recording: &Recording,
+    visit: &mut dyn FnMut(&crate::engine::trace::TraceLine) -> io::Result<()>,
+) -> io::Result<()> {
+    for part in &recording.internal().omitted.trace {
+        for line in io::read_to_string(platform::decompress(&part[..])?)?.lines() {
+            let record: super::TraceRecord = serde_json::from_str(line)?;
+            visit(&record.try_into().map_err(io::Error::other)?)?;
         }
-        write_lines(file, HistoryRecord::all(&self.history).skip(self.omitted.carried_events))
     }
-
-    /// Visits the lines of the trace, with those that [`RecordingLimit::WHOLE_TRACE`] has compressed.
-    #[cfg(feature = "system-cli")]
-    pub(crate) fn for_each_line(
-        &self,
-        visit: &mut dyn FnMut(&crate::engine::trace::TraceLine) -> io::Result<()>,
-    ) -> io::Result<()> {
-        for part in &self.omitted.trace {
-            for line in io::read_to_string(platform::decompress(&part[..])?)?.lines() {
-                let record: super::TraceRecord = serde_json::from_str(line)?;
-                visit(&record.try_into().map_err(io::Error::other)?)?;
-            }
-        }
-        self.trace[self.omitted.carried_lines..].iter().try_for_each(visit)
-    }
+    recording.trace[recording.internal().omitted.carried_lines..].iter().try_for_each(visit)
 }
 
 #[cfg(feature = "system-cli")]
@@ -55,31 +55,30 @@ impl Recording {
 mod tests {
     use super::*;
     use crate::base::time::Span;
-    use crate::engine::run::Simulator;
     use crate::in_tests::generate;
     use crate::output::explanation::Explanation;
     use crate::output::viewer;
     use crate::scenarios::parse;
     use crate::search::shrink::Size;
+    use crate::simulator::Simulator;
 
     fn history_and_trace(recording: &Recording) -> Vec<u8> {
         let mut bytes = Vec::new();
-        recording.write_history(&mut bytes).unwrap();
-        recording.for_each_line(&mut |line| writeln!(bytes, "{line}")).unwrap();
+        write_history(recording, &mut bytes).unwrap();
+        for_each_line(recording, &mut |line| writeln!(bytes, "{line}")).unwrap();
         bytes
     }
 
     #[test]
     fn a_limit_changes_neither_history_and_trace_nor_the_nodes_at_the_end() {
-        let (simulator, limit) =
-            (Simulator::default(), RecordingLimit { lines: 150, ..RecordingLimit::WHOLE_TRACE });
+        let (simulator, limit) = (Simulator::default(), RecordingLimit { lines: 150, ..WHOLE_TRACE });
         let short = (0..40).map(|seed| crate::swarm::random_message_order::generate(seed).current());
         let long = (0..).map(generate).filter(|scenario| scenario.duration < Span::seconds(5));
         for scenario in short.chain(long.take(3)) {
             let (report, whole) = simulator.simulate_recorded(&scenario, 0);
             let (again, end) = simulator.run_recorded_within(limit, &scenario, 0);
             assert_eq!(report, again);
-            assert!(end.trace.len() < 1000 && end.details.len() < 1000, "{}", scenario.name);
+            assert!(end.trace.len() < 1000 && end.internal().details.len() < 1000, "{}", scenario.name);
             assert!(history_and_trace(&whole) == history_and_trace(&end), "{}", scenario.name);
             let summary = |recording| {
                 let states = Explanation::new(&report, recording).states;

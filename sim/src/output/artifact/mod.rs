@@ -18,7 +18,7 @@ mod json_lines_reader;
 mod fuzz_input;
 #[cfg_attr(not(feature = "system-cli"), allow(dead_code, reason = "only `replay` compares them"))]
 mod inputs;
-mod long_runs;
+pub(crate) mod long_runs;
 mod read;
 mod record;
 #[cfg_attr(target_family = "wasm", path = "platform_wasm.rs")]
@@ -37,9 +37,9 @@ use crate::base::property::Property;
 use crate::base::safe_text::path_argument;
 pub use crate::base::safe_text::shell_quoted;
 use crate::engine::report::{
-    Fingerprint, FoundViolation, RunRecord, RunReport, VERSION, headline, run_identity,
+    Fingerprint, FoundViolation, FoundViolationExt, RunRecord, RunReport, VERSION, headline, run_identity,
 };
-use crate::engine::trace::Recording;
+use crate::engine::trace::{Recording, RecordingExt};
 use crate::output::explanation::explain;
 use crate::scenarios::{Diagnostics, Scenario};
 use serde::Serialize;
@@ -183,7 +183,7 @@ pub(crate) fn write_sparing(
         to_file(&fresh.join(name), |file| file.write_all(content)).map_err(at(&target.join(name)))?;
     }
     if let Some(recording) = recording {
-        to_file(&fresh.join(HISTORY), |file| recording.write_history(file))
+        to_file(&fresh.join(HISTORY), |file| long_runs::write_history(recording, file))
             .map_err(at(&target.join(HISTORY)))?;
     }
     // A folder cannot replace another one that is not empty.
@@ -249,10 +249,13 @@ fn contents(
     let program = test_command(report.seed).unwrap_or_else(|| program().to_owned());
     let result = ResultRecord { version: VERSION.to_owned(), program, run: RunRecord::new(report, None) };
     let mut files = Vec::new();
-    if let Some(Recording { trace, omitted, .. }) = recording {
+    if let Some(recording) = recording {
+        let (trace, omitted) = (&recording.trace, &recording.internal().omitted);
         files.push((TRACE, compressed_lines(trace[omitted.carried_lines..].iter().map(TraceRecord::from))?));
     }
-    if let Some(Recording { inputs, .. }) = recording.filter(|recording| !recording.inputs.is_empty()) {
+    if let Some(inputs) =
+        recording.map(|recording| &recording.internal().inputs).filter(|inputs| !inputs.is_empty())
+    {
         files.push((inputs::INPUTS, file_text(&serde_json::to_string_pretty(&inputs::Inputs::of(inputs))?)));
     }
     files.extend([

@@ -136,7 +136,7 @@ fn is_checked_at_end(property: Option<Property>) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::engine::report::tests::{line, sample};
+    use seaworthy_engine::testing::{line, sample};
 
     #[test]
     fn runs_are_compared_by_verdict_reason_and_fingerprint() {

@@ -2,12 +2,12 @@ use super::*;
 use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
 use crate::base::time::Time;
 use crate::engine::report::Verdict;
-use crate::engine::report::tests::{line, sample};
 use crate::engine::trace::TraceLine;
 use crate::scenarios::parse;
 use seaworthy_core::kv::{Answer, Command};
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::types::Bytes;
+use seaworthy_engine::testing::{line, sample};
 
 fn scenario() -> Scenario {
     parse("sample.json", r#"{"name": "sample", "claim": "Two leaders in one term."}"#).unwrap()
@@ -50,7 +50,10 @@ fn recording() -> Recording {
             at: at(12),
         },
     ];
-    Recording { trace, history: history.iter().map(HistoryEvent::recorded).collect(), ..Recording::default() }
+    let mut recording = Recording::default();
+    recording.trace = trace;
+    recording.history = history.iter().map(HistoryEvent::recorded).collect();
+    recording
 }
 
 /// An artifact of the sample in a temporary folder.

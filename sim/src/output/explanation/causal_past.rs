@@ -8,7 +8,7 @@ use crate::base::history::ClientId;
 use crate::base::sorted_map::SortedMap;
 use crate::engine::report::{FoundViolation, RunReport};
 use crate::engine::trace::arrows::sending_lines;
-use crate::engine::trace::{Record, Recording, TraceLine};
+use crate::engine::trace::{Record, Recording, TraceLine, TraceLineExt};
 use seaworthy_core::types::NodeId;
 
 /// Number of events in the causal past of the violation: received messages, timeouts, requests, instructions, crashes

@@ -4,7 +4,7 @@ use super::selection::Rank::{Cause, Context, Fact};
 use super::selection::Selection;
 use super::steps::{Effect, Step, Steps};
 use crate::checking::Disagreement;
-use crate::engine::trace::TraceLine;
+use crate::engine::trace::{StatementExt, TraceLine};
 use seaworthy_core::role::Role;
 
 impl Steps<'_> {

@@ -11,8 +11,8 @@ use crate::engine::trace::bracketed_text::RequestId;
 use crate::engine::trace::cut_links::cut_periods;
 use crate::engine::trace::waiting_messages::WaitingMessages;
 use crate::engine::trace::{
-    AppliedAction, Description, Detail, MessageLabel, NodeSoFar, Record, Recording, ReplyNotation, Write,
-    WrittenLog,
+    AppliedAction, Description, Detail, MessageLabel, NodeSoFar, Record, Recording, RecordingExt,
+    ReplyNotation, TraceLineExt, Write, WrittenLog,
 };
 use crate::interface::replica::MessageFacts;
 use seaworthy_core::types::{NodeId, Term, Token};
@@ -31,20 +31,20 @@ impl<'a> Steps<'a> {
                 cuts: cut_periods(trace, end),
                 end,
                 replies: ReplyNotation::of(trace),
-                has_own_words: recording.has_own_words,
-                lacks_sessions: recording.lacks_sessions,
+                has_own_words: recording.internal().has_own_words,
+                lacks_sessions: recording.internal().lacks_sessions,
                 shows_raft_state: false,
                 shows_writes: false,
             },
             at: Time::ZERO,
             number: 0,
             line: 0,
-            actions: recording.applied.iter(),
+            actions: recording.internal().applied.iter(),
             history: recording.history.iter(),
             sending_lines: sending_lines(trace),
             pending: Pending::default(),
         };
-        let mut details = recording.details.iter().peekable();
+        let mut details = recording.internal().details.iter().peekable();
         for line in 0..=trace.len() {
             while let Some(placed) = details.next_if(|placed| placed.lines_before <= line) {
                 (grouping.at, grouping.number) = (placed.at, placed.step);

@@ -43,7 +43,7 @@ use crate::base::property::Property;
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::engine::report::RunReport;
-use crate::engine::trace::Recording;
+use crate::engine::trace::{Recording, RecordingExt};
 use seaworthy_core::types::NodeId;
 use selection::Rank;
 use std::time::Duration;
@@ -109,10 +109,11 @@ impl Explanation {
         // Without the label, the definition would seem to contradict the verdict above it.
         let labeled = |property: Property| match property.custom_name() {
             Some(_) => statement(property),
-            None => format!("Property: {}", statement_for(property, !recording.has_own_words)),
+            None => format!("Property: {}", statement_for(property, !recording.internal().has_own_words)),
         };
         let statement = report.violated().map(labeled).or_else(|| summary::missed(report, recording));
-        let harm_or_rule = |found| property_text::harm_or_rule(found, recording.missing_declaration);
+        let harm_or_rule =
+            |found| property_text::harm_or_rule(found, recording.internal().missing_declaration);
         let mut notes = Vec::from_iter(report.violation.as_ref().and_then(harm_or_rule));
         // The cluster has no part in these.
         if matches!(report.violated(), Some(Property::DeterministicApplication | Property::CompleteEncoding))
@@ -123,7 +124,7 @@ impl Explanation {
         notes.extend(versions::notes(report, recording));
         if recording.is_of_server() {
             notes.extend(servers::client_errors::note(report, recording));
-            notes.extend(recording.needed_faults.iter().cloned().chain(omission(recording)));
+            notes.extend(recording.internal().needed_faults.iter().cloned().chain(omission(recording)));
             return servers::explain(
                 Self { statement, notes, ..Self::default() },
                 report,
@@ -164,7 +165,7 @@ impl Explanation {
         for position in versions::changing_steps(&run, recording) {
             shown.get_or_insert_with(position, || step_text::shown(&selection, position, false));
         }
-        if recording.is_shrunk {
+        if recording.internal().is_shrunk {
             let ranked = Vec::from_iter(shown.keys().copied());
             for position in small_runs::required_steps(&run, &ranked, is_wrong_answer) {
                 shown.get_or_insert_with(position, || step_text::shown(&selection, position, false));
@@ -240,7 +241,7 @@ pub(crate) fn explanation_text(report: &RunReport, recording: &Recording) -> Opt
 
 /// A sentence about the part of a long run that is left out, if any.
 pub(crate) fn omission(recording: &Recording) -> Option<String> {
-    let until = summary::clock(recording.omitted.until?);
+    let until = summary::clock(recording.internal().omitted.until?);
     Some(format!(
         "The run is long. Of the steps before {until}, only the last faults and operations were kept."
     ))

@@ -1,7 +1,7 @@
 //! The definitions of the properties as sentences.
 
-use crate::base::property::{Property, PropertyRule};
-use crate::engine::report::FoundViolation;
+use crate::base::property::{Property, PropertyExt, PropertyRule};
+use crate::engine::report::{FoundViolation, FoundViolationExt};
 
 /// The definition of `property` as a sentence, with its source.
 pub fn statement(property: Property) -> String {

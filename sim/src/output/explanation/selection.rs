@@ -5,8 +5,7 @@ use super::steps::{Effect, Input, Step, Steps};
 use super::subjects::Subjects;
 use crate::base::shared_sort::SharedSort;
 use crate::base::sorted_map::{SortedMap, SortedSet};
-use crate::engine::trace::TraceLine;
-use crate::engine::trace::UNKNOWN_WRITE;
+use crate::engine::trace::{StatementExt, TraceLine, UNKNOWN_WRITE};
 use seaworthy_core::role::Role;
 use std::cmp::Reverse;
 

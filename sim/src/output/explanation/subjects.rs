@@ -7,7 +7,7 @@ use crate::base::history::{HistoryEvent, OperationId};
 use crate::base::property::Property;
 use crate::base::workloads::Kind;
 use crate::engine::report::RunReport;
-use crate::engine::trace::Recording;
+use crate::engine::trace::{Recording, RecordingExt};
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
 
 /// The most subjects of one kind that are read from a text.
@@ -45,7 +45,7 @@ impl Subjects {
         }
         // Commands and answers may contain anything, such as a key `n1`.
         let mut operations = named.operations;
-        if let Some(contradiction) = &recording.contradiction {
+        if let Some(contradiction) = &recording.internal().contradiction {
             operations = vec![contradiction.wrong];
             operations
                 .extend(contradiction.operations.iter().rev().filter(|other| **other != contradiction.wrong));

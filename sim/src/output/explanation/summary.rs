@@ -8,7 +8,7 @@ use crate::checking::{MembershipText, list_nodes};
 use crate::engine::report::RunReport;
 use crate::engine::trace::cut_links::CutPeriod;
 use crate::engine::trace::{Record, Recording, UNKNOWN_WRITE};
-use crate::scenarios::diagnostic::message_wording::count;
+use crate::scenarios::message_wording::count;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
 use std::time::Duration;

@@ -4,7 +4,7 @@ use super::*;
 use crate::base::history::{Completion, HistoryEvent};
 use crate::base::work_counter::work_of;
 use crate::engine::report::{FoundViolation, MessageCounts};
-use crate::engine::trace::{Detail, TraceLine};
+use crate::engine::trace::{Detail, RecordingExt, TraceLine};
 use crate::in_tests::run_recorded;
 use crate::scenarios::{bundled, parse};
 use seaworthy_core::types::{EntryId, LogIndex, Term};
@@ -148,9 +148,9 @@ fn the_story_of_a_server_has_yields_only_after_shrinking() {
         |text| TraceLine { text: format!("n1 logs: a goroutine {text}"), record: None, ..last.clone() };
     recording.trace.push(note("stalls for 1s at a.go:1"));
     recording.trace.extend(vec![note("lets others go first at a.go:2"); 20]);
-    recording.has_sockets_and_files = true;
+    recording.internal_mut().has_sockets_and_files = true;
     for is_shrunk in [false, true] {
-        recording.is_shrunk = is_shrunk;
+        recording.internal_mut().is_shrunk = is_shrunk;
         let text = explain(&report, &recording).join("\n");
         let counts = ["stalls", "lets others"].map(|words| text.matches(words).count());
         assert_eq!(counts, [1, usize::from(is_shrunk)], "{text}");
@@ -160,7 +160,10 @@ fn the_story_of_a_server_has_yields_only_after_shrinking() {
 #[test]
 fn without_states_and_writes_the_answering_step_and_the_messages_are_shown() {
     let (report, mut recording) = recorded("injected/stale-read.json");
-    recording.details.retain(|placed| !matches!(placed.detail, Detail::State(_) | Detail::Wrote(..)));
+    recording
+        .internal_mut()
+        .details
+        .retain(|placed| !matches!(placed.detail, Detail::State(_) | Detail::Wrote(..)));
     let Explanation { steps, .. } = Explanation::new(&report, &recording);
     assert!(steps.iter().any(|step| step.is_fact && step.text.contains("read ⇨ answers")), "{steps:#?}");
     assert!(steps.iter().any(|step| step.text.contains("AppendReply")), "{steps:#?}");
@@ -251,7 +254,7 @@ fn a_failed_write_that_took_effect_is_named() {
     }
     let write = "The write #0 of c10, SET a old, was answered as failed at 0.530000s, but took effect";
     assert_eq!(failed_writes(&recording), format!("{write}: n1 ran it at 0.528000s."));
-    recording.details.retain(|placed| !matches!(placed.detail, Detail::AppliedRequest(..)));
+    recording.internal_mut().details.retain(|placed| !matches!(placed.detail, Detail::AppliedRequest(..)));
     assert_eq!(failed_writes(&recording), format!("{write}: #2 read its value."));
 }
 

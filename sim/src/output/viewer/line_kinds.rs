@@ -1,6 +1,6 @@
 //! The kind of a line of the trace, and the client that it belongs to.
 
-use crate::engine::trace::{Description, TraceLine};
+use crate::engine::trace::{Description, TraceLine, TraceLineExt};
 use serde::Serialize;
 
 /// The kind of a line, which gives it its mark and its filter.

@@ -18,7 +18,7 @@ mod why;
 pub(crate) use counterexample::BrokenHistory;
 
 use crate::engine::report::RunReport;
-use crate::engine::trace::Recording;
+use crate::engine::trace::{OmissionExt, Recording, RecordingExt};
 use crate::scenarios::Scenario;
 use page_data::PageData;
 use seaworthy_history::report::Counterexample;
@@ -57,7 +57,7 @@ pub(crate) fn page(scenario: &Scenario, report: &RunReport, recording: &Recordin
         bytes += BYTES_PER_LINE + line.text.len();
         LINE_BYTES_MAX < bytes
     });
-    let end = too_many.filter(|line| recording.omitted.carried_lines < *line).map(|line| {
+    let end = too_many.filter(|line| recording.internal().omitted.carried_lines < *line).map(|line| {
         let mut end = recording.clone();
         end.omit_before(recording.start_of_step(line), None);
         end

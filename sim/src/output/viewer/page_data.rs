@@ -9,10 +9,12 @@ use crate::base::history::OperationId;
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::base::workloads::{answer_words, command_words};
-use crate::engine::report::{Fingerprint, RunReport, SCHEMA_VERSION, VERSION, Verdict, headline};
+use crate::engine::report::{
+    CircumstancesExt, Fingerprint, RunReport, SCHEMA_VERSION, VERSION, Verdict, headline,
+};
 use crate::engine::trace::arrows::{Arrow, arrows};
 use crate::engine::trace::cut_links::{CutPeriod, cut_periods};
-use crate::engine::trace::{Description, Record, Recording, TraceLine};
+use crate::engine::trace::{Description, Record, Recording, RecordingExt, TraceLine, TraceLineExt};
 use crate::output::artifact::{HistoryKind, HistoryRecord};
 use crate::output::explanation::{Explanation, omission, path_of_data};
 use crate::scenarios::Scenario;
@@ -183,10 +185,11 @@ impl PageData {
         let involved = explanation.iter().flat_map(|explanation| &explanation.operations);
         let involved: Vec<usize> = involved.copied().filter_map(position).collect();
         involved.iter().for_each(|position| operations[*position].is_involved = true);
-        let orders = recording.contradiction.iter().flat_map(|contradiction| &contradiction.orders);
+        let orders =
+            recording.internal().contradiction.iter().flat_map(|contradiction| &contradiction.orders);
         // The operations of such a violation begin with the members of its cycle.
         let member = |label: usize, _: &str| {
-            position(*recording.contradiction.as_ref()?.operations.get(label.checked_sub(1)?)?)
+            position(*recording.internal().contradiction.as_ref()?.operations.get(label.checked_sub(1)?)?)
         };
         let cycle =
             report.violation.as_ref().map(|found| cycle(found.without_rule(), &member)).unwrap_or_default();
@@ -200,7 +203,7 @@ impl PageData {
             fingerprint: Fingerprint(report.fingerprint),
             verdict: report.verdict,
             headline: format!("{word} {rest}").trim_end().to_owned(),
-            start: recording.omitted.until.map(|until| until.0),
+            start: recording.internal().omitted.until.map(|until| until.0),
             end: end.0,
             nodes: scenario.cluster.servers(),
             clients: operations.iter().map(|operation| operation.client).max().unwrap_or(0),
@@ -210,7 +213,7 @@ impl PageData {
             logs: log_changes(recording),
             progress: progress(recording),
             states: state_changes(recording),
-            has_own_words: recording.has_own_words,
+            has_own_words: recording.internal().has_own_words,
             is_of_server: recording.is_of_server(),
             absences,
             cuts: cut_periods(&recording.trace, end),

@@ -73,7 +73,7 @@ pub fn index() -> String {
 mod tests {
     use super::*;
     use crate::scenarios::SystemDescription;
-    use crate::scenarios::model::Predicate;
+    use crate::scenarios::model::{ExpectationExt, Predicate};
 
     /// Such a scenario has only a timeline, so a reader can follow it to the mark.
     #[test]

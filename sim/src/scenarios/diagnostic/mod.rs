@@ -1,13 +1,12 @@
 //! Errors and warnings about a scenario, and their text: the place, the line with a caret, and a hint.
 
 pub(super) mod json_path;
-pub(crate) mod message_wording;
 
+use super::shown;
 use crate::base::safe_text::safe_text;
 use crate::base::short_text::printable_character;
 use annotate_snippets::renderer::DecorStyle;
 use annotate_snippets::{AnnotationKind, Group, Level, Origin, Renderer, Report, Snippet};
-use message_wording::shown;
 use serde::Serialize;
 use std::fmt;
 use std::ops::Range;

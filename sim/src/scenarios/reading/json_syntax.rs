@@ -1,7 +1,7 @@
 //! Parses the text to a JSON tree, or reports the first syntax error.
 
-use crate::scenarios::diagnostic::message_wording::{count, quoted};
 use crate::scenarios::diagnostic::{Diagnostics, Problem};
+use crate::scenarios::message_wording::{count, quoted};
 use jsonc_parser::ast::Value;
 use jsonc_parser::{CollectOptions, ParseOptions, parse_to_ast};
 use serde::de::IgnoredAny;

@@ -5,10 +5,10 @@
 
 use super::hints::target_for;
 use super::schema_tree::{Kind, SchemaNode};
-use crate::base::node_role::NodeRoles;
+use crate::base::node_role::{NodeRoleExt, NodeRoles};
 use crate::scenarios::diagnostic::json_path::bytes;
-use crate::scenarios::diagnostic::message_wording::{alternatives, count, quoted};
 use crate::scenarios::diagnostic::{Diagnostics, Problem};
+use crate::scenarios::message_wording::{alternatives, count, quoted};
 use crate::scenarios::model::Cluster;
 use jsonc_parser::ast::{NumberLit, Value};
 use jsonc_parser::common::Ranged;
@@ -94,10 +94,10 @@ impl Replacer<'_> {
     /// The nodes for which a name stands, or what would be right.
     fn numbers(&self, text: &str) -> Result<Range<u64>, String> {
         let (name, nth) = text.split_once(' ').map_or((text, None), |(name, nth)| (name, Some(nth)));
-        let Some((_, numbers)) = self.roles.with_numbers(self.nodes).find(|(role, _)| role.name == name)
+        let Some((_, numbers)) = self.roles.with_numbers(self.nodes).find(|(role, _)| role.name() == name)
         else {
-            let names = alternatives(self.roles.0.iter().map(|role| role.name)).replace('`', "\"");
-            let first = self.roles.0[0].name;
+            let names = alternatives(self.roles.0.iter().map(|role| role.name())).replace('`', "\"");
+            let first = self.roles.0[0].name();
             return Err(format!(
                 "use a number, all nodes of a role ({names}), or one of them, as in \"{first} 1\""
             ));

@@ -3,8 +3,8 @@
 use super::old_names::{RENAMED, Renamed};
 use super::schema_tree::{Kind, SchemaNode};
 use super::short_forms;
-use crate::scenarios::diagnostic::message_wording::count;
 use crate::scenarios::diagnostic::{Diagnostics, Problem};
+use crate::scenarios::message_wording::count;
 use jsonc_parser::ast::{ObjectPropName, StringLit, Value};
 use std::ops::Range;
 

@@ -4,7 +4,7 @@ use super::{MAX_CLIENT, MAX_NEMESES, MAX_TIMELINE_EVENTS, Validator, longest};
 use crate::base::fault::FaultProperties;
 use crate::base::time::Span;
 use crate::scenarios::diagnostic::json_path::Path;
-use crate::scenarios::diagnostic::message_wording::{count, quoted, shown};
+use crate::scenarios::message_wording::{count, quoted, shown};
 use crate::scenarios::model::{Action, Fault, Nemesis, ReadModeName};
 use crate::scenarios::scalar::Target;
 

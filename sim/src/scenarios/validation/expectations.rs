@@ -1,12 +1,12 @@
 //! Checks the expectations: each must be possible to check, and to meet.
 
 use super::{MAX_CLIENT, MAX_TIMELINE_EVENTS, Validator};
-use crate::base::capabilities::Feature;
+use crate::base::capabilities::{CapabilitiesExt, Feature};
 use crate::base::property::Property;
 use crate::base::time::Span;
 use crate::interface::replica::MessageKind;
 use crate::scenarios::diagnostic::json_path::Path;
-use crate::scenarios::diagnostic::message_wording::{count, quoted};
+use crate::scenarios::message_wording::{count, quoted};
 use crate::scenarios::model::{Action, Expectation, Predicate};
 use std::collections::BTreeSet;
 

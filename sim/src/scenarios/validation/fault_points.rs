@@ -3,7 +3,7 @@
 use super::{MAX_RULES, Validator};
 use crate::base::nearest_name::nearest;
 use crate::scenarios::diagnostic::json_path::Path;
-use crate::scenarios::diagnostic::message_wording::{alternatives, quoted};
+use crate::scenarios::message_wording::{alternatives, quoted};
 use crate::scenarios::scalar::Ppm;
 
 impl Validator<'_> {

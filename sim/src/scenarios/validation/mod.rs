@@ -14,8 +14,8 @@ mod server_tests;
 
 use super::SystemDescription;
 use super::diagnostic::json_path::Path;
-use super::diagnostic::message_wording::{count, quoted};
 use super::diagnostic::{LIMIT, Problem};
+use super::message_wording::{count, quoted};
 use super::model::{Distribution, Scenario};
 use super::restrictions::{Need, remove_unsupported};
 use super::scalar::MAX_SPAN;

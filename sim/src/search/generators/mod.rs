@@ -23,7 +23,7 @@ mod upgrades;
 #[cfg(test)]
 pub(crate) mod tests;
 
-use crate::base::capabilities::{Capabilities, Feature};
+use crate::base::capabilities::{Capabilities, CapabilitiesExt, Feature};
 use crate::base::declaration::Declaration;
 use crate::base::design::Design;
 use crate::base::fault::FaultKind;
@@ -265,7 +265,7 @@ pub(crate) static FULL_RAFT: LazyLock<SystemDescription> = LazyLock::new(|| {
     SystemDescription::new(
         "a Raft with all features".into(),
         Declaration {
-            design: Design::new().recovers_answer_rate(),
+            design: Design::new().recovers_answer_rate().into(),
             ..Declaration::new(Capabilities::FULL_RAFT)
         },
         Vec::new(),

@@ -22,8 +22,8 @@ use super::language::settings::Setting::SurvivingQuorum;
 use crate::base::capabilities::Feature;
 use crate::base::design::Timeouts;
 use crate::base::time::Span;
-use crate::base::workloads::Kind;
-use crate::scenarios::model::{Distribution, FaultPointRule, Workload};
+use crate::base::workloads::{Kind, WorkloadExt};
+use crate::scenarios::model::{Distribution, FaultPointRule, FaultPointRuleExt, Workload};
 use crate::scenarios::scalar::Ppm;
 
 /// Those of a server that declares none. Real servers are much slower than the default cluster.
@@ -127,7 +127,7 @@ impl Script<'_> {
         scenario.network.latency = up_to(self.draw.of(&[(1, 3), (10, 1)]));
         scenario.network.client_latency = up_to(1);
         // A transaction that is held up between two statements sees others begin and end.
-        if system.workloads().iter().any(|workload| workload.kind == Kind::Transactions)
+        if system.workloads().iter().any(|workload| workload.kind() == Kind::Transactions)
             && !self.draw.one_in(4)
         {
             let (min, max, tail) =
@@ -207,8 +207,9 @@ impl Script<'_> {
             let probability = Some(Ppm::new(self.draw.any_of(&[100_000, 300_000, 600_000])));
             let before = Some(self.draw.of(&[(self.units(1), 3), (self.scenario.duration, 1)]));
             // The host of a Linux program answers a firing in its first step with further questions.
-            let first = FaultPointRule { nth: Some(1), ..FaultPointRule::named(STALL) };
-            let rest = FaultPointRule { probability, before, ..FaultPointRule::named(STALL) };
+            let [mut first, mut rest] = [STALL; 2].map(FaultPointRule::named);
+            first.nth = Some(1);
+            (rest.probability, rest.before) = (probability, before);
             self.scenario.fault_points.extend([first, rest]);
         }
     }

@@ -239,8 +239,11 @@ impl Script<'_> {
                 // A system without fault points makes the same draws, and so gets the same other events.
                 let (points, any) = (self.system.fault_points, self.draw.below(1 << 16) as usize);
                 let (nth, after) = (Some(self.draw.of(&[(1, 3), (2, 1), (3, 1)])), Some(self.schedule.now));
-                let rule =
-                    |place: usize| FaultPointRule { nth, after, ..FaultPointRule::named(points[place]) };
+                let rule = |place: usize| {
+                    let mut rule = FaultPointRule::named(points[place]);
+                    (rule.nth, rule.after) = (nth, after);
+                    rule
+                };
                 self.scenario.fault_points.extend(any.checked_rem(points.len()).map(rule));
             }
             Event::Damage => {

@@ -1,6 +1,7 @@
 use super::*;
-use crate::base::amount::short_or_full;
+use crate::amount::short_or_full;
 use crate::base::capabilities::Shows;
+use crate::base::design::DeclaredDesign;
 use crate::base::design::Design;
 use crate::base::fault::frozen::{FAULT_KINDS, FaultKind};
 use crate::engine::report::{RunReport, Verdict};
@@ -42,9 +43,13 @@ pub(crate) fn systems() -> impl Iterator<Item = SystemDescription> {
 /// A random design. `quorums` says whether it may have others than majorities.
 pub(crate) fn any_design(seed: u64, quorums: bool) -> Design {
     let mut draw = Draw::seeded(seed);
-    let mut design =
-        Design { campaigns_at_boot: draw.one_in(2), blocking_sync: draw.one_in(2), ..Design::new() };
+    let mut design = DeclaredDesign {
+        campaigns_at_boot: draw.one_in(2),
+        blocking_sync: draw.one_in(2),
+        ..Default::default()
+    };
     design.always_on.extend([Feature::PreVote, Feature::CheckQuorum].into_iter().filter(|_| draw.one_in(2)));
+    let mut design = design.builder();
     if !draw.one_in(4) {
         let sizes: &[u64] = draw.any_of(&[
             &[2][..],
@@ -70,7 +75,9 @@ pub(crate) fn any_design(seed: u64, quorums: bool) -> Design {
         let [heartbeat, min, max] = millis.map(Duration::from_millis);
         design = design.timeouts(heartbeat, min, max);
     }
-    design.removal_is_final = draw.one_in(2);
+    if draw.one_in(2) {
+        design = design.removal_is_final();
+    }
     if quorums && draw.one_in(2) { design.quorums(3, 3, 1).quorums(4, 3, 2).quorums(5, 3, 4) } else { design }
 }
 

@@ -22,13 +22,13 @@ pub(crate) use facets::FACETS;
 use crate::base::time::Time;
 use crate::engine::call_watcher::CallWatcher;
 use crate::engine::report::{RunReport, Verdict};
-use crate::engine::run::Simulator;
-use crate::engine::trace::Record;
+use crate::engine::trace::{Record, RecordingExt};
 use crate::output::artifact::FuzzInput;
 use crate::scenarios::Diagnostics;
 use crate::search::generators::language::draw::Draw;
 use crate::search::injected_bug_search::{MAX_STEPS, run_within_limit};
 use crate::search::sweep::Mix;
+use crate::simulator::Simulator;
 use branches::Branches;
 use continuation::calm;
 use goals::{Goals, Passed};
@@ -216,6 +216,6 @@ fn run_with_records(
     FuzzInput { scenario, seed }: &FuzzInput,
     watcher: Option<&dyn CallWatcher>,
 ) -> (RunReport, Vec<(Time, Record)>) {
-    let (report, recording) = simulator.run_with_records(scenario, *seed, MAX_STEPS, watcher);
-    (report, recording.records)
+    let (report, mut recording) = simulator.run_with_records(scenario, *seed, MAX_STEPS, watcher);
+    (report, std::mem::take(&mut recording.internal_mut().records))
 }

@@ -9,11 +9,11 @@ use crate::base::property::Property;
 use crate::base::randomness::Randomness;
 use crate::checking::Visibility;
 use crate::engine::report::{FoundViolation, RunReport};
-use crate::engine::run::Simulator;
 use crate::engine::world::Options;
-use crate::interface::replica::InjectedBug;
+use crate::interface::replica::{InjectedBug, InjectedBugExt};
 use crate::scenarios::Scenario;
 use crate::search::sweep::{Mix, Panic, SWARM, Source, SourceError, catch_panic};
+use crate::simulator::Simulator;
 use std::collections::BTreeSet;
 use std::fmt;
 use std::ops::Range;
@@ -293,7 +293,7 @@ pub(crate) fn run_within_limit(simulator: &Simulator, scenario: &Scenario, seed:
 mod tests {
     use super::*;
     use crate::engine::report::Verdict;
-    use crate::engine::report::tests::sample;
+    use seaworthy_engine::testing::sample;
 
     /// The result of a search in a system whose runs fail if `fails` says so for their scenario.
     fn search(fails: fn(&Scenario) -> bool) -> SearchResult {

@@ -5,6 +5,7 @@
 
 use super::drop_events::{drop_rules, drop_timeline_events};
 use super::search::Search;
+use crate::engine::trace::RecordingExt;
 use crate::interface::replica::Firing;
 use crate::scenarios::model::{FaultPointRule, Scenario};
 use crate::scenarios::scalar::Ppm;
@@ -61,12 +62,12 @@ pub(super) fn write_firings(search: &mut Search<'_>) -> bool {
     }
     search.enter("naming the firings of fault points");
     let Some((_, recording)) = search.recorded() else { return false };
-    let rule = |Firing { name, node, nth, .. }: &Firing| FaultPointRule {
-        node: Some(node.get()),
-        nth: Some(*nth),
-        ..FaultPointRule::named(name)
+    let rule = |Firing { name, node, nth, .. }: &Firing| {
+        let mut rule = FaultPointRule::named(name);
+        (rule.node, rule.nth) = (Some(node.get()), Some(*nth));
+        rule
     };
-    let rules: Vec<FaultPointRule> = recording.firings.iter().map(rule).collect();
+    let rules: Vec<FaultPointRule> = recording.internal().firings.iter().map(rule).collect();
     search.take(1, &|scenario, _| {
         let is_new = rules.len() <= MAX_FIRINGS && rules != scenario.fault_points;
         is_new.then(|| Scenario { fault_points: rules.clone(), ..scenario.clone() })

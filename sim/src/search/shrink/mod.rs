@@ -57,10 +57,10 @@ mod tests;
 
 use crate::base::property::Property;
 use crate::engine::report::property_name;
-use crate::engine::run::Simulator;
 use crate::scenarios::model::{Expectation, Liveness, Predicate};
 use crate::scenarios::{Scenario, json_text};
 use crate::search::sweep::Panic;
+use crate::simulator::Simulator;
 use checkpoint::Checkpoint;
 use search::{SEEDS_PER_ATTEMPT, Search};
 pub use size::Size;

@@ -2,8 +2,8 @@
 
 use crate::base::catch_panic::catch_panic;
 use crate::engine::report::RunReport;
-use crate::engine::run::Simulator;
 use crate::scenarios::Scenario;
+use crate::simulator::Simulator;
 
 /// For a system that is no Raft: the scenario with the defaults of PreVote and CheckQuorum, if its run stays the same.
 pub(super) fn without_raft_settings(

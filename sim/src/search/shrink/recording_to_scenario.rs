@@ -4,7 +4,7 @@ use crate::base::history::{ClientId, HistoryEvent, RecordedEvent};
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::{Span, Time};
 use crate::engine::network::{LossCause, Owner};
-use crate::engine::trace::{AppliedAction, Record, Recording};
+use crate::engine::trace::{AppliedAction, Record, Recording, RecordingExt};
 use crate::interface::replica::{MessageFacts, MessageKind};
 use crate::scenarios::model::{Action, FileFault, ReadModeName, Rule, Scenario, TimelineEvent, Verdict};
 use crate::scenarios::scalar::Target;
@@ -58,7 +58,7 @@ pub(super) fn timeline_of(actions: &[AppliedAction], recovery_check: bool) -> Ve
 pub(super) fn healing(recording: &Recording) -> Vec<TimelineEvent> {
     let healed = recording.trace.iter().find(|line| matches!(line.record, Some(Record::Healed)));
     let Some(at) = healed.map(|line| line.at - Time::ZERO) else { return Vec::new() };
-    let undone = recording.applied.iter().filter_map(|applied| match &applied.action {
+    let undone = recording.internal().applied.iter().filter_map(|applied| match &applied.action {
         Action::Pause(node) => Some(Action::Resume(*node)),
         Action::FillDisk(node) | Action::FileFault { node, fault: FileFault::FillDisk, .. } => {
             Some(Action::FreeDisk(*node))

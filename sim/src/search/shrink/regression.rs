@@ -4,10 +4,11 @@ use super::name_and_claim::{labelled, regression_claim, regression_name};
 use super::{Failure, ShrunkScenario, Size};
 use crate::base::catch_panic::catch_panic;
 use crate::base::interruption::has_ended_a_run;
-use crate::engine::run::Simulator;
+use crate::engine::report::RunReportExt;
 use crate::engine::trace::RecordingLimit;
 use crate::scenarios::Scenario;
 use crate::scenarios::model::Expectation;
+use crate::simulator::Simulator;
 
 /// The seeds that are tried, to find some at which the scenario fails.
 const TRIED: u64 = 200;

@@ -6,10 +6,10 @@ use super::{Failure, Premise};
 use crate::base::history::HistoryEvent;
 use crate::base::time::Time;
 use crate::base::workloads::Kind;
-use crate::engine::report::{RunReport, Verdict};
-use crate::engine::run::Simulator;
+use crate::engine::report::{RunReport, RunReportExt, Verdict};
 use crate::engine::trace::Recording;
 use crate::scenarios::model::Scenario;
+use crate::simulator::Simulator;
 
 pub(super) struct SameFailure<'a> {
     /// How candidates must fail.

@@ -18,12 +18,12 @@ use crate::base::property::Property;
 use crate::base::randomness::Randomness;
 use crate::base::time::{Span, Time};
 use crate::engine::report::RunReport;
-use crate::engine::run::Simulator;
-use crate::engine::trace::Recording;
+use crate::engine::trace::{Recording, RecordingExt};
 use crate::engine::world::Options as WorldOptions;
 use crate::interface::custom_property::When;
 use crate::scenarios::{Scenario, SystemDescription};
 use crate::search::sweep::catch_panic;
+use crate::simulator::Simulator;
 use std::ops::Range;
 use std::sync::{Arc, Mutex};
 
@@ -205,7 +205,7 @@ impl<'a> Search<'a> {
     /// The run of the best scenario; `None` if the search is over, or the run is too long to be recorded whole.
     pub(super) fn recorded(&self) -> Option<(RunReport, Arc<Recording>)> {
         let RecordedRun { report, recording, .. } = &self.run;
-        (!self.is_over() && recording.omitted.until.is_none())
+        (!self.is_over() && recording.internal().omitted.until.is_none())
             .then(|| (report.clone(), Arc::clone(recording)))
     }
 

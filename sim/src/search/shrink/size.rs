@@ -3,10 +3,10 @@
 use crate::base::history::HistoryEvent;
 use crate::engine::network::Owner;
 use crate::engine::report::RunReport;
-use crate::engine::trace::{AppliedAction, Record, Recording};
+use crate::engine::trace::{AppliedAction, Record, Recording, RecordingExt};
 use crate::output::explanation::causal_depth;
 use crate::scenarios::Scenario;
-use crate::scenarios::diagnostic::message_wording::count;
+use crate::scenarios::message_wording::count;
 use crate::scenarios::model::Action;
 use std::fmt;
 
@@ -37,13 +37,14 @@ impl Size {
         let is_fault = |applied: &&AppliedAction| {
             !matches!(applied.action, Action::Invoke { .. }) && applied.owner != Owner::RecoveryCheck
         };
-        let faults = recording.applied.iter().filter(is_fault).count() + recording.omitted.faults;
+        let faults = recording.internal().applied.iter().filter(is_fault).count()
+            + recording.internal().omitted.faults;
         let invoked = |event: &&HistoryEvent<_, _>| matches!(event, HistoryEvent::Invoked { .. });
         Self {
             nodes: scenario.cluster.servers(),
-            faults: (faults + scenario.rules.len() + recording.firings.len()) as u64,
-            operations: (recording.history.iter().filter(invoked).count() + recording.omitted.operations)
-                as u64,
+            faults: (faults + scenario.rules.len() + recording.internal().firings.len()) as u64,
+            operations: (recording.history.iter().filter(invoked).count()
+                + recording.internal().omitted.operations) as u64,
             events: causal_depth(report, recording),
             steps: report.steps,
         }

@@ -4,7 +4,7 @@ use super::{Failure, FailureCause, Summary};
 use crate::base::property::Property;
 use crate::base::shared_sort::SharedSort;
 use crate::engine::panic_place::{cause_of_panic, message_pattern, place_of_panic};
-use crate::engine::report::FoundViolation;
+use crate::engine::report::{CircumstancesExt, FoundViolation, FoundViolationExt};
 use serde::Serialize;
 
 /// The failures that have the same cause.
@@ -135,9 +135,9 @@ impl Summary {
 mod tests {
     use super::super::{Batch, Outcome, Panic, Source};
     use super::*;
-    use crate::engine::report::tests::sample;
     use crate::engine::report::{RunReport, Verdict};
     use crate::scenarios::Scenario;
+    use seaworthy_engine::testing::sample;
 
     fn violation(property: Property, step: u64, detail: &str) -> Outcome {
         let mut report = sample(step, Verdict::Violation);

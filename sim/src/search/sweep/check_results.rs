@@ -3,8 +3,9 @@
 use super::checks::violated_names;
 use super::{Failure, Summary};
 use crate::base::excuse::Excuse;
-use crate::base::property::PropertyRule;
+use crate::base::property::{PropertyExt, PropertyRule};
 use crate::base::shared_sort::{SharedSort, tree_of};
+use crate::engine::report::ReachedExt;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The counts of one check. Together they are the runs that have ended with a verdict.
@@ -36,7 +37,7 @@ impl Summary {
         {
             *violated.entry(name).or_default() += 1;
         }
-        let not_judged = &self.reached.not_judged;
+        let not_judged = &self.reached.internal().not_judged;
         let mut counted: BTreeSet<&str> = tree_of(not_judged.excuses.keys().map(|name| &**name));
         counted.extend(self.checks.iter().flat_map(|checks| &checks.names).map(String::as_str));
         let names: BTreeSet<&str> = tree_of(counted.iter().chain(violated.keys()).copied());
@@ -64,7 +65,7 @@ impl Summary {
     }
 
     fn excuses_of(&self, name: &str) -> Vec<(Excuse, u64)> {
-        let counts = self.reached.not_judged.excuses.get(name).into_iter().flatten();
+        let counts = self.reached.internal().not_judged.excuses.get(name).into_iter().flatten();
         let mut excuses = Vec::from_iter(counts.map(|(excuse, runs)| (*excuse, *runs)));
         excuses.sort_shared_by_key(|(_, runs)| u64::MAX - runs);
         excuses

@@ -1,11 +1,11 @@
 //! What a sweep checks. The result of a shard carries it, because the machine that merges may lack the system.
 
-use crate::base::capabilities::Shows;
+use crate::base::capabilities::{CapabilitiesExt, Shows};
 use crate::base::declaration::Declaration;
 use crate::base::program::program;
-use crate::base::property::{PropertyRule, rule};
+use crate::base::property::{PropertyExt, PropertyRule, rule};
 use crate::base::workloads::promises;
-use crate::engine::report::{FoundViolation, RunReport, Verdict};
+use crate::engine::report::{FoundViolation, FoundViolationExt, ReachedExt, RunReport, Verdict};
 use crate::scenarios::SystemDescription;
 use seaworthy_history::workloads::Rule;
 use serde::{Deserialize, Serialize};
@@ -38,7 +38,9 @@ impl Checks {
 
     pub(super) fn count(&mut self, report: &RunReport) {
         let expected = report.violation.iter().filter(|_| report.verdict != Verdict::Violation);
-        for name in expected.flat_map(violated_names).chain(report.reached.not_judged.passed.iter().copied())
+        for name in expected
+            .flat_map(violated_names)
+            .chain(report.reached.internal().not_judged.passed.iter().copied())
         {
             *self.expected_violations.entry(name.to_owned()).or_default() += 1;
         }
@@ -87,7 +89,7 @@ mod tests {
     fn a_rule_that_a_weaker_promise_waives_is_not_listed() {
         let lists_repeated = |queue: Workload| {
             let mut declaration = SystemDescription::default().declaration;
-            declaration.server = Some(ServerDesign::new().workload(queue));
+            declaration.server = Some(ServerDesign::new().workload(queue).into());
             applies(PropertyRule::named("queue.repeated").unwrap(), &declaration)
         };
         assert!(

@@ -3,9 +3,9 @@
 use super::needed_faults::{needed_faults, suspects};
 use super::one_version::compare_with_one_version;
 use crate::engine::report::RunReport;
-use crate::engine::run::Simulator;
-use crate::engine::trace::Recording;
+use crate::engine::trace::{Recording, RecordingExt};
 use crate::scenarios::Scenario;
+use crate::simulator::Simulator;
 
 /// Whether a run has controls, and they may take seconds each.
 #[cfg_attr(not(feature = "system-cli"), allow(dead_code))]
@@ -22,5 +22,5 @@ pub(crate) fn compare_with_controls(
     recording: &mut Recording,
 ) {
     compare_with_one_version(simulator, scenario, report, recording);
-    recording.needed_faults = needed_faults(simulator, scenario, report);
+    recording.internal_mut().needed_faults = needed_faults(simulator, scenario, report);
 }

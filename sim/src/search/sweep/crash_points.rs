@@ -2,6 +2,8 @@
 
 use super::scenario_source::Source;
 use crate::base::time::Span;
+#[cfg(feature = "system-cli")]
+use crate::engine::trace::RecordingExt;
 use crate::scenarios::SystemDescription;
 use crate::scenarios::model::{Action, FileFault, TimelineEvent};
 use crate::scenarios::scalar::Target;
@@ -50,12 +52,12 @@ impl Source {
     #[cfg(any(test, feature = "system-cli"))]
     pub(crate) fn count_crash_points(
         &self,
-        simulator: &crate::engine::run::Simulator,
+        simulator: &crate::simulator::Simulator,
         seed: u64,
     ) -> Result<u32, String> {
         let never = self.with_crash_point(u32::MAX, simulator.system())?;
         let random = crate::base::randomness::Randomness::seeded(seed);
         let (_, recording) = simulator.simulate_with(&never.scenario(seed), random, seed, Default::default());
-        Ok(recording.file_operations)
+        Ok(recording.internal().file_operations)
     }
 }

@@ -8,14 +8,16 @@ use super::{
 use crate::base::program::{program, test_command};
 use crate::base::safe_text::path_argument;
 use crate::base::short_text::printable;
-use crate::engine::report::{RunReport, headline, run_identity};
-use crate::engine::run::{ProcessUse, Simulator};
-use crate::engine::trace::{Recording, RecordingLimit};
+use crate::engine::report::{RunReport, RunReportExt, headline, run_identity};
+use crate::engine::run::ProcessUse;
+use crate::engine::trace::{Recording, RecordingExt, RecordingLimit};
+use crate::output::artifact::long_runs::WHOLE_HISTORY;
 use crate::output::artifact::{ArtifactError, compare_traces, is_repetition, next_commands, write_sparing};
 use crate::output::explanation::Explanation;
 #[cfg(feature = "system-cli")]
 use crate::output::explanation::explanation_text;
 use crate::scenarios::journal;
+use crate::simulator::Simulator;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
@@ -60,7 +62,7 @@ impl<'a> ExaminedRun<'a> {
     ) -> Self {
         let mut run = Self::unrecorded(simulator, (source, seed), outcome);
         if run.failure.is_some() || record.is_some() && !run.outcome.is_interrupted() {
-            run.record(ProcessUse::NewToRecord, record.unwrap_or(RecordingLimit::WHOLE_HISTORY));
+            run.record(ProcessUse::NewToRecord, record.unwrap_or(WHOLE_HISTORY));
         }
         run
     }
@@ -252,7 +254,7 @@ fn not_deterministic(
         let [one, other] =
             [(); 2].map(|()| simulator.run_recorded_within(RecordingLimit::END_ONLY, &scenario, seed).1);
         match compare_traces(&one.trace, &other.trace) {
-            _ if one.omitted.until.or(other.omitted.until).is_some() => {
+            _ if one.internal().omitted.until.or(other.internal().omitted.until).is_some() => {
                 "the run is too long to compare its traces: give it a shorter duration".into()
             }
             Some(difference) => difference.to_string(),
@@ -277,14 +279,18 @@ fn not_deterministic(
 
 /// An installation of any package can change one, such as `/etc/ld.so.cache`.
 fn newest_input(recording: &Recording) -> Option<&String> {
-    recording.inputs.iter().max_by_key(|path| Path::new(path).metadata().and_then(|it| it.modified()).ok())
+    recording
+        .internal()
+        .inputs
+        .iter()
+        .max_by_key(|path| Path::new(path).metadata().and_then(|it| it.modified()).ok())
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::engine::report::Verdict;
-    use crate::engine::report::tests::sample;
+    use seaworthy_engine::testing::sample;
     use std::time::{Duration, UNIX_EPOCH};
 
     #[test]
@@ -300,7 +306,9 @@ mod tests {
         });
         let expected = format!("The newest one that they read is {}\n", paths[1]);
         let simulator = Simulator::new(Default::default(), move |_, _, _| {
-            (sample(0, Verdict::Ok), Recording { inputs: paths.clone().into(), ..Recording::default() })
+            let mut recording = Recording::default();
+            recording.internal_mut().inputs = paths.clone().into();
+            (sample(0, Verdict::Ok), recording)
         });
         let [first, second] = [1, 2].map(|fingerprint| RunReport { fingerprint, ..sample(0, Verdict::Ok) });
         let source = Source::fixed("x", crate::in_tests::generate(1));

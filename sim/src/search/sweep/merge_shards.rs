@@ -5,6 +5,7 @@ use super::summary::UNDECIDED_KEPT;
 use super::{Plan, PlannedBatch, ScenarioFigures, ShardResult, Summary, Tally};
 use crate::base::shared_sort::SharedSort;
 use crate::base::sorted_map::SortedMap;
+use crate::engine::report::ReachedExt;
 use std::time::Duration;
 
 /// How many missing shards are named.

@@ -70,7 +70,7 @@ pub use summary::{
     verify_command,
 };
 
-use crate::engine::report::{RunReport, Verdict};
+use crate::engine::report::{RunReport, RunReportExt, Verdict};
 use crate::scenarios::Scenario;
 use crate::scenarios::journal;
 use std::num::NonZeroUsize;

@@ -4,9 +4,9 @@ use crate::base::catch_panic::catch_panic;
 use crate::base::fault::{FAULT_KINDS, FaultKind};
 use crate::base::host_fault::HostFault;
 use crate::base::shared_sort::SharedSort;
-use crate::engine::report::{RunReport, Verdict};
-use crate::engine::run::Simulator;
+use crate::engine::report::{RunReport, RunReportExt, Verdict};
 use crate::scenarios::Scenario;
+use crate::simulator::Simulator;
 
 /// These are the least likely causes: they mostly shift the later events of a run.
 const SHIFTING: [FaultKind; 4] =

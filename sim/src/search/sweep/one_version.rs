@@ -3,10 +3,10 @@
 use crate::base::catch_panic::catch_panic;
 use crate::base::declaration::Declaration;
 use crate::base::version::Version;
-use crate::engine::report::{RunReport, property_name};
-use crate::engine::run::Simulator;
-use crate::engine::trace::Recording;
+use crate::engine::report::{ReachedExt, RunReport, property_name};
+use crate::engine::trace::{Recording, RecordingExt};
 use crate::scenarios::Scenario;
+use crate::simulator::Simulator;
 
 /// Runs a failing scenario with each version alone, and adds the results to its recording. Does nothing unless the old version has
 /// run.
@@ -16,7 +16,7 @@ pub(super) fn compare_with_one_version(
     report: &RunReport,
     recording: &mut Recording,
 ) {
-    let has_run = |version| recording.starts.iter().any(|start| start.version == version);
+    let has_run = |version| recording.internal().starts.iter().any(|start| start.version == version);
     if has_run(Version::Old) && (report.violation.is_some() || report.missed.is_some()) {
         let result = |version: Version| {
             if version == Version::Old && !has_run(Version::New) {
@@ -25,7 +25,7 @@ pub(super) fn compare_with_one_version(
             let result = result_of(simulator, &scenario.with_only(version), report);
             format!("With {version} alone and the same restarts, {result}.")
         };
-        recording.with_one_version = [Version::Old, Version::New].map(result).into();
+        recording.internal_mut().with_one_version = [Version::Old, Version::New].map(result).into();
     }
 }
 

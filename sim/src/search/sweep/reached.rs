@@ -2,8 +2,8 @@
 
 use super::checks::Checks;
 use super::{Source, Summary};
-use crate::engine::report::{Reached, RunReport};
-use crate::scenarios::{Diagnostics, SystemDescription, Unused, bundled};
+use crate::engine::report::{Reached, ReachedExt, RunReport};
+use crate::scenarios::{Diagnostics, SystemDescription, Unused, bundled, warnings_about};
 
 impl Summary {
     /// Adds the marks and fault points that `system` declares, so that those which no run reaches are counted with 0.
@@ -18,7 +18,7 @@ impl Summary {
         self.checks.iter_mut().for_each(|checks| checks.count(report));
         // Such a run has ended early, and might have used the rest.
         let is_cut_short = report.violation.is_some() || report.cutoff.is_some();
-        let unused = if is_cut_short { &Unused::default() } else { &report.reached.unused };
+        let unused = if is_cut_short { &Unused::default() } else { &report.reached.internal().unused };
         self.scenarios[position].unused.get_or_insert_with(|| unused.clone()).intersect(unused);
     }
 
@@ -29,6 +29,6 @@ impl Summary {
         let unused = self.scenarios[position].unused.as_ref()?;
         // A user cannot change those, and they are written for many systems.
         let is_bundled = bundled().iter().any(|entry| (entry.path, entry.text) == file.file());
-        unused.warnings(scenario, file).filter(|_| !is_bundled)
+        warnings_about(unused, scenario, file).filter(|_| !is_bundled)
     }
 }

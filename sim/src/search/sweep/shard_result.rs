@@ -4,7 +4,7 @@ use super::causes::CauseGroup;
 use super::checks::Checks;
 use super::summary::UNDECIDED_KEPT;
 use super::{Plan, Shard, Summary, Tally};
-use crate::engine::report::{Cutoff, Fingerprint, check_schema_version};
+use crate::engine::report::{Cutoff, Fingerprint, ReachedExt, check_schema_version};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::time::Duration;
@@ -84,6 +84,7 @@ impl ShardResult {
             // That version has one text for all runs, and counts them under `steps`.
             let shared = summary
                 .reached
+                .internal()
                 .unsupported
                 .as_deref()
                 .filter(|_| plan.version == "0.1.3" && run.cutoff == Cutoff::Steps);

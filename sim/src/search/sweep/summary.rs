@@ -7,8 +7,8 @@ use crate::base::property::Property;
 use crate::base::safe_text::path_argument;
 use crate::base::shared_sort::tree_of;
 use crate::engine::report::{
-    Cutoff, Fingerprint, FoundViolation, MessageCounts, OperationCounts, Reached, RunReport, SCHEMA_VERSION,
-    Verdict, property_name,
+    Cutoff, Fingerprint, FoundViolation, MessageCounts, OperationCounts, Reached, ReachedExt, RunReport,
+    RunReportExt, SCHEMA_VERSION, Verdict, property_name,
 };
 use crate::engine::trace;
 use crate::scenarios::Unused;
@@ -249,7 +249,7 @@ impl Summary {
             // The list is in the order of the batches, also if they take turns.
             let so_far: u64 = self.scenarios[..=position].iter().map(|figures| figures.tally.cutoffs).sum();
             let place = self.undecided.len().min(so_far as usize - 1);
-            let unsupported = report.and_then(|report| report.reached.unsupported.as_ref());
+            let unsupported = report.and_then(|report| report.reached.internal().unsupported.as_ref());
             if let Some(text) = unsupported.filter(|_| place < UNDECIDED_KEPT) {
                 self.unsupported_by_run.insert((argument.clone(), seed), text.clone());
             }

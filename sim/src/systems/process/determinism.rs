@@ -12,10 +12,11 @@ use crate::base::sorted_map::{SortedMap, SortedSet};
 use crate::base::time::Span;
 use crate::base::version::Version;
 use crate::engine::report::RunReport;
-use crate::engine::run::{DeterminismCheck, Settings};
+use crate::engine::run::Settings;
 use crate::scenarios::Scenario;
 use crate::scenarios::model::{Action, TimelineEvent, Workload};
 use crate::scenarios::scalar::Target;
+use crate::simulator::DeterminismCheck;
 use serde_json::Value;
 
 const RANDOMNESS: &str = "a second process gives another output. Does it use a clock, randomness that does not come from \
@@ -200,7 +201,7 @@ impl ProcessSystem {
     }
 
     pub(crate) fn sample_transcript(&self) -> Vec<Exchange> {
-        let settings = Settings::of(&self.description);
+        let settings = Settings::of(&self.description.declaration);
         answered(self.run_with_transcript((Version::New, SAMPLE_BYTES_MAX), &self.sample(), 0, settings).2)
     }
 

@@ -14,36 +14,7 @@
 //! new process. A process hangs if it uses too much CPU time for one output, or does nothing for too much real time. For a
 //! server, that ends the run undecided.
 
-mod opaque;
-mod line;
-mod last_panic;
-mod json_commands;
-mod workloads;
-mod promises;
-mod design;
-mod hello;
 mod pair;
-mod input;
-mod output;
-mod message;
-mod shared_fields;
-mod scanner;
-mod own_properties;
-mod annotations;
-mod replica;
-mod remote_node;
-mod any_system;
-mod connection;
-mod batch;
-mod known_errors;
-mod kept_outputs;
-mod copies;
-mod pool;
-mod child;
-mod pipes;
-mod stopwatch;
-mod usage;
-pub(crate) mod debugger;
 mod determinism;
 pub(crate) mod system_file;
 pub mod conformance;
@@ -54,12 +25,15 @@ use crate::base::property::{Property, Violation};
 use crate::base::randomness::Randomness;
 use crate::base::time::Time;
 use crate::base::version::Version;
+use crate::engine::report::ReachedExt;
+use crate::engine::report::RunReportExt;
 use crate::engine::report::{FoundViolation, RunReport, Verdict};
-use crate::engine::run::{ProcessUse, Settings, Simulator, run_world};
-use crate::engine::specification::{Specification, TestedApplication};
+use crate::engine::run::{ProcessUse, Settings};
 use crate::engine::trace::Recording;
+use crate::engine::trace::RecordingExt;
+use crate::interface::replica::InjectedBug;
 use crate::scenarios::{Scenario, SystemDescription};
-use any_system::AnyReplica;
+use crate::simulator::Simulator;
 use child::Child;
 pub use connection::Exchange;
 use connection::{Connection, Placement};
@@ -68,10 +42,13 @@ pub(crate) use determinism::DeterminismFailure;
 use hello::Hello;
 #[cfg(feature = "system-cli")]
 pub(crate) use input::HELLO;
-use json_commands::Commands;
+use kind::Kind;
 use pool::Pool;
-use replica::ProcessReplica;
-use seaworthy_core::kv::Store;
+pub(crate) use seaworthy_engine::systems::process::debugger;
+use seaworthy_engine::systems::process::{
+    any_system, batch, child, connection, design, hello, input, kind, line, output, pool, promises,
+    shared_fields, workloads,
+};
 use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -100,13 +77,6 @@ pub struct ProcessSystem {
     old: Option<Arc<Self>>,
     /// `None` unless it is the system of a file.
     file: Option<SystemFile>,
-}
-
-/// The kind of a program, with the way in which it is tested.
-#[derive(Clone)]
-enum Kind {
-    Raft(Specification<Store>),
-    Other(Specification<Commands>),
 }
 
 /// A program did not start, or gave no valid answer to `hello`.
@@ -156,21 +126,23 @@ impl ProcessSystem {
         [self].into_iter().chain(self.old.as_deref())
     }
 
+    /// The system as scenarios see it. Its few lists are leaked, because those of all other systems are constants.
     fn describe(hello: &Hello) -> (SystemDescription, Kind) {
-        let other = hello.promises.as_ref().map(|it| match hello.workloads() {
-            [] => json_commands::specification(it.templates(), it.converges()),
-            _ => workloads::specification(),
-        });
-        let (description, mut kind) = match other {
-            Some(other) => (hello.description(Arc::new(other.clone())), Kind::Other(other)),
-            None => (hello.description(Arc::new(Store::specification())), Kind::Raft(Store::specification())),
+        let kind = Kind::of(hello);
+        let leaked =
+            |names: &[String]| &*Vec::from_iter(names.iter().map(|name| &*name.clone().leak())).leak();
+        let bugs = leaked(&hello.bugs).iter().copied().map(InjectedBug::named).collect();
+        let description = SystemDescription {
+            properties: hello.properties.iter().map(|own| (Property::custom(&own.name), own.holds)).collect(),
+            marks: leaked(&hello.marks),
+            fault_points: leaked(&hello.fault_points),
+            ..SystemDescription::new(
+                hello.name.clone(),
+                hello.declaration.clone().expect("`parse` has set it"),
+                bugs,
+                kind.commands(),
+            )
         };
-        for own in &hello.properties {
-            match &mut kind {
-                Kind::Raft(store) => store.properties.push(own.checked_on(ProcessReplica::unmet)),
-                Kind::Other(commands) => commands.properties.push(own.checked_on(AnyReplica::unmet)),
-            }
-        }
         (description, kind)
     }
 
@@ -197,7 +169,7 @@ impl ProcessSystem {
 
     /// The lines of a run, without `hello` and `reset`. A transcript has no line of an old program.
     pub(crate) fn transcript_of(&self, scenario: &Scenario, seed: u64) -> Vec<Exchange> {
-        let settings = Settings::of(&self.description);
+        let settings = Settings::of(&self.description.declaration);
         self.run_with_transcript((Version::New, TRANSCRIPT_BYTES_MAX), scenario, seed, settings).2
     }
 
@@ -308,14 +280,9 @@ impl ProcessSystem {
         random: &mut Randomness,
         settings: Settings<'_>,
     ) -> (RunReport, Recording) {
-        let (mut report, mut recording) = match &self.kind {
-            Kind::Raft(store) => run_world::<ProcessReplica>(connection, store, scenario, random, settings),
-            Kind::Other(commands) => {
-                run_world::<AnyReplica>(connection, commands, scenario, random, settings)
-            }
-        };
+        let (mut report, mut recording) = self.kind.run(connection, scenario, random, settings);
         let mut connection = connection.borrow_mut();
-        recording.inputs = std::mem::take(&mut connection.inputs);
+        recording.internal_mut().inputs = std::mem::take(&mut connection.inputs);
         // After a surplus line, each output was taken for that of a later input: no other verdict can be trusted.
         if let Err(violation) = connection.finish() {
             let found = FoundViolation::new(violation.into(), Time::ZERO + report.virtual_time, report.steps);
@@ -329,7 +296,7 @@ impl ProcessSystem {
             self.pool.kept_outputs.add((seed, report.fingerprint), log);
         }
         if report.violated() == Some(Property::ProcessProtocol) {
-            report.reached.overrun = connection.overrun.take();
+            report.reached.internal_mut().overrun = connection.overrun.take();
         }
         // A step of a server may be any amount of work, so a long one need not be endless.
         (if self.hello.server.is_some() { report.undecided_after_overrun() } else { report }, recording)

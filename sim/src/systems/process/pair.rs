@@ -1,6 +1,7 @@
 //! The declaration of a cluster that has two programs: what both support and promise, and what either needs.
 
 use super::hello::Hello;
+use crate::base::workloads::WorkloadExt;
 use serde_json::{Value, json};
 
 /// How a field of the two answers to `hello` is combined. A field without a row is that of the new program.
@@ -77,7 +78,7 @@ pub(super) fn combined(old: &Hello, new: &Hello) -> Result<Hello, String> {
         json["server"]["nodes_losing_power"] = limits.into_iter().flatten().min().into();
         let mut common = super::workloads::by_name(&json["server"]["workloads"]).expect("it has been parsed");
         common.retain(|name, _| {
-            new.workloads.iter().any(|it| it.kind.name() == *name && old.workloads.contains(it))
+            new.workloads.iter().any(|it| it.kind().name() == *name && old.workloads.contains(it))
         });
         if common.is_empty() && !(old.workloads.is_empty() && new.workloads.is_empty()) {
             return Err("they declare none of their `workloads` alike".into());

@@ -29,7 +29,8 @@ fn messages(example: &str) -> String {
 
 #[test]
 fn every_code_in_the_source_is_explained() {
-    let found = TestDirectory::new().shell(&format!(r#"grep -rhoE '"[EW][0-9]{{4}}"' '{ROOT}/sim/src'"#));
+    let found =
+        TestDirectory::new().shell(&format!(r#"grep -rhoE '"[EW][0-9]{{4}}"' '{ROOT}'/sim/{{,engine/}}src"#));
     assert_eq!(explained_codes(), found.stdout.lines().map(|code| code.replace('"', "")).collect());
 }
 

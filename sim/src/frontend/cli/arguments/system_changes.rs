@@ -1,12 +1,12 @@
 //! `--inject`, `--without` and `--harms-only`: the options that add a bug to the system under test, or switch checks off.
 
 use crate::base::nearest_name::nearest;
-use crate::base::property::{Property, PropertyRule};
-use crate::engine::run::Simulator;
+use crate::base::property::{Property, PropertyExt, PropertyRule};
 use crate::frontend::cli::{Error, find_bug};
 use crate::output::artifact::shell_quoted;
 use crate::scenarios::SystemDescription;
 use crate::search::sweep::Source;
+use crate::simulator::Simulator;
 use clap::Args;
 use serde_json::Value;
 

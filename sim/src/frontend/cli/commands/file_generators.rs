@@ -3,11 +3,11 @@
 use super::sdk_files::SYSTEM_SCHEMA;
 use crate::base::program::program;
 use crate::base::safe_text::path_argument;
-use crate::engine::run::Simulator;
 use crate::frontend::cli::arguments::new::NewArguments;
 use crate::frontend::cli::{Error, Exit, Output};
 use crate::scenarios::{self, Scenario};
 use crate::search::sweep::Source;
+use crate::simulator::Simulator;
 use std::fs::OpenOptions;
 use std::io::{ErrorKind, Write};
 

@@ -1,7 +1,7 @@
 //! `seaworthy list`: the scenarios, injected bugs, properties and rules of the system under test.
 
 use crate::base::nearest_name::nearest;
-use crate::base::property::{Property, PropertyRule};
+use crate::base::property::{Property, PropertyExt, PropertyRule};
 use crate::base::short_text::printable;
 use crate::engine::report::SCHEMA_VERSION;
 use crate::frontend::cli::arguments::{HumanOrJson, ListArguments};

@@ -3,8 +3,7 @@
 use super::sweep_pages;
 use crate::base::program::program;
 use crate::base::short_text::printable;
-use crate::engine::run::Simulator;
-use crate::engine::trace::RecordingLimit;
+use crate::engine::report::RunReportExt;
 use crate::frontend::cli::arguments::MergeArguments;
 use crate::frontend::cli::formats::human_output::LINE_MAX;
 use crate::frontend::cli::formats::sweep_page::SweepPage;
@@ -12,11 +11,13 @@ use crate::frontend::cli::inputs::input_files::{InputFile, find_files};
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output, report_error};
+use crate::output::artifact::long_runs::WHOLE_HISTORY;
 use crate::output::artifact::{self, RESULT, SCENARIO};
 use crate::output::viewer;
 use crate::search::sweep::{
     self, Failure, Plan, ShardResult, Source, Summary, catch_panic, compare_with_controls,
 };
+use crate::simulator::Simulator;
 use serde_json::Value;
 use std::io::BufReader;
 use std::path::Path;
@@ -103,7 +104,7 @@ fn repeated(simulator: &Simulator, failure: &Failure) -> Option<String> {
         None if failure.argument.split('#').next() == Some("-") => return None,
         None => Source::find(&failure.argument, system).ok()?.scenario(seed).into_owned(),
     };
-    let run = || simulator.run_recorded_within(RecordingLimit::WHOLE_HISTORY, &scenario, seed);
+    let run = || simulator.run_recorded_within(WHOLE_HISTORY, &scenario, seed);
     let (report, mut recording) = catch_panic(run).ok()?;
     (report.fingerprint == fingerprint.0 && report.fails()).then(|| {
         compare_with_controls(simulator, &scenario, &report, &mut recording);

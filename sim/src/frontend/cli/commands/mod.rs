@@ -31,7 +31,7 @@ use super::output_file::OutputKind;
 use super::terminal::output;
 use super::{Error, Exit, Output, debugger};
 use crate::engine::host::limits::ServerLimits;
-use crate::engine::run::Simulator;
+use crate::simulator::Simulator;
 
 /// Runs the command of `arguments`.
 pub(super) fn dispatch(simulator: &Simulator, arguments: Arguments) -> Result<Exit, Error> {

@@ -2,13 +2,13 @@
 
 use super::sweep::FurtherProcesses;
 use crate::base::program::program;
-use crate::engine::run::Simulator;
 use crate::frontend::cli::arguments::Command;
 use crate::frontend::cli::arguments::process::{ProcessArguments, ProcessCommand, SystemArguments};
 use crate::frontend::cli::formats::human_output::counted;
 use crate::frontend::cli::terminal::output::{BAD, FAINT, GOOD, UNSURE};
 use crate::frontend::cli::{Error, Exit, Output, find_source};
 use crate::output::artifact::shell_quoted;
+use crate::simulator::Simulator;
 use crate::systems::process::conformance::{self, CheckResult};
 use crate::systems::process::system_file::SystemFile;
 use crate::systems::process::{DeterminismFailure, Exchange, HELLO, ProcessSystem};

@@ -3,9 +3,8 @@
 use super::replayed_run::{panicked, show};
 use super::run::{recording_limit, sources_to_run, write_page};
 use crate::base::safe_text::path_argument;
-use crate::engine::report::{RunReport, Verdict};
-use crate::engine::run::Simulator;
-use crate::engine::trace::Recording;
+use crate::engine::report::{FoundViolationExt, RunReport, Verdict};
+use crate::engine::trace::{Recording, RecordingExt};
 use crate::frontend::cli::arguments::{HumanOrJson, ReplayArguments};
 use crate::frontend::cli::formats::failure::announce_controls;
 use crate::frontend::cli::formats::human_output;
@@ -19,6 +18,7 @@ use crate::output::explanation::explanation_text;
 use crate::scenarios::Scenario;
 use crate::scenarios::journal;
 use crate::search::sweep::{Source, catch_panic, compare_with_controls};
+use crate::simulator::Simulator;
 use std::path::Path;
 
 /// Runs a saved failure, a scenario with a seed, or the input of a fuzz target.
@@ -118,14 +118,14 @@ fn by_artifact(
             }
         };
     compare_versions(simulator, arguments, &artifact.scenario, (&report, &mut recording));
-    let changed_inputs = artifact.changed_inputs(report.fingerprint, &recording.inputs)?;
+    let changed_inputs = artifact.changed_inputs(report.fingerprint, &recording.internal().inputs)?;
     let comparison = compare(&artifact, &report, &recording.trace)?;
     let source = Source::find(&dir.join(SCENARIO).to_string_lossy(), simulator.system()).ok();
     show(arguments, source.as_ref(), (&report, &recording), output)?;
     // The first difference of a long run may be in the part that is left out. The saved values are shortened.
     let is_first = |found: &&Difference| {
         let begins_late = found.event == 1 && found.before.as_ref().is_some_and(|line| 0 < line.at.0);
-        recording.omitted.until.is_none() && !begins_late && !limit.has_whole_values
+        recording.internal().omitted.until.is_none() && !begins_late && !limit.has_whole_values
     };
     if arguments.format == HumanOrJson::Json {
         let mut object = RunObject::new(&report, explanation_text(&report, &recording), Some(dir));

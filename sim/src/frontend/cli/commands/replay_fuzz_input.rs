@@ -3,7 +3,6 @@
 use super::replayed_run::{panicked, show};
 use super::run::{recording_limit, write_page};
 use crate::engine::report::Verdict;
-use crate::engine::run::Simulator;
 use crate::frontend::cli::arguments::{HumanOrJson, ReplayArguments};
 use crate::frontend::cli::formats::failure;
 use crate::frontend::cli::formats::json_output::RunObject;
@@ -12,6 +11,7 @@ use crate::frontend::cli::terminal::output::{BAD, GOOD};
 use crate::frontend::cli::{Error, Exit, Output};
 use crate::output::explanation::explanation_text;
 use crate::search::sweep::{ExaminedRun, Outcome, Source, catch_panic};
+use crate::simulator::Simulator;
 use std::path::Path;
 
 /// Repeats the run of an input. A failure is saved like that of a sweep.

@@ -2,8 +2,7 @@
 
 use crate::base::interruption::{has_ended_a_run, sparing_runs};
 use crate::base::time::Time;
-use crate::engine::report::RunReport;
-use crate::engine::run::Simulator;
+use crate::engine::report::{ReachedExt, RunReport};
 use crate::engine::trace::{Recording, RecordingLimit, TraceLine};
 use crate::frontend::cli::arguments::{Format, RunArguments, TraceArguments};
 use crate::frontend::cli::formats::failure::{announce_controls, save};
@@ -13,9 +12,11 @@ use crate::frontend::cli::reporter::SingleRun;
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output, print_skipped, print_warnings};
+use crate::output::artifact::long_runs::{WHOLE_HISTORY, WHOLE_TRACE, for_each_line};
 use crate::output::viewer;
 use crate::scenarios::Scenario;
 use crate::search::sweep::{Batch, ExaminedRun, Outcome, Seeds, Source, Summary, run_seed};
+use crate::simulator::Simulator;
 use std::path::Path;
 use std::sync::atomic::Ordering;
 use std::time::Instant;
@@ -99,7 +100,12 @@ fn run_one(
             source.argument()
         );
         if let Outcome::Finished(report) = &outcome {
-            report.reached.cutoff_detail.iter().for_each(|detail| note(format_args!("  {detail}")));
+            report
+                .reached
+                .internal()
+                .cutoff_detail
+                .iter()
+                .for_each(|detail| note(format_args!("  {detail}")));
         }
         return Ok(());
     }
@@ -148,7 +154,7 @@ fn run_one(
 
 /// What these options need of a recording.
 pub(crate) fn recording_limit(arguments: &TraceArguments) -> RecordingLimit {
-    let limit = if arguments.trace { RecordingLimit::WHOLE_TRACE } else { RecordingLimit::WHOLE_HISTORY };
+    let limit = if arguments.trace { WHOLE_TRACE } else { WHOLE_HISTORY };
     RecordingLimit { has_whole_values: arguments.whole_values, ..limit }
 }
 
@@ -177,5 +183,5 @@ pub(crate) fn print_trace(
             && arguments.node.is_none_or(|node| line.node == Some(node))
     };
     let Some(print) = format.reporter().trace_printer() else { return Ok(()) };
-    Ok(recording.for_each_line(&mut |line| if wanted(line) { print(output, line) } else { Ok(()) })?)
+    Ok(for_each_line(recording, &mut |line| if wanted(line) { print(output, line) } else { Ok(()) })?)
 }

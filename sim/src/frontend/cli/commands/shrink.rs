@@ -5,9 +5,10 @@ use crate::base::catch_panic::catch_panic;
 use crate::base::interruption::sparing_runs;
 use crate::base::program::program;
 use crate::base::safe_text::path_argument;
-use crate::engine::report::{Fingerprint, FoundViolation, RunReport, Verdict};
-use crate::engine::run::Simulator;
-use crate::engine::trace::{Recording, RecordingLimit};
+use crate::engine::report::{
+    Fingerprint, FoundViolation, FoundViolationExt, RunReport, RunReportExt, Verdict,
+};
+use crate::engine::trace::{Recording, RecordingExt, RecordingLimit};
 use crate::frontend::cli::arguments::{HumanOrJson, ShrinkArguments, ShrinkLimits};
 use crate::frontend::cli::formats::failure::{announce_controls, print_explanation};
 use crate::frontend::cli::formats::human_output::{grouped, verdict_and_identity};
@@ -23,6 +24,7 @@ use crate::output::explanation::Explanation;
 use crate::scenarios::Scenario;
 use crate::search::shrink::{Options, Premise, Progress, ShrinkError, ShrunkScenario, shrink_with_premise};
 use crate::search::sweep::compare_with_controls;
+use crate::simulator::Simulator;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -205,7 +207,7 @@ impl<'a> ShrunkRun<'a> {
         let (report, recording) = sparing_runs(|| {
             let (report, mut recording) =
                 simulator.run_recorded_within(RecordingLimit::END_ONLY, &shrunk.scenario, shrunk.seed);
-            recording.is_shrunk = true;
+            recording.internal_mut().is_shrunk = true;
             announce_controls(simulator, &shrunk.scenario, &report);
             compare_with_controls(simulator, &shrunk.scenario, &report, &mut recording);
             (report, recording)

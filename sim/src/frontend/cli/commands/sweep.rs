@@ -7,7 +7,6 @@ mod further_processes;
 use super::sweep_pages;
 use crate::base::program::program;
 use crate::engine::report::VERSION;
-use crate::engine::run::Simulator;
 use crate::frontend::cli::arguments::SweepArguments;
 use crate::frontend::cli::formats::sweep_page::SweepPage;
 use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
@@ -17,6 +16,7 @@ use crate::search::sweep::{
     Batch, ExaminedRun, Mix, Outcome, Plan, PlannedBatch, ScenarioFigures, Source, bundled_sources,
     find_sources, runs,
 };
+use crate::simulator::Simulator;
 pub(super) use further_processes::FurtherProcesses;
 use running_sweep::run_batches;
 use std::ops::Range;

@@ -1,12 +1,12 @@
 //! Prints the lines about a failure in colour.
 
 use crate::engine::report::{RunReport, property_name};
-use crate::engine::run::Simulator;
 use crate::engine::trace::Recording;
 use crate::frontend::cli::terminal::output::{BAD, Output, is_quiet, note, stderr_line};
 use crate::output::explanation::Explanation;
 use crate::scenarios::{Scenario, journal};
 use crate::search::sweep::{ExaminedRun, Panic, Source, explanation, has_slow_controls, panic_report};
+use crate::simulator::Simulator;
 use std::io;
 use std::path::Path;
 

@@ -3,7 +3,7 @@
 use super::rows::list;
 pub(crate) use crate::base::short_text::grouped;
 use crate::base::time::Span;
-use crate::engine::report::{RunReport, headline, run_identity};
+use crate::engine::report::{ReachedExt, RunReport, headline, run_identity};
 use crate::engine::trace::TraceLine;
 use crate::frontend::cli::terminal::output::{BAD, FAINT, GOOD, Output, Style, UNSURE, is_quiet, is_raft};
 use crate::output::artifact::Difference;
@@ -115,7 +115,9 @@ pub(crate) fn undecided(output: &mut Output, summary: &Summary) -> io::Result<()
             run.replay_command()
         ))?;
     }
-    if let Some(detail) = summary.reached.cutoff_detail.as_ref().filter(|_| 0 < summary.tally.cutoffs) {
+    if let Some(detail) =
+        summary.reached.internal().cutoff_detail.as_ref().filter(|_| 0 < summary.tally.cutoffs)
+    {
         output.line(format_args!("  in one undecided run, {detail}"))?;
     }
     if let Some(text) = summary.early_stop() {

@@ -3,7 +3,7 @@
 #[cfg(feature = "cli")]
 use super::check_output::{CheckedHistory, HistoryRecord};
 use super::shrink_output::ShownSize;
-use crate::engine::report::{FoundViolation, Reached, RunRecord, RunReport, SCHEMA_VERSION};
+use crate::engine::report::{FoundViolation, Reached, ReachedExt, RunRecord, RunReport, SCHEMA_VERSION};
 use crate::engine::trace::TraceLine;
 use crate::frontend::cli::Output;
 use crate::output::artifact::TraceRecord;
@@ -87,7 +87,7 @@ impl<'a> RunObject<'a> {
     }
 
     pub(crate) fn print(&self, output: &mut Output) -> io::Result<()> {
-        let Some(text) = &self.reached.unsupported else { return output.json(&Line::Run(self)) };
+        let Some(text) = &self.reached.internal().unsupported else { return output.json(&Line::Run(self)) };
         let mut run = serde_json::to_value(self)?;
         name_unsupported(&mut run, text);
         output.json(&Line::UnsupportedRun(run))
@@ -102,7 +102,7 @@ fn name_unsupported(run: &mut Value, text: &str) {
 
 /// Prints a `line` that contains `summary`.
 fn print_sweep(output: &mut Output, line: &Line<'_>, summary: &Summary) -> io::Result<()> {
-    if summary.reached.unsupported.is_none() {
+    if summary.reached.internal().unsupported.is_none() {
         return output.json(line);
     }
     let mut sweep = serde_json::to_value(line)?;

@@ -6,7 +6,7 @@
 
 use super::human_output;
 use crate::base::serialized_name::serialized_name;
-use crate::engine::report::NotJudged;
+use crate::engine::report::{NotJudged, ReachedExt};
 use crate::frontend::cli::Output;
 use crate::search::sweep::{Failure, FailureCause, ScenarioFigures, Summary, UndecidedRun};
 use seaworthy_history::safe_text::with_escapes;
@@ -59,8 +59,8 @@ pub(crate) fn write(output: &mut Output, summary: &Summary) -> io::Result<()> {
         unchecked.case("checks", "nothing was checked", &Case::Error, "unchecked", why);
         suites += &all.enclose("checks", unchecked);
     }
-    if !summary.reached.not_judged.excuses.is_empty() {
-        suites += &all.enclose("not judged", of_excuses(&summary.reached.not_judged));
+    if !summary.reached.internal().not_judged.excuses.is_empty() {
+        suites += &all.enclose("not judged", of_excuses(&summary.reached.internal().not_judged));
     }
     let shard = summary.shard.map_or_else(String::new, |shard| format!(" shard {shard}"));
     output.line(DECLARATION)?;

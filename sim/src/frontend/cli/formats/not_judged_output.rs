@@ -1,7 +1,7 @@
 //! What an "ok" does not cover, for people: first the gaps that matter, then the rest in one line.
 
 use super::rows::{COLUMNS, paragraph, wrapped_row};
-use crate::engine::report::{NotJudged, RunReport, Verdict};
+use crate::engine::report::{NotJudged, ReachedExt, RunReport, Verdict};
 use crate::frontend::cli::terminal::output::{FAINT, Output, UNSURE, is_quiet};
 use crate::search::sweep::Summary;
 use std::io;
@@ -11,14 +11,14 @@ pub(crate) fn print_run(output: &mut Output, report: &RunReport) -> io::Result<(
     if report.verdict != Verdict::Ok || report.violation.is_some() || is_quiet() {
         return Ok(());
     }
-    print_gaps(output, &report.reached.not_judged, 1, "  ")?;
-    print_rest(output, &report.reached.not_judged, "  not judged", "--format json")
+    print_gaps(output, &report.reached.internal().not_judged, 1, "  ")?;
+    print_rest(output, &report.reached.internal().not_judged, "  not judged", "--format json")
 }
 
 /// Prints the warnings of a sweep without a failure. With `all_rows`, each check is named with its excuse.
 pub(crate) fn print_sweep(output: &mut Output, summary: &Summary, all_rows: bool) -> io::Result<()> {
     const TITLE: &str = "never judged:";
-    let not_judged = &summary.reached.not_judged;
+    let not_judged = &summary.reached.internal().not_judged;
     if 0 < summary.tally.failed() || is_quiet() {
         return Ok(());
     }

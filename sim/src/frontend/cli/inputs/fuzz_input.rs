@@ -2,7 +2,6 @@
 
 use crate::base::randomness::Randomness;
 use crate::engine::report::RunReport;
-use crate::engine::run::Simulator;
 use crate::engine::trace::Recording;
 use crate::engine::world::Options;
 use crate::frontend::cli::Error;
@@ -12,6 +11,7 @@ use crate::frontend::cli::terminal::output::note;
 use crate::output::artifact::FuzzInput;
 use crate::scenarios::Scenario;
 use crate::search::sweep::{Panic, SourceError, catch_panic};
+use crate::simulator::Simulator;
 use std::fs::File;
 use std::io::Read;
 use std::path::Path;

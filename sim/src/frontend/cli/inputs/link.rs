@@ -1,10 +1,10 @@
 //! A link of the playground as an argument.
 
-use crate::engine::run::Simulator;
 use crate::frontend::cli::Error;
 use crate::frontend::cli::terminal::output::{UNSURE, stderr_line};
 use crate::output::link::Link;
 use crate::search::sweep::{Source, SourceError};
+use crate::simulator::Simulator;
 
 /// The scenario and the seed in `argument`; `None` if it is no link. Warns if they give another run than the one that
 /// was shared.

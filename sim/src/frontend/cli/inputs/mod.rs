@@ -9,10 +9,10 @@ pub(super) mod fuzz_input;
 use super::arguments::FailureArguments;
 use super::terminal::output::UNSURE;
 use super::{Error, find_source, no_failure};
-use crate::engine::run::Simulator;
 use crate::frontend::cli::terminal::output::stderr_line;
 use crate::output::artifact::{find_artifact, read};
 use crate::scenarios::Scenario;
+use crate::simulator::Simulator;
 use saved_failures::full_target;
 use std::path::Path;
 

@@ -1,8 +1,7 @@
 //! The result of `shrink` in the folder of a saved failure, so that `keep` need not shrink again.
 
 use crate::base::catch_panic::catch_panic;
-use crate::engine::report::{Fingerprint, RunReport};
-use crate::engine::run::Simulator;
+use crate::engine::report::{Fingerprint, RunReport, RunReportExt};
 use crate::frontend::cli::arguments::{FailureArguments, ShrinkLimits};
 use crate::frontend::cli::formats::shrink_output::ShownSize;
 use crate::frontend::cli::inputs::NamedRun;
@@ -10,6 +9,7 @@ use crate::frontend::cli::output_file::OutputKind;
 use crate::frontend::cli::terminal::output::note;
 use crate::output::artifact::{RESULT, find_artifact};
 use crate::search::shrink::{CANDIDATES, ShrunkScenario};
+use crate::simulator::Simulator;
 use std::fs;
 use std::path::{Path, PathBuf};
 

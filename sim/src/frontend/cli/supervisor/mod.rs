@@ -6,10 +6,10 @@ mod crash_report;
 
 use super::arguments::{Arguments, Command, Format};
 use super::{Error, Exit, report_error};
-use crate::engine::run::Simulator;
 use crate::output::artifact::{out_of_environment, unfinished_prefix};
 use crate::scenarios::journal::NotedRun;
 use crate::search::sweep::{ExaminedRun, Source, run_seed};
+use crate::simulator::Simulator;
 use crash_report::CrashReport;
 use signal_hook::consts::{SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGSYS, SIGTRAP};
 use std::os::unix::process::ExitStatusExt;

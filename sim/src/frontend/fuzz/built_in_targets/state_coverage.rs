@@ -67,7 +67,7 @@ fn size_class(count: u64) -> u32 {
 mod tests {
     use super::*;
     use crate::base::randomness::Randomness;
-    use crate::engine::world::{Options, World};
+    use crate::engine::world::{Options, World, WorldExt};
     use crate::frontend::fuzz::built_in_targets::schedule;
     use crate::scenarios::Scenario;
     use crate::systems::builtin::raft_replica::RaftReplica;

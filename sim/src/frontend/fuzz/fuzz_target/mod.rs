@@ -12,11 +12,11 @@ pub use flags::restart_with_flags;
 use crate::base::program::{program, set_program};
 use crate::base::safe_text::safe_text;
 use crate::engine::report::{RunReport, Verdict, headline, run_identity};
-use crate::engine::run::Simulator;
 use crate::output::artifact::{FuzzInput, out_of_environment};
 use crate::scenarios::SystemDescription;
 use crate::search::guided::{GuidedSearch, Options};
 use crate::search::sweep::{ExaminedRun, Outcome, Source, difference, shares_state};
+use crate::simulator::Simulator;
 use arbitrary::{Arbitrary, Unstructured};
 use std::fmt;
 use std::path::Path;
@@ -246,7 +246,7 @@ impl fmt::Debug for InputBytes {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::engine::report::tests::sample;
+    use seaworthy_engine::testing::sample;
     use std::sync::atomic::Ordering;
 
     fn run_invalid_inputs(is_mutated: bool) -> bool {

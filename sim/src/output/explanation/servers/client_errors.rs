@@ -4,8 +4,8 @@ use crate::base::history::{ClientId, Completion, HistoryEvent, command_name};
 use crate::base::property::rule;
 use crate::base::short_text::printable;
 use crate::base::sorted_map::SortedMap;
-use crate::engine::report::RunReport;
-use crate::engine::trace::{Description, Recording};
+use crate::engine::report::{FoundViolationExt, RunReport};
+use crate::engine::trace::{Description, Recording, RecordingExt, TraceLineExt};
 use std::collections::BTreeSet;
 
 /// The most lines that are quoted, and the most characters of each.
@@ -30,7 +30,7 @@ pub(in super::super) fn note(report: &RunReport, recording: &Recording) -> Optio
     let with_error =
         waiting.iter().filter_map(|(client, name)| Some((client, name, last_error(recording, *client)?)));
     let (client, name, error) = with_error.min_by_key(|(_, name, _)| answered.contains(*name))?;
-    let doubt = match answered.contains(name) || recording.omitted.until.is_some() {
+    let doubt = match answered.contains(name) || recording.internal().omitted.until.is_some() {
         true => String::new(),
         false => format!(
             " No `{}` was ever answered, so the client itself may be broken.",

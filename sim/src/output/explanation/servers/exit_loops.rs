@@ -3,7 +3,7 @@
 
 use super::lines::{ends_process, nodes_in, time};
 use super::logs::pattern;
-use crate::engine::trace::{Description, Detail, Record, Recording, TraceLine};
+use crate::engine::trace::{Description, Detail, Record, Recording, RecordingExt, TraceLine, TraceLineExt};
 use seaworthy_core::types::NodeId;
 
 /// Fewer exits are shown one by one.
@@ -21,7 +21,7 @@ pub(super) struct ExitLoop {
 
 pub(super) fn exit_loops(recording: &Recording) -> Vec<ExitLoop> {
     let trace = &recording.trace[..];
-    let supervised = Vec::from_iter(recording.details.iter().filter_map(|placed| {
+    let supervised = Vec::from_iter(recording.internal().details.iter().filter_map(|placed| {
         let Detail::SupervisedExit(node) = placed.detail else { return None };
         (placed.lines_before..trace.len()).find(|line| ends_process(&trace[*line], node))
     }));

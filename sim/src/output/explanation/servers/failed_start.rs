@@ -7,7 +7,7 @@ use super::lines::{ends_process, is_lossy_crash, is_of_kind, losses, remark, tim
 use crate::base::property::Property;
 use crate::base::time::Span;
 use crate::engine::report::FoundViolation;
-use crate::engine::trace::{Description, Record, TraceLine};
+use crate::engine::trace::{Description, Record, TraceLine, TraceLineExt};
 use seaworthy_core::types::NodeId;
 
 /// The most losses that are named.

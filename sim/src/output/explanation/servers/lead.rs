@@ -10,7 +10,9 @@ use super::trail::{CopyLife, Trail};
 use crate::base::shared_sort::SharedSort;
 use crate::checking::list_nodes;
 use crate::engine::report::FoundViolation;
-use crate::engine::trace::{DataFlow, Description, Record, Recording, long_numbers};
+use crate::engine::trace::{
+    DataFlow, Description, Record, Recording, RecordingExt, TraceLineExt, long_numbers,
+};
 use crate::interface::host::HostId;
 use seaworthy_core::types::NodeId;
 
@@ -106,7 +108,7 @@ impl<'a> Case<'a> {
             if let Some((proof, (line, node))) =
                 earlier().filter(|(it, _)| knows(it)).min_by_key(|(_, at)| at.0)
                 && (!trail.copies.is_empty() || self.shows_values_in_files())
-                && (self.recording.omitted.until.is_none()
+                && (self.recording.internal().omitted.until.is_none()
                     || trail.packets.iter().any(|hop| hop.from.node().is_none()))
             {
                 missed.push(Missed { trail, proof, line, node });

@@ -1,7 +1,7 @@
 //! What the lines in the trace of a server say about its faults and files.
 
 use crate::base::shared_sort::tree_of;
-use crate::engine::trace::{Description, Record, TraceLine};
+use crate::engine::trace::{Description, Record, TraceLine, TraceLineExt};
 use seaworthy_core::types::NodeId;
 use std::collections::BTreeSet;
 

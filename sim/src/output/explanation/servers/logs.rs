@@ -2,7 +2,7 @@
 
 use crate::base::shared_sort::SharedSort;
 use crate::base::short_text::printable;
-use crate::engine::trace::{Description, TraceLine};
+use crate::engine::trace::{Description, TraceLine, TraceLineExt};
 use seaworthy_core::types::NodeId;
 use std::collections::{BTreeMap, BTreeSet};
 

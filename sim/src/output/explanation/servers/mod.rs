@@ -25,7 +25,9 @@ use crate::base::shared_sort::SharedSort;
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::engine::report::RunReport;
-use crate::engine::trace::{Description, Detail, Record, Recording, TraceLine};
+use crate::engine::trace::{
+    Description, Detail, Record, Recording, RecordingExt, StatementExt, TraceLine, TraceLineExt,
+};
 use crate::scenarios::model::Action;
 use exit_loops::{ExitLoop, exit_loops};
 use lead::Lead;
@@ -110,16 +112,16 @@ pub(super) fn explain(
         explanation.notes.insert(0, format!("{LEAD}{}", lead.sentences.join(" ")));
     }
     // What came before an update is no cause of its loss, unless shrinking has kept it.
-    let since = if lead.tells_loss && !recording.is_shrunk { trace[first].at } else { Time::ZERO };
+    let since = if lead.tells_loss && !recording.internal().is_shrunk { trace[first].at } else { Time::ZERO };
     story.last(trace.len(), FAULTS_MAX, &|line| since <= line.at && is_fault(line));
-    if recording.is_shrunk || !lead.tells_loss {
-        story.add_stalls(if recording.is_shrunk || operations.is_empty() {
+    if recording.internal().is_shrunk || !lead.tells_loss {
+        story.add_stalls(if recording.internal().is_shrunk || operations.is_empty() {
             STALLS_MAX
         } else {
             STALLS_MAX / 2
         });
     }
-    if recording.is_shrunk {
+    if recording.internal().is_shrunk {
         story.add_yields();
     }
     story.last(trace.len(), LEADERS_MAX, &|line| {
@@ -175,7 +177,9 @@ impl Story<'_> {
     }
 
     fn add_disagreement(&mut self, recording: &Recording) {
-        let Some(Detail::Disagreement(found)) = recording.details.last().map(|placed| &placed.detail) else {
+        let Some(Detail::Disagreement(found)) =
+            recording.internal().details.last().map(|placed| &placed.detail)
+        else {
             return;
         };
         for statement in &found.statements {
@@ -326,8 +330,8 @@ fn is_fault(line: &TraceLine) -> bool {
 
 /// The last actions on links and on the speed of disks, whose lines say too little or too much.
 fn actions(recording: &Recording) -> Vec<ShownStep> {
-    let places = recording.details.iter().filter(|placed| matches!(placed.detail, Detail::Action));
-    let steps = places.zip(&recording.applied).filter_map(|(placed, applied)| {
+    let places = recording.internal().details.iter().filter(|placed| matches!(placed.detail, Detail::Action));
+    let steps = places.zip(&recording.internal().applied).filter_map(|(placed, applied)| {
         use Action::*;
         let is_wanted = matches!(
             applied.action,

@@ -1,8 +1,8 @@
 //! The operations that contradict each other, with their lines in the trace of a server.
 
 use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
-use crate::base::workloads::{Command, answer_words, command_words};
-use crate::engine::trace::{DataFlow, Description, Recording, long_numbers};
+use crate::base::workloads::{Command, CommandExt, CommandKindExt, answer_words, command_words};
+use crate::engine::trace::{DataFlow, Description, Recording, RecordingExt, TraceLineExt, long_numbers};
 use crate::interface::host::HostId;
 use seaworthy_core::kv;
 use seaworthy_core::types::NodeId;

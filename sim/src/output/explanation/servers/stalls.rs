@@ -1,7 +1,7 @@
 //! The notes of a runtime about the threads that it holds up.
 
 use super::lines::{ends_process, remark, time};
-use crate::engine::trace::{Description, TraceLine};
+use crate::engine::trace::{Description, TraceLine, TraceLineExt};
 use seaworthy_core::types::NodeId;
 use std::collections::BTreeSet;
 

@@ -2,7 +2,7 @@
 
 use super::operations::Operation;
 use crate::base::sorted_map::{SortedMap, SortedSet};
-use crate::engine::trace::{DataFlow, FileCopy, Recording};
+use crate::engine::trace::{DataFlow, FileCopy, Recording, RecordingExt};
 use crate::interface::host::HostId;
 use seaworthy_core::types::NodeId;
 

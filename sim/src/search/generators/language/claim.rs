@@ -1,9 +1,9 @@
 //! The claim of a random scenario, which lists its features.
 
-use crate::base::capabilities::Feature;
+use crate::base::capabilities::{CapabilitiesExt, Feature};
 use crate::base::fault::FaultKind;
 use crate::base::serialized_name::serialized_name;
-use crate::scenarios::diagnostic::message_wording::count;
+use crate::scenarios::message_wording::count;
 use crate::scenarios::model::{Action, Cluster, ReadModeName, TimelineEvent, Verdict, Workload};
 use crate::scenarios::scalar::Ppm;
 use crate::scenarios::{Scenario, SystemDescription};

@@ -6,7 +6,7 @@ use crate::base::fault::FaultKind;
 use crate::base::shared_sort::SharedSort;
 use crate::base::time::Span;
 use crate::interface::replica::MessageKind;
-use crate::scenarios::model::{Action, Distribution, ReadModeName, Rule, TimelineEvent, Verdict};
+use crate::scenarios::model::{Action, Distribution, ReadModeName, Rule, RuleExt, TimelineEvent, Verdict};
 use crate::scenarios::random_operations::COLD_KEY;
 use crate::scenarios::scalar::{Ppm, Target};
 

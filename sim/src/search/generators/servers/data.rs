@@ -3,7 +3,7 @@
 use super::START;
 use super::episodes::BURST_CLIENTS;
 use crate::base::time::Span;
-use crate::base::workloads::Kind;
+use crate::base::workloads::{Kind, WorkloadExt};
 use crate::scenarios::model::Operations;
 use crate::scenarios::scalar::{Ppm, Target};
 use crate::search::generators::language::draw::whole_micros;
@@ -23,8 +23,9 @@ impl Script<'_> {
         let (Some(server), false) = (&system.server, system.workloads().is_empty()) else { return };
         // A log has the most to choose: the node, the start and the speed of each subscriber.
         let weight = |kind| if kind == Kind::Log { 3 } else { 1 };
-        let kinds =
-            Vec::from_iter(server.workloads.iter().map(|workload| (workload.kind, weight(workload.kind))));
+        let kinds = Vec::from_iter(
+            server.workloads.iter().map(|workload| (workload.kind(), weight(workload.kind()))),
+        );
         let workloads = if self.draw.one_in(6) { Vec::new() } else { vec![self.draw.of(&kinds)] };
         let has_large_values = self.draw.one_in(5) && self.scenario.cluster.nodes <= 3;
         let size =
@@ -41,8 +42,8 @@ impl Script<'_> {
     pub(super) fn volleys(&mut self) {
         let (declared, chosen) = (self.system.declaration.workloads(), &self.scenario.operations.workloads);
         let mut used =
-            declared.iter().filter(|workload| chosen.is_empty() || chosen.contains(&workload.kind));
-        let is_about_isolation = used.all(|workload| workload.kind == Kind::Transactions);
+            declared.iter().filter(|workload| chosen.is_empty() || chosen.contains(&workload.kind()));
+        let is_about_isolation = used.all(|workload| workload.kind() == Kind::Transactions);
         if declared.is_empty() || !is_about_isolation && !self.draw.one_in(4) {
             return;
         }

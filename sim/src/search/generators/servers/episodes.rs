@@ -287,7 +287,8 @@ impl Script<'_> {
         self.burst(window, 5);
         if let Some(probability) = prelude.stalls.filter(|_| after < self.scenario.duration) {
             let (after, before, probability) = (Some(after), Some(self.schedule.now), Some(probability));
-            let rule = FaultPointRule { node, after, before, probability, ..FaultPointRule::named(STALL) };
+            let mut rule = FaultPointRule::named(STALL);
+            (rule.node, rule.after, rule.before, rule.probability) = (node, after, before, probability);
             self.scenario.fault_points.push(rule);
         }
         fault(self);

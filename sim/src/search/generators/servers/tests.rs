@@ -1,9 +1,11 @@
 use crate::base::capabilities::{Capabilities, Feature, Shows};
+use crate::base::design::DeclaredDesign;
 use crate::base::design::Design;
 use crate::base::fault::{FAULT_KINDS, FaultKind};
 use crate::base::host_fault::HostFault;
 use crate::base::node_role::{NodeRole, NodeRoles};
 use crate::base::serialized_name::serialized_name;
+use crate::base::server_design::DeclaredServer;
 use crate::base::server_design::ServerDesign;
 use crate::base::time::Span;
 use crate::engine::report::Verdict;
@@ -45,13 +47,15 @@ fn each_scenario_is_valid_for_its_server_and_leaves_it_time_to_recover() {
             server = server.operator_command("compact");
         }
         server = server.revision(draw.any_of(&[1, 2]));
-        server.survives_lost_disk = draw.one_in(2);
+        if draw.one_in(2) {
+            server = server.survives_lost_disk();
+        }
         system.fault_points = draw.any_of(&[&[][..], &["stall"], &["yield", "stall", "own"]]);
         let declaration = &mut system.declaration;
         declaration.capabilities =
             Capabilities { min_voters: 1, shows: Shows::Answers, features: &[], ..declaration.capabilities };
         (declaration.has_clients, declaration.converges) = (!draw.one_in(4), draw.one_in(4));
-        let design = Design { always_on: Vec::new(), ..any_design(number, true) };
+        let design = DeclaredDesign { always_on: Vec::new(), ..any_design(number, true).into() }.builder();
         *declaration = declaration.clone().with_design(design.server(server)).unwrap();
         for seed in number * 30..(number + 1) * 30 {
             let generator = [FILE_FAULTS, RETURNS].into_iter().nth(seed as usize % 10).unwrap_or(SERVERS);
@@ -71,7 +75,8 @@ fn each_scenario_is_valid_for_its_server_and_leaves_it_time_to_recover() {
 
 #[test]
 fn runs_with_the_same_start_differ_in_nothing_that_a_host_notices_before_a_fault() {
-    let system = server_with(ServerDesign { can_be_copied: true, ..ServerDesign::new().revision(2) });
+    let system =
+        server_with(DeclaredServer { can_be_copied: true, revision: 2, ..Default::default() }.builder());
     let (mut starts, mut early_faults) = (BTreeMap::new(), 0);
     let some_of =
         |generator: Generator| Vec::from_iter((0..40).map(|seed| generator.scenario(seed, &system)));

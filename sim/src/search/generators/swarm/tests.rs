@@ -1,5 +1,5 @@
 use super::*;
-use crate::base::amount::short_or_full;
+use crate::amount::short_or_full;
 use crate::base::fault::SWARM_FAULTS;
 use crate::in_tests::generate;
 use crate::interface::replica::MessageKind;

@@ -1,15 +1,16 @@
-use crate::base::amount::short_or_full;
+use crate::amount::short_or_full;
 use crate::base::capabilities::Capabilities;
 use crate::base::declaration::Declaration;
 use crate::base::design::Design;
 use crate::base::server_design::ServerDesign;
 use crate::engine::report::{Verdict, headline};
-use crate::engine::run::{Simulator, run_world};
+use crate::engine::run::run_world;
 use crate::engine::specification::TestedApplication;
 use crate::scenarios::SystemDescription;
 use crate::search::generators::tests::{any_design, systems};
 use crate::search::generators::{FULL_RAFT, UPGRADES};
 use crate::search::sweep::Mix;
+use crate::simulator::Simulator;
 use crate::systems::builtin::raft_replica::RaftReplica;
 use seaworthy_core::kv::Store;
 use std::collections::BTreeSet;

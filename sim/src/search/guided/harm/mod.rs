@@ -11,13 +11,14 @@ mod leads;
 use crate::base::catch_panic::catch_panic;
 use crate::base::property::{Property, PropertyRule};
 use crate::base::time::Span;
-use crate::engine::report::{FoundViolation, Verdict};
-use crate::engine::run::Simulator;
+use crate::engine::report::{FoundViolation, FoundViolationExt, Verdict};
+use crate::engine::trace::RecordingExt;
 use crate::scenarios::Scenario;
 use crate::scenarios::scalar::MAX_SPAN;
 use crate::search::generators::language::draw::Draw;
 use crate::search::injected_bug_search::MAX_STEPS;
 use crate::search::sweep::{Panic, run_parallel_ordered};
+use crate::simulator::Simulator;
 use leads::{Lead, Leads};
 use std::num::NonZeroUsize;
 use std::ops::ControlFlow;
@@ -180,7 +181,7 @@ impl<'a> HarmSearch<'a> {
 
     fn first_lead(&self) -> Lead {
         let (_, recording) = self.simulator.run_with_records(&self.scenario, self.seed, u64::MAX, None);
-        Lead::first(&self.scenario, &self.broken, &recording.records)
+        Lead::first(&self.scenario, &self.broken, &recording.internal().records)
     }
 
     fn continuation(&self, lead: &Lead, seed: u64, has_harm: bool) -> Option<Scenario> {
@@ -199,7 +200,7 @@ impl<'a> HarmSearch<'a> {
         let mut notes = std::mem::take(&mut *broken_rules.notes());
         let avoided = notes.iter().position(|note| self.avoided.contains(&note.rule.name));
         if let Some(end) = avoided.and_then(|position| notes.drain(position..).next()?.at) {
-            recording.records.retain(|(at, _)| *at < end);
+            recording.internal_mut().records.retain(|(at, _)| *at < end);
             notes.retain(|note| note.at < Some(end));
         }
         if notes.first().is_none_or(|first| first.rule.name != self.broken.rule()) {
@@ -211,7 +212,7 @@ impl<'a> HarmSearch<'a> {
             None => {
                 // Its continuations may have the liveness phase that this one lacks.
                 scenario.liveness.check = self.scenario.liveness.check;
-                Outcome::Leads(leads.in_run(scenario, &notes, &recording.records))
+                Outcome::Leads(leads.in_run(scenario, &notes, &recording.internal().records))
             }
         }
     }

@@ -113,10 +113,10 @@ mod tests {
         let mut scenario = Scenario::named("x", "It holds.");
         let event = |at| TimelineEvent { at: Span::millis(at), action: Action::Heal {} };
         scenario.timeline = [3_000, 3_100, 8_000].map(event).into();
-        let window = |after, before| FaultPointRule {
-            after: Some(Span::millis(after)),
-            before: Some(Span::millis(before)),
-            ..FaultPointRule::named("stall")
+        let window = |after, before| {
+            let mut rule = FaultPointRule::named("stall");
+            (rule.after, rule.before) = (Some(Span::millis(after)), Some(Span::millis(before)));
+            rule
         };
         scenario.fault_points = vec![window(3_050, 9_000), window(5_000, 6_000)];
         let shorter = without_times(&scenario, &excess(&scenario, Span::seconds(1), SHORT));

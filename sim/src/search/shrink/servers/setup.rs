@@ -3,7 +3,7 @@
 use super::removal::{chance_among, remove_parts};
 use crate::base::shared_sort::SharedSort;
 use crate::base::sorted_map::{SortedMap, SortedSet};
-use crate::base::workloads::{Command, without_size};
+use crate::base::workloads::{Command, CommandExt, without_size};
 use crate::scenarios::model::{Action, Operations, Scenario};
 use crate::scenarios::scalar::{Ppm, Target};
 use crate::search::shrink::recording_to_scenario::renumber;

@@ -5,7 +5,7 @@ use crate::base::shared_sort::SharedSort;
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::{Span, Time};
 use crate::engine::report::RunReport;
-use crate::engine::trace::{Description, Recording};
+use crate::engine::trace::{Description, Recording, TraceLineExt};
 use crate::output::explanation::Explanation;
 use crate::scenarios::model::{self, Action, Scenario, TimelineEvent};
 use crate::scenarios::scalar::Target;

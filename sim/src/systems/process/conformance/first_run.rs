@@ -5,7 +5,8 @@ use crate::base::property::Property;
 use crate::base::short_text::without_colors;
 use crate::base::time::Span;
 use crate::base::version::Version;
-use crate::engine::report::RunReport;
+use crate::base::workloads::WorkloadExt;
+use crate::engine::report::{ReachedExt, RunReport};
 use crate::engine::run::Settings;
 use crate::interface::host::HostId;
 use crate::scenarios::Scenario;
@@ -13,6 +14,8 @@ use crate::scenarios::model::{Distribution, Workload};
 use crate::systems::process::line::quote;
 use crate::systems::process::system_file::SystemFile;
 use crate::systems::process::{ProcessSystem, TRANSCRIPT_BYTES_MAX};
+use seaworthy_core::types::NodeId;
+use serde::Deserialize;
 use serde_json::Value;
 use std::collections::BTreeSet;
 
@@ -74,7 +77,7 @@ struct Step {
 
 impl Run {
     fn new(system: &ProcessSystem, scenario: &Scenario) -> Self {
-        let mut settings = Settings::of(&system.description);
+        let mut settings = Settings::of(&system.description.declaration);
         settings.options.record = true;
         let (report, _, transcript) =
             system.run_with_transcript((Version::New, TRANSCRIPT_BYTES_MAX), scenario, 0, settings);
@@ -97,7 +100,7 @@ impl Run {
 
     /// Why a host has ended the run, if one has.
     fn ending(&self) -> Option<String> {
-        if let Some(text) = &self.report.reached.unsupported {
+        if let Some(text) = &self.report.reached.internal().unsupported {
             return Some(format!("{text}{}", self.last_lines(self.steps.last()?.host)));
         }
         let found = self.report.violation.as_ref()?;
@@ -110,9 +113,9 @@ impl Run {
             return CheckResult::Failed(text);
         } else if !unanswered.is_empty() {
             let asked = self.steps.iter().rfind(|step| step.input["type"] == "request");
-            let hosts = asked
-                .into_iter()
-                .flat_map(|step| [step.host, HostId(step.input["to"].as_u64().unwrap_or(1))]);
+            let hosts = asked.into_iter().flat_map(|step| {
+                [step.host, HostId::deserialize(&step.input["to"]).unwrap_or(NodeId::new(1).into())]
+            });
             return CheckResult::Failed(format!(
                 "no {} was answered within {}{}{}",
                 unanswered.join(" and no "),
@@ -217,9 +220,9 @@ impl Run {
         let mut tried = BTreeSet::new();
         let attempts =
             self.steps.iter().rev().flat_map(|step| step.calls("connect").map(move |call| (step.host, call)));
-        attempts.filter_map(|(host, call)| Some((host, HostId(call["to"].as_u64()?), call["port"].as_u64()?))).find_map(
+        attempts.filter_map(|(host, call)| Some((host, HostId::deserialize(&call["to"]).ok()?, call["port"].as_u64()?))).find_map(
             |(host, to, port)| {
-                let ports = Some(to).filter(|to| tried.insert((to.0, port))).map(ports_of)?;
+                let ports = Some(to).filter(|to| tried.insert((*to, port))).map(ports_of)?;
                 let instead = match ports.is_empty() {
                     true => "no port that other hosts can reach: let it listen on $IP or 0.0.0.0, not on localhost".into(),
                     false => Vec::from_iter(ports.iter().map(u64::to_string)).join(", "),

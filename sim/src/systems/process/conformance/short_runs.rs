@@ -131,7 +131,7 @@ struct ShortRun {
 
 impl ShortRun {
     fn new(system: &ProcessSystem, scenario: &Scenario) -> Self {
-        let mut settings = Settings::of(&system.description);
+        let mut settings = Settings::of(&system.description.declaration);
         settings.options.record = true;
         let (report, recording, transcript) =
             system.run_with_transcript((Version::New, SAMPLE_BYTES_MAX), scenario, 0, settings);

@@ -1,7 +1,6 @@
 //! `seaworthy bugs --study`: what checkers find that see less, as a table for a document.
 
 use super::parallel_bug_searches::search_all;
-use crate::engine::run::Simulator;
 use crate::frontend::cli::arguments::{BugsArguments, HumanOrJson};
 use crate::frontend::cli::formats::human_output::{counted, grouped};
 use crate::frontend::cli::formats::json_output;
@@ -12,6 +11,7 @@ use crate::search::injected_bug_search::detection_study::{
     BugStudy, ControlRuns, Study, VisibilityResult, search_by_visibility,
 };
 use crate::search::sweep::run_parallel_ordered;
+use crate::simulator::Simulator;
 use cpu_time::ThreadTime;
 use std::io;
 use std::ops::{ControlFlow, Range};

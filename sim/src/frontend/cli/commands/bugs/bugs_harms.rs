@@ -2,7 +2,6 @@
 
 use crate::base::time::Span;
 use crate::engine::report::FoundViolation;
-use crate::engine::run::Simulator;
 use crate::frontend::cli::arguments::{BugsArguments, HumanOrJson};
 use crate::frontend::cli::formats::human_output::{counted, grouped};
 use crate::frontend::cli::formats::json_output::{self, BugHarm, HarmAttempt};
@@ -10,6 +9,7 @@ use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::{Exit, Output, threads};
 use crate::search::guided::harm::HarmSearch;
 use crate::search::injected_bug_search::{BugSearch, SearchEnd};
+use crate::simulator::Simulator;
 use cpu_time::ProcessTime;
 use std::io;
 use std::ops::Range;

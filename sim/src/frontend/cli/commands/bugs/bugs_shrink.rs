@@ -1,6 +1,5 @@
 //! `seaworthy bugs --shrink`: how small the run becomes that found a bug.
 
-use crate::engine::run::Simulator;
 use crate::frontend::cli::arguments::BugsArguments;
 use crate::frontend::cli::formats::human_output::counted;
 use crate::frontend::cli::formats::progress::Progress;
@@ -10,6 +9,7 @@ use crate::search::injected_bug_search::BugSearch;
 use crate::search::injected_bug_search::results::{BugResult, BugVerdict, BugsReport};
 use crate::search::injected_bug_search::shrunk_sizes::{FEW, ShrinkResult, ShrinkSummary};
 use crate::search::shrink::{CANDIDATES, Options, shrink};
+use crate::simulator::Simulator;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 

@@ -7,7 +7,6 @@ mod bugs_harms;
 
 use crate::base::program::program;
 use crate::base::property::Property;
-use crate::engine::run::Simulator;
 use crate::frontend::cli::arguments::{BugsArguments, HumanOrJson};
 use crate::frontend::cli::commands::bugs::parallel_bug_searches::{SearchWatch, search_all};
 use crate::frontend::cli::formats::failure::{advise, save};
@@ -21,6 +20,7 @@ use crate::output::artifact::{out_of_environment, shell_quoted};
 use crate::search::injected_bug_search::BugSearch;
 use crate::search::injected_bug_search::results::{BugResult, BugVerdict, BugsReport, MedianAndWorst};
 use crate::search::sweep::{ExaminedRun, Mix, SWARM, Source, run_seed};
+use crate::simulator::Simulator;
 use comfy_table::presets::NOTHING;
 use comfy_table::{CellAlignment, Table};
 use cpu_time::ThreadTime;

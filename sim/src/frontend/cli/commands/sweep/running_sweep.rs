@@ -3,14 +3,14 @@
 use super::further_processes::FurtherProcesses;
 use super::live_output::LiveOutput;
 use crate::base::interruption::end_started_runs;
-use crate::engine::run::{ProcessUse, Simulator};
-use crate::engine::trace::RecordingLimit;
+use crate::engine::run::ProcessUse;
 use crate::frontend::cli::arguments::SweepArguments;
 use crate::frontend::cli::formats::failure::save;
 use crate::frontend::cli::formats::marks_output::warn_of_unused;
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::note;
 use crate::frontend::cli::{Error, Output, threads};
+use crate::output::artifact::long_runs::WHOLE_HISTORY;
 use crate::scenarios::Scenario;
 use crate::search::protocol_coverage::Coverage;
 use crate::search::sweep::skipped_scenarios::skipped_scenarios;
@@ -18,6 +18,7 @@ use crate::search::sweep::{
     Batch, ExaminedRun, Failure, FailuresByCause, Limits, NumberedRuns, Outcome, Runner, RunsInTurns,
     Summary, runs,
 };
+use crate::simulator::Simulator;
 use std::io;
 use std::ops::ControlFlow;
 use std::sync::atomic::Ordering;
@@ -202,7 +203,7 @@ fn record_smallest<'a>(run: &ExaminedRun<'a>, arguments: &SweepArguments) -> Opt
 
 fn repeated<'a>(run: &ExaminedRun<'a>, process_use: ProcessUse) -> ExaminedRun<'a> {
     let mut again = ExaminedRun::unrecorded(run.simulator, (run.source, run.seed), run.outcome.clone());
-    again.record(process_use, RecordingLimit::WHOLE_HISTORY);
+    again.record(process_use, WHOLE_HISTORY);
     again.add_controls();
     again
 }

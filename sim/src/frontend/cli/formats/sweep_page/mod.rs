@@ -13,6 +13,7 @@ mod lists;
 mod tests;
 
 use super::human_output::{counted, short_duration, verdict_of};
+use crate::engine::report::ReachedExt;
 use crate::frontend::cli::terminal::output::{BAD, GOOD};
 use crate::search::sweep::{CauseGroup, Summary};
 pub(crate) use causes::{CAUSES_MAX, Link};
@@ -99,7 +100,7 @@ impl SweepPage<'_> {
     /// What matters of all that was not judged. If no run has passed, the failures are the reason for it.
     fn gaps(&self) -> String {
         let Summary { tally, reached, .. } = self.summary;
-        let gaps = if 0 < tally.ok { reached.not_judged.gaps(tally.runs) } else { Vec::new() };
+        let gaps = if 0 < tally.ok { reached.internal().not_judged.gaps(tally.runs) } else { Vec::new() };
         let items = gaps.iter().map(|gap| {
             format!("<li><b>{}</b>: {}</li>\n", Text(&gap.what, LINE_MAX), Text(&gap.remedy, LINE_MAX))
         });
@@ -110,7 +111,7 @@ impl SweepPage<'_> {
         if self.summary.checks.is_some() {
             return String::new();
         }
-        let excuses = match self.summary.reached.not_judged.is_counted() {
+        let excuses = match self.summary.reached.internal().not_judged.is_counted() {
             true => "A violation that a scenario expects counts as held.",
             false => "They also do not say what was judged, so no check is shown as held.",
         };

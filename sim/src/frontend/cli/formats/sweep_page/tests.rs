@@ -1,10 +1,10 @@
 use super::*;
 use crate::base::excuse::Excuse;
 use crate::base::property::Property;
-use crate::engine::report::tests::sample;
-use crate::engine::report::{NotJudged, RunReport, Verdict};
+use crate::engine::report::{NotJudged, ReachedExt, RunReport, Verdict};
 use crate::scenarios::{Scenario, SystemDescription};
 use crate::search::sweep::{Batch, Outcome, Panic, Source};
+use seaworthy_engine::testing::sample;
 
 /// The summary of one scenario, whose seeds are the positions of the outcomes.
 fn summary_of(name: &str, outcomes: impl Iterator<Item = impl std::borrow::Borrow<Outcome>>) -> Summary {
@@ -27,7 +27,7 @@ fn page_of(summary: &Summary) -> String {
 
 fn run(verdict: Verdict, excuses: &[(&'static str, Excuse)]) -> RunReport {
     let mut report = sample(0, verdict);
-    report.reached.not_judged = NotJudged::of_run(excuses.iter().copied(), false);
+    report.reached.internal_mut().not_judged = NotJudged::of_run(excuses.iter().copied(), false);
     report
 }
 

@@ -1,0 +1,281 @@
+//! The one record of what a system shows, assumes, supports and promises.
+
+use super::playground::IS_PLAYGROUND;
+use crate::base::capabilities::{Capabilities, CapabilitiesExt, Feature, Shows};
+use crate::base::design::DeclaredDesign;
+use crate::base::excuse::Excuse;
+use crate::base::fault::{FAULT_KINDS, FaultKind};
+use crate::base::node_role::NodeRoles;
+use crate::base::property::{Need, Property, PropertyExt, Unchecked};
+use crate::base::server_design::DeclaredServer;
+use crate::base::workloads::Workload;
+use seaworthy_core::membership::Membership;
+
+/// How clients send a request that changes the state. They repeat a read in every case.
+///
+/// Without sessions, `request.session` is the number of the client, and `request.sequence` counts its operations from 1.
+/// A system that shows its applied entries always gets sessions, because its [`Service`](crate::interface::replica::Service) needs them.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Requests {
+    /// A client opens a session first, and sends the request until it has an answer, to any node.
+    #[default]
+    InSessions,
+    /// The same without sessions, for a system that recognizes a repeated request, or can run it twice.
+    Retried,
+    /// A client sends the request once, without a session. Without an answer, the outcome stays unknown. Only a refusal,
+    /// which promises that the request has no effect, makes the client send it again.
+    AtMostOnce,
+}
+
+/// What a system declares. The constants and [`Guarantees`](crate::interface::replica::guarantees::Guarantees) of a replica convert into it, and so does the
+/// `hello` of a process. Generators, validation, the world and the checkers read it. It is private, so it can get new fields.
+#[derive(Clone, Debug)]
+pub struct Declaration {
+    pub capabilities: Capabilities,
+    /// Whether it promises convergence instead of linearizability.
+    pub converges: bool,
+    pub read_your_writes: bool,
+    pub monotonic_reads: bool,
+    pub requests: Requests,
+    pub has_clients: bool,
+    pub roles: NodeRoles,
+    pub design: DeclaredDesign,
+    /// `None` unless its nodes have sockets and files.
+    pub server: Option<DeclaredServer>,
+    pub unchecked: Unchecked,
+    /// The properties that are among the unchecked ones although no user has asked for that, each with the reason.
+    pub unavailable: &'static [(Property, Excuse)],
+    /// Whether its code runs in the process of the simulator.
+    pub is_linked: bool,
+}
+
+impl Declaration {
+    /// A linearizable system with sessions, whose nodes are all alike.
+    pub fn new(capabilities: Capabilities) -> Self {
+        Self {
+            capabilities,
+            converges: false,
+            read_your_writes: false,
+            monotonic_reads: false,
+            requests: Requests::InSessions,
+            has_clients: true,
+            roles: NodeRoles::default(),
+            design: DeclaredDesign::default(),
+            server: None,
+            unavailable: &[],
+            is_linked: false,
+            unchecked: Unchecked { by_system: capabilities.unchecked, ..Unchecked::default() },
+        }
+    }
+
+    /// Whether a step is likely to take only microseconds. A server has a runtime, and a convergent system sends and compares
+    /// whole states.
+    pub fn has_cheap_steps(&self) -> bool {
+        self.is_linked && self.server.is_none() && !self.converges
+    }
+
+    /// Adds the capabilities that follow from the guarantees and the roles. The error says what is wrong with the roles, or
+    /// does not go with them.
+    pub fn completed(mut self) -> Result<Self, String> {
+        self.roles.validate()?;
+        for feature in [Feature::MinorityDown, Feature::MembershipChanges] {
+            if !self.roles.0.is_empty() && self.capabilities.has(feature) {
+                return Err(format!(
+                    "a system with roles cannot have the feature {feature:?}, whose scenarios treat all nodes alike"
+                ));
+            }
+        }
+        if self.converges || !self.has_clients && !self.capabilities.shows_raft_state() {
+            self.capabilities.shows = Shows::Answers;
+        }
+        self.capabilities.min_voters = self.capabilities.min_voters.max(self.roles.min_nodes());
+        Ok(self)
+    }
+
+    /// Adds a design, and what follows from it. The error says what is wrong with it.
+    pub fn with_design(mut self, design: impl Into<DeclaredDesign>) -> Result<Self, String> {
+        let mut design = design.into();
+        design.mistake.take().map_or(Ok(()), Err)?;
+        let names = Vec::from_iter(FAULT_KINDS.iter().map(|kind| kind.name()));
+        let mut ruled_out = design.server.iter().flat_map(|server| &server.unsupported_faults);
+        if let Some(name) = ruled_out.find(|name| !names.contains(&name.as_str())) {
+            return Err(format!("unknown fault `{name}`, expected one of {}", names.join(", ")));
+        }
+        if design.server.is_none() && design.cluster_sizes.iter().max() == Some(&1) {
+            return Err("one of `cluster_sizes` must be above 1, unless the system is a server".into());
+        }
+        let capabilities = &mut self.capabilities;
+        let least = capabilities.min_voters;
+        capabilities.min_voters = design.cluster_sizes.iter().copied().min().unwrap_or(least);
+        if capabilities.min_voters < least {
+            return Err(format!(
+                "`cluster_sizes` must be at least {least}, as `min_voters` or the roles demand"
+            ));
+        }
+        if !design.always_on.iter().all(|feature| capabilities.has(*feature)) {
+            capabilities.features = [capabilities.features, &design.always_on].concat().leak();
+        }
+        if let Some(server) = &design.server {
+            server.workloads.iter().try_for_each(Workload::validate)?;
+            if !server.workloads.is_empty() && (self.converges || !self.has_clients) {
+                return Err("`workloads` need clients, and do not go with `convergence`".into());
+            }
+            if server.changes_members && !self.roles.0.is_empty() {
+                return Err("a server with `roles` cannot change its members".into());
+            }
+            let is_allowed = |feature: &Feature| *feature == Feature::MinorityDown;
+            if capabilities.shows_raft_state() || !capabilities.features.iter().all(is_allowed) {
+                return Err(
+                    "a server shows no state of a Raft, and can have only the feature `minority_down`".into(),
+                );
+            }
+            capabilities.shows = Shows::Answers;
+            if self.requests == Requests::InSessions {
+                self.requests = Requests::AtMostOnce;
+            }
+        }
+        self.unchecked.rules.append(&mut design.unchecked_rules);
+        Ok(Self { server: design.server.take(), design, ..self })
+    }
+
+    /// Whether scenarios for the system may have this kind of fault.
+    pub fn supports(&self, fault: FaultKind) -> bool {
+        if let FaultKind::Upgrade | FaultKind::Downgrade = fault {
+            let is_declared = self.design.upgrades && (fault == FaultKind::Upgrade || self.design.downgrades);
+            return is_declared && self.gentlest_stop().is_some();
+        }
+        let Some(server) = &self.server else { return self.capabilities.allows(fault) };
+        let is_possible = match fault {
+            FaultKind::Kill | FaultKind::Stop | FaultKind::ResetConnections => true,
+            FaultKind::CutClient => self.has_clients,
+            FaultKind::Operate => !server.operator_commands.is_empty(),
+            // These are the same loss of power or of the process, at a chosen moment.
+            FaultKind::CrashAt | FaultKind::CrashMidStep => self.supports(FaultKind::Crash),
+            FaultKind::KillAt => self.supports(FaultKind::Kill),
+            // Every server has files.
+            FaultKind::FailSync | FaultKind::FillDisk | FaultKind::CorruptDisk => true,
+            FaultKind::Wipe => server.survives_lost_disk || server.changes_members,
+            FaultKind::ChangeMembership => server.changes_members,
+            FaultKind::WallClockForward | FaultKind::WallClockBack
+                if !self.supports(FaultKind::ClockJump) =>
+            {
+                false
+            }
+            _ => fault
+                .first_revision()
+                .map_or_else(|| self.capabilities.allows(fault), |first| first <= server.revision),
+        };
+        is_possible
+            && !self.capabilities.rules_out(fault)
+            && !server.unsupported_faults.iter().any(|name| name == fault.name())
+    }
+
+    /// The way in which a node is stopped for an upgrade; `None` if the system survives no restart.
+    pub fn gentlest_stop(&self) -> Option<FaultKind> {
+        [FaultKind::Stop, FaultKind::Kill, FaultKind::Crash].into_iter().find(|kind| self.supports(*kind))
+    }
+
+    /// Whether it is a server whose program has a wall clock beside its monotonic one.
+    pub fn has_wall_clock(&self) -> bool {
+        self.server
+            .as_ref()
+            .is_some_and(|server| FaultKind::WallClockBack.first_revision() <= Some(server.revision))
+    }
+
+    /// The operator commands of a server; none for another system.
+    pub fn operator_commands(&self) -> &[String] {
+        self.server.as_ref().map_or(&[], |server| &server.operator_commands)
+    }
+
+    /// The workloads of a server; none if it has other commands.
+    pub fn workloads(&self) -> &[Workload] {
+        match &self.server {
+            Some(server) if !IS_PLAYGROUND => &server.workloads,
+            _ => &[],
+        }
+    }
+
+    /// The assertions that a server declares.
+    pub fn assertions(&self) -> &[String] {
+        self.server.as_ref().map_or(&[], |server| &server.assertions)
+    }
+
+    /// Whether it is a server whose SDK can state assertions, also those that it does not declare.
+    pub fn may_assert(&self) -> bool {
+        self.server.as_ref().is_some_and(|server| 3 <= server.revision)
+    }
+
+    /// Whether it is a server whose operator can add and remove nodes.
+    pub fn changes_members(&self) -> bool {
+        self.server.as_ref().is_some_and(|server| server.changes_members)
+    }
+
+    /// Whether an operator can ask it for something that has a reply. The commands of a server's operator have none.
+    pub(crate) fn replies_to_operators(&self) -> bool {
+        let features = [Feature::MembershipChanges, Feature::LeadershipTransfer, Feature::StepDown];
+        features.into_iter().any(|feature| self.capabilities.has(feature)) || self.changes_members()
+    }
+
+    /// Whether a run can end with a read-back. Without workloads, no last read would judge a cluster that need not recover.
+    pub fn can_read_back(&self, must_recover: bool) -> bool {
+        !self.workloads().is_empty()
+            || self.server.is_some() && self.has_all(&[Need::Linearizability]) && must_recover
+    }
+
+    pub fn has_operator(&self) -> bool {
+        self.replies_to_operators() || !self.operator_commands().is_empty()
+    }
+
+    /// Whether it is a server that restarts on a blank disk, instead of being replaced.
+    pub fn survives_lost_disk(&self) -> bool {
+        self.server.as_ref().is_some_and(|server| server.survives_lost_disk)
+    }
+
+    /// Whether the system works with this number of voters.
+    pub fn supports_voters(&self, voters: u64) -> bool {
+        let sizes = &self.design.cluster_sizes;
+        self.capabilities.min_voters <= voters && (sizes.is_empty() || sizes.contains(&voters))
+    }
+
+    /// The supported number of voters that is nearest to this one.
+    pub fn voters_near(&self, wanted: u64) -> u64 {
+        let nearest =
+            self.design.cluster_sizes.iter().min_by_key(|size| (size.abs_diff(wanted), **size < wanted));
+        nearest.copied().unwrap_or(wanted.max(self.capabilities.min_voters))
+    }
+
+    /// Whether the system works with these members.
+    pub(crate) fn supports_membership(&self, membership: &Membership) -> bool {
+        let has_learners = !membership.learners.is_empty() || !membership.learners_next.is_empty();
+        self.supports_voters(membership.voters.incoming.voters().len() as u64)
+            && (!has_learners || self.capabilities.has(Feature::Learners))
+    }
+
+    /// Whether a property applies to the system, and is not switched off.
+    pub fn checks(&self, property: Property) -> bool {
+        property.definition().is_none_or(|row| self.has_all(row.needs)) && !self.unchecked.contains(property)
+    }
+
+    /// Whether the system shows, supports and promises all of this.
+    pub(crate) fn has_all(&self, needs: &[Need]) -> bool {
+        needs.iter().all(|need| match need {
+            Need::AppliedEntries => self.capabilities.shows != Shows::Answers,
+            Need::RaftState => self.capabilities.shows_raft_state(),
+            Need::FollowerReads => self.capabilities.has(Feature::FollowerReads),
+            Need::Linearizability => !self.converges && self.has_clients && self.workloads().is_empty(),
+            Need::Workload(name) => self.workloads().iter().any(|workload| workload.kind.checked() == *name),
+            Need::Clients => self.has_clients,
+            Need::CheckQuorum => self.capabilities.has(Feature::CheckQuorum),
+            Need::Convergence => self.converges,
+            Need::ReadYourWrites => self.read_your_writes,
+            Need::MonotonicReads => self.monotonic_reads,
+            Need::SteadyRate => self.design.recovers_answer_rate,
+        })
+    }
+
+    pub fn has_sessions(&self) -> bool {
+        self.has_clients
+            && (self.requests == Requests::InSessions || self.capabilities.shows != Shows::Answers)
+    }
+}

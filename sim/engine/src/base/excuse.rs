@@ -1,0 +1,181 @@
+//! Why a property was not judged. An excuse is data, so that runs and sweeps can count it.
+
+use crate::base::time::Time;
+use serde::{Deserialize, Serialize};
+
+/// Declares [`Excuse`] from its table. A row has a phrase for reports, what it means, and what a user can change.
+macro_rules! excuses {
+    ($($excuse:ident = $words:literal, $meaning:literal, $advice:expr;)+) => {
+        /// A reason for which a checker could not have reported a violation. Its name in JSON is released.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+        #[serde(rename_all = "snake_case")]
+        pub enum Excuse {
+            $($excuse,)+
+        }
+
+        impl Excuse {
+            pub const ALL: &[Self] = &[$(Self::$excuse),+];
+
+            /// A phrase for reports.
+            pub fn words(self) -> &'static str {
+                match self {
+                    $(Self::$excuse => $words,)+
+                }
+            }
+
+            /// What has happened in such a run, as a sentence.
+            pub fn meaning(self) -> &'static str {
+                match self {
+                    $(Self::$excuse => $meaning,)+
+                }
+            }
+
+            /// What to change so that the property is judged, as a sentence.
+            pub fn advice(self) -> &'static str {
+                match self {
+                    $(Self::$excuse => $advice,)+
+                }
+            }
+        }
+    };
+}
+
+const CALM_TIME: &str = "Leave ten to twenty election timeouts without it, or sweep random scenarios too.";
+const ADD_WORKLOAD: &str = "Add a `workload` to the scenario, or sweep random scenarios too.";
+
+excuses! {
+    NotApplicable = "not for this kind of system",
+        "This kind of system has nothing that the check is about.", "Nothing needs to change.";
+    ShortRun = "too short a run",
+        "The run has ended before a system that stands still would have been noticed.",
+        "Give the scenario a longer `duration`.";
+    NoOccasion = "nothing to judge",
+        "Nothing has happened that the check is about, such as a restart, a snapshot or an assertion that is reached.",
+        "Run more seeds, or write a scenario in which it happens.";
+    Settings = "ruled out by the scenario's settings",
+        "The scenario rules the check out, for example with `liveness.check`, or by lacking `recovery_check`.",
+        "Change that setting, or sweep random scenarios too.";
+    NoWorkload = "the scenario has no workload",
+        "All clients are those of the timeline. They give up, so they do not show that a cluster has stopped answering.",
+        ADD_WORKLOAD;
+    FrequentFaults = "too little time between faults",
+        "No time between two faults was long enough to demand progress.",
+        "Make the faults rarer, or give the scenario a longer `duration`.";
+    LeaderChanges = "no steady leader",
+        "No leader has lasted long enough to demand progress.",
+        "Let the leader work undisturbed for ten to twenty election timeouts.";
+    MembershipChange = "a change of the members",
+        "The members have changed too often to demand progress.", CALM_TIME;
+    NoQuorum = "no working quorum",
+        "Too many nodes were down, cut off or without their disks to demand progress.",
+        "Let the faults spare a majority of the nodes.";
+    LostDisk = "a lost disk",
+        "A node that the check relies on has lost its disk.", "Run scenarios that wipe and damage no disk, too.";
+    HostDown = "a node down or paused",
+        "A node that the check relies on was down or paused for at least a fifth of the run.", CALM_TIME;
+    FaultPoint = "a fault point that keeps firing",
+        "A fault point has disturbed a node for at least a fifth of the run.", CALM_TIME;
+    SlowHost = "a slow host or disk",
+        "A host or its disk was slow for at least a fifth of the run.", CALM_TIME;
+    CutLink = "a cut link",
+        "A link that the check relies on was cut for at least a fifth of the run.", CALM_TIME;
+    SlowLink = "late messages",
+        "Messages were late for at least a fifth of the run.", CALM_TIME;
+    LostMessages = "lost messages",
+        "Messages were lost for at least a fifth of the run.", CALM_TIME;
+    DiskFault = "a server has ended after a fault of its disk",
+        "A server may exit when its disk fails, so its exit was no violation.",
+        "Run scenarios without faults of the disk, too.";
+    OpenRequest = "an operator's request has not ended",
+        "A change of the members has never ended.", "Replay the run with --trace to see what the change waits for.";
+    NoClients = "no clients have asked",
+        "No client has sent a request.", ADD_WORKLOAD;
+    NoAnswer = "no client got an answer",
+        "Clients have sent requests, and each has failed or stayed unanswered.",
+        "Run a scenario without faults, and see with --trace where its requests end.";
+    NotShown = "the system does not show what the check needs",
+        "The simulator cannot see what the check needs, such as the single requests to a server.",
+        "For `leader_stability`, a process declares `persisted` or `blocking_sync`. Otherwise nothing needs to change.";
+    NoFollowers = "the leader shows no `followers`",
+        "The leader does not tell the simulator the match and next index of its followers.",
+        "Add `followers` to the state that the leader reports.";
+    Undecided = "the run is undecided",
+        "The run has reached a limit first.", "Replay the run to see which limit that is.";
+    NeedsLiveness = "needs `liveness.answers`, which is off",
+        "The check relies on the rule `liveness.answers`, which is switched off.", "Switch that rule on.";
+    BrokenRule = "needs a rule that is broken and switched off",
+        "The check relies on a rule that is switched off, and that the run has broken.",
+        "Switch the rule on, and fix its violation.";
+    SwitchedOff = "switched off",
+        "The system or the user has switched the check off.",
+        "Switch it on: see --without, --harms-only and what the system declares as unchecked.";
+    Supervised = "a server has exited, and has a supervisor",
+        "The server declares `supervised`, so its exit was no violation.",
+        "Replay a run with --trace to see why it exits.";
+    NoReadBack = "not read back",
+        "An acknowledged update was not read at the end, so its loss would not have shown.",
+        "Set `read_back` in the scenario. If it is set, see with --trace why the last reads end early.";
+    UnknownTake = "a take without an answer",
+        "A message is missing, and a take whose outcome is unknown may have swallowed it.",
+        "If the client certainly gives the message back after an error, let it refuse the take.";
+}
+
+impl Excuse {
+    /// That of a checker which had nothing to look at, unless it `was_fed`.
+    pub(crate) fn unless_fed(was_fed: bool) -> Result<(), Self> {
+        if was_fed { Ok(()) } else { Err(Self::NoOccasion) }
+    }
+}
+
+/// The attempts of one checker to judge a run. An attempt succeeds if a system that stood still would have been reported.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Attempts {
+    has_succeeded: bool,
+    /// How often each excuse has made one fail.
+    excuses: Vec<(Excuse, u64)>,
+    /// The time of the last one.
+    pub(crate) last_at: Time,
+}
+
+impl Attempts {
+    /// Whether further attempts can change the result.
+    #[inline(always)]
+    pub(crate) fn are_needed(&self) -> bool {
+        !self.has_succeeded
+    }
+
+    pub(crate) fn count(&mut self, at: Time, attempt: Result<(), Excuse>) {
+        self.last_at = at;
+        let Err(excuse) = attempt else { return self.has_succeeded = true };
+        match self.excuses.iter_mut().find(|(known, _)| *known == excuse) {
+            Some((_, count)) => *count += 1,
+            None => self.excuses.push((excuse, 1)),
+        }
+    }
+
+    /// Whether one has succeeded, or else the most frequent excuse. Every run is too short at first, so that counts last.
+    pub(crate) fn result(&self) -> Result<(), Excuse> {
+        let most = self.excuses.iter().max_by_key(|(excuse, count)| (*excuse != Excuse::ShortRun, *count));
+        if self.has_succeeded { Ok(()) } else { Err(most.map_or(Excuse::NoOccasion, |(excuse, _)| *excuse)) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Excuse::*;
+    use super::*;
+
+    #[test]
+    fn one_success_is_enough_and_otherwise_the_most_frequent_excuse_counts() {
+        let result = |all: &[Result<(), Excuse>]| {
+            let mut attempts = Attempts::default();
+            all.iter().for_each(|attempt| attempts.count(Time::ZERO, *attempt));
+            attempts.result()
+        };
+        assert_eq!(result(&[]), Err(NoOccasion));
+        assert_eq!(result(&[Err(ShortRun)]), Err(ShortRun));
+        assert_eq!(result(&[Err(ShortRun), Err(ShortRun), Err(CutLink)]), Err(CutLink));
+        assert_eq!(result(&[Err(SlowHost), Err(SlowHost), Err(CutLink)]), Err(SlowHost));
+        assert_eq!(result(&[Err(CutLink), Ok(()), Err(CutLink)]), Ok(()));
+    }
+}

@@ -1,0 +1,377 @@
+//! The tables of faults.
+//!
+//! [`Fault`] lists the faults that a nemesis injects at random, by their names in scenario files. [`FaultKind`] lists
+//! what reports count. A fault is counted when it takes effect: the crash of a node that is already down does not
+//! count. So a fault that a scenario enables and that was never counted has tested nothing, and a sweep lists such
+//! faults.
+//!
+//! The name of a fault in scenario files, the JSON Schema, validation and the coverage of sweeps all follow from its row. The
+//! rows before `added:` are also those of the [`frozen`] enums, which are released. `CONTRIBUTING.md` in the repository says how to
+//! add a fault.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// The released forms of the types of this module.
+pub mod frozen {
+    pub use super::frozen_faults::{FAULTS, Fault};
+    pub use super::frozen_kinds::{FAULT_KINDS, FaultKind};
+
+    /// The properties of a fault, which are the columns of its table.
+    #[derive(Clone, Copy, Debug)]
+    pub struct FaultProperties {
+        /// The smallest cluster in which the fault has an effect.
+        pub min_nodes: u64,
+        /// Whether it needs disks with files.
+        pub needs_files: bool,
+        /// How often the swarm draws it, relative to others. Faults that reveal rare bugs have higher weights. Faults of
+        /// files are all equally likely.
+        pub swarm_weight: u32,
+        /// The kinds under which reports count it, without those of the actions that end it.
+        pub counted_as: &'static [FaultKind],
+    }
+}
+
+/// The columns of the table, as in [`frozen::FaultProperties`].
+#[derive(Clone, Copy, Debug)]
+pub struct FaultProperties {
+    pub min_nodes: u64,
+    pub needs_files: bool,
+    pub swarm_weight: u32,
+    pub(crate) counted_as: &'static [FaultKind],
+}
+
+/// Declares the conversions between an enum without data and its frozen form.
+macro_rules! conversions {
+    ($name:ident: $($variant:ident)*) => {
+        impl $name {
+            pub(crate) const fn of_frozen(frozen: frozen::$name) -> Self {
+                match frozen {
+                    $(frozen::$name::$variant => Self::$variant,)*
+                }
+            }
+
+            /// `None` for an added row.
+            pub(crate) const fn frozen(self) -> Option<frozen::$name> {
+                match self {
+                    $(Self::$variant => Some(frozen::$name::$variant),)*
+                    _ => None,
+                }
+            }
+        }
+    };
+}
+
+/// Declares both forms of [`Fault`] from its table. A row may leave out the columns that have their default.
+macro_rules! faults {
+    (frozen: $($(#[$about:meta])* $fault:ident $row:tt,)* ; added: $($added:tt)*) => {
+        faults!(declare: $($(#[$about])* $fault $row,)* $($added)*);
+        conversions!(Fault: $($fault)*);
+
+        mod frozen_faults {
+            use super::frozen::{FaultKind, FaultProperties};
+            use super::{Deserialize, JsonSchema, Serialize};
+
+            faults!(declare: $($(#[$about])* $fault $row,)*);
+
+            /// All faults, in the order of the table.
+            pub const FAULTS: &[Fault] = &[$(Fault::$fault),*];
+        }
+
+        /// The faults that the swarm draws from. One more would change the scenario of each seed.
+        pub const SWARM_FAULTS: &[Fault] = &[$(Fault::$fault),*];
+    };
+    (declare: $($(#[$about:meta])* $fault:ident { $($column:ident: $value:expr),* },)*) => {
+        /// A kind of fault that happens at random.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema)]
+        #[serde(rename_all = "snake_case")]
+        pub enum Fault {
+            $($(#[$about])* $fault,)*
+        }
+
+        impl Fault {
+            /// The row of this fault.
+            pub const fn properties(self) -> FaultProperties {
+                const DEFAULT: FaultProperties =
+                    FaultProperties { min_nodes: 1, needs_files: false, swarm_weight: 1, counted_as: &[] };
+                match self {
+                    $(Self::$fault => FaultProperties { $($column: $value,)* ..DEFAULT },)*
+                }
+            }
+        }
+    };
+}
+
+faults! {
+    frozen:
+    /// Splits the nodes into two random groups.
+    Partition { min_nodes: 2, counted_as: &[FaultKind::Partition] },
+    /// Cuts all links of the leader.
+    IsolateLeader { min_nodes: 2, counted_as: &[FaultKind::Isolate] },
+    /// Cuts all links of a random node.
+    IsolateAny { min_nodes: 2, counted_as: &[FaultKind::Isolate] },
+    /// Cuts random links in one direction.
+    OneWay { min_nodes: 2, counted_as: &[FaultKind::Cut] },
+    /// Cuts the link between two nodes, which other nodes can still reach.
+    Sever { min_nodes: 3, swarm_weight: 2, counted_as: &[FaultKind::Sever] },
+    /// Splits the nodes into two halves, and leaves one node connected to both.
+    Bridge { min_nodes: 3, counted_as: &[FaultKind::Sever] },
+    /// Cuts the link between a voter and the leader. Later the voter campaigns, at the moment at which another fault
+    /// hits the leader or another voter.
+    RivalCampaign { min_nodes: 3, swarm_weight: 4, counted_as: &[FaultKind::Sever, FaultKind::Campaign] },
+    /// Holds back all messages of a random node for a while.
+    Clog { min_nodes: 2, counted_as: &[FaultKind::Clog] },
+    /// Crashes a random node.
+    Crash { counted_as: &[FaultKind::Crash] },
+    /// Crashes the leader.
+    CrashLeader { counted_as: &[FaultKind::Crash] },
+    /// Crashes a random node in the middle of a step, when some of its effects have been carried out.
+    CrashMidStep { counted_as: &[FaultKind::CrashMidStep] },
+    /// Crashes a majority.
+    CrashMajority { counted_as: &[FaultKind::Crash] },
+    /// Crashes all nodes.
+    CrashAll { counted_as: &[FaultKind::Crash] },
+    /// Freezes a random node.
+    Pause { counted_as: &[FaultKind::Pause] },
+    /// Freezes the leader.
+    PauseLeader { counted_as: &[FaultKind::Pause] },
+    /// Slows down the disk of a random node.
+    SlowDisk { counted_as: &[FaultKind::SlowDisk] },
+    /// Slows down the disk of the leader.
+    SlowLeaderDisk { counted_as: &[FaultKind::SlowDisk] },
+    /// Loses many messages.
+    LossBurst { min_nodes: 2, counted_as: &[FaultKind::Loss] },
+    /// Delivers many messages twice, some of them late.
+    DuplicateBurst { min_nodes: 2, counted_as: &[FaultKind::Duplication] },
+    /// Delays all messages.
+    LatencyBurst { min_nodes: 2, counted_as: &[FaultKind::Latency] },
+    /// Delays a few messages for so long that messages of later terms overtake them.
+    Stragglers { min_nodes: 2, swarm_weight: 2, counted_as: &[FaultKind::Latency] },
+    /// Sets the clock of a random node forward.
+    JumpClock { counted_as: &[FaultKind::ClockJump] },
+    /// Makes the election timeout of a random node elapse at once.
+    Campaign { counted_as: &[FaultKind::Campaign] },
+    /// Adds, removes, replaces, promotes or demotes members.
+    Reconfigure { min_nodes: 2, swarm_weight: 2, counted_as: &[FaultKind::ChangeMembership] },
+    /// Requests a membership change from a leader, possibly a deposed one, and at once cuts all of its links but one.
+    ReconfigureAndIsolate {
+        min_nodes: 2,
+        swarm_weight: 2,
+        counted_as: &[FaultKind::ChangeMembership, FaultKind::Sever]
+    },
+    /// Transfers the leadership to a random node.
+    TransferLeadership { min_nodes: 2, swarm_weight: 2, counted_as: &[FaultKind::TransferLeadership] },
+    /// The leader steps down.
+    StepDown { counted_as: &[FaultKind::StepDown] },
+    /// A random node takes a snapshot.
+    TakeSnapshot { counted_as: &[FaultKind::TakeSnapshot] },
+    /// Erases the disk of a voter. An operator replaces the voter by a spare node.
+    Wipe { min_nodes: 3, counted_as: &[FaultKind::Wipe, FaultKind::ChangeMembership] },
+    /// Crashes a random node at a random kind of disk operation, while it runs or while it starts.
+    CrashAt { needs_files: true, counted_as: &[FaultKind::CrashAt] },
+    /// Kills the process of a random node at a random kind of disk operation, while it runs and again while it starts.
+    /// Its host often crashes during the start after a kill.
+    KillAt { needs_files: true, counted_as: &[FaultKind::KillAt] },
+    /// Makes the next sync of a random node fail, which stops the node.
+    FailSync { needs_files: true, counted_as: &[FaultKind::FailSync] },
+    /// Fills the disk of a random node for a while.
+    FillDisk { needs_files: true, counted_as: &[FaultKind::FillDisk] },
+    /// Damages, cuts or deletes a file on the disk of a voter. An operator replaces the voter by a spare node.
+    CorruptDisk {
+        min_nodes: 3,
+        needs_files: true,
+        counted_as: &[FaultKind::CorruptDisk, FaultKind::ChangeMembership]
+    },
+    ;
+    added:
+    /// Kills the process of a random node of a server, as `kill -9` does.
+    Kill { counted_as: &[FaultKind::Kill] },
+    /// Kills the process of the leader of a server.
+    KillLeader { counted_as: &[FaultKind::Kill] },
+    /// Kills the processes of all nodes of a server.
+    KillAll { counted_as: &[FaultKind::Kill] },
+    /// Stops a random node of a server in an orderly way, by `SIGTERM`.
+    Stop { counted_as: &[FaultKind::Stop] },
+    /// Resets all connections of a random node of a server.
+    ResetConnections { counted_as: &[FaultKind::ResetConnections] },
+    /// Cuts a random client of the workload off from some or all nodes of a server.
+    CutClient { counted_as: &[FaultKind::CutClient] },
+    /// Gives a random operator command that the server declares to a random node.
+    Operate { counted_as: &[FaultKind::Operate] },
+}
+
+/// Declares both forms of [`FaultKind`] from its table of variants and names.
+macro_rules! fault_kinds {
+    (frozen: $($(#[$about:meta])* $kind:ident = $name:literal,)* ; added: $($added:tt)*) => {
+        fault_kinds!(declare: $($(#[$about])* $kind = $name,)* $($added)*);
+        conversions!(FaultKind: $($kind)*);
+
+        mod frozen_kinds {
+            fault_kinds!(declare: $($(#[$about])* $kind = $name,)*);
+        }
+    };
+    (declare: $($(#[$about:meta])* $kind:ident = $name:literal,)*) => {
+        /// A kind of fault or repair, as reports count it.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+        pub enum FaultKind {
+            $($(#[$about])* $kind,)*
+        }
+
+        /// All kinds, in the order of the table.
+        pub const FAULT_KINDS: &[FaultKind] = &[$(FaultKind::$kind),*];
+
+        impl FaultKind {
+            /// The name in reports. It must not change its meaning.
+            pub const fn name(self) -> &'static str {
+                match self {
+                    $(Self::$kind => $name,)*
+                }
+            }
+        }
+    };
+}
+
+fault_kinds! {
+    frozen:
+    /// Links between groups of nodes were cut.
+    Partition = "partition",
+    /// Links were cut in one direction.
+    Cut = "cut",
+    /// Links between two sets of nodes were cut in both directions.
+    Sever = "sever",
+    /// All links of a node were cut.
+    Isolate = "isolate",
+    /// The messages of a node were held back.
+    Clog = "clog",
+    /// Links that had been cut were restored.
+    Heal = "heal",
+    /// A node crashed.
+    Crash = "crash",
+    /// A node crashed in the middle of a step.
+    CrashMidStep = "crash_mid_step",
+    /// A node crashed at a point of its disk operations.
+    CrashAt = "crash_at",
+    /// The process of a node was killed at a point of its disk operations, and its host kept running.
+    KillAt = "kill_at",
+    /// A crash lost writes that were not durable.
+    LostWrites = "lost_writes",
+    /// A crash left a sector with neither its old nor its new content.
+    TornWrite = "torn_write",
+    /// A crash undid the creation, renaming or deletion of a file.
+    LostName = "lost_name",
+    /// A node that was down started again.
+    Restart = "restart",
+    /// A node was paused.
+    Pause = "pause",
+    /// A disk became slower.
+    SlowDisk = "slow_disk",
+    /// A sync failed, and its node stopped.
+    FailSync = "fail_sync",
+    /// A write failed on a full disk, and its node stopped.
+    FillDisk = "fill_disk",
+    /// Durable data on a disk was damaged.
+    CorruptDisk = "corrupt_disk",
+    /// Recovery refused a damaged disk, and its node stays down.
+    RefusedDisk = "refused_disk",
+    /// A clock was set forward.
+    ClockJump = "clock_jump",
+    /// A node was made to campaign.
+    Campaign = "campaign",
+    /// An operator requested a change of the membership.
+    ChangeMembership = "change_membership",
+    /// A leader was told to transfer its leadership.
+    TransferLeadership = "transfer_leadership",
+    /// A leader was told to step down.
+    StepDown = "step_down",
+    /// A node was told to take a snapshot.
+    TakeSnapshot = "take_snapshot",
+    /// The disk of a node was wiped.
+    Wipe = "wipe",
+    /// The disk of a node was replaced by an older copy.
+    RestoreBackup = "restore_backup",
+    /// The probability of message loss changed from its usual value.
+    Loss = "loss",
+    /// The probability of duplicated messages changed from its usual value.
+    Duplication = "duplication",
+    /// The latency of messages changed from its usual value.
+    Latency = "latency",
+    /// A message between nodes was lost at random.
+    Drop = "drop",
+    /// A message between nodes arrived twice.
+    Duplicate = "duplicate",
+    /// A message between nodes was lost because its link was full.
+    Overflow = "overflow",
+    /// A message between a client and a node was lost at random.
+    ClientDrop = "client_drop",
+    /// A rule decided about a message.
+    Rule = "rule",
+    ;
+    added:
+    /// The process of a node was killed, and its host kept running.
+    Kill = "kill",
+    /// A node was told to stop by a signal.
+    Stop = "stop",
+    /// The connections of a node were reset.
+    ResetConnections = "reset_connections",
+    /// The links between a client and some nodes were cut.
+    CutClient = "cut_client",
+    /// An operator gave a command that the server declares.
+    Operate = "operate",
+    /// A node was restarted as the new version.
+    Upgrade = "upgrade",
+    /// A node was restarted as the old version.
+    Downgrade = "downgrade",
+    /// The wall clock of a host was set forward.
+    WallClockForward = "wall_clock_forward",
+    /// The wall clock of a host was set back.
+    WallClockBack = "wall_clock_back",
+    /// The clocks of a host ran too fast or too slow.
+    ClockDrift = "clock_drift",
+    /// A power loss has kept the renaming of a file over another, but not its data.
+    RenameBeforeData = "rename_before_data",
+    /// A sync has left earlier changes of names undurable.
+    SyncWithoutNames = "sync_without_names",
+    /// A sync of a range has left other pages of its file undurable.
+    RangeSync = "range_sync",
+    /// A power loss has left a file with a tail of zeros.
+    ZeroTail = "zero_tail",
+    /// A write to a stream was sent in two parts.
+    SplitRead = "split_read",
+    /// A write to a stream has filled the buffer of its socket.
+    ShortWrite = "short_write",
+    /// A connection was closed, and keeps its port for a while.
+    TimeWait = "time_wait",
+    /// A datagram was refused.
+    RefusedDatagram = "refused_datagram",
+    /// A keep-alive probe got no answer.
+    KeepAliveProbes = "keep_alive_probes",
+    /// A process has handled events before its overdue timers.
+    LateTimers = "late_timers",
+}
+
+impl FaultKind {
+    /// Whether it needs a process with sockets of its own, which only a server has.
+    pub const fn needs_server(self) -> bool {
+        matches!(self, Self::Kill | Self::Stop | Self::ResetConnections | Self::CutClient | Self::Operate)
+            || self.first_revision().is_some()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::collections::BTreeSet;
+
+    #[test]
+    fn every_kind_has_its_own_name() {
+        let names: BTreeSet<&str> = FAULT_KINDS.iter().map(|kind| kind.name()).collect();
+        assert_eq!(names.len(), FAULT_KINDS.len());
+    }
+
+    #[test]
+    fn every_fault_is_counted() {
+        for fault in SWARM_FAULTS {
+            assert!(!fault.properties().counted_as.is_empty(), "{fault:?}");
+        }
+    }
+}

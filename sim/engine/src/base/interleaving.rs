@@ -1,0 +1,174 @@
+//! Several tasks on one thread, as coroutines. They can then share one round trip to another process, which costs more
+//! than a step.
+//!
+//! A thread begins with one task at a time, on its own stack. Only after a task has asked for it are the later ones
+//! interleaved. Tasks share no state, so that their results do not depend on it.
+
+#![cfg_attr(not(feature = "process"), allow(dead_code, reason = "only processes need all of it"))]
+
+use std::cell::Cell;
+
+/// Gives the number of the next task; `None` if there is none.
+pub(crate) type NextTask<'a> = &'a (dyn Fn(Need) -> Option<u64> + Sync);
+
+/// Why a thread asks for a task.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Need {
+    /// It has none. The call may block, and `None` ends the thread's work.
+    Idle,
+    /// It could interleave one more. The call must not block, because that would stop the others.
+    Additional,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Mode {
+    Off,
+    Offered,
+    Requested,
+    On,
+}
+
+thread_local! {
+    static MODE: Cell<Mode> = const { Cell::new(Mode::Off) };
+}
+
+/// Calls `task` with each number that `next` gives.
+pub fn run_tasks(next: NextTask<'_>, task: &(dyn Fn(u64) + Sync)) {
+    with_mode(Mode::Offered, || {
+        while let Some(number) = next(Need::Idle) {
+            task(number);
+            if MODE.get() == Mode::Requested {
+                coroutines::interleave(next, task);
+            }
+        }
+    });
+}
+
+/// Whether the current task may call [`let_others_run`]. If not, asks that later tasks of this thread may.
+pub fn request() -> bool {
+    if MODE.get() == Mode::Offered {
+        MODE.set(Mode::Requested);
+    }
+    MODE.get() == Mode::On
+}
+
+/// Returns when each other task of the thread has run until its next call of this function, or to its end. The caller must
+/// hold no lock that they need.
+pub(crate) fn let_others_run() {
+    assert!(MODE.get() == Mode::On, "the task is interleaved");
+    coroutines::suspend();
+}
+
+/// Calls `work` with no other task in between, so that the CPU time of the thread is its own.
+pub fn alone<T>(work: impl FnOnce() -> T) -> T {
+    with_mode(Mode::Off, work)
+}
+
+fn with_mode<T>(mode: Mode, work: impl FnOnce() -> T) -> T {
+    struct Restore(Mode);
+    impl Drop for Restore {
+        fn drop(&mut self) {
+            MODE.set(self.0);
+        }
+    }
+    let _restore = Restore(MODE.replace(mode));
+    work()
+}
+
+#[cfg(all(feature = "process", unix, any(target_arch = "x86_64", target_arch = "aarch64")))]
+mod coroutines {
+    use super::{Mode, Need, NextTask, with_mode};
+    use crate::base::catch_panic::without_catching;
+    use generator::{Generator, Gn};
+
+    /// The other process displaces our code from the caches, and each round of the tasks must load it again. But more tasks
+    /// delay the first result. So their number grows from the first limit to the second, by two with each that ends.
+    const FIRST_TASKS: usize = 16;
+    const TASKS_MAX: usize = 64;
+
+    /// As for a thread. Only the pages in use take memory.
+    const STACK_WORDS: usize = (2 << 20) / size_of::<usize>();
+
+    pub(super) fn interleave(next: NextTask<'_>, task: &(dyn Fn(u64) + Sync)) {
+        let (mut running, mut spare) = (Vec::new(), Vec::<Generator<'_, (), ()>>::new());
+        let mut limit = FIRST_TASKS;
+        with_mode(Mode::On, || {
+            loop {
+                while running.len() < limit
+                    && let Some(number) = next(if running.is_empty() { Need::Idle } else { Need::Additional })
+                {
+                    let body = move || task(number);
+                    running.push(match spare.pop() {
+                        Some(mut coroutine) => {
+                            coroutine.init_code(body);
+                            coroutine
+                        }
+                        None => Gn::new_opt(STACK_WORDS, body),
+                    });
+                }
+                if running.is_empty() {
+                    return;
+                }
+                let count = running.len();
+                spare.extend(running.extract_if(.., |coroutine| {
+                    coroutine.resume();
+                    coroutine.is_done()
+                }));
+                limit = TASKS_MAX.min(limit + 2 * (count - running.len()));
+            }
+        });
+    }
+
+    #[expect(deprecated, reason = "its successor needs an argument, which a `Replica` cannot pass on")]
+    pub(super) fn suspend() {
+        without_catching(|| generator::yield_with(()));
+    }
+}
+
+#[cfg(not(all(feature = "process", unix, any(target_arch = "x86_64", target_arch = "aarch64"))))]
+mod coroutines {
+    pub(super) fn interleave(_: super::NextTask<'_>, _: &(dyn Fn(u64) + Sync)) {}
+
+    pub(super) fn suspend() {}
+}
+
+#[cfg(all(test, feature = "process", unix, any(target_arch = "x86_64", target_arch = "aarch64")))]
+mod tests {
+    use super::*;
+    use crate::base::catch_panic::catch_panic;
+    use std::sync::Mutex;
+
+    /// What three tasks after a first one have noted, in order.
+    fn notes(task: impl Fn(&dyn Fn(&str)) + Sync) -> String {
+        let (numbers, notes) = (Mutex::new(0..4), Mutex::new(Vec::new()));
+        run_tasks(&|_| numbers.lock().unwrap().next(), &|number| {
+            if request() {
+                task(&|note| notes.lock().unwrap().push(format!("{number}{note}")));
+            }
+        });
+        notes.into_inner().unwrap().join(" ")
+    }
+
+    #[test]
+    fn tasks_after_a_request_take_turns() {
+        let notes = notes(|note| {
+            note("a");
+            let_others_run();
+            note(if alone(request) { "!" } else { "b" });
+        });
+        assert_eq!(notes, "1a 2a 3a 1b 2b 3b");
+        assert!(!request());
+    }
+
+    #[test]
+    fn each_task_catches_its_own_panic() {
+        let notes = notes(|note| {
+            let result = catch_panic(|| {
+                let_others_run();
+                panic!("x")
+            });
+            note(&result.unwrap_err().message);
+        });
+        assert_eq!(notes, "1x 2x 3x");
+    }
+}

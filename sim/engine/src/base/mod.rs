@@ -1,0 +1,37 @@
+//! Time, randomness, and the words that all layers share: faults, properties, facts and histories.
+
+pub mod randomness;
+pub mod time;
+pub mod nearest_name;
+pub mod serialized_name;
+pub mod shared_sort;
+pub mod safe_text;
+pub mod short_text;
+pub mod sorted_map;
+pub mod catch_panic;
+pub mod internal_error;
+pub mod interleaving;
+pub mod interruption;
+pub mod playground;
+pub mod program;
+pub mod work_counter;
+pub mod fault;
+pub mod fault_counts;
+pub mod host_fault;
+pub mod property;
+pub mod observation;
+pub mod history;
+pub mod capabilities;
+pub mod node_role;
+pub mod declaration;
+pub mod design;
+pub mod workloads;
+pub mod server_design;
+pub mod version;
+pub mod quorums;
+pub(crate) mod node_sets;
+pub mod excuse;
+pub(crate) mod health;
+
+#[cfg(test)]
+pub(crate) mod amount;

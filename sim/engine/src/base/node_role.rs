@@ -1,0 +1,153 @@
+//! The parts that the nodes of a system play, such as proxy and storage.
+
+use seaworthy_core::types::NodeId;
+use std::ops::Range;
+
+/// The most nodes that have a role with a fixed number. Random scenarios have few nodes.
+const FIXED_NODES_MAX: u64 = 4;
+
+/// The names by which scenarios already choose nodes.
+const RESERVED: [&str; 4] = ["leader", "followers", "any", "all"];
+
+/// The part that some nodes play for a whole run. Roles are given to the nodes in order, from node 1 on.
+///
+/// ```
+/// # mod seaworthy_sim { pub use seaworthy_engine::base::node_role::NodeRole; }
+/// use seaworthy_sim::NodeRole;
+///
+/// const ROLES: &[NodeRole] = &[
+///     NodeRole::fixed("proxy", 1).without_disk().without_state(),
+///     NodeRole::rest("storage").without_clients(),
+/// ];
+/// ```
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[must_use]
+pub struct NodeRole {
+    pub(crate) name: &'static str,
+    /// `None` for all remaining nodes.
+    count: Option<u64>,
+    pub(crate) has_disk: bool,
+    pub(crate) has_state: bool,
+    pub(crate) has_clients: bool,
+}
+
+impl NodeRole {
+    /// The role of the next `count` nodes.
+    pub const fn fixed(name: &'static str, count: u64) -> Self {
+        Self { count: Some(count), ..Self::rest(name) }
+    }
+
+    /// The role of all remaining nodes, of which there is at least one. It is the last of the list.
+    pub const fn rest(name: &'static str) -> Self {
+        Self { name, count: None, has_disk: true, has_state: true, has_clients: true }
+    }
+
+    /// Its nodes always start from a blank disk, whatever they have written.
+    pub const fn without_disk(self) -> Self {
+        Self { has_disk: false, ..self }
+    }
+
+    /// Its nodes hold no copy of the replicated state, and so need not converge.
+    pub const fn without_state(self) -> Self {
+        Self { has_state: false, ..self }
+    }
+
+    /// Its nodes get no requests: clients ask the other nodes.
+    pub const fn without_clients(self) -> Self {
+        Self { has_clients: false, ..self }
+    }
+}
+
+#[doc(hidden)]
+#[easy_ext::ext(NodeRoleExt)]
+pub impl NodeRole {
+    fn name(&self) -> &'static str {
+        self.name
+    }
+}
+
+/// The roles of a system; none if all its nodes are alike.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct NodeRoles(pub &'static [NodeRole]);
+
+impl NodeRoles {
+    /// The role of a node. Its name is empty in a system without roles.
+    pub(crate) fn of(self, node: NodeId) -> NodeRole {
+        let found = self.with_numbers(node.get()).find(|(_, numbers)| numbers.contains(&node.get()));
+        found.map_or(NodeRole::rest(""), |(role, _)| role)
+    }
+
+    /// Each role with the numbers of its nodes, in a cluster of this size.
+    pub fn with_numbers(self, nodes: u64) -> impl Iterator<Item = (NodeRole, Range<u64>)> {
+        self.0.iter().scan(1, move |next, role| {
+            let start = *next;
+            *next = role.count.map_or(nodes + 1, |count| start + count);
+            Some((*role, start..*next))
+        })
+    }
+
+    /// The smallest cluster in which each role has its nodes.
+    pub fn min_nodes(self) -> u64 {
+        self.0.iter().map(|role| role.count.unwrap_or(1)).fold(0, u64::saturating_add)
+    }
+
+    /// Says what is wrong with the list.
+    pub(crate) fn validate(self) -> Result<(), String> {
+        let Some((last, others)) = self.0.split_last() else { return Ok(()) };
+        for (position, NodeRole { name, .. }) in self.0.iter().enumerate() {
+            let is_plain = |c: char| c.is_ascii_alphanumeric() || c == '_' || c == '-';
+            if !(1..=40).contains(&name.len()) || !name.chars().all(is_plain) {
+                return Err("the name of a role has 1 to 40 letters, digits, `_` and `-`".into());
+            }
+            if RESERVED.contains(name) || self.0[..position].iter().any(|earlier| earlier.name == *name) {
+                return Err(format!("a role cannot be named `{name}`: that name stands for other nodes"));
+            }
+        }
+        if last.count.is_some() || others.iter().any(|role| role.count.unwrap_or(0) == 0) {
+            Err("the last role is that of all remaining nodes, and each other role has a number above 0"
+                .into())
+        } else if FIXED_NODES_MAX < self.min_nodes() - 1 {
+            Err(format!("the roles with a fixed number may have at most {FIXED_NODES_MAX} nodes together"))
+        } else if !self.0.iter().any(|role| role.has_clients) {
+            Err("no role has clients".into())
+        } else if !self.0.iter().any(|role| role.has_state) {
+            Err("no role has a state".into())
+        } else {
+            Ok(())
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const PROXIES: NodeRole = NodeRole::fixed("proxy", 2);
+    const STORAGE: NodeRole = NodeRole::rest("storage");
+
+    #[test]
+    fn roles_are_given_in_order_and_the_last_takes_the_rest() {
+        let roles = NodeRoles(&[PROXIES, STORAGE]);
+        let names = [1, 2, 3, 9].map(|node| roles.of(NodeId::new(node)).name);
+        assert_eq!((names, roles.min_nodes()), (["proxy", "proxy", "storage", "storage"], 3));
+        assert_eq!(roles.validate(), Ok(()));
+    }
+
+    #[test]
+    fn a_list_that_cannot_work_is_refused() {
+        for (roles, mistake) in [
+            (vec![PROXIES], "the last role"),
+            (vec![NodeRole::rest("proxy"), STORAGE], "the last role"),
+            (vec![NodeRole::fixed("proxy", 0), STORAGE], "above 0"),
+            (vec![NodeRole::fixed("proxy", u64::MAX), STORAGE], "at most 4"),
+            (vec![PROXIES, NodeRole::rest("proxy")], "cannot be named `proxy`"),
+            (vec![NodeRole::rest("leader")], "cannot be named `leader`"),
+            (vec![NodeRole::rest("a proxy")], "letters"),
+            (vec![STORAGE.without_clients()], "no role has clients"),
+            (vec![STORAGE.without_state()], "no role has a state"),
+        ] {
+            let error = NodeRoles(roles.leak()).validate().unwrap_err();
+            assert!(error.contains(mistake), "{error}");
+        }
+    }
+}

@@ -1,0 +1,35 @@
+//! Sets of nodes as bits.
+
+use crate::base::quorums::{Quorum, Quorums};
+use seaworthy_core::membership::Membership;
+use seaworthy_core::types::NodeId;
+
+/// A set of nodes: bit n - 1 stands for node n.
+pub(crate) type Nodes = u32;
+
+/// The place of a node in a list of all nodes, which is also its bit in a set.
+#[inline]
+pub fn position(node: NodeId) -> usize {
+    usize::try_from(node.get() - 1).expect("a cluster is small")
+}
+
+/// The set of this node alone.
+pub(crate) fn only(node: NodeId) -> Nodes {
+    1 << (node.get() - 1)
+}
+
+/// The nodes of a set, ascending.
+pub(crate) fn members(set: Nodes) -> impl Iterator<Item = NodeId> {
+    (0..set.checked_ilog2().map_or(0, |last| last + 1))
+        .filter(move |place| set >> place & 1 == 1)
+        .map(|place| NodeId::new(u64::from(place) + 1))
+}
+
+/// The nodes of a set for which `pick` returns true.
+pub(crate) fn those_of(set: Nodes, pick: impl Fn(NodeId) -> bool) -> Nodes {
+    members(set).filter(|node| pick(*node)).map(only).sum()
+}
+
+pub(crate) fn is_quorum(quorums: &Quorums, quorum: Quorum, membership: &Membership, set: Nodes) -> bool {
+    quorums.is_reached(quorum, &membership.voters, |voter| set & only(voter) != 0)
+}

@@ -1,0 +1,30 @@
+//! The name of the program that runs, for the commands that reports suggest.
+
+use std::sync::OnceLock;
+
+static COMMAND: OnceLock<String> = OnceLock::new();
+
+/// Notes the command with which the user starts this program.
+pub fn set_program(command: String) {
+    COMMAND.get_or_init(|| command);
+}
+
+/// The command with which the user starts this program; `seaworthy` in a test.
+pub fn program() -> &'static str {
+    COMMAND.get().map_or("seaworthy", String::as_str)
+}
+
+/// The command that runs a seed of the current test again; `None` in a program with the command line.
+pub fn test_command(seed: u64) -> Option<String> {
+    COMMAND.get().is_none().then(|| command_of_test(&test_name(), seed))
+}
+
+/// The name of the test that runs on this thread; empty if it is unknown.
+pub fn test_name() -> String {
+    std::thread::current().name().filter(|name| *name != "main").unwrap_or("").to_owned()
+}
+
+/// The command that runs a seed of a test.
+pub fn command_of_test(test: &str, seed: u64) -> String {
+    format!("SEAWORTHY_SEED={seed} cargo test {test}").trim_end().to_owned()
+}

@@ -1,0 +1,177 @@
+//! The properties that checkers verify, and their violations.
+//!
+//! Programs match on all variants of [`Property`], so it gets no more of them. Further built-in properties are constants,
+//! such as [`Property::CATCH_UP`]. They hold a reserved name in [`Property::Custom`], and are written like the variants.
+
+mod table;
+mod names;
+pub mod rule;
+mod violation;
+pub mod reported;
+pub mod broken_rules;
+
+pub use rule::PropertyRule;
+pub(crate) use table::Need;
+pub use table::Property;
+pub use table::{Definition, TABLE};
+pub use violation::Violation;
+
+use broken_rules::BrokenRules;
+use seaworthy_core::types::NodeId;
+use std::collections::BTreeSet;
+use std::fmt;
+use std::sync::{Arc, Mutex, PoisonError};
+
+/// The name of a custom property. Each name is stored once for the whole process, so that a [`Property`] is `Copy`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize)]
+pub struct PropertyName(pub &'static str);
+
+impl PropertyName {
+    fn new(name: &str) -> Self {
+        static NAMES: Mutex<BTreeSet<&str>> = Mutex::new(BTreeSet::new());
+        let mut names = NAMES.lock().unwrap_or_else(PoisonError::into_inner);
+        let name = names.get(name).copied().unwrap_or_else(|| name.to_owned().leak());
+        names.insert(name);
+        Self(name)
+    }
+}
+
+impl<'de> serde::Deserialize<'de> for PropertyName {
+    fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        Ok(Self::new(&String::deserialize(deserializer)?))
+    }
+}
+
+impl Property {
+    /// The custom property with this name.
+    pub fn custom(name: &str) -> Self {
+        Self::Custom(PropertyName::new(name))
+    }
+
+    /// The name of a property that the program under test defines; `None` for a built-in one.
+    pub fn custom_name(self) -> Option<&'static str> {
+        self.definition().is_none().then(|| self.name())
+    }
+}
+
+#[doc(hidden)]
+#[easy_ext::ext(PropertyExt)]
+pub impl Property {
+    /// Its row of the table; `None` for a custom property.
+    fn definition(self) -> Option<&'static Definition> {
+        TABLE.iter().find(|row| row.property == self)
+    }
+
+    /// The name, whether it is built in or not.
+    fn name(self) -> &'static str {
+        match (self.definition(), self) {
+            (Some(row), _) => row.name,
+            (None, Self::Custom(name)) => name.0,
+            (None, _) => unreachable!("each variant comes from a row"),
+        }
+    }
+
+    /// Whether a run can go on after a violation.
+    fn can_be_switched_off(self) -> bool {
+        self.definition().is_none_or(|row| !row.is_essential)
+    }
+}
+
+impl fmt::Display for Property {
+    /// The name in reports, as in `election_safety`. That of a custom property is quoted.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.custom_name() {
+            None => f.write_str(self.name()),
+            Some(custom) => write!(f, "{custom:?}"),
+        }
+    }
+}
+
+/// The properties and rules that are switched off.
+#[derive(Clone, Debug, Default)]
+pub struct Unchecked {
+    /// Those that the system is not meant to have.
+    pub(crate) by_system: &'static [Property],
+    /// Those of `System::without` and `--without`, and those that a search looks past.
+    pub by_user: Vec<Property>,
+    /// Those of `by_user` that the run has violated on its way to the violation that its scenario expects.
+    pub(crate) passed: Vec<Property>,
+    /// Single rules, of the system and of the user. None is essential.
+    pub rules: Vec<&'static PropertyRule>,
+    /// Whether all rules are off whose violation is no harm.
+    pub harms_only: bool,
+    /// Where the violations are noted that only `harms_only` excuses. All checkers run then.
+    pub broken_rules: Option<Arc<BrokenRules>>,
+}
+
+impl Unchecked {
+    pub(crate) fn contains(&self, property: Property) -> bool {
+        let has_no_harm = || {
+            let mut rules = PropertyRule::all_of(property).peekable();
+            rules.peek().is_some() && rules.all(|rule| rule.risk.is_some())
+        };
+        (self.by_system.contains(&property)
+            || self.by_user.contains(&property)
+            || self.harms_only && self.broken_rules.is_none() && has_no_harm())
+            && property.can_be_switched_off()
+    }
+
+    /// Whether the assertion or the kind of facts with this name is switched off.
+    pub(crate) fn has_custom(&self, name: &str) -> bool {
+        self.by_system.iter().chain(&self.by_user).any(|property| property.custom_name() == Some(name))
+    }
+
+    /// Whether a rule is switched off by its own name, or because it is no harm.
+    pub fn names(&self, rule: &PropertyRule) -> bool {
+        self.rules.contains(&rule) || self.harms_only && rule.can_be_followed()
+    }
+
+    /// Whether a rule is switched off, alone or with its property.
+    pub(crate) fn excuses(&self, rule: &PropertyRule) -> bool {
+        !rule.is_essential && (self.names(rule) || self.contains(rule.property))
+    }
+
+    /// The violation of a rule, unless that is switched off. Then its checker goes on to the next rule.
+    #[cold]
+    pub(crate) fn report(
+        &self,
+        rule: &'static PropertyRule,
+        node: NodeId,
+        detail: String,
+    ) -> Result<(), Violation> {
+        self.filter_violation(rule.violation(node, detail))
+    }
+
+    /// Drops a violation of one of them. If other checkers rely on its rule, it stays, so that they can be stopped.
+    #[inline(always)]
+    pub(crate) fn filter(&self, verdict: Result<(), Violation>) -> Result<(), Violation> {
+        match verdict {
+            Ok(()) => Ok(()),
+            Err(violation) => self.filter_violation(violation),
+        }
+    }
+
+    #[cold]
+    #[inline(never)]
+    fn filter_violation(&self, violation: Violation) -> Result<(), Violation> {
+        let is_dropped = match violation.rule {
+            Some(rule) => rule.leaves.is_none() && self.excuses(rule),
+            None => self.contains(violation.property),
+        };
+        if !is_dropped {
+            return Err(violation);
+        }
+        self.note_excused(&violation);
+        Ok(())
+    }
+
+    /// A run goes on after this violation.
+    pub(crate) fn note_excused(&self, violation: &Violation) {
+        if let Some((notes, rule)) = self.broken_rules.as_ref().zip(violation.rule)
+            && !self.rules.contains(&rule)
+            && !self.contains(rule.property)
+        {
+            notes.note(rule, violation.node);
+        }
+    }
+}

@@ -1,0 +1,342 @@
+//! The table of rules. A rule is one condition of a property, with its own name and switch.
+//!
+//! A property without a row has one condition, whose violation is a harm.
+
+use super::Property::{self, *};
+use super::TABLE;
+use crate::base::nearest_name::nearest;
+use Evidence::{Answers, AppliedEntries};
+use seaworthy_history::workloads::Rule;
+use std::sync::LazyLock;
+
+/// A row of the table.
+#[derive(Debug, PartialEq, Eq)]
+pub struct PropertyRule {
+    pub property: Property,
+    /// `monotonicity.vote`. The last rule of a property may have the name of that property.
+    pub name: &'static str,
+    /// What must hold.
+    pub statement: &'static str,
+    /// What can go wrong without it; `None` if a violation is a harm in itself.
+    pub risk: Option<&'static str>,
+    /// The part of a [`Design`](crate::base::design::Design) with which a correct system may behave differently.
+    pub declaration: Option<&'static str>,
+    /// If other checkers rely on it: what they can still trust of a node after a violation.
+    pub(crate) leaves: Option<Evidence>,
+    /// Whether a run cannot go on after a violation, because a node has no next step. Then it cannot be switched off.
+    pub is_essential: bool,
+}
+
+/// What checkers can judge a node by, without its terms, votes and logs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Evidence {
+    AppliedEntries,
+    Answers,
+}
+
+impl PropertyRule {
+    const fn harm(property: Property, name: &'static str, statement: &'static str) -> Self {
+        Self { property, name, statement, risk: None, declaration: None, leaves: None, is_essential: false }
+    }
+
+    const fn or(self, risk: &'static str) -> Self {
+        Self { risk: Some(risk), ..self }
+    }
+
+    const fn unless(self, declaration: &'static str) -> Self {
+        Self { declaration: Some(declaration), ..self }
+    }
+
+    const fn leaves(self, evidence: Evidence) -> Self {
+        Self { leaves: Some(evidence), ..self }
+    }
+
+    const fn essential(self) -> Self {
+        Self { is_essential: true, ..self }
+    }
+
+    /// The rule that a user wants to switch off. The error is a whole clause.
+    pub fn to_switch_off(name: &str) -> Result<&'static Self, String> {
+        match Self::named(name)? {
+            rule if rule.is_essential => {
+                Err(format!("{name} cannot be switched off: a run cannot go on after its violation"))
+            }
+            rule => Ok(rule),
+        }
+    }
+
+    /// The error is a whole clause.
+    pub fn named(name: &str) -> Result<&'static Self, String> {
+        match Self::all().find(|rule| rule.name == name) {
+            Some(rule) => Ok(rule),
+            None => Err(match nearest(name, Self::all().map(|rule| rule.name)) {
+                Some(near) => format!("there is no rule {name:?}; did you mean {near:?}?"),
+                None => format!("there is no rule {name:?}; `list rules` shows the names"),
+            }),
+        }
+    }
+
+    /// Those of this table, and those of the workloads.
+    pub fn all() -> impl Iterator<Item = &'static Self> {
+        RULES.iter().copied().chain(OF_WORKLOADS.iter())
+    }
+
+    /// The rules of a property.
+    pub fn all_of(property: Property) -> impl Iterator<Item = &'static Self> {
+        Self::all().filter(move |rule| rule.property == property)
+    }
+
+    /// Whether its violation is no harm, and a run can go on after it.
+    pub fn can_be_followed(&self) -> bool {
+        self.risk.is_some() && !self.is_essential
+    }
+
+    pub fn is_whole_property(&self) -> bool {
+        !self.name.contains('.')
+    }
+}
+
+/// The checkers of recorded histories define these.
+static OF_WORKLOADS: LazyLock<Vec<PropertyRule>> = LazyLock::new(|| {
+    let row = |rule: &Rule| {
+        let property = TABLE.iter().find(|row| row.name == rule.workload().name());
+        PropertyRule::harm(
+            property.expect("each workload is a property").property,
+            rule.name(),
+            rule.statement(),
+        )
+    };
+    Rule::ALL.iter().map(row).collect()
+});
+
+const TWO_LEADERS: &str = "a term can have two leaders";
+const LOST_ENTRY: &str = "a committed entry can be lost";
+const OTHER_ENTRIES: &str = "nodes can apply different entries";
+const OTHER_STATES: &str = "replicas can end in different states";
+const TWO_QUORUMS: &str = "two quorums without a common node can both decide";
+const STALE_READ: &str = "a read can miss a write";
+const FULL_MEMORY: &str = "a node can run out of memory";
+
+/// Declares a constant for each row, and the list of all.
+macro_rules! rules {
+    ($($row:ident = $property:expr, $name:literal, $statement:literal $(, $method:ident $arguments:tt)*;)+) => {
+        $(pub const $row: &PropertyRule = &PropertyRule::harm($property, $name, $statement)$(.$method $arguments)*;)+
+
+        /// The rules of the table, in the order of their properties.
+        pub static RULES: &[&PropertyRule] = &[$($row),+];
+    };
+}
+
+rules! {
+    ONE_LEADER = ElectionSafety, "election_safety.one_leader",
+        "A term has at most one leader.", or(OTHER_ENTRIES);
+    ELECTED_ONCE = ElectionSafety, "election_safety.elected_once",
+        "A node is elected at most once in a term.", or(OTHER_ENTRIES), unless("blocking_sync");
+    ONE_GRANT = VoteOnce, "vote_once.granted",
+        "A node grants its vote to one candidate per term.", or(TWO_LEADERS), unless("leader_replaces_vote");
+    STORED_VOTE = VoteOnce, "vote_once.stored",
+        "The vote on a disk does not change within its term.", or(TWO_LEADERS), unless("leader_replaces_vote");
+    VOTES_OF_QUORUM = LeaderQuorum, "leader_quorum.votes",
+        "A new leader has the votes of an election quorum.", or(TWO_LEADERS), unless("quorums");
+    SENT_AS_LEADER = LeaderQuorum, "leader_quorum.messages",
+        "Only the elected leader of a term sends messages as its leader.", or(OTHER_ENTRIES);
+    LEADER_APPENDS_ONLY = LeaderAppendOnly, "leader_append_only",
+        "A leader only appends to its log.", or(LOST_ENTRY);
+    SAME_PREFIX = LogMatching, "log_matching.same_prefix",
+        "Logs that share an entry are equal up to it.", or(OTHER_ENTRIES);
+    CREATED_BY_LEADER = LogMatching, "log_matching.created_by_leader",
+        "Only the leader of a term creates entries of that term.", or(OTHER_ENTRIES);
+    TERMS_ASCEND = LogMatching, "log_matching.terms_ascend",
+        "The terms in a log never decrease.", or(LOST_ENTRY);
+    NO_LATER_TERM = LogMatching, "log_matching.no_later_term",
+        "A log has no entry of a later term than that of its node.", or(LOST_ENTRY);
+    LOG_WITHOUT_GAP = LogMatching, "log_matching.no_gap",
+        "An append continues the log.", or(OTHER_ENTRIES), leaves(AppliedEntries);
+    COMPLETE_LEADER = LeaderCompleteness, "leader_completeness.leader",
+        "A leader has every entry that is committed in an earlier term.", or(LOST_ENTRY);
+    COMPLETE_LOG = LeaderCompleteness, "leader_completeness.log",
+        "A log has every entry that is committed before the term of its last entry.", or(LOST_ENTRY);
+    SAME_APPLIED = StateMachineSafety, "state_machine_safety.applied",
+        "All nodes apply the same entry at an index.", leaves(Answers);
+    SAME_COMMITTED = StateMachineSafety, "state_machine_safety.committed",
+        "All nodes commit the same entry at an index.", leaves(AppliedEntries);
+    APPLIED_FROM_LOG = StateMachineSafety, "state_machine_safety.from_log",
+        "A node applies only entries of its log.", or(OTHER_ENTRIES), leaves(AppliedEntries);
+    LEADER_COMMITS_FIRST = StateMachineSafety, "state_machine_safety.leader_first",
+        "A leader is the first node to commit an entry.", or(LOST_ENTRY), leaves(AppliedEntries);
+    COMMIT_OWN_TERM = CommitJustified, "commit_justified.own_term",
+        "A leader counts replicas only for entries of its own term.", or(LOST_ENTRY);
+    COMMIT_LATEST_TERM = CommitJustified, "commit_justified.latest_term",
+        "A leader commits nothing new after a later leader has committed.", or(OTHER_ENTRIES);
+    COMMIT_ON_QUORUM = CommitJustified, "commit_justified.quorum",
+        "An entry is on the disks of a commit quorum when it is committed.", or(LOST_ENTRY), unless("quorums");
+    TERM_GROWS = Monotonicity, "monotonicity.term",
+        "The term of a running node never decreases.", or(TWO_LEADERS);
+    STORED_TERM_GROWS = Monotonicity, "monotonicity.stored_term",
+        "The term on a disk never decreases.", or(TWO_LEADERS);
+    VOTE_STAYS = Monotonicity, "monotonicity.vote",
+        "The vote of a node does not change within its term.", or(TWO_LEADERS), unless("leader_replaces_vote");
+    LEADER_STAYS = Monotonicity, "monotonicity.leader",
+        "A node follows one leader per term.", or(OTHER_ENTRIES);
+    COMMIT_GROWS = Monotonicity, "monotonicity.commit",
+        "The commit index of a running node never decreases.", or(STALE_READ);
+    APPLIED_GROWS = Monotonicity, "monotonicity.applied",
+        "The applied index of a running node never decreases.", or(STALE_READ);
+    MATCH_GROWS = Monotonicity, "monotonicity.match_index",
+        "The match index of a follower never decreases within a term.", or("replication can repeat itself without end");
+    SNAPSHOT_GROWS = Monotonicity, "monotonicity.snapshot",
+        "An older snapshot never replaces a newer one.", or(LOST_ENTRY);
+    SNAPSHOT_IN_USE_GROWS = Monotonicity, "monotonicity.snapshot_in_use",
+        "A running node never goes back from the snapshot that it uses to an older one.",
+        or("a follower can get a snapshot that the log does not continue");
+    APPLIED_IN_ORDER = Order, "order.applied_in_order",
+        "A node applies entries one by one, and reports each.", or(OTHER_STATES), leaves(Answers);
+    LOG_IS_WRITTEN = Order, "order.log_written",
+        "The log of a node is the result of its writes.", or(LOST_ENTRY), leaves(AppliedEntries);
+    TRUNCATION_IS_WRITTEN = Order, "order.truncation_written",
+        "A node that removes entries from the end of its log writes that.", or("a restart brings them back");
+    INDICES_ASCEND = Order, "order.indices",
+        "On each node snapshot ≤ applied ≤ commit ≤ last index.", or(OTHER_STATES), leaves(AppliedEntries);
+    MATCH_BELOW_NEXT = Order, "order.match_below_next",
+        "The match index of a follower is below its next index.", or("replication can repeat itself without end");
+    MATCH_WITHIN_LOG = Order, "order.match_within_log",
+        "A match index lies within the log of the leader.", or(LOST_ENTRY);
+    DURABLE_VOTE = PersistBeforeSend, "persist_before_send.vote",
+        "A vote is durable before it is sent.", or(TWO_LEADERS), unless("early_vote_requests");
+    DURABLE_CAMPAIGN_LOG = PersistBeforeSend, "persist_before_send.campaign_log",
+        "A candidate names only a durable log.", or("it can win with entries that it then loses");
+    DURABLE_TERM = PersistBeforeSend, "persist_before_send.term",
+        "The term is durable before entries are acknowledged in it.", or(LOST_ENTRY);
+    DURABLE_ENTRIES = PersistBeforeSend, "persist_before_send.entries",
+        "Entries are durable before they are acknowledged.", or(LOST_ENTRY);
+    MATCH_IS_DURABLE = MatchSoundness, "match_soundness",
+        "A match index covers only entries on the disk of the follower.", or(LOST_ENTRY);
+    WRITES_IN_ORDER = CrashConsistency, "crash_consistency.in_order",
+        "Writes become durable in their order.", or(LOST_ENTRY);
+    DISK_WITHOUT_GAP = CrashConsistency, "crash_consistency.no_gap",
+        "The log on a disk has no gap.", leaves(AppliedEntries);
+    DISK_IS_READABLE = CrashConsistency, "crash_consistency.readable",
+        "A node can start from a disk that has had no fault but crashes.", essential();
+    RESTART_KEEPS_WRITES = CrashConsistency, "crash_consistency.restart",
+        "A node restarts with all writes that were reported durable.";
+    COMMITTED_IS_KEPT = Durability, "durability.committed",
+        "The disks of a commit quorum keep each committed entry.", unless("quorums");
+    ANSWERED_IS_KEPT = Durability, "durability.answered",
+        "An entry whose client has its answer is never replaced.", leaves(Answers);
+    ANSWER_AFTER_COMMIT = Durability, "durability.commit_first",
+        "A client is answered only after its request is committed.", or("an acknowledged write can be lost");
+    LOST_DISK_ABSTAINS = Durability, "durability.lost_disk",
+        "A node that has lost its disk does not take part as a voter.", or(LOST_ENTRY);
+    SESSION_ENDS = SessionLifetime, "session_lifetime.ended",
+        "No request runs in a session that has ended.", or("a request can run twice");
+    SESSION_LASTS = SessionLifetime, "session_lifetime",
+        "While a session is open, each new request in it runs, and no other.";
+    ONLY_LOST_IS_GIVEN_UP = LostDisks, "lost_disks",
+        "A leader gives up only a follower that has lost its disk.", or("a healthy node gets no more entries");
+    CONFIGURATION_IN_USE = MembershipSafety, "membership_safety.in_use",
+        "A node uses the last configuration that has taken effect in its log.", or(TWO_QUORUMS), unless("activation");
+    ONE_CHANGE = MembershipSafety, "membership_safety.one_change",
+        "A configuration is committed before the next one is appended.", or(TWO_QUORUMS);
+    OWN_COMMIT_FIRST = MembershipSafety, "membership_safety.own_commit_first",
+        "A leader commits an entry of its term before it changes the members.", or(TWO_QUORUMS);
+    MAJORITIES_OVERLAP = MembershipSafety, "membership_safety.overlap",
+        "The majorities of a configuration and of the next one overlap.", or(TWO_QUORUMS);
+    VALID_CONFIGURATION = MembershipSafety, "membership_safety.valid",
+        "A configuration has a voter, and no node is both voter and learner.", or("no leader can be elected");
+    REMOVED_STEPS_DOWN = MembershipSafety, "membership_safety.steps_down",
+        "A leader steps down when it has committed and applied its removal.", or("the cluster depends on a node that is no voter");
+    REMOVED_IS_SILENT = MembershipSafety, "membership_safety.no_campaign",
+        "A node that knows of its committed removal does not campaign.", or("it can depose one leader after the other");
+    ONLY_VOTERS_CAMPAIGN = MembershipSafety, "membership_safety.only_voters",
+        "Only a node that may be a voter campaigns.", or("a node without a vote can become the leader"), unless("learners_campaign");
+    SNAPSHOT_IS_COMMITTED = SnapshotMatchesLog, "snapshot_matches_log.committed",
+        "The last entry of a snapshot is committed.", or(OTHER_STATES), leaves(AppliedEntries);
+    SNAPSHOT_IS_APPLIED = SnapshotMatchesLog, "snapshot_matches_log.applied",
+        "A node takes a snapshot only of entries that it has applied.", or(OTHER_STATES);
+    SNAPSHOT_MEMBERS = SnapshotMatchesLog, "snapshot_matches_log.members",
+        "A snapshot has the configuration that was in force at its last entry.", or(TWO_QUORUMS);
+    SNAPSHOTS_ARE_EQUAL = SnapshotMatchesLog, "snapshot_matches_log.equal",
+        "All snapshots up to one index have the same bytes.", or(OTHER_STATES);
+    SNAPSHOT_IS_INTACT = SnapshotMatchesLog, "snapshot_matches_log.intact",
+        "A process stores a snapshot as it was given.", essential();
+    SNAPSHOT_STATE = SnapshotMatchesLog, "snapshot_matches_log.state",
+        "A snapshot restores the state to which its entries lead.";
+    LEASE_BARS_ELECTION = LeaseExclusivity, "lease_exclusivity.election",
+        "No node is elected while another holds a lease.", or(STALE_READ);
+    LEASE_ENDS = LeaseExclusivity, "lease_exclusivity.extension",
+        "A leader does not extend its lease after another was elected.", or(STALE_READ);
+    READ_NEEDS_LEASE = LeaseExclusivity, "lease_exclusivity.read",
+        "A read is answered at once only under a lease.", or(STALE_READ);
+    MESSAGE_SIZE = BoundedResources, "bounded_resources.message_size",
+        "The entries of a message stay within `max_batch_bytes`.", or("a message can be too large to arrive");
+    INFLIGHT_MESSAGES = BoundedResources, "bounded_resources.inflight",
+        "The messages in flight stay within `max_inflight_messages`.", or(FULL_MEMORY);
+    PENDING_READS = BoundedResources, "bounded_resources.pending_reads",
+        "The pending reads stay within `max_pending_reads`.", or(FULL_MEMORY);
+    UNCOMMITTED_BYTES = BoundedResources, "bounded_resources.uncommitted",
+        "The uncommitted entries stay within `max_uncommitted_bytes`.", or(FULL_MEMORY);
+    SNAPSHOT_IS_DUE = BoundedResources, "bounded_resources.snapshot_due",
+        "A node takes a snapshot when one is due.", or(FULL_MEMORY);
+    LOG_SIZE = BoundedResources, "bounded_resources.log_size",
+        "A log keeps no more entries than its settings allow.", or(FULL_MEMORY);
+    TRUE_USAGE = BoundedResources, "bounded_resources.reported",
+        "A node reports at least the resources that it is seen to use.", or("an exceeded limit goes unnoticed");
+    FILES_ARE_DELETED = BoundedResources, "bounded_resources.files",
+        "Recovery deletes the files that it has replaced.", or("the disk can fill up");
+    HAS_LEADER = Liveness, "liveness.leader",
+        "After the last fault there is soon a leader.", unless("timeouts");
+    OPERATIONS_END = Liveness, "liveness.answers",
+        "After the last fault every operation soon ends.";
+    MEMBERS_CATCH_UP = Liveness, "liveness.caught_up",
+        "After the last fault all members soon apply the whole log.";
+    OPERATORS_ARE_OBEYED = Liveness, "liveness.operators",
+        "After the last fault the requests of operators succeed.";
+    NO_ENDLESS_LOOP = Liveness, "liveness.no_loop",
+        "Timeouts and messages do not repeat without end.", essential();
+    LEADER_IS_STABLE = LeaderStability, "leader_stability",
+        "An undisturbed leader keeps its leadership.",
+        or("clients are interrupted without need"), unless("blocking_sync");
+    VALID_OUTPUT = ProcessProtocol, "process_protocol",
+        "A process keeps to the process protocol.", or("the run cannot be judged"), essential();
+    NO_STANDSTILL = Property::CATCH_UP, "catch_up.standstill",
+        "A healthy member gets the committed entries that it lacks.";
+    SEARCH_ENDS = Property::CATCH_UP, "catch_up.search",
+        "A leader does not search back slowly through entries that a healthy member has never had.";
+    NO_SNAPSHOT_LOOP = Property::CATCH_UP, "catch_up.snapshots",
+        "A healthy member does not need one slow snapshot after another.";
+    CATCHES_UP_UNDER_LOSS = Property::CATCH_UP, "catch_up.lossy_link",
+        "A member catches up over a link that loses up to a fifth of its messages.";
+    NO_LATER_ENTRIES = Property::APPENDS_IN_TERM, "appends_in_term.entries",
+        "A former leader sends no later entries in the name of its term.", or(OTHER_ENTRIES);
+    NO_LATE_MESSAGES = Property::APPENDS_IN_TERM, "appends_in_term.late",
+        "A former leader soon stops sending in the name of its term.", or(OTHER_ENTRIES);
+    REPLY_IS_SENT = Property::REQUESTS_ANSWERED, "requests_answered.reply",
+        "A healthy node answers or refuses each request.", or("a client must wait for its timeout");
+    REFUSALS_END = Property::REQUESTS_ANSWERED, "requests_answered.refusals",
+        "A steady leader does not refuse one request forever.";
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::property::{PropertyExt, Unchecked};
+
+    #[test]
+    fn a_switch_drops_the_violations_of_its_rule_and_no_others() {
+        for off in RULES {
+            assert_eq!(off.name.split('.').next(), Some(off.property.name()));
+            assert_eq!(PropertyRule::to_switch_off(off.name).is_err(), off.is_essential);
+            assert!(
+                !off.is_essential || off.risk.is_none() || *off == VALID_OUTPUT,
+                "{} needs a switch",
+                off.name
+            );
+            let unchecked = Unchecked { rules: vec![off], ..Unchecked::default() };
+            for rule in RULES {
+                let violation = rule.violation(None, format!("a text with [{}]", off.name));
+                let is_dropped = rule == off && rule.leaves.is_none() && !rule.is_essential;
+                assert_eq!(unchecked.filter(Err(violation)).is_ok(), is_dropped, "{}", rule.name);
+            }
+        }
+    }
+}

@@ -1,0 +1,48 @@
+//! Text that stays text: in a terminal, in the log of a CI service, and as a word of a shell command.
+
+pub use seaworthy_history::safe_text::shell_quoted;
+pub use seaworthy_history::safe_text::{is_unprintable, safe_text};
+use std::path::Path;
+
+/// [`shell_quoted`] for the path in a suggested command, which must not look like an option.
+pub fn path_argument(path: impl AsRef<Path>) -> String {
+    let path = path.as_ref().to_string_lossy();
+    shell_quoted(&if path.starts_with('-') && path != "-" { format!("./{path}").into() } else { path })
+}
+
+/// A value as a part of one line, so that it cannot pass for a line of the report.
+pub(crate) fn in_one_line(text: &str) -> String {
+    text.replace('\n', "\\n")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use proptest::prelude::*;
+
+    const ODD: &str = "(##|::|[-\\[ '\"$`!%\\\\a7é\n\r\t\u{1b}\u{9b}\u{202e}]){0,8}";
+
+    #[test]
+    fn only_what_would_be_obeyed_is_escaped() {
+        let ordinary = "a::b #[test] 👩\u{200d}💻\n\tat x";
+        assert_eq!(safe_text(ordinary), ordinary);
+        assert_eq!(safe_text("a\n ::error::##[x]\u{1b}"), "a\n \\u003a:error::##\\u005bx]\\u001b");
+        assert_eq!(path_argument("-x/y"), "./-x/y");
+    }
+
+    proptest! {
+        #[test]
+        fn json_keeps_its_value(text in ODD) {
+            let json = serde_json::to_string(&text).unwrap();
+            prop_assert_eq!(serde_json::from_str::<String>(&safe_text(&json)).unwrap(), text);
+        }
+
+        #[test]
+        #[cfg(unix)]
+        fn a_shell_reads_a_printed_word_as_it_was(text in ODD) {
+            let line = safe_text(&format!("printf %s {}", shell_quoted(&text))).into_owned();
+            let output = std::process::Command::new("sh").args(["-c", &line]).output().unwrap();
+            prop_assert_eq!(String::from_utf8(output.stdout).unwrap(), text);
+        }
+    }
+}

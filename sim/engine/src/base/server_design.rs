@@ -1,0 +1,146 @@
+//! What a server declares besides that which every system does.
+
+use super::workloads::{SIZE_MAX, Workload};
+
+/// The argument of [`Design::server`](crate::base::design::Design::server). `docs/hosts.md` is the guide.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+#[must_use]
+pub struct ServerDesign {
+    declared: DeclaredServer,
+}
+
+/// What the methods of a [`ServerDesign`] have set.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DeclaredServer {
+    pub operator_commands: Vec<String>,
+    /// The names of the kinds of faults that it does not claim to survive.
+    pub unsupported_faults: Vec<String>,
+    pub disk_size: u64,
+    pub posix_names: bool,
+    pub is_supervised: bool,
+    pub survives_lost_disk: bool,
+    /// The most nodes that may lose power in one run; `None` for all.
+    pub nodes_losing_power: Option<u64>,
+    pub revision: u32,
+    pub workloads: Vec<Workload>,
+    pub max_value_size: u64,
+    pub assertions: Vec<String>,
+    pub changes_members: bool,
+    /// Whether its hosts are processes that handle `copy` and `reseed`.
+    pub can_be_copied: bool,
+    /// Whether a client needs much more real time for an operation than the server does.
+    pub has_costly_operations: bool,
+    /// The path at which its programs see the root of the disk; empty for `/`.
+    pub mount: String,
+}
+
+impl Default for DeclaredServer {
+    fn default() -> Self {
+        Self {
+            operator_commands: Vec::new(),
+            unsupported_faults: Vec::new(),
+            disk_size: 8 << 30,
+            posix_names: false,
+            is_supervised: false,
+            survives_lost_disk: false,
+            nodes_losing_power: None,
+            revision: 1,
+            workloads: Vec::new(),
+            max_value_size: 60_000,
+            assertions: Vec::new(),
+            changes_members: false,
+            can_be_copied: false,
+            has_costly_operations: false,
+            mount: String::new(),
+        }
+    }
+}
+
+impl ServerDesign {
+    /// A server without operator commands, on a disk of 8 GiB with ext4.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Clients ask for the operations of this workload. The application must be [`Workloads`](crate::base::workloads::Workloads).
+    pub fn workload(mut self, workload: Workload) -> Self {
+        let workloads = &mut self.declared.workloads;
+        workloads.retain(|other| other.kind != workload.kind);
+        workloads.insert(workloads.partition_point(|other| other.kind < workload.kind), workload);
+        self
+    }
+
+    /// The most bytes of a value of a workload, up to 8 MiB. The default is 60,000. With 0, all values are numbers below 2³¹.
+    pub fn max_value_size(mut self, bytes: u64) -> Self {
+        self.declared.max_value_size = bytes.min(SIZE_MAX);
+        self
+    }
+
+    /// The name of an assertion, which a sweep lists if no run reaches it.
+    pub fn assertion(mut self, name: &str) -> Self {
+        self.declared.assertions.push(name.to_owned());
+        self
+    }
+
+    /// The operator can add and remove nodes, and so replace one that has lost its disk.
+    pub fn changes_members(mut self) -> Self {
+        self.declared.changes_members = true;
+        self
+    }
+
+    /// A command that an operator may give at any time, such as `"compact"`.
+    pub fn operator_command(mut self, name: &str) -> Self {
+        self.declared.operator_commands.push(name.to_owned());
+        self
+    }
+
+    /// The server does not claim to survive this kind of fault, by its name in reports, such as `"crash"` or `"kill"`.
+    pub fn without_fault(mut self, name: &str) -> Self {
+        self.declared.unsupported_faults.push(name.to_owned());
+        self
+    }
+
+    /// The bytes that the files of a node may take.
+    pub fn disk_size(mut self, bytes: u64) -> Self {
+        self.declared.disk_size = bytes;
+        self
+    }
+
+    /// A new name is durable only after a sync of its directory. On ext4, most syncs of any file will do.
+    pub fn posix_names(mut self) -> Self {
+        self.declared.posix_names = true;
+        self
+    }
+
+    /// A supervisor starts a node again after it has exited. A panic stays a violation.
+    pub fn supervised(mut self) -> Self {
+        self.declared.is_supervised = true;
+        self
+    }
+
+    /// A node may lose its disk, and start with a blank one under its old number.
+    pub fn survives_lost_disk(mut self) -> Self {
+        self.declared.survives_lost_disk = true;
+        self
+    }
+
+    /// For the author of an SDK: the revision of `docs/server-protocol.md` that the program follows. The default is 1.
+    pub fn revision(mut self, revision: u32) -> Self {
+        self.declared.revision = revision.max(1);
+        self
+    }
+}
+
+impl From<ServerDesign> for DeclaredServer {
+    fn from(design: ServerDesign) -> Self {
+        design.declared
+    }
+}
+
+impl DeclaredServer {
+    /// The builder that continues from here.
+    pub fn builder(self) -> ServerDesign {
+        ServerDesign { declared: self }
+    }
+}

@@ -1,0 +1,91 @@
+//! Values of any size as a part of one line.
+
+use std::fmt::{self, Debug, Write};
+
+/// The most bytes of a value in a line.
+const LENGTH_MAX: usize = 120;
+
+/// `1,247`
+pub fn grouped(number: u64) -> String {
+    let digits = number.to_string();
+    let mut text = String::new();
+    for (position, digit) in digits.chars().enumerate() {
+        if position > 0 && (digits.len() - position).is_multiple_of(3) {
+            text.push(',');
+        }
+        text.push(digit);
+    }
+    text
+}
+
+/// `a, b, and 7 more (see HINT)`: as many items as fit into `width` characters. If none does, the first one without the hint.
+pub fn first_items(items: &[String], width: usize, hint: &str) -> String {
+    let with = |shown: usize, hint: &str| match items.len() - shown {
+        0 => items.join(", "),
+        more if hint.is_empty() => format!("{}, and {more} more", items[..shown].join(", ")),
+        more => format!("{}, and {more} more (see {hint})", items[..shown].join(", ")),
+    };
+    let mut longest_first = (1..=items.len().min(width)).rev().map(|shown| with(shown, hint));
+    longest_first.find(|text| text.chars().count() <= width).unwrap_or_else(|| with(items.len().min(1), ""))
+}
+
+/// The `Debug` form of a value, shortened to fit into a message.
+pub(crate) fn short_debug(value: &impl Debug) -> String {
+    debug_up_to(value, LENGTH_MAX)
+}
+
+/// The `Debug` form of a value, cut off after `length_max` bytes.
+pub(crate) fn debug_up_to(value: &impl Debug, length_max: usize) -> String {
+    let mut text = Limited(String::new(), length_max);
+    if write!(text, "{value:?}").is_err() {
+        text.0.push('…');
+    }
+    text.0
+}
+
+/// Text from outside as a part of one line: without control characters, and cut after `length_max` characters.
+pub fn printable(text: &str, length_max: usize) -> String {
+    if text.len() <= length_max && text.bytes().all(|byte| matches!(byte, b' '..=b'~')) {
+        return text.trim_end().to_owned();
+    }
+    let mut characters = text
+        .trim_end()
+        .chars()
+        .map(|character| if character.is_control() { ' ' } else { printable_character(character) });
+    let mut line: String = characters.by_ref().take(length_max).collect();
+    line.extend(characters.next().map(|_| '…'));
+    line
+}
+
+/// Whether a text can be the name of a system, a bug, a mark, an assertion or a fault point.
+pub(crate) fn is_name(name: &str) -> bool {
+    (1..=100).contains(&name.len()) && !name.contains(char::is_control)
+}
+
+/// A server colors its log if it takes its output for a terminal.
+pub fn without_colors(line: &str) -> String {
+    let mut parts = line.split("\x1b[");
+    let first = parts.next();
+    let rest = parts.map(|part| part.trim_start_matches(|c: char| c.is_ascii_digit() || c == ';'));
+    first.into_iter().chain(rest.map(|part| part.strip_prefix('m').unwrap_or(part))).collect()
+}
+
+/// `character`, or a replacement if a terminal would not simply print it.
+pub fn printable_character(character: char) -> char {
+    match character {
+        '\t' => ' ',
+        _ if super::safe_text::is_unprintable(character) => char::REPLACEMENT_CHARACTER,
+        _ => character,
+    }
+}
+
+/// A text and its greatest length. Fails when it is full, so that the rest of a large value is not formatted.
+struct Limited(String, usize);
+
+impl Write for Limited {
+    fn write_str(&mut self, text: &str) -> fmt::Result {
+        let end = text.floor_char_boundary(self.1 - self.0.len());
+        self.0.push_str(&text[..end]);
+        if end == text.len() { Ok(()) } else { Err(fmt::Error) }
+    }
+}

@@ -1,0 +1,235 @@
+//! The answers to the operations of workloads, and their JSON.
+
+use super::command::{Access, Command};
+use super::values::{self, checked_value};
+use crate::base::short_text::printable;
+use crate::base::workloads::CommandExt;
+use seaworthy_history::Value;
+use seaworthy_history::workloads as checked;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value as Json, json};
+
+/// The result of a [`Command`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Answer {
+    /// The update has taken effect.
+    Done,
+    /// The value of a key, or a message; `None` if there is none.
+    Value(Option<String>),
+    /// Whether a compare-and-set has found its value.
+    Swapped(bool),
+    /// The value of a counter.
+    Sum(i64),
+    /// One list for each read of a transaction.
+    Lists(Vec<Vec<String>>),
+    /// That of a new entry in the log. Positions ascend, and may have gaps.
+    Position(Option<u64>),
+    /// What a subscription has got since its last answer.
+    Entries(Entries),
+}
+
+/// A part of a subscription.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Entries {
+    /// In the order of their arrival.
+    pub entries: Vec<Entry>,
+    /// The subscription has ended, because this is the lowest position that the log has left.
+    pub trimmed: Option<u64>,
+    /// It has ended for another reason.
+    pub has_ended: bool,
+    /// The position at which it has begun, in its first answer.
+    pub(crate) from: Option<u64>,
+}
+
+/// An entry of the log.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Entry {
+    /// The one that its append was answered with.
+    pub position: u64,
+    /// `None` for a tombstone.
+    pub value: Option<String>,
+}
+
+impl Entry {
+    /// An entry without a value is a tombstone.
+    pub fn new(position: u64, value: Option<String>) -> Self {
+        Self { position, value }
+    }
+}
+
+impl Answer {
+    /// Reads the answer to a command. Any number may be a text, and null may be an empty one.
+    pub(crate) fn read(command: &Command, json: &Json) -> Result<Self, String> {
+        let (answer, right) = match command {
+            Command::Read { .. } | Command::Take { .. } => {
+                (optional(json, values::from_json).map(Self::Value), "a value, or null")
+            }
+            Command::Cas { .. } => (truth(json).map(Self::Swapped), "true or false"),
+            Command::ReadCounter { .. } => {
+                (optional(json, integer).map(|sum| Self::Sum(sum.unwrap_or(0))), "a whole number, or null")
+            }
+            Command::Transaction { accesses } => {
+                (lists(json, accesses).map(Self::Lists), "an array with one list for each read")
+            }
+            Command::Append { .. } => (
+                integer(json).map(|position| Self::Position(Some(position))),
+                "a position, which is a whole number from 0",
+            ),
+            Command::Tombstone { .. } => (optional(json, integer).map(Self::Position), "a position, or null"),
+            Command::Subscribe { .. } | Command::Receive { .. } => {
+                (entries(json).map(Self::Entries), r#"such as {"entries":[{"position":7,"value":"x"}]}"#)
+            }
+            _ => return Ok(Self::Done),
+        };
+        let wrong = || printable(&json.to_string(), 100);
+        answer
+            .ok_or_else(|| format!("the answer to `{}` must be {right}, but is {}", command.name(), wrong()))
+    }
+
+    /// The form in histories, which [`Answer::read`] reads.
+    pub(crate) fn to_json(&self) -> Json {
+        let value = |value: &Option<String>| json!(value.as_deref().map(values::to_json));
+        match self {
+            Self::Done => "ok".into(),
+            Self::Value(text) => value(text),
+            Self::Swapped(is_swapped) => json!(is_swapped),
+            Self::Sum(sum) => json!(sum),
+            Self::Lists(lists) => {
+                lists.iter().map(|list| Json::from_iter(list.iter().map(|it| values::to_json(it)))).collect()
+            }
+            Self::Position(position) => json!(position),
+            Self::Entries(Entries { entries, trimmed, has_ended, from }) => {
+                let entries =
+                    entries.iter().map(|it| json!({"position": it.position, "value": value(&it.value)}));
+                let fields = [
+                    ("entries", entries.collect()),
+                    ("from", json!(from)),
+                    ("trimmed", json!(trimmed)),
+                    ("ended", json!(has_ended.then_some(true))),
+                ];
+                fields.into_iter().filter(|(_, json)| !json.is_null()).collect()
+            }
+        }
+    }
+
+    /// The same with the short form of each large value.
+    pub(crate) fn shortened(mut self) -> Self {
+        match &mut self {
+            Self::Value(value) => value.iter_mut().for_each(values::shorten),
+            Self::Lists(lists) => lists.iter_mut().flatten().for_each(values::shorten),
+            Self::Entries(part) => {
+                part.entries.iter_mut().flat_map(|it| &mut it.value).for_each(values::shorten)
+            }
+            Self::Done | Self::Swapped(_) | Self::Sum(_) | Self::Position(_) => {}
+        }
+        self
+    }
+
+    /// The form that the checkers take.
+    pub(super) fn checked(&self) -> checked::Answer {
+        use checked::Answer as Checked;
+        let value = |value: &Option<String>| value.as_deref().map_or(Value::Nil, checked_value);
+        match self {
+            Self::Done => Checked::Done,
+            Self::Value(text) => Checked::Value(value(text)),
+            Self::Swapped(is_swapped) => Checked::Swapped(*is_swapped),
+            Self::Sum(sum) => Checked::Sum(*sum),
+            Self::Lists(lists) => Checked::Lists(
+                lists.iter().map(|list| list.iter().map(|it| checked_value(it)).collect()).collect(),
+            ),
+            Self::Position(position) => Checked::Position(*position),
+            Self::Entries(Entries { entries, trimmed, has_ended, from }) => Checked::Entries {
+                from: *from,
+                entries: entries.iter().map(|entry| (entry.position, value(&entry.value))).collect(),
+                trimmed: *trimmed,
+                has_ended: *has_ended,
+            },
+        }
+    }
+}
+
+/// `Some(None)` for null and for an empty text.
+fn optional<T>(json: &Json, read: fn(&Json) -> Option<T>) -> Option<Option<T>> {
+    if json.is_null() || json == "" { Some(None) } else { read(json).map(Some) }
+}
+
+fn integer<T: std::str::FromStr>(json: &Json) -> Option<T> {
+    values::from_json(json)?.trim().parse().ok()
+}
+
+fn truth(json: &Json) -> Option<bool> {
+    match values::from_json(json).as_deref() {
+        Some("true" | "1") => Some(true),
+        Some("false" | "0") => Some(false),
+        _ => json.as_bool(),
+    }
+}
+
+fn lists(json: &Json, accesses: &[Access]) -> Option<Vec<Vec<String>>> {
+    let reads = accesses.iter().filter(|access| matches!(access, Access::Read { .. })).count();
+    if reads == 0 {
+        return Some(Vec::new());
+    }
+    let list = |json: &Json| match json.as_array() {
+        Some(values) => values.iter().map(values::from_json).collect(),
+        None => {
+            let text = optional(json, values::from_json)?.unwrap_or_default();
+            Some(text.split([' ', ',']).filter(|value| !value.is_empty()).map(str::to_owned).collect())
+        }
+    };
+    json.as_array().filter(|lists| lists.len() == reads)?.iter().map(list).collect()
+}
+
+fn entries(json: &Json) -> Option<Entries> {
+    let entry = |json: &Json| {
+        Some(Entry::new(integer(&json["position"])?, optional(&json["value"], values::from_json)?))
+    };
+    let is_known = |name: &String| ["entries", "trimmed", "ended", "from"].contains(&name.as_str());
+    json.as_object().filter(|fields| fields.keys().all(is_known))?;
+    Some(Entries {
+        entries: optional(&json["entries"], |list| Some(list.as_array()?.clone()))?
+            .iter()
+            .flatten()
+            .map(entry)
+            .collect::<Option<_>>()?,
+        trimmed: optional(&json["trimmed"], integer)?,
+        has_ended: optional(&json["ended"], truth)?.unwrap_or(false),
+        from: optional(&json["from"], integer)?,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_answer_may_be_text_but_not_of_another_kind() {
+        let reads = r#""transaction","accesses":[{"type":"read","key":"a"},{"type":"read","key":"b"}]"#;
+        let cas = r#""cas","key":"a","from":1,"to":2"#;
+        for (command, given, read) in [
+            (r#""read","key":"a""#, json!("7"), Some(json!(7))),
+            (r#""read","key":"a""#, json!("07"), Some(json!("07"))),
+            (r#""read","key":"a""#, json!(""), Some(json!(null))),
+            (r#""read","key":"a""#, json!(7.5), None),
+            (r#""delete","key":"a""#, json!({}), Some(json!("ok"))),
+            (cas, json!("0"), Some(json!(false))),
+            (cas, json!(null), None),
+            (r#""read_counter","key":"a""#, json!(null), Some(json!(0))),
+            (r#""read_counter","key":"a""#, json!("many"), None),
+            (reads, json!([" 1, 2", null]), Some(json!([[1, 2], []]))),
+            (reads, json!([["1"], 3]), Some(json!([[1], [3]]))),
+            (reads, json!([[1]]), None),
+            (r#""append","key":"a","value":1"#, json!(null), None),
+            (r#""append","key":"a","value":1"#, json!(-1), None),
+            (r#""receive""#, json!({"trimmed": "5"}), Some(json!({"entries": [], "trimmed": 5}))),
+            (r#""receive""#, json!({"entry": []}), None),
+            (r#""receive""#, json!({"entries": [{"value": 1}]}), None),
+        ] {
+            let command = Command::parse(&format!(r#"{{"type":{command}}}"#)).unwrap();
+            assert_eq!(Answer::read(&command, &given).ok().map(|answer| answer.to_json()), read, "{given}");
+        }
+    }
+}

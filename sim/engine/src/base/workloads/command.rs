@@ -1,0 +1,299 @@
+//! The operations of all workloads. Their JSON is that of scenarios and of the protocol of servers.
+
+use super::values::{self, checked_value, optional_text, text};
+use seaworthy_history::Value;
+use seaworthy_history::models::ListAccess;
+use seaworthy_history::workloads as checked;
+use serde::de::Error;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+/// An operation. A key is a short word, and a value is a number or a long word.
+#[allow(missing_docs)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "type", rename_all = "snake_case", deny_unknown_fields)]
+#[serde(expecting = "an object with a `type`")]
+#[non_exhaustive]
+pub enum Command {
+    /// Its answer is [`Answer::Value`](super::Answer::Value).
+    Read { key: String },
+    /// Its answer is [`Answer::Done`](super::Answer::Done), like that of each command that names no other.
+    Write {
+        key: String,
+        #[serde(with = "text")]
+        value: String,
+    },
+    /// The key has no value afterwards.
+    Delete { key: String },
+    /// Writes `to` if the value is `from`. Its answer is [`Answer::Swapped`](super::Answer::Swapped).
+    Cas {
+        key: String,
+        #[serde(with = "optional_text")]
+        from: Option<String>,
+        #[serde(with = "text")]
+        to: String,
+    },
+    /// Adds to a counter, which begins at 0.
+    Add { key: String, value: i64 },
+    /// Its answer is [`Answer::Sum`](super::Answer::Sum).
+    ReadCounter { key: String },
+    /// Its answer is [`Answer::Lists`](super::Answer::Lists). An abort is a refusal.
+    Transaction { accesses: Vec<Access> },
+    /// Adds an entry to the log, whatever the key. Its answer is [`Answer::Position`](super::Answer::Position).
+    Append {
+        key: String,
+        #[serde(with = "text")]
+        value: String,
+    },
+    /// Adds an entry that deletes the key. The position is `None` if the key had no value, so that no entry was made.
+    Tombstone { key: String },
+    /// Ends the client's subscription, begins another, and goes on like `Receive`.
+    Subscribe {
+        from: Start,
+        #[serde(default = "usual_wait")]
+        wait_ms: u32,
+    },
+    /// Waits so long for the next entries of the subscription. Its answer is [`Answer::Entries`](super::Answer::Entries).
+    Receive {
+        #[serde(default = "usual_wait")]
+        wait_ms: u32,
+    },
+    /// Adds a message to the queue.
+    Put {
+        #[serde(with = "text")]
+        value: String,
+    },
+    /// Waits so long for a message. Its answer is [`Answer::Value`](super::Answer::Value).
+    Take {
+        #[serde(default = "usual_wait")]
+        wait_ms: u32,
+    },
+    /// Confirms a message that the client has taken. A scenario leaves out its value, which is that of the last one.
+    Confirm {
+        #[serde(with = "text", default, skip_serializing_if = "String::is_empty")]
+        value: String,
+    },
+    /// Only in histories: the server has had its time, and later reads must show all that it has acknowledged.
+    #[doc(hidden)]
+    Settle {},
+}
+
+/// A part of a transaction.
+#[allow(missing_docs)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "type", rename_all = "snake_case", deny_unknown_fields)]
+#[non_exhaustive]
+pub enum Access {
+    /// Returns the whole list, which is empty at first.
+    Read { key: String },
+    /// Adds a value to the end of the list.
+    Append {
+        key: String,
+        #[serde(with = "text")]
+        value: String,
+    },
+}
+
+/// Where a subscription begins. A server's client gets only a [`Start::Position`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Start {
+    /// The first entry has this position, or a higher one.
+    Position(u64),
+    /// The lowest position that clients know, and that was not trimmed.
+    First,
+    /// So far from the position after the highest one that clients know.
+    End(i64),
+}
+
+fn usual_wait() -> u32 {
+    100
+}
+
+impl Command {
+    /// Empty unless it is about a single key.
+    pub(crate) fn key(&self) -> &str {
+        match self {
+            Self::Read { key }
+            | Self::Write { key, .. }
+            | Self::Delete { key }
+            | Self::Cas { key, .. }
+            | Self::Add { key, .. }
+            | Self::ReadCounter { key } => key,
+            _ => "",
+        }
+    }
+
+    /// The same with each value at its full size.
+    pub(crate) fn padded(mut self) -> Self {
+        self.values_mut().into_iter().for_each(values::pad);
+        self
+    }
+
+    /// The form that the checkers take.
+    pub(crate) fn checked(&self) -> checked::Command {
+        use checked::Command as Checked;
+        let name = |key: &String| Value::Text(key.as_str().into());
+        match self {
+            Self::Read { key } => Checked::Read { key: name(key) },
+            Self::Write { key, value } => Checked::Write { key: name(key), value: checked_value(value) },
+            Self::Delete { key } => Checked::Delete { key: name(key) },
+            Self::Cas { key, from, to } => {
+                let from = from.as_deref().map_or(Value::Nil, checked_value);
+                Checked::Cas { key: name(key), from, to: checked_value(to) }
+            }
+            Self::Add { key, value } => Checked::Add { key: name(key), amount: *value },
+            Self::ReadCounter { key } => Checked::ReadCounter { key: name(key) },
+            Self::Transaction { accesses } => {
+                Checked::Transaction(Vec::from_iter(accesses.iter().map(|it| match it {
+                    Access::Read { key } => ListAccess::Read(name(key)),
+                    Access::Append { key, value } => ListAccess::Append(name(key), checked_value(value)),
+                })))
+            }
+            Self::Append { value, .. } => Checked::Append { value: checked_value(value) },
+            Self::Tombstone { .. } => Checked::Tombstone,
+            Self::Subscribe { .. } => Checked::Subscribe,
+            Self::Receive { .. } => Checked::Receive,
+            Self::Put { value } => Checked::Put { value: checked_value(value) },
+            Self::Take { .. } => Checked::Take,
+            Self::Confirm { .. } => Checked::Confirm { value: None },
+            Self::Settle {} => Checked::Settle,
+        }
+    }
+}
+
+#[doc(hidden)]
+#[easy_ext::ext(CommandExt)]
+pub impl Command {
+    /// Reads a command of a scenario. The error says what would be right.
+    fn parse(text: &str) -> Result<Command, String> {
+        let json = serde_json::from_str::<serde_json::Value>(text).unwrap_or_default();
+        match Self::deserialize(json).map_err(|error| error.to_string().replace(", `settle`", ""))? {
+            Self::Settle {} => Err("only the simulator says when a server has had its time".into()),
+            Self::Confirm { value } if !value.is_empty() => {
+                Err("`confirm` has no `value`: it confirms what its client has taken last".into())
+            }
+            Self::Transaction { accesses } if accesses.is_empty() => {
+                Err("a transaction needs an access".into())
+            }
+            command => Ok(command),
+        }
+    }
+
+    /// Its `type`.
+    fn name(&self) -> &'static str {
+        match self {
+            Self::Read { .. } => "read",
+            Self::Write { .. } => "write",
+            Self::Delete { .. } => "delete",
+            Self::Cas { .. } => "cas",
+            Self::Add { .. } => "add",
+            Self::ReadCounter { .. } => "read_counter",
+            Self::Transaction { .. } => "transaction",
+            Self::Append { .. } => "append",
+            Self::Tombstone { .. } => "tombstone",
+            Self::Subscribe { .. } => "subscribe",
+            Self::Receive { .. } => "receive",
+            Self::Put { .. } => "put",
+            Self::Take { .. } => "take",
+            Self::Confirm { .. } => "confirm",
+            Self::Settle {} => "settle",
+        }
+    }
+
+    /// Whether it changes no data.
+    fn is_read(&self) -> bool {
+        match self {
+            Self::Transaction { accesses } => accesses.iter().all(|it| matches!(it, Access::Read { .. })),
+            Self::Read { .. } | Self::ReadCounter { .. } | Self::Subscribe { .. } | Self::Receive { .. } => {
+                true
+            }
+            _ => false,
+        }
+    }
+
+    /// The values that it stores or compares.
+    fn values_mut(&mut self) -> Vec<&mut String> {
+        match self {
+            Self::Write { value, .. }
+            | Self::Append { value, .. }
+            | Self::Put { value }
+            | Self::Confirm { value } => {
+                vec![value]
+            }
+            Self::Cas { from, to, .. } => from.iter_mut().chain([to]).collect(),
+            Self::Transaction { accesses } => {
+                Vec::from_iter(accesses.iter_mut().filter_map(|access| match access {
+                    Access::Append { value, .. } => Some(value),
+                    Access::Read { .. } => None,
+                }))
+            }
+            _ => Vec::new(),
+        }
+    }
+}
+
+impl Serialize for Start {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        match self {
+            Self::Position(position) => serializer.serialize_u64(*position),
+            Self::First => serializer.serialize_str("first"),
+            Self::End(0) => serializer.serialize_str("end"),
+            Self::End(distance) => serializer.serialize_str(&format!("end{distance:+}")),
+        }
+    }
+}
+
+impl<'de> Deserialize<'de> for Start {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let json = serde_json::Value::deserialize(deserializer)?;
+        let start = match json.as_str() {
+            None => json.as_u64().map(Self::Position),
+            Some("first") => Some(Self::First),
+            Some("end") => Some(Self::End(0)),
+            Some(text) => {
+                let distance = text.strip_prefix("end").filter(|rest| rest.starts_with(['+', '-']));
+                distance.and_then(|distance| distance.parse().ok()).map(Self::End)
+            }
+        };
+        start.ok_or_else(|| {
+            D::Error::custom(r#"`from` is a position, or such as "first", "end", "end-3" or "end+3""#)
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_command_is_read_as_it_is_written() {
+        for text in [
+            r#"{"type":"write","key":"a","value":7}"#,
+            r#"{"type":"cas","key":"a","from":null,"to":"7_4096"}"#,
+            r#"{"type":"transaction","accesses":[{"type":"append","key":"a","value":"07"},{"type":"read","key":"b"}]}"#,
+            r#"{"type":"subscribe","from":"end-3","wait_ms":5}"#,
+            r#"{"type":"subscribe","from":0,"wait_ms":5}"#,
+            r#"{"type":"confirm"}"#,
+        ] {
+            assert_eq!(serde_json::to_string(&Command::parse(text).unwrap()).unwrap(), text);
+        }
+    }
+
+    #[test]
+    fn a_wrong_command_is_refused_with_the_reason() {
+        for (text, reason) in [
+            ("SET a 1", "expected an object with a `type`"),
+            (r#"{"type":"write","key":"a"}"#, "missing field `value`"),
+            (r#"{"type":"write","key":"a","value":null}"#, "a value is a whole number or a text"),
+            (r#"{"type":"write","key":"a","value":""}"#, "a value is a whole number or a text"),
+            (r#"{"type":"read","key":"a","value":1}"#, "unknown field `value`"),
+            (r#"{"type":"subscribe","from":"end3"}"#, "`from` is a position"),
+            (r#"{"type":"confirm","value":1}"#, "`confirm` has no `value`"),
+            (r#"{"type":"transaction","accesses":[]}"#, "needs an access"),
+            (r#"{"type":"settle"}"#, "only the simulator"),
+        ] {
+            let error = Command::parse(text).unwrap_err();
+            assert!(error.contains(reason), "{text}: {error}");
+        }
+    }
+}

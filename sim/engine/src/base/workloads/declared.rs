@@ -1,0 +1,299 @@
+//! A workload as a server declares it: the operations that it has, and what it promises.
+
+use super::command::{Command, Start};
+use crate::base::property::Property;
+use crate::base::serialized_name::serialized_name;
+use crate::base::workloads::CommandExt;
+use schemars::JsonSchema;
+use seaworthy_history::workloads::{self as checked, Promises};
+use serde::{Deserialize, Serialize};
+
+/// A kind of operations with its checker.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+#[schemars(rename = "WorkloadName")]
+pub enum Kind {
+    /// Keys whose values are read, written, deleted and compared.
+    Register,
+    /// Numbers to which clients add.
+    Counter,
+    /// Appends to several lists and reads of them, at once.
+    Transactions,
+    /// One sequence of entries, to which clients append and subscribe.
+    Log,
+    /// Messages that are put, taken and confirmed.
+    Queue,
+}
+
+impl Kind {
+    pub(crate) const ALL: [Self; 5] =
+        [Self::Register, Self::Counter, Self::Transactions, Self::Log, Self::Queue];
+
+    pub fn name(self) -> String {
+        serialized_name(&self)
+    }
+
+    pub(crate) fn property(self) -> Property {
+        match self {
+            Self::Register => Property::REGISTER,
+            Self::Counter => Property::COUNTER,
+            Self::Transactions => Property::TRANSACTIONS,
+            Self::Log => Property::LOG,
+            Self::Queue => Property::QUEUE,
+        }
+    }
+
+    /// The workload that a property judges.
+    pub fn of(property: Property) -> Option<Self> {
+        Self::ALL.into_iter().find(|kind| kind.property() == property)
+    }
+
+    pub(crate) fn checked(self) -> checked::Workload {
+        match self {
+            Self::Register => checked::Workload::Register,
+            Self::Counter => checked::Workload::Counter,
+            Self::Transactions => checked::Workload::Transactions,
+            Self::Log => checked::Workload::Log,
+            Self::Queue => checked::Workload::Queue,
+        }
+    }
+
+    /// The names of its options, and the operations that a server may lack.
+    fn choices(self) -> (&'static [&'static str], &'static [&'static str]) {
+        match self {
+            Self::Register => (&["without", "stale_reads"], &["delete", "cas"]),
+            Self::Counter => (&["stale_reads"], &[]),
+            Self::Transactions => (&["isolation"], &[]),
+            Self::Log => {
+                (&["tombstones", "trims", "starts_ahead", "repeated_deliveries", "repeated_appends"], &[])
+            }
+            Self::Queue => (&["without", "redelivers", "repeated_deliveries"], &["confirm"]),
+        }
+    }
+}
+
+/// The argument of [`ServerDesign::workload`](crate::base::server_design::ServerDesign::workload). Each method belongs to the workloads that it names.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+#[must_use]
+pub struct Workload {
+    pub(crate) kind: Kind,
+    pub(crate) options: Options,
+}
+
+/// Each field stands for the method of [`Workload`] with the same name.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields, default, expecting = "options, as in {\"stale_reads\":true}")]
+pub(crate) struct Options {
+    without: Vec<String>,
+    pub(crate) stale_reads: bool,
+    isolation: Isolation,
+    pub(crate) tombstones: bool,
+    pub(crate) trims: bool,
+    pub(crate) starts_ahead: bool,
+    repeated_deliveries: bool,
+    repeated_appends: bool,
+    pub(crate) redelivers: bool,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+enum Isolation {
+    #[default]
+    #[serde(rename = "strict_serializable")]
+    Strict,
+    #[serde(rename = "serializable")]
+    Serializable,
+    #[serde(rename = "snapshot_isolation")]
+    Snapshot,
+}
+
+impl Workload {
+    /// Reads, writes, deletes and compare-and-sets of keys, which are linearizable.
+    pub fn register() -> Self {
+        Self::of(Kind::Register)
+    }
+
+    /// Additions and reads, which are linearizable.
+    pub fn counter() -> Self {
+        Self::of(Kind::Counter)
+    }
+
+    /// Transactions that append to lists and read them, which are strictly serializable.
+    pub fn transactions() -> Self {
+        Self::of(Kind::Transactions)
+    }
+
+    /// Appends and subscriptions. Each subscriber gets each entry once, in the order of the log.
+    pub fn log() -> Self {
+        Self::of(Kind::Log)
+    }
+
+    /// Puts, takes and confirms. Each acknowledged message is delivered, and none after its confirm.
+    pub fn queue() -> Self {
+        Self::of(Kind::Queue)
+    }
+
+    /// The register lacks `"delete"` or `"cas"`, or the queue lacks `"confirm"`.
+    pub fn without(self, operation: &str) -> Self {
+        self.with(|options| options.without.push(operation.to_owned()))
+    }
+
+    /// A read of a register or a counter may show an earlier state.
+    pub fn stale_reads(self) -> Self {
+        self.with(|options| options.stale_reads = true)
+    }
+
+    /// The order of transactions need not respect real time.
+    pub fn serializable(self) -> Self {
+        self.with(|options| options.isolation = Isolation::Serializable)
+    }
+
+    /// Transactions have only snapshot isolation.
+    pub fn snapshot_isolation(self) -> Self {
+        self.with(|options| options.isolation = Isolation::Snapshot)
+    }
+
+    /// The log has [`Command::Tombstone`].
+    pub fn tombstones(self) -> Self {
+        self.with(|options| options.tombstones = true)
+    }
+
+    /// The log may drop its oldest entries.
+    pub fn trims(self) -> Self {
+        self.with(|options| options.trims = true)
+    }
+
+    /// A subscription to the log may begin beyond its end.
+    pub fn starts_ahead(self) -> Self {
+        self.with(|options| options.starts_ahead = true)
+    }
+
+    /// The log or the queue may deliver the same thing again.
+    pub fn repeated_deliveries(self) -> Self {
+        self.with(|options| options.repeated_deliveries = true)
+    }
+
+    /// The log may store one append twice.
+    pub fn repeated_appends(self) -> Self {
+        self.with(|options| options.repeated_appends = true)
+    }
+
+    /// The queue delivers a message again by itself if it is not confirmed.
+    pub fn redelivers(self) -> Self {
+        self.with(|options| options.redelivers = true)
+    }
+
+    fn of(kind: Kind) -> Self {
+        Self { kind, options: Options::default() }
+    }
+
+    fn with(mut self, change: impl FnOnce(&mut Options)) -> Self {
+        change(&mut self.options);
+        self
+    }
+
+    pub(crate) fn lacks(&self, operation: &str) -> bool {
+        self.options.without.iter().any(|name| name == operation)
+    }
+
+    /// Whether a read may miss what was acknowledged before it began.
+    pub(crate) fn may_lag(&self) -> bool {
+        self.options.stale_reads
+            || self.options.isolation != Isolation::Strict
+            || matches!(self.kind, Kind::Log | Kind::Queue)
+    }
+
+    /// Refuses an option of another workload.
+    pub(crate) fn validate(&self) -> Result<(), String> {
+        let (options, name, (allowed, optional)) = (&self.options, self.kind.name(), self.kind.choices());
+        let given = [
+            ("without", !options.without.is_empty()),
+            ("stale_reads", options.stale_reads),
+            ("isolation", options.isolation != Isolation::Strict),
+            ("tombstones", options.tombstones),
+            ("trims", options.trims),
+            ("starts_ahead", options.starts_ahead),
+            ("repeated_deliveries", options.repeated_deliveries),
+            ("repeated_appends", options.repeated_appends),
+            ("redelivers", options.redelivers),
+        ];
+        if let Some((option, _)) = given.iter().find(|(option, is_set)| *is_set && !allowed.contains(option))
+        {
+            Err(format!("the workload `{name}` has no option `{option}`, but: {}", allowed.join(", ")))
+        } else if let Some(operation) = options.without.iter().find(|it| !optional.contains(&it.as_str())) {
+            Err(format!(
+                "the workload `{name}` cannot be without {operation:?}, but without: {}",
+                optional.join(", ")
+            ))
+        } else if options.redelivers && self.lacks("confirm") {
+            Err("a queue that `redelivers` needs `confirm`".into())
+        } else {
+            Ok(())
+        }
+    }
+}
+
+#[doc(hidden)]
+#[easy_ext::ext(WorkloadExt)]
+pub impl Workload {
+    fn kind(&self) -> Kind {
+        self.kind
+    }
+
+    /// The `type` of each of its operations.
+    fn operations(&self) -> Vec<&'static str> {
+        let all: &[&str] = match self.kind {
+            Kind::Register => &["read", "write", "delete", "cas"],
+            Kind::Counter => &["add", "read_counter"],
+            Kind::Transactions => &["transaction"],
+            Kind::Log if self.options.tombstones => &["append", "tombstone", "subscribe", "receive"],
+            Kind::Log => &["append", "subscribe", "receive"],
+            Kind::Queue => &["put", "take", "confirm"],
+        };
+        all.iter().copied().filter(|name| !self.lacks(name)).collect()
+    }
+
+    /// Whether a client may give this command.
+    fn has(&self, command: &Command) -> bool {
+        let is_ahead = matches!(command, Command::Subscribe { from: Start::End(1..), .. });
+        self.operations().contains(&command.name()) && (!is_ahead || self.options.starts_ahead)
+    }
+}
+
+/// What the checkers may expect of a server with these workloads.
+pub fn promises(workloads: &[Workload]) -> Promises {
+    let mut promises = Promises::default();
+    for workload @ Workload { kind, options } in workloads {
+        match kind {
+            Kind::Register => promises.stale_register_reads = options.stale_reads,
+            Kind::Counter => promises.stale_counter_reads = options.stale_reads,
+            Kind::Transactions => {
+                promises.isolation = match options.isolation {
+                    Isolation::Strict => checked::Isolation::StrictSerializable,
+                    Isolation::Serializable => checked::Isolation::Serializable,
+                    Isolation::Snapshot => checked::Isolation::SnapshotIsolation,
+                };
+            }
+            Kind::Log => {
+                promises.log_trims = options.trims;
+                promises.repeated_log_deliveries = options.repeated_deliveries;
+                promises.repeated_appends = options.repeated_appends;
+            }
+            Kind::Queue => {
+                promises.takes_remove = workload.lacks("confirm");
+                promises.redelivers = options.redelivers;
+                promises.repeated_queue_deliveries = options.repeated_deliveries;
+            }
+        }
+    }
+    promises
+}
+
+#[doc(hidden)]
+#[easy_ext::ext(CommandKindExt)]
+pub impl Command {
+    fn kind(&self) -> Option<Kind> {
+        let workload = self.checked().workload();
+        Kind::ALL.into_iter().find(|kind| Some(kind.checked()) == workload)
+    }
+}

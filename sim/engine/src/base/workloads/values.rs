@@ -1,0 +1,126 @@
+//! Values, which are text for a server. Scenarios and histories write a large one as `7_4096`: the value 7, padded to 4,096 bytes.
+
+use crate::base::short_text::printable;
+use seaworthy_history::Value;
+use serde::de::Error;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use xxhash_rust::xxh3::xxh3_64_with_seed;
+
+/// The most bytes of a value.
+pub(crate) const SIZE_MAX: u64 = 8 << 20;
+
+/// The characters that a history keeps of a damaged value.
+const SHOWN: usize = 40;
+
+/// The short form of the value `number` with so many bytes.
+pub(crate) fn with_size(number: u64, size: u64) -> String {
+    format!("{number}_{size}")
+}
+
+/// The number and the size in a short form; `None` for any other value.
+pub fn without_size(value: &str) -> Option<(&str, u64)> {
+    let (number, size) = value.split_once('_')?;
+    let is_digits = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
+    let size = size.parse().ok().filter(|_| is_digits(number) && is_digits(size))?;
+    ((value.len() as u64) < size).then_some((number, size))
+}
+
+/// Turns a short form into its value. The letters are random, so that a server cannot compress them away.
+pub(super) fn pad(value: &mut String) {
+    let Some((_, size @ ..=SIZE_MAX)) = without_size(value) else { return };
+    let seed = xxh3_64_with_seed(value.as_bytes(), 0);
+    let bytes = (0_u64..).flat_map(|word| xxh3_64_with_seed(&word.to_le_bytes(), seed).to_le_bytes());
+    value.push('_');
+    value.extend(bytes.map(|byte| char::from(b'a' + byte % 26)).take(size as usize - value.len()));
+}
+
+/// Turns a padded value into its short form. One that is damaged becomes a text that no client has written.
+pub(super) fn shorten(value: &mut String) {
+    let end = value.match_indices('_').nth(1).map_or(value.len(), |(position, _)| position);
+    let short = value[..end].to_owned();
+    if without_size(&short).is_some() {
+        let mut whole = short.clone();
+        pad(&mut whole);
+        *value = match whole == *value {
+            true => short,
+            false => format!("{} (damaged, {} bytes)", printable(value, SHOWN), value.len()),
+        };
+    }
+}
+
+/// Only the plain spelling of a number is that number.
+pub(super) fn number(text: &str) -> Option<i64> {
+    text.parse().ok().filter(|number: &i64| number.to_string() == text)
+}
+
+pub(super) fn checked_value(text: &str) -> Value {
+    number(text).map_or_else(|| Value::Text(text.into()), Value::Integer)
+}
+
+pub(super) fn to_json(text: &str) -> serde_json::Value {
+    number(text).map_or_else(|| text.into(), Into::into)
+}
+
+/// `None` unless it is a whole number, or a text that is not empty.
+pub(super) fn from_json(json: &serde_json::Value) -> Option<String> {
+    let number = || json.as_number().filter(|number| !number.is_f64()).map(ToString::to_string);
+    json.as_str().filter(|text| !text.is_empty()).map(str::to_owned).or_else(number)
+}
+
+/// A value in JSON.
+pub(super) mod text {
+    use super::*;
+
+    pub(in super::super) fn serialize<S: Serializer>(text: &str, serializer: S) -> Result<S::Ok, S::Error> {
+        to_json(text).serialize(serializer)
+    }
+
+    pub(in super::super) fn deserialize<'de, D: Deserializer<'de>>(
+        deserializer: D,
+    ) -> Result<String, D::Error> {
+        from_json(&Deserialize::deserialize(deserializer)?)
+            .ok_or_else(|| D::Error::custom("a value is a whole number or a text that is not empty"))
+    }
+}
+
+/// The same, or null.
+pub(super) mod optional_text {
+    use super::*;
+
+    pub(in super::super) fn serialize<S: Serializer>(
+        text: &Option<String>,
+        serializer: S,
+    ) -> Result<S::Ok, S::Error> {
+        text.as_deref().map(to_json).serialize(serializer)
+    }
+
+    pub(in super::super) fn deserialize<'de, D: Deserializer<'de>>(
+        deserializer: D,
+    ) -> Result<Option<String>, D::Error> {
+        let json = Option::<serde_json::Value>::deserialize(deserializer)?;
+        json.map(|json| text::deserialize(json).map_err(D::Error::custom)).transpose()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn changed(text: &str, change: fn(&mut String)) -> String {
+        let mut text = text.to_owned();
+        change(&mut text);
+        text
+    }
+
+    #[test]
+    fn only_a_value_that_is_whole_gets_its_short_form_back() {
+        let whole = changed("7_100", pad);
+        assert_eq!((whole.len(), changed(&whole, shorten)), (100, "7_100".into()));
+        for damaged in [&whole[..99], &whole[..5], &format!("{whole}a"), &format!("{}0", &whole[..99])] {
+            assert!(changed(damaged, shorten).ends_with(&format!("(damaged, {} bytes)", damaged.len())));
+        }
+        for plain in ["7", "a_100", "7_3", "7_", "_100", "7_+100"] {
+            assert_eq!([changed(plain, pad), changed(plain, shorten)], [plain, plain]);
+        }
+    }
+}

@@ -1,0 +1,45 @@
+//! The operations of a server as people read them: `write b 7`.
+
+use super::{Answer, Command, Start};
+use crate::base::short_text::printable;
+
+/// The most characters of a key.
+const KEY_MAX: usize = 32;
+
+/// `command` is that of a history. One that is no command of a workload stays as it is.
+pub fn command_words(command: &str) -> String {
+    match serde_json::from_str::<Command>(command) {
+        Ok(Command::Subscribe { from: Start::Position(from), .. }) => format!("subscribe from {from}"),
+        Ok(ref known @ (Command::Append { ref key, .. } | Command::Tombstone { ref key })) => {
+            format!("{} (key {})", known.checked(), printable(key, KEY_MAX))
+        }
+        Ok(known) => known.checked().to_string(),
+        Err(_) => command.to_owned(),
+    }
+}
+
+/// The same for the answer to it.
+pub fn answer_words(command: &str, answer: &str) -> String {
+    let known = serde_json::from_str(command).ok().zip(serde_json::from_str(answer).ok());
+    let known = known.and_then(|(command, answer)| Answer::read(&command, &answer).ok());
+    known.map_or_else(|| answer.to_owned(), |answer| answer.checked().to_string())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_operation_reads_like_a_command_line() {
+        for (command, answer, words) in [
+            (r#"{"key":"b","type":"write","value":7}"#, "null", "write b 7 ⇨ ok"),
+            (r#"{"key":"b","type":"read"}"#, "null", "read b ⇨ nil"),
+            (r#"{"key":"k","type":"append","value":7}"#, "12", "append 7 (key k) ⇨ position 12"),
+            (r#"{"from":3,"type":"subscribe"}"#, r#"{"entries":[]}"#, "subscribe from 3 ⇨ []"),
+            (r#"{"type":"flip"}"#, "[1]", r#"{"type":"flip"} ⇨ [1]"#),
+            ("SET a 1", "OK", "SET a 1 ⇨ OK"),
+        ] {
+            assert_eq!(format!("{} ⇨ {}", command_words(command), answer_words(command, answer)), words);
+        }
+    }
+}

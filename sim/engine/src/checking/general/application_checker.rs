@@ -1,0 +1,71 @@
+//! The trait of checkers that understand the commands of an application.
+
+use crate::base::history::{HistoryEvent, OperationId};
+use crate::base::property::{Property, Violation};
+use crate::checking::linearizability::Contradiction;
+use seaworthy_core::Application;
+use seaworthy_core::types::{Bytes, LogIndex};
+use seaworthy_history::{Effect, Model};
+
+/// Checks the operations of one run.
+pub trait ApplicationChecker<A: Application> {
+    /// A client began an operation, or learned how it ended.
+    fn on_client(&mut self, event: &HistoryEvent<A::Command, A::Answer>) -> Result<(), Violation>;
+
+    /// Whether it has seen something that could have violated this property.
+    fn was_fed(&self, property: Property) -> bool;
+
+    /// The first node has run the command of a write.
+    fn on_executed(&mut self, _: LogIndex, _: OperationId, _: &A::Command) -> Result<(), Violation> {
+        Ok(())
+    }
+
+    /// Whether [`Self::on_executed`] must be called, which costs a copy of each command.
+    fn needs_executions(&self) -> bool {
+        false
+    }
+
+    /// No operation on a key is open, and none will follow.
+    fn on_retired(&mut self, _: &Bytes) {}
+
+    /// The run is over, regularly or with a violation of this property. An error is the cause of that violation, and replaces it.
+    fn on_end(&mut self, _: Option<Property>) -> Result<(), Violation> {
+        Ok(())
+    }
+
+    /// The operations for which a search has found no order.
+    fn contradiction(&self) -> Option<&Contradiction> {
+        None
+    }
+
+    /// Whether messages of a queue are missing, which takes without an answer may have swallowed.
+    fn may_have_swallowed(&self) -> bool {
+        false
+    }
+
+    /// Whether a search has exceeded its budget.
+    fn is_undecided(&self) -> bool {
+        false
+    }
+}
+
+/// The kinds of answers that a checker of linearizability has seen.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct SeenAnswers {
+    /// One that is wrong in some state. That of a plain write is right in all.
+    pub(super) telling: bool,
+    pub(super) stale: bool,
+}
+
+impl SeenAnswers {
+    /// Notes an answer that is not stale.
+    pub(super) fn note<M: Model>(&mut self, model: &M, command: &M::Command, answer: &M::Answer) {
+        self.telling =
+            self.telling || !matches!(model.effect(command, Some(answer)), Effect::Write(_) | Effect::Update);
+    }
+
+    pub(super) fn feed(self, property: Property) -> bool {
+        property == Property::Linearizability && self.telling
+            || property == Property::StaleReads && self.stale
+    }
+}

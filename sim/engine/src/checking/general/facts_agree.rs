@@ -1,0 +1,143 @@
+//! Facts agree: all nodes state the same value for a key, for the whole run.
+
+use crate::base::property::{Property, Violation};
+use crate::base::short_text::printable;
+use crate::base::time::Time;
+use crate::checking::violation;
+use seaworthy_core::types::NodeId;
+use std::collections::BTreeMap;
+
+/// The most characters of a key or a value in a line.
+const LENGTH_MAX: usize = 160;
+
+/// The bytes that are shown before the first difference of two long values.
+const CONTEXT: usize = 40;
+
+/// The value that a node has given to a key in one step.
+#[derive(Clone, Debug)]
+pub struct Statement {
+    pub node: NodeId,
+    /// The client of a server that has stated it, about that node.
+    pub(crate) client: Option<u32>,
+    pub(crate) at: Time,
+    pub step: u64,
+    pub(crate) value: String,
+}
+
+/// Two statements about one key, the earlier first. Long values begin shortly before their first difference.
+#[derive(Clone, Debug)]
+pub struct Disagreement {
+    pub key: String,
+    pub statements: [Statement; 2],
+}
+
+/// For each key, the first statement that has counted, and the nodes that have stated the same.
+#[derive(Debug, Default)]
+pub(crate) struct FactsAgree(BTreeMap<String, (Statement, Vec<NodeId>)>);
+
+impl FactsAgree {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Whether the same statement of the same node has counted already.
+    pub(crate) fn is_repeated(&self, key: &str, Statement { node, value, .. }: &Statement) -> bool {
+        self.0.get(key).is_some_and(|(first, nodes)| first.value == *value && nodes.contains(node))
+    }
+
+    /// Takes a statement whose writes are durable.
+    pub(crate) fn count(&mut self, key: String, statement: Statement) -> Result<(), Box<Disagreement>> {
+        let node = statement.node;
+        let Some((first, nodes)) = self.0.get_mut(&key) else {
+            self.0.insert(key, (statement, vec![node]));
+            return Ok(());
+        };
+        if first.value != statement.value {
+            return Err(Box::new(Disagreement::new(key, [first.clone(), statement])));
+        }
+        if !nodes.contains(&node) {
+            nodes.push(node);
+        }
+        Ok(())
+    }
+}
+
+impl Statement {
+    fn author(&self) -> String {
+        self.client
+            .map_or_else(|| self.node.to_string(), |client| format!("c{client}, asking {},", self.node))
+    }
+
+    /// `the leader of term 3 is n1`
+    pub(crate) fn text(&self, key: &str) -> String {
+        format!("{} is {}", printable(key, LENGTH_MAX), printable(&self.value, LENGTH_MAX))
+    }
+}
+
+impl Disagreement {
+    fn new(key: String, mut statements: [Statement; 2]) -> Self {
+        // On a slow disk, the earlier statement may be the second to count.
+        if statements[1].step < statements[0].step {
+            statements.reverse();
+        }
+        let [one, other] = statements.each_ref().map(|statement| statement.value.bytes());
+        let equal = one.zip(other).take_while(|(one, other)| one == other).count();
+        if LENGTH_MAX < equal + CONTEXT {
+            for Statement { value, .. } in &mut statements {
+                value.replace_range(..value.floor_char_boundary(equal - CONTEXT), "…");
+            }
+        }
+        Self { key, statements }
+    }
+
+    pub(crate) fn violation(&self) -> Violation {
+        let [earlier, later] = &self.statements;
+        let detail = format!(
+            "{} stated that {}, but at {} {} had stated that {}",
+            later.author(),
+            later.text(&self.key),
+            earlier.at.since_start(),
+            earlier.author(),
+            earlier.text(&self.key)
+        );
+        violation(Property::FACTS_AGREE, later.node, detail)
+    }
+}
+
+/// What the keys of one kind have in common, from the text of a [violation](Disagreement::violation): `the leader of term #`.
+/// Numbers, quoted words and single letters tell the facts of a kind apart.
+pub(crate) fn kind_of_fact(detail: &str) -> String {
+    let statement = detail.split_once(" stated that ").map_or("", |(_, statement)| statement);
+    let key = statement.split(" is ").next().unwrap_or_default();
+    let is_fixed =
+        |word: &str| 1 < word.len() && !word.contains(|c: char| c.is_ascii_digit() || "\"'`".contains(c));
+    let mut words = Vec::from_iter(key.split(' ').map(|word| if is_fixed(word) { word } else { "#" }));
+    words.dedup();
+    words.join(" ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_kind_of_a_fact_is_its_key_without_what_varies() {
+        for (key, kind) in [
+            ("the leader of term 7", "the leader of term #"),
+            ("applyCh index 12", "applyCh index #"),
+            (r#"the owner of "my lock" in epoch 3"#, "the owner of # in epoch #"),
+            ("version 4 of b", "version # of #"),
+            ("the founder", "the founder"),
+        ] {
+            let said = |value: &str| Statement {
+                node: NodeId::new(1),
+                client: None,
+                at: Time::ZERO,
+                step: 0,
+                value: value.into(),
+            };
+            let violation = Disagreement::new(key.into(), [said("this is 1"), said("this is 2")]).violation();
+            assert_eq!(kind_of_fact(&violation.detail), kind);
+        }
+    }
+}

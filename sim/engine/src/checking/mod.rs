@@ -1,0 +1,424 @@
+//! The checkers, one file per property. They run after every step, and their cost depends on what the step changed.
+//!
+//! [`Checkers::observe`] takes the facts of a run in order and stops at the first one that contradicts a
+//! property. The checkers share one record of the cluster, `ObservedCluster`: each node's log in memory and on disk
+//! as a chain of hashes, so that two prefixes are compared by one comparison; the committed log; the leader of each
+//! term; the votes of each node.
+//!
+//! **Order.** The facts of one step arrive one by one: its writes, the entries that it applied, then
+//! [`Fact::Stepped`]. Writes and applied entries are recorded at once, but judged only at [`Fact::Stepped`], when the
+//! node's new role and term are known. They are compared with the state *before* the step; then the step is added to
+//! that state. Disks are judged when a write becomes durable. `on_step` runs the checkers in the order of cause and
+//! effect: two leaders of one term come before the conflicting entries that they create.
+//!
+//! **Memory.** Entries that no disk needs any more, because each has a later snapshot, are forgotten by all checkers.
+//! A fact that still refers to them, such as a late message, is accepted without a check.
+//!
+//! The checkers see facts only, never the inside of a node. So they work for every
+//! [`Replica`](crate::interface::replica::Replica), and for a recorded trace. Facts that only a bug of the simulator could produce
+//! (an unknown node, a step of a node that is down) are asserted, not reported as violations.
+
+mod observation;
+mod observed;
+mod general;
+mod raft;
+mod progress;
+pub mod linearizability;
+pub(crate) mod convergent;
+mod what_checkers_see;
+mod step_checks;
+mod sent_message_checks;
+mod disk_checks;
+mod progress_checks;
+mod abandoned_checks;
+mod occasions;
+
+#[cfg(test)]
+mod tests;
+
+pub(crate) use general::application_checker::ApplicationChecker;
+pub(crate) use general::application_mistakes::ApplicationMistakes;
+pub use general::bounded_resources::Limits;
+pub use general::facts_agree::Disagreement;
+pub(crate) use general::facts_agree::{FactsAgree, Statement, kind_of_fact};
+pub(crate) use general::linearizable::LinearizableStore;
+pub(crate) use general::linearizable_by_search::LinearizableBySearch;
+pub(crate) use general::linearizable_in_applied_order::LinearizableInAppliedOrder;
+pub(crate) use general::workloads::{WorkloadChecker, checker_without};
+pub(crate) use observation::Observation;
+pub use observed::node_and_membership_text::{MembershipText, list_nodes};
+pub use progress::Patience;
+pub(crate) use progress::{ClientRequest, ProgressSettings};
+pub use what_checkers_see::{VISIBILITIES, Visibility};
+
+use crate::base::capabilities::{Capabilities, CapabilitiesExt};
+use crate::base::declaration::Declaration;
+use crate::base::observation::{Fact, SnapshotFact};
+use crate::base::property::{Property, PropertyRule, Violation, reported, rule};
+use crate::base::quorums::Quorum;
+use general::crash_consistency::CrashConsistency;
+use general::exactly_once::ExactlyOnce;
+use general::replicas_agree::ReplicasAgree;
+use general::session_lifetime::SessionLifetime;
+use general::without_raft_state::WithoutRaftState;
+use observed::inflight_messages::InflightMessages;
+use observed::observed_cluster::ObservedCluster;
+use observed::open_requests::OpenRequests;
+use occasions::Occasions;
+use progress::ProgressCheckers;
+use progress::liveness::Liveness;
+use raft::appends_in_term::AppendsInTerm;
+use raft::log_matching::LogMatching;
+use raft::log_size_after_snapshots::LogCompaction;
+use raft::only_voters_campaign::OnlyVotersCampaign;
+use raft::state_machine_safety::StateMachineSafety;
+use raft::{durability, log_matching, snapshot_matches_log};
+use seaworthy_core::kv;
+use seaworthy_core::membership::Membership;
+use seaworthy_core::raft::AppliedEntry;
+use seaworthy_core::types::{LogIndex, NodeId, Token};
+
+/// All checkers of one run.
+#[derive(Debug)]
+pub struct Checkers {
+    visibility: Visibility,
+    /// Replaces the checkers of nodes if the system shows no Raft state, or that state cannot be trusted any more.
+    without_raft_state: Option<WithoutRaftState>,
+    /// The first broken rule that is switched off, and that other checkers rely on.
+    abandoned_after: Option<&'static PropertyRule>,
+    system: Capabilities,
+    limits: Limits,
+    observed: ObservedCluster,
+    requests: OpenRequests,
+    inflight_messages: InflightMessages,
+    snapshot_progress: LogCompaction,
+    log_matching: LogMatching,
+    only_voters_campaign: OnlyVotersCampaign,
+    state_machine_safety: StateMachineSafety,
+    crash_consistency: CrashConsistency,
+    exactly_once: ExactlyOnce,
+    session_lifetime: SessionLifetime,
+    replicas_agree: ReplicasAgree,
+    liveness: Liveness,
+    progress: ProgressCheckers,
+    appends_in_term: AppendsInTerm,
+    occasions: Occasions,
+}
+
+impl Checkers {
+    /// Creates the checkers of a run that starts with this membership. `nodes` must be numbered from 1 without gaps.
+    pub fn new(nodes: &[NodeId], membership: &Membership, limits: Limits) -> Self {
+        let observed = ObservedCluster::new(nodes, membership);
+        let count = observed.nodes().count();
+        Self {
+            visibility: Visibility::All,
+            without_raft_state: None,
+            abandoned_after: None,
+            system: Capabilities::FULL_RAFT,
+            limits,
+            requests: OpenRequests::new(count),
+            inflight_messages: InflightMessages::new(count),
+            snapshot_progress: LogCompaction::default(),
+            log_matching: LogMatching::new(),
+            only_voters_campaign: OnlyVotersCampaign::default(),
+            state_machine_safety: StateMachineSafety::new(),
+            crash_consistency: CrashConsistency::new(&observed),
+            exactly_once: ExactlyOnce::new(),
+            session_lifetime: SessionLifetime::new(),
+            replicas_agree: ReplicasAgree::new(),
+            liveness: Liveness::default(),
+            progress: ProgressCheckers::default(),
+            appends_in_term: AppendsInTerm::new(count),
+            occasions: Occasions::default(),
+            observed,
+        }
+    }
+
+    /// Checks only the properties that apply to a system, and are not switched off.
+    pub(crate) fn for_system(mut self, declaration: &Declaration) -> Self {
+        let system = &declaration.capabilities;
+        if !system.shows_raft_state() {
+            self.visibility = Visibility::Clients;
+            self.without_raft_state = Some(WithoutRaftState::new(system.shows, declaration.roles));
+        }
+        self.observed.design = declaration.design.clone();
+        self.observed.unchecked = declaration.unchecked.clone();
+        Self { system: *system, ..self }
+    }
+
+    /// Also checks when sessions expire. `limits` are those with which the cluster starts.
+    #[must_use]
+    pub fn with_session_checks(mut self, limits: kv::Limits) -> Self {
+        self.session_lifetime.enable(limits);
+        self
+    }
+
+    /// Restricts the facts that the checkers use.
+    #[must_use]
+    pub fn with_visibility(mut self, visibility: Visibility) -> Self {
+        if let Visibility::AllExcept(property) = visibility {
+            self.observed.unchecked.by_user.push(property);
+        }
+        if visibility == Visibility::Clients && self.without_raft_state.is_none() {
+            (self.progress.requests_answered, self.progress.answer_rate) = (None, None);
+        }
+        // A system without Raft's state shows less already.
+        Self { visibility: self.visibility.max(visibility), ..self }
+    }
+
+    /// Checks the next fact and records it.
+    ///
+    /// # Errors
+    /// The property that the fact contradicts. The checkers must not be used after that.
+    pub fn observe(&mut self, fact: &Fact<'_>) -> Result<(), reported::Violation> {
+        Ok(self.check(Observation::Fact(fact))?)
+    }
+
+    #[inline(always)]
+    fn check_fact(&mut self, fact: &Fact<'_>) -> Result<(), Violation> {
+        self.occasions.note(fact);
+        // The caller knows the kind of its fact, so the two most frequent kinds cost no dispatch.
+        match *fact {
+            _ if self.visibility == Visibility::Clients => self.observe_without_raft_state(fact),
+            Fact::Stepped { at, view } => self.on_step(at, view),
+            Fact::Released { from, to, term, promise, entries } => {
+                self.on_message(from, to, term, promise, entries)
+            }
+            _ => self.observe_other(fact),
+        }
+    }
+
+    /// Checks the next observation and records it.
+    #[inline(always)]
+    pub(crate) fn check(&mut self, observation: Observation<'_>) -> Result<(), Violation> {
+        match observation {
+            Observation::Fact(fact) => {
+                if let Err(violation) = self.check_fact(fact) {
+                    return self.go_on_with(fact, violation);
+                }
+            }
+            Observation::Request(request) => self.on_client_request(request),
+            Observation::Reply { at, node, token, refusal } => {
+                self.on_client_reply(at, node, token, refusal)?
+            }
+            Observation::SessionRefusal { node, request, has_ended } => {
+                let is_followed = self.visibility != Visibility::Clients;
+                let verdict = self.session_lifetime.on_refusal(node, request, has_ended);
+                return if is_followed { self.if_checked(verdict) } else { Ok(()) };
+            }
+            Observation::VoteRequest { voter, last } => self.on_vote_request(voter, last),
+            Observation::SnapshotStored { bytes } => self.on_snapshot_size(bytes),
+            Observation::TransferRequest { node } => {
+                self.observed.environment.told_to_transfer =
+                    Some((self.observed.node(node).last_view.term, node));
+            }
+            Observation::Graded { at, grades } => self.on_grades(at, grades),
+            Observation::Mishap { mishap, at, until } => self.on_mishap(mishap, at, until),
+        }
+        Ok(())
+    }
+
+    fn observe_without_raft_state(&mut self, fact: &Fact<'_>) -> Result<(), Violation> {
+        if let Some(checkers) = &mut self.without_raft_state {
+            checkers.observe(fact, &self.limits, &self.observed.unchecked)?;
+            self.observe_service(fact)?;
+        }
+        self.observe_as_client(fact)
+    }
+
+    fn observe_other(&mut self, fact: &Fact<'_>) -> Result<(), Violation> {
+        self.observe_service(fact)?;
+        match *fact {
+            Fact::Booted { node, hard_state, snapshot, log, initial } => {
+                self.on_boot(node, hard_state, snapshot, log, initial)
+            }
+            Fact::Recovered { node, unneeded_files } => self.on_recovered(node, unneeded_files),
+            Fact::Crashed { node } => {
+                self.observed.crash(node);
+                self.requests.forget(node);
+                Ok(())
+            }
+            Fact::Wiped { node } | Fact::BackupRestored { node } => {
+                self.on_lost_disk(node, matches!(fact, Fact::Wiped { .. }));
+                Ok(())
+            }
+            Fact::HardStateWritten { node, hard_state } => {
+                self.crash_consistency.on_hard_state_written(&self.observed, node, hard_state);
+                Ok(())
+            }
+            Fact::Appended { node, log } => {
+                self.observed.append(node, log).map_err(|gap| log_matching::gap(node, gap))?;
+                self.crash_consistency.on_appended(&self.observed, node);
+                Ok(())
+            }
+            Fact::SnapshotWritten { node, ref snapshot, compacted } => {
+                self.on_snapshot_written(node, snapshot, compacted)
+            }
+            Fact::DurableHardState { node, hard_state } => self.on_durable_hard_state(node, hard_state),
+            Fact::DurableAppend { node, log } => self.on_durable_append(node, log),
+            Fact::DurableSnapshot { node, snapshot, compacted } => {
+                self.on_durable_snapshot(node, snapshot.last, compacted)
+            }
+            Fact::Requested { node, token, asks } => {
+                self.requests.ask(node, token, asks);
+                let Some(availability) = &mut self.progress.availability else { return Ok(()) };
+                self.observed.unchecked.filter(availability.on_request(&self.observed, node, asks))
+            }
+            Fact::Replied { node, token, granted } => {
+                self.on_reply(node, token, granted);
+                Ok(())
+            }
+            Fact::BackgroundWork { node, count } => {
+                self.snapshot_progress.on_background_work(node, count);
+                Ok(())
+            }
+            Fact::Applied { node, id, request, executed, state_hash } => {
+                self.on_applied(node, AppliedEntry { id, request, executed, state_hash })
+            }
+            Fact::Stepped { .. } | Fact::Released { .. } => unreachable!("`check_fact` handles these"),
+            Fact::Acknowledged { session, sequence } => self.if_checked(durability::on_acknowledged(
+                &self.observed,
+                &self.exactly_once,
+                session,
+                sequence,
+            )),
+            Fact::EnvironmentChanged { at, environment } => {
+                self.observed.environment.health.adopt(at, environment);
+                self.observed.environment.on_change();
+                Ok(())
+            }
+            Fact::OperationBegan | Fact::OperationEnded | Fact::Healed => self.observe_as_client(fact),
+            Fact::Ended => self
+                .observed
+                .unchecked
+                .filter(self.liveness.on_end(Some(&self.observed), &self.observed.unchecked)),
+        }
+    }
+
+    fn on_snapshot_written(
+        &mut self,
+        node: NodeId,
+        snapshot: &SnapshotFact<'_>,
+        compacted: LogIndex,
+    ) -> Result<(), Violation> {
+        let link = snapshot_matches_log::on_written(&self.observed, node, snapshot)?;
+        let last = snapshot.last.index;
+        self.observed.unchecked.filter(self.snapshot_progress.on_snapshot(
+            &self.observed,
+            &self.limits,
+            node,
+            last,
+            compacted,
+        ))?;
+        self.observed.write_snapshot(node, snapshot, link);
+        self.crash_consistency.on_snapshot_written(&self.observed, node, snapshot.last);
+        Ok(())
+    }
+
+    /// A node answered a request.
+    fn on_reply(&mut self, node: NodeId, token: Token, granted: bool) {
+        if let Some(asks) = self.requests.reply(node, token, granted).filter(|_| granted)
+            && let Some(availability) = &mut self.progress.availability
+        {
+            availability.on_answer(&self.observed, asks);
+        }
+    }
+
+    /// The disk of a node is blank, or was replaced by an older copy.
+    fn on_lost_disk(&mut self, node: NodeId, is_blank: bool) {
+        if is_blank {
+            self.crash_consistency.on_wiped(node);
+        } else {
+            self.crash_consistency.on_restored(node);
+        }
+        self.observed.wipe(node);
+    }
+
+    /// Checks the next fact if clients can see it, and ignores it otherwise.
+    fn observe_as_client(&mut self, fact: &Fact<'_>) -> Result<(), Violation> {
+        match *fact {
+            Fact::OperationBegan => self.liveness.on_operation_began(),
+            Fact::OperationEnded => self.liveness.on_operation_ended(),
+            Fact::Healed => {
+                self.progress.is_healed = true;
+                self.liveness.on_healed();
+            }
+            Fact::Ended => {
+                self.observed.unchecked.filter(self.liveness.on_end(None, &self.observed.unchecked))?
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
+    /// Drops the `verdict` of a property or rule that is switched off.
+    #[inline(always)]
+    fn if_checked(&self, verdict: Result<(), Violation>) -> Result<(), Violation> {
+        self.observed.unchecked.filter(verdict)
+    }
+
+    /// Drops the `verdict` of a checker that looks at disks, unless disks are visible.
+    fn if_disks_are_visible(&self, verdict: Result<(), Violation>) -> Result<(), Violation> {
+        if self.visibility.includes_disks() { self.if_checked(verdict) } else { Ok(()) }
+    }
+
+    /// The nodes as the liveness checker may see them; `None` if only clients are visible.
+    fn visible_cluster(&self) -> Option<&ObservedCluster> {
+        (self.visibility != Visibility::Clients).then_some(&self.observed)
+    }
+
+    /// What the cluster still lacks to have converged, as text for a report: a leader, answers to clients, or a replica
+    /// that has caught up. `None` once [`Checkers::has_converged`], which is cheaper.
+    pub fn missing_for_convergence(&self) -> Option<String> {
+        self.unmet_liveness_rule().map(|(_, text)| text)
+    }
+
+    /// The same text, with its rule.
+    pub(crate) fn unmet_liveness_rule(&self) -> Option<(&'static PropertyRule, String)> {
+        let missing = self.liveness.missing(self.visible_cluster(), &self.observed.unchecked);
+        let missing = missing.map(|missing| (missing.rule(), missing.to_string()));
+        missing.or_else(|| Some((rule::MEMBERS_CATCH_UP, self.lagging_node_without_raft_state()?)))
+    }
+
+    fn lagging_node_without_raft_state(&self) -> Option<String> {
+        let is_checked = !self.observed.unchecked.names(rule::MEMBERS_CATCH_UP);
+        self.without_raft_state.as_ref().filter(|_| is_checked)?.missing_for_convergence()
+    }
+
+    /// Whether there is a leader, every operation has ended and all running members are caught up.
+    pub fn has_converged(&self) -> bool {
+        self.liveness.missing(self.visible_cluster(), &self.observed.unchecked).is_none()
+            && self.lagging_node_without_raft_state().is_none()
+    }
+
+    /// Whether so many voters of a Raft have lost their disks that the others are no quorum.
+    pub(crate) fn has_lost_quorum(&self) -> bool {
+        self.visible_cluster().is_some_and(|observed| {
+            let (_, members) = observed.committed_log.configurations.latest();
+            let may_vote = |voter| !observed.node(voter).lost_disk_as_voter;
+            !observed.design.quorums.is_reached(Quorum::Both, &members.voters, may_vote)
+        })
+    }
+
+    /// The number of items that the checkers keep about the nodes. If every node compacts its log, the length of the
+    /// logs bounds it, not the length of the run.
+    pub fn memory(&self) -> usize {
+        let nodes: usize = self.observed.nodes().map(|node| node.len()).sum();
+        nodes
+            + self.observed.committed_log.len()
+            + self.observed.snapshots.len()
+            + self.observed.leaders.len()
+            + self.requests.len()
+            + self.inflight_messages.len()
+            + self.log_matching.len()
+            + self.state_machine_safety.len()
+            + self.replicas_agree.len()
+            + self.exactly_once.len()
+            + self.session_lifetime.len()
+    }
+}
+
+#[cold]
+fn violation(property: Property, node: NodeId, detail: String) -> Violation {
+    Violation { node: Some(node), ..Violation::new(property, detail) }
+}

@@ -1,0 +1,436 @@
+//! The record of the run that all checkers share: for each node an outline of its memory and its disk, and for the
+//! cluster the committed log, the leaders and the snapshots. Only this file updates it; checkers only read it.
+
+use super::hash_chain::{Gap, HashChain, Link};
+use super::nodes_by_term::NodesByTerm;
+use super::observed_committed_log::CommittedLog;
+use super::observed_configurations::MembershipHistory;
+use super::observed_environment::ObservedEnvironment;
+use super::observed_snapshots::ObservedSnapshots;
+use super::view_summary::ViewSummary;
+use crate::base::design::DeclaredDesign;
+use crate::base::observation::{HardStateFact, LogFacts, SnapshotFact, View};
+use crate::base::property::Unchecked;
+use crate::base::quorums::MAX_NODES;
+use crate::base::shared_sort::SharedSort;
+use crate::base::time::Time;
+use seaworthy_core::membership::Membership;
+use seaworthy_core::role::Role;
+use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
+use std::sync::Arc;
+
+pub(crate) use super::observed_node::ObservedNode;
+pub(crate) use crate::base::node_sets::position;
+
+/// The cluster as the facts describe it.
+#[derive(Clone, Debug)]
+pub(crate) struct ObservedCluster {
+    /// Node n is at position n - 1.
+    nodes: Vec<ObservedNode>,
+    /// Every entry that was committed.
+    pub(crate) committed_log: CommittedLog,
+    /// The snapshots that a node may still start from or receive.
+    pub(crate) snapshots: ObservedSnapshots,
+    /// The leader of each term since the start of the run, except terms that no node can enter any more.
+    pub(crate) leaders: NodesByTerm,
+    /// Whether leaders show their followers; `None` until one with peers has committed an entry.
+    pub(crate) shows_followers: Option<bool>,
+    /// For each number of voters, the fewest votes with which a leader was elected.
+    pub(super) fewest_votes: [u8; MAX_NODES as usize + 1],
+    /// The terms of the entries with which the run started, ascending.
+    initial_terms: Vec<Term>,
+    pub(crate) environment: ObservedEnvironment,
+    pub(crate) unchecked: Unchecked,
+    pub(crate) design: DeclaredDesign,
+}
+
+/// The durable state from which a node starts.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct BootState<'a> {
+    pub(crate) hard_state: HardStateFact,
+    pub(crate) snapshot: Option<SnapshotFact<'a>>,
+    pub(crate) log: &'a LogFacts,
+    /// The entry before the first of the log.
+    pub(crate) base: Link,
+}
+
+impl ObservedCluster {
+    pub(crate) fn new(nodes: &[NodeId], membership: &Membership) -> Self {
+        let count = nodes.iter().map(|node| position(*node) + 1).max().unwrap_or(0);
+        assert!(count <= 1 << 10, "nodes are numbered densely from 1");
+        let observed_nodes =
+            (1..=count as u64).map(|number| ObservedNode::new(NodeId::new(number), count, membership));
+        Self {
+            nodes: observed_nodes.collect(),
+            committed_log: CommittedLog::new(membership),
+            snapshots: ObservedSnapshots::default(),
+            leaders: NodesByTerm::default(),
+            shows_followers: None,
+            fewest_votes: [u8::MAX; _],
+            initial_terms: Vec::new(),
+            environment: ObservedEnvironment::new(nodes.len()),
+            unchecked: Unchecked::default(),
+            design: DeclaredDesign::default(),
+        }
+    }
+
+    /// The record of `node`, which must be one of those given at the start.
+    pub(crate) fn node(&self, node: NodeId) -> &ObservedNode {
+        &self.nodes[position(node)]
+    }
+
+    /// All nodes, ascending.
+    pub(crate) fn nodes(&self) -> impl Iterator<Item = &ObservedNode> {
+        self.nodes.iter()
+    }
+
+    /// Whether the logs with which the run started contain entries of `term`.
+    pub(crate) fn is_initial_term(&self, term: Term) -> bool {
+        self.initial_terms.binary_search(&term).is_ok()
+    }
+
+    /// Whether the step that led to `view` made the node a leader.
+    pub(crate) fn becomes_leader(&self, view: &View) -> bool {
+        let before = &self.node(view.node).last_view;
+        view.role == Role::Leader && (before.role != Role::Leader || before.term != view.term)
+    }
+
+    /// The term in which the node may advance the commit index as a leader in the step that led to `view`: the term
+    /// that it leads, or led until this step.
+    pub(crate) fn leading_term(&self, view: &View) -> Option<Term> {
+        let before = &self.node(view.node).last_view;
+        if view.role == Role::Leader {
+            Some(view.term)
+        } else if before.role == Role::Leader {
+            Some(before.term)
+        } else {
+            None
+        }
+    }
+
+    /// Whether `term` has a leader, and the vote is for that one or for none. Such a vote cannot elect a second leader.
+    pub(crate) fn yields_to_leader(&self, term: Term, vote: Option<NodeId>) -> bool {
+        self.leaders.of(term).is_some_and(|leader| vote.is_none_or(|vote| vote == leader))
+    }
+
+    /// A node has sent a message as leader.
+    pub(crate) fn use_leadership(&mut self, node: NodeId) {
+        self.node_mut(node).unused_leadership = None;
+    }
+
+    fn node_mut(&mut self, node: NodeId) -> &mut ObservedNode {
+        &mut self.nodes[position(node)]
+    }
+
+    /// The link of the entry `last` if it is committed, so that the log of `node` may start after it. Every entry from
+    /// the forgotten part of the log counts as committed.
+    pub(crate) fn committed_base(&self, node: NodeId, last: EntryId) -> Option<Link> {
+        if last == EntryId::ZERO {
+            return Some(Link::ROOT);
+        }
+        let index = last.index;
+        let link = if index < self.committed_log.base() {
+            let known = self.node(node).disk_log.get(index);
+            let known = known.or_else(|| self.snapshots.at(index).map(|known| known.link));
+            known.unwrap_or(Link { term: last.term, hash: 0, bytes: 0 })
+        } else {
+            self.committed_log.get(index)?
+        };
+        (link.term == last.term).then_some(link)
+    }
+
+    /// Records the terms of a log with which the run starts.
+    pub(crate) fn record_initial_terms(&mut self, log: &LogFacts) {
+        self.initial_terms.extend(log.entries.iter().map(|entry| entry.id.term));
+        self.initial_terms.sort_shared();
+        self.initial_terms.dedup();
+    }
+
+    /// A node started from this state.
+    pub(crate) fn boot(&mut self, node: NodeId, start: &BootState<'_>) -> Result<(), Gap> {
+        let BootState { hard_state, snapshot, log, base } = *start;
+        let observed = self.node_mut(node);
+        observed.disk_log = HashChain::after(log.base.index, base);
+        if !log.entries.is_empty() {
+            observed.disk_log.replace(&log.entries)?;
+        }
+        observed.disk_hard_state = hard_state;
+        observed.disk_base = log.base.index;
+        observed.disk_snapshot = snapshot.map(|snapshot| snapshot.last);
+        observed.log.copy_from(&observed.disk_log);
+        observed.up = true;
+        observed.is_starting = true;
+        observed.appended_from = None;
+        observed.log_was_replaced = false;
+        observed.snapshot = observed.disk_snapshot;
+        observed.snapshot_is_copy = true;
+        observed.state.restart();
+        if let Some(snapshot) = snapshot {
+            let covered = snapshot.last.index;
+            observed.state.on_snapshot(covered, true);
+            observed.configurations = MembershipHistory::after(covered, snapshot.membership.clone());
+            let later = log.memberships.partition_point(|(id, _)| id.index <= covered);
+            observed.configurations.replace(covered.next(), &log.memberships[later..]);
+        }
+        observed.reconfigured = true;
+        observed.last_view = ViewSummary::booted(hard_state, &observed.log);
+        Ok(())
+    }
+
+    /// In its first step, a node has the configuration of its disk, and not that from before the crash. `membership_safety`
+    /// compares the one that it shows with that disk.
+    pub(crate) fn begin_step(&mut self, view: &View) {
+        self.expect_applied(view.node, view.applied);
+        let observed = self.node_mut(view.node);
+        if std::mem::take(&mut observed.is_starting) {
+            observed.membership = Arc::clone(&view.membership);
+        }
+    }
+
+    /// A node shows that its state is at `index`. If it may have skipped to there, that is recorded.
+    #[inline]
+    pub(crate) fn expect_applied(&mut self, node: NodeId, index: LogIndex) {
+        if self.node(node).state.applied != index {
+            self.skip_to(node, index);
+        }
+    }
+
+    #[cold]
+    fn skip_to(&mut self, node: NodeId, index: LogIndex) {
+        let observed = &mut self.nodes[position(node)];
+        if index <= self.committed_log.end() && self.committed_log.is_held_by(&observed.log, index) {
+            observed.state.skip_to(index, observed.is_starting);
+        }
+    }
+
+    /// Whether a snapshot up to `last` replaces the whole log of `node`, rather than the beginning of it.
+    pub(crate) fn replaces_log(&self, node: NodeId, last: EntryId) -> bool {
+        let node = self.node(node);
+        node.is_blank() || node.log.id(last.index) != Some(last)
+    }
+
+    /// A node replaces the beginning of its log by a snapshot, or all of it: then the log starts after `link`.
+    pub(crate) fn write_snapshot(&mut self, node: NodeId, snapshot: &SnapshotFact<'_>, link: Link) {
+        let index = snapshot.last.index;
+        let replaces_log = self.replaces_log(node, snapshot.last);
+        let is_copy = replaces_log || self.snapshots.at(index).is_some();
+        let observed = self.node_mut(node);
+        if replaces_log {
+            observed.log = HashChain::after(index, link);
+            observed.configurations = MembershipHistory::after(index, snapshot.membership.clone());
+            observed.reconfigured = true;
+            observed.log_was_replaced = true;
+            observed.appended_from = None;
+        }
+        observed.state.on_snapshot(index, replaces_log);
+        (observed.snapshot, observed.snapshot_is_copy) = (Some(snapshot.last), is_copy);
+        self.snapshots.insert(node, snapshot, link);
+    }
+
+    /// A snapshot became durable. Returns whether it replaced the whole log on disk.
+    pub(crate) fn persist_snapshot(
+        &mut self,
+        node: NodeId,
+        last: EntryId,
+        compacted: LogIndex,
+        link: Link,
+    ) -> bool {
+        let is_voter = self.committed_log.configurations.latest().1.voters.contains(node);
+        let observed = self.node_mut(node);
+        let replaces_log = observed.disk_log.id(last.index) != Some(last);
+        if replaces_log {
+            observed.disk_log = HashChain::after(last.index, link);
+        }
+        observed.disk_base = if replaces_log { last.index } else { observed.disk_base.max(compacted) };
+        observed.disk_snapshot = Some(last);
+        observed.lost_disk_as_voter &= is_voter;
+        replaces_log
+    }
+
+    pub(crate) fn crash(&mut self, node: NodeId) {
+        let observed = self.node_mut(node);
+        observed.up = false;
+        observed.appended_from = None;
+        observed.log_was_replaced = false;
+    }
+
+    /// A node that does not run has lost its disk. Its earlier votes and acknowledgements stay valid.
+    pub(crate) fn wipe(&mut self, node: NodeId) {
+        let observed = self.node_mut(node);
+        assert!(!observed.up, "{node} lost its disk while it ran");
+        let disk = std::mem::replace(&mut observed.disk_log, HashChain::new());
+        if observed.lost_log.end() <= disk.end() {
+            observed.lost_log = disk;
+        }
+        observed.lost_term = observed.durable_term();
+        observed.disk_hard_state = HardStateFact::default();
+        observed.disk_base = LogIndex::ZERO;
+        observed.disk_snapshot = None;
+        observed.lost_disk_as_voter = true;
+        observed.has_ever_lost_disk = true;
+    }
+
+    pub(crate) fn append(&mut self, node: NodeId, log: &LogFacts) -> Result<(), Gap> {
+        if !log.memberships.is_empty() {
+            self.environment.reconfigured_at = self.environment.now;
+        }
+        let observed = self.node_mut(node);
+        observed.log.append(log, observed.snapshot)?;
+        let first = log.first_index();
+        observed.reconfigured |= observed.configurations.replace(first, &log.memberships);
+        observed.appended_from = Some(observed.appended_from.map_or(first, |earlier| earlier.min(first)));
+        Ok(())
+    }
+
+    pub(crate) fn apply(&mut self, node: NodeId, index: LogIndex) {
+        self.node_mut(node).state.applied = index;
+    }
+
+    pub(crate) fn persist_hard_state(&mut self, node: NodeId, hard_state: HardStateFact) {
+        self.node_mut(node).disk_hard_state = hard_state;
+    }
+
+    pub(crate) fn persist_append(&mut self, node: NodeId, log: &LogFacts) -> Result<(), Gap> {
+        let observed = self.node_mut(node);
+        observed.disk_log.append(log, observed.disk_snapshot)
+    }
+
+    /// `voter` granted its vote in `term` to `candidate`. A grant is kept while the voter could vote again in that
+    /// term, or the candidate could win it.
+    pub(crate) fn record_vote(&mut self, voter: NodeId, term: Term, candidate: NodeId) {
+        let mut votes = std::mem::take(&mut self.node_mut(voter).votes);
+        votes.insert(term, candidate);
+        if votes.is_long() {
+            let durable = |node| self.node(node).disk_hard_state.term;
+            votes.keep(|term, candidate| durable(voter).min(durable(candidate)) <= term);
+        }
+        self.node_mut(voter).votes = votes;
+    }
+
+    /// No log on a disk contains entries up to this index. Blank disks do not count.
+    pub(crate) fn floor(&self) -> LogIndex {
+        let disks = self.nodes.iter().filter(|node| node.disk_snapshot.is_some());
+        disks.map(|node| node.disk_base).min().unwrap_or(LogIndex::ZERO)
+    }
+
+    /// Forgets the entries before `floor`.
+    pub(crate) fn forget_before(&mut self, floor: LogIndex) {
+        self.committed_log.forget_before(floor);
+        for node in &mut self.nodes {
+            for chain in [&mut node.log, &mut node.disk_log, &mut node.lost_log] {
+                chain.forget_before(floor);
+            }
+            node.configurations.forget_before(floor);
+        }
+    }
+
+    /// Records the leader of `term`. It is kept while a node could still become leader of that term; a blank node
+    /// cannot.
+    fn record_leader(&mut self, term: Term, leader: NodeId) {
+        let voters = &self.nodes[position(leader)].membership.voters;
+        for half in [voters.incoming.voters(), voters.outgoing.voters()] {
+            let has_voted = |voter: &&NodeId| {
+                **voter == leader
+                    || self.nodes.get(position(**voter)).is_some_and(|it| it.vote_in(term) == Some(leader))
+            };
+            let votes = half.iter().filter(has_voted).count() as u8;
+            if let Some(fewest) = self.fewest_votes.get_mut(half.len()) {
+                *fewest = votes.min(*fewest);
+            }
+        }
+        self.leaders.insert(term, leader);
+        if self.leaders.is_long() {
+            let disks = self.nodes.iter().filter(|node| node.disk_snapshot.is_some());
+            let lowest = disks.map(|node| node.disk_hard_state.term).min().unwrap_or(Term::ZERO);
+            self.leaders.keep(|term, _| lowest <= term);
+        }
+    }
+
+    /// Records a step. All indices in `view` were checked against the log before.
+    pub(crate) fn step(&mut self, view: &View, at: Time) {
+        self.environment.now = at;
+        if self.node(view.node).appended_from.is_some() {
+            self.environment.on_append(view.node);
+        }
+        if view.role == Role::Candidate
+            && !self.committed_log.configurations.latest().1.contains(view.node)
+            && !self.node(view.node).knows_of_its_removal()
+        {
+            self.environment.removed_campaigned_at = at;
+        }
+        if view.role == Role::Leader {
+            self.environment.led_at = at;
+        }
+        let new_leader = self.becomes_leader(view);
+        if new_leader {
+            self.record_leader(view.term, view.node);
+        }
+        if view.commit > self.committed_log.end() {
+            self.commit(view);
+        }
+        let observed = self.node_mut(view.node);
+        if new_leader || observed.leads() {
+            observed.unused_leadership = new_leader.then_some(view.term);
+        }
+        let moves = observed.membership != view.membership;
+        // A follower that was removed and added again starts at match index 0.
+        if new_leader || moves || observed.followers != view.followers.len() {
+            observed.matched.fill(LogIndex::ZERO);
+            observed.followers = view.followers.len();
+        }
+        for follower in &view.followers {
+            observed.matched[position(follower.node)] = follower.matched;
+        }
+        // Equal values are shared too: then the next comparison is one of pointers.
+        if !Arc::ptr_eq(&observed.membership, &view.membership) {
+            observed.membership = Arc::clone(&view.membership);
+        }
+        // The configuration in a blank node's view has no meaning, and that of a snapshot may come with its state.
+        observed.reconfigured =
+            observed.reconfigured && (observed.is_blank() || observed.is_loading_snapshot());
+        let known = if observed.last_view.term == view.term { observed.last_view.leader } else { None };
+        observed.last_view = ViewSummary {
+            role: view.role,
+            term: view.term,
+            vote: view.vote,
+            leader: view.leader.or(known),
+            commit: view.commit,
+            applied: view.applied,
+            last: view.last,
+            last_hash: observed.log.tip().hash,
+            snapshot: view.snapshot,
+            lease_until: view.lease_until,
+            uncommitted_bytes: view.usage.uncommitted_bytes.unwrap_or(0),
+        };
+        observed.appended_from = None;
+        observed.log_was_replaced = false;
+        observed.state.restored_from = None;
+    }
+
+    /// The step to `view` committed new entries, as a rule by the configuration from before the step.
+    fn commit(&mut self, view: &View) {
+        let term = self.leading_term(view).expect("only a leader commits new entries");
+        let has_peers = || view.role == Role::Leader && view.membership.nodes().any(|node| node != view.node);
+        if self.shows_followers != Some(true) && has_peers() {
+            self.shows_followers = Some(!view.followers.is_empty());
+        }
+        let node = &self.nodes[position(view.node)];
+        let first = self.committed_log.end().next();
+        let is_new = self.decides_alone(view) || self.commits_by_new_configuration(view);
+        let membership = match node.configurations.previous() {
+            _ if is_new => &*view.membership,
+            Some((_, previous)) if self.commits_by_old_configuration(view) => previous,
+            _ => &*node.membership,
+        };
+        self.committed_log.extend(&node.log, view.commit, (view.node, term), membership);
+        let appended = node.configurations.since(first);
+        let committed = appended.partition_point(|(index, _)| *index <= view.commit);
+        if committed > 0 {
+            self.committed_log.configurations.extend(&appended[..committed]);
+            let voters = &self.committed_log.configurations.latest().1.voters;
+            for node in &mut self.nodes {
+                node.lost_disk_as_voter &= node.disk_snapshot.is_none() || voters.contains(node.id);
+            }
+        }
+    }
+}

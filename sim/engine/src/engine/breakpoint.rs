@@ -1,0 +1,88 @@
+//! The step at which `replay --break` stops. It holds for the next run of this thread, and does not change that run.
+
+use seaworthy_core::types::NodeId;
+use std::cell::Cell;
+use std::fmt;
+
+/// A step that a node is about to take.
+#[derive(Clone, Copy)]
+pub struct NextStep {
+    number: u64,
+    requested: u64,
+    node: NodeId,
+}
+
+#[derive(Clone, Copy)]
+struct Breakpoint {
+    step: u64,
+    /// Stops this process. `None` for a system in another process, which stops at its next input.
+    stop: Option<fn(NextStep)>,
+}
+
+thread_local! {
+    static REQUESTED: Cell<Option<Breakpoint>> = const { Cell::new(None) };
+    static OF_THIS_RUN: Cell<Option<Breakpoint>> = const { Cell::new(None) };
+    static DUE: Cell<Option<NextStep>> = const { Cell::new(None) };
+    static WAS_REACHED: Cell<bool> = const { Cell::new(false) };
+}
+
+/// Makes the next run stop at the first step from `step` on in which the system's code runs.
+pub fn request(step: u64, stop: Option<fn(NextStep)>) {
+    REQUESTED.set(Some(Breakpoint { step, stop }));
+}
+
+/// Whether a run has stopped.
+pub fn was_reached() -> bool {
+    WAS_REACHED.get()
+}
+
+/// What a thread passes to another one that makes a run for it, and gets back afterwards.
+#[derive(Clone, Copy)]
+pub struct Handover {
+    requested: Option<Breakpoint>,
+    was_reached: bool,
+}
+
+impl Handover {
+    pub fn take() -> Self {
+        Self { requested: REQUESTED.take(), was_reached: WAS_REACHED.get() }
+    }
+
+    pub fn put(self) {
+        REQUESTED.set(self.requested);
+        WAS_REACHED.set(self.was_reached);
+    }
+}
+
+/// Returns the step from which on the new run must call [`before_step`].
+pub(crate) fn begin_run() -> u64 {
+    DUE.set(None);
+    OF_THIS_RUN.set(REQUESTED.take());
+    OF_THIS_RUN.get().map_or(u64::MAX, |breakpoint| breakpoint.step)
+}
+
+/// In this frame, a debugger sees the node and its input. Before a start, they are its disk and its settings.
+#[cold]
+#[inline(never)]
+pub(crate) fn before_step<N, I>(number: u64, id: NodeId, node: &N, input: &I) {
+    let Some(breakpoint) = OF_THIS_RUN.get().filter(|_| !WAS_REACHED.get()) else { return };
+    DUE.set(Some(NextStep { number, requested: breakpoint.step, node: id }));
+    if let Some(stop) = breakpoint.stop {
+        stop(take_due().expect("it was set"));
+    }
+    std::hint::black_box((node, input));
+}
+
+/// The current step, if the caller must stop there.
+pub(crate) fn take_due() -> Option<NextStep> {
+    DUE.take().inspect(|_| WAS_REACHED.set(true))
+}
+
+impl fmt::Display for NextStep {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.number != self.requested {
+            write!(f, "The system's code does not run in step {}. ", self.requested)?;
+        }
+        write!(f, "Stopped before step {}, which {} takes.", self.number, self.node)
+    }
+}

@@ -1,0 +1,60 @@
+//! The limits on what the host of a server may use. They end a run undecided, and never change its events.
+
+use std::sync::LazyLock;
+
+/// The bytes that a packet, an event or the end of a connection counts besides its data.
+pub(crate) const ITEM_BYTES: usize = 100;
+
+/// A number of bytes, which a variable of the environment sets in MiB.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Limit {
+    pub(crate) bytes: u64,
+    variable: &'static str,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub struct ServerLimits {
+    /// The resident memory of the processes of a host.
+    #[cfg_attr(not(feature = "process"), allow(dead_code, reason = "only processes have it"))]
+    pub(crate) memory: Limit,
+    /// The data in the files of a host, that of one step, and that in all sockets.
+    pub(crate) data: Limit,
+    /// What one start of a host prints.
+    pub(crate) log: Limit,
+}
+
+static OF_ENVIRONMENT: LazyLock<Result<ServerLimits, String>> = LazyLock::new(|| {
+    Ok(ServerLimits {
+        memory: Limit::read("SEAWORTHY_MAX_MEMORY_MIB", 2_048)?,
+        data: Limit::read("SEAWORTHY_MAX_DATA_MIB", 128)?,
+        log: Limit::read("SEAWORTHY_MAX_LOG_MIB", 64)?,
+    })
+});
+
+impl ServerLimits {
+    /// The error names the variable that is not valid.
+    pub fn of_environment() -> Result<Self, String> {
+        OF_ENVIRONMENT.clone()
+    }
+
+    /// The same for a run. The command line has checked the variables before.
+    pub(crate) fn in_force() -> Self {
+        Self::of_environment().unwrap_or_else(|mistake| panic!("{mistake}"))
+    }
+}
+
+impl Limit {
+    fn read(variable: &'static str, default_mib: u32) -> Result<Self, String> {
+        let mib = match std::env::var_os(variable).filter(|value| !value.is_empty()) {
+            None => default_mib,
+            Some(value) => (value.to_str().and_then(|text| text.parse().ok()).filter(|mib| 0 < *mib))
+                .ok_or_else(|| format!("{variable} must be a whole number of MiB above 0, not {value:?}"))?,
+        };
+        Ok(Self { bytes: u64::from(mib) << 20, variable })
+    }
+
+    /// `more than 128 MiB in its files (raise SEAWORTHY_MAX_DATA_MIB)`
+    pub(crate) fn exceeded(self, what: &str) -> String {
+        format!("more than {} MiB {what} (raise {})", self.bytes >> 20, self.variable)
+    }
+}

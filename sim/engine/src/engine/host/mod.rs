@@ -1,0 +1,235 @@
+//! The simulated machine of one node: its clock, its program, its storage and its connections.
+
+pub mod clock;
+pub mod cpu;
+pub(crate) mod process;
+pub mod storage;
+pub(crate) mod connections;
+pub mod limits;
+
+use crate::base::history::ClientId;
+pub use crate::base::node_sets::position;
+use crate::base::observation::{EntryFact, LogFacts, View};
+use crate::base::sorted_map::SortedMap;
+use crate::base::time::Time;
+use crate::base::version::Version;
+use crate::checking::Statement;
+use crate::engine::duration_sampler::Sampler;
+use crate::engine::event::Event;
+use crate::engine::host::clock::Clock;
+use crate::engine::host::cpu::Cpu;
+use crate::engine::host::storage::Disk;
+use crate::interface::replica::{Replica, ReplyOf, WriteFacts};
+use crate::scenarios::model::Scenario;
+use process::{Process, Supervisor};
+use seaworthy_core::types::{LogIndex, NodeId, SessionId, Token, WriteSeq};
+use std::collections::VecDeque;
+
+/// The machine on which a node runs. It stays when the node crashes and restarts.
+pub(crate) struct Host<R: Replica> {
+    pub(crate) id: NodeId,
+    /// `None` while the node is down.
+    pub(crate) replica: Option<R>,
+    /// Only that of a server is ever used.
+    pub(crate) process: Process,
+    pub(crate) supervisor: Supervisor,
+    pub(crate) has_power: bool,
+    /// Whether it is one of the limited number of hosts that may lose power.
+    pub(crate) loses_power: bool,
+    /// Frozen: events that arrive wait in `backlog`.
+    pub(crate) paused: bool,
+    /// The number of pauses that have begun.
+    pub(crate) pauses: u32,
+    /// The node crashes in the middle of its next step that has effects.
+    pub(crate) crash_mid_step: bool,
+    /// Events that arrived during a pause and are not handled yet, in order.
+    pub(crate) backlog: VecDeque<Event<R>>,
+    pub(crate) disk: Disk<R>,
+    /// When the current or the latest sync ends.
+    pub(crate) sync_due: Time,
+    pub(crate) cpu: Cpu,
+    /// The node works on its latest step until then. What arrives meanwhile waits in `backlog`, and the effects of the
+    /// step follow at its end.
+    pub(crate) busy_until: Time,
+    pub(crate) clock: Clock,
+    /// The microseconds by which the wall clock of a server is ahead of `clock`.
+    pub(crate) wall_offset: i64,
+    pub(crate) timer: Timer,
+    /// Messages whose write is not durable yet, oldest first.
+    pub(crate) held: Vec<(WriteSeq, NodeId, R::Message)>,
+    /// The same for the facts that the node has stated, with their keys.
+    pub(crate) held_facts: VecDeque<(WriteSeq, String, Statement)>,
+    /// Replies that wait for a blocking sync.
+    pub(crate) held_replies: Vec<(Token, ReplyOf<R>)>,
+    /// The last index of its log when it last became leader. Entries after it are of its own term.
+    pub(crate) log_end_when_elected: LogIndex,
+    /// The number of that election among all of the run.
+    pub(crate) election: u64,
+    /// When it last became a candidate.
+    pub(crate) campaigned_at: Option<Time>,
+    /// The replica's state after its last step.
+    pub(crate) view: View,
+    /// The requests that the replica has not answered yet.
+    pub(crate) pending_requests: SortedMap<Token, PendingRequest>,
+    /// The number of pieces of work that the node does beside its steps.
+    pub(crate) background_work: usize,
+    /// The number of starts of the node.
+    pub(crate) incarnation: u32,
+    /// The version as which the node starts.
+    pub(crate) next_version: Version,
+    /// Its disk has lost durable data at some time, so that the node must not count as a member under its id.
+    pub(crate) wiped: bool,
+    /// It never starts again: it was shut down after its removal from the cluster, or its disk was refused.
+    pub(crate) shut_down: bool,
+    pub(crate) standing: Standing,
+}
+
+/// The place of a server's node in its cluster. That of any other node is in its state.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Standing {
+    Member,
+    /// It joins or is removed, and may exit meanwhile.
+    Changing,
+    /// It has a blank disk, and stays down until the operator adds it.
+    Outside,
+}
+
+/// A request of a client that has no reply yet.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct PendingRequest {
+    pub(crate) client: ClientId,
+    /// The session and the sequence number of the request.
+    pub(crate) id: (SessionId, u64),
+    pub(crate) is_write: bool,
+}
+
+/// The timer of a node. When the deadline moves to a later time the timer is left as it is: it fires too early once,
+/// and is armed again.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Timer {
+    armed: Option<Time>,
+    timer_id: u32,
+}
+
+impl<R: Replica> Host<R> {
+    /// Whether new events must wait: the node is frozen or busy, or older events are still waiting.
+    pub(crate) fn queues_events(&self, now: Time) -> bool {
+        now < self.busy_until || self.has_waiting_events()
+    }
+
+    /// Whether the node is frozen, or events are waiting that arrived while it was frozen or busy.
+    pub(crate) fn has_waiting_events(&self) -> bool {
+        self.paused || !self.backlog.is_empty()
+    }
+
+    /// Whether a crash would change anything: the host of a server can lose power after its process has ended.
+    pub(crate) fn can_crash(&self) -> bool {
+        self.replica.is_some() || self.has_power && self.disk.files.is_some()
+    }
+
+    /// Whether the node can no longer be a member under its id. A server loses its disk only if it claims to survive that.
+    pub(crate) fn is_unusable(&self) -> bool {
+        self.wiped && self.disk.files.is_none() || self.shut_down
+    }
+
+    /// The log of the node, with entries that are not durable yet.
+    pub(crate) fn log(&self) -> Vec<EntryFact> {
+        let disk = &self.disk;
+        let mut log = LogFacts::default();
+        R::describe_durable(disk.durable(), &mut log);
+        let mut more = LogFacts::default();
+        for write in disk.pending() {
+            more.clear();
+            match R::describe_write(write, &mut more) {
+                WriteFacts::HardState(_) | WriteFacts::Other => {}
+                WriteFacts::Truncate { after } => log.entries.retain(|entry| entry.id.index <= after),
+                WriteFacts::Append => {
+                    log.entries.retain(|entry| entry.id.index < more.entries[0].id.index);
+                    log.entries.append(&mut more.entries);
+                }
+                WriteFacts::Snapshot { snapshot, compacted } => {
+                    if log.entries.iter().any(|entry| entry.id == snapshot.last) {
+                        log.entries.retain(|entry| compacted < entry.id.index);
+                    } else {
+                        log.entries.clear();
+                    }
+                }
+            }
+        }
+        log.entries
+    }
+
+    /// Stops the replica. The disk keeps its content, and faults that were to happen in the next step are cancelled.
+    pub(crate) fn go_down(&mut self) {
+        (self.replica, self.process) = (None, Process::default());
+        self.busy_until = Time::ZERO;
+        self.paused = false;
+        self.crash_mid_step = false;
+        self.disk.disarm();
+        self.timer.disarm();
+        self.held.clear();
+        self.held_facts.clear();
+        self.held_replies.clear();
+        self.pending_requests.clear();
+        self.background_work = 0;
+    }
+}
+
+impl Timer {
+    /// Makes the timer fire at `at` or earlier. Returns the id for the event to schedule; `None` if the timer is
+    /// already armed early enough.
+    pub(crate) fn arm(&mut self, at: Time) -> Option<u32> {
+        if self.armed.is_some_and(|armed| armed <= at) {
+            return None;
+        }
+        self.armed = Some(at);
+        self.timer_id += 1;
+        Some(self.timer_id)
+    }
+
+    /// Disarms the timer if `timer_id` is its newest id. Returns whether it was armed with that id.
+    pub(crate) fn fire(&mut self, timer_id: u32) -> bool {
+        let counts = self.armed.is_some() && timer_id == self.timer_id;
+        if counts {
+            self.armed = None;
+        }
+        counts
+    }
+
+    pub(crate) fn disarm(&mut self) {
+        self.armed = None;
+    }
+}
+
+/// How long the syncs of a node take without faults.
+pub(crate) fn base_sync(scenario: &Scenario, node: NodeId) -> Sampler {
+    let own = scenario.disk.nodes.iter().find(|disk| disk.node == node.get());
+    Sampler::from(own.map_or(&scenario.disk.sync, |disk| &disk.sync))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_timer_is_armed_again_only_when_the_deadline_moves_earlier() {
+        let mut timer = Timer::default();
+        let first = timer.arm(Time(10)).expect("not armed");
+        assert_eq!(timer.arm(Time(20)), None);
+        let second = timer.arm(Time(5)).expect("earlier");
+        assert!(!timer.fire(first));
+        assert!(timer.fire(second));
+        assert!(!timer.fire(second));
+        assert!(timer.arm(Time(20)).is_some());
+    }
+
+    #[test]
+    fn a_disarmed_timer_never_fires() {
+        let mut timer = Timer::default();
+        let timer_id = timer.arm(Time(10)).expect("not armed");
+        timer.disarm();
+        assert!(!timer.fire(timer_id));
+        let later = timer.arm(Time(20)).expect("not armed");
+        assert!(!timer.fire(timer_id) && timer.fire(later));
+    }
+}

@@ -1,0 +1,409 @@
+//! The simulated disk of a node: an ordered queue of writes, and the rules by which a crash loses them.
+//!
+//! If the replica has a [`StorageFormat`](crate::interface::replica::StorageFormat), its writes are stored in files: a sync
+//! carries out the file operations that the format asks for, and a node that restarts goes through the format's
+//! recovery. For `seaworthy-core` that is [`seaworthy_core::journal::Journal`], the code that also runs on real disks.
+//! Without a format, or with `"files": false` in the scenario, the disk stores whole records.
+//!
+//! A server has [`files`] instead, which its own calls change. The rest of this page is about the other systems.
+//!
+//! Read `file_system` first, then `crash_point`, then `faulty_storage`, which adds the faults.
+//!
+//! # When a write can be lost
+//!
+//! | a write is | from | it can be lost by |
+//! |---|---|---|
+//! | *queued* | the end of the step | any crash: it is only in the memory of the process |
+//! | *in progress* | the start of a sync | a crash, also in part |
+//! | *reported* | the end of that sync | corruption only |
+//!
+//! A sync takes time, and its operations happen during it. A crash in that time finds any number of them carried out.
+//! The same holds for files that a node writes beside its queue, such as that of a snapshot.
+//! Of the data that was written but not synced it keeps
+//!
+//! - any subset of the **sectors**. Each has its old or its new content or, if the scenario allows it, is **torn**:
+//!   partly new, or junk. A file that grew may have its new length without the new bytes;
+//! - any subset of the changes of the **directory** since its last sync: files that were created, renamed or deleted.
+//!
+//! So a later write may survive although an earlier one was lost. Recovery decides which writes still count, and
+//! checkers verify at the start of the node that these are a prefix of the queue with all writes that were reported.
+//!
+//! Four faults interrupt a sync, and the node stops before it can acknowledge anything:
+//!
+//! - a **crash point**: the host crashes before, after or in the middle of an operation;
+//! - a **kill** at such a point: the process stops, but the host does not. At its next start the node sees files and names
+//!   that a later crash may still undo;
+//! - a **failed sync**: the process stops, but the host does not. At its next start the node reads data from the cache
+//!   that may never have reached the disk, and loses it if it relies on it and the host crashes then;
+//! - a **full disk**: a write ends half-way, the process stops, and it cannot restart until there is space.
+//!
+//! **Corruption** flips a bit or zeroes a sector of durable data, cuts a file, or deletes it, while the node is down. Recovery must either refuse
+//! the disk or return the same state as without the damage. A refused disk counts as lost, and its node stays down. To
+//! refuse a disk that was not corrupted is a violation. Bits and sectors of the last synced batch are never changed, because by the
+//! format of the log that looks like an interrupted write.
+//!
+//! A disk of whole records loses less: a crash keeps a prefix of the pending writes.
+
+mod file_system;
+mod damage;
+mod crash_point;
+mod faulty_storage;
+pub(crate) mod files;
+pub(crate) mod countdown;
+
+pub use faulty_storage::{DiskFailure, StartFailure};
+pub use file_system::CrashLosses;
+
+use crate::base::capabilities::CapabilitiesExt;
+use crate::base::randomness::{Randomness, Stream};
+use crate::base::time::Time;
+use crate::engine::duration_sampler::Sampler;
+use crate::interface::replica::Replica;
+use crate::scenarios::model::{CrashPoint, Disks};
+use countdown::Countdown;
+use faulty_storage::{DiskFaults, FaultyStorage};
+use files::{Losses, ServerFiles};
+use seaworthy_core::injected_bug::InjectedBugs;
+use seaworthy_core::journal::{DiskOperation, File, Identity, JournalConfig};
+use seaworthy_core::types::{NodeId, WriteSeq};
+use std::collections::VecDeque;
+
+/// The disk of a node.
+///
+/// Invariants:
+/// - the durable state results from the initial one and a prefix of all writes, without those that crashes lost;
+/// - a sync covers the oldest pending writes, and at most one is in progress;
+/// - sequence numbers increase during one incarnation of the node.
+#[derive(Debug)]
+pub struct Disk<R: Replica> {
+    settings: Settings,
+    durable: R::DurableState,
+    /// The copy that [`Disk::back_up`] made last.
+    backup: Option<R::DurableState>,
+    pending: VecDeque<(WriteSeq, R::Write)>,
+    /// The number of pending writes that the current sync covers; 0 if there is no sync.
+    syncing: usize,
+    written: WriteSeq,
+    synced: WriteSeq,
+    /// `None` if the disk stores whole records.
+    storage: Option<FaultyStorage<R>>,
+    /// `None` unless the node is a server.
+    pub(crate) files: Option<ServerFiles>,
+    pub(crate) faults: DiskFaults,
+    /// The fault that waits for a file operation of a server.
+    pub(crate) countdown: Option<Countdown>,
+    /// How long a sync takes.
+    pub sync: Sampler,
+}
+
+/// The fixed settings of a disk.
+#[derive(Clone, Copy, Debug)]
+pub struct Settings {
+    identity: Identity,
+    journal_config: JournalConfig,
+    bugs: InjectedBugs,
+    files: bool,
+    torn_sectors: bool,
+}
+
+impl Settings {
+    /// The settings for `node`. Its storage format has the injected `bugs`.
+    pub fn new(disks: &Disks, node: NodeId, bugs: InjectedBugs) -> Self {
+        /// Any number: a run has only one cluster.
+        const CLUSTER: u64 = 0x5ea_0042;
+        Self {
+            identity: Identity { cluster: CLUSTER, node },
+            journal_config: JournalConfig {
+                sector_size: disks.sector_size.into(),
+                segment_size: disks.segment_size,
+                preallocated: 16 * u64::from(disks.sector_size),
+            },
+            bugs,
+            files: disks.files,
+            torn_sectors: disks.torn_sectors,
+        }
+    }
+
+    fn storage<R: Replica>(&self, durable: &R::DurableState) -> Option<FaultyStorage<R>> {
+        let Self { identity, journal_config, bugs, .. } = *self;
+        let sector_size = usize::try_from(journal_config.sector_size).expect("a sector fits into memory");
+        let format = self.files.then(|| R::format(identity, journal_config, bugs, durable))??;
+        Some(FaultyStorage::new(format, sector_size))
+    }
+}
+
+impl<R: Replica> Disk<R> {
+    /// A Raft is no server, so it is compiled without the faults of `files`.
+    const MAY_BE_OF_SERVER: bool = !R::CAPABILITIES.shows.is_raft_state();
+
+    /// A disk that holds `durable`.
+    pub fn new(settings: Settings, durable: R::DurableState, sync: Sampler) -> Self {
+        Self {
+            settings,
+            storage: settings.storage(&durable),
+            durable,
+            backup: None,
+            pending: VecDeque::new(),
+            syncing: 0,
+            written: WriteSeq::ZERO,
+            synced: WriteSeq::ZERO,
+            files: None,
+            faults: DiskFaults::default(),
+            countdown: None,
+            sync,
+        }
+    }
+
+    pub(crate) fn with_files(self, files: Option<ServerFiles>) -> Self {
+        Self { files, ..self }
+    }
+
+    /// The state that is known to be durable. While the node is down, more writes may have survived.
+    pub fn durable(&self) -> &R::DurableState {
+        &self.durable
+    }
+
+    /// The writes that a crash may lose, in order.
+    pub fn pending(&self) -> impl Iterator<Item = &R::Write> {
+        self.pending.iter().map(|(_, write)| write)
+    }
+
+    /// The number of pending writes.
+    pub fn pending_len(&self) -> usize {
+        self.pending.len()
+    }
+
+    /// The last write that is durable, with all before it.
+    pub fn synced(&self) -> WriteSeq {
+        self.synced
+    }
+
+    /// The last write that was queued.
+    pub fn written(&self) -> WriteSeq {
+        self.written
+    }
+
+    /// Queues a write.
+    ///
+    /// # Panics
+    /// If sequence numbers do not increase, except within one atomic write to a disk of whole records.
+    pub fn write(&mut self, seq: WriteSeq, write: R::Write) {
+        let is_part = self.written == seq && self.syncing < self.pending.len() && self.storage.is_none();
+        assert!(self.written < seq || is_part, "write {seq} comes after write {}", self.written);
+        self.written = seq;
+        if let Some(storage) = &mut self.storage {
+            storage.append(write.clone());
+        }
+        self.pending.push_back((seq, write));
+    }
+
+    /// Begins a sync of all pending writes. Returns false if there are none, or if a sync is in progress.
+    pub fn begin_sync(&mut self) -> bool {
+        let begins = self.syncing == 0 && !self.pending.is_empty();
+        if begins {
+            self.syncing = self.pending.len();
+            if let Some(storage) = &mut self.storage {
+                storage.begin_sync();
+            }
+        }
+        begins
+    }
+
+    /// Whether a sync is in progress.
+    pub fn is_syncing(&self) -> bool {
+        0 < self.syncing
+    }
+
+    /// Ends the current sync. Returns how many of the pending writes it made durable.
+    ///
+    /// # Errors
+    /// If a fault interrupted it: the node must stop.
+    ///
+    /// # Panics
+    /// If the storage format reports other writes as durable than those that the sync covers.
+    pub fn end_sync(&mut self) -> Result<usize, DiskFailure> {
+        let covered = std::mem::take(&mut self.syncing);
+        if let Some(storage) = &mut self.storage {
+            let durable = storage.carry_out(&mut self.faults)?;
+            let expected = self.pending.get(covered.wrapping_sub(1)).map_or(self.synced, |(seq, _)| *seq);
+            assert_eq!(durable, expected, "a sync makes exactly its batch durable");
+        }
+        Ok(covered)
+    }
+
+    /// Begins to write files beside the queue, for the work with this id.
+    pub fn begin_work(&mut self, id: u64, operations: Vec<DiskOperation>) {
+        if let Some(storage) = self.storage.as_mut().filter(|_| !operations.is_empty()) {
+            storage.beside.insert(id, operations);
+        }
+    }
+
+    /// Ends the writing of these files.
+    ///
+    /// # Errors
+    /// If a fault interrupted it: the node must stop.
+    pub fn finish_work(&mut self, id: u64) -> Result<(), DiskFailure> {
+        self.storage.as_mut().map_or(Ok(()), |storage| storage.carry_out_beside(id, &mut self.faults))
+    }
+
+    /// Makes the oldest pending write durable. Calls `show` with it first.
+    ///
+    /// # Panics
+    /// If nothing is pending.
+    pub fn persist_next<T>(&mut self, show: impl FnOnce(&R::Write) -> T) -> T {
+        let (seq, write) = self.pending.pop_front().expect("the caller knows the number of pending writes");
+        let shown = show(&write);
+        R::persist(&mut self.durable, write);
+        if self.pending.front().is_none_or(|(next, _)| *next != seq) {
+            self.synced = seq;
+        }
+        shown
+    }
+
+    /// The number of pending writes that survive a crash, at random. For a disk with files it is 0: recovery decides at
+    /// the next start.
+    pub fn draw_surviving_writes(&self, random: &mut Randomness, stream: Stream) -> usize {
+        match self.storage {
+            None if self.files.is_none() => {
+                let count = random.below(stream, self.pending.len() as u64 + 1) as usize;
+                // The records of an atomic write are lost together.
+                self.pending
+                    .get(count)
+                    .map_or(count, |(lost, _)| self.pending.partition_point(|(seq, _)| seq < lost))
+            }
+            _ => 0,
+        }
+    }
+
+    /// The host crashes: writes that are not durable may be lost. A new incarnation begins.
+    pub fn crash(&mut self, random: &mut Randomness, stream: Stream) -> CrashLosses {
+        let losses = match &mut self.storage {
+            Some(storage) => {
+                let draw = &mut |bound| random.below(stream, bound);
+                let losses =
+                    storage.crash(0 < self.syncing, self.settings.torn_sectors, &mut self.faults, draw);
+                CrashLosses { writes: losses.writes || self.syncing < self.pending.len(), ..losses }
+            }
+            None => CrashLosses { writes: !self.pending.is_empty(), ..CrashLosses::default() },
+        };
+        self.stop();
+        losses
+    }
+
+    /// As [`Disk::crash`], for any kind of disk.
+    pub(crate) fn lose_power(&mut self, now: Time, random: &mut Randomness, stream: Stream) -> Losses {
+        match &mut self.files {
+            Some(files) if Self::MAY_BE_OF_SERVER => {
+                files.lose_power(now, &mut |bound| random.below(stream, bound))
+            }
+            _ => Losses { kinds: self.crash(random, stream), texts: Vec::new() },
+        }
+    }
+
+    /// The process stops, but not its host: written data stays readable, durable or not.
+    pub fn stop(&mut self) {
+        if let Some(storage) = &mut self.storage {
+            storage.beside.clear();
+        }
+        self.pending.clear();
+        self.syncing = 0;
+        self.written = WriteSeq::ZERO;
+        self.synced = WriteSeq::ZERO;
+    }
+
+    /// Recovers the state to start from, which [`durable`](Self::durable) then returns.
+    ///
+    /// # Errors
+    /// If the node cannot start.
+    pub fn recover(&mut self) -> Result<(), StartFailure> {
+        if let Some(storage) = &mut self.storage {
+            self.durable = storage.recover(&mut self.faults)?;
+        }
+        Ok(())
+    }
+
+    /// The files that no recovery would need. Empty if the disk stores whole records.
+    pub fn unneeded_files(&mut self) -> Vec<File> {
+        self.storage.as_mut().map_or_else(Vec::new, FaultyStorage::unneeded_files)
+    }
+
+    /// Deletes all data. The disk is blank afterwards.
+    pub fn wipe(&mut self) {
+        self.durable = R::DurableState::default();
+        self.files = self.files.as_ref().map(ServerFiles::blank);
+        (self.storage, self.faults) = (self.settings.storage(&self.durable), DiskFaults::default());
+    }
+
+    /// Copies the durable state.
+    pub fn back_up(&mut self) {
+        self.backup = Some(self.durable.clone());
+    }
+
+    /// Whether there is a copy.
+    pub fn has_backup(&self) -> bool {
+        self.backup.is_some()
+    }
+
+    /// Replaces the durable state by the copy.
+    ///
+    /// # Panics
+    /// If there is no copy.
+    pub fn restore_backup(&mut self) {
+        self.durable = self.backup.clone().expect("the caller checks has_backup");
+        (self.storage, self.faults) = (self.settings.storage(&self.durable), DiskFaults::default());
+    }
+
+    /// Damages durable data while the node is down. Returns false if there is none to damage.
+    pub fn corrupt(&mut self, random: &mut Randomness, stream: Stream) -> bool {
+        self.damage(random, stream).is_some()
+    }
+
+    /// As [`Disk::corrupt`], but says what was damaged.
+    pub(crate) fn damage(&mut self, random: &mut Randomness, stream: Stream) -> Option<String> {
+        let draw = &mut |bound| random.below(stream, bound);
+        let text = match &mut self.files {
+            Some(files) if Self::MAY_BE_OF_SERVER => files.damage(draw)?.to_string(),
+            _ => self.storage.as_mut()?.corrupt(draw)?.to_string(),
+        };
+        self.faults.is_damaged = true;
+        Some(text)
+    }
+
+    /// Makes the next sync fail. Returns false if it was to fail already, or if the disk stores whole records.
+    pub fn fail_sync(&mut self) -> bool {
+        self.arm(DiskFaults { fails_next_sync: true, ..self.faults })
+    }
+
+    /// Fills the disk, or frees its space. Returns whether this changed anything.
+    pub fn fill(&mut self, full: bool) -> bool {
+        self.faults.is_full != full && self.arm(DiskFaults { is_full: full, ..self.faults })
+    }
+
+    /// Makes the host crash when it reaches this point. Returns whether this changed anything.
+    pub fn crash_at(&mut self, point: CrashPoint) -> bool {
+        let kill_at = self.faults.kill_at.filter(|_| self.files.is_none());
+        self.arm(DiskFaults { crash_at: Some(point), kill_at, ..self.faults })
+    }
+
+    /// Kills the process when it reaches this point. Returns whether this changed anything.
+    pub fn kill_at(&mut self, point: CrashPoint) -> bool {
+        let crash_at = self.faults.crash_at.filter(|_| self.files.is_none());
+        self.arm(DiskFaults { crash_at, kill_at: Some(point), ..self.faults })
+    }
+
+    /// Returns whether the action counts. At a server, each does, and a point replaces that of the other kind.
+    fn arm(&mut self, faults: DiskFaults) -> bool {
+        let counts = self.files.is_some() || self.storage.is_some() && self.faults != faults;
+        self.faults = if counts { faults } else { self.faults };
+        counts
+    }
+
+    /// Cancels a failing sync, a crash and a kill that have not happened yet.
+    pub fn disarm(&mut self) {
+        self.countdown.take_if(|countdown| !countdown.counts_all);
+        self.faults = DiskFaults { fails_next_sync: false, crash_at: None, kill_at: None, ..self.faults };
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,73 @@
+//! The assertions of a server, and the kinds of its facts. Each is a cause of its own, with its own switch.
+
+use super::{Judge, Situation};
+use crate::base::excuse::Excuse;
+use crate::base::property::{Property, PropertyExt, Unchecked, Violation};
+use crate::base::short_text::printable;
+use crate::checking::{Disagreement, Statement, kind_of_fact};
+use crate::interface::host::HostId;
+use crate::interface::replica::Replica;
+
+/// The most characters of an assertion's text in a report.
+const TEXT_MAX: usize = 500;
+
+impl<R: Replica> Judge<R> {
+    /// A host has reached an assertion. `failure` is its text, if it does not hold.
+    pub(crate) fn on_assertion(
+        &mut self,
+        run: &Situation<'_, R>,
+        host: HostId,
+        name: String,
+        failure: Option<&str>,
+    ) -> Result<(), Violation> {
+        let verdict = match failure.map(|text| printable(text, TEXT_MAX)) {
+            Some(text) if self.checkers.is_some() && !run.declaration.unchecked.has_custom(&name) => {
+                let detail = format!(
+                    "{host} finds the assertion false{}{text}",
+                    if text.is_empty() { "" } else { ": " }
+                );
+                Err(Violation { node: host.node(), ..Violation::new(Property::custom(&name), detail) })
+            }
+            _ => Ok(()),
+        };
+        self.assertions.insert(name);
+        verdict
+    }
+
+    /// Each declared assertion, and whether the run has judged it.
+    pub(super) fn judged_assertions(
+        &self,
+        run: &Situation<'_, R>,
+    ) -> Vec<(&'static str, Result<(), Excuse>)> {
+        let judged = |name: &String| match run.declaration.unchecked.has_custom(name) {
+            true => Err(Excuse::SwitchedOff),
+            false => Excuse::unless_fed(self.assertions.contains(name)),
+        };
+        run.declaration
+            .assertions()
+            .iter()
+            .map(|name| (Property::custom(name).name(), judged(name)))
+            .collect()
+    }
+
+    /// Whether a node has stated this fact before.
+    pub(crate) fn is_repeated(&self, key: &str, statement: &Statement) -> bool {
+        self.facts.is_repeated(key, statement)
+    }
+
+    /// A fact that a node has stated waits for no write any more. The error comes with its evidence.
+    pub(crate) fn on_statement(
+        &mut self,
+        unchecked: &Unchecked,
+        key: String,
+        statement: Statement,
+    ) -> Result<(), (Violation, Box<Disagreement>)> {
+        let Err(disagreement) = self.facts.count(key, statement) else { return Ok(()) };
+        let violation = disagreement.violation();
+        if unchecked.has_custom(&kind_of_fact(&violation.detail)) {
+            Ok(())
+        } else {
+            Err((violation, disagreement))
+        }
+    }
+}

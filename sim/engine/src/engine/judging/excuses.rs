@@ -1,0 +1,211 @@
+//! Collects the excuses of a run: the properties and rules that apply to the system, and that the run has not judged.
+
+use super::{Judge, Situation, Stop};
+use crate::base::capabilities::Shows;
+use crate::base::excuse::Excuse;
+use crate::base::property::reported::rule_in;
+use crate::base::property::{Definition, Property, PropertyExt, PropertyRule, TABLE, rule};
+use crate::base::time::Time;
+use crate::base::workloads::Kind;
+use crate::checking::Checkers;
+use crate::engine::report::NotJudged;
+use crate::interface::custom_property::When;
+use crate::interface::replica::Replica;
+use seaworthy_history::workloads::Rule;
+
+type Judged = Result<(), Excuse>;
+
+/// Who has asked the cluster for something after the last fault, and has insisted on the result.
+pub(crate) struct LastRequests {
+    pub(crate) of_clients: bool,
+    pub(crate) of_operators: bool,
+    /// Whether an operator has never got a change of the membership.
+    pub(crate) has_open_change: bool,
+    /// The workloads with an update that nobody has read back.
+    pub(crate) unread: Vec<Kind>,
+}
+
+/// A run that has ended.
+struct Ending<'a, R: Replica> {
+    judge: &'a Judge<R>,
+    checkers: &'a Checkers,
+    run: &'a Situation<'a, R>,
+    stop: &'a Stop,
+    last_requests: LastRequests,
+}
+
+impl<R: Replica> Judge<R> {
+    /// What a run has not judged that has ended for this reason.
+    pub(crate) fn not_judged(
+        &self,
+        run: &Situation<'_, R>,
+        stop: &Stop,
+        last_requests: LastRequests,
+    ) -> NotJudged {
+        let Some(checkers) = &self.checkers else { return NotJudged::default() };
+        let ending = Ending { judge: self, checkers, run, stop, last_requests };
+        let abandoned = checkers.abandoned().into_iter().flat_map(|(_, properties)| properties);
+        let mut results =
+            Vec::from_iter(abandoned.map(|property| (property.name(), Err(Excuse::BrokenRule))));
+        // The first excuse of a name counts, and a rule may have the name of its property.
+        results.extend(ending.rules());
+        for row in TABLE.iter().filter(|row| run.declaration.has_all(row.needs)) {
+            results.push((row.name, ending.built_in(row)));
+        }
+        results.extend(ending.custom());
+        results.extend(self.judged_assertions(run));
+        let (property, rule) = match stop {
+            Stop::Violation(found) => {
+                (found.property.name(), rule_in(found.property, &found.detail).map_or("", |rule| rule.name))
+            }
+            _ => ("", ""),
+        };
+        let passed = results.into_iter().filter(|(name, _)| *name != property && *name != rule);
+        let excuses = passed.filter_map(|(name, result)| Some((name, result.err()?)));
+        NotJudged::of_run(excuses, self.was_asked && run.counts.operations.ok == 0)
+    }
+}
+
+impl<R: Replica> Ending<'_, R> {
+    fn built_in(&self, row: &Definition) -> Judged {
+        let (declaration, property) = (self.run.declaration, row.property);
+        if let Some((_, excuse)) = declaration.unavailable.iter().find(|(other, _)| *other == property) {
+            return Err(*excuse);
+        }
+        if declaration.unchecked.contains(property) {
+            return Err(Excuse::SwitchedOff);
+        }
+        self.by_checker(property).map_err(|excuse| match excuse {
+            Excuse::NotApplicable | Excuse::NotShown | Excuse::Settings | Excuse::NeedsLiveness => excuse,
+            _ if (row.judges_answers || row.needs_requests) && !self.judge.was_asked => Excuse::NoClients,
+            _ if row.judges_answers && self.run.counts.operations.ok == 0 => Excuse::NoAnswer,
+            _ => excuse,
+        })
+    }
+
+    fn by_checker(&self, property: Property) -> Judged {
+        let Self { judge, run, .. } = *self;
+        match property {
+            Property::NoPanic => judge.exits.excuse.map_or(Ok(()), Err),
+            Property::ProcessProtocol if run.declaration.is_linked => Err(Excuse::NotApplicable),
+            Property::ProcessProtocol => Ok(()),
+            Property::DeterministicApplication | Property::CompleteEncoding if !judge.checks_application => {
+                Err(Excuse::NotApplicable)
+            }
+            _ if Kind::of(property).is_some() && judge.operations.is_undecided() => Err(Excuse::Undecided),
+            _ if Kind::of(property).is_some() => Excuse::unless_fed(judge.operations.was_fed(property)),
+            Property::Linearizability if judge.operations.is_undecided() => Err(Excuse::Undecided),
+            Property::Linearizability
+            | Property::StaleReads
+            | Property::DeterministicApplication
+            | Property::CompleteEncoding => Excuse::unless_fed(judge.operations.was_fed(property)),
+            Property::FACTS_AGREE => Excuse::unless_fed(!judge.facts.is_empty()),
+            Property::READ_YOUR_WRITES | Property::MONOTONIC_READS => {
+                judge.was_guarantee_judged(run, property)
+            }
+            Property::CONVERGENCE | Property::NO_LOST_UPDATES => {
+                self.recovery().and_then(|()| judge.was_guarantee_judged(run, property))
+            }
+            // The requests to a server are bytes on its sockets.
+            Property::REQUESTS_ANSWERED | Property::ANSWER_RATE if run.declaration.server.is_some() => {
+                Err(Excuse::NotShown)
+            }
+            Property::Liveness => self.liveness(),
+            _ => self.by_nodes(property),
+        }
+    }
+
+    fn by_nodes(&self, property: Property) -> Judged {
+        self.checkers.was_judged(property, self.run.now.min(Time::ZERO + self.run.scenario.duration))
+    }
+
+    /// Whether the run has waited for the cluster to recover after its last fault.
+    fn recovery(&self) -> Judged {
+        match self.stop {
+            _ if !self.run.scenario.liveness.check => Err(Excuse::Settings),
+            _ if self.judge.cannot_recover => Err(Excuse::NoQuorum),
+            Stop::Ended | Stop::Missed(_) if self.run.is_healed => Ok(()),
+            _ => Err(self.early_end()),
+        }
+    }
+
+    fn early_end(&self) -> Excuse {
+        if matches!(self.stop, Stop::Cutoff(_)) { Excuse::Undecided } else { Excuse::ShortRun }
+    }
+
+    /// Whether any of its rules was judged that a node which is stuck would break.
+    fn liveness(&self) -> Judged {
+        let declaration = self.run.declaration;
+        let is_on = |rule| !declaration.unchecked.names(rule);
+        let shows_progress = match declaration.capabilities.shows {
+            Shows::Answers => false,
+            Shows::AppliedEntries => is_on(rule::MEMBERS_CATCH_UP),
+            Shows::RaftState => is_on(rule::MEMBERS_CATCH_UP) || is_on(rule::HAS_LEADER),
+        };
+        match () {
+            () if shows_progress && self.by_nodes(Property::Liveness).is_ok() => self.recovery(),
+            () if !declaration.has_clients && !shows_progress => Err(Excuse::NotApplicable),
+            () if is_on(rule::OPERATIONS_END) => self.last_answers(),
+            () => Err(Excuse::NeedsLiveness),
+        }
+    }
+
+    /// A client of the timeline gives up, so only those of a workload show that a cluster does not answer.
+    fn last_answers(&self) -> Judged {
+        self.recovery()?;
+        match () {
+            () if !self.judge.was_asked => Err(Excuse::NoClients),
+            () if self.run.scenario.workload.is_none() => Err(Excuse::NoWorkload),
+            () => Excuse::unless_fed(self.last_requests.of_clients),
+        }
+    }
+
+    /// `None` if the system has no operator.
+    fn operators(&self) -> Option<Judged> {
+        self.run.declaration.has_operator().then(|| match () {
+            () if !self.run.declaration.replies_to_operators() => Err(Excuse::NotShown),
+            () if self.last_requests.has_open_change => Err(Excuse::OpenRequest),
+            () if self.last_requests.of_operators => self.recovery(),
+            () => self.recovery().and(Err(Excuse::Settings)),
+        })
+    }
+
+    /// The rules of properties that are checked: those that are switched off, and those that need requests after the last fault.
+    fn rules(&self) -> Vec<(&'static str, Judged)> {
+        let declaration = self.run.declaration;
+        let unchecked = &declaration.unchecked;
+        let mut results = Vec::new();
+        if unchecked.harms_only || !unchecked.rules.is_empty() {
+            let is_off = |rule: &&PropertyRule| unchecked.names(rule) && declaration.checks(rule.property);
+            results
+                .extend(PropertyRule::all().filter(is_off).map(|rule| (rule.name, Err(Excuse::SwitchedOff))));
+        }
+        if declaration.checks(Property::QUEUE) && self.judge.operations.may_have_swallowed() {
+            results.push((Rule::QueueLost.name(), Err(Excuse::UnknownTake)));
+        }
+        for kind in &self.last_requests.unread {
+            let lost =
+                PropertyRule::named(&format!("{}.lost", kind.name())).expect("each workload has this rule");
+            results.extend(declaration.checks(lost.property).then_some((lost.name, Err(Excuse::NoReadBack))));
+        }
+        if declaration.checks(Property::Liveness) {
+            results.extend(declaration.has_clients.then(|| (rule::OPERATIONS_END.name, self.last_answers())));
+            results.extend(self.operators().map(|result| (rule::OPERATORS_ARE_OBEYED.name, result)));
+        }
+        results
+    }
+
+    fn custom(&self) -> impl Iterator<Item = (&'static str, Judged)> {
+        let custom = self.judge.custom.iter().flat_map(|custom| &custom.all);
+        custom.map(|(property, when)| {
+            let result = match when {
+                _ if !self.run.declaration.checks(*property) => Err(Excuse::SwitchedOff),
+                When::Always => Ok(()),
+                When::Eventually | When::EventuallyAlways => self.recovery(),
+                When::AtEnd if self.judge.has_checked_end => Ok(()),
+                When::AtEnd => Err(self.early_end()),
+            };
+            (property.name(), result)
+        })
+    }
+}

@@ -1,0 +1,214 @@
+//! The judge: everything that turns the events of a run into its verdict.
+//!
+//! The world tells the judge what happens, as [`Observation`]s, and lets it read its [`Situation`]. The judge changes
+//! nothing there. It only decides when the run ends.
+
+mod situation;
+mod setup;
+mod client_operations;
+mod convergence;
+mod custom_properties;
+mod assertions;
+mod faults_in_force;
+mod grading;
+mod stuck_nodes;
+mod exits;
+mod expectations;
+mod time_limits;
+mod scenario_use;
+mod recovery;
+mod calm_period;
+mod excuses;
+mod verdict;
+
+pub(crate) use excuses::LastRequests;
+pub(crate) use exits::Exit;
+pub use setup::patience;
+pub(crate) use situation::Situation;
+pub use verdict::Stop;
+pub(crate) use verdict::until_panic;
+
+use crate::base::declaration::Declaration;
+use crate::base::history::{ClientId, Completion, HistoryEvent};
+use crate::base::observation::Fact;
+use crate::base::property::{PropertyRule, Violation};
+use crate::base::sorted_map::SortedMap;
+use crate::base::time::Time;
+use crate::checking::{Checkers, FactsAgree, Observation, Visibility};
+use crate::engine::specification::{Specification, TextForm};
+use crate::interface::replica::Replica;
+use crate::scenarios::model::Scenario;
+use client_operations::ClientOperations;
+use convergence::Convergence;
+use custom_properties::CustomProperties;
+use exits::Exits;
+use expectations::Expectations;
+use grading::Grading;
+use scenario_use::ScenarioUse;
+use seaworthy_core::Application;
+use seaworthy_core::config::Config;
+use seaworthy_core::membership::Membership;
+use std::collections::BTreeSet;
+use stuck_nodes::RepeatedTimeouts;
+
+type Answer<R> = <<R as Replica>::Application as Application>::Answer;
+type ClientEvent<A> = HistoryEvent<<A as Application>::Command, <A as Application>::Answer>;
+
+/// The checkers and expectations of one run.
+pub(crate) struct Judge<R: Replica> {
+    /// `None` if the run is not checked.
+    checkers: Option<Checkers>,
+    pub(crate) operations: ClientOperations<R::Application>,
+    /// Whether one of their checkers looks for mistakes of the application.
+    checks_application: bool,
+    facts: FactsAgree,
+    /// The names of the assertions that were reached.
+    assertions: BTreeSet<String>,
+    /// `None` if the system has no custom properties.
+    custom: Option<Box<CustomProperties<R::Application>>>,
+    /// `None` if the system promises only linearizability.
+    convergence: Option<Box<Convergence<R>>>,
+    expectations: Expectations,
+    pub(crate) scenario_use: ScenarioUse,
+    last_completions: SortedMap<ClientId, Completion<Answer<R>>>,
+    /// Whether a client has begun an operation.
+    was_asked: bool,
+    exits: Exits,
+    /// Whether the cluster has stood still after the last fault, because faults have destroyed too many disks.
+    cannot_recover: bool,
+    /// Whether the properties of the end were checked.
+    has_checked_end: bool,
+    text: TextForm<R::Application>,
+    /// The declaration that would allow the last violation of a checker, and the rule of that violation.
+    advice: Option<(&'static PropertyRule, &'static str)>,
+    /// By node.
+    timeouts: Vec<RepeatedTimeouts>,
+    grading: Grading,
+    /// The time of the last disturbance, once a run goes on although its cluster has recovered.
+    calm_since: Option<Time>,
+    /// Whether it looks after each event: for custom properties, or to give broken rules their time.
+    always_looks: bool,
+}
+
+impl<R: Replica> Judge<R> {
+    /// `config` has the settings of the nodes. Unless the run `is_checked`, the built-in checkers are left out.
+    pub(crate) fn new(
+        scenario: &Scenario,
+        declaration: &Declaration,
+        specification: &Specification<R::Application>,
+        config: &Config,
+        founders: &Membership,
+        is_checked: bool,
+    ) -> Self {
+        let nodes = scenario.cluster.servers() as usize;
+        let custom = &specification.properties;
+        Self {
+            checkers: is_checked.then(|| setup::checkers(scenario, declaration, config, founders)),
+            operations: setup::operations(specification, scenario, declaration, is_checked),
+            checks_application: setup::checks_application(specification, declaration),
+            facts: FactsAgree::default(),
+            assertions: BTreeSet::new(),
+            custom: (!custom.is_empty()).then(|| CustomProperties::new(custom, declaration, nodes)),
+            convergence: Convergence::new(declaration, &specification.text),
+            expectations: Expectations::new(scenario),
+            scenario_use: ScenarioUse::new(scenario, specification.has_store_commands),
+            last_completions: SortedMap::new(),
+            was_asked: false,
+            exits: Exits::default(),
+            cannot_recover: false,
+            has_checked_end: false,
+            text: specification.text.clone(),
+            advice: None,
+            timeouts: vec![RepeatedTimeouts::default(); nodes],
+            grading: Grading::new(scenario),
+            calm_since: None,
+            always_looks: !specification.properties.is_empty()
+                || declaration.unchecked.broken_rules.is_some(),
+        }
+    }
+
+    /// Limits what the checkers see.
+    pub(crate) fn limit_visibility(&mut self, visibility: Visibility) {
+        self.checkers = self.checkers.take().map(|checkers| checkers.with_visibility(visibility));
+    }
+
+    #[inline(always)]
+    pub(crate) fn observe(&mut self, observation: Observation<'_>) -> Result<(), Stop> {
+        match &mut self.checkers {
+            Some(checkers) => {
+                checkers.check(observation).map_err(|violation| self.note_advice(violation).into())
+            }
+            None => Ok(()),
+        }
+    }
+
+    /// The code around a node has found a violation in the node's step.
+    #[cold]
+    pub(crate) fn on_violation(&mut self, violation: Violation) -> Result<(), Stop> {
+        match &mut self.checkers {
+            Some(checkers) => Ok(checkers.go_on_after(violation)?),
+            None => Err(violation.into()),
+        }
+    }
+
+    /// Whether [`Judge::before_event`] has anything to do.
+    #[inline(always)]
+    pub(crate) fn watches_time(&self, now: Time) -> bool {
+        self.expectations.waits.is_some() || self.grading.due_at <= now
+    }
+
+    /// Time has passed without an event `since` then.
+    ///
+    /// # Errors
+    /// With the time at which a limit was exceeded.
+    pub(crate) fn before_event(&mut self, run: &Situation<'_, R>, since: Time) -> Result<(), (Time, Stop)> {
+        self.check_time_limits(run, since)?;
+        while self.grading.due_at <= run.now {
+            self.regrade(run, self.grading.due_at.max(since)).map_err(|stop| (run.now, stop))?;
+        }
+        Ok(())
+    }
+
+    /// Whether [`Judge::after_event`] has anything to do.
+    #[inline(always)]
+    pub(crate) fn must_look(&self) -> bool {
+        self.grading.due_at == Time::ZERO || self.always_looks
+    }
+
+    /// Looks at what an event has changed. `has_stepped` says whether the event counts as a step.
+    pub(crate) fn after_event(&mut self, run: &Situation<'_, R>, has_stepped: bool) -> Result<(), Stop> {
+        if let Some(broken_rules) = &run.declaration.unchecked.broken_rules {
+            broken_rules.end_event(run.now);
+        }
+        if has_stepped {
+            self.check_custom_properties(run)?;
+        }
+        if self.grading.due_at == Time::ZERO { self.regrade(run, run.now) } else { Ok(()) }
+    }
+
+    /// A client has begun or ended an operation.
+    pub(crate) fn on_client(
+        &mut self,
+        run: &Situation<'_, R>,
+        event: &ClientEvent<R::Application>,
+    ) -> Result<(), Stop> {
+        self.was_asked = true;
+        if let HistoryEvent::Completed { client, completion, .. } = event {
+            self.last_completions.insert(*client, completion.clone());
+        }
+        if let Some(waits) = &mut self.expectations.waits {
+            waits.on_client(event);
+        }
+        self.observe(Observation::Fact(&match event {
+            HistoryEvent::Invoked { .. } => Fact::OperationBegan,
+            HistoryEvent::Completed { .. } => Fact::OperationEnded,
+        }))?;
+        self.operations.on_client(event)?;
+        Ok(self.check_guarantees(run, event)?)
+    }
+
+    /// The result of a client's last operation; `None` before its first one ended.
+    pub(crate) fn last_completion(&self, client: ClientId) -> Option<&Completion<Answer<R>>> {
+        self.last_completions.get(&client)
+    }
+}

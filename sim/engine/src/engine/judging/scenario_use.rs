@@ -1,0 +1,212 @@
+//! Watches whether a run tests what its scenario says: whether rules match and actions change something, and whether the
+//! marks, messages and snapshots that it expects occur.
+
+use super::{Judge, Situation};
+use crate::base::capabilities::{CapabilitiesExt, Shows};
+use crate::base::fault::FaultKind;
+use crate::base::nearest_name::nearest;
+use crate::base::observation::LogFacts;
+use crate::base::property::Property;
+use crate::base::time::Time;
+use crate::engine::host::position;
+use crate::interface::replica::{MessageKind, Replica, WriteFacts};
+use crate::scenarios::message_wording::quoted;
+use crate::scenarios::model::Workload;
+use crate::scenarios::model::{Predicate, Scenario};
+use crate::scenarios::{Unused, UnusedPart, instead_of};
+use seaworthy_core::types::NodeId;
+
+/// What a run has used of its scenario so far.
+#[derive(Debug)]
+pub(crate) struct ScenarioUse {
+    unused: Unused,
+    /// Whether the kinds of messages are noted.
+    pub(crate) watches_kinds: bool,
+    pub(crate) watches_snapshots: bool,
+    kinds_delivered: Vec<MessageKind>,
+    /// The nodes that have installed a snapshot.
+    installed: Vec<NodeId>,
+}
+
+impl ScenarioUse {
+    pub(super) fn new(scenario: &Scenario, has_store_commands: bool) -> Self {
+        let expects =
+            |wanted: fn(&Predicate) -> bool| scenario.expect.iter().any(|expected| wanted(&expected.that));
+        let names_own_kind =
+            scenario.rules.iter().any(|rule| matches!(rule.kind, Some(MessageKind::Other(_))));
+        let ignored = scenario.workload.iter().filter(|_| !has_store_commands).flat_map(|workload| {
+            let usual = Workload::default();
+            let fields =
+                [("commands", workload.commands != usual.commands), ("keys", workload.keys != usual.keys)];
+            fields.into_iter().filter_map(|(field, is_set)| is_set.then_some(UnusedPart::OfTheStore(field)))
+        });
+        Self {
+            unused: Unused { parts: ignored.collect(), ..Unused::default() },
+            watches_kinds: names_own_kind || expects(|that| matches!(that, Predicate::Delivered(_))),
+            watches_snapshots: expects(|that| matches!(that, Predicate::InstalledSnapshot(_))),
+            kinds_delivered: Vec::new(),
+            installed: Vec::new(),
+        }
+    }
+
+    pub(crate) fn note_sent(&mut self, kind: MessageKind) {
+        add_once(&mut self.unused.kinds_sent, kind);
+    }
+
+    pub(crate) fn note_delivered(&mut self, kind: MessageKind) {
+        add_once(&mut self.kinds_delivered, kind);
+    }
+
+    pub(crate) fn note_unused(&mut self, part: UnusedPart) {
+        self.unused.parts.push(part);
+    }
+
+    /// Notes the rules that have matched nothing. Call it before they are removed at the end of the faults.
+    pub(crate) fn note_unmatched_rules<R: Replica>(&mut self, run: &Situation<'_, R>) {
+        let has_begun =
+            |position: &usize| Time(run.scenario.rules[*position].after.unwrap_or_default().0) <= run.now;
+        let unmatched = run.network.unmatched_rules().filter(has_begun);
+        self.unused.parts.extend(unmatched.map(UnusedPart::Rule));
+    }
+
+    /// Notes whether the step that a node has just taken writes a snapshot of entries that it has not applied itself.
+    #[cold]
+    pub(crate) fn note_installed_snapshot<R: Replica>(&mut self, run: &Situation<'_, R>, node: usize) {
+        let host = &run.hosts[node];
+        for (_, write) in &run.effects.writes {
+            if let WriteFacts::Snapshot { snapshot, .. } = R::describe_write(write, &mut LogFacts::default())
+                && host.view.applied < snapshot.last.index
+                && run.effects.applied.iter().all(|entry| entry.id != snapshot.last)
+            {
+                add_once(&mut self.installed, host.id);
+            }
+        }
+    }
+
+    /// Checks a statement about what has occurred so far; `None` if it is of another kind.
+    pub(super) fn has_occurred<R: Replica>(
+        &self,
+        run: &Situation<'_, R>,
+        that: &Predicate,
+    ) -> Option<Result<(), String>> {
+        let ScenarioUse { unused, kinds_delivered, installed, .. } = self;
+        let missed = match that {
+            Predicate::Marked(name) => {
+                let reached: Vec<String> = run.effects.marks.names().map(str::to_owned).collect();
+                (!reached.contains(name)).then(|| {
+                    let hint = match nearest(name, R::MARKS.iter().copied()) {
+                        Some(declared) if declared == name => String::new(),
+                        Some(near) => format!("; did you mean {}?", quoted(near)),
+                        None => format!("; {}", instead_of(name, "reached", &reached)),
+                    };
+                    format!("expected the mark {}; no node has reached it{hint}", quoted(name))
+                })
+            }
+            Predicate::Delivered(kind) => (!kinds_delivered.contains(kind)).then(|| {
+                let sent: Vec<String> = unused.kinds_sent.iter().map(ToString::to_string).collect();
+                let found = match kind {
+                    _ if unused.kinds_sent.contains(kind) => "one was sent, but none has arrived".to_owned(),
+                    MessageKind::Other(name) => {
+                        format!("none was sent; {}", instead_of(name.as_str(), "sent", &sent))
+                    }
+                    _ => "none was sent".to_owned(),
+                };
+                format!("expected a message {kind} to be delivered; {found}")
+            }),
+            Predicate::InstalledSnapshot(number) => {
+                let node = NodeId::new(*number);
+                (!installed.contains(&node)).then(|| {
+                    let own = run.hosts[position(node)].view.snapshot.is_some_and(|last| 0 < last.index.0);
+                    let found = if own { "it has only taken its own" } else { "it has none" };
+                    format!("expected {node} to install a snapshot from another node; {found}")
+                })
+            }
+            _ => return None,
+        };
+        Some(missed.map_or(Ok(()), Err))
+    }
+
+    /// What the run has not used of its scenario, at its end.
+    pub(crate) fn take_unused<R: Replica>(&mut self, run: &Situation<'_, R>) -> Unused {
+        self.note_unmatched_rules(run);
+        let mut unused = std::mem::take(&mut self.unused);
+        unused.roles = run.declaration.roles;
+        let triggers = run.effects.fault_points.triggers.iter().enumerate();
+        let silent = triggers.filter(|(_, trigger)| !trigger.fired && trigger.times.start <= run.now);
+        unused.parts.extend(silent.map(|(position, _)| UnusedPart::FaultPoint(position)));
+        for (position, event) in run.scenario.timeline.iter().enumerate() {
+            use FaultKind::{CrashAt, CrashMidStep, FailSync, FillDisk, KillAt};
+            if let Some(kind @ (CrashMidStep | CrashAt | KillAt | FailSync | FillDisk)) =
+                event.action.fault_kind()
+                && !run.counts.faults.contains_key(&kind)
+                && Time::ZERO + event.at <= run.now
+                && !unused.parts.contains(&UnusedPart::NoTarget(position))
+                && !unused.parts.contains(&UnusedPart::NoChange(position))
+            {
+                unused.parts.push(UnusedPart::NeverDue(position));
+            }
+        }
+        for (position, expectation) in run.scenario.expect.iter().enumerate() {
+            unused
+                .parts
+                .extend(run.not_shown(&expectation.that).map(|help| UnusedPart::NotShown(position, help)));
+        }
+        unused
+    }
+}
+
+impl<R: Replica> Judge<R> {
+    /// For a system without clients, whether the run has had nothing to judge it by.
+    pub(crate) fn has_checked_nothing(&self, run: &Situation<'_, R>) -> Option<bool> {
+        let declaration = run.declaration;
+        (!declaration.has_clients && !declaration.capabilities.shows_raft_state()).then(|| {
+            self.facts.is_empty()
+                && self.assertions.is_empty()
+                && !self.custom.as_ref().is_some_and(|custom| custom.was_checked)
+                && !(declaration.checks(Property::CONVERGENCE) && run.scenario.liveness.check)
+                && run.scenario.expect.iter().all(|expected| run.not_shown(&expected.that).is_some())
+        })
+    }
+}
+
+impl<R: Replica> Situation<'_, R> {
+    /// What the system lacks, if the verdict on `predicate` says nothing about it.
+    fn not_shown(&self, predicate: &Predicate) -> Option<&'static str> {
+        use Predicate::*;
+        let capabilities = &self.declaration.capabilities;
+        let (is_missing, help) = match predicate {
+            Violated(property) => (
+                !self.declaration.checks(*property),
+                "this property does not apply to the system, or is switched off",
+            ),
+            _ if capabilities.shows_raft_state() => return None,
+            LeaderExists(_) | Leads(_) | DoesNotLead(_) | ElectionsAtMost(_) | ElectionsAtLeast(_) => (
+                self.counts.elections == 0,
+                "no node has said that it leads: set `role` in `Replica::view`, or expect a mark",
+            ),
+            Converged(_) => (
+                !self.declaration.has_clients && !self.declaration.converges,
+                "it has no value to compare: declare convergence, or a property of your own",
+            ),
+            TermAtMost(_) | TermAtLeast(_) => (
+                self.hosts.iter().all(|host| host.view.term.0 == 0),
+                "no node has shown a term: set `term` in `Replica::view`, or expect a mark",
+            ),
+            CommitAtLeast(_) | CommitAtMost(_) => (
+                capabilities.shows == Shows::Answers,
+                "it shows no entries: use `answered_at_least` or `answered_at_most`",
+            ),
+            VotedFor { .. } | Log { .. } | SnapshotAtLeast { .. } | Voters(_) | Learners(_) => {
+                (true, "only a Raft shows this: expect a mark, a delivered message or an answer")
+            }
+            _ => return None,
+        };
+        is_missing.then_some(help)
+    }
+}
+
+fn add_once<T: PartialEq>(all: &mut Vec<T>, one: T) {
+    if !all.contains(&one) {
+        all.push(one);
+    }
+}

@@ -1,0 +1,95 @@
+//! Builds the checkers that a scenario and a system need.
+
+use super::client_operations::ClientOperations;
+use crate::base::capabilities::Feature;
+use crate::base::declaration::Declaration;
+use crate::base::property::Property;
+use crate::base::time::Span;
+use crate::checking::{Checkers, Limits, Patience, ProgressSettings, WorkloadChecker};
+use crate::engine::specification::Specification;
+use crate::scenarios::ClusterFeaturesExt;
+use crate::scenarios::model::{ClusterExt, Scenario};
+use seaworthy_core::Application;
+use seaworthy_core::config::Config;
+use seaworthy_core::membership::Membership;
+use seaworthy_core::types::NodeId;
+
+/// The checkers of the clients' operations.
+pub(super) fn operations<A: Application>(
+    specification: &Specification<A>,
+    scenario: &Scenario,
+    declaration: &Declaration,
+    is_checked: bool,
+) -> ClientOperations<A> {
+    let is_linearizable = declaration.checks(Property::Linearizability);
+    let linearizability = is_linearizable.then_some(&specification.linearizability);
+    let mistakes = specification.mistakes.iter().filter(|_| checks_application(specification, declaration));
+    let makers = mistakes.chain(linearizability).filter(|_| is_checked);
+    let mut checkers = Vec::from_iter(makers.map(|make| make(scenario, declaration.capabilities.shows)));
+    if let Some(carrier) = specification.carrier_for(declaration).filter(|_| is_checked) {
+        checkers.push(Box::new(WorkloadChecker::new(carrier, declaration)));
+    }
+    ClientOperations::new(checkers, declaration.unchecked.clone(), !specification.properties.is_empty())
+}
+
+/// Whether the checker of an application's mistakes applies. It follows commands by their sessions, and runs them on the application.
+pub(super) fn checks_application<A: Application>(
+    specification: &Specification<A>,
+    declaration: &Declaration,
+) -> bool {
+    specification.mistakes.is_some() && !declaration.converges && declaration.has_sessions()
+}
+
+/// The checkers of the nodes.
+pub(super) fn checkers(
+    scenario: &Scenario,
+    declaration: &Declaration,
+    config: &Config,
+    founders: &Membership,
+) -> Checkers {
+    let nodes: Vec<NodeId> = (1..=scenario.cluster.servers()).map(NodeId::new).collect();
+    let checkers = Checkers::new(&nodes, founders, Limits::of(config));
+    let patience = patience(scenario);
+    let checkers = checkers.with_session_checks(scenario.cluster.session_limits());
+    let mut checkers = checkers.with_leader_stability_checks(patience.election);
+    if scenario.cluster.uses_check_quorum(&declaration.capabilities)
+        || scenario.expects_violation_of(Property::Availability)
+    {
+        checkers = checkers.with_availability_checks(patience);
+    }
+    checkers
+        .with_progress_checks(progress_settings(scenario, declaration), declaration)
+        .for_system(declaration)
+}
+
+/// How long a cluster may take to elect a leader and to answer a request if nothing disturbs it: ten and four of the
+/// longest election timeouts. Nodes measure them by their own clocks.
+pub fn patience(scenario: &Scenario) -> Patience {
+    let slowest = scenario.clocks.iter().map(|clock| clock.drift_ppm).min().unwrap_or(0).min(0);
+    let rate = 1_000_000_u64.saturating_add_signed(slowest);
+    let timeouts = |count| Span(count * scenario.cluster.election_timeout_max.0 / rate * 1_000_000);
+    Patience { election: timeouts(10), answer: timeouts(4) }
+}
+
+/// What the checkers of progress may expect of a system in a scenario.
+fn progress_settings(scenario: &Scenario, declaration: &Declaration) -> ProgressSettings {
+    let (cluster, system) = (&scenario.cluster, &declaration.capabilities);
+    let fastest = scenario.clocks.iter().map(|clock| clock.drift_ppm).max().unwrap_or(0).max(0);
+    let by_fastest_clock =
+        |span: Span| Span(span.0 / 1_000_000_u64.saturating_add_signed(fastest) * 1_000_000);
+    let clients = scenario.workload.as_ref().map_or(0, |workload| workload.clients);
+    // A client has one operation at a time, but may send it twice, and repeat it.
+    let reads = 4 * clients.max(4);
+    ProgressSettings {
+        timeout: Span(patience(scenario).answer.0 / 4),
+        shortest_timeout: by_fastest_clock(cluster.election_timeout_min),
+        timeout_spread: by_fastest_clock(Span(
+            cluster.election_timeout_max.0 - cluster.election_timeout_min.0,
+        )),
+        pre_vote: cluster.uses_pre_vote(system),
+        followers_read: system.has(Feature::FollowerReads) && reads <= cluster.max_pending_reads,
+        chunk_bytes: cluster.max_chunk_bytes.into(),
+        quorums: declaration.design.quorums,
+        clients,
+    }
+}

@@ -1,0 +1,117 @@
+//! The expectations `answered_within` and `leaderless_at_most`, which are checked at every step.
+
+use super::{Judge, Situation, Stop};
+use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
+use crate::base::quorums::Quorum;
+use crate::base::sorted_map::SortedMap;
+use crate::base::time::Time;
+use crate::engine::host::{Host, position};
+use crate::interface::replica::Replica;
+use crate::scenarios::model::Predicate;
+use seaworthy_core::role::Role;
+
+/// The answers and the leader that are missing.
+#[derive(Debug, Default)]
+pub(super) struct Waits {
+    /// The operations without an answer, the oldest first.
+    unanswered: SortedMap<OperationId, (ClientId, Time)>,
+    /// The first of them that has ended, and when.
+    given_up: Option<(OperationId, Time)>,
+    leaderless_since: Option<Time>,
+}
+
+impl Waits {
+    pub(super) fn on_client<C, A>(&mut self, event: &HistoryEvent<C, A>) {
+        match event {
+            HistoryEvent::Invoked { operation, client, at, .. } => {
+                self.unanswered.insert(*operation, (*client, *at));
+            }
+            HistoryEvent::Completed { operation, completion: Completion::Ok(_), .. } => {
+                self.unanswered.remove(operation);
+            }
+            HistoryEvent::Completed { operation, at, .. } => {
+                self.given_up.get_or_insert((*operation, *at));
+            }
+        }
+    }
+
+    fn on_leader(&mut self, exists: bool, now: Time) {
+        self.leaderless_since = (!exists).then(|| self.leaderless_since.unwrap_or(now));
+    }
+
+    /// If `predicate` is a time limit that is exceeded: since when, and what was expected and found.
+    fn exceeded(&self, predicate: &Predicate, now: Time) -> Option<(Time, String)> {
+        match *predicate {
+            Predicate::AnsweredWithin(limit) => {
+                let late = self.unanswered.iter().next().filter(|(_, (_, began))| limit < now - *began);
+                let (operation, at) =
+                    self.given_up.or(late.map(|(operation, (_, began))| (*operation, *began + limit)))?;
+                let (client, began) = self.unanswered[&operation];
+                let outcome = if self.given_up.is_some() { "ended without one" } else { "has none yet" };
+                Some((
+                    at,
+                    format!(
+                        "expected each answer within {limit}; operation {} of client {} began at {} and {outcome}",
+                        operation.0,
+                        client.0,
+                        began - Time::ZERO
+                    ),
+                ))
+            }
+            Predicate::LeaderlessAtMost(limit) => {
+                let since = self.leaderless_since.filter(|since| limit < now - *since)?;
+                let found = format!("none has had a majority since {}", since - Time::ZERO);
+                Some((since + limit, format!("expected at most {limit} without a leader; {found}")))
+            }
+            _ => None,
+        }
+    }
+}
+
+impl<R: Replica> Judge<R> {
+    /// Checks that nothing has been missing for too long. Nothing has happened between `since` and now.
+    ///
+    /// # Errors
+    /// With the time at which a limit was exceeded, which lies between two events.
+    pub(crate) fn check_time_limits(
+        &mut self,
+        run: &Situation<'_, R>,
+        since: Time,
+    ) -> Result<(), (Time, Stop)> {
+        let Some(waits) = &mut self.expectations.waits else { return Ok(()) };
+        waits.on_leader(run.hosts.iter().any(|host| run.leads_majority(host, since)), since);
+        let open = run
+            .scenario
+            .expect
+            .iter()
+            .enumerate()
+            .filter(|(position, _)| !self.expectations.checked[*position]);
+        let exceeded = open.filter_map(|(position, expectation)| {
+            Some((waits.exceeded(&expectation.that, run.now)?, position))
+        });
+        let Some(((at, what), position)) = exceeded.min() else { return Ok(()) };
+        self.expectations.missed = Some(position);
+        Err((at, Stop::Missed(what)))
+    }
+}
+
+impl<R: Replica> Situation<'_, R> {
+    fn leads_majority(&self, leader: &Host<R>, at: Time) -> bool {
+        let passes = |from, to| from == to || !self.network.is_blocked(at, from, to);
+        let follows = |host: &Host<R>| {
+            host.replica.is_some()
+                && !host.paused
+                && host.view.term <= leader.view.term
+                && passes(leader.id, host.id)
+                && passes(host.id, leader.id)
+        };
+        let counts = |node| self.hosts.get(position(node)).is_some_and(follows);
+        leader.view.role == Role::Leader
+            && follows(leader)
+            && self.declaration.design.quorums.is_reached(
+                Quorum::Commit,
+                &leader.view.membership.voters,
+                counts,
+            )
+    }
+}

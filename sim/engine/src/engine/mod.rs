@@ -1,0 +1,20 @@
+//! One run: the event loop with its hosts, disks, network and clients, and the trace and report that result.
+
+pub mod event_queue;
+pub mod event;
+mod agenda;
+pub mod world;
+pub mod judging;
+mod counts;
+pub mod host;
+pub mod network;
+pub mod duration_sampler;
+pub mod workload;
+pub mod nemesis;
+pub mod specification;
+pub mod trace;
+pub mod panic_place;
+pub mod report;
+pub mod breakpoint;
+pub mod call_watcher;
+pub mod run;

@@ -1,0 +1,175 @@
+//! The rules of a scenario for single messages.
+
+use crate::base::time::{Span, Time};
+use crate::interface::replica::MessageFacts;
+use crate::scenarios::model::{Rule, Verdict};
+use seaworthy_core::types::NodeId;
+
+/// The rules, with the number of messages that each has matched.
+#[derive(Clone, Debug)]
+pub struct Rules {
+    rules: Vec<(Rule, u64)>,
+}
+
+impl Rules {
+    /// Rules that have matched no message yet.
+    pub fn new(rules: &[Rule]) -> Self {
+        Self { rules: rules.iter().map(|rule| (rule.clone(), 0)).collect() }
+    }
+
+    /// The verdict of the first rule that matches a message sent now; `None` if none does.
+    ///
+    /// The `nth` of a rule counts all messages that match the rest of the rule, also those that an earlier rule
+    /// decides.
+    pub fn decide(&mut self, now: Time, message: &MessageFacts) -> Option<Verdict> {
+        let mut verdict = None;
+        for (rule, seen) in &mut self.rules {
+            if !matches(rule, now, message) {
+                continue;
+            }
+            *seen += 1;
+            if verdict.is_none() && rule.nth.is_none_or(|nth| nth == *seen) {
+                verdict = Some(rule.verdict.clone());
+            }
+        }
+        verdict
+    }
+
+    /// The verdicts of the rules that apply to any number of messages, or to one that was not sent yet.
+    pub fn verdicts(&self) -> impl Iterator<Item = &Verdict> {
+        self.unspent().map(|rule| &rule.verdict)
+    }
+
+    /// Of those, the verdicts of the rules that can still match a message, or whose delayed messages can be under way.
+    pub(super) fn verdicts_in_effect(&self, now: Time) -> impl Iterator<Item = &Verdict> {
+        let is_over = move |rule: &Rule| {
+            let delay = if let Verdict::Delay(delay) = rule.verdict { delay } else { Span::ZERO };
+            rule.before.is_some_and(|before| before.0 + delay.0 <= now.0)
+        };
+        self.unspent().filter(move |rule| !is_over(rule)).map(|rule| &rule.verdict)
+    }
+
+    /// The verdicts of the rules for this link and time that apply to any number of messages.
+    pub(super) fn verdicts_on_link(
+        &self,
+        now: Time,
+        from: NodeId,
+        to: NodeId,
+    ) -> impl Iterator<Item = &Verdict> {
+        let applies = move |rule: &&Rule| rule.nth.is_none() && applies_to_link(rule, now, from, to);
+        self.unspent().filter(applies).map(|rule| &rule.verdict)
+    }
+
+    /// The same, with those for one message that was not sent yet.
+    pub(super) fn possible_verdicts(
+        &self,
+        now: Time,
+        from: NodeId,
+        to: NodeId,
+    ) -> impl Iterator<Item = &Verdict> {
+        self.unspent().filter(move |rule| applies_to_link(rule, now, from, to)).map(|rule| &rule.verdict)
+    }
+
+    /// Whether a rule for this link and time has a delay as its verdict, even a spent one.
+    pub(super) fn has_delay(&self, now: Time, from: NodeId, to: NodeId) -> bool {
+        let delays =
+            |rule: &Rule| matches!(rule.verdict, Verdict::Delay(_)) && applies_to_link(rule, now, from, to);
+        self.rules.iter().any(|(rule, _)| delays(rule))
+    }
+
+    fn unspent(&self) -> impl Iterator<Item = &Rule> {
+        self.rules.iter().filter(|(rule, seen)| rule.nth.is_none_or(|nth| *seen < nth)).map(|(rule, _)| rule)
+    }
+
+    /// Whether the first rule for this link and time drops every message.
+    pub fn drop_all(&self, now: Time, from: NodeId, to: NodeId) -> bool {
+        let first = self.rules.iter().find(|(rule, _)| applies_to_link(rule, now, from, to));
+        matches!(
+            first,
+            Some((
+                Rule { kind: None, term: None, with_entries: None, nth: None, verdict: Verdict::Drop, .. },
+                _
+            ))
+        )
+    }
+
+    /// The positions of the rules that have not matched a message yet.
+    pub(crate) fn unmatched(&self) -> impl Iterator<Item = usize> {
+        (0..self.rules.len())
+            .filter(|position| self.rules[*position].1 < self.rules[*position].0.nth.unwrap_or(1))
+    }
+
+    /// Removes all rules.
+    pub fn clear(&mut self) {
+        self.rules.clear();
+    }
+}
+
+/// Whether a message that is sent now counts for the `nth` of a rule.
+pub fn matches(rule: &Rule, now: Time, message: &MessageFacts) -> bool {
+    applies_to_link(rule, now, message.from, message.to)
+        && rule.kind.is_none_or(|kind| kind == message.kind)
+        && rule.term.is_none_or(|term| term == message.term.0)
+        && rule.with_entries.is_none_or(|with| with == (message.entries > 0))
+}
+
+fn applies_to_link(rule: &Rule, now: Time, from: NodeId, to: NodeId) -> bool {
+    let since_start = Span(now.0);
+    rule.from.is_none_or(|node| node == from.get())
+        && rule.to.is_none_or(|node| node == to.get())
+        && rule.after.is_none_or(|after| after <= since_start)
+        && rule.before.is_none_or(|before| since_start < before)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::observation::Promise;
+    use crate::interface::replica::MessageKind;
+    use seaworthy_core::types::{EntryId, NodeId, Term};
+
+    fn append(from: u64, to: u64, entries: u32) -> MessageFacts {
+        MessageFacts {
+            from: NodeId::new(from),
+            to: NodeId::new(to),
+            term: Term(3),
+            kind: MessageKind::AppendEntries,
+            promise: Promise::Lead,
+            about: EntryId::ZERO,
+            entries,
+            granted: false,
+        }
+    }
+
+    fn rules(text: &str) -> Rules {
+        Rules::new(&serde_json::from_str::<Vec<Rule>>(text).expect("valid rules"))
+    }
+
+    #[test]
+    fn nth_counts_only_messages_that_match_the_rest_of_the_rule() {
+        let mut rules = rules(r#"[{"from": 1, "to": 3, "with_entries": true, "nth": 2, "verdict": "drop"}]"#);
+        let sent = [append(1, 3, 1), append(1, 2, 1), append(1, 3, 0), append(1, 3, 2), append(1, 3, 1)];
+        let verdicts = sent.map(|message| rules.decide(Time(5), &message));
+        assert_eq!(verdicts, [None, None, None, Some(Verdict::Drop), None]);
+    }
+
+    #[test]
+    fn the_first_matching_rule_decides_and_the_others_keep_counting() {
+        let mut rules = rules(
+            r#"[{"from": 1, "nth": 1, "verdict": "deliver"},
+                {"to": 3, "nth": 2, "verdict": "drop"},
+                {"kind": "AppendEntries", "verdict": {"delay": "1s"}}]"#,
+        );
+        let delay = Some(Verdict::Delay(Span::seconds(1)));
+        assert_eq!(rules.decide(Time(0), &append(1, 3, 0)), Some(Verdict::Deliver));
+        assert_eq!(rules.decide(Time(0), &append(1, 3, 0)), Some(Verdict::Drop));
+        assert_eq!(rules.decide(Time(0), &append(1, 3, 0)), delay);
+    }
+
+    #[test]
+    fn after_is_inclusive_and_before_is_exclusive() {
+        let mut rules = rules(r#"[{"after": "2ns", "before": "4ns", "verdict": "drop"}]"#);
+        let found = [1, 2, 3, 4].map(|now| rules.decide(Time(now), &append(1, 2, 0)).is_some());
+        assert_eq!(found, [false, true, true, false]);
+    }
+}

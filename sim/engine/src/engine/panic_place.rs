@@ -1,0 +1,137 @@
+//! Reads from the text of a panic, in any language, where in the source it has happened.
+
+/// The extensions by which a word is the name of a source file.
+const EXTENSIONS: &str =
+    "rs py go java kt scala clj js mjs cjs ts mts c cc cpp h hpp cs rb ex exs erl ml hs zig swift lua";
+
+/// Parts of the frames of standard libraries. The mistake is in their caller.
+const LIBRARIES: [&str; 7] =
+    ["at java.", "at jdk.", "at sun.", "at kotlin.", "node:", "/lib/python3", "/rustc/"];
+
+/// Packages of Go's standard library that panic for their callers. A folder such as `src/log` may also be a user's.
+const GO_PACKAGES: [&str; 7] = ["runtime", "internal", "log", "sync", "time", "reflect", "sort"];
+
+/// Functions that panic for their callers, in lower case.
+const ASSERTIONS: &str = "panic panicf panicln fatal fatalf fail assert assertf _assert assert_that asserttrue must check \
+    checkstate checkargument require ensure invariant";
+
+/// In the text of an exit, the words between its cause and what the process has printed before.
+pub(crate) const EARLIER_LINES: &str = "its lines before that:";
+
+/// `raft.py:12`: the place at the end of the message, or else in the innermost frame of the system's own code.
+pub fn place_of_panic(text: &str) -> Option<String> {
+    // The log before an exit names places that have nothing to do with it.
+    let stack = text.split("\n  input: ").next()?.split(EARLIER_LINES).next()?;
+    let ends = [stack, stack.lines().next()?].map(|text| text.strip_suffix(')')?.rsplit_once(" ("));
+    let is_place = |place: &&str| place_in(place).is_some() && place.ends_with(|c: char| c.is_ascii_digit());
+    let [of_rust, of_first_line] = ends.map(|end| end.map(|(_, place)| place).filter(is_place));
+    let stated = of_rust.filter(|place| place.contains(".rs:")).or(of_first_line);
+    stated.map(str::to_owned).or_else(|| place_in_stack(&Vec::from_iter(stack.lines().skip(1))))
+}
+
+/// What the panics of one cause have in common: their place, or else [their message](message_pattern).
+pub fn cause_of_panic(text: &str) -> String {
+    place_of_panic(text).unwrap_or_else(|| message_pattern(text))
+}
+
+/// The first line with `#` for each number; if that is only a word such as `AssertionError`, also the first line of its stack.
+pub fn message_pattern(text: &str) -> String {
+    let line = text.lines().next().unwrap_or_default();
+    let mut characters: Vec<char> =
+        line.chars().map(|one| if one.is_ascii_digit() { '#' } else { one }).collect();
+    characters.dedup_by(|one, next| (*one, *next) == ('#', '#'));
+    let is_one_word = line.split_once(": ").is_some_and(|(_, message)| !message.contains(' '));
+    match text.lines().nth(1).filter(|frame| is_one_word && frame.starts_with("    ")) {
+        Some(frame) => format!("{} {}", String::from_iter(characters), frame.trim()),
+        None => String::from_iter(characters),
+    }
+}
+
+/// The place of the innermost frame of the system's own code. Of a chain of exceptions, the first that was thrown counts.
+pub(crate) fn place_in_stack(lines: &[&str]) -> Option<String> {
+    let own_place = |frame: &&str| place_in(frame).filter(|_| !is_foreign(frame));
+    // Python begins with the outermost frame.
+    let of_python =
+        lines.iter().rev().filter(|line| line.trim_start().starts_with("File \"")).find_map(own_place);
+    let mut exceptions = lines.rsplit(|line| line.trim_start().to_lowercase().starts_with("caused by"));
+    of_python.or_else(|| {
+        exceptions.find_map(|frames| {
+            // Go names the function in a line above its place.
+            let is_below_foreign = |at: usize| {
+                0 < at
+                    && frames[at].contains(".go:")
+                    && place_in(frames[at - 1]).is_none()
+                    && (is_foreign(frames[at - 1]) || is_of_go_library(frames[at - 1]))
+            };
+            (0..frames.len()).filter(|at| !is_below_foreign(*at)).find_map(|at| own_place(&frames[at]))
+        })
+    })
+}
+
+/// Whether a line such as `log.Panicf(…)` or `runtime/debug.Stack()` calls into one of [`GO_PACKAGES`].
+fn is_of_go_library(call: &str) -> bool {
+    let call = call.trim_start().trim_start_matches("created by ");
+    call.split_once('/').or(call.split_once('.')).is_some_and(|(package, _)| GO_PACKAGES.contains(&package))
+}
+
+fn is_foreign(frame: &str) -> bool {
+    // A line of source may follow.
+    let frame = frame.split(": ").next().unwrap_or(frame);
+    let call = frame.rsplit_once(" in ").map(|(_, call)| call).or_else(|| Some(frame.rsplit_once('(')?.0));
+    let function = call.and_then(|call| call.trim_end().rsplit(['.', ' ']).next()).unwrap_or_default();
+    LIBRARIES.iter().any(|part| frame.contains(part)) && !frame.contains("-packages/")
+        || ASSERTIONS.split(' ').any(|name| name.eq_ignore_ascii_case(function))
+}
+
+/// The first `FILE:LINE` in a line. An absolute path loses its folders, which differ between machines.
+pub(crate) fn place_in(line: &str) -> Option<String> {
+    let line = line.replace("\", line ", ":").replace(":line ", ":").replace("file://", "");
+    line.split([' ', '\t', '(', ')', '"', ',']).find_map(|word| {
+        let parts = Vec::from_iter(word.split(':'));
+        parts.windows(2).find_map(|pair| {
+            let (path, number) = (pair[0], pair[1].parse::<u32>().ok()?);
+            let (_, extension) = path.rsplit_once('.')?;
+            let file = if path.starts_with('/') { path.rsplit('/').next()? } else { path };
+            EXTENSIONS.split(' ').any(|known| known == extension).then(|| format!("{file}:{number}"))
+        })
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_place_is_the_innermost_frame_of_the_system() {
+        for (text, place) in [
+            ("left: 1\nright: 2 (src/log.rs:7:5)", "src/log.rs:7:5"),
+            (
+                "KeyError\n at /usr/lib/python3.11/heapq.py:9 in pop: x\n at raft.py:12 in step: check(x)",
+                "raft.py:12",
+            ),
+            (
+                "Error: no\n at assert (checks.js:1:2)\n at Node.step (raft.js:30:7)\n at main (main.js:1:1)",
+                "raft.js:30",
+            ),
+            (
+                "no\n at logger.go:9 in raft.(*Logger).Panicf\n at log.go:324 in raft.(*log).commitTo",
+                "log.go:324",
+            ),
+            (
+                "A\n at a.B.run(B.java:1)\n caused by C\n at java.util.List.get(List.java:2)\n at a.D.f(D.java:3)",
+                "D.java:3",
+            ),
+            ("Error: no\n at get (/a/src/log/store.js:4:2)\n at main (/a/main.js:1:1)", "store.js:4"),
+            (
+                "no\nruntime.goPanicIndex(...)\n\t/go/src/runtime/panic.go:9\nlog.Output(0x1)\n\t/go/src/log/log.go:3 +0x1\n\
+                 a.org/kv/src/log.Get(0x1)\n\t/a/src/log/log.go:12 +0x1\nmain.main()\n\t/a/main.go:5 +0x2",
+                "log.go:12",
+            ),
+            ("no\nkv/src/runtime.Run()\n\t/a/src/runtime/run.go:8 +0x1", "run.go:8"),
+            ("exit code 1: no disk\n    its lines before that:\n    flags.go:93: starting", ""),
+            ("no answer from example.org:80\n  input:  {\"file\":\"a.py:1\"}", ""),
+        ] {
+            assert_eq!(place_of_panic(text).unwrap_or_default(), place, "{text}");
+        }
+    }
+}

@@ -1,0 +1,165 @@
+//! A run as a JSON object.
+
+use super::{Cutoff, FoundViolation, MessageCounts, OperationCounts, RunReport, Verdict};
+use crate::base::shared_sort::tree_of;
+use crate::engine::report::FoundViolationExt;
+use serde::ser::SerializeStruct;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::fmt;
+use std::time::Duration;
+
+/// The version of the JSON that this crate writes. It increases when a field is removed or changes its meaning.
+/// Saved failures and results of shards are also read in every lower version.
+pub const SCHEMA_VERSION: u32 = 1;
+
+/// The version of the simulator. Only the same version repeats the run of a seed.
+pub const VERSION: &str = env!("CARGO_PKG_VERSION");
+
+/// A run as one JSON object.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct RunRecord {
+    /// [`SCHEMA_VERSION`].
+    pub schema_version: u32,
+    /// The system under test, such as `raft-rs 0.7`.
+    #[serde(default = "own_system")]
+    pub system: String,
+    /// The scenario's name.
+    pub scenario: String,
+    /// The seed.
+    pub seed: u64,
+    /// How the run ended.
+    pub verdict: Verdict,
+    /// The violation that was found, also if the scenario expects it.
+    pub violation: Option<FoundViolation>,
+    /// The expectation that was not met, in words.
+    pub missed: Option<String>,
+    /// The limit that the run reached, if the verdict is `cutoff`.
+    pub cutoff: Option<Cutoff>,
+    /// A hash of all trace records.
+    pub fingerprint: Fingerprint,
+    /// The number of checked steps.
+    pub steps: u64,
+    /// Virtual time, in seconds.
+    pub virtual_seconds: f64,
+    /// Real time, in seconds, if it was measured. The only field that differs between equal runs.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub wall_seconds: Option<f64>,
+    /// The messages between nodes.
+    pub messages: MessageCounts,
+    /// The clients' operations.
+    pub operations: OperationCounts,
+    /// The number of elections that a node won.
+    pub elections: u64,
+    /// How often each kind of fault happened.
+    #[serde(serialize_with = "crate::base::fault_counts::write_faults")]
+    #[serde(deserialize_with = "crate::base::fault_counts::read_faults")]
+    pub faults: BTreeMap<String, u64>,
+}
+
+impl RunRecord {
+    /// The record of `report`. `wall` is the real time that the run took, if it is to be included.
+    pub fn new(report: &RunReport, wall: Option<Duration>) -> Self {
+        Self {
+            schema_version: SCHEMA_VERSION,
+            system: report.system.clone(),
+            scenario: report.scenario.clone(),
+            seed: report.seed,
+            verdict: report.verdict,
+            violation: report.violation.clone(),
+            missed: report.missed.clone(),
+            cutoff: report.cutoff,
+            fingerprint: Fingerprint(report.fingerprint),
+            steps: report.steps,
+            virtual_seconds: Duration::from(report.virtual_time).as_secs_f64(),
+            wall_seconds: wall.map(|wall| wall.as_secs_f64()),
+            messages: report.messages,
+            operations: report.operations,
+            elections: report.elections,
+            faults: tree_of(report.faults.iter().map(|(name, count)| ((*name).to_owned(), *count))),
+        }
+    }
+}
+
+impl Serialize for FoundViolation {
+    /// Its fields, the results of `rule` and `is_harm`, and the place of a panic.
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let place = self.place();
+        let mut object = serializer.serialize_struct("FoundViolation", 7 + usize::from(place.is_some()))?;
+        object.serialize_field("property", &self.property)?;
+        object.serialize_field("at", &self.at)?;
+        object.serialize_field("step", &self.step)?;
+        object.serialize_field("node", &self.node)?;
+        object.serialize_field("detail", &self.detail)?;
+        object.serialize_field("rule", self.rule())?;
+        object.serialize_field("harm", &self.is_harm())?;
+        if let Some(place) = place {
+            object.serialize_field("place", &place)?;
+        }
+        object.end()
+    }
+}
+
+/// The system of a file that names none.
+fn own_system() -> String {
+    "seaworthy-core".to_owned()
+}
+
+/// Accepts the `schema_version` of a stored file unless it is newer than this program. The error is a whole clause.
+pub fn check_schema_version(found: u64) -> Result<(), String> {
+    check_against(found, SCHEMA_VERSION.into())
+}
+
+fn check_against(found: u64, newest: u64) -> Result<(), String> {
+    match found {
+        0 => Err("schema_version is 0, which no version writes".to_owned()),
+        _ if found <= newest => Ok(()),
+        _ => Err(format!(
+            "schema_version is {found}, but seaworthy {VERSION} reads at most {newest}: use a newer version"
+        )),
+    }
+}
+
+/// A run's fingerprint: 16 hexadecimal digits.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Fingerprint(pub u64);
+
+impl fmt::Display for Fingerprint {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:016x}", self.0)
+    }
+}
+
+impl std::str::FromStr for Fingerprint {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let right = text.len() == 16 && text.bytes().all(|byte| byte.is_ascii_hexdigit());
+        let number = if right { u64::from_str_radix(text, 16).ok() } else { None };
+        number.map(Self).ok_or_else(|| format!("a fingerprint has 16 hexadecimal digits, unlike {text:?}"))
+    }
+}
+
+impl Serialize for Fingerprint {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(self)
+    }
+}
+
+impl<'de> Deserialize<'de> for Fingerprint {
+    fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        String::deserialize(deserializer)?.parse().map_err(serde::de::Error::custom)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_schema_version_up_to_the_newest_is_read() {
+        let read: Vec<u64> = (0..6).filter(|found| check_against(*found, 3).is_ok()).collect();
+        assert_eq!(read, [1, 2, 3]);
+        assert!(check_against(4, 3).unwrap_err().ends_with("reads at most 3: use a newer version"));
+    }
+}

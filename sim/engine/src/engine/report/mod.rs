@@ -1,0 +1,248 @@
+//! The result of a run: verdict and figures, as data, as JSON and as text.
+
+mod json;
+mod reached;
+mod circumstances;
+mod not_judged;
+mod text;
+
+#[cfg(test)]
+mod tests;
+
+use crate::base::fault::frozen::FaultKind;
+use crate::base::property::reported::{Violation, rule_in};
+use crate::base::property::{Property, PropertyExt, PropertyRule};
+use crate::base::time::{Span, Time};
+use crate::checking::kind_of_fact;
+use crate::engine::panic_place::{cause_of_panic, place_of_panic};
+pub use circumstances::CircumstancesExt;
+pub use json::check_schema_version;
+pub use json::{Fingerprint, RunRecord, SCHEMA_VERSION, VERSION};
+pub use not_judged::NotJudged;
+pub use reached::{InternalReached, Reached, ReachedExt};
+use seaworthy_core::types::NodeId;
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+pub use text::{headline, property_name, run_identity};
+
+/// How a run ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Verdict {
+    /// All properties and expectations hold, or the violation that the scenario expects was found.
+    Ok,
+    /// A property does not hold.
+    Violation,
+    /// An expectation of the scenario was not met.
+    Expectation,
+    /// The run reached a limit, so that its result is unknown. [`Cutoff`] says which.
+    Cutoff,
+}
+
+/// The limit that a run reached before its result was known.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Cutoff {
+    /// The number of steps. It also stands for what a server needs and is not supported, which the command line calls
+    /// `unsupported` in JSON.
+    #[serde(alias = "unsupported")]
+    Steps,
+    /// The number of future events: messages kept causing more messages.
+    Pending,
+    /// The search budget of the linearizability checker.
+    Linearizability,
+}
+
+impl Cutoff {
+    /// The limit in words, as in `too many steps`.
+    pub fn words(self) -> &'static str {
+        match self {
+            Self::Steps => "too many steps",
+            Self::Pending => "too many future events",
+            Self::Linearizability => "the search for a linearizable order took too long",
+        }
+    }
+}
+
+/// The result of a run. Equal for equal binary, scenario and seed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RunReport {
+    /// The system under test, with its application unless that is the key-value store.
+    pub system: String,
+    /// The scenario's name.
+    pub scenario: String,
+    /// The seed.
+    pub seed: u64,
+    /// How the run ended.
+    pub verdict: Verdict,
+    /// The violation that was found, also if the scenario expects it.
+    pub violation: Option<FoundViolation>,
+    /// The expectation that was not met, in words.
+    pub missed: Option<String>,
+    /// The limit that the run reached, if the verdict is [`Verdict::Cutoff`].
+    pub cutoff: Option<Cutoff>,
+    /// A hash of all trace records.
+    pub fingerprint: u64,
+    /// The number of checked steps: events that had an effect.
+    pub steps: u64,
+    /// The virtual time from start to end.
+    pub virtual_time: Span,
+    /// The messages between nodes.
+    pub messages: MessageCounts,
+    /// The clients' operations.
+    pub operations: OperationCounts,
+    /// The number of elections that a node won.
+    pub elections: u64,
+    /// How often each kind of fault happened, by [`FaultKind::name`].
+    pub faults: BTreeMap<&'static str, u64>,
+    /// The kinds of faults that the scenario enables, whether they happened or not.
+    pub enabled_faults: BTreeSet<FaultKind>,
+    /// The marks and the fault points of the system.
+    pub reached: Reached,
+}
+
+impl RunReport {
+    /// The property that was violated, if any.
+    pub fn violated(&self) -> Option<Property> {
+        self.violation.as_ref().map(|found| found.property)
+    }
+}
+
+#[doc(hidden)]
+#[easy_ext::ext(RunReportExt)]
+pub impl RunReport {
+    /// Whether a signal may have ended the run, so that it says nothing about the system.
+    fn is_interrupted(&self) -> bool {
+        self.cutoff == Some(Cutoff::Steps)
+            && self.reached.internal.unsupported.is_none()
+            && crate::base::interruption::has_ended_a_run()
+    }
+
+    /// The run without a verdict, if a process has exceeded a limit of time, memory or output.
+    fn undecided_after_overrun(mut self) -> Self {
+        let Some(text) = self.reached.internal.overrun.clone() else { return self };
+        self.reached.internal.unsupported = Some(text);
+        self.reached.internal.not_judged.blame_limit();
+        Self { verdict: Verdict::Cutoff, violation: None, missed: None, cutoff: Some(Cutoff::Steps), ..self }
+    }
+
+    /// The result of two runs of a seed that differ because a process has exceeded such a limit; `None` if neither has.
+    fn settled_with(&self, second: &Self) -> Option<RunReport> {
+        let both = || [second, self].into_iter();
+        // A limit of time finds one step at different lines of its code.
+        if both().all(|report| report.reached.internal.unsupported.is_some())
+            && self.fingerprint == second.fingerprint
+        {
+            return Some(self.clone());
+        }
+        let ended = both().find(|report| report.reached.internal.overrun.is_some())?;
+        let failed = both().find(|report| report.fails() && report.reached.internal.overrun.is_none());
+        Some(failed.cloned().unwrap_or_else(|| ended.clone().undecided_after_overrun()))
+    }
+
+    /// Whether it has violated a property or missed an expectation.
+    fn fails(&self) -> bool {
+        matches!(self.verdict, Verdict::Violation | Verdict::Expectation)
+    }
+
+    /// The names of all kinds of faults that the scenario enables.
+    fn names_of_enabled_faults(&self) -> impl Iterator<Item = &'static str> {
+        let added = self.reached.internal.added_faults.iter().map(|kind| kind.name());
+        self.enabled_faults.iter().map(|kind| kind.name()).chain(added)
+    }
+
+    /// The [cause](FoundViolation::cause) of its violation, if any.
+    fn cause(&self) -> Option<String> {
+        self.violation.as_ref().map(FoundViolation::cause)
+    }
+}
+
+/// A [`Violation`], with the point of the run at which a checker found it.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+pub struct FoundViolation {
+    /// The property that does not hold.
+    pub property: Property,
+    /// The virtual time.
+    pub at: Time,
+    /// The number of checked steps so far.
+    pub step: u64,
+    /// The node that broke the property, if it was a single one.
+    pub node: Option<NodeId>,
+    /// The facts that contradict each other.
+    pub detail: String,
+}
+
+impl FoundViolation {
+    /// Adds time and step to what a checker reported.
+    pub fn new(violation: Violation, at: Time, step: u64) -> Self {
+        let Violation { property, node, detail } = violation;
+        Self { property, at, step, node, detail }
+    }
+
+    /// The name of the condition that does not hold, such as `monotonicity.vote`. That of the property if it has only one,
+    /// or if a saved violation names none.
+    pub fn rule(&self) -> &'static str {
+        self.broken_rule().map_or(self.property.name(), |rule| rule.name)
+    }
+
+    /// Whether it shows a harm, such as a wrong answer, lost data or a standstill. Otherwise it shows a broken rule of the
+    /// protocol, which usually leads to one.
+    pub fn is_harm(&self) -> bool {
+        match self.broken_rule() {
+            Some(rule) => rule.risk.is_none(),
+            None => PropertyRule::all_of(self.property).all(|rule| rule.risk.is_none()),
+        }
+    }
+}
+
+#[doc(hidden)]
+#[easy_ext::ext(FoundViolationExt)]
+pub impl FoundViolation {
+    /// Whether it is a broken rule after which a run can go on, so that the command `harm` takes it.
+    fn can_be_followed(&self) -> bool {
+        self.broken_rule().is_some_and(PropertyRule::can_be_followed)
+    }
+
+    /// The file and the line of a panic, if its text has them.
+    fn place(&self) -> Option<String> {
+        (self.property == Property::NoPanic).then(|| place_of_panic(&self.detail))?
+    }
+
+    /// What violations with the same cause have in common: the rule or the property, the place of a panic, and the kind of a
+    /// fact. One bug often breaks a rule in many different words, so these do not count.
+    fn cause(&self) -> String {
+        match self.property {
+            Property::NoPanic => format!("{}: {}", self.property, cause_of_panic(&self.detail)),
+            Property::FACTS_AGREE => format!("{}: {}", self.property, kind_of_fact(&self.detail)),
+            _ => self.broken_rule().map_or_else(|| self.property.to_string(), |rule| rule.name.to_owned()),
+        }
+    }
+
+    fn broken_rule(&self) -> Option<&'static PropertyRule> {
+        rule_in(self.property, &self.detail)
+    }
+}
+
+/// Messages between nodes, by what happened to them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
+pub struct MessageCounts {
+    /// Messages that a node sent.
+    pub sent: u64,
+    /// Messages that arrived at a running node.
+    pub delivered: u64,
+    /// Messages that were lost: at random, by a cut link, by a rule, or because the receiver was down.
+    pub dropped: u64,
+    /// Messages that the network delivered twice.
+    pub duplicated: u64,
+}
+
+/// The clients' operations, by how they ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
+pub struct OperationCounts {
+    /// Operations that were answered.
+    pub ok: u64,
+    /// Operations that certainly had no effect.
+    pub fail: u64,
+    /// Operations whose outcome is unknown.
+    pub info: u64,
+}

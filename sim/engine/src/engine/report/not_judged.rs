@@ -1,0 +1,148 @@
+//! The properties and rules that a run or a sweep has not judged, and why.
+
+mod gaps;
+
+use crate::base::excuse::Excuse;
+use crate::base::property::PropertyRule;
+use crate::base::sorted_map::SortedMap;
+use serde::{Deserialize, Serialize};
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The most names that a line has for one excuse.
+const NAMES_MAX: usize = 8;
+
+/// The name of a property or a rule.
+type Name = Cow<'static, str>;
+
+/// The excuses of one run, or their sums. It has only properties that `list properties` shows, or that are switched off.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NotJudged {
+    /// For each property, the number of runs that have not judged it, by excuse.
+    #[serde(rename = "not_judged", default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub excuses: BTreeMap<Name, BTreeMap<Excuse, u64>>,
+    /// The properties that no run has judged; `None` without any run.
+    #[serde(rename = "never_judged", default, skip_serializing_if = "Option::is_none")]
+    never: Option<BTreeSet<Name>>,
+    /// The runs in which clients have asked, and none got an answer.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub runs_without_answer: u64,
+    /// The properties that one run has violated on its way to the violation that its scenario expects. Empty for a sweep.
+    #[serde(skip)]
+    pub passed: Vec<&'static str>,
+}
+
+fn is_zero(count: &u64) -> bool {
+    *count == 0
+}
+
+impl NotJudged {
+    /// Those of one run. Of several excuses for a property, the first counts.
+    pub fn of_run(excuses: impl Iterator<Item = (&'static str, Excuse)>, lacks_answer: bool) -> Self {
+        let (mut all, mut never) = (BTreeMap::new(), BTreeSet::new());
+        for (name, excuse) in excuses {
+            if never.insert(Cow::Borrowed(name)) {
+                all.entry(Cow::Borrowed(name)).or_insert_with(BTreeMap::new).insert(excuse, 1);
+            }
+        }
+        Self {
+            excuses: all,
+            never: Some(never),
+            runs_without_answer: lacks_answer.into(),
+            passed: Vec::new(),
+        }
+    }
+
+    /// What looked like a violation has turned out to be a limit, which is then why the run was too short.
+    pub(super) fn blame_limit(&mut self) {
+        for counts in self.excuses.values_mut() {
+            if let Some(count) = counts.remove(&Excuse::ShortRun) {
+                counts.insert(Excuse::Undecided, count);
+            }
+        }
+    }
+
+    /// Notes that the run has gone on past a violation of this property, which was therefore judged.
+    pub(crate) fn remove(&mut self, name: &'static str) {
+        self.passed.push(name);
+        self.excuses.remove(name);
+        self.never.iter_mut().for_each(|never| _ = never.remove(name));
+    }
+
+    pub(super) fn add(&mut self, other: &Self) {
+        for (name, counts) in &other.excuses {
+            match self.excuses.get_mut(name) {
+                Some(sums) => {
+                    counts.iter().for_each(|(excuse, count)| *sums.entry(*excuse).or_default() += count)
+                }
+                None => drop(self.excuses.insert(name.clone(), counts.clone())),
+            }
+        }
+        if let Some(others) = &other.never {
+            self.never.get_or_insert_with(|| others.clone()).retain(|name| others.contains(name));
+        }
+        self.runs_without_answer += other.runs_without_answer;
+    }
+
+    /// Each property that no run has judged, with its most frequent excuse.
+    fn never(&self) -> impl Iterator<Item = (&str, Excuse)> {
+        self.never.iter().flatten().filter_map(|name| {
+            let (excuse, _) = self.excuses.get(name)?.iter().max_by_key(|(_, count)| **count)?;
+            Some((name.as_ref(), *excuse))
+        })
+    }
+
+    /// Whether the runs have counted their excuses. Those of the first releases have not.
+    pub fn is_counted(&self) -> bool {
+        self.never.is_some()
+    }
+
+    /// The same without the properties that do not apply, and the rules for which their property stands.
+    fn listed(&self) -> impl Iterator<Item = (&str, Excuse)> {
+        // A property stands for its rules, unless they are switched off by their own names.
+        let is_implied = |name: &str, excuse| {
+            let mut names = self.never.iter().flatten();
+            excuse != Excuse::SwitchedOff
+                && name.split_once('.').is_some_and(|(property, _)| names.any(|other| other == property))
+                && PropertyRule::named(name).is_ok()
+        };
+        self.never()
+            .filter(move |(name, excuse)| *excuse != Excuse::NotApplicable && !is_implied(name, *excuse))
+    }
+
+    /// The same as text, such as `catch_up, answer_rate (lost messages); availability (no working quorum)`. `None` if every
+    /// property that applies was judged.
+    pub fn text(&self) -> Option<String> {
+        let mut groups = SortedMap::<Excuse, Vec<&str>>::new();
+        for (name, excuse) in self.listed() {
+            groups.get_or_default(excuse).push(name);
+        }
+        let group = |(excuse, names): (&Excuse, &Vec<&str>)| match names.len() {
+            ..=NAMES_MAX => format!("{} ({})", names.join(", "), excuse.words()),
+            count => format!("{count} checks ({})", excuse.words()),
+        };
+        (!groups.is_empty()).then(|| Vec::from_iter(groups.iter().rev().map(group)).join("; "))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_sweep_names_what_no_run_has_judged_and_counts_every_excuse() {
+        let run = |excuses: &[(&'static str, Excuse)]| NotJudged::of_run(excuses.iter().copied(), false);
+        let mut sweep = NotJudged::default();
+        sweep.add(&run(&[("catch_up", Excuse::CutLink), ("availability", Excuse::NoQuorum)]));
+        assert_eq!(sweep.text().unwrap(), "catch_up (a cut link); availability (no working quorum)");
+        sweep.add(&NotJudged::default());
+        (0..2).for_each(|_| sweep.add(&run(&[("catch_up", Excuse::ShortRun)])));
+        assert_eq!(sweep.text().unwrap(), "catch_up (too short a run)");
+        assert_eq!(
+            serde_json::to_string(&sweep).unwrap(),
+            r#"{"not_judged":{"availability":{"no_quorum":1},"catch_up":{"short_run":2,"cut_link":1}},"never_judged":["catch_up"]}"#
+        );
+        sweep.add(&run(&[]));
+        assert_eq!(sweep.text(), None);
+    }
+}

@@ -1,0 +1,178 @@
+//! Of all that was not judged, the few gaps that make an "ok" worth little. Every run has many other excuses, which need no action.
+
+use super::NotJudged;
+use crate::base::excuse::Excuse;
+use crate::base::property::{Property, PropertyExt, PropertyRule, TABLE};
+use crate::base::short_text::{first_items, grouped, printable};
+use crate::base::sorted_map::SortedMap;
+
+/// The checks that hold the answers to the clients against a promise. A system has one of them, or one per workload.
+const OF_ANSWERS: [Property; 7] = [
+    Property::Linearizability,
+    Property::NO_LOST_UPDATES,
+    Property::REGISTER,
+    Property::COUNTER,
+    Property::TRANSACTIONS,
+    Property::LOG,
+    Property::QUEUE,
+];
+
+/// The most characters of a name, and about the most of the names in one gap.
+const NAMES_WIDTH: usize = 60;
+
+/// Something important that the runs have not tested.
+pub struct Gap {
+    /// A clause such as `no answer was checked`.
+    pub what: String,
+    /// The reason, and what to change.
+    pub remedy: String,
+}
+
+/// What is missing if a check is never judged, the most important first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Missing {
+    AllAnswers,
+    SomeAnswers,
+    /// A custom property or an assertion.
+    OwnCheck,
+    Recovery,
+    Exits,
+}
+
+impl NotJudged {
+    /// The gaps of so many runs, the most important first.
+    pub fn gaps(&self, runs: u64) -> Vec<Gap> {
+        let mut groups = SortedMap::<(Missing, Excuse), Vec<String>>::new();
+        for (name, excuse) in self.listed() {
+            if let Some(missing) = self.missing(name, excuse) {
+                let name = printable(name, NAMES_WIDTH);
+                let name = if missing == Missing::OwnCheck { format!("\"{name}\"") } else { name };
+                groups.get_or_default((missing, excuse)).push(name);
+            }
+        }
+        let lacks_answers = groups.keys().any(|(missing, _)| *missing == Missing::AllAnswers);
+        let mut gaps = Vec::new();
+        if !lacks_answers && runs / 2 < self.runs_without_answer {
+            let (without, runs) = (grouped(self.runs_without_answer), grouped(runs));
+            gaps.push(Gap {
+                what: format!("no client got an answer in {without} of {runs} runs"),
+                remedy: format!("these test little. {}", Excuse::NoAnswer.advice()),
+            });
+        }
+        // Without answers, the line about recovery would only repeat the reason.
+        groups.retain(|(missing, excuse), _| {
+            !(lacks_answers && *missing == Missing::Recovery && is_of_clients(*excuse))
+        });
+        gaps.extend(groups.iter().map(|((missing, excuse), names)| gap(*missing, *excuse, names)));
+        gaps
+    }
+
+    /// The names that no gap stands for, in about `width` characters; `None` if there are none. `hint` says what shows all.
+    pub fn rest(&self, width: usize, hint: &str) -> Option<String> {
+        let rest = self.listed().filter(|(name, excuse)| self.missing(name, *excuse).is_none());
+        let names = Vec::from_iter(rest.map(|(name, _)| printable(name, NAMES_WIDTH)));
+        let with_excuses =
+            self.text().filter(|text| text.chars().count() <= width && names.len() == self.listed().count());
+        (!names.is_empty()).then(|| with_excuses.unwrap_or_else(|| first_items(&names, width, hint)))
+    }
+
+    fn missing(&self, name: &str, excuse: Excuse) -> Option<Missing> {
+        let property = TABLE.iter().find(|row| row.name == name).map(|row| row.property);
+        let is_never_judged = |property: Property| self.never().any(|(name, _)| name == property.name());
+        match (property, excuse) {
+            // The verdict shows a limit, or the violation that has ended a run.
+            (_, Excuse::Undecided | Excuse::ShortRun) => None,
+            (Some(Property::Linearizability), _) if is_never_judged(Property::StaleReads) => {
+                Some(Missing::AllAnswers)
+            }
+            (Some(property), _) if OF_ANSWERS.contains(&property) => {
+                let is_in_each_run = self.excuses[name].keys().all(|excuse| is_of_clients(*excuse));
+                Some(if is_in_each_run { Missing::AllAnswers } else { Missing::SomeAnswers })
+            }
+            // The user has chosen that.
+            (_, Excuse::SwitchedOff | Excuse::Settings | Excuse::NeedsLiveness) => None,
+            (Some(Property::Liveness | Property::CONVERGENCE), _) => Some(Missing::Recovery),
+            (Some(Property::NoPanic), _) => Some(Missing::Exits),
+            (None, _) if PropertyRule::all().all(|rule| rule.name != name) => Some(Missing::OwnCheck),
+            _ => None,
+        }
+    }
+}
+
+fn is_of_clients(excuse: Excuse) -> bool {
+    matches!(excuse, Excuse::NoClients | Excuse::NoAnswer)
+}
+
+fn gap(missing: Missing, excuse: Excuse, names: &[String]) -> Gap {
+    let (list, verb) = (first_items(names, NAMES_WIDTH, ""), if names.len() == 1 { "was" } else { "were" });
+    let what = match missing {
+        Missing::AllAnswers => "no answer was checked".to_owned(),
+        Missing::SomeAnswers => format!("no answer was checked for {list}"),
+        Missing::OwnCheck => format!("{list} {verb} never checked"),
+        Missing::Recovery => "recovery from the faults was not checked".to_owned(),
+        Missing::Exits => "exits of the server were not checked".to_owned(),
+    };
+    let remedy = match (missing, excuse) {
+        (Missing::AllAnswers | Missing::SomeAnswers, Excuse::NoOccasion) => {
+            "no operation that a checker judges was answered. Run more seeds, or give the `workload` such operations.".to_owned()
+        }
+        (Missing::AllAnswers, Excuse::SwitchedOff) => format!("{list} is switched off. {}", excuse.advice()),
+        (Missing::OwnCheck, Excuse::NoOccasion) => format!("no run has reached the assertion. {}", excuse.advice()),
+        _ => format!("{}. {}", excuse.words(), excuse.advice()),
+    };
+    Gap { what, remedy }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Excuse::*;
+    use super::*;
+
+    fn text(runs: &[&[(&'static str, Excuse)]]) -> String {
+        let mut sweep = NotJudged::default();
+        for excuses in runs {
+            let lacks_answer = excuses.iter().any(|(_, excuse)| *excuse == NoAnswer);
+            sweep.add(&NotJudged::of_run(excuses.iter().copied(), lacks_answer));
+        }
+        let gaps =
+            sweep.gaps(runs.len() as u64).into_iter().map(|gap| format!("{}: {}", gap.what, gap.remedy));
+        Vec::from_iter(gaps.chain(sweep.rest(50, "all"))).join("\n")
+    }
+
+    #[test]
+    fn what_matters_comes_first_with_its_remedy_and_the_rest_is_one_line() {
+        let checks = [
+            "catch_up",
+            "exactly_once",
+            "linearizability",
+            "liveness",
+            "stale_reads",
+            "availability",
+            "answer_rate",
+        ];
+        let excuses =
+            [&checks.map(|name| (name, NoClients))[..], &[("no debt", NoOccasion), ("no_panic", Supervised)]]
+                .concat();
+        insta::assert_snapshot!(text(&[&excuses]), @r#"
+            no answer was checked: no clients have asked. Add a `workload` to the scenario, or sweep random scenarios too.
+            "no debt" was never checked: no run has reached the assertion. Run more seeds, or write a scenario in which it happens.
+            exits of the server were not checked: a server has exited, and has a supervisor. Replay a run with --trace to see why it exits.
+            answer_rate, availability, and 3 more (see all)
+        "#);
+    }
+
+    #[test]
+    fn a_gap_claims_no_more_than_all_runs_show() {
+        let starts = |runs: &[&[_]], start: &str| assert!(text(runs).starts_with(start), "{}", text(runs));
+        starts(&[&[("queue", NoAnswer)], &[("queue", NoClients)]], "no answer was checked: ");
+        starts(&[&[("queue", NoAnswer)], &[("queue", NoOccasion)]], "no answer was checked for queue: ");
+        starts(&[&[("linearizability", SwitchedOff)]], "no answer was checked for linearizability: ");
+        starts(
+            &[&[("queue", NoAnswer)], &[("queue", NoAnswer)], &[]],
+            "no client got an answer in 2 of 3 runs: ",
+        );
+        starts(&[&[("liveness", NoQuorum)]], "recovery from the faults was not checked: no working quorum. ");
+        assert_eq!(text(&[&[("queue", NoAnswer)], &[]]), "");
+        assert_eq!(text(&[&[("liveness", Settings)]]), "liveness (ruled out by the scenario's settings)");
+    }
+}

@@ -1,0 +1,107 @@
+//! What a run has reached in the code of the system, what it has not used of its scenario, and what it has not judged.
+
+use super::{Cutoff, NotJudged};
+use crate::base::fault::FaultKind;
+use crate::base::shared_sort::tree_of;
+use crate::scenarios::Unused;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// The counts of marks and fault points, by all nodes together. Those of a run have only the names that it has reached.
+/// Those of a sweep also have the other declared names, with 0.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Reached {
+    /// How often each mark was reached.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub marks: BTreeMap<String, u64>,
+    /// How often each fault point was asked.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub fault_points_asked: BTreeMap<String, u64>,
+    /// How often each fault point has fired.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub fault_points_fired: BTreeMap<String, u64>,
+    /// Only for a system without clients: whether there was no fact, custom property or expectation to check.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub nothing_checked: Option<bool>,
+    #[serde(flatten)]
+    pub(crate) internal: InternalReached,
+}
+
+/// The fields of a [`Reached`] that users do not see.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct InternalReached {
+    /// For a run that has exceeded a limit, its most frequent events in words. For a sweep, those of one such run.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cutoff_detail: Option<String>,
+    /// What a system needed that cannot be simulated or exceeds a limit of ours, which has ended its run undecided. For a sweep,
+    /// that of one such run.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unsupported: Option<String>,
+    /// The limit of time, memory or output at which a process was ended, in words. A repetition may end at another step.
+    #[serde(skip)]
+    pub overrun: Option<String>,
+    #[serde(flatten)]
+    pub not_judged: NotJudged,
+    /// The parts of the scenario that had no effect in a run. Empty for a sweep.
+    #[serde(skip)]
+    pub unused: Unused,
+    /// The faults that the scenario of a run enables, and that the released `enabled_faults` cannot hold. Empty for a sweep.
+    #[serde(skip)]
+    pub(crate) added_faults: Vec<FaultKind>,
+}
+
+#[doc(hidden)]
+#[easy_ext::ext(ReachedExt)]
+pub impl Reached {
+    fn internal(&self) -> &InternalReached {
+        &self.internal
+    }
+
+    fn internal_mut(&mut self) -> &mut InternalReached {
+        &mut self.internal
+    }
+
+    /// Why runs without a failure show nothing about the system; `None` if they do.
+    fn why_unchecked(&self) -> Option<&'static str> {
+        (self.nothing_checked == Some(true))
+            .then_some("the system has no clients, and no fact or property of its own was checked")
+    }
+
+    /// Why a run is undecided that has reached this limit. The released `Cutoff` has no variant for what is unsupported.
+    fn why_undecided(&self, cutoff: Cutoff) -> &str {
+        self.internal.unsupported.as_deref().filter(|_| cutoff == Cutoff::Steps).unwrap_or(cutoff.words())
+    }
+
+    /// Adds the counts of `other`.
+    fn add(&mut self, other: &Self) {
+        self.nothing_checked = self.nothing_checked.into_iter().chain(other.nothing_checked).min();
+        self.internal.cutoff_detail =
+            self.internal.cutoff_detail.take().max(other.internal.cutoff_detail.clone());
+        self.internal.unsupported = self.internal.unsupported.take().max(other.internal.unsupported.clone());
+        self.internal.not_judged.add(&other.internal.not_judged);
+        for (sums, counts) in [
+            (&mut self.marks, &other.marks),
+            (&mut self.fault_points_asked, &other.fault_points_asked),
+            (&mut self.fault_points_fired, &other.fault_points_fired),
+        ] {
+            for (name, count) in counts {
+                match sums.get_mut(name) {
+                    Some(sum) => *sum += count,
+                    None => drop(sums.insert(name.clone(), *count)),
+                }
+            }
+        }
+    }
+
+    /// No counts yet, for these declared names.
+    fn declared(marks: &[&str], fault_points: &[&str]) -> Self {
+        let zeros = |names: &[&str]| tree_of(names.iter().map(|name| ((*name).to_owned(), 0)));
+        Self {
+            marks: zeros(marks),
+            fault_points_asked: zeros(fault_points),
+            fault_points_fired: zeros(fault_points),
+            ..Self::default()
+        }
+    }
+}

@@ -1,0 +1,276 @@
+//! How an application is tested: the commands that clients send, their text form, and what must hold.
+
+use crate::base::capabilities::Shows;
+use crate::base::declaration::Declaration;
+use crate::base::history::{ClientId, key_text};
+use crate::base::randomness::Randomness;
+use crate::base::workloads::{self, Carrier, CommandExt, Workloads};
+use crate::checking::linearizability::ApplicationModel;
+use crate::checking::{
+    ApplicationChecker, ApplicationMistakes, LinearizableBySearch, LinearizableInAppliedOrder,
+    LinearizableStore,
+};
+use crate::engine::workload::{
+    ApplicationCommands, CommandSource, Generate, StoreCommands, Wanted, WorkloadCommands, mostly_small,
+};
+use crate::interface::custom_property::CustomProperty;
+use crate::scenarios::{CommandText, Scenario, json_text, shown};
+use arbitrary::{Arbitrary, Unstructured};
+use seaworthy_core::Application;
+use seaworthy_core::encoding::{ByHand, BySerde, Encoding};
+use seaworthy_core::kv::{Command, Store};
+use seaworthy_history::Model;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use std::marker::PhantomData;
+use std::sync::Arc;
+
+/// An [`Application`] that the simulator can test: the key-value store, and every application with these derives.
+///
+/// | type | derives |
+/// |---|---|
+/// | the application | `Clone`, `Default`, `PartialEq`, `Serialize`, `Deserialize` |
+/// | its commands | `Clone`, `Debug`, `Serialize`, `Deserialize`, `Arbitrary` |
+/// | its answers | `Clone`, `Debug`, `Serialize`, `Deserialize` |
+///
+/// If commands have an [`Encoding`] of their own instead, implement [`DefaultSpecification`].
+pub trait TestedApplication: Application {
+    /// How it is tested unless a `System` says otherwise.
+    fn specification() -> Specification<Self>;
+}
+
+impl<A: Application> TestedApplication for A
+where
+    <A::Command as Encoding>::Method: DefaultSpecification<A>,
+{
+    fn specification() -> Specification<A> {
+        <A::Command as Encoding>::Method::specification()
+    }
+}
+
+/// Provides the specification of `A`. The trait is implemented for the [`Encoding::Method`] of its commands, so that
+/// `impl DefaultSpecification<Mine> for ByHand` does not conflict with the implementation for all types with derives.
+pub trait DefaultSpecification<A: Application> {
+    /// See [`Specification::new`].
+    fn specification() -> Specification<A>;
+}
+
+type MakeCommands<A> = dyn Fn(&Scenario) -> Box<dyn CommandSource<A>> + Send + Sync;
+type MakeChecker<A> = dyn Fn(&Scenario, Shows) -> Box<dyn ApplicationChecker<A>> + Send + Sync;
+
+/// How an application is tested.
+#[derive(Clone)]
+pub struct Specification<A: Application> {
+    pub(crate) text: TextForm<A>,
+    /// Whether its commands are those of the key-value store, in which bundled and random scenarios are written.
+    pub(crate) has_store_commands: bool,
+    /// The key of a command, for histories; empty if the application has no keys.
+    pub(crate) key: fn(&A::Command) -> String,
+    pub(crate) commands: Arc<MakeCommands<A>>,
+    pub(crate) linearizability: Arc<MakeChecker<A>>,
+    pub(crate) mistakes: Option<Arc<MakeChecker<A>>>,
+    pub(crate) properties: Vec<CustomProperty<A>>,
+    /// `None` unless its commands are those of the workloads of servers.
+    pub(crate) carrier: Option<Carrier<A>>,
+}
+
+/// Commands and answers in scenario files, traces and histories.
+#[derive(Clone)]
+pub struct TextForm<A: Application> {
+    /// Reads a command. The error says what would be right.
+    pub parse: fn(&str) -> Result<A::Command, String>,
+    /// Writes a command so that `parse` reads it.
+    pub command: fn(&A::Command) -> String,
+    /// Writes an answer.
+    pub answer: fn(&A::Answer) -> String,
+}
+
+impl<A: Application> Specification<A> {
+    /// The specification of an application that is its own model. `generate` makes a command from random bytes.
+    pub fn new(
+        text: TextForm<A>,
+        generate: fn(&mut Unstructured<'_>) -> arbitrary::Result<A::Command>,
+    ) -> Self
+    where
+        A: PartialEq,
+    {
+        Self {
+            text,
+            has_store_commands: false,
+            key: |_| String::new(),
+            commands: commands_from(Arc::new(move |random, _| generate(random))),
+            linearizability: checker_of(ApplicationModel::<A>(PhantomData)),
+            mistakes: Some(Arc::new(|_, _| Box::new(ApplicationMistakes::new()))),
+            properties: Vec::new(),
+            carrier: None,
+        }
+    }
+
+    /// Checks the answers against a model with its own types. `key` names the part of the state that a command uses.
+    #[must_use]
+    pub fn with_model<M>(self, model: M, key: fn(&A::Command) -> String) -> Self
+    where
+        M: Model<Command: From<A::Command>, Answer: From<A::Answer>> + Clone + Send + Sync + 'static,
+    {
+        Self { key, linearizability: checker_of(model), mistakes: None, ..self }
+    }
+}
+
+#[doc(hidden)]
+#[easy_ext::ext(SpecificationExt)]
+pub impl<A: Application> Specification<A> {
+    fn has_store_commands(&self) -> bool {
+        self.has_store_commands
+    }
+
+    fn properties(&self) -> &[CustomProperty<A>] {
+        &self.properties
+    }
+
+    fn properties_mut(&mut self) -> &mut Vec<CustomProperty<A>> {
+        &mut self.properties
+    }
+
+    fn set_commands(&mut self, commands: Arc<MakeCommands<A>>) {
+        self.commands = commands;
+    }
+
+    fn set_linearizability(&mut self, checker: Arc<MakeChecker<A>>) {
+        self.linearizability = checker;
+    }
+}
+
+impl<A: Application> Specification<A> {
+    /// That of a server with workloads. Its declaration says which commands it gets, and what must hold.
+    pub(crate) fn of_workloads(
+        text: TextForm<A>,
+        key: fn(&A::Command) -> String,
+        carrier: Carrier<A>,
+    ) -> Self {
+        const MISTAKE: &str =
+            "the application `Workloads` needs a server that declares a `ServerDesign::workload`";
+        Self {
+            text,
+            has_store_commands: false,
+            key,
+            commands: Arc::new(|_| panic!("{MISTAKE}")),
+            linearizability: Arc::new(|_, _| panic!("{MISTAKE}")),
+            mistakes: None,
+            properties: Vec::new(),
+            carrier: Some(carrier),
+        }
+    }
+
+    /// `None` unless the system declares workloads.
+    pub(crate) fn carrier_for(&self, declaration: &Declaration) -> Option<Carrier<A>> {
+        let carrier =
+            || self.carrier.clone().expect("a server with workloads needs the application `Workloads`");
+        (!declaration.workloads().is_empty()).then(carrier)
+    }
+
+    /// The commands of the clients in one run.
+    pub(crate) fn command_source(
+        &self,
+        scenario: &Scenario,
+        declaration: &Declaration,
+    ) -> Box<dyn CommandSource<A>> {
+        match self.carrier_for(declaration) {
+            Some(carrier) => Box::new(WorkloadCommands::new(carrier, scenario, declaration)),
+            None => (self.commands)(scenario),
+        }
+    }
+
+    /// A random read or write, as text.
+    fn draw(&self, seed: u64, wanted: Wanted) -> String {
+        let mut commands = (self.commands)(&Scenario::named("", ""));
+        (self.text.command)(&commands.next(ClientId(1), 0, wanted, &mut Randomness::seeded(seed)))
+    }
+}
+
+impl<A: Application> CommandText for Specification<A> {
+    fn check(&self, text: &str) -> Result<(), String> {
+        (self.text.parse)(text).map(drop)
+    }
+
+    fn help(&self) -> String {
+        if self.has_store_commands {
+            return "write a command as at the prompt: `SET k v`, `GET k`, `HSET h f v`".into();
+        }
+        format!(
+            "write a command of the application, such as {}",
+            shown(&self.draw(0, Wanted::LastWrite), 200)
+        )
+    }
+
+    fn are_of_the_store(&self) -> bool {
+        self.has_store_commands
+    }
+
+    fn instead_of(&self, store_command: &str, seed: u64) -> Option<String> {
+        (!self.has_store_commands).then(|| {
+            let is_read = Command::parse(store_command).is_ok_and(|command| command.is_read());
+            self.draw(seed, if is_read { Wanted::LastRead } else { Wanted::LastWrite })
+        })
+    }
+}
+
+pub fn commands_from<A: Application>(generate: Arc<Generate<A>>) -> Arc<MakeCommands<A>> {
+    Arc::new(move |_| Box::new(ApplicationCommands::new(Arc::clone(&generate))))
+}
+
+pub fn checker_of<A: Application, M>(model: M) -> Arc<MakeChecker<A>>
+where
+    M: Model<Command: From<A::Command>, Answer: From<A::Answer>> + Clone + Send + Sync + 'static,
+{
+    Arc::new(move |scenario, shows| match shows {
+        Shows::Answers => Box::new(LinearizableBySearch::new(model.clone())),
+        Shows::AppliedEntries | Shows::RaftState => {
+            Box::new(LinearizableInAppliedOrder::new(model.clone(), scenario.has_stale_reads()))
+        }
+    })
+}
+
+impl<A: Application + PartialEq> DefaultSpecification<A> for BySerde
+where
+    A::Command: Serialize + DeserializeOwned + for<'a> Arbitrary<'a>,
+    A::Answer: Serialize,
+{
+    fn specification() -> Specification<A> {
+        let text =
+            TextForm::<A> { parse: json_text::parse, command: json_text::write, answer: json_text::write };
+        Specification::new(text, mostly_small)
+    }
+}
+
+impl DefaultSpecification<Store> for ByHand {
+    fn specification() -> Specification<Store> {
+        Specification {
+            text: TextForm {
+                parse: |text| Command::parse(text).map_err(|error| error.to_string()),
+                command: ToString::to_string,
+                answer: ToString::to_string,
+            },
+            has_store_commands: true,
+            key: key_text,
+            commands: Arc::new(|scenario| Box::new(StoreCommands::new(scenario))),
+            linearizability: Arc::new(|scenario, _| {
+                Box::new(LinearizableStore::new(scenario.has_stale_reads()))
+            }),
+            // Its model is written without its code, and finds such mistakes.
+            mistakes: None,
+            properties: Vec::new(),
+            carrier: None,
+        }
+    }
+}
+
+impl DefaultSpecification<Workloads> for BySerde {
+    fn specification() -> Specification<Workloads> {
+        let text = TextForm::<Workloads> {
+            parse: workloads::Command::parse,
+            command: json_text::write,
+            answer: |answer| json_text::write(&answer.to_json()),
+        };
+        Specification::of_workloads(text, |command| command.key().to_owned(), Carrier::PLAIN)
+    }
+}

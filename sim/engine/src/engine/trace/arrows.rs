@@ -1,0 +1,124 @@
+//! Messages between nodes, as arrows of the timeline. Combines the line of the trace at which a message is sent with
+//! the line at which it arrives or is lost.
+
+use super::waiting_messages::WaitingMessages;
+use super::{Record, TraceLine};
+use crate::base::time::Time;
+use crate::engine::network::LossCause;
+use crate::interface::replica::MessageFacts;
+use serde::{Serialize, Serializer};
+
+/// The outcome of a message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum MessageOutcome {
+    /// The message was in transit when the run ended.
+    InTransit,
+    /// The message arrived.
+    Arrived,
+    /// The message was lost when it was sent.
+    LostAtStart,
+    /// The message was lost when it should have arrived.
+    LostAtEnd,
+}
+
+/// A message.
+#[derive(Clone, Debug)]
+pub struct Arrow {
+    message: MessageFacts,
+    sent: Time,
+    /// When the message arrives, or should have arrived.
+    arrival: Time,
+    /// The line at which it is sent, or is lost at once.
+    pub(crate) line: usize,
+    /// The line at which it arrives or is lost; `None` if there is no separate line.
+    pub(crate) end: Option<usize>,
+    outcome: MessageOutcome,
+}
+
+/// Serializes as an array, since a run has many messages: sender, receiver, time of sending, time of arrival, the two
+/// lines, the outcome and the kind of message.
+impl Serialize for Arrow {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let Self { message, sent, arrival, line, end, outcome } = self;
+        let (from, to) = (message.from.get(), message.to.get());
+        (from, to, sent.0, arrival.0, line, end, outcome, message.kind.to_string()).serialize(serializer)
+    }
+}
+
+/// The messages of a trace, in the order in which they were sent.
+pub fn arrows(trace: &[TraceLine]) -> Vec<Arrow> {
+    let mut all = Arrows::default();
+    for (line, TraceLine { at, record, .. }) in trace.iter().enumerate() {
+        match *record {
+            Some(Record::Sent { message, arrival } | Record::Duplicated { message, arrival }) => {
+                all.sent(line, *at, message, arrival)
+            }
+            Some(Record::Delivered { message }) => all.delivered(line, *at, message),
+            Some(Record::Lost { message, cause }) => all.lost(line, *at, message, cause),
+            _ => {}
+        }
+    }
+    all.arrows
+}
+
+/// For each line at which a message arrives or is lost later, the line at which it was sent.
+pub fn sending_lines(trace: &[TraceLine]) -> Vec<Option<usize>> {
+    let mut lines = vec![None; trace.len()];
+    for arrow in arrows(trace) {
+        if let Some(end) = arrow.end {
+            lines[end] = Some(arrow.line);
+        }
+    }
+    lines
+}
+
+/// All arrows so far.
+#[derive(Debug, Default)]
+struct Arrows {
+    arrows: Vec<Arrow>,
+    /// The messages in transit, each with its arrival and its position.
+    in_transit: WaitingMessages,
+}
+
+impl Arrows {
+    /// Adds a message that was sent and will arrive.
+    fn sent(&mut self, line: usize, at: Time, message: MessageFacts, arrival: Time) {
+        self.in_transit.insert(&message, (arrival.0, self.arrows.len()));
+        self.arrows.push(Arrow {
+            message,
+            sent: at,
+            arrival,
+            line,
+            end: None,
+            outcome: MessageOutcome::InTransit,
+        });
+    }
+
+    /// Notes that a message arrived.
+    fn delivered(&mut self, line: usize, at: Time, message: MessageFacts) {
+        self.end(line, at, message, MessageOutcome::Arrived);
+    }
+
+    /// Notes that a message was lost, when it was sent or when it should have arrived.
+    fn lost(&mut self, line: usize, at: Time, message: MessageFacts, cause: LossCause) {
+        let was_in_transit = match cause {
+            // The message may have waited for a paused node that then crashed, or the link may have been cut while the
+            // message was in transit.
+            LossCause::Down | LossCause::Cut => self.end(line, at, message, MessageOutcome::LostAtEnd),
+            LossCause::Random | LossCause::Rule | LossCause::Full => false,
+        };
+        if !was_in_transit {
+            let outcome = MessageOutcome::LostAtStart;
+            self.arrows.push(Arrow { message, sent: at, arrival: at, line, end: None, outcome });
+        }
+    }
+
+    /// Sets the outcome of the equal message in transit that was due first. Returns false if there is none.
+    fn end(&mut self, line: usize, at: Time, message: MessageFacts, outcome: MessageOutcome) -> bool {
+        let Some((_, position)) = self.in_transit.take_first(&message, at.0) else { return false };
+        let arrow = &mut self.arrows[position];
+        (arrow.arrival, arrow.end, arrow.outcome) = (at, Some(line), outcome);
+        true
+    }
+}

@@ -1,0 +1,48 @@
+//! Where the values of clients are in the packets and files of a server, as details of a recording.
+
+use crate::interface::host::HostId;
+use seaworthy_core::types::NodeId;
+
+/// What has happened to some values at the line before it.
+#[derive(Clone, Debug)]
+pub enum DataFlow {
+    /// A packet with these values leaves, or has arrived. One with data for a client is noted even if it has none.
+    Packet { from: HostId, to: HostId, has_arrived: bool, values: Vec<u64> },
+    /// Copies in one file have changed their state.
+    File { node: NodeId, path: String, copies: Vec<FileCopy> },
+}
+
+/// The bytes of a value at one place of a file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct FileCopy {
+    /// Its number in the run.
+    pub id: u64,
+    /// `None` for the last bytes of a write, which stand for all that has no unique value.
+    pub value: Option<u64>,
+    /// Whether the server can read it, in a file that has a name.
+    pub is_readable: bool,
+    /// Whether these bytes are on the disk. The name of their file need not be.
+    pub is_synced: bool,
+}
+
+impl DataFlow {
+    /// About the memory that it takes.
+    pub(super) fn bytes(&self) -> usize {
+        match self {
+            Self::Packet { values, .. } => size_of_val(&values[..]),
+            Self::File { path, copies, .. } => path.len() + size_of_val(&copies[..]),
+        }
+    }
+}
+
+/// The numbers in a text that are long enough to be unique in a run, each with its offset.
+pub fn long_numbers(text: &[u8]) -> Vec<(usize, u64)> {
+    let (mut found, mut offset) = (Vec::new(), 0);
+    for digits in text.split(|byte| !byte.is_ascii_digit()) {
+        if (6..=18).contains(&digits.len()) && digits[0] != b'0' {
+            found.push((offset, digits.iter().fold(0, |sum, digit| sum * 10 + u64::from(digit - b'0'))));
+        }
+        offset += digits.len() + 1;
+    }
+    found
+}

@@ -1,0 +1,338 @@
+//! The trace of a run: records of plain integers. Each goes into the fingerprint and, if the run is recorded, onto a
+//! line of text.
+//!
+//! The notation: `n1@3` is node 1 in term 3, `7@2` the log entry at index 7 with term 2, `→` sent, `←` arrived, `⇥`
+//! lost, `⇨` became.
+
+pub mod fingerprint_hasher;
+mod trace_event;
+mod line;
+mod reply_notation;
+mod marks_and_firings;
+mod recorded_run;
+mod omission;
+mod details;
+mod data_flow;
+mod written_log;
+pub mod own_words;
+pub mod shortened;
+mod value_names;
+pub mod bracketed_text;
+pub mod waiting_messages;
+pub mod arrows;
+pub mod cut_links;
+
+pub use data_flow::{DataFlow, FileCopy, long_numbers};
+pub use details::{Detail, MessageLabel, NodeSoFar, PlacedDetail};
+pub use line::{Description, TraceLine, TraceLineExt};
+pub use marks_and_firings::StatementExt;
+pub use omission::{OmissionExt, RecordingLimit};
+pub use recorded_run::{
+    AppliedAction, InternalRecording, NodeStart, Omitted, Recording, RecordingExt, frozen,
+};
+pub use reply_notation::ReplyNotation;
+pub use trace_event::{InstructionName, Record, RecordExt, write_content};
+pub use written_log::{Write, WrittenLog, entries_text};
+
+use crate::base::history::{Completion, HistoryEvent, RecordedEvent};
+use crate::base::safe_text::in_one_line;
+use crate::base::short_text::{debug_up_to, printable};
+use crate::base::time::Time;
+use crate::interface::replica::{MessageKind, MessageName};
+use fingerprint_hasher::FingerprintHasher;
+use own_words::{Place, Values, guarded};
+use seaworthy_core::encoding::Encoding;
+use seaworthy_core::types::NodeId;
+use std::fmt::{Debug, Display};
+
+/// The most lines that the nodes of a run can log, and the most characters in each.
+const LOGGED_LINES_MAX: usize = 500_000;
+const LOGGED_LENGTH_MAX: usize = 500;
+
+/// The bytes of a message in which its label is looked for.
+const LABELLED_BYTES: usize = 512;
+
+/// The text of a write that the system does not describe.
+pub const UNKNOWN_WRITE: &str = "a record";
+
+/// The trace of a run. Unless it is recorded, only its fingerprint is computed.
+#[derive(Clone, Debug, Default)]
+pub struct Trace {
+    fingerprint: FingerprintHasher,
+    /// A buffer for encoded commands and answers.
+    bytes: Vec<u8>,
+    /// The text of a record is added last, because a long run leaves most lines out.
+    lines: Option<Vec<TraceLine>>,
+    /// About the bytes of the recorded values that can have any size.
+    pub(crate) value_bytes: usize,
+    logged_lines: usize,
+    /// The first line of the last input.
+    input_line: Option<usize>,
+    /// Whether the system does not show the state of a Raft, so that terms and logs mean nothing.
+    has_own_words: bool,
+    pub(crate) values: Values,
+    /// The records without any text; `None` unless they are kept.
+    pub(crate) records: Option<Vec<(Time, Record)>>,
+}
+
+impl Trace {
+    /// An empty trace. It keeps its lines if it is `recorded`.
+    pub fn new(recorded: bool) -> Self {
+        Self { lines: recorded.then(Vec::new), ..Self::default() }
+    }
+
+    /// Leaves Raft's notation out of the lines.
+    pub(crate) fn use_own_words(&mut self) {
+        self.has_own_words = true;
+    }
+
+    pub(crate) fn has_own_words(&self) -> bool {
+        self.has_own_words
+    }
+
+    /// Adds a record.
+    pub fn note(&mut self, at: Time, step: u64, record: Record) {
+        self.note_inlined(at, step, record);
+    }
+
+    /// The same as a part of the caller, where only the code for its kind of record remains.
+    #[inline(always)]
+    pub(crate) fn note_inlined(&mut self, at: Time, step: u64, record: Record) {
+        self.fingerprint.word(at.0);
+        record.hash_into(&mut self.fingerprint);
+        if self.records.is_some() || self.lines.is_some() {
+            self.keep(at, step, record);
+        }
+    }
+
+    #[cold]
+    #[inline(never)]
+    fn keep(&mut self, at: Time, step: u64, record: Record) {
+        if let Some(records) = &mut self.records {
+            records.push((at, record));
+        }
+        if self.lines.is_some() && !record.is_fingerprint_only() {
+            if record.is_input() && self.open_input(at, step, record.node()).is_none() {
+                self.input_line = Some(self.line_count());
+            }
+            self.line(TraceLine { at, step, node: record.node(), text: String::new(), record: Some(record) });
+        }
+    }
+
+    /// Gives the number of a node's new step to the lines of its input. They cannot have it from the start, because a
+    /// checker may end the run before the step is counted.
+    #[cold]
+    pub(crate) fn begin_step(&mut self, at: Time, step: u64, node: NodeId) {
+        if let Some(lines) = self.open_input(at, step - 1, Some(node)) {
+            lines.iter_mut().for_each(|line| line.step = step);
+        }
+        self.input_line = None;
+    }
+
+    /// The lines since the last input, if it has just come to this node.
+    fn open_input(&mut self, at: Time, step: u64, node: Option<NodeId>) -> Option<&mut [TraceLine]> {
+        let lines = &mut self.lines.as_mut()?[self.input_line?..];
+        ((lines[0].at, lines[0].step, lines[0].node) == (at, step, node)).then_some(lines)
+    }
+
+    /// Adds the start or the end of a client's operation. `recorded` is the same as text, if the run is recorded.
+    pub fn note_client(
+        &mut self,
+        step: u64,
+        event: &HistoryEvent<impl Encoding, impl Encoding>,
+        recorded: Option<&RecordedEvent>,
+    ) {
+        self.bytes.clear();
+        let (at, words) = match event {
+            HistoryEvent::Invoked { operation, client, command, at, .. } => {
+                command.encode(&mut self.bytes);
+                (*at, [operation.0, u64::from(client.0), 0])
+            }
+            HistoryEvent::Completed { operation, client, completion, at } => {
+                let outcome = match completion {
+                    Completion::Ok(answer) => {
+                        answer.encode(&mut self.bytes);
+                        1
+                    }
+                    Completion::Failed => 2,
+                    Completion::Unknown => 3,
+                };
+                (*at, [operation.0, u64::from(client.0), outcome])
+            }
+        };
+        self.fingerprint.bytes(&self.bytes);
+        self.fingerprint.word(at.0);
+        words.into_iter().for_each(|word| self.fingerprint.word(word));
+        if let Some(event) = recorded {
+            self.line(TraceLine { at, step, node: None, text: client_text(event), record: None });
+        }
+    }
+
+    /// Adds a line that a node has logged.
+    pub(crate) fn note_logged(&mut self, at: Time, step: u64, node: NodeId, text: &str) {
+        self.note_text(at, step, node, Description::Note, text);
+    }
+
+    /// Adds a line with a text that the system has a part in.
+    pub(crate) fn note_text(&mut self, at: Time, step: u64, node: NodeId, kind: Description, text: &str) {
+        if self.lines.is_some() && !text.trim().is_empty() && self.logged_lines < LOGGED_LINES_MAX {
+            self.logged_lines += 1;
+            let text =
+                if self.logged_lines < LOGGED_LINES_MAX { text } else { "(further lines are left out)" };
+            self.describe(at, step, node, kind, &printable(text, LOGGED_LENGTH_MAX));
+        }
+    }
+
+    /// Adds to the fingerprint what a server sends or writes.
+    pub(crate) fn note_bytes(&mut self, data: &[u8]) {
+        self.fingerprint.word(xxhash_rust::xxh3::xxh3_64(data));
+    }
+
+    /// Adds a line in the words of the system to a recorded trace. `text` must be printable.
+    pub(crate) fn describe(&mut self, at: Time, step: u64, node: NodeId, kind: Description, text: &str) {
+        let text = format!("{node} {} {text}", kind.words());
+        self.line(TraceLine { at, step, node: Some(node), text, record: None });
+    }
+
+    /// Adds the text of a message to the last line, which has its kind already.
+    pub(crate) fn add_message_text(&mut self, text: &str) {
+        if let Some(line) = self.lines.as_mut().and_then(|lines| lines.last_mut())
+            && let Some(
+                Record::Delivered { message } | Record::Sent { message, .. } | Record::Lost { message, .. },
+            ) = line.record
+            && !text.trim().is_empty()
+        {
+            let name = MessageName::new(message.kind);
+            let text = self.values.shorten(Place::Message(message.from, message.to, name), text);
+            self.value_bytes += text.len();
+            match message.kind {
+                MessageKind::Other(_) if MessageName::new(&text) == name => {
+                    line.text += &text[name.as_str().len()..]
+                }
+                MessageKind::Other(_) => line.text += &format!(" {text}"),
+                _ => line.text += &format!(": {text}"),
+            }
+        }
+    }
+
+    /// Reads the label of the message that the last line sends. The line gets the kind inside a wrapper.
+    pub(crate) fn label_message(&mut self, kind: MessageKind, message: &dyn Debug) -> Option<MessageLabel> {
+        match kind {
+            MessageKind::Other(name) => {
+                let inner =
+                    MessageName::new(value_names::wrapped_kind(name.as_str(), &beginning_of(message))?);
+                if !self.values.are_whole {
+                    self.lines.as_mut()?.last_mut()?.text += &format!("({inner:?})");
+                }
+                Some(MessageLabel::Wraps(inner))
+            }
+            MessageKind::AppendEntries | MessageKind::AppendReply => {
+                value_names::round(&beginning_of(message)).map(MessageLabel::Round)
+            }
+            _ => None,
+        }
+    }
+
+    /// Adds a remark to the last line. It is not a part of the fingerprint.
+    pub(crate) fn add_remark(&mut self, remark: &dyn Display) {
+        self.add_to_line(&format_args!(": {remark}"));
+    }
+
+    /// The same without a colon.
+    pub(crate) fn add_to_line(&mut self, text: &dyn Display) {
+        if let Some(line) = self.lines.as_mut().and_then(|lines| lines.last_mut()) {
+            line.text += &text.to_string();
+        }
+    }
+
+    /// Replaces what follows these words in the last line.
+    pub(crate) fn replace_after(&mut self, words: &str, text: &str) {
+        if let Some(line) = self.lines.as_mut().and_then(|lines| lines.last_mut())
+            && let Some(start) = line.text.find(words)
+        {
+            line.text.replace_range(start + words.len().., &in_one_line(text));
+        }
+    }
+
+    /// The number of lines so far.
+    pub(crate) fn line_count(&self) -> usize {
+        self.lines.as_ref().map_or(0, Vec::len)
+    }
+
+    /// The hash of all records so far.
+    pub fn fingerprint(&self) -> u64 {
+        self.fingerprint.value()
+    }
+
+    /// The lines; empty unless the trace was recorded.
+    pub fn into_lines(self) -> Vec<TraceLine> {
+        with_texts(self.lines.unwrap_or_default(), self.has_own_words)
+    }
+
+    /// Leaves out the older half of the lines, and the same part of `rest`, which has everything else of the recording. Returns the
+    /// former position of the first detail that stays.
+    pub(crate) fn omit_older_half(&mut self, rest: &mut Recording, limit: RecordingLimit) -> usize {
+        rest.trace = self.lines.take().unwrap_or_default();
+        let carried = rest.internal.omitted.carried_lines;
+        let start = rest.start_of_step(carried.midpoint(rest.trace.len()));
+        if let Some(pack) = limit.pack_trace {
+            rest.internal
+                .omitted
+                .trace
+                .push(pack(&with_texts(rest.trace[..start].to_vec(), self.has_own_words), carried));
+        }
+        let first_detail = rest.omit_before(start, limit.pack_history);
+        self.lines = Some(std::mem::take(&mut rest.trace));
+        (self.logged_lines, self.value_bytes, self.input_line) = (0, self.value_bytes / 2, None);
+        first_detail
+    }
+
+    fn line(&mut self, line: TraceLine) {
+        self.value_bytes += line.text.len();
+        self.lines.as_mut().expect("only a recorded trace has lines").push(line);
+    }
+}
+
+/// `Ping`, or `Raft(Append)` for a message that wraps another one.
+pub(crate) fn kind_text(kind: MessageKind, message: &dyn Debug) -> String {
+    let (kind, text) = (kind.to_string(), beginning_of(message));
+    value_names::wrapped_kind(&kind, &text).map_or_else(|| kind.clone(), |inner| format!("{kind}({inner})"))
+}
+
+/// The beginning of the `Debug` form of a message, up to a whole word.
+fn beginning_of(message: &dyn Debug) -> String {
+    let mut text = guarded(&|| Some(debug_up_to(&message, LABELLED_BYTES))).unwrap_or_default();
+    text.truncate(text.trim_end_matches(|c: char| c == '…' || c.is_alphanumeric()).len());
+    text
+}
+
+/// Puts the text of each record before the remarks in its line.
+fn with_texts(mut lines: Vec<TraceLine>, has_own_words: bool) -> Vec<TraceLine> {
+    let replies = ReplyNotation::of(&lines);
+    for TraceLine { text, record, .. } in &mut lines {
+        if let Some(record) = record {
+            let own = if has_own_words { own_words::record_text(record) } else { record.to_string() };
+            let own = replies.complete_record(record, own);
+            // The cause of a loss stays at the end.
+            let end = own.rfind(" (").filter(|_| matches!(record, Record::Lost { .. })).unwrap_or(own.len());
+            *text = if text.is_empty() { own } else { [&own[..end], text, &own[end..]].concat() };
+        }
+    }
+    lines
+}
+
+fn client_text(event: &RecordedEvent) -> String {
+    match event {
+        HistoryEvent::Invoked { operation, client, command, .. } => {
+            format!("c{} #{} asks {}", client.0, operation.0, in_one_line(&command.text))
+        }
+        HistoryEvent::Completed { operation, client, completion, .. } => {
+            let end = match completion {
+                Completion::Ok(answer) => in_one_line(answer),
+                Completion::Failed => "refused".into(),
+                Completion::Unknown => "unknown".into(),
+            };
+            format!("c{} #{} ⇨ {end}", client.0, operation.0)
+        }
+    }
+}

@@ -1,0 +1,176 @@
+//! Leaves out the beginning of a long recording, so that its memory does not grow with the run.
+//!
+//! A few old lines are carried over, because the rest cannot be read without them: each node's last start, role and fault of
+//! each kind, the cuts that are in force, and the open and the last operations. A [`NodeSoFar`] replaces the details of a node.
+
+use super::{Detail, NodeSoFar, PlacedDetail, Record, Recording, TraceLine};
+use crate::base::history::{HistoryEvent, RecordedEvent};
+use crate::base::sorted_map::SortedMap;
+use crate::engine::network::Owner;
+use crate::scenarios::model::Action;
+use std::mem::discriminant;
+
+/// The number of ended operations that are carried over. In a quiet run, the write that a read has missed can be very old.
+const OPERATIONS_CARRIED: usize = 100;
+
+/// When a run leaves out the older half of its recording, and what it keeps of that half.
+#[derive(Clone, Copy, Debug)]
+pub struct RecordingLimit {
+    pub lines: usize,
+    pub pack_history: Option<Pack<RecordedEvent>>,
+    pub pack_trace: Option<Pack<TraceLine>>,
+    /// Whether the lines have each message, write and state in full.
+    pub has_whole_values: bool,
+}
+
+/// Compresses a list from a position on.
+type Pack<T> = fn(&[T], usize) -> Vec<u8>;
+
+impl RecordingLimit {
+    /// About 650 MB, with the explanation and the page.
+    pub const END_ONLY: Self =
+        Self { lines: 600_000, pack_history: None, pack_trace: None, has_whole_values: false };
+
+    /// The most bytes in values of any size, such as the log with which a node starts.
+    pub(crate) const VALUE_BYTES: usize = 256 << 20;
+}
+
+impl Recording {
+    /// Replaces the details before the line `start`. An action stays with the lines of its time that are `carried` over.
+    fn omit_details(&mut self, start: usize, carried: &[usize]) -> usize {
+        let count = self.internal.details.partition_point(|placed| placed.lines_before <= start);
+        let (mut nodes, mut kept, mut actions) = (SortedMap::new(), Vec::new(), Vec::new());
+        for placed in self.internal.details.drain(..count) {
+            if !matches!(placed.detail, Detail::Action) {
+                NodeSoFar::add(&mut nodes, placed.detail);
+                continue;
+            }
+            let lines_before = carried.partition_point(|line| *line < placed.lines_before);
+            let is_fault = !matches!(self.internal.applied[actions.len()].action, Action::Invoke { .. });
+            let stays = carried.get(lines_before).is_some_and(|line| self.trace[*line].at == placed.at);
+            self.internal.omitted.faults += usize::from(is_fault && !stays);
+            actions.push(stays);
+            kept.extend(stays.then_some(PlacedDetail { lines_before, ..placed }));
+        }
+        for line in carried {
+            match self.trace[*line].record {
+                Some(Record::Booted { node, .. }) => nodes.get_or_default(node).is_up = true,
+                Some(Record::Crashed { node, .. }) => nodes.get_or_default(node).is_up = false,
+                _ => {}
+            }
+        }
+        let TraceLine { at, step, .. } = self.trace[start];
+        kept.extend(nodes.into_iter().map(|(node, state)| PlacedDetail {
+            lines_before: carried.len(),
+            at,
+            step,
+            detail: Detail::SoFar(node, Box::new(state)),
+        }));
+        retain(&mut self.internal.applied, &actions);
+        self.internal.details.iter_mut().for_each(|placed| placed.lines_before -= start - carried.len());
+        self.internal.details.splice(..0, kept);
+        count
+    }
+}
+
+#[doc(hidden)]
+#[easy_ext::ext(OmissionExt)]
+pub impl Recording {
+    /// The first line from `line` on that begins a step, or else `line`.
+    fn start_of_step(&self, line: usize) -> usize {
+        let begins = |line: &TraceLine| {
+            matches!(
+                line.record,
+                Some(Record::Delivered { .. } | Record::Timeout { .. } | Record::RequestDelivered { .. })
+            )
+        };
+        line + self.trace[line..].iter().position(begins).unwrap_or(0)
+    }
+
+    /// Leaves out what comes before the line `start`. Returns the former position of the first detail that stays.
+    fn omit_before(&mut self, start: usize, pack_history: Option<Pack<RecordedEvent>>) -> usize {
+        let (old, until) = (&self.trace[..start], self.trace[start].at);
+        // The lines of clients correspond to the events of the history, in the same order.
+        let is_of_client = |line: &usize| old[*line].record.is_none() && old[*line].node.is_none();
+        let client_lines = Vec::from_iter((0..start).filter(is_of_client).take(self.history.len()));
+        let old_events = &self.history[..client_lines.len()];
+        self.internal
+            .omitted
+            .history
+            .extend(pack_history.map(|pack| pack(old_events, self.internal.omitted.carried_events)));
+        let (mut lines, events) = (lasting_lines(old), lasting_events(old_events));
+        client_lines.iter().zip(&events).for_each(|(line, is_carried)| lines[*line] = *is_carried);
+        let carried = Vec::from_iter((0..start).filter(|line| lines[*line]));
+        let first_detail = self.omit_details(start, &carried);
+        retain(&mut self.trace, &lines);
+        let omitted_events = retain(&mut self.history, &events);
+        self.internal.omitted.faults +=
+            self.internal.firings.extract_if(.., |firing| firing.at < until).count();
+        self.internal.omitted.operations += omitted_events / 2;
+        self.internal.omitted.carried_events = events.len() - omitted_events;
+        (self.internal.omitted.carried_lines, self.internal.omitted.until) = (carried.len(), Some(until));
+        first_detail
+    }
+}
+
+/// For each line, whether it is the last start, role or fault of its kind at its node, or a cut that is not healed.
+fn lasting_lines(lines: &[TraceLine]) -> Vec<bool> {
+    let (mut latest, mut cuts) = (Vec::new(), Vec::new());
+    for (line, record) in lines.iter().enumerate().filter_map(|(line, traced)| Some((line, traced.record?))) {
+        match record {
+            Record::Sent { .. }
+            | Record::Duplicated { .. }
+            | Record::Lost { .. }
+            | Record::Delivered { .. }
+            | Record::Timeout { .. }
+            | Record::Committed { .. }
+            | Record::Applied { .. }
+            | Record::Synced { .. }
+            | Record::RequestDelivered { .. }
+            | Record::ReplyDelivered { .. }
+            | Record::CallLost { .. } => continue,
+            Record::Cut { owner, .. } => {
+                if !cuts.iter().any(|(_, cut, _)| *cut == record) {
+                    cuts.push((line, record, owner));
+                }
+                continue;
+            }
+            Record::Healed | Record::LinksHealed { owner: Owner::Timeline, .. } => cuts.clear(),
+            Record::LinksHealed { owner, .. } => cuts.retain(|(_, _, other)| *other != owner),
+            _ => {}
+        }
+        let kind = (record.node(), discriminant(&record));
+        latest.retain(|(_, other)| *other != kind);
+        latest.push((line, kind));
+    }
+    let mut lasting = vec![false; lines.len()];
+    latest
+        .iter()
+        .map(|(line, _)| line)
+        .chain(cuts.iter().map(|(line, ..)| line))
+        .for_each(|line| lasting[*line] = true);
+    lasting
+}
+
+/// For each event, whether its operation is open or one of the last.
+fn lasting_events(events: &[RecordedEvent]) -> Vec<bool> {
+    let (mut ended, mut count, mut lasting) = (SortedMap::new(), 0, vec![true; events.len()]);
+    for (event, is_lasting) in events.iter().zip(&mut lasting).rev() {
+        match event {
+            HistoryEvent::Completed { operation, .. } => {
+                count += 1;
+                *is_lasting = count <= OPERATIONS_CARRIED;
+                ended.insert(*operation, *is_lasting);
+            }
+            HistoryEvent::Invoked { operation, .. } => *is_lasting = ended.remove(operation).unwrap_or(true),
+        }
+    }
+    lasting
+}
+
+/// Removes those of the first items for which `stays` is false, and returns their number.
+fn retain<T>(items: &mut Vec<T>, stays: &[bool]) -> usize {
+    let (before, mut stays) = (items.len(), stays.iter());
+    items.retain(|_| stays.next() != Some(&false));
+    before - items.len()
+}

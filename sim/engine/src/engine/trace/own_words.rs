@@ -1,0 +1,111 @@
+//! Turns the messages, writes and states of a system into parts of lines.
+
+use super::Record;
+use super::bracketed_text::Outline;
+use super::shortened::{Width, shortened, shortened_outline};
+use crate::base::catch_panic::catch_panic;
+use crate::base::short_text::{debug_up_to, printable};
+use crate::interface::replica::MessageName;
+use seaworthy_core::types::{NodeId, Term};
+use std::fmt::Debug;
+
+/// The most characters of a value in a line.
+pub const VALUE_WIDTH: usize = 200;
+
+/// The bytes of a value that are always formatted, and the most.
+const FORMATTED: (usize, usize) = (2 << 10, 1 << 20);
+
+/// The bytes beyond that which all values of a run share, so that large messages do not make its recording slow.
+const SHARED_BYTES: usize = 32 << 20;
+
+/// Where a value appears. It is compared with the one before it at the same place.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Place {
+    /// The sender, the receiver and the kind.
+    Message(NodeId, NodeId, MessageName),
+    Write(NodeId),
+    State(NodeId),
+    Disk(NodeId),
+}
+
+/// The values of a run so far.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Values {
+    /// The last long value at each place.
+    previous: Vec<(Place, Outline)>,
+    shared_bytes_used: usize,
+    /// Whether nothing is shortened.
+    pub(crate) are_whole: bool,
+}
+
+impl Values {
+    /// The `Debug` form of a value, cut off if it is very long.
+    pub(crate) fn format(&mut self, value: &dyn Debug) -> String {
+        let limit = (FORMATTED.0 + SHARED_BYTES.saturating_sub(self.shared_bytes_used)).min(FORMATTED.1);
+        let limit = if self.are_whole { usize::MAX } else { limit };
+        let text = guarded(&|| Some(debug_up_to(&value, limit))).unwrap_or_default();
+        self.shared_bytes_used += text.len().saturating_sub(FORMATTED.0);
+        text
+    }
+
+    /// A value as a part of a line.
+    pub(crate) fn shorten(&mut self, place: Place, text: &str) -> String {
+        if text.len() <= VALUE_WIDTH || self.are_whole {
+            return self.shorten_beside(text, &[]);
+        }
+        let position = self.previous.iter().position(|(other, _)| *other == place);
+        let previous = position.map(|position| self.previous.swap_remove(position).1);
+        let outline = Outline::of(text);
+        let line = shortened_outline(&outline, previous.as_slice(), Width::of(VALUE_WIDTH));
+        self.previous.push((place, outline));
+        line
+    }
+
+    /// The same for a value that is shown beside `others`.
+    pub(crate) fn shorten_beside(&self, text: &str, others: &[&str]) -> String {
+        if self.are_whole {
+            printable(text, usize::MAX)
+        } else {
+            shortened(text, others, Width::of(VALUE_WIDTH))
+        }
+    }
+}
+
+/// A text that the system makes. Only recorded runs ask for it, so a panic must not end the run.
+pub(crate) fn guarded(text: &dyn Fn() -> Option<String>) -> Option<String> {
+    catch_panic(text).unwrap_or_else(|panic| Some(format!("(its description panics: {panic})")))
+}
+
+/// The line of a record, for a system without Raft's terms and log.
+pub(super) fn record_text(record: &Record) -> String {
+    match *record {
+        Record::Booted { node, .. } => format!("{node} booted"),
+        Record::Campaign { node } => format!("{node} told to time out"),
+        Record::Applied { node, id, .. } => format!("{node} applied {}", id.index),
+        Record::Committed { node, commit, .. } => format!("{node} committed {commit}"),
+        Record::Became { node, term: Term::ZERO, role } => format!("{node} ⇨ {}", role.name()),
+        Record::Sent { message, .. }
+        | Record::Duplicated { message, .. }
+        | Record::Lost { message, .. }
+        | Record::Delivered { message }
+            if message.term == Term::ZERO =>
+        {
+            record.to_string().replacen("@0", "", 1)
+        }
+        _ => record.to_string(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::work_counter::work_of;
+
+    #[test]
+    fn a_long_value_is_read_once() {
+        let (mut values, place) = (Values::default(), Place::Write(NodeId::new(1)));
+        let log = |length| format!("{{\"log\":[{}]}}", "{\"key\":\"a\",\"value\":[1,2]},".repeat(length));
+        values.shorten(place, &log(500));
+        assert_eq!(work_of(|| _ = values.shorten(place, &log(510))), 1);
+    }
+}

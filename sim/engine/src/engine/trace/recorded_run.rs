@@ -1,0 +1,143 @@
+//! The full recording of a run.
+
+use super::{DataFlow, Detail, PlacedDetail, Record, TraceLine};
+use crate::base::history::RecordedEvent;
+use crate::base::playground::IS_PLAYGROUND;
+use crate::base::time::Time;
+use crate::base::version::Version;
+use crate::checking::linearizability::Contradiction;
+use crate::engine::network::Owner;
+use crate::interface::replica::Firing;
+use crate::scenarios::model::{Action, Expectation};
+use seaworthy_core::types::NodeId;
+use std::collections::BTreeSet;
+
+/// All events of a run. Empty unless recording was requested.
+#[derive(Clone, Debug, Default)]
+pub struct Recording {
+    /// The trace, one line per record.
+    pub trace: Vec<TraceLine>,
+    /// The operations of the clients.
+    pub history: Vec<RecordedEvent>,
+    /// The applied actions in order, with roles such as `leader` replaced by node numbers.
+    pub actions: Vec<frozen::AppliedAction>,
+    /// The expectation that was not met.
+    pub missed: Option<Expectation>,
+    pub(crate) internal: InternalRecording,
+}
+
+/// The fields of a [`Recording`] that users do not see.
+#[derive(Clone, Debug, Default)]
+pub struct InternalRecording {
+    /// The same with those that the released type cannot express. The simulator reads only this.
+    pub applied: Vec<AppliedAction>,
+    /// The firings of fault points, in order.
+    pub firings: Vec<Firing>,
+    /// All starts of nodes, if the scenario has an old version.
+    pub starts: Vec<NodeStart>,
+    /// Sentences about the same scenario with one version alone, if that was tried.
+    pub with_one_version: Vec<String>,
+    /// The same about the faults of a host without which the run passes.
+    pub needed_faults: Vec<String>,
+    pub details: Vec<PlacedDetail>,
+    /// Whether the system does not show the state of a Raft.
+    pub has_own_words: bool,
+    pub has_sockets_and_files: bool,
+    /// Whether its clients open no sessions.
+    pub lacks_sessions: bool,
+    /// Whether it is known to be the run of a shrunk scenario.
+    pub is_shrunk: bool,
+    /// The declaration with which its violation would be none.
+    pub missing_declaration: Option<&'static str>,
+    /// The operations for which a search has found no order.
+    pub contradiction: Option<Contradiction>,
+    /// The records of the trace, of a run that keeps nothing else.
+    pub records: Vec<(Time, Record)>,
+    pub omitted: Omitted,
+    /// The paths of the real files and folders that the hosts have read.
+    pub inputs: BTreeSet<String>,
+    /// The most file operations that one `file_fault` has counted. It is known without a recording, too.
+    pub file_operations: u32,
+}
+
+#[doc(hidden)]
+#[easy_ext::ext(RecordingExt)]
+pub impl Recording {
+    fn internal(&self) -> &InternalRecording {
+        &self.internal
+    }
+
+    fn internal_mut(&mut self) -> &mut InternalRecording {
+        &mut self.internal
+    }
+
+    #[inline]
+    fn is_of_server(&self) -> bool {
+        !IS_PLAYGROUND && self.internal.has_sockets_and_files
+    }
+
+    /// The details about values before the line `end`, each with its line.
+    fn flows(&self, end: usize) -> impl Iterator<Item = (usize, &DataFlow)> {
+        self.internal.details.iter().take_while(move |placed| placed.lines_before <= end).filter_map(
+            |placed| {
+                let Detail::Data(flow) = &placed.detail else { return None };
+                Some((placed.lines_before.saturating_sub(1), flow))
+            },
+        )
+    }
+}
+
+/// What a recording lacks. The default is nothing.
+#[derive(Clone, Debug, Default)]
+pub struct Omitted {
+    /// The time from which the recording is complete; `None` if it is so from the start.
+    pub until: Option<Time>,
+    pub operations: usize,
+    pub faults: usize,
+    /// How many lines of the trace, and how many events of the history, are from before that time.
+    pub carried_lines: usize,
+    pub carried_events: usize,
+    /// The history and the trace before that time, in compressed parts, if the limit has a function for that.
+    pub history: Vec<Vec<u8>>,
+    pub trace: Vec<Vec<u8>>,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub struct NodeStart {
+    pub at: Time,
+    pub node: NodeId,
+    pub version: Version,
+}
+
+/// An action that was applied to the cluster.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct AppliedAction {
+    /// The virtual time.
+    pub at: Time,
+    /// Where the action came from.
+    pub owner: Owner,
+    /// The action.
+    pub action: Action,
+}
+
+impl AppliedAction {
+    pub(crate) fn frozen(&self) -> Option<frozen::AppliedAction> {
+        Some(frozen::AppliedAction { at: self.at, owner: self.owner, action: self.action.frozen()? })
+    }
+}
+
+pub mod frozen {
+    use super::{Owner, Time};
+    use crate::scenarios::model::frozen::Action;
+
+    /// An action that was applied to the cluster.
+    #[derive(Clone, Debug, PartialEq, Eq)]
+    pub struct AppliedAction {
+        /// The virtual time.
+        pub at: Time,
+        /// Where the action came from.
+        pub owner: Owner,
+        /// The action.
+        pub action: Action,
+    }
+}

@@ -1,0 +1,394 @@
+//! Shortens a value so that what differs stays visible: all fields of structs, the ends of lists, and the first place at
+//! which a list or a string differs from that in similar values. Names go before any number does.
+
+use super::bracketed_text::{Group, Outline, Part, request_text, requests};
+use super::value_names::{Names, are_fields, is_body, split_type};
+use crate::base::shared_sort::SharedSort;
+use crate::base::short_text::printable;
+
+/// How much of a value is left out.
+struct Level {
+    /// The numbers of items that stay at the beginning and at the end of a collection.
+    ends: (usize, usize),
+    /// The most items that stay because they differ.
+    differences: usize,
+    /// The most characters of a string.
+    string_max: usize,
+    /// The largest [size](Part::size) of an item that stays. One large item must not cost all other lists theirs.
+    item_max: usize,
+}
+
+/// From all to least. The first is used at which the value fits without its names.
+const LEVELS: [Level; 12] = [
+    Level { ends: (100, 100), differences: 0, string_max: 1_000, item_max: ANY },
+    Level { ends: (100, 100), differences: 0, string_max: 60, item_max: ANY },
+    Level { ends: (1, 4), differences: 3, string_max: 60, item_max: ANY },
+    Level { ends: (1, 2), differences: 2, string_max: 40, item_max: ANY },
+    Level { ends: (1, 2), differences: 2, string_max: 24, item_max: ANY },
+    Level { ends: (0, 2), differences: 2, string_max: 24, item_max: ANY },
+    Level { ends: (0, 1), differences: 1, string_max: 24, item_max: ANY },
+    Level { ends: (1, 4), differences: 3, string_max: 24, item_max: SMALL },
+    Level { ends: (1, 2), differences: 2, string_max: 24, item_max: SMALL },
+    Level { ends: (0, 1), differences: 1, string_max: 24, item_max: SMALL },
+    Level { ends: (0, 0), differences: 1, string_max: 24, item_max: ANY },
+    Level { ends: (0, 0), differences: 0, string_max: 24, item_max: ANY },
+];
+const ANY: usize = usize::MAX;
+const SMALL: usize = 48;
+
+/// The most brackets around anything that is shown.
+const DEPTH_MAX: usize = 20;
+
+/// About the most characters of a value in a line.
+#[derive(Clone, Copy)]
+pub struct Width {
+    /// Without the names of its types and fields.
+    pub bare: usize,
+    pub named: usize,
+}
+
+impl Width {
+    /// Names may take half as much again.
+    pub const fn of(bare: usize) -> Self {
+        Self { bare, named: bare + bare / 2 }
+    }
+}
+
+/// `text` as one printable line. `others` are the values with which a reader will compare it.
+pub fn shortened(text: &str, others: &[&str], width: Width) -> String {
+    if is_short(text, width) {
+        return printable(text, usize::MAX);
+    }
+    shortened_outline(
+        &Outline::of(text),
+        &Vec::from_iter(others.iter().map(|other| Outline::of(other))),
+        width,
+    )
+}
+
+/// The same for texts that have been read.
+pub(super) fn shortened_outline(outline: &Outline, others: &[Outline], width: Width) -> String {
+    let (text, others) = (outline.whole(), Vec::from_iter(others.iter().map(Outline::whole)));
+    if is_short(text.text, width) {
+        return printable(text.text, usize::MAX);
+    }
+    let at = |level, names, text: Part<'_>, others: &[Part<'_>]| {
+        let mut line = String::new();
+        Writer { level, names, depth: 0, nesting: 0 }.write(&mut line, text, others);
+        line
+    };
+    let named = |level| {
+        let fitting = |(names, width)| Some(at(level, names, text, &others)).filter(|line| fits(line, width));
+        let bare = fitting((Names::OuterTypes, width.bare))?;
+        let choices = [
+            (Names::All, width.bare),
+            (Names::WithoutWrappers, width.named),
+            (Names::OuterFields, width.named),
+        ];
+        Some(choices.into_iter().find_map(fitting).unwrap_or(bare))
+    };
+    // Names do not make a text longer by this factor.
+    let mut levels = LEVELS.iter().skip(if 16 * width.bare < text.text.len() { 2 } else { 0 });
+    let line = levels.find_map(named).unwrap_or_else(|| {
+        let least = |text: Part<'_>| at(&LEVELS[LEVELS.len() - 1], Names::OuterTypes, text, &[]);
+        let others: Vec<String> = others.iter().map(|other| least(*other)).collect();
+        cut(&least(text), &others.iter().map(String::as_str).collect::<Vec<_>>(), width.bare)
+    });
+    printable(&line, usize::MAX)
+}
+
+fn is_short(text: &str, width: Width) -> bool {
+    fits(text, width.bare) && requests(text).is_empty()
+}
+
+fn fits(line: &str, width: usize) -> bool {
+    line.chars().nth(width).is_none()
+}
+
+/// Writes one part of a value.
+#[derive(Clone, Copy)]
+struct Writer<'a> {
+    level: &'a Level,
+    names: Names,
+    /// The number of brackets around the part, and of those that are not round.
+    depth: usize,
+    nesting: usize,
+}
+
+impl Writer<'_> {
+    fn write(self, line: &mut String, mut text: Part<'_>, others: &[Part<'_>]) {
+        let mut others = others.to_vec();
+        while let Some(group) = text.first_group() {
+            let similar: Vec<Group<'_>> = others.iter().filter_map(|other| other.first_group()).collect();
+            others = similar.iter().map(|other| other.after).collect();
+            match group.request() {
+                Some((before, id, operation)) => {
+                    *line += &format!("{}{} ", self.plain(before), request_text(id));
+                    let inner = Self { names: Names::All, depth: self.depth + 1, ..self };
+                    inner.write(line, Outline::of(&without_field_names(operation)).whole(), &[]);
+                }
+                None => self.write_group(line, &group, &similar),
+            }
+            text = group.after;
+        }
+        let text = self.plain(text.text);
+        // Without quotes, a text with spaces is a row of values.
+        if self.depth == 0
+            || text.len() <= self.level.string_max
+            || !text.contains('"') && text.split(' ').all(|word| word.len() <= self.level.string_max)
+        {
+            *line += &text;
+        } else {
+            let others = Vec::from_iter(others.iter().map(|other| self.plain(other.text)));
+            *line += &cut(&text, &Vec::from_iter(others.iter().map(String::as_str)), self.level.string_max);
+        }
+    }
+
+    fn plain(self, text: &str) -> String {
+        self.names.of_fields(text, 1 < self.nesting)
+    }
+
+    fn write_group(self, line: &mut String, group: &Group<'_>, similar: &[Group<'_>]) {
+        // The message in an envelope counts as the outermost struct.
+        let around = if self.nesting == 1 && is_body(group.before) { 0 } else { self.nesting };
+        let nesting = around + usize::from(group.open != '(');
+        let inner = Self { depth: self.depth + 1, nesting, ..self };
+        let own = group.inside.items();
+        let others: Vec<Vec<Part<'_>>> = similar
+            .iter()
+            .filter(|other| other.open == group.open)
+            .map(|other| other.inside.items())
+            .collect();
+        let mut parts = Vec::new();
+        if DEPTH_MAX <= self.depth && !own.is_empty() {
+            parts.push(if group.is_collection() { format!("… {}", own.len()) } else { "…".to_owned() });
+        } else {
+            let mut next = 0;
+            for position in self.level.kept(group, &own, &others) {
+                parts.extend((next < position).then(|| format!("… {} more", position - next)));
+                let at_position: Vec<Part<'_>> =
+                    others.iter().filter_map(|other| other.get(position).copied()).collect();
+                let mut part = String::new();
+                inner.write(&mut part, own[position], &at_position);
+                parts.push(part);
+                next = position + 1;
+            }
+            let at_least = if group.close.is_none() { "at least " } else { "" };
+            parts.extend((next < own.len()).then(|| format!("… {at_least}{} more", own.len() - next)));
+        }
+        let drops_type = self.names.drops_type(group, 0 < around);
+        *line += &self.plain(if drops_type { split_type(group.before).0 } else { group.before });
+        if let ([only], '(', true) = (&parts[..], group.open, drops_type) {
+            *line += only;
+        } else {
+            let space = if group.inside.text.starts_with(' ') && !drops_type { " " } else { "" };
+            *line += &format!("{}{space}{}{space}", group.open, parts.join(", "));
+            line.extend(group.close);
+        }
+    }
+}
+
+impl Level {
+    /// The positions of the items that stay, in order.
+    fn kept(&self, group: &Group<'_>, own: &[Part<'_>], others: &[Vec<Part<'_>>]) -> Vec<usize> {
+        if !group.is_collection() || are_fields(own) {
+            return (0..own.len()).collect();
+        }
+        let mut kept = self.ends_and_differences(group, own, others);
+        kept.retain(|position| own[*position].size() <= self.item_max);
+        kept
+    }
+
+    fn ends_and_differences(
+        &self,
+        list: &Group<'_>,
+        own: &[Part<'_>],
+        others: &[Vec<Part<'_>>],
+    ) -> Vec<usize> {
+        let (first, last) = self.ends;
+        if own.len() <= first + last {
+            return (0..own.len()).collect();
+        }
+        // The end of a value that was too long to format is unknown.
+        let last = if list.close.is_some() { last } else { 0 };
+        let differences = others.iter().filter(|other| !other.is_empty()).filter_map(|other| {
+            (0..own.len()).find(|at| other.get(*at).is_none_or(|it| it.text != own[*at].text))
+        });
+        let mut kept: Vec<usize> = differences.collect();
+        // Among equal items, such as zeros, the one that stands out.
+        if own.len() > 2 && own[0].text == own[1].text {
+            kept.extend(own.iter().position(|item| item.text != own[0].text));
+        }
+        kept.sort_shared();
+        kept.dedup();
+        kept.truncate(self.differences);
+        kept.extend((0..first).chain(own.len() - last..own.len()));
+        kept.sort_shared();
+        kept.dedup();
+        kept
+    }
+}
+
+/// `Set("a", "1")` for `Command(Set { key: "a", value: "1" })`. The line of its client has the command in full.
+fn without_field_names(operation: &str) -> String {
+    let command =
+        operation.strip_prefix("Command(").and_then(|rest| rest.strip_suffix(')')).unwrap_or(operation);
+    let outline = Outline::of(command);
+    match outline.whole().first_group().filter(|group| group.open == '{' && !group.is_collection()) {
+        Some(group) => {
+            let fields = group.inside.items().into_iter().map(|field| field.text);
+            let values: Vec<&str> =
+                fields.map(|field| field.split_once(": ").map_or(field, |it| it.1)).collect();
+            format!("{}({}){}", group.before.trim_end(), values.join(", "), group.after.text)
+        }
+        None => command.to_owned(),
+    }
+}
+
+/// The beginning and the end of a long text, and the first place at which it differs from another one. A number stays or
+/// goes as a whole, because a part of it is another number.
+fn cut(text: &str, others: &[&str], length_max: usize) -> String {
+    if text.chars().count() <= length_max {
+        return text.to_owned();
+    }
+    let characters: Vec<char> = text.chars().collect();
+    let (third, length) = (length_max / 3, characters.len());
+    let common =
+        |other: &&str| characters.iter().zip(other.chars()).take_while(|(own, other)| *own == other).count();
+    let difference = others.iter().map(common).filter(|at| (third..length - third).contains(at)).min();
+    let middle = difference.map_or(third, |at| (at - third / 2).max(third));
+    let mut line = String::new();
+    let stays = |at: usize| at < third || (middle..middle + third).contains(&at) || length - third <= at;
+    let mut end = 0;
+    for token in characters.chunk_by(|one, next| one.is_ascii_digit() && next.is_ascii_digit()) {
+        end += token.len();
+        if (end - token.len()..end).all(stays) {
+            line.extend(token);
+        } else if !line.ends_with('…') {
+            line.push('…');
+        }
+    }
+    line
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::bracketed_text::requests;
+    use super::*;
+    use seaworthy_core::kv::Command;
+    use seaworthy_core::state_machine::{Operation, Request};
+    use seaworthy_core::types::SessionId;
+
+    fn shortened(text: &str, others: &[&str], width: usize) -> String {
+        super::shortened(text, others, Width::of(width))
+    }
+
+    fn state(view: u64, length: u64, odd: u64) -> String {
+        let request = |sequence| {
+            let command = Command::parse(if sequence == odd { "DEL a" } else { "SET a 1" }).unwrap();
+            Request { session: SessionId(1), sequence, operation: Operation::Command(command) }
+        };
+        format!("State {{ view: {view}, log: {:?}, commit: 7 }}", Vec::from_iter((1..=length).map(request)))
+    }
+
+    #[test]
+    fn a_text_that_fits_stays_as_it_is() {
+        assert_eq!(shortened("primary (1,247 entries)", &[], 80), "primary (1,247 entries)");
+    }
+
+    #[test]
+    fn a_request_is_abbreviated_and_can_be_found() {
+        assert_eq!(
+            shortened(&state(1, 1, 0), &[], 80),
+            r#"State { view: 1, log: [s1.1 Set("a", "1")], commit: 7 }"#
+        );
+        assert_eq!(requests(&state(1, 2, 0)), [(1, 1), (1, 2)]);
+    }
+
+    #[test]
+    fn a_long_list_keeps_its_end_its_first_difference_and_the_fields_after_it() {
+        assert_eq!(
+            shortened(&state(1, 500, 200), &[&state(2, 400, 0)], 90),
+            r#"State { view: 1, log: [… 199 more, s1.200 Del("a"), … 299 more, s1.500 Set("a", "1")], commit: 7 }"#
+        );
+        let mut bytes = [0; 300];
+        bytes[150] = 9;
+        assert_eq!(shortened(&format!("{bytes:?}"), &[], 50), "[0, … 149 more, 9, … 145 more, 0, 0, 0, 0]");
+    }
+
+    #[test]
+    fn a_long_string_keeps_the_place_at_which_it_differs() {
+        let value = |middle| format!("Put({:?}, 5)", format!("{0}{middle}{0}", "ä, [".repeat(100)));
+        let line = shortened(&value("OLD"), &[&value("NEW")], 80);
+        assert!(line.contains("OLD") && line.ends_with("\", 5)") && line.chars().count() <= 80, "{line}");
+    }
+
+    #[test]
+    fn names_go_before_any_number() {
+        let position = |index| format!("LogPosition {{ term: Term(3), index: LogIndex({index}) }}");
+        let (previous, last) = (position(41), position(42));
+        let text = format!(
+            "Raft(Call {{ from: Some(NodeId(1)), prev_position: {previous}, outcome: Rejected({last}) }})"
+        );
+        assert_eq!(
+            [100, 70, 40].map(|width| shortened(&text, &[], width)),
+            [
+                "Raft(Call { from: 1, prev_position: LogPosition { term: 3, index: 41 }, outcome: Rejected(LogPosition { term: 3, index: 42 }) })",
+                "Raft(Call { from: 1, prev_position: {3, 41}, outcome: Rejected(LogPosition { 3, 42 }) })",
+                "Raft(Call { 1, {3, 41}, {3, 42} })",
+            ]
+        );
+    }
+
+    #[test]
+    fn the_objects_of_other_languages_keep_all_their_fields() {
+        let json =
+            format!(r#"{{"to":2,"term":7,"args":{{"prev":41,"log":{:?},"commit":39}},"seq":5}}"#, [1; 99]);
+        assert_eq!(
+            shortened(&json, &[], 60),
+            "{to: 2, term: 7, args: {prev: 41, log: [1, … 94 more, 1, 1, 1, 1], commit: 39}, seq: 5}"
+        );
+        let go = "{Term:7 LeaderId:2 PrevLogIndex:41 Entries:[{Term:7 Command:8}] LeaderCommit:39}";
+        assert_eq!(shortened(go, &[], 30), "{7 2 41 [{7 8}] 39}");
+        let java = "Append[currentTerm=7, previousIndex=41, previousTerm=6, commitIndex=39]";
+        assert_eq!(shortened(java, &[], 30), "Append[7, 41, 6, 39]");
+    }
+
+    #[test]
+    fn a_large_item_and_the_middle_of_strings_go_before_the_items_of_short_lists() {
+        let hash = |letter: &str| format!("Hash({:?})", letter.repeat(64));
+        let change = format!("Change {{ {} }}", "column: Range(0, 1), ".repeat(40));
+        for (changes, shown) in [("", ""), (&*change, "… 1 more")] {
+            let [a, b, c, d] = ["a", "b", "c", "d"].map(hash);
+            let text = format!(
+                "Sync {{ heads: [{a}, {b}], have: [Have {{ last: [{c}, {d}], bits: [65, 150, 101] }}], changes: [{changes}] }}"
+            );
+            let line = shortened(&text, &[], 200);
+            let changes = format!("changes: [{shown}]");
+            for part in ["aaaaaaaa", "bbbbbbbb", "cccccccc", "dddddddd", "[65, 150, 101]", &changes] {
+                assert!(line.contains(part), "{part}: {line}");
+            }
+        }
+    }
+
+    #[test]
+    fn no_number_is_cut_into_another_one() {
+        for width in 20..40 {
+            let line = shortened(&"123456 ".repeat(20), &[], width);
+            assert!(line.split([' ', '…']).all(|word| ["", "123456"].contains(&word)), "{line}");
+        }
+    }
+
+    #[test]
+    fn any_text_becomes_one_short_printable_line() {
+        let pieces =
+            ["(", ")", "[", "}", "{ ", ",", "\"", "\\", "'", "é", "\n\u{1b}", "Request { session: 1,", "x"];
+        for (one, other) in pieces.iter().flat_map(|one| pieces.map(|other| (one, other))) {
+            for count in [1, 300] {
+                let text = format!("{one}{other}").repeat(count);
+                let line = shortened(&text, &[&other.repeat(count)], 60);
+                assert!(line.chars().count() <= 90 && !line.contains(char::is_control), "{text}: {line}");
+            }
+        }
+    }
+}

@@ -1,0 +1,454 @@
+//! The records of a trace, their fingerprint and their text.
+
+use super::fingerprint_hasher::FingerprintHasher;
+use crate::base::history::ClientId;
+use crate::base::observation::{HardStateFact, Promise};
+use crate::base::time::{Span, Time};
+use crate::engine::host::storage::DiskFailure;
+use crate::engine::network::{LossCause, Owner};
+use crate::interface::replica::{MessageFacts, MessageKind, MessageKindExt};
+use crate::scenarios::model::CrashPoint;
+use seaworthy_core::journal::RecoveryError;
+use seaworthy_core::raft::Instruction;
+use seaworthy_core::role::Role;
+use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term, WriteSeq};
+use std::fmt;
+
+/// One event of the trace, in plain integers.
+#[allow(missing_docs)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Record {
+    /// A message was sent and will arrive.
+    Sent { message: MessageFacts, arrival: Time },
+    /// The message just sent will arrive a second time.
+    Duplicated { message: MessageFacts, arrival: Time },
+    /// A message was lost, on its way or at its receiver.
+    Lost { message: MessageFacts, cause: LossCause },
+    /// A message arrived.
+    Delivered { message: MessageFacts },
+    /// A node's deadline passed.
+    Timeout { node: NodeId },
+    /// A node was made to campaign.
+    Campaign { node: NodeId },
+    /// A node's role or term changed.
+    Became { node: NodeId, term: Term, role: Role },
+    /// A node's commit index changed.
+    Committed { node: NodeId, term: Term, commit: LogIndex },
+    /// A node applied an entry.
+    Applied { node: NodeId, id: EntryId, executed: bool, state_hash: u64 },
+    /// The state of a node after a step. It has no line in the text.
+    Stepped { node: NodeId, term: Term, commit: LogIndex, last: EntryId, state_hash: u64 },
+    /// A node's writes up to this one are durable.
+    Synced { node: NodeId, seq: WriteSeq },
+    /// A node went down. `pending` writes were not yet reported durable.
+    Crashed { node: NodeId, pending: u64 },
+    /// A disk operation failed, and the node goes down.
+    DiskFailed { node: NodeId, failure: DiskFailure },
+    /// A node started.
+    Booted { node: NodeId, hard_state: HardStateFact, last: EntryId },
+    /// A node was frozen.
+    Paused { node: NodeId },
+    /// A node goes on.
+    Resumed { node: NodeId },
+    /// A node will crash in the middle of a step.
+    WillCrashMidStep { node: NodeId },
+    /// A node will crash when its disk reaches this point.
+    CrashPointSet { node: NodeId, point: CrashPoint },
+    /// A node's process will be killed when its disk reaches this point.
+    KillPointSet { node: NodeId, point: CrashPoint },
+    /// A node's next sync will fail.
+    SyncWillFail { node: NodeId },
+    /// A node's disk is full, or has space again.
+    DiskSpaceChanged { node: NodeId, full: bool },
+    /// Durable data on a node's disk was damaged.
+    Rotted { node: NodeId },
+    /// A node does not start, because recovery refuses its disk.
+    Refused { node: NodeId, why: RecoveryError },
+    /// A node's clock was set forward.
+    ClockJumped { node: NodeId, by: Span },
+    /// A node's syncs take a different time from now on.
+    DiskLatencyChanged { node: NodeId },
+    /// A node received an operator's instruction.
+    Instructed { node: NodeId, instruction: InstructionName },
+    /// A node's disk lost all data.
+    Wiped { node: NodeId },
+    /// A copy of a node's disk was made.
+    BackedUp { node: NodeId },
+    /// The copy replaced the disk.
+    BackupRestored { node: NodeId },
+    /// A node was shut down and never starts again.
+    ShutDown { node: NodeId },
+    /// A link was cut in one direction. The owner is not part of the fingerprint.
+    Cut { from: NodeId, to: NodeId, owner: Owner },
+    /// The cuts of this owner ended, after which `links` more links carry messages.
+    LinksHealed { links: u64, owner: Owner },
+    /// The messages of a node are held back from now on.
+    Clogged { node: NodeId },
+    /// Messages are no longer held back.
+    Unclogged,
+    /// The probability of message loss changed, in parts per million.
+    LossChanged { ppm: u32 },
+    /// The probability of duplicated messages changed, in parts per million.
+    DuplicateChanged { ppm: u32 },
+    /// The latency of messages changed.
+    LatencyChanged,
+    /// A client's request arrived at a node.
+    RequestDelivered { client: ClientId, node: NodeId },
+    /// A node's reply arrived at its client.
+    ReplyDelivered { client: ClientId, node: NodeId },
+    /// A request or a reply was lost.
+    CallLost { client: ClientId, node: NodeId },
+    /// The last fault is over.
+    Healed,
+}
+
+/// The kind of an operator's instruction.
+#[allow(missing_docs)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum InstructionName {
+    ChangeMembership,
+    TransferLeadership,
+    StepDown,
+    TakeSnapshot,
+}
+
+impl From<&Instruction> for InstructionName {
+    fn from(instruction: &Instruction) -> Self {
+        match instruction {
+            Instruction::ChangeMembership(_) => Self::ChangeMembership,
+            Instruction::TransferLeadership(_) => Self::TransferLeadership,
+            Instruction::StepDown => Self::StepDown,
+            Instruction::TakeSnapshot => Self::TakeSnapshot,
+        }
+    }
+}
+
+impl Record {
+    /// The node at which it happened; `None` for events of the whole network.
+    pub fn node(&self) -> Option<NodeId> {
+        match *self {
+            Self::Sent { message, .. } | Self::Duplicated { message, .. } => Some(message.from),
+            Self::Lost { message, cause: LossCause::Down } | Self::Delivered { message } => Some(message.to),
+            Self::Lost { message, .. } => Some(message.from),
+            Self::Timeout { node }
+            | Self::Campaign { node }
+            | Self::Became { node, .. }
+            | Self::Committed { node, .. }
+            | Self::Applied { node, .. }
+            | Self::Stepped { node, .. }
+            | Self::Synced { node, .. }
+            | Self::Crashed { node, .. }
+            | Self::DiskFailed { node, .. }
+            | Self::CrashPointSet { node, .. }
+            | Self::KillPointSet { node, .. }
+            | Self::SyncWillFail { node }
+            | Self::DiskSpaceChanged { node, .. }
+            | Self::Rotted { node }
+            | Self::Refused { node, .. }
+            | Self::Booted { node, .. }
+            | Self::Paused { node }
+            | Self::Resumed { node }
+            | Self::WillCrashMidStep { node }
+            | Self::ClockJumped { node, .. }
+            | Self::DiskLatencyChanged { node }
+            | Self::Instructed { node, .. }
+            | Self::Wiped { node }
+            | Self::BackedUp { node }
+            | Self::BackupRestored { node }
+            | Self::Clogged { node }
+            | Self::ShutDown { node }
+            | Self::RequestDelivered { node, .. }
+            | Self::ReplyDelivered { node, .. }
+            | Self::CallLost { node, .. } => Some(node),
+            Self::Cut { from, .. } => Some(from),
+            Self::Unclogged
+            | Self::LinksHealed { .. }
+            | Self::LossChanged { .. }
+            | Self::DuplicateChanged { .. }
+            | Self::LatencyChanged
+            | Self::Healed => None,
+        }
+    }
+
+    /// Whether the record goes into the fingerprint only, not into the text.
+    pub fn is_fingerprint_only(&self) -> bool {
+        matches!(self, Self::Stepped { .. })
+    }
+
+    /// Adds the record to the fingerprint: a number for its kind, then its fields. If a number changes its meaning, all
+    /// fingerprints change.
+    #[inline(always)]
+    pub(super) fn hash_into(&self, fingerprint: &mut FingerprintHasher) {
+        let mut put = |kind: u64, node: NodeId, words: &[u64]| {
+            fingerprint.word(kind | node.get() << 8);
+            words.iter().for_each(|word| fingerprint.word(*word));
+        };
+        // Records without a node are hashed as if they were of node 1.
+        let no_node = NodeId::new(1);
+        match *self {
+            Self::Sent { message, arrival } => put(1, message.from, &message_words(&message, arrival.0)),
+            Self::Duplicated { message, arrival } => {
+                put(2, message.from, &message_words(&message, arrival.0))
+            }
+            Self::Lost { message, cause } => put(3, message.from, &message_words(&message, cause as u64)),
+            Self::Delivered { message } => put(4, message.from, &message_words(&message, 0)),
+            Self::Timeout { node } => put(5, node, &[]),
+            Self::Campaign { node } => put(6, node, &[]),
+            Self::Became { node, term, role } => put(7, node, &[term.0, role as u64]),
+            Self::Committed { node, term, commit } => put(8, node, &[term.0, commit.0]),
+            Self::Applied { node, id, executed, state_hash } => {
+                put(9, node, &[id.term.0, id.index.0, u64::from(executed), state_hash]);
+            }
+            Self::Stepped { node, term, commit, last, state_hash } => {
+                put(10, node, &[term.0, commit.0, last.term.0, last.index.0, state_hash]);
+            }
+            Self::Synced { node, seq } => put(11, node, &[seq.0]),
+            Self::Crashed { node, pending } => put(12, node, &[pending]),
+            Self::Booted { node, hard_state, last } => {
+                let vote = hard_state.vote.map_or(0, NodeId::get);
+                put(13, node, &[hard_state.term.0, vote, last.term.0, last.index.0]);
+            }
+            Self::Paused { node } => put(14, node, &[]),
+            Self::Resumed { node } => put(15, node, &[]),
+            Self::WillCrashMidStep { node } => put(16, node, &[]),
+            Self::ClockJumped { node, by } => put(17, node, &[by.0]),
+            Self::DiskLatencyChanged { node } => put(18, node, &[]),
+            Self::Cut { from, to, .. } => put(19, from, &[to.get()]),
+            Self::LinksHealed { links, .. } => put(20, no_node, &[links]),
+            Self::LossChanged { ppm } => put(21, no_node, &[u64::from(ppm)]),
+            Self::RequestDelivered { client, node } => put(22, node, &[u64::from(client.0)]),
+            Self::ReplyDelivered { client, node } => put(23, node, &[u64::from(client.0)]),
+            Self::CallLost { client, node } => put(24, node, &[u64::from(client.0)]),
+            Self::Healed => put(25, no_node, &[]),
+            Self::DuplicateChanged { ppm } => put(26, no_node, &[u64::from(ppm)]),
+            Self::LatencyChanged => put(27, no_node, &[]),
+            Self::Instructed { node, instruction } => put(28, node, &[instruction as u64]),
+            Self::Wiped { node } => put(29, node, &[]),
+            Self::ShutDown { node } => put(30, node, &[]),
+            Self::DiskFailed { node, failure } => {
+                let what = match failure {
+                    DiskFailure::Sync => 0,
+                    DiskFailure::Full => 1,
+                    DiskFailure::Crash(point) => 2 + point as u64,
+                    DiskFailure::Kill(point) => 1 << 8 | point as u64,
+                };
+                put(31, node, &[what]);
+            }
+            Self::CrashPointSet { node, point } => put(32, node, &[point as u64]),
+            Self::SyncWillFail { node } => put(33, node, &[]),
+            Self::DiskSpaceChanged { node, full } => put(34, node, &[u64::from(full)]),
+            Self::Rotted { node } => put(35, node, &[]),
+            Self::Refused { node, .. } => put(36, node, &[]),
+            Self::Clogged { node } => put(37, node, &[]),
+            Self::Unclogged => put(38, no_node, &[]),
+            Self::BackedUp { node } => put(39, node, &[]),
+            Self::BackupRestored { node } => put(40, node, &[]),
+            Self::KillPointSet { node, point } => put(41, node, &[point as u64]),
+        }
+    }
+}
+
+#[doc(hidden)]
+#[easy_ext::ext(RecordExt)]
+pub impl Record {
+    /// Whether it is the input of a step, which is recorded before the step is counted.
+    fn is_input(&self) -> bool {
+        matches!(
+            self,
+            Self::Delivered { .. }
+                | Self::RequestDelivered { .. }
+                | Self::Timeout { .. }
+                | Self::Campaign { .. }
+                | Self::Instructed { .. }
+                | Self::Synced { .. }
+        )
+    }
+}
+
+/// All of a message but its sender, packed into few words.
+fn message_words(message: &MessageFacts, extra: u64) -> [u64; 5] {
+    let promised = match message.promise {
+        Promise::Acknowledge { matched } => matched.0,
+        Promise::Campaign { .. } | Promise::Vote | Promise::Lead | Promise::Nothing => 0,
+    };
+    let small =
+        message.to.get() << 56 | u64::from(message.kind.number()) << 48 | u64::from(message.granted) << 40;
+    let about = message.about;
+    [small | u64::from(message.entries), message.term.0, about.term.0 << 48 ^ about.index.0, promised, extra]
+}
+
+impl fmt::Display for Record {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match *self {
+            Self::Sent { message, .. } => write_message(f, &message, '→'),
+            Self::Duplicated { message, .. } => {
+                write_message(f, &message, '→')?;
+                f.write_str(" (again)")
+            }
+            Self::Lost { message, cause } => {
+                write_message(f, &message, '⇥')?;
+                write!(f, " ({})", cause.name())
+            }
+            Self::Delivered { message } => {
+                write!(f, "{} ← {} ", message.to, sender(&message))?;
+                write_content(f, &message)
+            }
+            Self::Timeout { node } => write!(f, "{node} timeout"),
+            Self::Campaign { node } => write!(f, "{node} told to campaign"),
+            Self::Became { node, term, role } => {
+                write!(f, "{node}@{term} ⇨ {}", role.name())
+            }
+            Self::Committed { node, term, commit } => write!(f, "{node}@{term} commit {commit}"),
+            Self::Applied { node, id, executed, .. } => {
+                write!(f, "{node} applied {id}{}", if executed { "" } else { " (no effect)" })
+            }
+            Self::Stepped { node, term, commit, last, .. } => {
+                write!(f, "{node}@{term} commit {commit} last {last}")
+            }
+            Self::Synced { node, seq } => write!(f, "{node} durable up to write {seq}"),
+            Self::Crashed { node, pending: 0 } => write!(f, "{node} crashed"),
+            Self::Crashed { node, pending } => {
+                write!(f, "{node} crashed with {pending} writes not yet durable")
+            }
+            Self::DiskFailed { node, failure } => write!(f, "{node} stops: {failure}"),
+            Self::CrashPointSet { node, point } => write!(f, "{node} will {}", DiskFailure::Crash(point)),
+            Self::KillPointSet { node, point } => write!(f, "{node} will be {}", DiskFailure::Kill(point)),
+            Self::SyncWillFail { node } => write!(f, "{node} will fail its next sync"),
+            Self::DiskSpaceChanged { node, full: true } => write!(f, "{node} disk full"),
+            Self::DiskSpaceChanged { node, full: false } => write!(f, "{node} disk has space"),
+            Self::Rotted { node } => write!(f, "{node} disk data damaged"),
+            Self::Refused { node, why } => write!(f, "{node} does not start: {why}"),
+            Self::Booted { node, hard_state, last } => {
+                write!(f, "{node}@{} booted, last {last}", hard_state.term)?;
+                hard_state.vote.map_or(Ok(()), |vote| write!(f, ", voted {vote}"))
+            }
+            Self::Paused { node } => write!(f, "{node} paused"),
+            Self::Resumed { node } => write!(f, "{node} resumed"),
+            Self::WillCrashMidStep { node } => write!(f, "{node} will crash in its next step"),
+            Self::ClockJumped { node, by } => write!(f, "{node} clock forward by {by}"),
+            Self::DiskLatencyChanged { node } => write!(f, "{node} disk latency changed"),
+            Self::Instructed { node, instruction } => {
+                let what = match instruction {
+                    InstructionName::ChangeMembership => "change the membership",
+                    InstructionName::TransferLeadership => "transfer leadership",
+                    InstructionName::StepDown => "step down",
+                    InstructionName::TakeSnapshot => "take a snapshot",
+                };
+                write!(f, "{node} told to {what}")
+            }
+            Self::Wiped { node } => write!(f, "{node} disk wiped"),
+            Self::BackedUp { node } => write!(f, "{node} disk backed up"),
+            Self::BackupRestored { node } => write!(f, "{node} disk restored from backup"),
+            Self::ShutDown { node } => write!(f, "{node} shut down permanently"),
+            Self::Clogged { node } => write!(f, "{node} messages held back"),
+            Self::Unclogged => f.write_str("held messages released"),
+            Self::Cut { from, to, .. } => write!(f, "link {from} → {to} cut"),
+            Self::LinksHealed { links, .. } => write!(f, "{links} links restored"),
+            Self::LossChanged { ppm } => write!(f, "message loss {ppm} ppm"),
+            Self::DuplicateChanged { ppm } => write!(f, "message duplication {ppm} ppm"),
+            Self::LatencyChanged => f.write_str("message latency changed"),
+            Self::RequestDelivered { client, node } => write!(f, "{node} ← c{}", client.0),
+            Self::ReplyDelivered { client, node } => write!(f, "c{} ← {node}", client.0),
+            Self::CallLost { client, node } => write!(f, "c{} ⇥ {node} (lost)", client.0),
+            Self::Healed => f.write_str("all faults ended"),
+        }
+    }
+}
+
+fn write_message(f: &mut fmt::Formatter<'_>, message: &MessageFacts, arrow: char) -> fmt::Result {
+    write!(f, "{} {arrow} {} ", sender(message), message.to)?;
+    write_content(f, message)
+}
+
+/// `n1@3`. A message that Raft does not have may carry no term.
+fn sender(message: &MessageFacts) -> impl fmt::Display {
+    fmt::from_fn(|f| match (message.kind, message.term) {
+        (MessageKind::Other(_), Term::ZERO) => write!(f, "{}", message.from),
+        (_, term) => write!(f, "{}@{term}", message.from),
+    })
+}
+
+pub fn write_content(f: &mut fmt::Formatter<'_>, message: &MessageFacts) -> fmt::Result {
+    let about = message.about;
+    // The facts have zeros for the numbers that a message does not carry.
+    let optional = |f: &mut fmt::Formatter<'_>, kind: &str, label: &str| match (about.index.0, about.term.0) {
+        (0, 0) => f.write_str(kind),
+        (0, term) => write!(f, "{kind}{label} term {term}"),
+        (index, 0) => write!(f, "{kind}{label} {index}"),
+        _ => write!(f, "{kind}{label} {about}"),
+    };
+    match (message.kind, message.promise) {
+        (MessageKind::PreVote, _) => write!(f, "PreVote last {about}"),
+        (MessageKind::RequestVote, _) => write!(f, "RequestVote last {about}"),
+        (MessageKind::PreVoteReply, _) => {
+            optional(f, &format!("PreVoteReply {}", yes(message.granted)), ", at")
+        }
+        (MessageKind::VoteReply, _) => optional(f, &format!("VoteReply {}", yes(message.granted)), ", at"),
+        (MessageKind::AppendEntries, _) if message.entries == 0 => optional(f, "AppendEntries", " prev"),
+        (MessageKind::AppendEntries, _) => {
+            optional(f, "AppendEntries", " prev")?;
+            write!(f, " +{}", message.entries)
+        }
+        (MessageKind::AppendReply, Promise::Acknowledge { matched }) if about.index == matched => {
+            write!(f, "AppendReply matched {matched}")?;
+            if about.term == Term::ZERO { Ok(()) } else { write!(f, "@{}", about.term) }
+        }
+        (MessageKind::AppendReply, Promise::Acknowledge { matched }) => {
+            optional(f, &format!("AppendReply matched {matched}"), ", at")
+        }
+        (MessageKind::AppendReply, _) if message.granted => optional(f, "AppendReply yes", ", at"),
+        (MessageKind::AppendReply, _) => optional(f, "AppendReply no", ", try"),
+        (MessageKind::InstallSnapshot, _) => optional(f, "InstallSnapshot", " last"),
+        (MessageKind::SnapshotReply, _) => optional(f, "SnapshotReply", " last"),
+        (MessageKind::TimeoutNow, _) => optional(f, "TimeoutNow", ", at"),
+        (MessageKind::ReadIndex, _) => optional(f, "ReadIndex", ", at"),
+        (MessageKind::ReadIndexReply, _) => optional(f, "ReadIndexReply", ""),
+        (MessageKind::Stale, _) => optional(f, "Stale", ", at"),
+        (MessageKind::Blank, _) => optional(f, "Blank", ", at"),
+        (MessageKind::Other(name), _) => f.write_str(name.as_str()),
+    }
+}
+
+fn yes(granted: bool) -> &'static str {
+    if granted { "yes" } else { "no" }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_message_of_a_raft_shows_the_entry_that_it_is_about() {
+        use MessageKind::*;
+        let named = MessageFacts::named(NodeId::new(1), NodeId::new(2), "Ping");
+        let calls = [PreVote, RequestVote, AppendEntries, InstallSnapshot, TimeoutNow, ReadIndex, Blank];
+        let replies = [PreVoteReply, VoteReply, AppendReply, SnapshotReply, ReadIndexReply, Stale];
+        let matched = |index| Promise::Acknowledge { matched: LogIndex(index) };
+        for kind in calls.into_iter().chain(replies) {
+            for promise in [Promise::Nothing, matched(5), matched(7)] {
+                for granted in [false, true] {
+                    let message = MessageFacts { kind, promise, granted, about: EntryId::new(3, 7), ..named };
+                    let text = Record::Delivered { message }.to_string();
+                    assert!(text.ends_with(" 7@3"), "{text}");
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn a_message_shows_only_the_numbers_that_it_carries() {
+        let named = MessageFacts::named(NodeId::new(1), NodeId::new(2), "Ping");
+        assert_eq!(Record::Delivered { message: named }.to_string(), "n2 ← n1 Ping");
+        for (kind, term, index, text) in [
+            (MessageKind::AppendEntries, 0, 0, "AppendEntries +2"),
+            (MessageKind::AppendEntries, 0, 7, "AppendEntries prev 7 +2"),
+            (MessageKind::AppendEntries, 3, 0, "AppendEntries prev term 3 +2"),
+            (MessageKind::AppendEntries, 3, 7, "AppendEntries prev 7@3 +2"),
+            (MessageKind::InstallSnapshot, 0, 0, "InstallSnapshot"),
+        ] {
+            let message =
+                MessageFacts { kind, term: Term(4), about: EntryId::new(term, index), entries: 2, ..named };
+            assert_eq!(Record::Delivered { message }.to_string(), format!("n2 ← n1@4 {text}"));
+        }
+    }
+}

@@ -1,0 +1,54 @@
+//! Messages that wait for a later event of a trace, such as their arrival. A run may have very many at a time.
+
+use crate::base::observation::Promise;
+use crate::base::work_counter::count_work;
+use crate::interface::replica::{MessageFacts, MessageKind};
+use std::collections::BTreeSet;
+
+/// Messages, each with a pair of numbers that orders equal ones. All operations take logarithmic time.
+#[derive(Debug, Default)]
+pub struct WaitingMessages {
+    messages: BTreeSet<(Key, Order)>,
+}
+
+type Order = (u64, usize);
+
+/// All facts of a message.
+type Key = ([u64; 10], MessageKind);
+
+impl WaitingMessages {
+    pub fn insert(&mut self, message: &MessageFacts, order: Order) {
+        self.messages.insert((key(message), order));
+    }
+
+    /// Removes the first of the equal messages, unless its first number is above `limit`.
+    pub fn take_first(&mut self, message: &MessageFacts, limit: u64) -> Option<Order> {
+        let key = key(message);
+        let first = *self.messages.range((key, (0, 0))..=(key, (limit, usize::MAX))).next()?;
+        self.messages.remove(&first);
+        Some(first.1)
+    }
+}
+
+fn key(message: &MessageFacts) -> Key {
+    count_work();
+    let MessageFacts { from, to, term, kind, promise, about, entries, granted } = *message;
+    let [promise, promised_index, promised_term] = match promise {
+        Promise::Campaign { last } => [0, last.index.0, last.term.0],
+        Promise::Vote => [1, 0, 0],
+        Promise::Acknowledge { matched } => [2, matched.0, 0],
+        Promise::Lead => [3, 0, 0],
+        Promise::Nothing => [4, 0, 0],
+    };
+    let (from, to, entries, granted) = (from.get(), to.get(), entries.into(), granted.into());
+    let (index, about_term) = (about.index.0, about.term.0);
+    ([from, to, term.0, index, about_term, entries, granted, promise, promised_index, promised_term], kind)
+}
+
+/// In tests each comparison counts as work, so that they notice a search through all messages.
+#[cfg(any(test, feature = "testing"))]
+impl PartialEq for MessageFacts {
+    fn eq(&self, other: &Self) -> bool {
+        key(self) == key(other)
+    }
+}

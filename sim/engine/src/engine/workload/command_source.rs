@@ -1,0 +1,99 @@
+//! The trait by which clients get the commands of an application.
+
+use crate::base::history::{ClientId, Completion};
+use crate::base::randomness::Randomness;
+use crate::base::time::{Span, Time};
+use crate::base::workloads::Kind;
+use seaworthy_core::Application;
+use seaworthy_core::types::{Bytes, NodeId};
+
+/// Draws the commands of one run.
+pub trait CommandSource<A: Application> {
+    /// The command for the operation with this number among those of a client.
+    fn next(&mut self, client: ClientId, number: u64, wanted: Wanted, random: &mut Randomness) -> A::Command;
+
+    /// An operation begins, whose command may be one of the timeline. Returns how it is sent, unless that is the usual way.
+    fn began(&mut self, _: ClientId, _: &A::Command, _: Choices<'_>) -> Option<Box<Sending<A>>> {
+        None
+    }
+
+    /// An operation has ended. The source may rewrite its answer for the history.
+    fn ended(&mut self, client: ClientId, command: &A::Command, completion: &mut Completion<A::Answer>);
+
+    /// The keys that have no open operations and will get no more. Each key is returned once.
+    fn retired(&mut self) -> Vec<Bytes> {
+        Vec::new()
+    }
+
+    /// Whether an answer has missed an update, and only reading back can tell whether that is lost.
+    fn has_doubt(&self) -> bool {
+        false
+    }
+
+    /// A fault may have left connections of clients silent for good.
+    fn note_broken_connections(&mut self) {}
+
+    /// From now on, commands may depend on all settings of the scenario.
+    fn end_shared_start(&mut self) {}
+
+    /// All faults and operations have ended. These nodes are to be asked for what was acknowledged.
+    fn begin_read_back(&mut self, _: Time, _: &[NodeId]) {}
+
+    /// What a client without an open operation does next for that.
+    fn read_back(&mut self, _: Time, _: ClientId) -> ReadBack<A::Command> {
+        ReadBack::Done
+    }
+
+    /// Describes the read that no node has answered during the read-back. A second call returns `None`.
+    fn take_unanswered(&mut self) -> Option<String> {
+        None
+    }
+
+    /// The workloads with an acknowledged update whose loss no read would have shown.
+    fn unread_kinds(&self) -> Vec<Kind> {
+        Vec::new()
+    }
+}
+
+/// The kind of command that a client needs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Wanted {
+    Any,
+    Read,
+    /// A read that checks that the cluster answers after all faults.
+    LastRead,
+    /// A write that checks the same.
+    LastWrite,
+}
+
+/// What a source needs to choose the node of an operation.
+pub struct Choices<'a> {
+    /// The node that the timeline names, or the read-back.
+    pub(crate) named: Option<NodeId>,
+    pub(crate) nodes: &'a [NodeId],
+    pub(crate) random: &'a mut Randomness,
+}
+
+/// How an operation is sent.
+pub enum Sending<A: Application> {
+    /// In the usual way, but as this command.
+    As(A::Command),
+    /// In one attempt, because it changes what its client holds.
+    Once {
+        command: A::Command,
+        node: NodeId,
+        /// How long the command itself waits.
+        wait: Span,
+    },
+    /// Not at all: it ends like this.
+    Never(Completion<A::Answer>),
+}
+
+/// The next step of a client that reads back.
+pub enum ReadBack<C> {
+    Ask(C, NodeId),
+    /// The same, but no other node is asked if that one refuses.
+    AskOnly(C, NodeId),
+    WaitUntil(Time),
+    Done,
+}

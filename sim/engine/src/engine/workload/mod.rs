@@ -1,0 +1,317 @@
+//! The simulated clients: which commands they send, to which nodes, and how they retry.
+//!
+//! A client has one operation at a time. Before its first write it opens a session. Its requests are numbered within
+//! the session, and a retry has the number of the original, so that the servers execute it once (thesis §6.3). A
+//! system can ask for other [`Requests`]. If a client cannot know the outcome it reports [`Completion::Unknown`](crate::base::history::Completion::Unknown);
+//! [`Completion::Failed`](crate::base::history::Completion::Failed) means that no attempt can ever take effect.
+//!
+//! Clients have no network and no clock. The caller carries out their effects and calls them back.
+
+mod client;
+mod command_source;
+mod store_commands;
+mod generator;
+mod application_commands;
+mod of_servers;
+
+pub(crate) use application_commands::{ApplicationCommands, Generate, mostly_small};
+pub(crate) use command_source::{CommandSource, Wanted};
+pub(crate) use of_servers::WorkloadCommands;
+pub(crate) use store_commands::StoreCommands;
+
+use crate::base::declaration::{Declaration, Requests};
+use crate::base::history::{ClientId, HistoryEvent, OperationId};
+use crate::base::node_sets::Nodes;
+use crate::base::randomness::{Randomness, Stream};
+use crate::base::sorted_map::SortedMap;
+use crate::base::time::{Span, Time};
+use crate::engine::duration_sampler::Sampler;
+use crate::scenarios::Scenario;
+use crate::scenarios::model::{Cluster, Workload};
+use client::{Client, ClientKind};
+pub(crate) use client::{READ_BACK_PATIENCE, ScriptedOperation};
+use seaworthy_core::Application;
+use seaworthy_core::raft::{ReadMode, Refusal};
+use seaworthy_core::state_machine::{Outcome, Request};
+use seaworthy_core::types::{Bytes, NodeId, Token};
+use std::sync::LazyLock;
+
+/// An effect that a client asks for.
+pub(crate) enum ClientEffect<A: Application> {
+    /// Send a request to a node. It may be lost.
+    Send {
+        /// The client.
+        client: ClientId,
+        /// The receiver.
+        to: NodeId,
+        /// The id that the reply carries, unique in the run.
+        token: Token,
+        /// The request.
+        request: Request<A::Command>,
+        /// How it is to be answered if it is a read.
+        mode: ReadMode,
+    },
+    /// Wake the client at a given time. It ignores wakes that it no longer needs.
+    Wake {
+        /// The client.
+        client: ClientId,
+        /// The time.
+        at: Time,
+    },
+    /// Add an event to the history.
+    History(HistoryEvent<A::Command, A::Answer>),
+    /// This key has no open operations and will get no more.
+    KeyRetired(Bytes),
+}
+
+/// All clients of a run.
+///
+/// Invariants:
+/// - a client has at most one open operation, and each operation is completed at most once;
+/// - within a session a sequence number stands for one request, however often it is sent;
+/// - virtual time advances between two requests of one client, unless the second one is a copy of the first.
+pub(crate) struct Clients<A: Application> {
+    clients: SortedMap<ClientId, Client<A>>,
+    shared: Shared<A>,
+    /// The time at which the workload begins.
+    start: Time,
+    /// Whether the system promises convergence.
+    converges: bool,
+    /// Whether the scenario asks for a read-back that has not begun.
+    read_back_is_due: bool,
+}
+
+/// The state that all clients share.
+struct Shared<A: Application> {
+    /// The nodes that take requests, ascending.
+    nodes: Vec<NodeId>,
+    /// The nodes that never start again. Clients do not know that, until [`Clients::leave_dead_nodes`].
+    dead: Nodes,
+    has_sessions: bool,
+    /// Whether a write is sent again only after a refusal.
+    at_most_once: bool,
+    /// Whether the clients of the workload check with last operations that the cluster answers.
+    probes: bool,
+    think: Sampler,
+    attempt_timeout: Span,
+    operation_timeout: Span,
+    /// The probability that a client asks a random node, in parts per million.
+    misdirected: u32,
+    /// The probability that a client sends a request twice, in parts per million.
+    resend: u32,
+    /// The modes of reads, with their weights.
+    reads: Vec<(ReadMode, u32)>,
+    /// The time from which on clients begin no random operations; `None` if the scenario sets none.
+    stop: Option<Time>,
+    commands: Box<dyn CommandSource<A>>,
+    next_operation: OperationId,
+    next_token: Token,
+}
+
+/// The environment of a client while it acts.
+struct Context<'a, A: Application> {
+    now: Time,
+    shared: &'a mut Shared<A>,
+    random: &'a mut Randomness,
+    effects: &'a mut Vec<ClientEffect<A>>,
+}
+
+/// The shortest time between two requests of one client, so that virtual time advances even if replies take no time.
+const MIN_PAUSE: Span = Span::micros(1);
+
+/// The workload of a scenario. Without one, the clients of the timeline have the default settings.
+fn workload_of(scenario: &Scenario) -> &Workload {
+    static DEFAULT: LazyLock<Workload> = LazyLock::new(Workload::default);
+    scenario.workload.as_ref().unwrap_or_else(|| &DEFAULT)
+}
+
+impl<A: Application> Clients<A> {
+    /// The clients of the scenario's workload: first the ordinary ones, then sticky writers, then sticky readers.
+    /// Clients that only the timeline uses are created at their first operation.
+    pub(crate) fn new(scenario: &Scenario, commands: Box<dyn CommandSource<A>>) -> Self {
+        let workload = workload_of(scenario);
+        let shared = Shared {
+            nodes: (1..=scenario.cluster.servers()).map(NodeId::new).collect(),
+            dead: 0,
+            has_sessions: true,
+            at_most_once: false,
+            probes: true,
+            think: Sampler::from(&workload.think_time),
+            attempt_timeout: workload.attempt_timeout.max(MIN_PAUSE),
+            operation_timeout: workload.operation_timeout.max(MIN_PAUSE),
+            misdirected: workload.misdirected.get(),
+            resend: workload.resend.get(),
+            reads: workload.reads.iter().map(|(name, weight)| (ReadMode::from(*name), *weight)).collect(),
+            stop: workload.stop.map(|stop| Time::ZERO + stop),
+            commands,
+            next_operation: OperationId(0),
+            next_token: Token::ZERO,
+        };
+        let count = if scenario.workload.is_some() { workload.clients } else { 0 };
+        let without_readers = count.saturating_sub(workload.sticky_readers);
+        let without_sticky = without_readers.saturating_sub(workload.sticky_writers);
+        let client = |number| {
+            let kind = match number {
+                _ if number <= without_sticky => ClientKind::Workload,
+                _ if number <= without_readers => ClientKind::StickyWriter,
+                _ => ClientKind::StickyReader,
+            };
+            (ClientId(number), Client::new(ClientId(number), kind))
+        };
+        Self {
+            clients: (1..=count).map(client).collect(),
+            shared,
+            start: Time::ZERO + workload.start,
+            converges: false,
+            read_back_is_due: scenario.read_back,
+        }
+    }
+
+    /// The same clients, which send their requests as a system wants them.
+    pub(crate) fn for_system(mut self, declaration: &Declaration, scenario: &Scenario) -> Self {
+        // The default timeouts of clients go with those of a default cluster.
+        if let Some(own) = declaration.design.timeouts.filter(|_| scenario.workload.is_none()) {
+            for timeout in [&mut self.shared.attempt_timeout, &mut self.shared.operation_timeout] {
+                *timeout = timeout.scaled(Cluster::default().election_timeout_min, own.election_min);
+            }
+        }
+        self.shared.nodes.retain(|node| declaration.roles.of(*node).has_clients);
+        if declaration.changes_members() {
+            self.shared.nodes.truncate(scenario.cluster.nodes as usize);
+        }
+        self.shared.has_sessions = declaration.has_sessions();
+        self.shared.at_most_once = declaration.requests == Requests::AtMostOnce;
+        Self { converges: declaration.converges, ..self }
+    }
+
+    pub(crate) fn end_shared_start(&mut self) {
+        self.shared.commands.end_shared_start();
+    }
+
+    /// From now on, these nodes take requests. They are ascending.
+    pub(crate) fn set_nodes(&mut self, nodes: Vec<NodeId>) {
+        self.clients.values_mut().for_each(|client| client.forget_other_nodes(&nodes));
+        self.shared.nodes = nodes;
+    }
+
+    /// Begins the workload. Each client waits for a random time before its first operation.
+    pub(crate) fn start(&mut self, random: &mut Randomness, effects: &mut Vec<ClientEffect<A>>) {
+        // Last operations could spread updates that the nodes would never send again by themselves.
+        self.shared.probes = !self.converges || random.chance(Stream::Client(1), 500_000);
+        for client in self.clients.values_mut() {
+            let think = self.shared.think.draw(random, client.stream());
+            client.sleep(self.start + think.max(MIN_PAUSE), effects);
+        }
+    }
+
+    /// Wakes a client, at the time that a [`ClientEffect::Wake`] asked for.
+    pub(crate) fn wake(
+        &mut self,
+        now: Time,
+        client: ClientId,
+        random: &mut Randomness,
+        effects: &mut Vec<ClientEffect<A>>,
+    ) {
+        if let Some(client) = self.clients.get_mut(&client) {
+            client.wake(&mut Context { now, shared: &mut self.shared, random, effects });
+        }
+    }
+
+    /// Delivers a node's reply to the request with `token`, which may be late or a duplicate.
+    #[allow(clippy::too_many_arguments)]
+    pub(crate) fn reply(
+        &mut self,
+        now: Time,
+        client: ClientId,
+        from: NodeId,
+        token: Token,
+        result: &Result<Outcome<A::Answer>, Refusal>,
+        random: &mut Randomness,
+        effects: &mut Vec<ClientEffect<A>>,
+    ) {
+        if let Some(client) = self.clients.get_mut(&client) {
+            let context = &mut Context { now, shared: &mut self.shared, random, effects };
+            client.reply(from, token, result, context);
+        }
+    }
+
+    /// Makes a client invoke an operation: now, or after the earlier operations of the timeline.
+    pub(crate) fn invoke(
+        &mut self,
+        now: Time,
+        client: ClientId,
+        script: ScriptedOperation<A>,
+        random: &mut Randomness,
+        effects: &mut Vec<ClientEffect<A>>,
+    ) {
+        let client = self.clients.get_or_insert_with(client, || Client::new(client, ClientKind::Timeline));
+        let context = &mut Context { now, shared: &mut self.shared, random, effects };
+        client.invoke(script, context);
+    }
+
+    /// Ends the workload: its clients begin no more random operations. Each of them still reads, writes and reads
+    /// again, and repeats these until they are answered. The first read checks that the cluster answers before it gets
+    /// a write in its newest term. Sticky readers only read. In half of the runs of a convergent system, clients just stop.
+    pub(crate) fn stop(&mut self, now: Time, effects: &mut Vec<ClientEffect<A>>) {
+        for client in self.clients.values_mut() {
+            client.stop(now, &self.shared, effects);
+        }
+    }
+
+    /// Whether [`Clients::stop`] gives any client last operations.
+    pub(crate) fn have_probed(&self) -> bool {
+        self.shared.probes && self.clients.values().any(Client::is_of_workload)
+    }
+
+    /// The number of operations that are not completed. This includes those of the timeline that wait for their client,
+    /// and the last ones of each client after [`Clients::stop`].
+    pub(crate) fn open(&self) -> usize {
+        self.clients.values().map(Client::open).sum()
+    }
+}
+
+impl<A: Application> Context<'_, A> {
+    /// Reports keys that are no longer used.
+    fn retire_keys(&mut self) {
+        let retired = self.shared.commands.retired().into_iter();
+        self.effects.extend(retired.map(ClientEffect::KeyRetired));
+    }
+}
+
+impl<A: Application> Shared<A> {
+    fn token(&mut self) -> Token {
+        let token = self.next_token;
+        self.next_token = token.next();
+        token
+    }
+
+    fn operation(&mut self) -> OperationId {
+        let operation = self.next_operation;
+        self.next_operation = OperationId(operation.0 + 1);
+        operation
+    }
+
+    /// Draws the mode of a read.
+    fn read_mode(&self, random: &mut Randomness, stream: Stream) -> ReadMode {
+        match self.reads.as_slice() {
+            [(only, _)] => *only,
+            [] => ReadMode::Leader,
+            several => {
+                let weights: Vec<u32> = several.iter().map(|(_, weight)| *weight).collect();
+                several[random.weighted(stream, &weights)].0
+            }
+        }
+    }
+
+    fn any_node(&self, random: &mut Randomness, stream: Stream) -> NodeId {
+        self.nodes[random.below(stream, self.nodes.len() as u64) as usize]
+    }
+
+    /// The node after `node`, and the first after the last one.
+    fn next_node(&self, node: NodeId) -> NodeId {
+        self.nodes.iter().copied().find(|next| node < *next).unwrap_or(self.nodes[0])
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,273 @@
+//! The last reads of a run, which ask every node for all that was acknowledged.
+//!
+//! A read that misses something is repeated. If the server may lag, that goes on for as long as a cluster has to recover. Then
+//! [`Command::Settle`] tells the checker that one more such answer is a loss.
+
+use super::ReadBack;
+use crate::base::history::{ClientId, Completion};
+use crate::base::sorted_map::{SortedMap, SortedSet};
+use crate::base::time::{Span, Time};
+use crate::base::workloads::{Access, Answer, Command, CommandExt, CommandKindExt, Kind, Start};
+use crate::engine::workload::READ_BACK_PATIENCE;
+use crate::scenarios::model::Liveness;
+use seaworthy_core::types::NodeId;
+use std::collections::VecDeque;
+
+/// For how long a missing update is looked for, unless the server may lag. This only tells "stale" from "lost".
+const SHORT_PATIENCE: Span = Span::seconds(2);
+
+/// The first pause before a read is repeated, and the longest.
+const PAUSES: (Span, Span) = (Span::millis(50), Span::seconds(5));
+
+/// After so many operations in a row without an answer, a task is left to the other nodes. The last one for a key goes on.
+const FAILURES_MAX: u32 = 4;
+
+/// How long a subscriber or a consumer waits for the next entry.
+const WAIT_MS: u32 = 500;
+
+/// Above all values that are drawn.
+const FIRST_NUDGE: u64 = 20_000_000;
+
+pub(super) struct LastReads {
+    /// How long a server may lag; `None` if the cluster need not recover.
+    patience: Option<Span>,
+    lagging: SortedSet<Kind>,
+    /// The keys that have had an acknowledged update. That of a log or a queue is empty.
+    updated: SortedSet<(Kind, String)>,
+    /// Those that no last read has shown completely; `None` before the read-back.
+    unread: Option<SortedSet<(Kind, String)>>,
+    /// Says what no node has answered in time.
+    pub(super) unanswered: Option<String>,
+    began: Time,
+    nodes: Vec<NodeId>,
+    waiting: VecDeque<Task>,
+    current: SortedMap<ClientId, Task>,
+    is_settled: bool,
+    /// Whether a fault may have left a connection silent.
+    pub(super) has_broken_connections: bool,
+    nudges: u64,
+}
+
+/// One key at one node.
+struct Task {
+    kind: Kind,
+    key: String,
+    node: NodeId,
+    /// Whether the subscription of its client is the one to follow.
+    has_subscribed: bool,
+    /// Whether that subscription is older than the read-back, and so may have begun anywhere.
+    is_inherited: bool,
+    /// Whether a fault may have cut that subscription, so that it need not get the rest.
+    may_be_silent: bool,
+    /// Whether its client has appended at this node, so that a dead connection has shown itself.
+    has_nudged: bool,
+    /// Whether its last answer has missed something, and has brought nothing new.
+    is_stuck: bool,
+    stuck_since: Option<Time>,
+    failures: u32,
+    /// Whether its last operation has had no answer, although no other task is left for its key.
+    insists: bool,
+    insists_since: Option<Time>,
+    /// `None` unless a pause is due.
+    pause: Option<Span>,
+    next_pause: Span,
+}
+
+impl Task {
+    fn new(kind: Kind, key: &str, node: NodeId) -> Self {
+        let (key, next_pause) = (key.to_owned(), PAUSES.0);
+        Self {
+            kind,
+            key,
+            node,
+            has_subscribed: false,
+            is_inherited: false,
+            may_be_silent: false,
+            has_nudged: false,
+            is_stuck: false,
+            stuck_since: None,
+            failures: 0,
+            insists: false,
+            insists_since: None,
+            pause: None,
+            next_pause,
+        }
+    }
+
+    fn command(&mut self, is_subscribed: bool) -> Command {
+        let key = self.key.clone();
+        match self.kind {
+            Kind::Register => Command::Read { key },
+            Kind::Counter => Command::ReadCounter { key },
+            Kind::Transactions => Command::Transaction { accesses: vec![Access::Read { key }] },
+            Kind::Log if self.has_subscribed && is_subscribed => Command::Receive { wait_ms: WAIT_MS },
+            Kind::Log => {
+                (self.has_subscribed, self.is_inherited) = (true, false);
+                Command::Subscribe { from: Start::First, wait_ms: WAIT_MS }
+            }
+            Kind::Queue => Command::Take { wait_ms: WAIT_MS },
+        }
+    }
+}
+
+impl LastReads {
+    pub(super) fn new(liveness: &Liveness, lagging: SortedSet<Kind>) -> Self {
+        Self {
+            patience: liveness.check.then_some(liveness.within.max(READ_BACK_PATIENCE)),
+            lagging,
+            updated: SortedSet::new(),
+            unread: None,
+            unanswered: None,
+            began: Time::ZERO,
+            nodes: Vec::new(),
+            waiting: VecDeque::new(),
+            current: SortedMap::new(),
+            is_settled: false,
+            has_broken_connections: false,
+            nudges: 0,
+        }
+    }
+
+    /// Each of the `subscribers` first follows its own subscription to the end.
+    pub(super) fn begin(
+        &mut self,
+        now: Time,
+        nodes: &[NodeId],
+        subscribers: impl Iterator<Item = (ClientId, NodeId, bool)>,
+    ) {
+        (self.began, self.nodes, self.unread) = (now, nodes.to_vec(), Some(self.updated.clone()));
+        for (client, node, is_trusted) in subscribers.filter(|(_, node, _)| nodes.contains(node)) {
+            let task = Task { has_subscribed: true, is_inherited: true, ..Task::new(Kind::Log, "", node) };
+            self.current.insert(client, Task { may_be_silent: !is_trusted, ..task });
+        }
+        for node in nodes {
+            // One consumer drains the queue, at one node after the other.
+            let keys = self.updated.iter().filter(|(kind, _)| *kind != Kind::Queue || *node == nodes[0]);
+            self.waiting.extend(keys.map(|(kind, key)| Task::new(*kind, key, *node)));
+        }
+    }
+
+    pub(super) fn next(&mut self, now: Time, client: ClientId, is_subscribed: bool) -> ReadBack<Command> {
+        let Some(mut task) = self.current.remove(&client).or_else(|| self.waiting.pop_front()) else {
+            return ReadBack::Done;
+        };
+        task.stuck_since = task.is_stuck.then(|| task.stuck_since.unwrap_or(now));
+        task.insists_since = task.insists.then(|| task.insists_since.unwrap_or(now));
+        if let Some((patience, since)) = self.patience.zip(task.insists_since)
+            && since + patience <= now
+        {
+            let command = task.command(false).checked();
+            self.unanswered = Some(format!(
+                "no node has answered `{command}` for {patience}, in the read-back after the last fault"
+            ));
+            self.waiting.clear();
+            self.current.clear();
+            return ReadBack::Done;
+        }
+        let needs_nudge = task.kind == Kind::Log && self.has_broken_connections && !task.has_nudged;
+        let next = match (self.patience.filter(|_| self.lagging.contains(&task.kind)), task.stuck_since) {
+            (None, Some(_)) if self.began + SHORT_PATIENCE <= now => {
+                return self.next(now, client, is_subscribed);
+            }
+            // A subscription can wait on a connection from before a fault, as long as its client sends nothing on it.
+            (_, Some(since)) if needs_nudge && since + SHORT_PATIENCE <= now => {
+                (task.has_nudged, self.nudges) = (true, self.nudges + 1);
+                let value = (FIRST_NUDGE + self.nudges).to_string();
+                ReadBack::Ask(Command::Append { key: format!("ek{value}"), value }, task.node)
+            }
+            (Some(patience), Some(since)) if since + patience <= now && !self.is_settled => {
+                // No other task has had its time.
+                (self.is_settled, task.pause) = (true, None);
+                self.waiting.clear();
+                self.current.clear();
+                ReadBack::Ask(Command::Settle {}, task.node)
+            }
+            _ => match task.pause.take() {
+                Some(pause) => ReadBack::WaitUntil(now + pause),
+                // The answer of another node would say nothing about the one that has missed an update.
+                None if task.is_stuck && task.kind != Kind::Queue => {
+                    ReadBack::AskOnly(task.command(is_subscribed), task.node)
+                }
+                None => ReadBack::Ask(task.command(is_subscribed), task.node),
+            },
+        };
+        self.current.insert(client, task);
+        next
+    }
+
+    /// Notes how any operation has ended. An answer `is_behind` if it misses something that was acknowledged.
+    pub(super) fn ended(
+        &mut self,
+        client: ClientId,
+        command: &Command,
+        completion: &Completion<Answer>,
+        is_behind: impl FnOnce() -> bool,
+    ) {
+        if matches!(completion, Completion::Ok(_)) && !command.is_read() {
+            self.note_update(command);
+        }
+        if matches!(command, Command::Confirm { .. } | Command::Append { .. } | Command::Settle {}) {
+            return;
+        }
+        let Some(mut task) = self.current.remove(&client) else { return };
+        let (has_failed, has_news) = match completion {
+            Completion::Ok(Answer::Entries(part)) => {
+                (part.has_ended || part.trimmed.is_some(), !part.entries.is_empty())
+            }
+            Completion::Ok(Answer::Value(message)) => (false, task.kind == Kind::Queue && message.is_some()),
+            Completion::Ok(_) => (false, false),
+            Completion::Failed | Completion::Unknown => (true, false),
+        };
+        let is_reset = !has_failed && (has_news || task.kind != Kind::Log);
+        task.failures = if is_reset { 0 } else { task.failures + u32::from(has_failed) };
+        let has_answer = match completion {
+            Completion::Ok(Answer::Entries(part)) => has_news || !part.has_ended || part.trimmed.is_some(),
+            other => matches!(other, Completion::Ok(_)),
+        };
+        let is_complete = matches!(completion, Completion::Ok(_)) && !is_behind();
+        if let Some(unread) = self.unread.as_mut().filter(|_| is_complete && !task.is_inherited) {
+            unread.remove(&(task.kind, task.key.clone()));
+        }
+        let is_exhausted = FAILURES_MAX <= task.failures;
+        task.insists = is_exhausted && !has_answer && self.patience.is_some() && self.is_last_chance(&task);
+        let is_given_up = is_exhausted && !task.insists || task.may_be_silent && !has_news;
+        if self.is_settled || is_given_up || !has_failed && is_complete {
+            return;
+        }
+        // A new subscription needs its own time, but a queue has had its time even if a node does not answer.
+        task.is_stuck = if has_failed { task.is_stuck && task.kind != Kind::Log } else { !has_news };
+        if has_failed || !has_news {
+            task.pause = Some(task.next_pause);
+            task.next_pause = Span(2 * task.next_pause.0).min(PAUSES.1);
+        }
+        if task.insists || task.kind == Kind::Queue && !has_news {
+            task.node = self.nodes.iter().copied().find(|next| task.node < *next).unwrap_or(self.nodes[0]);
+        }
+        self.current.insert(client, task);
+    }
+
+    /// Whether the key of a task is unread, and has no other task.
+    fn is_last_chance(&self, task: &Task) -> bool {
+        let mut others = self.current.values().chain(&self.waiting);
+        self.unread.as_ref().is_some_and(|unread| unread.contains(&(task.kind, task.key.clone())))
+            && !others.any(|other| (other.kind, &other.key) == (task.kind, &task.key))
+    }
+
+    /// The workloads in which a loss may have gone unnoticed. Without a read-back, the ordinary reads suffice unless they may lag.
+    pub(super) fn unread_kinds(&self) -> SortedSet<Kind> {
+        let kinds = self.unread.as_ref().unwrap_or(&self.updated).iter().map(|(kind, _)| *kind);
+        kinds.filter(|kind| self.unread.is_some() || self.lagging.contains(kind)).collect()
+    }
+
+    fn note_update(&mut self, command: &Command) {
+        match (command, command.kind()) {
+            (Command::Transaction { accesses }, _) => {
+                self.updated.extend(accesses.iter().filter_map(|access| match access {
+                    Access::Append { key, .. } => Some((Kind::Transactions, key.clone())),
+                    Access::Read { .. } => None,
+                }));
+            }
+            (_, kind) => self.updated.extend(kind.map(|kind| (kind, command.key().to_owned()))),
+        }
+    }
+}

@@ -1,0 +1,99 @@
+//! Looks for the violation that a scenario expects behind those that other checkers find first.
+//!
+//! A violation ends a run. If the scenario expects another one, the run is repeated with the same random numbers and
+//! without the checker that ended it. Checkers do not influence the events, so this is the same run, only longer. If the
+//! expected violation never comes, the result is that of the first run.
+
+use super::{Options, World};
+use crate::base::declaration::Declaration;
+use crate::base::property::{Property, PropertyExt};
+use crate::base::randomness::Randomness;
+use crate::checking::Visibility;
+use crate::engine::report::{RunReport, RunReportExt, Verdict};
+use crate::engine::specification::Specification;
+use crate::engine::trace::{Recording, RecordingLimit};
+use crate::engine::world::WorldExt;
+use crate::interface::replica::Replica;
+use crate::scenarios::model::{Expectation, Scenario};
+use seaworthy_core::Application;
+use std::any::Any;
+use std::borrow::Cow;
+
+/// What a run is repeated from.
+pub(super) struct StartOfRun<A: Application> {
+    declaration: Declaration,
+    specification: Specification<A>,
+    random: Randomness,
+    /// `None` if the checkers see all that the system shows.
+    pub(super) visibility: Option<Visibility>,
+    pub(super) limit: Option<RecordingLimit>,
+}
+
+impl<A: Application> StartOfRun<A> {
+    /// `None` if the scenario expects no violation.
+    pub(super) fn of(
+        scenario: &Scenario,
+        declaration: &Declaration,
+        specification: &Specification<A>,
+        random: &Randomness,
+    ) -> Option<Self> {
+        scenario.expect.iter().any(Expectation::is_violation).then(|| Self {
+            declaration: declaration.clone(),
+            specification: specification.clone(),
+            random: random.clone(),
+            visibility: None,
+            limit: None,
+        })
+    }
+
+    /// The run that goes on after the violation in `first`; `None` if it does not end with an expected violation.
+    pub(super) fn run_to_expected_violation<R: Replica<Application = A>>(
+        mut self,
+        context: &dyn Any,
+        scenario: &Scenario,
+        options: Options,
+        first: &RunReport,
+    ) -> Option<(RunReport, Recording)> {
+        let mut property = unexpected_violation(first)?;
+        while self.switch_off(property) {
+            let mut random = self.random.clone();
+            let mut world = World::<R>::with_declaration(
+                self.declaration.clone(),
+                context,
+                &self.specification,
+                Cow::Borrowed(scenario),
+                &mut random,
+                options,
+            );
+            if let Some(visibility) = self.visibility {
+                world = world.with_visibility(visibility);
+            }
+            world.limit_recording(self.limit);
+            let (mut report, recording) = world.run_to_first_stop();
+            // These were judged, and violated.
+            for passed in &self.declaration.unchecked.passed {
+                report.reached.internal.not_judged.remove(passed.name());
+            }
+            if report.verdict == Verdict::Ok && report.violation.is_some() || report.is_interrupted() {
+                return Some((report, recording));
+            }
+            property = unexpected_violation(&report)?;
+        }
+        None
+    }
+
+    /// Keeps `property` from ending the next run. Returns false if that is not possible.
+    fn switch_off(&mut self, property: Property) -> bool {
+        let unchecked = &mut self.declaration.unchecked;
+        let is_possible = property.can_be_switched_off() && !unchecked.by_user.contains(&property);
+        if is_possible {
+            unchecked.by_user.push(property);
+            unchecked.passed.push(property);
+        }
+        is_possible
+    }
+}
+
+fn unexpected_violation(report: &RunReport) -> Option<Property> {
+    report.violated().filter(|_| report.verdict == Verdict::Violation)
+}

@@ -1,0 +1,446 @@
+//! Applies actions of the timeline and of nemeses, and ends all faults. Actions on links are in `links`, those
+//! of operators in `operators`.
+
+mod links;
+mod processes;
+mod disks;
+mod servers;
+mod campaign;
+mod upgrades;
+mod first_answer;
+mod shared_start;
+
+use super::{Phase, Stop, World};
+use crate::base::capabilities::{Activation, CapabilitiesExt};
+use crate::base::fault::FaultKind;
+use crate::base::history::ClientId;
+use crate::base::node_sets::Nodes;
+use crate::base::observation::{Fact, LogFacts};
+use crate::base::quorums::Quorum;
+use crate::base::randomness::Stream;
+use crate::base::time::Span;
+use crate::engine::event::Event;
+use crate::engine::host::{Host, position};
+use crate::engine::nemesis::target::{ClusterStatus, NodeStatus, resolve};
+use crate::engine::network::Owner;
+use crate::engine::trace::Record;
+use crate::engine::workload::ScriptedOperation;
+use crate::interface::custom_property::ActiveFault;
+use crate::interface::replica::Replica;
+use crate::scenarios::UnusedPart;
+use crate::scenarios::model::Action;
+use crate::scenarios::scalar::Target;
+use seaworthy_core::membership::Membership;
+use seaworthy_core::raft::ReadMode;
+use seaworthy_core::role::Role;
+use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
+use std::rc::Rc;
+
+impl<R: Replica> World<'_, R> {
+    /// Applies an action of the timeline, unless all faults have ended.
+    pub(super) fn apply_timeline_action(&mut self, position: usize) -> Result<(), Stop> {
+        if self.phase == Phase::Healed {
+            return Ok(());
+        }
+        match position.checked_sub(self.scenario.timeline.len()) {
+            None => self.apply_watched_action(position),
+            Some(later) => self.end_pause(self.ending_pauses[later]),
+        }
+    }
+
+    /// Applies the action at this position of the timeline, and notes if it does nothing.
+    fn apply_watched_action(&mut self, position: usize) -> Result<(), Stop> {
+        let scenario = Rc::clone(&self.scenario);
+        let action = &scenario.timeline[position].action;
+        if self.leaves_out(action) {
+            self.observers.judge.scenario_use.note_unused(UnusedPart::TooEarly(position));
+            return Ok(());
+        }
+        let faults =
+            |world: &Self| action.fault_kind().and_then(|kind| world.counts.faults.get(&kind).copied());
+        let traces = |world: &Self| (world.observers.trace.fingerprint(), world.queue.len());
+        let before = (faults(self), traces(self));
+        let was_clogged = matches!(action, Action::Unclog {})
+            && self
+                .hosts
+                .iter()
+                .any(|from| self.hosts.iter().any(|to| self.network.is_clogged(from.id, to.id)));
+        let aimed = self.aim(Owner::Timeline, action);
+        self.apply_aimed_actions(Owner::Timeline, &aimed)?;
+        let has_changed = match action {
+            Action::Invoke { .. } => true,
+            Action::Unclog {} => was_clogged,
+            // The trace has these even if they change nothing.
+            Action::Heal {} | Action::Clog(_) => before.0 != faults(self),
+            _ => before != (faults(self), traces(self)),
+        };
+        if !has_changed {
+            let part = if aimed.is_empty() { UnusedPart::NoTarget } else { UnusedPart::NoChange };
+            self.observers.judge.scenario_use.note_unused(part(position));
+        }
+        Ok(())
+    }
+
+    pub(super) fn wake_nemesis(&mut self, position: usize) -> Result<(), Stop> {
+        if self.phase == Phase::Healed {
+            return Ok(());
+        }
+        let now = self.now;
+        if self.holds_faults_back() {
+            let next = self.skip_fault(position);
+            self.queue.schedule(next, Event::NemesisWake { position });
+            return Ok(());
+        }
+        self.observers.steps += 1;
+        let status = self.status();
+        let mut actions = std::mem::take(&mut self.actions);
+        let next = self.nemeses.advance(position, now, &status, self.random, &mut actions);
+        // `rival_campaign` also crashes and pauses nodes, and makes requests of an operator.
+        actions.retain(|action| self.declaration.supports_action(action));
+        let done =
+            actions.drain(..).try_for_each(|action| self.apply_action(Owner::Nemesis(position), &action));
+        self.actions = actions;
+        if let Some(next) = next {
+            self.queue.schedule(next.max(now), Event::NemesisWake { position });
+        }
+        done
+    }
+
+    /// The state of the cluster from which targets and faults are chosen.
+    pub(super) fn status(&self) -> ClusterStatus {
+        let first_running = || self.hosts.iter().find(|host| host.replica.is_some()).map(|host| host.id);
+        let stand_in = if self.declaration.has_clients { self.answered_last_write } else { first_running() };
+        let nodes = self.hosts.iter().map(|host| {
+            let up = host.replica.is_some();
+            let stands_in = self.counts.elections == 0 && stand_in == Some(host.id);
+            // A server shows no term, so its newest leader counts.
+            let term = if self.servers.is_some() { Term(host.election) } else { host.view.term };
+            let leads = (up && (host.view.role == Role::Leader || stands_in)).then_some(term);
+            NodeStatus { node: host.id, up, paused: host.paused, leads, unusable: host.is_unusable() }
+        });
+        let mut status = ClusterStatus { nodes: nodes.collect(), ..ClusterStatus::default() };
+        // Without a leader, the membership is that of the node with the longest log.
+        let furthest = self.hosts.iter().max_by_key(|host| host.view.last).expect("there are servers");
+        let leader = status.leader();
+        let host = leader.map_or(furthest, |leader| &self.hosts[position(leader)]);
+        let Host { view, log_end_when_elected, .. } = host;
+        status.membership.clone_from(&*view.membership);
+        // A paused leader may still receive an operator's instruction. And until a leader has committed an entry of its
+        // own term, a change that an earlier leader appended may still be committed.
+        let idle = self.operators.are_idle() && !host.has_waiting_events();
+        status.settled =
+            leader.is_some() && *log_end_when_elected.max(&view.membership_index) <= view.commit && idle;
+        status
+    }
+
+    /// Applies an action to the nodes that its targets stand for now.
+    pub(super) fn apply_action(&mut self, owner: Owner, action: &Action) -> Result<(), Stop> {
+        let aimed = self.aim(owner, action);
+        self.apply_aimed_actions(owner, &aimed)
+    }
+
+    /// The action with the numbers of the nodes that its targets stand for now.
+    pub(super) fn aim(&mut self, owner: Owner, action: &Action) -> Vec<Action> {
+        action.map_targets(&mut |target| {
+            self.resolve_target(owner, target).into_iter().map(Target::from).collect()
+        })
+    }
+
+    pub(super) fn apply_aimed_actions(&mut self, owner: Owner, aimed: &[Action]) -> Result<(), Stop> {
+        aimed.iter().try_for_each(|action| {
+            let action = match *action {
+                Action::PauseFor { node, duration } => &self.pause_for(node, duration),
+                _ => action,
+            };
+            self.observers.record_action(owner, action);
+            if !matches!(action, Action::Invoke { .. }) {
+                self.observers.judge.note_change();
+            }
+            self.apply_resolved_action(owner, action)
+        })
+    }
+
+    /// Schedules the end of a pause, if it begins. Returns the action that begins it.
+    fn pause_for(&mut self, target: Target, duration: Span) -> Action {
+        let Target::Node(number) = target else { unreachable!("the action is aimed") };
+        let node = NodeId::new(number);
+        let (paused, pauses) = (self.hosts[position(node)].paused, self.hosts[position(node)].pauses);
+        if self.is_up(node) && !paused {
+            let position = self.scenario.timeline.len() + self.ending_pauses.len();
+            self.ending_pauses.push((node, pauses + 1));
+            self.queue.schedule(self.now + duration, Event::TimelineEvent { position });
+        }
+        Action::Pause(target)
+    }
+
+    /// Resumes a node, unless another pause has begun since that with this number.
+    fn end_pause(&mut self, (node, number): (NodeId, u32)) -> Result<(), Stop> {
+        match self.hosts[position(node)].pauses == number {
+            true => self.apply_action(Owner::Timeline, &Action::Resume(Target::Node(node.get()))),
+            false => Ok(()),
+        }
+    }
+
+    fn apply_resolved_action(&mut self, owner: Owner, action: &Action) -> Result<(), Stop> {
+        match action {
+            Action::Crash(targets) => {
+                for node in self.resolve_targets(owner, targets) {
+                    if self.hosts[position(node)].can_crash() && self.may_lose_power(node) {
+                        self.count_fault_if(FaultKind::Crash, true);
+                        self.crash(position(node))?;
+                    }
+                }
+            }
+            Action::Restart(targets) => {
+                for node in self.resolve_targets(owner, targets) {
+                    self.restart(node)?;
+                }
+            }
+            Action::Invoke { client, command, node, stay, read } => {
+                let node = node.and_then(|target| self.resolve_target(owner, target).first().copied());
+                let command =
+                    (self.observers.text.parse)(command).expect("a valid scenario has valid commands");
+                let mode = read.map_or(ReadMode::Leader, ReadMode::from);
+                self.invoke(ClientId(*client), ScriptedOperation { command, mode, node, stay: *stay })?;
+            }
+            Action::Wipe(target)
+            | Action::BackUp(target)
+            | Action::RestoreBackup(target)
+            | Action::CorruptDisk(target)
+            | Action::CrashAt { node: target, .. }
+            | Action::KillAt { node: target, .. }
+            | Action::FileFault { node: target, .. }
+            | Action::FailSync(target)
+            | Action::FillDisk(target)
+            | Action::FreeDisk(target)
+            | Action::SlowDisk { node: target, .. } => {
+                for node in self.resolve_target(owner, *target) {
+                    self.apply_disk_action(node, action)?;
+                }
+            }
+            Action::CrashMidStep(target)
+            | Action::Pause(target)
+            | Action::Resume(target)
+            | Action::Campaign(target)
+            | Action::JumpClock { node: target, .. } => {
+                for node in self.resolve_target(owner, *target) {
+                    self.apply_node_action(node, action);
+                }
+            }
+            Action::Partition { .. }
+            | Action::Cut { .. }
+            | Action::Sever { .. }
+            | Action::Isolate(_)
+            | Action::Clog(_)
+            | Action::Unclog {}
+            | Action::Heal {} => self.apply_link_action(owner, action),
+            Action::PauseFor { .. } => unreachable!("it was split into a pause and its end"),
+            Action::Loss(_) | Action::Duplicate(_) | Action::Latency(_) => self.change_network(action),
+            Action::ChangeMembership { .. }
+            | Action::TransferLeadership(_)
+            | Action::StepDown {}
+            | Action::TakeSnapshot(_) => self.apply_operator_action(owner, action)?,
+            Action::Kill(_)
+            | Action::Stop(_)
+            | Action::ResetConnections(_)
+            | Action::CutClient { .. }
+            | Action::WallClockForward { .. }
+            | Action::WallClockBack { .. }
+            | Action::Operate { .. } => self.apply_server_action(owner, action)?,
+            Action::Upgrade(_) | Action::Downgrade(_) => self.change_version(owner, action)?,
+        }
+        Ok(())
+    }
+
+    fn apply_node_action(&mut self, node: NodeId, action: &Action) {
+        if matches!(action, Action::CrashMidStep(_)) && !self.may_lose_power(node) {
+            return;
+        }
+        let up = self.is_up(node);
+        let now = self.now;
+        let host = &mut self.hosts[position(node)];
+        match action {
+            Action::CrashMidStep(_) if up && !host.crash_mid_step => {
+                host.crash_mid_step = true;
+                self.note(Record::WillCrashMidStep { node });
+            }
+            Action::Pause(_) if up && !host.paused => {
+                (host.paused, host.pauses) = (true, host.pauses + 1);
+                self.note(Record::Paused { node });
+                self.count_fault_if(FaultKind::Pause, true);
+            }
+            Action::Resume(_) => self.resume(node),
+            Action::Campaign(_) if up => {
+                self.queue.schedule(now, Event::Campaign { node });
+                self.observers.touch(node);
+                // For other systems it is counted when it has had an effect.
+                self.count_fault_if(FaultKind::Campaign, R::CAPABILITIES.shows_raft_state());
+            }
+            Action::JumpClock { by, .. } => {
+                host.clock.jump(*by);
+                self.note(Record::ClockJumped { node, by: *by });
+                self.observers.touch(node);
+                self.observers.note_fault(ActiveFault::ClockJump(node));
+                // A deadline may have passed by the new time.
+                self.arm_timer(position(node));
+                self.count_fault_if(FaultKind::ClockJump, true);
+            }
+            _ => {}
+        }
+    }
+
+    fn invoke(&mut self, client: ClientId, script: ScriptedOperation<R::Application>) -> Result<(), Stop> {
+        self.clients.invoke(self.now, client, script, self.random, &mut self.client_effects);
+        self.apply_client_effects()
+    }
+
+    fn resume(&mut self, node: NodeId) {
+        let host = &mut self.hosts[position(node)];
+        if host.paused {
+            host.paused = false;
+            self.note(Record::Resumed { node });
+            if Self::MAY_BE_SERVER && self.servers.is_some() {
+                self.resume_process(node);
+            } else {
+                self.queue.schedule(self.now, Event::Backlog { node });
+            }
+        }
+    }
+
+    /// Ends all faults, and begins the liveness phase.
+    pub(super) fn heal_everything(&mut self) -> Result<(), Stop> {
+        self.phase = Phase::Healed;
+        self.effects.fault_points.ended = true;
+        self.observers.judge.touch(Nodes::MAX, self.now);
+        let (judge, run) = self.judge();
+        judge.scenario_use.note_unmatched_rules(&run);
+        self.network.end_faults_of(&self.scenario);
+        self.observers.judge.note_change_of_links();
+        self.release_clogged();
+        self.heal_clients(Owner::Timeline);
+        // A server does not show its members, so its quorum is known only if they never change.
+        let may_change = self.declaration.changes_members() && self.scenario.may_change_members();
+        if self.scenario.liveness.surviving_quorum && !may_change {
+            self.shut_down_all_but_a_quorum()?;
+        }
+        for node in 0..self.hosts.len() {
+            let id = self.hosts[node].id;
+            self.hosts[node].crash_mid_step = false;
+            self.hosts[node].supervisor.begin_anew();
+            self.heal_disk(node)?;
+            self.resume(id);
+            self.restart(id)?;
+        }
+        self.note(Record::Healed);
+        if self.scenario.liveness.check {
+            self.observers.observe(&Fact::Healed)?;
+        }
+        self.clients.stop(self.now, &mut self.client_effects);
+        self.apply_client_effects()
+    }
+
+    /// The last configuration that a node has written, durable or not.
+    pub(super) fn last_written_membership(&self, node: NodeId) -> Option<Membership> {
+        let disk = &self.hosts[position(node)].disk;
+        let pending = disk.pending().flat_map(memberships_in::<R>).last();
+        pending.map(|(_, membership)| membership).or_else(|| membership_on::<R>(disk.durable()))
+    }
+
+    /// Shuts down servers permanently, in random order, as long as the others form a quorum of every configuration that
+    /// may be in force: those that a server uses now, those to which it returns when it restarts from its disk, and those
+    /// that a message or an accepted request may still bring.
+    fn shut_down_all_but_a_quorum(&mut self) -> Result<(), Stop> {
+        let shown = self.hosts.iter().map(|host| Membership::clone(&host.view.membership));
+        let on_disks = self.hosts.iter().filter_map(|host| membership_on::<R>(host.disk.durable()));
+        let mut configurations: Vec<Membership> = shown.chain(on_disks).collect();
+        // A leader sends a configuration before it is durable, and may have lost it since.
+        let commit = self.hosts.iter().map(|host| host.view.commit).max();
+        let uncommitted = self.written_configurations.iter().filter(|(index, _)| commit < Some(*index));
+        configurations.extend(uncommitted.map(|(_, membership)| membership.clone()));
+        let running = self.hosts.iter().filter(|host| host.replica.is_some());
+        configurations.extend(running.flat_map(|host| self.unwritten_changes.results(&host.view)));
+        // Such a node does not show a configuration that it is still writing, but may commit it later.
+        if self.declaration.capabilities.activation == Activation::WhenApplied {
+            let pending = self.hosts.iter().flat_map(|host| host.disk.pending());
+            configurations.extend(pending.flat_map(memberships_in::<R>).map(|(_, membership)| membership));
+        }
+        let keeps_quorum = |survivors: &[NodeId]| {
+            // A server that has lost its disk may run, but may still need the others.
+            let is_left = |voter| survivors.contains(&voter) && !self.hosts[position(voter)].wiped;
+            let quorums = &self.declaration.design.quorums;
+            configurations
+                .iter()
+                .all(|membership| quorums.is_reached(Quorum::Both, &membership.voters, is_left))
+        };
+        let usable = self.hosts.iter().filter(|host| !host.is_unusable()).map(|host| host.id);
+        let mut survivors: Vec<NodeId> = usable.collect();
+        let mut others = survivors.clone();
+        while !others.is_empty() {
+            let node = others.swap_remove(self.random.below(Stream::Timeline, others.len() as u64) as usize);
+            let without: Vec<NodeId> = survivors.iter().copied().filter(|other| *other != node).collect();
+            if keeps_quorum(&without) && self.random.chance(Stream::Timeline, 700_000) {
+                survivors = without;
+            }
+        }
+        for node in self.all_nodes_except(&survivors) {
+            self.shut_down(node)?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn is_up(&self, node: NodeId) -> bool {
+        self.hosts[position(node)].replica.is_some()
+    }
+
+    pub(super) fn all_nodes_except(&self, nodes: &[NodeId]) -> Vec<NodeId> {
+        self.hosts.iter().map(|host| host.id).filter(|node| !nodes.contains(node)).collect()
+    }
+
+    /// The nodes that a target stands for now.
+    pub(super) fn resolve_target(&mut self, owner: Owner, target: Target) -> Vec<NodeId> {
+        // Most targets are numbers, which need no status of the cluster.
+        if let Target::Node(number) = target {
+            return self.hosts.iter().map(|host| host.id).filter(|id| id.get() == number).collect();
+        }
+        let stream = match owner {
+            Owner::Timeline | Owner::RecoveryCheck => Stream::Timeline,
+            Owner::Nemesis(position) => Stream::Nemesis(position),
+        };
+        resolve(target, &self.status(), self.random, stream)
+    }
+
+    /// The nodes that the targets stand for now, without duplicates.
+    pub(super) fn resolve_targets(&mut self, owner: Owner, targets: &[Target]) -> Vec<NodeId> {
+        let mut nodes = Vec::new();
+        for target in targets {
+            let more = self.resolve_target(owner, *target);
+            nodes.extend(more.into_iter().filter(|node| !nodes.contains(node)).collect::<Vec<_>>());
+        }
+        nodes
+    }
+
+    /// Counts a fault if it had an effect.
+    pub(super) fn count_fault_if(&mut self, kind: FaultKind, did: bool) {
+        if did {
+            self.counts.fault(kind);
+        }
+    }
+}
+
+/// The configurations that a write appends to the log, with their indexes.
+pub(super) fn memberships_in<R: Replica>(write: &R::Write) -> Vec<(LogIndex, Membership)> {
+    let mut log = LogFacts::default();
+    R::describe_write(write, &mut log);
+    log.memberships.into_iter().map(|(id, membership)| (id.index, membership)).collect()
+}
+
+/// The configuration that a node uses when it starts from this disk; `None` if the disk is blank.
+fn membership_on<R: Replica>(disk: &R::DurableState) -> Option<Membership> {
+    let mut log = LogFacts::default();
+    let (_, snapshot) = R::describe_durable(disk, &mut log);
+    let covered = snapshot.map_or(EntryId::ZERO, |snapshot| snapshot.last);
+    match log.memberships.pop() {
+        Some((id, membership)) if covered.index < id.index => Some(membership),
+        _ => snapshot.map(|snapshot| snapshot.membership.clone()),
+    }
+}

@@ -1,0 +1,76 @@
+//! Ends a run that exceeds a limit, and says which events there are so many of.
+
+use super::{Stop, World};
+use crate::base::shared_sort::SharedSort;
+use crate::base::short_text::grouped;
+use crate::engine::agenda::AnyEvent;
+use crate::engine::event::Event;
+use crate::engine::report::Cutoff;
+use crate::engine::trace::{Record, kind_text};
+use crate::interface::replica::Replica;
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+/// The number of steps before the limit whose records are kept.
+pub(super) const LAST_STEPS: u64 = 1_000;
+
+/// The most events that are counted, and the most kinds that are named.
+const SAMPLE: usize = 1_000;
+const KINDS_MAX: usize = 3;
+
+impl<R: Replica> World<'_, R> {
+    #[cold]
+    pub(super) fn near_limit_of_steps(&mut self) -> Result<(), Stop> {
+        self.observers.trace.records.get_or_insert_default();
+        if self.options.max_steps <= self.observers.steps { Err(Stop::Cutoff(Cutoff::Steps)) } else { Ok(()) }
+    }
+
+    /// The most frequent of the last inputs if the steps have run out, and else of the messages in flight.
+    #[cold]
+    pub(super) fn frequent_events(&self, cutoff: Cutoff) -> Option<String> {
+        if cutoff == Cutoff::Linearizability {
+            return None;
+        }
+        if self.options.max_steps <= self.observers.steps {
+            let last = self.observers.trace.records.as_ref()?.iter().rev().take(SAMPLE);
+            return Some(format!(
+                "the last inputs are {}",
+                shares(&mut last.filter_map(|(_, record)| input(record)))?
+            ));
+        }
+        let messages = || {
+            self.queue.events().filter_map(|event| match event {
+                AnyEvent::Common(Event::Deliver { from, to, message }) => Some((*from, *to, message)),
+                _ => None,
+            })
+        };
+        let count = messages().count();
+        let sample = messages().step_by(count / SAMPLE + 1);
+        let mut kinds =
+            sample.map(|(from, to, message)| kind_text(R::describe_message(from, to, message).kind, message));
+        Some(format!("the {} messages in flight are {}", grouped(count as u64), shares(&mut kinds)?))
+    }
+}
+
+fn input(record: &Record) -> Option<String> {
+    Some(match record {
+        Record::Delivered { message } => message.kind.to_string(),
+        Record::Timeout { node } => format!("timeouts of {node}"),
+        Record::Synced { node, .. } => format!("syncs of {node}"),
+        Record::RequestDelivered { .. } => "requests of clients".to_owned(),
+        _ => return None,
+    })
+}
+
+/// `75 % Ping, 25 % Pong`; `None` without any event.
+fn shares(events: &mut dyn Iterator<Item = String>) -> Option<String> {
+    let mut counts: BTreeMap<String, u64> = BTreeMap::new();
+    for event in events {
+        *counts.entry(event).or_default() += 1;
+    }
+    let all: u64 = counts.values().sum();
+    let mut counts = Vec::from_iter(counts);
+    counts.sort_shared_by_key(|(_, count)| Reverse(*count));
+    let share = |(kind, count): &(String, u64)| format!("{} % {kind}", (100 * count + all / 2) / all);
+    (0 < all).then(|| Vec::from_iter(counts.iter().take(KINDS_MAX).map(share)).join(", "))
+}

@@ -1,0 +1,230 @@
+//! The recovery check: after all faults, when the cluster has converged, operators send it one instruction after the
+//! other, and it must carry out each of them.
+//!
+//! While there are faults an instruction may fail, so a server that ignored all of them would go unnoticed. Here the
+//! run waits for each one. The instructions are not random, so that a scenario without the recovery check draws the
+//! same numbers.
+
+use super::MembershipGoal;
+use super::{Stop, World};
+use crate::base::time::{Span, Time};
+use crate::engine::event::Event;
+use crate::engine::host::position;
+use crate::engine::nemesis::target::ClusterStatus;
+use crate::engine::network::Owner;
+use crate::interface::replica::Replica;
+use crate::scenarios::model::Action;
+use seaworthy_core::raft::Instruction;
+use seaworthy_core::role::Role;
+use seaworthy_core::types::{NodeId, Term};
+use std::fmt;
+
+/// The progress of the recovery check.
+#[derive(Debug)]
+pub(crate) struct RecoveryCheck {
+    /// The steps that have not begun, the next one last.
+    remaining: Vec<CheckStep>,
+    /// The current step; `None` between steps.
+    pending: Option<PendingInstruction>,
+    /// The time limit of the current step; `None` before the first one.
+    due: Option<Time>,
+}
+
+/// One step of the recovery check.
+#[derive(Clone, Copy, Debug)]
+enum CheckStep {
+    /// The leader transfers its leadership to another voter (thesis §3.10).
+    TransferLeadership,
+    /// The leader steps down.
+    StepDown,
+    /// The leader is removed from the cluster, and a spare server is added, if there is one.
+    Replace,
+    /// A server that was removed is added again.
+    AddBack(NodeId),
+}
+
+/// An instruction that the cluster has not carried out yet.
+#[derive(Clone, Copy, Debug)]
+struct PendingInstruction {
+    expected: ExpectedState,
+    /// The time at which it is sent again. Messages may be lost, and a leader gives up a transfer that takes too long.
+    retry_at: Time,
+}
+
+/// The state that ends a step.
+#[derive(Clone, Copy, Debug)]
+enum ExpectedState {
+    /// `to` is leader, in a term after `after`.
+    Lead { to: NodeId, after: Term },
+    /// `leader` is no longer leader of `term`.
+    StepDown { leader: NodeId, term: Term },
+    /// The membership is the one that was requested.
+    Change,
+}
+
+impl RecoveryCheck {
+    /// All steps, or none unless `enabled`.
+    pub(crate) fn new(enabled: bool) -> Self {
+        let all = [CheckStep::Replace, CheckStep::StepDown, CheckStep::TransferLeadership];
+        Self { remaining: if enabled { all.to_vec() } else { Vec::new() }, pending: None, due: None }
+    }
+
+    /// The first step that is not done yet, in words; `None` if there is none.
+    pub(crate) fn outstanding(&self) -> Option<String> {
+        match &self.pending {
+            Some(pending) => Some(pending.expected.to_string()),
+            None if self.remaining.is_empty() => None,
+            None => Some("no leader has committed its configuration".into()),
+        }
+    }
+
+    pub(crate) fn has_begun(&self) -> bool {
+        self.due.is_some()
+    }
+
+    /// Whether the time limit of the current step lies after `now`.
+    pub(crate) fn has_time(&self, now: Time) -> bool {
+        self.due.is_some_and(|due| now < due)
+    }
+}
+
+impl<R: Replica> World<'_, R> {
+    /// Continues the recovery check of a cluster that has converged. Ends the run after the last step, once no
+    /// node owes a reply.
+    pub(crate) fn continue_recovery_check(&mut self) -> Result<(), Stop> {
+        if self.recovery_check.remaining.is_empty() && self.recovery_check.pending.is_none() {
+            return if self.observers.judge.awaits_reply() { Ok(()) } else { Err(Stop::Ended) };
+        }
+        if let Some(PendingInstruction { expected, retry_at }) = self.recovery_check.pending {
+            if !self.is_done(expected) {
+                if retry_at <= self.now {
+                    self.instruct_and_wait(expected);
+                }
+                return Ok(());
+            }
+            self.recovery_check.pending = None;
+        } else if self.recovery_check.due.is_none() {
+            // Goals from the time of the faults no longer count.
+            self.operators.clear_goals();
+            self.allow_time();
+        }
+        let status = self.status();
+        let Some(leader) = status.leader().filter(|_| status.settled) else { return Ok(()) };
+        while let Some(step) = self.recovery_check.remaining.pop() {
+            if let Some(expected) = self.begin(step, leader, &status)? {
+                self.allow_time();
+                self.instruct_and_wait(expected);
+                return Ok(());
+            }
+        }
+        Ok(())
+    }
+
+    /// Starts the time limit of a step, which is that of the liveness phase.
+    fn allow_time(&mut self) {
+        let due = self.now + self.scenario.liveness.within;
+        self.queue.schedule_last(due, Event::LivenessDeadline);
+        self.recovery_check.due = Some(due);
+    }
+
+    /// The state that a step must reach; `None` if the cluster lacks the servers for it.
+    fn begin(
+        &mut self,
+        step: CheckStep,
+        leader: NodeId,
+        status: &ClusterStatus,
+    ) -> Result<Option<ExpectedState>, Stop> {
+        let term = self.hosts[position(leader)].view.term;
+        let usable = |node: &NodeId| self.is_up(*node) && !self.hosts[position(*node)].is_unusable();
+        match step {
+            CheckStep::TransferLeadership => {
+                let voters = status.membership.voters.incoming.voters();
+                // The next voter after the leader, by number.
+                let others = voters.iter().filter(|voter| **voter != leader && usable(voter));
+                let successor = others.min_by_key(|voter| (**voter < leader, **voter));
+                Ok(successor.map(|successor| ExpectedState::Lead { to: *successor, after: term }))
+            }
+            CheckStep::StepDown => Ok(Some(ExpectedState::StepDown { leader, term })),
+            CheckStep::Replace => {
+                let ready = |node: &NodeId| !status.membership.contains(*node) && usable(node);
+                let add: Vec<NodeId> = status.all().into_iter().filter(ready).take(1).collect();
+                let expected = self.request_membership(add, vec![leader], status)?;
+                if expected.is_some() {
+                    self.recovery_check.remaining.push(CheckStep::AddBack(leader));
+                }
+                Ok(expected)
+            }
+            CheckStep::AddBack(node) if usable(&node) => {
+                self.request_membership(vec![node], Vec::new(), status)
+            }
+            CheckStep::AddBack(_) => Ok(None),
+        }
+    }
+
+    /// Requests a change of the membership, if an operator may.
+    fn request_membership(
+        &mut self,
+        add: Vec<NodeId>,
+        remove: Vec<NodeId>,
+        status: &ClusterStatus,
+    ) -> Result<Option<ExpectedState>, Stop> {
+        let voters = status.membership.voters.incoming.voters();
+        let stay = remove.len() < voters.len() + add.len();
+        let goal = MembershipGoal::new(Owner::RecoveryCheck, add, Vec::new(), remove);
+        if !stay || !self.may_request_goal(&goal, &status.membership) {
+            return Ok(None);
+        }
+        self.observers.record_action(Owner::RecoveryCheck, &goal.action());
+        self.set_goal(goal)?;
+        Ok(Some(ExpectedState::Change))
+    }
+
+    fn is_done(&self, expected: ExpectedState) -> bool {
+        match expected {
+            ExpectedState::Lead { to, after } => {
+                let status = self.status();
+                let leads = status.leader() == Some(to) && after < self.hosts[position(to)].view.term;
+                // An earlier membership change may have removed the successor's vote, so that it cannot become leader.
+                leads || !status.membership.voters.contains(to)
+            }
+            ExpectedState::StepDown { leader, term } => {
+                let view = &self.hosts[position(leader)].view;
+                view.role != Role::Leader || view.term != term
+            }
+            ExpectedState::Change => self.operators.are_idle(),
+        }
+    }
+
+    /// Sends the instruction to the leader. Changes of the membership are requested by the operator with that goal.
+    fn instruct_and_wait(&mut self, expected: ExpectedState) {
+        let instruction = match expected {
+            ExpectedState::Lead { to, .. } => {
+                let action = Action::TransferLeadership(to.into());
+                Some((Instruction::TransferLeadership(to), action))
+            }
+            ExpectedState::StepDown { .. } => Some((Instruction::StepDown, Action::StepDown {})),
+            ExpectedState::Change => None,
+        };
+        if let Some((instruction, action)) = instruction {
+            self.observers.record_action(Owner::RecoveryCheck, &action);
+            self.send_to_leader(Some(instruction));
+        }
+        // Twice the time that a leader spends on a transfer.
+        let retry_after = Span(2 * self.scenario.cluster.election_timeout_max.0);
+        self.recovery_check.pending = Some(PendingInstruction { expected, retry_at: self.now + retry_after });
+    }
+}
+
+impl fmt::Display for ExpectedState {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Lead { to, .. } => {
+                write!(f, "the leader was told to transfer leadership to {to}, which is not leader")
+            }
+            Self::StepDown { leader, term } => {
+                write!(f, "{leader} was told to step down, and is still leader of term {term}")
+            }
+            Self::Change => f.write_str("the membership is not the one that an operator requested"),
+        }
+    }
+}

@@ -1,0 +1,264 @@
+//! Asks a system for its writes and states in its own words, while a run is recorded. Nothing here influences the run.
+
+use super::{Observers, World};
+use crate::base::capabilities::CapabilitiesExt;
+use crate::base::catch_panic::catch_panic;
+use crate::base::shared_sort::SharedSort;
+use crate::base::short_text::{debug_up_to, printable};
+use crate::engine::host::{Host, position};
+use crate::engine::trace::bracketed_text::{RequestId, requests};
+use crate::engine::trace::own_words::{Place, VALUE_WIDTH, Values, guarded};
+use crate::engine::trace::{Description, Detail, UNKNOWN_WRITE};
+use crate::interface::replica::{MessageKind, Replica};
+use seaworthy_core::kv::Store;
+use seaworthy_core::types::NodeId;
+use std::any::Any;
+
+/// The most bytes of a durable state that are formatted.
+const DISK_BYTES_MAX: usize = 8 << 20;
+
+/// About the bytes that are formatted for the last changes of the disks, and again for a sample of the earlier ones.
+const HISTORY_BYTES: usize = 8 << 20;
+
+/// The most lines in the appendix of a state, and the most characters in each.
+const APPENDIX_MAX: (usize, usize) = (24, 1_000);
+
+/// What the descriptions of a run need to remember.
+pub(crate) struct Descriptions<R: Replica> {
+    /// The last [`Replica::state_text`] of each node, since its start.
+    states: Vec<Option<String>>,
+    /// The changes of the disks, each with the position of its [`Detail::Disk`]. To describe a disk takes as long as the
+    /// disk is large, and the last changes matter most. So that is done when the run has ended.
+    changes: Vec<(usize, NodeId, DiskChange<R>)>,
+    /// The number of writes to each disk, by which the size of a copy is estimated if the system does not describe it.
+    writes: Vec<usize>,
+    /// The disks before these changes.
+    disks: Vec<R::DurableState>,
+    /// Whether the durable state says anything. That of a Raft is shown as its log, and a server has files instead.
+    shows_disks: bool,
+}
+
+enum DiskChange<R: Replica> {
+    Loaded(R::DurableState),
+    Written(R::Write),
+}
+
+impl<R: Replica> Descriptions<R> {
+    /// A node starts. The last line of the trace says so.
+    pub(crate) fn on_boot(&mut self, host: &Host<R>, observers: &mut Observers<R>) {
+        self.states[position(host.id)] = None;
+        if self.shows_disks {
+            if let Some(text) = disk_text::<R>(host.disk.durable()) {
+                observers.trace.value_bytes += text.len();
+                let text = observers.trace.values.shorten(Place::Disk(host.id), &text);
+                observers.trace.add_remark(&format_args!("disk {text}"));
+            } else {
+                observers.trace.value_bytes +=
+                    self.writes[position(host.id)].saturating_mul(size_of::<R::Write>()).min(DISK_BYTES_MAX);
+            }
+            self.add(host.id, DiskChange::Loaded(host.disk.durable().clone()), observers);
+        }
+    }
+
+    /// The oldest pending write of a node becomes durable.
+    pub(crate) fn on_durable(&mut self, host: &Host<R>, observers: &mut Observers<R>) {
+        if let Some(write) = host.disk.pending().next().filter(|_| self.shows_disks) {
+            self.writes[position(host.id)] += 1;
+            self.add(host.id, DiskChange::Written(write.clone()), observers);
+        }
+    }
+
+    /// The details before the position `first` are left out, and that one has moved to `moved_to`.
+    pub(super) fn omit_before(&mut self, first: usize, moved_to: usize) {
+        let count = self.changes.partition_point(|(detail, ..)| *detail < first);
+        for (_, node, change) in self.changes.drain(..count) {
+            match change {
+                DiskChange::Loaded(loaded) => self.disks[position(node)] = loaded,
+                DiskChange::Written(write) => R::persist(&mut self.disks[position(node)], write),
+            }
+        }
+        self.changes.iter_mut().for_each(|(detail, ..)| *detail = *detail - first + moved_to);
+    }
+
+    fn add(&mut self, node: NodeId, change: DiskChange<R>, observers: &mut Observers<R>) {
+        let is_write = matches!(change, DiskChange::Written(_));
+        self.changes.push((observers.details.as_ref().map_or(0, Vec::len), node, change));
+        observers.note_detail(|| Detail::Disk { node, is_write, text: None, removed: Vec::new() });
+    }
+}
+
+impl<R: Replica> World<'_, R> {
+    pub(crate) fn begin_descriptions(&mut self) {
+        self.effects.is_recorded = self.options.record;
+        if !self.declaration.capabilities.shows_raft_state() {
+            self.observers.trace.use_own_words();
+        }
+        self.observers.followed = (self.options.record && self.servers.is_some()).then(Box::default);
+        if self.observers.details.is_some() {
+            self.descriptions = Some(Descriptions {
+                states: vec![None; self.hosts.len()],
+                changes: Vec::new(),
+                writes: vec![0; self.hosts.len()],
+                disks: vec![R::DurableState::default(); self.hosts.len()],
+                shows_disks: self.observers.trace.has_own_words() && !self.servers.is_some(),
+            });
+        }
+    }
+
+    /// Describes the message that has arrived in the last line of the trace.
+    #[cold]
+    pub(crate) fn describe_delivery(&mut self, kind: MessageKind, message: &R::Message) {
+        let trace = &mut self.observers.trace;
+        let opaque = R::opaque_message_text(message);
+        let is_in_line = opaque.is_some() || matches!(kind, MessageKind::Other(_)) || trace.values.are_whole;
+        let text = opaque.unwrap_or_else(|| trace.values.format(message));
+        if is_in_line {
+            trace.add_message_text(&text);
+        }
+        if !is_in_line || VALUE_WIDTH < text.len() && !trace.values.are_whole {
+            self.observers.note_detail(|| Detail::Content(text));
+        }
+    }
+
+    /// Describes the message that was sent, or lost at once, in the last line of the trace.
+    #[cold]
+    pub(crate) fn describe_sending(&mut self, kind: MessageKind, message: &R::Message) {
+        if self.observers.trace.values.are_whole {
+            self.describe_delivery(kind, message);
+        }
+        if let Some(label) = self.observers.trace.label_message(kind, message) {
+            self.observers.note_detail(|| Detail::Label(label));
+        }
+    }
+
+    /// Describes the writes of a step and the state after it, before a checker can end the run.
+    #[cold]
+    pub(crate) fn describe_step(&mut self, node: usize) {
+        let (Some(descriptions), host) = (&mut self.descriptions, &self.hosts[node]) else { return };
+        let (observers, id) = (&mut self.observers, host.id);
+        for (_, write) in &self.effects.writes {
+            let whole = match (guarded(&|| R::write_text(write)), R::DEBUG_FORMS.write) {
+                (Some(text), _) => text,
+                _ if !observers.trace.has_own_words() => continue,
+                (None, Some(form)) => observers.trace.values.format(form(write)),
+                (None, None) => UNKNOWN_WRITE.to_owned(),
+            };
+            observers.trace.value_bytes += whole.len();
+            let text = observers.trace.values.shorten(Place::Write(id), &whole);
+            observers.trace.describe(observers.now, observers.steps, id, Description::Write, &text);
+            observers.note_detail(|| Detail::WriteText { node: id, text, requests: requests(&whole) });
+        }
+        let state = guarded(&|| host.replica.as_ref()?.state_text());
+        let [now, before] =
+            [&state, &descriptions.states[node]].map(|text| Some(split_state(text.as_ref()?).0));
+        if let Some(whole) = now.filter(|_| now != before) {
+            let text = observers.trace.values.shorten(Place::State(id), whole);
+            observers.trace.describe(observers.now, observers.steps, id, Description::State, &text);
+            observers.note_detail(|| Detail::StateText(id, text));
+        }
+        descriptions.states[node] = state;
+    }
+
+    /// Describes the nodes at the end of the run, and the history of their disks.
+    #[cold]
+    pub(crate) fn describe_end(&mut self) {
+        let Some(Descriptions { states, changes, disks: first_disks, shows_disks, .. }) =
+            self.descriptions.take()
+        else {
+            return;
+        };
+        let has_own_words = self.observers.trace.has_own_words();
+        let (mut parts, mut disks, mut stores) = (Vec::new(), Vec::new(), Vec::new());
+        let (mut running_states, mut appendices) = (Vec::new(), Vec::new());
+        for (host, state) in self.hosts.iter().zip(&states) {
+            let replica = host.replica.as_ref();
+            let (state, appendix) = state.as_deref().filter(|_| replica.is_some()).map(split_state).unzip();
+            running_states.push(state.map(str::to_owned));
+            appendices.push(appendix.unwrap_or_default());
+            disks.push(shows_disks.then(|| disk_text::<R>(host.disk.durable())).flatten());
+            let application = || Some(replica.filter(|_| has_own_words)?.application()? as &dyn Any);
+            stores.push(guarded(&|| store_text(application()?.downcast_ref()?)));
+            parts.push(Vec::new());
+        }
+        for (label, texts) in [("", &running_states), ("disk ", &disks), ("store ", &stores)] {
+            add_side_by_side(&self.observers.trace.values, &mut parts, label, texts);
+        }
+        for ((host, parts), appendix) in self.hosts.iter().zip(parts).zip(appendices) {
+            let (observers, first) = (&mut self.observers, (!parts.is_empty()).then(|| parts.join("; ")));
+            let further = appendix.lines().take(APPENDIX_MAX.0).map(|line| printable(line, APPENDIX_MAX.1));
+            for text in first.into_iter().chain(further) {
+                observers.trace.describe(observers.now, observers.steps, host.id, Description::End, &text);
+            }
+        }
+        if let Some(size) = disks.iter().flatten().map(String::len).max() {
+            // `persist` has panicked in the run, too, and is reported there.
+            let _ = catch_panic(|| self.describe_disks(first_disks, changes, size));
+        }
+    }
+
+    /// Repeats the changes of the disks, whose texts have about this `size`, and fills in their details.
+    fn describe_disks(
+        &mut self,
+        disks: Vec<R::DurableState>,
+        changes: Vec<(usize, NodeId, DiskChange<R>)>,
+        size: usize,
+    ) {
+        let (count, affordable) = (changes.len(), HISTORY_BYTES / size.max(1) + 1);
+        let mut disks = Vec::from_iter(disks.into_iter().map(|disk| (disk, None)));
+        for (number, (detail, node, change)) in changes.into_iter().enumerate() {
+            let (durable, known_requests) = &mut disks[position(node)];
+            let mut before: Option<Vec<RequestId>> = known_requests.take();
+            match change {
+                DiskChange::Loaded(loaded) => (*durable, before) = (loaded, None),
+                DiskChange::Written(write) => R::persist(durable, write),
+            }
+            let is_described = count - number <= affordable || number % count.div_ceil(affordable) == 0;
+            let whole = is_described.then(|| disk_text::<R>(durable)).flatten();
+            if let (Some(whole), Some(details)) = (whole, &mut self.observers.details)
+                && let Detail::Disk { text, removed, .. } = &mut details[detail].detail
+            {
+                *text = Some(self.observers.trace.values.shorten(Place::Disk(node), &whole));
+                *known_requests = (whole.len() < DISK_BYTES_MAX).then(|| requests(&whole));
+                if let (Some(before), Some(after)) = (before, known_requests) {
+                    *removed = missing(&before, after);
+                }
+            }
+        }
+    }
+}
+
+/// A state, and its appendix: the lines after an empty one, which are shown only at the end of the run.
+fn split_state(text: &str) -> (&str, &str) {
+    text.split_once("\n\n").unwrap_or((text, ""))
+}
+
+fn disk_text<R: Replica>(durable: &R::DurableState) -> Option<String> {
+    let debug_form = || Some(debug_up_to(&(R::DEBUG_FORMS.durable?)(durable), DISK_BYTES_MAX));
+    guarded(&|| R::durable_text(durable).or_else(debug_form))
+}
+
+/// The keys and values of a store that has any.
+fn store_text(store: &Store) -> Option<String> {
+    let text = debug_up_to(store, DISK_BYTES_MAX);
+    let (values, _) = text.strip_prefix("Store { values: ")?.rsplit_once(", digest: ")?;
+    (values != "{}").then(|| values.to_owned())
+}
+
+/// Adds a text to the parts of each node that has one, so that its differences from the others stay visible.
+fn add_side_by_side(values: &Values, parts: &mut [Vec<String>], label: &str, texts: &[Option<String>]) {
+    let all: Vec<&str> = texts.iter().flatten().map(String::as_str).collect();
+    for (parts, text) in parts.iter_mut().zip(texts) {
+        parts.extend(text.as_ref().map(|text| format!("{label}{}", values.shorten_beside(text, &all))));
+    }
+}
+
+/// The requests of `before` that are not in `after`.
+fn missing(before: &[RequestId], after: &[RequestId]) -> Vec<RequestId> {
+    let common = before.iter().zip(after).take_while(|(before, after)| before == after).count();
+    if common == before.len() {
+        return Vec::new();
+    }
+    let mut after = after.to_vec();
+    after.sort_shared();
+    before[common..].iter().copied().filter(|request| after.binary_search(request).is_err()).collect()
+}

@@ -1,0 +1,46 @@
+//! Keeps the recording of a long run within its limit. Nothing here influences the run.
+
+use super::World;
+use crate::engine::trace::{InternalRecording, Recording, RecordingLimit};
+use crate::interface::replica::Replica;
+use std::mem::take;
+
+impl<R: Replica> World<'_, R> {
+    /// Sets the limit of a run that is recorded with its details.
+    pub(crate) fn limit_recording(&mut self, limit: Option<RecordingLimit>) {
+        self.observers.limit = limit;
+        self.observers.trace.values.are_whole = limit.is_some_and(|limit| limit.has_whole_values);
+        if let Some(start) = &mut self.start {
+            start.limit = limit;
+        }
+    }
+
+    /// Leaves out the older half of the recording if that is too large. Call it between two events.
+    #[cold]
+    pub(crate) fn keep_recording_within(&mut self, limit: RecordingLimit) {
+        let observers = &mut self.observers;
+        let lines = observers.trace.line_count() - observers.omitted.carried_lines;
+        if lines <= limit.lines && observers.trace.value_bytes <= RecordingLimit::VALUE_BYTES {
+            return;
+        }
+        let mut rest = Recording {
+            history: observers.history.take().unwrap_or_default(),
+            internal: InternalRecording {
+                applied: observers.actions.take().unwrap_or_default(),
+                details: observers.details.take().unwrap_or_default(),
+                firings: take(&mut observers.firings),
+                omitted: take(&mut observers.omitted),
+                ..InternalRecording::default()
+            },
+            ..Recording::default()
+        };
+        let details = rest.internal.details.len();
+        let first = observers.trace.omit_older_half(&mut rest, limit);
+        if let Some(descriptions) = &mut self.descriptions {
+            descriptions.omit_before(first, rest.internal.details.len() - (details - first));
+        }
+        (observers.history, observers.actions) = (Some(rest.history), Some(rest.internal.applied));
+        (observers.details, observers.firings) = (Some(rest.internal.details), rest.internal.firings);
+        observers.omitted = rest.internal.omitted;
+    }
+}

@@ -1,0 +1,167 @@
+//! Runs a world to its end, and makes its report.
+
+use super::{Stop, World};
+use crate::base::internal_error;
+use crate::base::interruption::RunDeadline;
+use crate::base::property::Property;
+use crate::base::shared_sort::tree_of;
+use crate::base::time::Time;
+use crate::base::workloads::Kind;
+use crate::engine::judging::until_panic;
+use crate::engine::report::{Cutoff, FoundViolation, InternalReached, RunReport};
+use crate::engine::trace::{InternalRecording, Recording};
+use crate::interface::replica::Replica;
+
+impl<R: Replica> World<'_, R> {
+    /// Runs to the end. A panic ends the run as a violation, so that it has a trace and can be shrunk.
+    ///
+    /// A run whose scenario expects a violation goes on past those of other properties, unless it was begun with
+    /// [`World::step`].
+    pub fn run(mut self) -> (RunReport, Recording) {
+        let start = self.start.take().filter(|_| self.steps() == 0);
+        let start = start.map(|start| (start, self.scenario.clone()));
+        let (context, options) = (self.context, self.options);
+        let first = self.run_to_first_stop();
+        start
+            .and_then(|(start, scenario)| {
+                start.run_to_expected_violation::<R>(context, &scenario, options, &first.0)
+            })
+            .unwrap_or(first)
+    }
+
+    pub(super) fn run_to_first_stop(mut self) -> (RunReport, Recording) {
+        let deadline = RunDeadline::from_now();
+        let stop = until_panic(|| {
+            loop {
+                if let Err(stop) = self.step() {
+                    break stop;
+                }
+                if deadline.ends_run() {
+                    break Stop::Cutoff(Cutoff::Steps);
+                }
+                if let Some(limit) = self.observers.limit {
+                    self.keep_recording_within(limit);
+                }
+            }
+        });
+        self.into_report(stop)
+    }
+
+    /// Makes the report of a run that ended with `stop`.
+    pub fn into_report(mut self, stop: Stop) -> (RunReport, Recording) {
+        if let Some(text) = &self.effects.internal_error {
+            internal_error::fail(text);
+        }
+        // A step that has panicked was not observed.
+        self.observe_marks_and_firings();
+        let stop = until_panic(|| match stop {
+            Stop::Ended => self.end().err().unwrap_or_else(|| self.observers.judge.regular_end()),
+            Stop::Violation(violation) => self.observers.judge.cause_of(violation),
+            Stop::Cutoff(_) if !self.declaration.workloads().is_empty() => {
+                self.observers.judge.doubt().unwrap_or(stop)
+            }
+            other => other,
+        });
+        self.describe_end();
+        let last_requests = self.last_requests();
+        let (judge, run) = self.judge();
+        let not_judged = judge.not_judged(&run, &stop, last_requests);
+        let verdict = stop.verdict(&self.scenario);
+        let (violation, missed, cutoff) = match stop {
+            Stop::Ended => (None, None, None),
+            Stop::Violation(violation) => (Some(violation), None, None),
+            Stop::Missed(what) => (None, Some(what), None),
+            Stop::Cutoff(cutoff) => (None, None, Some(cutoff)),
+        };
+        let (at, step) = (self.now, self.observers.steps);
+        let mut found = violation.map(|violation| FoundViolation::new(violation, at, step));
+        if let Some(found) = found.as_mut().filter(|_| self.servers.is_some()) {
+            found.name_disk_fault(&|kind| self.counts.faults.contains_key(kind));
+        }
+        let enabled = self.scenario.enabled_faults();
+        let unsupported = self.servers.as_mut().and_then(|servers| servers.unsupported.take());
+        let cutoff_detail =
+            cutoff.filter(|_| unsupported.is_none()).and_then(|cutoff| self.frequent_events(cutoff));
+        let added_faults = enabled.iter().copied().filter(|kind| kind.frozen().is_none()).collect();
+        let mut reached = self.take_reached();
+        reached.internal =
+            InternalReached { cutoff_detail, unsupported, not_judged, added_faults, ..reached.internal };
+        let report = RunReport {
+            system: R::SYSTEM.to_owned(),
+            scenario: self.scenario.name.clone(),
+            seed: 0,
+            verdict,
+            violation: found,
+            missed,
+            cutoff,
+            fingerprint: self.observers.trace.fingerprint(),
+            steps: step,
+            virtual_time: at - Time::ZERO,
+            messages: self.counts.messages,
+            operations: self.counts.operations,
+            elections: self.counts.elections,
+            faults: tree_of(self.counts.faults.iter().map(|(kind, count)| (kind.name(), *count))),
+            enabled_faults: tree_of(enabled.iter().filter_map(|kind| kind.frozen())),
+            reached,
+        };
+        let recording = self.into_recording(&report);
+        (report, recording)
+    }
+
+    fn into_recording(mut self, report: &RunReport) -> Recording {
+        let judge = &self.observers.judge;
+        let internal = InternalRecording {
+            inputs: Default::default(),
+            file_operations: self.counts.file_operations,
+            has_own_words: self.observers.trace.has_own_words(),
+            is_shrunk: self.options.record && self.scenario.is_shrunk(),
+            has_sockets_and_files: self.servers.is_some(),
+            lacks_sessions: !self.declaration.has_sessions(),
+            records: self.observers.trace.records.take().unwrap_or_default(),
+            applied: self.observers.actions.unwrap_or_default(),
+            omitted: self.observers.omitted,
+            firings: self.observers.firings,
+            starts: self.observers.starts,
+            with_one_version: Vec::new(),
+            needed_faults: Vec::new(),
+            details: self.observers.details.unwrap_or_default(),
+            missing_declaration: report
+                .violation
+                .as_ref()
+                .and_then(|found| judge.missing_declaration(found, &self.declaration.design)),
+            contradiction: judge
+                .operations
+                .contradiction()
+                .filter(|_| {
+                    report
+                        .violated()
+                        .is_some_and(|it| it == Property::Linearizability || Kind::of(it).is_some())
+                })
+                .cloned(),
+        };
+        Recording {
+            trace: self.observers.trace.into_lines(),
+            history: self.observers.history.unwrap_or_default(),
+            actions: internal.applied.iter().filter_map(|applied| applied.frozen()).collect(),
+            missed: judge.missed_expectation().map(|position| self.scenario.expect[position].clone()),
+            internal,
+        }
+    }
+
+    /// Lets the judge make its last checks at the regular end of a run.
+    fn end(&mut self) -> Result<(), Stop> {
+        let (judge, run) = self.judge();
+        judge.check_end(&run)?;
+        judge.check_time_limits(&run, run.now).map_err(|stop| self.stop_between_events(stop))?;
+        while let Some(position) = self.observers.judge.unchecked_expectation() {
+            self.check_expectation(position)?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn check_expectation(&mut self, position: usize) -> Result<(), Stop> {
+        self.show_values();
+        let (judge, run) = self.judge();
+        judge.check_expectation(&run, position)
+    }
+}

@@ -1,0 +1,113 @@
+//! Builds the hosts and the settings that a scenario describes.
+
+use crate::base::capabilities::{Capabilities, Feature};
+use crate::base::declaration::Declaration;
+use crate::base::observation::{HardStateFact, View};
+use crate::base::sorted_map::SortedMap;
+use crate::base::time::{Span, Time};
+use crate::engine::host::clock::Clock;
+use crate::engine::host::cpu::Cpu;
+use crate::engine::host::process::{Process, Supervisor};
+use crate::engine::host::storage::files::ServerFiles;
+use crate::engine::host::storage::{Disk, Settings};
+use crate::engine::host::{Host, Standing, Timer, base_sync};
+use crate::interface::replica::{InitialState, Replica};
+use crate::scenarios::model::{ClusterExt, Scenario};
+use crate::scenarios::scalar::Ppm;
+use seaworthy_core::config::Config;
+use seaworthy_core::injected_bug::InjectedBugs;
+use seaworthy_core::membership::Membership;
+use seaworthy_core::types::{LogIndex, NodeId, Term};
+use std::collections::VecDeque;
+use std::num::NonZeroU64;
+use std::sync::Arc;
+
+/// The host of a node that has not started, with the initial disk of the scenario.
+pub(super) fn host<R: Replica>(
+    scenario: &Scenario,
+    declaration: &Declaration,
+    id: NodeId,
+    membership: &Membership,
+    bugs: InjectedBugs,
+) -> Host<R> {
+    let clock = scenario.clocks.iter().find(|clock| clock.node == id.get());
+    let initial = scenario.cluster.initial.iter().find(|initial| initial.node == id.get());
+    let founds = id.get() <= scenario.cluster.nodes;
+    let limits = scenario.cluster.session_limits();
+    let mut founder = InitialState { membership: membership.clone(), limits, ..InitialState::default() };
+    if let Some(initial) = initial {
+        let vote = initial.vote.and_then(NodeId::try_new);
+        founder.hard_state = HardStateFact { term: Term(initial.term), vote };
+        founder.log = initial.log.iter().copied().map(Term).collect();
+    }
+    Host {
+        id,
+        replica: None,
+        process: Process::default(),
+        has_power: false,
+        loses_power: false,
+        wall_offset: 0,
+        supervisor: Supervisor::default(),
+        paused: false,
+        pauses: 0,
+        crash_mid_step: false,
+        backlog: VecDeque::new(),
+        sync_due: Time::ZERO,
+        cpu: Cpu::of(&scenario.cpu, id),
+        busy_until: Time::ZERO,
+        disk: Disk::new(
+            Settings::new(&scenario.disk, id, bugs),
+            if founds { R::founding_disk(&founder) } else { R::DurableState::default() },
+            base_sync(scenario, id),
+        )
+        .with_files(declaration.server.as_ref().map(|server| {
+            ServerFiles::new(server.posix_names, &scenario.host_faults).mounted_at(&server.mount)
+        })),
+        clock: clock.map_or(Clock::new(Span::ZERO, 0), |clock| Clock::new(clock.offset, clock.drift_ppm)),
+        timer: Timer::default(),
+        held: Vec::new(),
+        held_facts: VecDeque::new(),
+        held_replies: Vec::new(),
+        campaigned_at: None,
+        log_end_when_elected: LogIndex::ZERO,
+        election: 0,
+        view: View::new(id, Arc::new(membership.clone())),
+        pending_requests: SortedMap::new(),
+        background_work: 0,
+        incarnation: 0,
+        next_version: scenario.first_version_of(id.get()),
+        wiped: false,
+        shut_down: false,
+        standing: if founds || declaration.server.is_none() { Standing::Member } else { Standing::Outside },
+    }
+}
+
+/// The settings of a node.
+pub(super) fn config(scenario: &Scenario, system: &Capabilities, id: NodeId, seed: u64) -> Config {
+    let cluster = &scenario.cluster;
+    let size = |limit: u32| usize::try_from(limit).expect("a limit fits into memory");
+    Config {
+        id,
+        seed,
+        election_timeout_min: cluster.election_timeout_min.into(),
+        election_timeout_max: cluster.election_timeout_max.into(),
+        heartbeat_interval: cluster.heartbeat_interval.into(),
+        pre_vote: cluster.pre_vote,
+        check_quorum: cluster.check_quorum,
+        lease_drift_ppm: cluster.lease_drift.map(Ppm::get),
+        max_batch_entries: size(cluster.max_batch_entries),
+        max_batch_bytes: size(cluster.max_batch_bytes),
+        max_inflight_messages: size(cluster.max_inflight_messages),
+        max_inflight_bytes: size(cluster.max_inflight_bytes),
+        max_entry_bytes: size(cluster.max_entry_bytes),
+        max_uncommitted_bytes: size(cluster.max_uncommitted_bytes),
+        max_pending_reads: size(cluster.max_pending_reads),
+        max_apply_entries: size(cluster.max_apply_entries),
+        snapshot_interval: NonZeroU64::new(cluster.snapshot_interval)
+            .filter(|_| system.has(Feature::Snapshots)),
+        trailing_entries: cluster.trailing_entries,
+        snapshot_bytes: NonZeroU64::new(cluster.snapshot_bytes),
+        max_chunk_bytes: size(cluster.max_chunk_bytes),
+        ..Config::new(id, seed)
+    }
+}

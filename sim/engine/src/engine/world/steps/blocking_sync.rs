@@ -1,0 +1,59 @@
+//! A node that waits for its disk: see [`Design::blocking_sync`](crate::base::design::Design::blocking_sync).
+//!
+//! Checkers see a step when it begins, and its sync follows. That is exact as long as the node decides nothing by the writes
+//! of that step. A node that needs no other does, so its sync takes no time, and no crash interrupts it.
+
+use super::{Stop, World};
+use crate::base::capabilities::CapabilitiesExt;
+use crate::engine::event::Event;
+use crate::interface::replica::Replica;
+use seaworthy_core::role::Role;
+
+impl<R: Replica> World<'_, R> {
+    /// Whether a node takes no input, because it has writes that are not durable.
+    #[inline]
+    pub(super) fn waits_for_disk(&self, node: usize) -> bool {
+        self.declaration.design.blocking_sync && 0 < self.hosts[node].disk.pending_len()
+    }
+
+    /// Puts an event into the backlog of such a node. The end of its sync comes before all that waits for it.
+    pub(super) fn queue_behind_sync(&mut self, node: usize, event: Event<R>) -> Result<(), Stop> {
+        let host = &mut self.hosts[node];
+        if let Event::Synced { node, .. } = event {
+            host.backlog.push_front(event);
+            return self.resume_backlog(node);
+        }
+        host.backlog.push_back(event);
+        Ok(())
+    }
+
+    /// Whether the step that a node has just taken may have decided something by its own writes.
+    pub(super) fn relies_on_own_writes(&mut self, node: usize) -> bool {
+        let (view, design) = (&self.hosts[node].view, &self.declaration.design);
+        let decides = if R::CAPABILITIES.shows_raft_state() {
+            view.role == Role::Leader && design.quorums.commits_alone(view.node, &view.membership.voters)
+        } else {
+            self.highest_applied < view.applied
+        };
+        self.highest_applied = self.highest_applied.max(view.applied);
+        decides && !self.effects.writes.is_empty()
+    }
+
+    /// Makes the writes of such a step durable at once.
+    pub(super) fn sync_at_once(&mut self, node: usize) -> Result<(), Stop> {
+        let disk = &mut self.hosts[node].disk;
+        disk.disarm();
+        disk.fill(false);
+        disk.begin_sync();
+        self.synced(node)
+    }
+
+    /// Keeps the replies of a step while its node waits for the disk, and adds those that need wait no longer.
+    pub(super) fn hold_back_replies(&mut self, node: usize) {
+        let released = std::mem::take(&mut self.hosts[node].held_replies);
+        if self.waits_for_disk(node) {
+            self.hosts[node].held_replies.append(&mut self.effects.replies);
+        }
+        self.effects.replies.extend(released);
+    }
+}

@@ -1,0 +1,326 @@
+//! The part of the world that only a server has: it passes events to the programs, and carries out their calls.
+
+use super::client_hosts::ClientHost;
+use super::{Stop, World};
+use crate::base::declaration::Declaration;
+use crate::base::fault::FaultKind;
+use crate::base::host_fault::HostFault;
+use crate::base::property::{Property, Violation};
+use crate::base::randomness::{Randomness, Stream};
+use crate::base::short_text::{is_name, without_colors};
+use crate::base::sorted_map::SortedMap;
+use crate::base::time::Span;
+use crate::engine::agenda::ServerEvent;
+use crate::engine::event::Event;
+use crate::engine::host::connections::Streams;
+use crate::engine::host::connections::backlog;
+use crate::engine::host::connections::packet::Packet;
+use crate::engine::host::limits::ServerLimits;
+use crate::engine::host::position;
+use crate::engine::network::Owner;
+use crate::engine::report::Cutoff;
+use crate::engine::trace::Description;
+use crate::engine::world::operators::members::Members;
+use crate::interface::host::{Call, HostEvent, HostId};
+use crate::interface::replica::Replica;
+use crate::scenarios::Scenario;
+use seaworthy_core::types::NodeId;
+
+/// The time in which a process handles one part of its backlog.
+const BACKLOG_STEP: Span = Span::micros(20);
+
+/// What the hosts of a server share, and those of its clients.
+pub(crate) struct Servers<R: Replica> {
+    pub(crate) limits: ServerLimits,
+    /// The bytes of the calls since the files and sockets were measured.
+    pub(crate) unmeasured: u64,
+    /// The hosts of the clients that have begun, and that of the operator.
+    pub(crate) clients: SortedMap<HostId, ClientHost<R>>,
+    pub(crate) streams: Streams,
+    pub(crate) members: Members,
+    /// The links between the hosts of clients and of nodes that are cut, in both directions.
+    pub(crate) client_cuts: Vec<(Owner, HostId, HostId)>,
+    /// Packets that are held back, in the order of their arrival.
+    pub(crate) clogged: Vec<Packet>,
+    /// What a host needs that cannot be simulated, which has ended the run.
+    pub(crate) unsupported: Option<String>,
+    /// The random numbers of the run's own seed, while the world has those of its shared start.
+    pub(crate) own_random: Option<Randomness>,
+}
+
+/// The hosts, if the system is a server. A Raft is none.
+pub(crate) struct ServersIfAny<R: Replica>(Option<Box<Servers<R>>>);
+
+impl<R: Replica> ServersIfAny<R> {
+    const IS_RAFT: bool = R::CAPABILITIES.shows.is_raft_state();
+
+    pub(crate) fn new(declaration: &Declaration, scenario: &Scenario) -> Self {
+        Self(declaration.server.as_ref().map(|_| {
+            Box::new(Servers {
+                limits: ServerLimits::in_force(),
+                unmeasured: 0,
+                clients: SortedMap::new(),
+                streams: Streams::new(&scenario.host_faults),
+                members: Members::founded_by(scenario.cluster.nodes),
+                client_cuts: Vec::new(),
+                clogged: Vec::new(),
+                unsupported: None,
+                own_random: None,
+            })
+        }))
+    }
+
+    #[inline(always)]
+    pub(crate) fn is_some(&self) -> bool {
+        !Self::IS_RAFT && self.0.is_some()
+    }
+
+    #[inline(always)]
+    pub(crate) fn as_ref(&self) -> Option<&Servers<R>> {
+        if Self::IS_RAFT { None } else { self.0.as_deref() }
+    }
+
+    #[inline(always)]
+    pub(crate) fn as_mut(&mut self) -> Option<&mut Servers<R>> {
+        if Self::IS_RAFT { None } else { self.0.as_deref_mut() }
+    }
+}
+
+/// Whether the rest of the calls of a step count.
+#[derive(PartialEq, Eq)]
+pub(super) enum Flow {
+    GoesOn,
+    ProcessEnded,
+}
+
+impl<R: Replica> World<'_, R> {
+    /// Guards each way into the code for servers, so that a Raft is compiled without it. The compiler skips what only a false
+    /// constant leads to. What a function guards is compiled, and at best removed later.
+    pub(crate) const MAY_BE_SERVER: bool = !ServersIfAny::<R>::IS_RAFT;
+
+    pub(crate) fn servers(&mut self) -> &mut Servers<R> {
+        self.servers.as_mut().expect("the system is a server")
+    }
+
+    pub(super) fn has_host_fault(&self, fault: HostFault) -> bool {
+        self.scenario.host_faults.contains(&fault)
+    }
+
+    #[inline(never)]
+    pub(crate) fn handle_server_event(&mut self, event: ServerEvent) -> Result<(), Stop> {
+        assert!(Self::MAY_BE_SERVER && self.servers.is_some(), "only a server has such events");
+        match event {
+            ServerEvent::Arrival(packet) => self.receive_packet(packet),
+            ServerEvent::Alarm(alarm) => self.wake_stream(alarm),
+            ServerEvent::Wake(host) => match host.node() {
+                Some(node) => self.wake_node(node),
+                None => self.wake_client_host(host),
+            },
+            ServerEvent::ClientTimeout { host, timer_id } => self.on_client_timer(host, timer_id),
+            ServerEvent::SharedStartDue => {
+                self.end_shared_start_if_due();
+                Ok(())
+            }
+            ServerEvent::SyncDue(node) => self.end_due_sync(node),
+            ServerEvent::Supervision { node, incarnation } => self.supervise(node, incarnation),
+            ServerEvent::MemberStep { after } => self.attempt_step(after),
+            ServerEvent::StopDeadline { node, incarnation } => self.on_stop_deadline(node, incarnation),
+        }
+    }
+
+    /// Queues an event for a program, which gets all those of one instant together.
+    pub(crate) fn tell(&mut self, host: HostId, event: HostEvent) {
+        let inbox = match host.node() {
+            Some(node) if !self.is_up(node) => return,
+            Some(node) => &mut self.hosts[position(node)].process.inbox,
+            None => &mut self.servers().clients.get_mut(&host).expect("it has opened the socket").inbox,
+        };
+        inbox.push(event);
+        if inbox.len() == 1 {
+            self.wake_soon(host);
+        }
+    }
+
+    fn wake_soon(&mut self, host: HostId) {
+        self.queue.schedule_for_server(self.now, ServerEvent::Wake(host));
+    }
+
+    /// Lets the process of a server go on after its pause: with its timers, and then with its events, or the other way round.
+    pub(crate) fn resume_process(&mut self, id: NodeId) {
+        let host = &self.hosts[position(id)];
+        let has_both = !host.process.inbox.is_empty() && !host.backlog.is_empty();
+        if has_both && self.has_host_fault(HostFault::LateTimers) && self.random.below(Stream::Swarm, 2) == 1
+        {
+            self.counts.fault(FaultKind::LateTimers);
+            self.note_host(id, Description::Fault, |_| {
+                "it handles what has arrived before its timers".into()
+            });
+            self.hosts[position(id)].process.inbox.insert(0, HostEvent::LateTimers);
+            self.wake_soon(id.into());
+            self.queue.schedule(self.now, Event::Backlog { node: id });
+        } else {
+            self.queue.schedule(self.now, Event::Backlog { node: id });
+            self.wake_soon(id.into());
+        }
+    }
+
+    /// A pause stops only the process. Its host still accepts connections and data.
+    fn wake_node(&mut self, id: NodeId) -> Result<(), Stop> {
+        let host = &mut self.hosts[position(id)];
+        if host.process.inbox.is_empty() {
+            return Ok(());
+        }
+        if host.paused {
+            host.process.has_backlog = true;
+            return Ok(());
+        }
+        let events = self.take_events(id);
+        self.step_program(position(id), events, None, R::on_host_events)
+    }
+
+    /// The events for the next step of a node: all, or a part of its backlog.
+    fn take_events(&mut self, id: NodeId) -> Vec<HostEvent> {
+        let (servers, random) = (self.servers.as_mut().expect("the system is a server"), &mut *self.random);
+        let process = &mut self.hosts[position(id)].process;
+        if !process.has_backlog {
+            return std::mem::take(&mut process.inbox);
+        }
+        let is_of_client =
+            |stream| servers.streams.peer(id.into(), stream).is_some_and(|peer| peer.node().is_none());
+        let draw = &mut |bound| random.below(Stream::Disk(id), bound);
+        let events = backlog::take_part(&mut process.inbox, &is_of_client, draw);
+        process.has_backlog = !process.inbox.is_empty();
+        if process.has_backlog {
+            self.queue.schedule_for_server(self.now + BACKLOG_STEP, ServerEvent::Wake(id.into()));
+        }
+        events
+    }
+
+    /// Carries out the effects of a node's step. If `crash_mid_step` is set, its host loses power after some of them.
+    #[inline(never)]
+    pub(super) fn apply_server_effects(&mut self, node: usize) -> Result<(), Stop> {
+        let id = self.hosts[node].id;
+        let mut calls = std::mem::take(&mut self.effects.calls);
+        // An install is whole or missing: a program would take a part of one for an installed disk.
+        if let Some(last) = calls.iter().rposition(|call| matches!(call, Call::Install)) {
+            let disk = &mut self.hosts[node].disk;
+            let (faults, countdown) = (std::mem::take(&mut disk.faults), disk.countdown.take());
+            let flow = self.carry_out(id.into(), id, calls.drain(..=last).collect())?;
+            let disk = &mut self.hosts[node].disk;
+            (disk.faults, disk.countdown) = (faults, countdown);
+            if flow == Flow::ProcessEnded {
+                return Ok(());
+            }
+        }
+        let has_effect = |call: &Call| {
+            !matches!(call, Call::Print { .. } | Call::Fingerprint { .. } | Call::Assert { .. })
+        };
+        let count = calls.iter().filter(|call| has_effect(call)).count() as u64;
+        let crashes = self.hosts[node].crash_mid_step && 0 < count;
+        if crashes {
+            let mut left = self.random.below(Stream::Disk(id), count + 1);
+            calls.retain(|call| !has_effect(call) || left.checked_sub(1).map(|rest| left = rest).is_some());
+        }
+        if self.carry_out(id.into(), id, calls)? == Flow::ProcessEnded {
+            return Ok(());
+        }
+        if crashes {
+            self.counts.fault(FaultKind::CrashMidStep);
+            return self.crash(node);
+        }
+        self.arm_timer(node);
+        Ok(())
+    }
+
+    /// Carries out the calls of a program. The trace has those of a client's host `at` the node that it asks.
+    pub(super) fn carry_out(&mut self, host: HostId, at: NodeId, calls: Vec<Call>) -> Result<Flow, Stop> {
+        let effects = &self.effects;
+        if !effects.writes.is_empty() || !effects.sends.is_empty() {
+            return Err(mistake(host, "a server has calls, and neither writes nor messages".into()));
+        }
+        let mut calls = calls.into_iter().peekable();
+        while let Some(call) = calls.next() {
+            // Only a recorded run has all lines of the log.
+            if !matches!(call, Call::Print { .. } | Call::Fingerprint { .. }) {
+                self.count_data(host, &call)?;
+            }
+            let flow = match call {
+                Call::Print { line } => {
+                    let (kind, line) = match host.node() {
+                        Some(_) => (Description::Print, line),
+                        None => (Description::ClientPrint, format!("({host}) {line}")),
+                    };
+                    let (now, step) = (self.now, self.observers.steps);
+                    self.observers.trace.note_text(now, step, at, kind, &without_colors(&line));
+                    Flow::GoesOn
+                }
+                Call::Fingerprint { hash } => {
+                    self.observers.trace.note_bytes(&hash.to_le_bytes());
+                    Flow::GoesOn
+                }
+                Call::Exit { ref text } | Call::Panic { ref text } => self
+                    .on_exit(host, text, matches!(call, Call::Exit { .. }))
+                    .map(|()| Flow::ProcessEnded)?,
+                Call::Assert { name, holds, text } => {
+                    self.assert(host, name, (!holds).then_some(&text)).map(|()| Flow::GoesOn)?
+                }
+                Call::MembersChanged { id, done } if host == HostId::OPERATOR => {
+                    self.on_attempt_result(id, done).map(|()| Flow::GoesOn)?
+                }
+                Call::MembersChanged { .. } => {
+                    return Err(mistake(host, "only the operator changes the members".into()));
+                }
+                Call::Unsupported { text } => return Err(self.unsupported(host, &text)),
+                Call::Create { .. }
+                | Call::Link { .. }
+                | Call::Rename { .. }
+                | Call::Remove { .. }
+                | Call::Write { .. }
+                | Call::Resize { .. }
+                | Call::SetMode { .. }
+                | Call::Sync { .. }
+                | Call::SyncData { .. }
+                | Call::Install => self.file_call(host, call, calls.peek())?,
+                _ => self.socket_call(host, call).map(|()| Flow::GoesOn)?,
+            };
+            if flow == Flow::ProcessEnded {
+                return Ok(flow);
+            }
+        }
+        Ok(Flow::GoesOn)
+    }
+
+    /// A program has reached an assertion. `failure` is its text, if it does not hold.
+    fn assert(&mut self, host: HostId, name: String, failure: Option<&str>) -> Result<(), Stop> {
+        if !is_name(&name) {
+            return Err(mistake(host, "the name of an assertion must be one line of 1 to 100 bytes".into()));
+        }
+        let (judge, run) = self.judge();
+        Ok(judge.on_assertion(&run, host, name, failure)?)
+    }
+
+    /// Ends the run undecided, because a host needs `what`.
+    pub(crate) fn unsupported(&mut self, host: HostId, what: &str) -> Stop {
+        self.servers().unsupported = Some(format!("{host} needs what cannot be simulated: {what}"));
+        Stop::Cutoff(Cutoff::Steps)
+    }
+
+    /// Adds a line about a host to a recorded trace.
+    pub(crate) fn note_host(
+        &mut self,
+        node: NodeId,
+        kind: Description,
+        text: impl FnOnce(&mut Self) -> String,
+    ) {
+        if self.options.record {
+            let (now, step, text) = (self.now, self.observers.steps, text(self));
+            self.observers.trace.note_text(now, step, node, kind, &text);
+        }
+    }
+}
+
+pub(super) fn mistake(host: HostId, text: String) -> Stop {
+    let violation =
+        Violation::new(Property::ProcessProtocol, format!("a call of {host} is not valid: {text}"));
+    Violation { node: host.node(), ..violation }.into()
+}

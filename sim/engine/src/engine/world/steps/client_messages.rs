@@ -1,0 +1,135 @@
+//! Messages between clients and nodes, and the effects of clients.
+
+use super::{Stop, World};
+use crate::base::capabilities::CapabilitiesExt;
+use crate::base::fault::FaultKind;
+use crate::base::history::{ClientId, Completion, HistoryEvent};
+use crate::base::observation::Fact;
+use crate::engine::event::Event;
+use crate::engine::host::{PendingRequest, position};
+use crate::engine::trace::{Detail, Record};
+use crate::engine::workload::ClientEffect;
+use crate::engine::world::Phase;
+use crate::interface::replica::{Replica, ReplyOf};
+use seaworthy_core::state_machine::Outcome;
+use seaworthy_core::types::{NodeId, SessionId, Token};
+
+impl<R: Replica> World<'_, R> {
+    pub(crate) fn wake_client(&mut self, client: ClientId) -> Result<(), Stop> {
+        self.clients.wake(self.now, client, self.random, &mut self.client_effects);
+        // Wakes without effect are no steps. All others are, so that the step limit also ends runs in which only
+        // clients act.
+        self.observers.steps += u64::from(!self.client_effects.is_empty());
+        self.apply_client_effects()
+    }
+
+    /// Delivers a reply to its client.
+    pub(crate) fn deliver_reply(
+        &mut self,
+        client: ClientId,
+        from: NodeId,
+        token: Token,
+        writes: Option<(SessionId, u64)>,
+        result: &ReplyOf<R>,
+    ) -> Result<(), Stop> {
+        self.observers.steps += 1;
+        let now = self.now;
+        self.observers.note(Record::ReplyDelivered { client, node: from });
+        self.observers.note_detail(|| Detail::ReplyArrived(token));
+        if let (Some((session, sequence)), Ok(Outcome::Answer(_))) = (writes, result) {
+            self.observers.observe(&Fact::Acknowledged { session, sequence })?;
+        }
+        self.clients.reply(now, client, from, token, result, self.random, &mut self.client_effects);
+        self.apply_client_effects()
+    }
+
+    /// Sends a node's reply to the client, unless the node has replied to the request before.
+    pub(super) fn send_reply(&mut self, node: usize, token: Token, result: ReplyOf<R>) {
+        let host = &mut self.hosts[node];
+        let from = host.id;
+        let Some(PendingRequest { client, id, is_write }) = host.pending_requests.remove(&token) else {
+            return;
+        };
+        let writes = is_write.then_some(id);
+        if !R::CAPABILITIES.shows_raft_state() && is_write && result.is_ok() {
+            self.answered_last_write = Some(from);
+        }
+        let sent = self.now.max(host.busy_until);
+        match self.network.route_client(sent, client.0, self.random) {
+            Some(arrival) => {
+                self.queue.schedule(arrival, Event::Reply { client, from, token, writes, result });
+            }
+            None => self.lose_client_message(client, from),
+        }
+    }
+
+    /// Records the loss of a message between a client and a node.
+    fn lose_client_message(&mut self, client: ClientId, node: NodeId) {
+        self.counts.fault(FaultKind::ClientDrop);
+        self.observers.note(Record::CallLost { client, node });
+    }
+
+    /// Carries out the effects of clients.
+    pub(crate) fn apply_client_effects(&mut self) -> Result<(), Stop> {
+        let mut effects = std::mem::take(&mut self.client_effects);
+        let done = effects.drain(..).try_for_each(|effect| self.apply_client_effect(effect));
+        self.client_effects = effects;
+        done
+    }
+
+    fn apply_client_effect(&mut self, effect: ClientEffect<R::Application>) -> Result<(), Stop> {
+        let now = self.now;
+        match effect {
+            ClientEffect::Send { client, to: node, token, request, mode } => {
+                assert!(
+                    position(node) < self.hosts.len(),
+                    "a client sent a request to {node}, which does not exist"
+                );
+                self.observers.judge.operations.on_sent(client, &request);
+                self.observers.note_detail(|| Detail::RequestSent(client, token));
+                // The client of a server sends its request itself, from its own host.
+                let arrival = match self.servers.is_some() {
+                    true => Some(now),
+                    false => self.network.route_client(now, client.0, self.random),
+                };
+                match arrival {
+                    Some(arrival) => {
+                        self.queue.schedule(arrival, Event::Request { node, client, token, request, mode });
+                    }
+                    None => self.lose_client_message(client, node),
+                }
+                Ok(())
+            }
+            ClientEffect::Wake { client, at } => {
+                self.queue.schedule(at.max(now), Event::ClientWake { client });
+                Ok(())
+            }
+            ClientEffect::History(event) => {
+                if let HistoryEvent::Completed { completion, .. } = &event {
+                    let counts = &mut self.counts.operations;
+                    match completion {
+                        Completion::Ok(_) => counts.ok += 1,
+                        Completion::Failed => counts.fail += 1,
+                        Completion::Unknown => counts.info += 1,
+                    }
+                }
+                if self.servers.is_some()
+                    && self.phase == Phase::Faults
+                    && self.clients.need_early_read_back()
+                {
+                    self.queue.schedule(now, Event::DurationElapsed);
+                }
+                if self.is_in_shared_start() {
+                    self.end_shared_start_if_due();
+                }
+                self.observers.record_client_event(&event);
+                let (judge, run) = self.judge();
+                judge.on_client(&run, &event)
+            }
+            ClientEffect::KeyRetired(key) => {
+                self.observers.judge.operations.on_retired(&key);
+                Ok(())
+            }
+        }
+    }
+}

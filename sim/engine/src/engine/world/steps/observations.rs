@@ -1,0 +1,143 @@
+//! Reports a step of a node to the judge and the trace.
+
+use super::{Stop, World};
+use crate::base::capabilities::CapabilitiesExt;
+use crate::base::observation::{Fact, View};
+use crate::base::short_text::short_debug;
+use crate::checking::Observation;
+use crate::engine::trace::{Detail, Record};
+use crate::interface::replica::{Replica, WriteFacts};
+use seaworthy_core::raft::AppliedEntry;
+use seaworthy_core::role::Role;
+use seaworthy_core::state_machine::Outcome;
+use seaworthy_core::types::{Instant, LogIndex};
+
+impl<R: Replica> World<'_, R> {
+    /// Reports the effects of a step, the states that the node has shown between them, and its state after them.
+    pub(crate) fn observe_step(&mut self, node: usize) -> Result<(), Stop> {
+        if !self.effects.logged.is_empty() || self.effects.violation.is_some() {
+            self.observe_diagnostics(node)?;
+        }
+        if self.descriptions.is_some() {
+            self.describe_step(node);
+        }
+        self.begin_background_work(node)?;
+        let mut start = [0; 3];
+        while !self.effects.shown.is_empty() {
+            let (end, view) = self.effects.shown.remove(0);
+            self.observe_effects(node, start, end)?;
+            self.observe_state(node, Some(&view))?;
+            start = end;
+        }
+        self.observe_effects(node, start, self.effects.counts())?;
+        self.observe_state(node, None)?;
+        self.effects.applied.clear();
+        Ok(())
+    }
+
+    #[cold]
+    pub(super) fn observe_diagnostics(&mut self, node: usize) -> Result<(), Stop> {
+        for line in self.effects.logged.drain(..) {
+            self.observers.trace.note_logged(self.now, self.observers.steps, self.hosts[node].id, &line);
+        }
+        self.effects.violation.take().map_or(Ok(()), |violation| self.observers.judge.on_violation(violation))
+    }
+
+    /// Reports a range of the writes, one of the applied entries, and one of the replies.
+    #[inline(always)]
+    fn observe_effects(&mut self, node: usize, start: [usize; 3], end: [usize; 3]) -> Result<(), Stop> {
+        let (node, requests) = (self.hosts[node].id, &self.hosts[node].pending_requests);
+        for (_, write) in &self.effects.writes[start[0]..end[0]] {
+            self.log.clear();
+            self.observers.observe(&match R::describe_write(write, &mut self.log) {
+                WriteFacts::HardState(hard_state) => Fact::HardStateWritten { node, hard_state },
+                WriteFacts::Append => {
+                    assert!(
+                        !self.log.entries.is_empty(),
+                        "an append has entries: see `WriteFacts::Truncate`"
+                    );
+                    Fact::Appended { node, log: &self.log }
+                }
+                WriteFacts::Truncate { after } => {
+                    self.log.base.index = after;
+                    Fact::Appended { node, log: &self.log }
+                }
+                WriteFacts::Snapshot { snapshot, compacted } => {
+                    Fact::SnapshotWritten { node, snapshot, compacted }
+                }
+                WriteFacts::Other => continue,
+            })?;
+        }
+        for &AppliedEntry { id, request, executed, state_hash } in &self.effects.applied[start[1]..end[1]] {
+            self.observers.note(Record::Applied { node, id, executed, state_hash });
+            self.observers.observe(&Fact::Applied { node, id, request, executed, state_hash })?;
+            if let Some(request) = request.filter(|_| executed) {
+                self.observers.judge.operations.on_executed(id.index, request)?;
+            }
+        }
+        for (token, result) in &self.effects.replies[start[2]..end[2]] {
+            self.observers.note_detail(|| Detail::ReplySent {
+                token: *token,
+                refusal: result.as_ref().err().map(short_debug),
+            });
+            self.observers.observe(&Fact::Replied { node, token: *token, granted: result.is_ok() })?;
+            let (at, refusal) = (self.now, result.as_ref().err());
+            self.observers.judge.observe(Observation::Reply { at, node, token: *token, refusal })?;
+            if let Ok(outcome @ (Outcome::UnknownSession | Outcome::Superseded)) = result
+                && let Some(request) = requests.get(token)
+            {
+                let has_ended = matches!(outcome, Outcome::UnknownSession);
+                self.observers.judge.observe(Observation::SessionRefusal {
+                    node,
+                    request: request.id,
+                    has_ended,
+                })?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Reports a state that the node has `shown`, or else its current one.
+    #[inline(always)]
+    fn observe_state(&mut self, node: usize, shown: Option<&View>) -> Result<(), Stop> {
+        let host = &mut self.hosts[node];
+        let (node, view) = (host.id, &mut host.view);
+        let before = (view.role, view.term, view.commit);
+        if let Some(shown) = shown {
+            view.clone_from(shown);
+        } else {
+            let replica = host.replica.as_ref().expect("it has just taken a step");
+            if !R::CAPABILITIES.shows_raft_state() {
+                show_applied(replica, self.effects.applied.last(), view);
+            }
+            replica.view(view);
+            let lease = replica.lease_until();
+            view.lease_until = (lease > Instant::default()).then(|| host.clock.earliest(lease)).flatten();
+        }
+        let View { role, term, commit, last, state_hash, .. } = *view;
+        self.observers.note_frequent(Record::Stepped { node, term, commit, last, state_hash });
+        if (role, term) != (before.0, before.1) {
+            if role == Role::Leader {
+                self.counts.elections += 1;
+                (host.log_end_when_elected, host.election) = (last.index, self.counts.elections);
+            } else if role == Role::Candidate {
+                host.campaigned_at = Some(self.now);
+            }
+            self.observers.note(Record::Became { node, term, role });
+        }
+        if commit != before.2 {
+            self.observers.note(Record::Committed { node, term, commit });
+        }
+        self.observers.observe(&Fact::Stepped { at: self.now, view })
+    }
+}
+
+/// Fills in the view of a node without Raft state, as if its log held just the applied entries.
+fn show_applied(replica: &impl Replica, last: Option<&AppliedEntry>, view: &mut View) {
+    if let Some(service) = replica.service() {
+        (view.applied, view.state_hash) = (LogIndex(service.applied() as u64), service.machine().hash());
+    } else if let Some(last) = last {
+        (view.applied, view.state_hash) = (last.id.index, last.state_hash);
+    }
+    (view.commit, view.last.index) = (view.applied, view.applied);
+}

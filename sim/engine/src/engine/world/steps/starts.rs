@@ -1,0 +1,165 @@
+//! Starts the program of a host.
+
+use super::calls::Servers;
+use super::{Stop, World};
+use crate::base::fault::FaultKind;
+use crate::base::observation::{Fact, View};
+use crate::base::randomness::Stream;
+use crate::base::version::Version;
+use crate::engine::breakpoint;
+use crate::engine::host::storage::files::ServerFiles;
+use crate::engine::host::storage::{DiskFailure, StartFailure};
+use crate::engine::host::{Standing, position};
+use crate::engine::judging::Judge;
+use crate::engine::trace::Record;
+use crate::engine::world::setup::config;
+use crate::interface::host::{HostId, HostStart, ROOT, WINDOW};
+use crate::interface::replica::{Boot, Replica};
+use crate::scenarios::model::ClusterExt;
+use seaworthy_core::role::Role;
+use seaworthy_core::types::{Instant, NodeId};
+
+impl<R: Replica> World<'_, R> {
+    /// Starts a node from its disk. If recovery refuses the disk, the node stays down.
+    pub(crate) fn boot(&mut self, node: usize, begins_run: bool) -> Result<(), Stop> {
+        self.observers.steps += 1;
+        self.observers.touch(self.hosts[node].id);
+        if !begins_run {
+            match self.hosts[node].disk.recover() {
+                Ok(()) => {
+                    let unneeded_files = &self.hosts[node].disk.unneeded_files();
+                    self.observers.observe(&Fact::Recovered { node: self.hosts[node].id, unneeded_files })?;
+                }
+                Err(StartFailure::Failed(failure)) => return self.on_disk_failure(node, failure),
+                Err(StartFailure::Refused { why, corrupted }) => {
+                    let id = self.hosts[node].id;
+                    self.note(Record::Refused { node: id, why });
+                    Judge::<R>::on_refused_disk(id, why, corrupted)?;
+                    return self.give_up_disk(node);
+                }
+            }
+        }
+        self.begin_effects(node);
+        let drawn = self.random.word(Stream::Timers(self.hosts[node].id));
+        let host = &mut self.hosts[node];
+        if !self.declaration.roles.of(host.id).has_disk {
+            host.disk.wipe();
+        }
+        // Every start gets another seed, also when the recorded draws have run out and all are 0.
+        let seed = drawn ^ (host.id.get() << 32 | u64::from(host.incarnation));
+        host.has_power = true;
+        host.process.disk_fault = host.disk.faults.is_full.then_some(DiskFailure::Full);
+        self.log.clear();
+        let (hard_state, snapshot) = R::describe_durable(host.disk.durable(), &mut self.log);
+        let log = &self.log;
+        let last = log.entries.last().map_or(log.base, |entry| entry.id);
+        self.observers.note(Record::Booted { node: host.id, hard_state, last });
+        if self.has_old_version {
+            self.observers.note_version(host.id, host.next_version);
+        }
+        if let Some(descriptions) = &mut self.descriptions {
+            descriptions.on_boot(host, &mut self.observers);
+        }
+        let initial = host.incarnation == 0;
+        self.observers.observe(&Fact::Booted { node: host.id, hard_state, snapshot, log, initial })?;
+        let (id, local, version) = (host.id, host.clock.read(self.now), host.next_version);
+        self.hosts[node].replica = Some(self.start_program(id.into(), seed, version, local));
+        let host = &mut self.hosts[node];
+        if host.cpu.takes_time() {
+            let takes = host.cpu.state_duration(R::state_size(host.disk.durable()));
+            host.busy_until = self.now + takes;
+            self.observers.judge.on_work(host.id, self.now, takes)?;
+        }
+        host.incarnation += 1;
+        // The state of the last incarnation must not count as the state before this step.
+        reset_view(&mut host.view);
+        self.note_busy_host(node);
+        self.observe_marks_and_firings();
+        self.observe_step(node)?;
+        self.apply_effects(node)
+    }
+
+    /// Boots the program of a node or a client, whose clock reads `local`. Its effects are left to the caller.
+    pub(super) fn start_program(&mut self, id: HostId, seed: u64, version: Version, local: Instant) -> R {
+        let config = config(&self.scenario, &self.declaration.capabilities, NodeId::new(id.0), seed);
+        let start = if Self::MAY_BE_SERVER { self.host_start(id) } else { None };
+        let boot = Boot {
+            config: &config,
+            founders: &self.founders,
+            limits: self.scenario.cluster.session_limits(),
+            injected: &self.scenario.injected,
+            bugs: self.bugs,
+            context: self.context,
+            roles: self.declaration.roles,
+            design: &self.declaration.design,
+            host: start.as_ref(),
+            version,
+        };
+        let Some(node) = id.node() else {
+            return R::boot(&boot, local, &R::DurableState::default(), &mut self.effects);
+        };
+        let durable = self.hosts[position(node)].disk.durable();
+        if self.break_at <= self.observers.steps {
+            breakpoint::before_step(self.observers.steps, node, durable, &boot);
+        }
+        self.watcher.inspect(|watcher| watcher.before_call());
+        let replica = R::boot(&boot, local, durable, &mut self.effects);
+        self.watcher.inspect(|watcher| watcher.after_call(self.now, node));
+        replica
+    }
+
+    /// What a new process finds; `None` if the system is no server.
+    fn host_start(&self, id: HostId) -> Option<HostStart> {
+        let (Servers { limits, streams, members, .. }, design) =
+            (self.servers.as_ref()?, self.declaration.server.as_ref()?);
+        let host = id.node().map(|node| &self.hosts[position(node)]);
+        let faults = self.scenario.host_faults.iter().filter(|_| 1 < design.revision);
+        // Runs that differ only in the other faults can share a start.
+        let faults = faults.filter(|fault| !design.can_be_copied || fault.can_reach_a_running_host());
+        let (disk, blank) = (host.map(|host| &host.disk), ServerFiles::new(false, &[]));
+        let files = disk.and_then(|disk| disk.files.as_ref()).unwrap_or(&blank);
+        let listed = files.list();
+        Some(HostStart {
+            id,
+            is_blank: listed.iter().all(|stored| stored.file == ROOT),
+            keeps_log: self.options.record,
+            disk_size: design.disk_size,
+            max_data: limits.data.bytes,
+            max_log: limits.log.bytes,
+            is_full: disk.is_some_and(|disk| disk.faults.is_full),
+            window: WINDOW,
+            next_file: files.next_file(),
+            files: listed,
+            faults: faults.map(|fault| fault.kind().name()).collect(),
+            wall_offset: host.map_or(0, |host| host.wall_offset),
+            lingering: streams.lingering_ports(self.now, id),
+            nodes: self.hosts.iter().map(|host| host.id.into()).collect(),
+            members: members
+                .nodes
+                .iter()
+                .filter(|_| design.changes_members)
+                .map(|node| HostId::from(*node))
+                .collect(),
+            joins: id.node().is_some_and(|node| members.joiners.contains(&node)),
+        })
+    }
+
+    /// Starts a node that is down, unless it was shut down permanently. One that is still stopping starts when it has ended.
+    pub(crate) fn restart(&mut self, node: NodeId) -> Result<(), Stop> {
+        let host = &mut self.hosts[position(node)];
+        if host.replica.is_some() || host.shut_down || host.standing == Standing::Outside {
+            host.process.is_awaited = host.process.is_stopping;
+            return Ok(());
+        }
+        self.counts.fault(FaultKind::Restart);
+        self.boot(position(node), false)
+    }
+}
+
+fn reset_view(view: &mut View) {
+    view.role = Role::Follower;
+    view.leader = None;
+    view.commit = Default::default();
+    view.applied = Default::default();
+    view.followers.clear();
+}

@@ -1,0 +1,184 @@
+//! Decides whether a fault point fires.
+//!
+//! The answer to a question is known before the step in which it is asked: it follows from the questions so far, and
+//! from one random number of the run. So a system in another process can be told in advance, and a question changes no
+//! other random decision.
+
+use crate::base::time::Time;
+use seaworthy_core::types::NodeId;
+use std::ops::Range;
+use xxhash_rust::xxh3::xxh3_64_with_seed;
+
+/// When a fault point fires: a rule of the scenario.
+#[derive(Debug)]
+pub(crate) struct Trigger {
+    pub(crate) name: String,
+    pub(crate) node: Option<u64>,
+    pub(crate) times: Range<Time>,
+    pub(crate) nth: Option<u64>,
+    /// The probability, in parts per million.
+    pub(crate) ppm: u32,
+    /// The questions so far that name, node and time match.
+    pub(crate) matched: u64,
+    pub(crate) fired: bool,
+}
+
+impl Trigger {
+    fn matches(&self, name: &str, node: NodeId, now: Time) -> bool {
+        self.name == name && self.node.is_none_or(|only| only == node.get()) && self.times.contains(&now)
+    }
+}
+
+/// A fault point that was asked.
+#[derive(Debug)]
+pub(crate) struct Point {
+    pub(crate) name: String,
+    /// The questions of each node, by its number.
+    pub(crate) asked: Vec<u64>,
+    pub(crate) fired: u64,
+}
+
+/// A question that was answered with yes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Firing {
+    pub name: String,
+    pub node: NodeId,
+    /// Its number among the questions of this node at this point, from 1.
+    pub nth: u64,
+    pub at: Time,
+}
+
+/// The fault points of a run. By default none fires.
+#[derive(Debug)]
+pub(crate) struct FaultPoints {
+    pub(crate) triggers: Vec<Trigger>,
+    pub(crate) seed: u64,
+    /// Whether faults have not begun yet. Questions are counted all the same.
+    pub(crate) withheld: bool,
+    /// Whether all faults have ended.
+    pub(crate) ended: bool,
+    /// The node that takes the current step.
+    pub(crate) node: NodeId,
+    pub(crate) now: Time,
+    pub(crate) points: Vec<Point>,
+}
+
+impl Default for FaultPoints {
+    fn default() -> Self {
+        let (triggers, points) = (Vec::new(), Vec::new());
+        Self {
+            triggers,
+            seed: 0,
+            withheld: false,
+            ended: false,
+            node: NodeId::new(1),
+            now: Time::ZERO,
+            points,
+        }
+    }
+}
+
+impl FaultPoints {
+    /// Whether the point has been asked.
+    pub(crate) fn knows(&self, name: &str) -> bool {
+        self.points.iter().any(|point| point.name == name)
+    }
+
+    /// Whether a point that has fired can do so again at `node`, at some time from `now` on.
+    pub(crate) fn can_fire_again(&self, node: NodeId, now: Time) -> bool {
+        let is_open = |trigger: &Trigger| {
+            trigger.fired && now < trigger.times.end && trigger.nth.is_none_or(|nth| trigger.matched < nth)
+        };
+        let applies = |trigger: &&Trigger| trigger.node.is_none_or(|only| only == node.get());
+        !self.ended && self.triggers.iter().filter(applies).any(is_open)
+    }
+
+    /// Whether the next question of the current node at this point gets a yes.
+    #[cfg_attr(not(feature = "process"), allow(dead_code))]
+    pub(crate) fn would_fire(&self, name: &str) -> bool {
+        let point = self.points.iter().find(|point| point.name == name);
+        let nth =
+            point.and_then(|point| point.asked.get(self.node.get() as usize)).map_or(1, |asked| asked + 1);
+        self.triggers.iter().any(|trigger| self.fires(trigger, name, nth))
+    }
+
+    /// Counts a question of the current node, and answers it.
+    pub(crate) fn ask(&mut self, name: &str) -> Option<Firing> {
+        let position = self.points.iter().position(|point| point.name == name).unwrap_or_else(|| {
+            self.points.push(Point { name: name.to_owned(), asked: Vec::new(), fired: 0 });
+            self.points.len() - 1
+        });
+        let (node, now) = (self.node, self.now);
+        let (asked, number) = (&mut self.points[position].asked, node.get() as usize);
+        asked.resize(asked.len().max(number + 1), 0);
+        asked[number] += 1;
+        let (nth, mut fired) = (asked[number], false);
+        for index in 0..self.triggers.len() {
+            let fires = self.fires(&self.triggers[index], name, nth);
+            let trigger = &mut self.triggers[index];
+            trigger.matched += u64::from(trigger.matches(name, node, now));
+            trigger.fired |= fires;
+            fired |= fires;
+        }
+        self.points[position].fired += u64::from(fired);
+        fired.then(|| Firing { name: name.to_owned(), node, nth, at: now })
+    }
+
+    /// Whether `trigger` answers yes to the `nth` question of the current node, which it has not counted yet.
+    fn fires(&self, trigger: &Trigger, name: &str, nth: u64) -> bool {
+        let draw = || {
+            let of_point = xxh3_64_with_seed(name.as_bytes(), self.seed);
+            xxh3_64_with_seed(&(nth << 8 | self.node.get()).to_le_bytes(), of_point) % 1_000_000
+        };
+        !self.ended
+            && !self.withheld
+            && trigger.matches(name, self.node, self.now)
+            && trigger.nth.is_none_or(|wanted| wanted == trigger.matched + 1)
+            && draw() < u64::from(trigger.ppm)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn with(trigger: Trigger) -> FaultPoints {
+        FaultPoints { triggers: vec![trigger], ..FaultPoints::default() }
+    }
+
+    fn always() -> Trigger {
+        let times = Time::ZERO..Time(u64::MAX);
+        Trigger { name: "a".into(), node: None, times, nth: None, ppm: 1_000_000, matched: 0, fired: false }
+    }
+
+    #[test]
+    fn nth_counts_only_questions_that_match_name_node_and_time() {
+        let mut points = with(Trigger { node: Some(2), times: Time(5)..Time(9), nth: Some(2), ..always() });
+        let questions = [("a", 2, 4), ("a", 2, 5), ("b", 2, 6), ("a", 1, 6), ("a", 2, 7), ("a", 2, 8)];
+        let answers = questions.map(|(name, node, now)| {
+            (points.node, points.now) = (NodeId::new(node), Time(now));
+            points.ask(name).map(|firing| firing.nth)
+        });
+        assert_eq!(answers, [None, None, None, None, Some(3), None]);
+    }
+
+    #[test]
+    fn a_point_fires_with_its_probability_and_each_answer_is_known_in_advance() {
+        let mut points = with(Trigger { ppm: 250_000, ..always() });
+        let mut fired = 0;
+        for _ in 0..2_000 {
+            let announced = points.would_fire("a");
+            assert_eq!(points.ask("a").is_some(), announced);
+            fired += u32::from(announced);
+        }
+        assert!((430..570).contains(&fired), "{fired}");
+    }
+
+    #[test]
+    fn no_point_fires_after_all_faults_have_ended() {
+        let mut points = with(always());
+        assert!(points.ask("a").is_some());
+        points.ended = true;
+        assert_eq!(points.ask("a"), None);
+    }
+}

@@ -1,0 +1,172 @@
+//! What a system promises: linearizability, or convergence with optional guarantees for the reads of each client.
+
+pub use crate::base::declaration::Requests;
+pub use crate::base::node_role::NodeRole;
+
+use super::{NoClients, Replica};
+use crate::base::declaration::Declaration;
+use crate::base::node_role::NodeRoles;
+use seaworthy_core::Application;
+use seaworthy_core::encoding::Encoding;
+use serde::{Deserialize, Serialize};
+use std::fmt::Debug;
+use std::marker::PhantomData;
+
+/// Whether the answer of a read, the first pair, reflects an acknowledged update, the second pair: it shows the update, or
+/// a later one that overrides it. `None` if the read says nothing about the update, as one of another key.
+pub type Reflects<A> = fn(CommandAndAnswer<'_, A>, CommandAndAnswer<'_, A>) -> Option<bool>;
+
+/// An operation that has ended with an answer.
+pub type CommandAndAnswer<'a, A> = (&'a <A as Application>::Command, &'a <A as Application>::Answer);
+
+type AreEqual<R> = dyn Fn([&R; 2]) -> bool;
+type Contains<R, A> = fn(&R, &<A as Application>::Command, &<A as Application>::Answer) -> bool;
+type UpdateId<A> = dyn Fn(CommandAndAnswer<'_, A>) -> Option<String>;
+
+/// The result of [`Replica::guarantees`]. `docs/other-guarantees.md` is the guide.
+#[must_use]
+pub struct Guarantees<R: Replica> {
+    requests: Requests,
+    pub(crate) state: Option<ConvergentState<R>>,
+    pub(crate) update_id: Option<Box<UpdateId<R::Application>>>,
+    pub(crate) read_your_writes: Option<Reflects<R::Application>>,
+    pub(crate) monotonic_reads: Option<Reflects<R::Application>>,
+}
+
+/// How the state of a convergent node is looked at.
+pub(crate) struct ConvergentState<R: Replica> {
+    pub(crate) are_equal: Box<AreEqual<R>>,
+    pub(crate) text: Box<dyn Fn(&R) -> String>,
+    pub(crate) contains: Contains<R, R::Application>,
+    /// Whether a node has reported its value.
+    pub(crate) shows_value: fn(&R) -> bool,
+    /// Whether `contains` can be false for the update with this answer.
+    pub(crate) can_follow: fn(&<R::Application as Application>::Answer) -> bool,
+}
+
+impl<A: Application, R: Replica<Application = A>> Guarantees<R> {
+    /// All answers agree with one order of the operations. Requests are sent [in sessions](Requests::InSessions).
+    pub fn linearizability() -> Self {
+        Self {
+            requests: Requests::InSessions,
+            state: None,
+            update_id: None,
+            read_your_writes: None,
+            monotonic_reads: None,
+        }
+    }
+
+    /// After the last fault, `value` becomes equal on all nodes, and each node `contains` every acknowledged update.
+    /// Requests are sent [at most once](Requests::AtMostOnce), and the checkers see only answers.
+    ///
+    /// `contains` gets a node, an update and its answer. It is true if the node's state has the effect of the update, or
+    /// of a later one that overrides it. If that depends on a version or a timestamp, put that into the answer.
+    pub fn convergence<V: PartialEq + Debug + 'static>(
+        value: fn(&R) -> V,
+        contains: fn(&R, &A::Command, &A::Answer) -> bool,
+    ) -> Self {
+        let state = ConvergentState {
+            are_equal: Box::new(move |[one, other]| value(one) == value(other)),
+            text: Box::new(move |node| format!("{:?}", value(node))),
+            contains,
+            shows_value: |_| true,
+            can_follow: |_| true,
+        };
+        Self { requests: Requests::AtMostOnce, state: Some(state), ..Self::linearizability() }
+    }
+
+    /// For a convergent system that may leave out its value, or what identifies an update.
+    #[cfg(feature = "process")]
+    pub(crate) fn limited_to_shown(
+        self,
+        shows_value: fn(&R) -> bool,
+        can_follow: fn(&A::Answer) -> bool,
+    ) -> Self {
+        Self { state: self.state.map(|state| ConvergentState { shows_value, can_follow, ..state }), ..self }
+    }
+
+    /// No two acknowledged updates have the same id; `None` is no id. A node that has lost its fifth update gives that number
+    /// to its next one, and `contains` would then be true for both.
+    pub fn unique_ids<I: Debug + 'static>(self, id: fn(&A::Command, &A::Answer) -> Option<I>) -> Self {
+        let text =
+            move |(update, answer): CommandAndAnswer<'_, A>| Some(format!("{:?}", id(update, answer)?));
+        Self { update_id: Some(Box::new(text)), ..self }
+    }
+
+    /// Each read reflects the earlier updates of its client.
+    pub fn read_your_writes(self, reflects: Reflects<A>) -> Self {
+        Self { read_your_writes: Some(reflects), ..self }
+    }
+
+    /// Each read reflects the updates that earlier reads of its client have reflected.
+    pub fn monotonic_reads(self, reflects: Reflects<A>) -> Self {
+        Self { monotonic_reads: Some(reflects), ..self }
+    }
+
+    /// Changes how clients send their requests.
+    pub fn requests(self, requests: Requests) -> Self {
+        Self { requests, ..self }
+    }
+}
+
+impl Declaration {
+    /// That of a system in this process. Panics if its roles or its design are not valid.
+    pub fn of<R: Replica>() -> Self {
+        let guarantees = R::guarantees();
+        let declared = Self {
+            converges: guarantees.state.is_some(),
+            read_your_writes: guarantees.read_your_writes.is_some(),
+            monotonic_reads: guarantees.monotonic_reads.is_some(),
+            requests: guarantees.requests,
+            has_clients: !NoClients::is::<R::Application>(),
+            roles: NodeRoles(R::ROLES),
+            is_linked: true,
+            ..Self::new(R::CAPABILITIES)
+        };
+        declared
+            .completed()
+            .unwrap_or_else(|mistake| panic!("the `ROLES` of {} are not valid: {mistake}", R::SYSTEM))
+            .with_design(R::design())
+            .unwrap_or_else(|mistake| panic!("the design of {} is not valid: {mistake}", R::SYSTEM))
+    }
+}
+
+/// The commands of a system that is no sequential state machine: see [`WithoutModel`]. Derive `Clone`, `Debug`,
+/// `Serialize`, `Deserialize` and `Arbitrary` for them, and all but the last for the answers.
+pub trait ClientCommand: Clone + Debug + Encoding + Send + Sync + 'static {
+    /// The result of a command.
+    type Answer: Clone + Debug + Encoding + Send + Sync + 'static;
+
+    /// Whether it changes nothing. All other commands are updates.
+    fn is_read(&self) -> bool;
+}
+
+/// The `Application` of a system that has the commands `C` and their answers, but no sequential meaning for them.
+#[derive(Clone, Serialize, Deserialize)]
+#[serde(bound = "")]
+pub struct WithoutModel<C>(PhantomData<C>);
+
+impl<C> Default for WithoutModel<C> {
+    fn default() -> Self {
+        Self(PhantomData)
+    }
+}
+
+impl<C> PartialEq for WithoutModel<C> {
+    fn eq(&self, _: &Self) -> bool {
+        true
+    }
+}
+
+impl<C: ClientCommand> Application for WithoutModel<C> {
+    type Command = C;
+    type Answer = C::Answer;
+
+    fn apply(&mut self, _: &C) -> C::Answer {
+        panic!("linearizability needs a model: declare `Guarantees::convergence`, or implement `Application`")
+    }
+
+    fn is_read(command: &C) -> bool {
+        command.is_read()
+    }
+}

@@ -1,0 +1,259 @@
+//! The service on top of consensus: sessions, the key-value store, and the waiting clients. For the adapter of
+//! any Raft library.
+
+use super::Boot;
+use super::disk_content::{Entry, Snapshot};
+use crate::base::sorted_map::SortedMap;
+use seaworthy_core::config::Config as Settings;
+use seaworthy_core::kv::state_machine::{Operation, Outcome, Request, StateMachine};
+use seaworthy_core::kv::{Command, Store};
+use seaworthy_core::raft::{AppliedEntry, ReadMode, Refusal};
+use seaworthy_core::types::{Bytes, EntryId, Instant, LogIndex, NodeId, Term, Token};
+
+/// The answer to the request with this token.
+pub type Reply = (Token, Result<Outcome, Refusal>);
+
+/// The functions of the consensus library that the service needs.
+pub trait Consensus {
+    /// Whether this node is the leader.
+    fn leads(&self) -> bool;
+
+    /// The leader; `None` if this node knows none.
+    fn leader(&self) -> Option<NodeId>;
+
+    /// Whether this leader has committed an entry of its own term.
+    fn has_committed_in_own_term(&self) -> bool;
+
+    /// Appends data to the log of this leader. Returns the entry, or `None` if the library refuses.
+    ///
+    /// With [`late_proposals`](crate::base::design::Design::late_proposals) and [`KvService::start`], the library may append the data in a
+    /// later step. Then return the next free index with the current term.
+    fn propose(&mut self, data: Bytes) -> Option<EntryId>;
+
+    /// Asks a majority to confirm a read. `context` identifies it in the answer.
+    fn read_index(&mut self, context: Vec<u8>);
+}
+
+/// The state machine, and the clients that wait for it.
+#[derive(Debug)]
+pub struct KvService {
+    settings: Settings,
+    machine: StateMachine,
+    applied: LogIndex,
+    /// The waiting write for each log index, with the term of its entry.
+    writers: SortedMap<LogIndex, (Term, Token)>,
+    /// With late proposals, the waiting writes instead: the first entry that each can become, and its data.
+    late_writers: Option<Vec<(EntryId, Bytes, Token)>>,
+    /// Reads that are not confirmed yet, by their number.
+    unconfirmed: SortedMap<u64, Read>,
+    /// Confirmed reads that wait until this index is applied.
+    ready: SortedMap<(LogIndex, u64), Read>,
+    /// The number of the last read.
+    reads: u64,
+}
+
+#[derive(Debug)]
+struct Read {
+    token: Token,
+    command: Command,
+    /// When the client sent it.
+    at: Instant,
+}
+
+impl KvService {
+    /// Starts from a snapshot; with an empty state on a blank disk.
+    pub fn new(settings: &Settings, snapshot: Option<&Snapshot>) -> Self {
+        let machine = snapshot.map_or_else(StateMachine::default, |snapshot| decode(&snapshot.data));
+        let applied = snapshot.map_or(LogIndex::ZERO, |snapshot| snapshot.last.index);
+        let (writers, unconfirmed, ready) = (SortedMap::new(), SortedMap::new(), SortedMap::new());
+        Self {
+            settings: settings.clone(),
+            machine,
+            applied,
+            writers,
+            late_writers: None,
+            unconfirmed,
+            ready,
+            reads: 0,
+        }
+    }
+
+    /// As [`KvService::new`], and keeps to the [design](crate::base::design::Design) of the system.
+    pub fn start(boot: &Boot<'_>, snapshot: Option<&Snapshot>) -> Self {
+        Self { late_writers: boot.design.late_proposals.then(Vec::new), ..Self::new(boot.config, snapshot) }
+    }
+
+    /// The index of the last applied entry.
+    pub fn applied(&self) -> LogIndex {
+        self.applied
+    }
+
+    /// The keys and values after that entry.
+    pub fn store(&self) -> &Store {
+        self.machine.application()
+    }
+
+    /// A hash of the state.
+    pub fn hash(&self) -> u64 {
+        self.machine.hash()
+    }
+
+    /// The encoded state, for a snapshot.
+    pub fn encode(&self) -> Bytes {
+        self.machine.encode()
+    }
+
+    /// Replaces the state by that of a snapshot.
+    pub fn restore(&mut self, snapshot: &Snapshot) {
+        self.machine = decode(&snapshot.data);
+        self.applied = snapshot.last.index;
+    }
+
+    /// Applies the next entry. The sessions of the state machine ensure that a request runs once, even if the log
+    /// contains it twice.
+    pub fn apply(&mut self, entry: &Entry, replies: &mut Vec<Reply>) -> AppliedEntry {
+        let index = entry.id.index;
+        let is_request = entry.membership.is_none() && !entry.data.is_empty();
+        let applied = is_request.then(|| self.machine.apply(index, &entry.data));
+        self.applied = index;
+        if let Some((term, token)) = self.writers.remove(&index) {
+            let result = match &applied {
+                Some(applied) if term == entry.id.term => Ok(applied.outcome.clone()),
+                // Another entry has replaced the proposal, which can never be committed now.
+                _ => Err(Refusal::NotLeader { leader: None }),
+            };
+            replies.push((token, result));
+        }
+        if let (Some(writers), Some(applied)) = (&mut self.late_writers, &applied) {
+            let proposers =
+                writers.extract_if(.., |(first, data, _)| *first <= entry.id && *data == entry.data);
+            replies.extend(proposers.map(|(.., token)| (token, Ok(applied.outcome.clone()))));
+        }
+        AppliedEntry {
+            id: entry.id,
+            request: applied.as_ref().and_then(|applied| applied.request),
+            executed: applied.is_some_and(|applied| applied.executed),
+            state_hash: self.machine.hash(),
+        }
+    }
+
+    /// Handles a client request. Returns the answer if it is already known.
+    pub fn on_request(
+        &mut self,
+        raft: &mut impl Consensus,
+        now: Instant,
+        token: Token,
+        request: &Request,
+        mode: ReadMode,
+    ) -> Option<Result<Outcome, Refusal>> {
+        match &request.operation {
+            Operation::Command(command) if command.is_read() => self.on_read(raft, now, token, command, mode),
+            Operation::Command(_) | Operation::Register => self.on_write(raft, token, request.encode()),
+        }
+    }
+
+    fn on_write(
+        &mut self,
+        raft: &mut impl Consensus,
+        token: Token,
+        data: Bytes,
+    ) -> Option<Result<Outcome, Refusal>> {
+        if !raft.leads() {
+            return Some(Err(Refusal::NotLeader { leader: raft.leader() }));
+        }
+        match raft.propose(data.clone()) {
+            Some(id) => {
+                match &mut self.late_writers {
+                    Some(writers) => writers.push((id, data, token)),
+                    None => _ = self.writers.insert(id.index, (id.term, token)),
+                }
+                None
+            }
+            None => Some(Err(Refusal::Overloaded)),
+        }
+    }
+
+    fn on_read(
+        &mut self,
+        raft: &mut impl Consensus,
+        now: Instant,
+        token: Token,
+        command: &Command,
+        mode: ReadMode,
+    ) -> Option<Result<Outcome, Refusal>> {
+        let (leads, leader) = (raft.leads(), raft.leader());
+        if mode == ReadMode::Stale {
+            return Some(Ok(self.query(command)));
+        }
+        if !leads && (mode != ReadMode::Follower || leader.is_none()) {
+            return Some(Err(Refusal::NotLeader { leader }));
+        }
+        // The library silently drops reads before the leader has committed an entry of its term.
+        if leads && !raft.has_committed_in_own_term() {
+            return Some(Err(Refusal::Busy));
+        }
+        if self.settings.max_pending_reads <= self.pending_reads() {
+            return Some(Err(Refusal::Overloaded));
+        }
+        self.reads += 1;
+        self.unconfirmed.insert(self.reads, Read { token, command: command.clone(), at: now });
+        raft.read_index(self.context(self.reads));
+        None
+    }
+
+    /// The context that identifies a read. It must be unique in the cluster, also after restarts: otherwise an
+    /// answer to an earlier read could confirm a later one. It is unique because the seed differs for each start of a
+    /// node.
+    fn context(&self, number: u64) -> Vec<u8> {
+        let parts = [self.settings.id.get(), self.settings.seed, number];
+        parts.iter().flat_map(|part| part.to_le_bytes()).collect()
+    }
+
+    /// The number of waiting reads.
+    pub fn pending_reads(&self) -> usize {
+        self.unconfirmed.len() + self.ready.len()
+    }
+
+    /// Confirms the read with this context: it may be answered once `index` is applied.
+    pub fn confirm(&mut self, context: &[u8], index: LogIndex) {
+        if let Some(number) = context.last_chunk().copied().map(u64::from_le_bytes)
+            && context == self.context(number)
+            && let Some(read) = self.unconfirmed.remove(&number)
+        {
+            self.ready.insert((index, number), read);
+        }
+    }
+
+    /// Answers a read from the current state.
+    fn query(&self, command: &Command) -> Outcome {
+        Outcome::Answer(self.machine.query(command).expect("the command only reads"))
+    }
+
+    /// Answers the confirmed reads whose index is applied. Refuses reads that are not confirmed within an election
+    /// timeout, since the messages that should confirm them may be lost.
+    pub fn answer_reads(&mut self, now: Instant, replies: &mut Vec<Reply>) {
+        let timeout = self.settings.election_timeout_max;
+        while let Some((_, read)) = self.ready.pop_first_if(|(index, _), _| *index <= self.applied) {
+            replies.push((read.token, Ok(self.query(&read.command))));
+        }
+        while let Some((_, read)) = self.unconfirmed.pop_first_if(|_, read| read.at + timeout <= now) {
+            replies.push((read.token, Err(Refusal::NotLeader { leader: None })));
+        }
+    }
+
+    /// Answers all waiting clients after a change of the leader: the outcome of their writes is unknown, and they must
+    /// send their reads again.
+    pub fn fail_waiting_clients(&mut self, leader: Option<NodeId>, replies: &mut Vec<Reply>) {
+        let writers = std::mem::take(&mut self.writers).into_values();
+        let late = self.late_writers.iter_mut().flat_map(|writers| writers.drain(..));
+        let tokens = writers.map(|(_, token)| token).chain(late.map(|(.., token)| token));
+        replies.extend(tokens.map(|token| (token, Err(Refusal::Unknown { leader }))));
+        let unconfirmed = std::mem::take(&mut self.unconfirmed).into_values();
+        let reads = unconfirmed.chain(std::mem::take(&mut self.ready).into_values());
+        replies.extend(reads.map(|read| (read.token, Err(Refusal::NotLeader { leader }))));
+    }
+}
+
+fn decode(data: &[u8]) -> StateMachine {
+    StateMachine::decode(data).expect("all nodes of a run use the same format")
+}

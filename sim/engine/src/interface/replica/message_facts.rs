@@ -1,0 +1,126 @@
+//! Messages as rules, traces and checkers see them.
+
+use super::MessageName;
+use crate::base::observation::Promise;
+use seaworthy_core::types::{EntryId, NodeId, Term};
+use std::fmt;
+use xxhash_rust::xxh3::xxh3_64;
+
+/// A message as rules, traces and checkers see it.
+#[derive(Clone, Copy, Debug, Eq)]
+#[cfg_attr(not(any(test, feature = "testing")), derive(PartialEq))]
+pub struct MessageFacts {
+    /// The sender.
+    pub from: NodeId,
+    /// The receiver.
+    pub to: NodeId,
+    /// The term that it carries.
+    pub term: Term,
+    /// The kind of the message.
+    pub kind: MessageKind,
+    /// What must be durable before it leaves.
+    pub promise: Promise,
+    /// The entry that it refers to: a candidate's last one, the one before the carried entries, the hint of a
+    /// rejection.
+    pub about: EntryId,
+    /// The number of entries that it carries.
+    pub entries: u32,
+    /// Whether it grants or accepts, if it is a reply.
+    pub granted: bool,
+}
+
+/// The kinds of messages, as they are named in scenario files.
+#[derive(
+    Clone,
+    Copy,
+    Debug,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Hash,
+    serde::Serialize,
+    serde::Deserialize,
+    schemars::JsonSchema,
+)]
+pub enum MessageKind {
+    /// Asks whether the receiver would vote for the sender (thesis §9.6).
+    PreVote,
+    /// The reply to `PreVote`.
+    PreVoteReply,
+    /// Asks for a vote.
+    RequestVote,
+    /// The reply to `RequestVote`.
+    VoteReply,
+    /// Replicates entries, or is a heartbeat if it carries none.
+    AppendEntries,
+    /// The reply to `AppendEntries`.
+    AppendReply,
+    /// A part of a snapshot.
+    InstallSnapshot,
+    /// How much of a snapshot the follower has received.
+    SnapshotReply,
+    /// Tells a voter to campaign at once (thesis §3.10).
+    TimeoutNow,
+    /// Asks the leader for the index at which a read may be answered (thesis §6.4).
+    ReadIndex,
+    /// The reply to `ReadIndex`.
+    ReadIndexReply,
+    /// The reply to a message of an older term.
+    Stale,
+    /// Tells the leader that the sender's disk is blank.
+    Blank,
+    /// A kind that Raft does not have, by its name: `{"other": "Prepare"}`.
+    #[serde(rename = "other")]
+    Other(MessageName),
+}
+
+impl MessageFacts {
+    /// A message that Raft does not have. Its kind is the first word of `name`.
+    pub fn named(from: NodeId, to: NodeId, name: impl fmt::Display) -> Self {
+        let kind = MessageKind::Other(MessageName::new(name));
+        Self {
+            from,
+            to,
+            term: Term::ZERO,
+            kind,
+            promise: Promise::Nothing,
+            about: EntryId::ZERO,
+            entries: 0,
+            granted: false,
+        }
+    }
+}
+
+#[doc(hidden)]
+#[easy_ext::ext(MessageKindExt)]
+pub impl MessageKind {
+    /// The kind as a part of fingerprints.
+    fn number(&self) -> u8 {
+        match self {
+            Self::PreVote => 0,
+            Self::PreVoteReply => 1,
+            Self::RequestVote => 2,
+            Self::VoteReply => 3,
+            Self::AppendEntries => 4,
+            Self::AppendReply => 5,
+            Self::InstallSnapshot => 6,
+            Self::SnapshotReply => 7,
+            Self::TimeoutNow => 8,
+            Self::ReadIndex => 9,
+            Self::ReadIndexReply => 10,
+            Self::Stale => 11,
+            Self::Blank => 12,
+            Self::Other(name) => xxh3_64(name.as_bytes()) as u8,
+        }
+    }
+}
+
+impl fmt::Display for MessageKind {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Other(name) => f.write_str(name.as_str()),
+            raft => write!(f, "{raft:?}"),
+        }
+    }
+}

@@ -1,0 +1,57 @@
+//! Commands and answers as JSON. A scenario holds each as text, whatever the application: a JSON string stands for its
+//! content, as in `"SET k v"` or `"Pop"`, and any other JSON value for its compact form.
+
+use schemars::{Schema, SchemaGenerator, json_schema};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde_json::Value;
+use std::fmt::Debug;
+
+/// The text of a value; its `Debug` form if JSON cannot express it.
+pub fn write<T: Serialize + Debug>(value: &T) -> String {
+    let text = serde_json::to_value(value).map(text_of).or_else(|_| serde_json::to_string(value));
+    text.unwrap_or_else(|_| format!("{value:?}"))
+}
+
+/// Reads the text of a value.
+pub(crate) fn parse<T: DeserializeOwned>(text: &str) -> Result<T, String> {
+    serde_json::from_value(Value::from(text)).or_else(|as_string| {
+        // Serde would take a misspelt optional field for a missing one.
+        let mut unknown = None;
+        let _: Result<T, _> =
+            serde_ignored::deserialize(&mut serde_json::Deserializer::from_str(text), |path| {
+                if let serde_ignored::Path::Map { key, .. } = path {
+                    unknown = Some(format!("unknown field `{key}`"));
+                }
+            });
+        unknown.map_or(Ok(()), Err)?;
+        serde_json::from_str(text).map_err(|as_json| {
+            let message = if as_json.is_data() { as_json } else { as_string }.to_string();
+            message.split(" at line ").next().unwrap_or(&message).to_owned()
+        })
+    })
+}
+
+fn text_of(mut value: Value) -> String {
+    value.sort_all_objects();
+    match value {
+        Value::String(text) => text,
+        other => other.to_string(),
+    }
+}
+
+pub(super) fn serialize<S: Serializer>(text: &str, serializer: S) -> Result<S::Ok, S::Error> {
+    match serde_json::from_str::<Value>(text) {
+        Ok(value) if text.starts_with("{\"") && text_of(value.clone()) == text => value.serialize(serializer),
+        _ => serializer.serialize_str(text),
+    }
+}
+
+pub(super) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
+    Value::deserialize(deserializer).map(text_of)
+}
+
+/// Allows every value.
+pub(super) fn schema(_: &mut SchemaGenerator) -> Schema {
+    json_schema!({})
+}

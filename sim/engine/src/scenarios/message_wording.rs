@@ -1,0 +1,71 @@
+//! Text functions for diagnostics: quoting and listing names.
+
+use crate::base::nearest_name::nearest;
+
+/// The first `limit` characters of `text`, with control characters escaped.
+pub fn shown(text: &str, limit: usize) -> String {
+    let mut words: String = text.chars().take(limit).flat_map(escaped).collect();
+    if text.chars().nth(limit).is_some() {
+        words.push_str("...");
+    }
+    words
+}
+
+fn escaped(character: char) -> impl Iterator<Item = char> {
+    let plain = matches!(character, '"' | '\'' | '\\');
+    plain
+        .then_some(character)
+        .into_iter()
+        .chain((!plain).then(|| character.escape_debug()).into_iter().flatten())
+}
+
+/// `text` between backticks, shortened and escaped.
+pub fn quoted(text: &str) -> String {
+    format!("`{}`", shown(text, 60))
+}
+
+/// "`a`, `b` or `c`".
+pub fn alternatives<'a>(names: impl IntoIterator<Item = &'a str>) -> String {
+    let names: Vec<String> = names.into_iter().map(quoted).collect();
+    match names.split_last() {
+        None => "nothing".into(),
+        Some((last, [])) => last.clone(),
+        Some((last, rest)) => format!("{} or {last}", rest.join(", ")),
+    }
+}
+
+/// "1 node", "3 nodes".
+pub fn count(number: u64, noun: &str) -> String {
+    format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
+}
+
+/// The name that was probably meant by `name`, or else all names that were `seen`, which is a verb such as `sent`.
+pub fn instead_of(name: &str, seen: &str, names: &[String]) -> String {
+    const LISTED_MAX: usize = 20;
+    let others = || names.iter().map(String::as_str).filter(|other| *other != name);
+    match (nearest(name, others()), others().count()) {
+        (Some(near), _) => format!("did you mean {}?", quoted(near)),
+        (None, 0) => format!("nothing else was {seen}"),
+        (None, 1..=LISTED_MAX) => {
+            format!("the run has {seen} {}", alternatives(others()).replace("` or `", "` and `"))
+        }
+        (None, count) => format!("the run has {seen} {count} others"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn control_characters_are_escaped() {
+        assert_eq!(quoted("a\u{1b}[31m\u{202e}\n\"b\\"), "`a\\u{1b}[31m\\u{202e}\\n\"b\\`");
+        assert_eq!(quoted(&"x".repeat(100)).len(), 65);
+    }
+
+    #[test]
+    fn alternatives_read_as_a_sentence() {
+        assert_eq!(alternatives(["a"]), "`a`");
+        assert_eq!(alternatives(["a", "b", "c"]), "`a`, `b` or `c`");
+    }
+}

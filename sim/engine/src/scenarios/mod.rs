@@ -1,0 +1,46 @@
+//! The part of the scenario language that a run needs: its types, and what they mean. `seaworthy-sim` reads and validates files.
+
+pub mod model;
+pub mod scalar;
+pub mod evaluate_expectations;
+pub mod restrictions;
+mod fit_to_design;
+pub mod random_operations;
+mod command_text;
+mod unused;
+pub mod duration_spelling;
+pub mod json_format;
+pub mod json_text;
+pub mod message_wording;
+
+pub use command_text::CommandText;
+pub use fit_to_design::ClusterFeaturesExt;
+pub use message_wording::{instead_of, shown};
+pub use model::Scenario;
+pub use unused::{Unused, UnusedPart};
+
+impl Scenario {
+    /// The scenario as formatted JSON with every field.
+    pub fn to_json(&self) -> String {
+        json_format::format_json(&self.flat_json())
+    }
+
+    /// The scenario as formatted JSON without fields that have their default value.
+    pub fn to_short_json(&self) -> String {
+        let mut defaults = Self::named("", "");
+        // The default is no workload, so that a workload with default values must still have a field.
+        let none = model::Workload { clients: 0, ..model::Workload::default() };
+        defaults.workload = self.workload.as_ref().map(|_| none);
+        json_format::format_json(&json_format::without_defaults(&self.flat_json(), &defaults.flat_json()))
+    }
+
+    pub fn flat_json(&self) -> String {
+        serde_json::to_string(self).expect("a scenario is plain data with text keys")
+    }
+}
+
+impl std::fmt::Display for Scenario {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&self.to_json())
+    }
+}

@@ -1,0 +1,262 @@
+//! The table of actions. The rows before `added:` are also the variants of the [`frozen::Action`], which is released.
+
+use super::{CrashPoint, Distribution, FileFault, ReadModeName};
+use crate::base::time::Span;
+use crate::scenarios::scalar::{Ppm, Target};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// The variable `$name`, where a repetition needs to mention the type of its value.
+macro_rules! value {
+    ($type:ty, $name:ident) => {
+        $name
+    };
+}
+
+/// Declares both forms of [`Action`], and the conversions between them.
+macro_rules! actions {
+    (
+        frozen: $(
+            $(#[$about:meta])* $action:ident $(($single:ty))? $({ $($(#[$detail:meta])* $field:ident: $type:ty,)* })?,
+        )*;
+        added: $($added:tt)*
+    ) => {
+        actions!(declare: $($(#[$about])* $action $(($single))? $({ $($(#[$detail])* $field: $type,)* })?,)* $($added)*);
+
+        pub(super) mod frozen {
+            use super::*;
+
+            actions!(declare: $($(#[$about])* $action $(($single))? $({ $($(#[$detail])* $field: $type,)* })?,)*);
+        }
+
+        impl Action {
+            pub(crate) fn of_frozen(frozen: &frozen::Action) -> Self {
+                match frozen.clone() {
+                    $(frozen::Action::$action $((value!($single, single)))? $({ $($field),* })? => {
+                        Self::$action $((value!($single, single)))? $({ $($field),* })?
+                    })*
+                }
+            }
+
+            /// `None` for an added row.
+            pub(crate) fn frozen(&self) -> Option<frozen::Action> {
+                match self.clone() {
+                    $(Self::$action $((value!($single, single)))? $({ $($field),* })? => {
+                        Some(frozen::Action::$action $((value!($single, single)))? $({ $($field),* })?)
+                    })*
+                    _ => None,
+                }
+            }
+        }
+    };
+    (declare: $($variants:tt)*) => {
+        /// A fault, a repair, an operator's request or a client's operation. Roles such as `"leader"` are resolved when it
+        /// happens.
+        #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+        #[serde(deny_unknown_fields, rename_all = "snake_case")]
+        pub enum Action {
+            $($variants)*
+        }
+    };
+}
+
+actions! {
+    frozen:
+    /// Cuts all links between nodes of different groups. Nodes that are in no group form a further group.
+    Partition {
+        /// The groups.
+        groups: Vec<Vec<Target>>,
+    },
+    /// Cuts links in one direction.
+    Cut {
+        /// The nodes whose messages are lost.
+        from: Vec<Target>,
+        /// The nodes that no longer receive them.
+        to: Vec<Target>,
+    },
+    /// Cuts links in both directions, and leaves all others: a partial partition.
+    Sever {
+        /// The nodes on one side.
+        between: Vec<Target>,
+        /// The nodes on the other side.
+        and: Vec<Target>,
+    },
+    /// Cuts all links of a node.
+    Isolate(Target),
+    /// Holds back all messages from and to a node, including those in flight, until `unclog`.
+    Clog(Target),
+    /// Delivers all messages that were held back, in the order in which they were sent.
+    Unclog {},
+    /// Restores all links.
+    Heal {},
+    /// Stops nodes at once. Writes that are not durable may be lost, at random.
+    Crash(Vec<Target>),
+    /// Stops a node in the middle of its next step, when some of its effects have been carried out.
+    CrashMidStep(Target),
+    /// Stops a node at its next disk operation of the given kind, while it runs or while it starts.
+    CrashAt {
+        /// The node.
+        node: Target,
+        /// The point at which it stops.
+        point: CrashPoint,
+    },
+    /// Like `crash_at`, but kills only the process, as `kill -9` does. The next start still sees all that was written, but a
+    /// later crash can undo the changes that were not synced.
+    KillAt {
+        /// The node.
+        node: Target,
+        /// The point at which its process is killed.
+        point: CrashPoint,
+    },
+    /// Makes the next sync of a node fail, which stops the node.
+    FailSync(Target),
+    /// Fills the disk of a node. The next write fails and stops the node, which cannot restart until `free_disk`.
+    FillDisk(Target),
+    /// Frees space on the disk of a node.
+    FreeDisk(Target),
+    /// Stops a node, damages a file of its durable data, and restarts it: it flips a bit, zeroes a sector, cuts the end of the
+    /// file, or deletes it. If recovery needs the damaged data, it refuses the disk, and the node stays down.
+    CorruptDisk(Target),
+    /// Starts nodes that are down.
+    Restart(Vec<Target>),
+    /// Freezes a node: its messages and timers wait until `resume`.
+    Pause(Target),
+    /// Resumes a node that was paused.
+    Resume(Target),
+    /// Makes the election timeout of a node elapse at once. If a system without Raft state ignores this, the node's clock
+    /// jumps forward until its timer expires, unless the system does not support `clock_jump` or the scenario has leases.
+    Campaign(Target),
+    /// Sets the clock of a node forward. At a server, this also moves the monotonic clock, which Linux never does.
+    JumpClock {
+        /// The node.
+        node: Target,
+        /// How far the clock jumps.
+        by: Span,
+    },
+    /// Changes how long the syncs of a node take. The disk hangs if that is longer than the run.
+    SlowDisk {
+        /// The node.
+        node: Target,
+        /// How long a sync takes from now on.
+        sync: Distribution,
+    },
+    /// Changes the probability that a message between nodes is lost.
+    Loss(Ppm),
+    /// Changes the probability that a message between nodes arrives twice.
+    Duplicate(Ppm),
+    /// Changes the latency of messages between nodes.
+    Latency(Distribution),
+    /// An operator changes the membership, and retries until the change is complete. New voters are learners until they
+    /// have caught up (thesis §4.2.1).
+    ChangeMembership {
+        /// Nodes that become voters.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        add: Vec<Target>,
+        /// Nodes that become learners.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        learn: Vec<Target>,
+        /// Nodes that are removed.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        remove: Vec<Target>,
+        /// If given, the whole change is requested once, from this node, without a retry.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        node: Option<Target>,
+    },
+    /// The leader transfers its leadership to a node (thesis §3.10).
+    TransferLeadership(Target),
+    /// The leader steps down.
+    StepDown {},
+    /// A node takes a snapshot.
+    TakeSnapshot(Target),
+    /// Stops a node, erases its disk, and restarts it under its old number.
+    Wipe(Target),
+    /// Copies the durable data on the disk of a node.
+    BackUp(Target),
+    /// Stops a node, replaces its disk by the last copy if there is one, and restarts it under its old number: it has
+    /// forgotten the votes and entries that it has acknowledged since.
+    RestoreBackup(Target),
+    /// A client issues one operation.
+    Invoke {
+        /// The number of the client, from 1. Clients of the workload cannot be used.
+        #[schemars(range(min = 1, max = 200))]
+        client: u32,
+        /// The command, as at the prompt: `SET k v`. For another application, its command as JSON.
+        #[serde(with = "crate::scenarios::json_text")]
+        #[schemars(schema_with = "crate::scenarios::json_text::schema")]
+        command: String,
+        /// The node that is asked first; by default the presumed leader.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        node: Option<Target>,
+        /// Whether the client keeps asking that node, even if the node names another leader.
+        #[serde(default)]
+        stay: bool,
+        /// The read mode, if the command only reads; by default `leader`.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        read: Option<ReadModeName>,
+    },
+    /// Pauses a node, and resumes the same node later. Also written `{ "pause": "leader", "for": "1s" }`.
+    PauseFor {
+        /// The node.
+        node: Target,
+        /// How long it stays paused, at most until the end of `duration`.
+        #[serde(rename = "for")]
+        duration: Span,
+    },
+    ;
+    added:
+    /// Kills the processes of nodes, as `kill -9` does: written data stays, and their connections are reset. `restart` starts
+    /// them again. Only for a server.
+    Kill(Vec<Target>),
+    /// Sends `SIGTERM` to a node, which stops in an orderly way. `restart` starts it again. Only for a server.
+    Stop(Target),
+    /// Resets all connections of a node. Only for a server.
+    ResetConnections(Target),
+    /// Cuts the links between the host of a client and some nodes, until `heal`. Only for a server.
+    CutClient {
+        /// The number of the client, from 1: one of the workload, or one that the timeline uses.
+        #[schemars(range(min = 1, max = 200))]
+        client: u32,
+        /// The nodes that it no longer reaches.
+        from: Vec<Target>,
+    },
+    /// An operator gives a command to a node. Only for a server.
+    Operate {
+        /// The name of an operator command that the server declares.
+        command: String,
+        /// The node.
+        node: Target,
+    },
+    /// Restarts nodes as the new version, with their disks. A server that still runs gets `SIGTERM` first, and any other node crashes.
+    Upgrade(Vec<Target>),
+    /// The same as the old version. Only for a system that declares `downgrades`.
+    Downgrade(Vec<Target>),
+    /// Sets the wall clock of a host forward, and leaves its monotonic clock. Only for a server.
+    WallClockForward {
+        /// The node.
+        node: Target,
+        /// How far the clock is set.
+        by: Span,
+    },
+    /// Sets the wall clock of a host back, and leaves its monotonic clock. Only for a server.
+    WallClockBack {
+        /// The node.
+        node: Target,
+        /// How far the clock is set.
+        by: Span,
+    },
+    /// Lets a fault wait for a file operation of a node, until its process ends. On a node that is down, it waits for the next
+    /// start. Only for a server.
+    FileFault {
+        /// The node.
+        node: Target,
+        /// What happens at the operation.
+        fault: FileFault,
+        /// The number of the operation, from 1. Each kind of operation counts once per file, and a write twice: before it and in
+        /// its middle. Of the files whose paths differ only in words with digits, three count.
+        #[schemars(range(min = 1))]
+        nth: u32,
+        /// Counts every repetition of an operation too, and goes on counting after a restart.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        counts_all: bool,
+    },
+}

@@ -1,0 +1,344 @@
+//! The types of scenario files. Their doc comments are the descriptions in the JSON Schema. Every field but `name` and
+//! `claim` has a default; unknown fields are errors.
+
+mod scenario;
+mod actions;
+pub mod frozen;
+mod retarget_action;
+mod possible_faults;
+mod versions;
+mod scale;
+pub mod json_schema;
+mod expectations;
+mod actions_and_faults;
+mod disk_crash_point;
+mod environment;
+mod fault_points;
+mod file_fault;
+mod operations;
+mod shared_start;
+
+pub use actions::Action;
+pub use actions_and_faults::{Nemesis, Rule, RuleExt, TimelineEvent, Verdict};
+pub use disk_crash_point::{CRASH_POINTS, CrashPoint};
+pub use environment::{Clock, CpuOfNode, Cpus, Disk, Disks, Distribution, Link, Network};
+pub use expectations::{Expectation, ExpectationExt, Liveness, Predicate};
+pub use fault_points::{FaultPointRule, FaultPointRuleExt};
+pub use file_fault::FileFault;
+pub use operations::Operations;
+pub use scenario::Scenario;
+pub use shared_start::SharedStart;
+
+use super::scalar::Ppm;
+pub use crate::base::fault::Fault;
+use crate::base::shared_sort::tree_of;
+use crate::base::time::Span;
+use schemars::JsonSchema;
+use seaworthy_core::raft::ReadMode;
+use seaworthy_core::state_machine::Limits;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::num::{NonZeroU32, NonZeroU64};
+
+/// The systems for which the claim of a scenario holds, provided that they support what it uses.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum HoldsFor {
+    /// Every replicated system.
+    AnySystem,
+    /// Every implementation of Raft.
+    AnyRaft,
+    /// Only the built-in server: the scenario relies on its timing, its choices or its injected bugs.
+    Seaworthy,
+}
+
+/// The nodes and their settings.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct Cluster {
+    /// The number of nodes that form the cluster at the start. Nodes are numbered from 1.
+    #[schemars(range(min = 1, max = 15))]
+    pub nodes: u64,
+    /// The nodes that start as learners: they receive the log and have no vote (thesis §4.2.1).
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub learners: Vec<u64>,
+    /// The number of further nodes that can be added to the cluster later. Their numbers follow those of `nodes`.
+    #[serde(skip_serializing_if = "is_zero")]
+    #[schemars(range(max = 14))]
+    pub spares: u64,
+    /// The lower bound of the election timeout. Each timeout is drawn at random.
+    pub election_timeout_min: Span,
+    /// The upper bound of the election timeout, exclusive.
+    pub election_timeout_max: Span,
+    /// The time between the heartbeats of a leader.
+    pub heartbeat_interval: Span,
+    /// PreVote: whether a node asks for votes without raising its term before it campaigns (thesis §9.6).
+    pub pre_vote: bool,
+    /// CheckQuorum: whether a leader that hears no quorum steps down, and voters that hear a leader refuse to vote for
+    /// others (thesis §6.2).
+    pub check_quorum: bool,
+    /// The greatest difference between the rates of any two clocks for which leases are safe, as 0.01 for 1 % (thesis
+    /// §6.4.1). Without it there are no leases. If the scenario's clocks differ by more, lease reads may be stale.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub lease_drift: Option<Ppm>,
+    /// The most entries in one AppendEntries message.
+    #[schemars(range(min = 1))]
+    pub max_batch_entries: u32,
+    /// The most bytes of entries in one AppendEntries message, unless a single entry has more.
+    #[schemars(range(min = 1))]
+    pub max_batch_bytes: u32,
+    /// The most AppendEntries messages with entries that are in flight to one follower.
+    #[schemars(range(min = 1))]
+    pub max_inflight_messages: u32,
+    /// The most bytes of entries that are in flight to one follower, unless a single message has more.
+    #[schemars(range(min = 1))]
+    pub max_inflight_bytes: u32,
+    /// The most bytes in one entry.
+    #[schemars(range(min = 1))]
+    pub max_entry_bytes: u32,
+    /// The most bytes of uncommitted entries, unless a single entry has more. Further commands are refused.
+    #[schemars(range(min = 1))]
+    pub max_uncommitted_bytes: u32,
+    /// The most reads that wait for confirmation at one node.
+    #[schemars(range(min = 1))]
+    pub max_pending_reads: u32,
+    /// The most entries applied in one step.
+    #[schemars(range(min = 1))]
+    pub max_apply_entries: u32,
+    /// The number of entries applied between two snapshots. 0: only requested snapshots are taken.
+    pub snapshot_interval: u64,
+    /// The number of entries covered by a snapshot that stay in the log, for followers that are slightly behind.
+    pub trailing_entries: u64,
+    /// The most bytes of entries applied between two snapshots, and kept in the log behind a snapshot. 0: no limit in
+    /// bytes.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub snapshot_bytes: u64,
+    /// The most bytes of a snapshot in one message.
+    #[schemars(range(min = 1))]
+    pub max_chunk_bytes: u32,
+    /// The most client sessions open at a time. A further session closes the least recently used one.
+    #[schemars(range(min = 1))]
+    pub max_sessions: u32,
+    /// The number of log entries after which an unused session expires.
+    #[schemars(range(min = 1))]
+    pub session_lifetime: u64,
+    /// Nodes whose disks are not empty at the start.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub initial: Vec<InitialDisk>,
+}
+
+/// What the disk of one node holds at the start.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct InitialDisk {
+    /// The number of the node.
+    #[schemars(range(min = 1))]
+    pub node: u64,
+    /// Its current term, at least the term of its last entry.
+    pub term: u64,
+    /// The node that it voted for in that term, if it voted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 1))]
+    pub vote: Option<u64>,
+    /// The terms of the entries in its log, from index 1. They never descend.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub log: Vec<u64>,
+}
+
+/// Clients that issue operations at random.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct Workload {
+    /// The number of clients, numbered from 1. Each issues one operation at a time.
+    #[schemars(range(min = 1, max = 64))]
+    pub clients: u32,
+    /// How long a client waits between operations.
+    pub think_time: Distribution,
+    /// How long a client waits for an answer before it asks another node.
+    pub attempt_timeout: Span,
+    /// How long a client tries before it gives up. The outcome of the operation is then unknown.
+    pub operation_timeout: Span,
+    /// The number of keys in use at a time. Only for the key-value store.
+    #[schemars(range(min = 1, max = 1000))]
+    pub keys: u32,
+    /// The relative frequency of each command: `{"SET": 3, "GET": 5}`. Only for the key-value store.
+    pub commands: BTreeMap<CommandName, u32>,
+    /// The relative frequency of each read mode: `{"leader": 2, "follower": 1}`.
+    #[schemars(schema_with = "json_schema::reads")]
+    pub reads: BTreeMap<ReadModeName, u32>,
+    /// The probability that a client sends a request to a random node instead of the presumed leader.
+    pub misdirected: Ppm,
+    /// The probability that a client sends a request twice although no retry is needed.
+    pub resend: Ppm,
+    /// The number of clients that only read, and change the node only when it stops answering. They find deposed
+    /// leaders that still answer.
+    pub sticky_readers: u32,
+    /// The number of further clients that change the node only when it stops answering, and also write. They make a
+    /// leader without a quorum append entries that it cannot commit.
+    pub sticky_writers: u32,
+    /// When clients start.
+    pub start: Span,
+    /// When clients stop issuing operations; by default at the end of `duration`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stop: Option<Span>,
+}
+
+/// How a read is answered.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum ReadModeName {
+    /// By the leader, after a quorum has confirmed that it still leads (thesis §6.4).
+    Leader,
+    /// By the leader alone, while its lease lasts (thesis §6.4.1).
+    Lease,
+    /// By any node, after it has asked the leader for the index to read at.
+    Follower,
+    /// By any node at once, from its own state, which may be old.
+    Stale,
+}
+
+/// The commands of the key-value store.
+#[allow(missing_docs)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "UPPERCASE")]
+pub enum CommandName {
+    Set,
+    Get,
+    Del,
+    Cas,
+    Append,
+    HSet,
+    HGet,
+    HDel,
+    HGetAll,
+    SSet,
+    SHas,
+    SDel,
+    SMembers,
+    Exists,
+    Type,
+    Keys,
+}
+
+impl ReadModeName {
+    /// The name of `mode` in files, which leave out the default: `None` for reads by the leader.
+    pub fn non_default(mode: ReadMode) -> Option<Self> {
+        Some(Self::from(mode)).filter(|name| *name != Self::Leader)
+    }
+}
+
+impl From<ReadMode> for ReadModeName {
+    fn from(mode: ReadMode) -> Self {
+        match mode {
+            ReadMode::Leader => Self::Leader,
+            ReadMode::Lease => Self::Lease,
+            ReadMode::Follower => Self::Follower,
+            ReadMode::Stale => Self::Stale,
+        }
+    }
+}
+
+impl From<ReadModeName> for ReadMode {
+    fn from(name: ReadModeName) -> Self {
+        match name {
+            ReadModeName::Leader => Self::Leader,
+            ReadModeName::Lease => Self::Lease,
+            ReadModeName::Follower => Self::Follower,
+            ReadModeName::Stale => Self::Stale,
+        }
+    }
+}
+
+impl Default for Cluster {
+    fn default() -> Self {
+        Self {
+            nodes: 3,
+            election_timeout_min: Span::millis(150),
+            election_timeout_max: Span::millis(300),
+            heartbeat_interval: Span::millis(50),
+            pre_vote: true,
+            check_quorum: true,
+            learners: Vec::new(),
+            spares: 0,
+            lease_drift: None,
+            max_batch_entries: 64,
+            max_batch_bytes: 1 << 20,
+            max_inflight_messages: 64,
+            max_inflight_bytes: 8 << 20,
+            max_entry_bytes: 2 << 20,
+            max_uncommitted_bytes: 64 << 20,
+            max_pending_reads: 4_096,
+            max_apply_entries: 256,
+            snapshot_interval: 1_000,
+            trailing_entries: 200,
+            snapshot_bytes: 0,
+            max_chunk_bytes: 64 << 10,
+            max_sessions: 4_096,
+            session_lifetime: 1_000_000,
+            initial: Vec::new(),
+        }
+    }
+}
+
+impl Cluster {
+    /// The number of all nodes, including the spares.
+    pub fn servers(&self) -> u64 {
+        self.nodes.saturating_add(self.spares)
+    }
+}
+
+#[doc(hidden)]
+#[easy_ext::ext(ClusterExt)]
+pub impl Cluster {
+    /// The limits of sessions with which all members start.
+    fn session_limits(&self) -> Limits {
+        Limits {
+            max_sessions: NonZeroU32::new(self.max_sessions).expect("a valid scenario allows a session"),
+            session_lifetime: NonZeroU64::new(self.session_lifetime)
+                .expect("a valid scenario has a lifetime"),
+            max_sessions_per_origin: None,
+        }
+    }
+}
+
+fn is_zero(number: &u64) -> bool {
+    *number == 0
+}
+
+impl Default for Workload {
+    fn default() -> Self {
+        use CommandName::*;
+        let commands = [
+            (Set, 20),
+            (Get, 20),
+            (Del, 3),
+            (Cas, 6),
+            (Append, 8),
+            (HSet, 8),
+            (HGet, 6),
+            (HDel, 3),
+            (HGetAll, 3),
+            (SSet, 8),
+            (SHas, 5),
+            (SDel, 4),
+            (SMembers, 3),
+            (Exists, 2),
+            (Type, 1),
+        ];
+        Self {
+            clients: 4,
+            think_time: Distribution::Uniform { min: Span::ZERO, max: Span::millis(50) },
+            attempt_timeout: Span::millis(300),
+            operation_timeout: Span::seconds(2),
+            keys: 4,
+            commands: tree_of(commands),
+            reads: tree_of([(ReadModeName::Leader, 1)]),
+            misdirected: Ppm::new(50_000),
+            resend: Ppm::ZERO,
+            sticky_readers: 0,
+            sticky_writers: 0,
+            start: Span::ZERO,
+            stop: None,
+        }
+    }
+}

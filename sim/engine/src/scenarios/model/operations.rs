@@ -1,0 +1,35 @@
+//! The settings for the operations of a server's workloads.
+
+use crate::base::workloads::Kind;
+use crate::scenarios::scalar::Ppm;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// What clients ask of a server that declares workloads.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct Operations {
+    /// The workloads from which operations are drawn. By default, all that the server declares.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub workloads: Vec<Kind>,
+    /// The number of keys, counters and lists for which clients compete at a time.
+    #[schemars(range(min = 1, max = 26))]
+    pub keys: u32,
+    /// The probability that an operation on a register or a log uses a key that is written only once, or that transactions
+    /// use new lists.
+    pub fresh_keys: Ppm,
+    /// The most bytes of a value in a register, a log or a queue. 0: all values are numbers.
+    pub value_size: u64,
+}
+
+impl Default for Operations {
+    fn default() -> Self {
+        Self { workloads: Vec::new(), keys: 3, fresh_keys: Ppm::ZERO, value_size: 0 }
+    }
+}
+
+impl Operations {
+    pub(crate) fn is_default(&self) -> bool {
+        *self == Self::default()
+    }
+}

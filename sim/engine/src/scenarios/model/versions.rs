@@ -1,0 +1,45 @@
+//! Which versions of a system a scenario uses.
+
+use super::{Action, Scenario};
+use crate::base::version::Version;
+use crate::scenarios::scalar::Target;
+
+impl Action {
+    /// The nodes of an upgrade or a downgrade, and the version that they get.
+    pub fn change_of_version(&self) -> Option<(&[Target], Version)> {
+        match self {
+            Self::Upgrade(nodes) => Some((nodes, Version::New)),
+            Self::Downgrade(nodes) => Some((nodes, Version::Old)),
+            _ => None,
+        }
+    }
+}
+
+impl Scenario {
+    /// Whether any node runs the old version at some time.
+    pub fn has_old_version(&self) -> bool {
+        !self.old_nodes.is_empty()
+            || self.timeline.iter().any(|event| matches!(event.action, Action::Downgrade(_)))
+    }
+
+    pub fn first_version_of(&self, node: u64) -> Version {
+        let is_old = self.old_nodes.iter().any(|old| [Target::All, Target::Node(node)].contains(old));
+        if is_old { Version::Old } else { Version::New }
+    }
+
+    /// The same restarts, with nodes that always run `version`. It can be run, but is not valid as a file.
+    pub fn with_only(&self, version: Version) -> Self {
+        let mut scenario = self.clone();
+        let (old_nodes, restart): (_, fn(_) -> _) = match version {
+            Version::Old => (vec![Target::All], Action::Downgrade),
+            Version::New => (Vec::new(), Action::Upgrade),
+        };
+        scenario.old_nodes = old_nodes;
+        for event in &mut scenario.timeline {
+            if let Some((nodes, _)) = event.action.change_of_version() {
+                event.action = restart(nodes.to_vec());
+            }
+        }
+        scenario
+    }
+}

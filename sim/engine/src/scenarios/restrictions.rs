@@ -1,0 +1,206 @@
+//! The parts of a scenario that only some systems support.
+
+use super::model::{Action, Distribution, Fault, ReadModeName, Rule, Scenario, Verdict};
+use super::scalar::Ppm;
+use crate::base::capabilities::{CapabilitiesExt, Feature};
+use crate::base::declaration::Declaration;
+use crate::base::fault::FaultKind;
+use crate::interface::replica::MessageKind;
+use std::mem;
+
+/// A part of a scenario that a system does not support.
+pub struct Unsupported {
+    /// Its place, as in `timeline[2].do`.
+    pub path: String,
+    pub needs: Need,
+}
+
+/// What a part of a scenario needs.
+pub enum Need {
+    Fault(FaultKind),
+    OldVersion,
+    /// In words, as in `Feature::Leases`.
+    Other(String),
+}
+
+impl Declaration {
+    pub fn supports_action(&self, action: &Action) -> bool {
+        action_needs(self, action).is_none()
+    }
+
+    pub fn supports_nemesis(&self, fault: Fault) -> bool {
+        nemesis_needs(self, fault).is_none()
+    }
+
+    pub fn supports_rule(&self, rule: &Rule) -> bool {
+        rule_needs(self, rule).is_none()
+    }
+}
+
+/// Removes the parts of a scenario that a system does not support, and returns them.
+pub fn remove_unsupported(scenario: &mut Scenario, system: &Declaration) -> Vec<Unsupported> {
+    let mut remover = Remover { system, removed: Vec::new() };
+    if !system.design.upgrades && !mem::take(&mut scenario.old_nodes).is_empty() {
+        remover.removed.push(Unsupported { path: "old_nodes".into(), needs: Need::OldVersion });
+    }
+    if system.server.is_none() && mem::take(&mut scenario.read_back) {
+        let needs = Need::Other("`read_back`, which is only for servers".into());
+        remover.removed.push(Unsupported { path: "read_back".into(), needs });
+    }
+    if system.workloads().is_empty() && !mem::take(&mut scenario.operations).is_default() {
+        let needs = Need::Other("`operations`, which is only for servers with `workloads`".into());
+        remover.removed.push(Unsupported { path: "operations".into(), needs });
+    }
+    remover.list("operations.workloads", &mut scenario.operations.workloads, |kind| {
+        let is_declared = system.workloads().iter().any(|workload| workload.kind == *kind);
+        (!is_declared).then(|| Need::Other(format!("the workload `{}`", kind.name())))
+    });
+    if system.server.is_none() && scenario.shared_start.take().is_some() {
+        let needs = Need::Other("`shared_start`, which is only for servers".into());
+        remover.removed.push(Unsupported { path: "shared_start".into(), needs });
+    }
+    let Scenario { cluster, network, liveness, timeline, nemesis, rules, host_faults, clocks, .. } = scenario;
+    remover.feature("cluster.learners", &mut cluster.learners, Feature::Learners);
+    if !system.changes_members() {
+        remover.feature("cluster.spares", &mut cluster.spares, Feature::MembershipChanges);
+    }
+    remover.feature("cluster.lease_drift", &mut cluster.lease_drift, Feature::Leases);
+    remover.feature("cluster.snapshot_bytes", &mut cluster.snapshot_bytes, Feature::SnapshotsBySize);
+    remover.feature("cluster.initial", &mut cluster.initial, Feature::InitialLogs);
+    remover.feature("liveness.surviving_quorum", &mut liveness.surviving_quorum, Feature::MinorityDown);
+    for feature in [Feature::MembershipChanges, Feature::LeadershipTransfer, Feature::StepDown] {
+        remover.feature("liveness.recovery_check", &mut liveness.recovery_check, feature);
+    }
+    remover.fault("network.loss", &mut network.loss, Ppm::ZERO, FaultKind::Drop);
+    remover.fault("network.duplicate", &mut network.duplicate, Ppm::ZERO, FaultKind::Duplicate);
+    remover.fault("network.client_loss", &mut network.client_loss, Ppm::ZERO, FaultKind::ClientDrop);
+    remover.fault("network.capacity", &mut network.capacity, None, FaultKind::Overflow);
+    for link in &mut network.links {
+        remover.fault("network.links", &mut link.loss, None, FaultKind::Drop);
+        remover.fault("network.links", &mut link.duplicate, None, FaultKind::Duplicate);
+    }
+    for (position, clock) in clocks.iter_mut().enumerate().filter(|_| system.server.is_some()) {
+        remover.fault(
+            &format!("clocks[{position}].drift_ppm"),
+            &mut clock.drift_ppm,
+            0,
+            FaultKind::ClockDrift,
+        );
+    }
+    remover.list("timeline", timeline, |event| action_needs(system, &event.action));
+    remover.list("nemesis", nemesis, |nemesis| nemesis_needs(system, nemesis.fault));
+    remover.list("rules", rules, |rule| rule_needs(system, rule));
+    remover.list("host_faults", host_faults, |fault| fault_needs(system, fault.kind()));
+    remover.removed
+}
+
+/// Changes a scenario that was not drawn for a system so that it suits it. The result may be invalid.
+pub fn restrict(scenario: &mut Scenario, system: &Declaration) {
+    remove_unsupported(scenario, system);
+    scenario.disk.files &= system.capabilities.has(Feature::Files) || system.server.is_some();
+    if let Some(workload) = scenario.workload.as_mut().filter(|_| !system.capabilities.has(Feature::Leases))
+        && let Some(weight) = workload.reads.remove(&ReadModeName::Lease)
+    {
+        *workload.reads.entry(ReadModeName::Leader).or_default() += weight;
+    }
+    if system.capabilities.assumes_ordered_links && !mem::replace(&mut scenario.network.fifo, true) {
+        // On an ordered link one late message holds up all others, so that a healed cluster could not make progress.
+        let of_links = scenario.network.links.iter_mut().filter_map(|link| link.latency.as_mut());
+        of_links.chain([&mut scenario.network.latency]).for_each(remove_tail);
+        scenario.nemesis.retain(|nemesis| nemesis.fault != Fault::Stragglers);
+    }
+    for event in &mut scenario.timeline {
+        if let Action::Invoke { read, .. } = &mut event.action {
+            read.take_if(|read| *read == ReadModeName::Lease && !system.capabilities.has(Feature::Leases));
+        }
+    }
+}
+
+fn remove_tail(latency: &mut Distribution) {
+    if let Distribution::HeavyTail { min, max, .. } = *latency {
+        *latency = Distribution::Uniform { min, max };
+    }
+}
+
+fn fault_needs(system: &Declaration, kind: FaultKind) -> Option<Need> {
+    (!system.supports(kind)).then_some(Need::Fault(kind))
+}
+
+fn action_needs(system: &Declaration, action: &Action) -> Option<Need> {
+    fault_needs(system, action.fault_kind()?).or_else(|| match action {
+        Action::ChangeMembership { learn, node, .. }
+            if system.server.is_some() && (!learn.is_empty() || node.is_some()) =>
+        {
+            Some(Need::Other("`learn` and `node` in a change of the members".into()))
+        }
+        Action::FileFault { .. } if system.server.is_none() => {
+            Some(Need::Other("`file_fault`, which is only for servers".into()))
+        }
+        _ => None,
+    })
+}
+
+fn nemesis_needs(system: &Declaration, fault: Fault) -> Option<Need> {
+    let kinds = fault.properties().counted_as;
+    // Such a nemesis reads the members from the state of a Raft.
+    let is_blind = system.server.is_some() && kinds.contains(&FaultKind::ChangeMembership);
+    let needs = kinds.iter().find_map(|kind| fault_needs(system, *kind));
+    needs.or_else(|| {
+        is_blind.then(|| Need::Other("changes of the members by a nemesis, but only on the timeline".into()))
+    })
+}
+
+fn rule_needs(system: &Declaration, rule: &Rule) -> Option<Need> {
+    let raft_kind = rule.kind.filter(|kind| !matches!(kind, MessageKind::Other(_)));
+    if let Some(kind) = raft_kind.filter(|_| !system.capabilities.shows_raft_state()) {
+        return Some(Need::Other(format!(
+            "Raft's message {kind}; one of its own is written {{ \"other\": \"{kind}\" }}"
+        )));
+    }
+    let holds_links = matches!(rule, Rule { kind: None, term: None, with_entries: None, nth: None, .. });
+    fault_needs(system, FaultKind::Rule).or_else(|| match rule.verdict {
+        Verdict::Delay(_) if holds_links => None,
+        Verdict::Delay(_) | Verdict::Duplicate(_) if system.capabilities.assumes_ordered_links => {
+            Some(Need::Other("messages that overtake each other".into()))
+        }
+        Verdict::Duplicate(_) => fault_needs(system, FaultKind::Duplicate),
+        Verdict::Drop => fault_needs(system, FaultKind::Drop),
+        Verdict::Delay(_) | Verdict::Deliver => None,
+    })
+}
+
+struct Remover<'a> {
+    system: &'a Declaration,
+    removed: Vec<Unsupported>,
+}
+
+impl Remover<'_> {
+    /// Resets a setting that needs a feature.
+    fn feature<T: Default + PartialEq>(&mut self, path: &str, value: &mut T, feature: Feature) {
+        if !self.system.capabilities.has(feature) && mem::take(value) != T::default() {
+            self.removed.push(Unsupported {
+                path: path.into(),
+                needs: Need::Other(format!("`Feature::{feature:?}`")),
+            });
+        }
+    }
+
+    /// Sets a setting that causes a fault to `off`.
+    fn fault<T: Copy + PartialEq>(&mut self, path: &str, value: &mut T, off: T, kind: FaultKind) {
+        if let Some(needs) = fault_needs(self.system, kind)
+            && mem::replace(value, off) != off
+        {
+            self.removed.push(Unsupported { path: path.into(), needs });
+        }
+    }
+
+    /// Removes the elements that need something.
+    fn list<T>(&mut self, path: &str, list: &mut Vec<T>, needs: impl Fn(&T) -> Option<Need>) {
+        for (position, element) in mem::take(list).into_iter().enumerate() {
+            match needs(&element) {
+                Some(needs) => self.removed.push(Unsupported { path: format!("{path}[{position}]"), needs }),
+                None => list.push(element),
+            }
+        }
+    }
+}

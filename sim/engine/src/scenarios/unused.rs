@@ -1,0 +1,47 @@
+//! The parts of a scenario that had no effect in a run.
+
+use crate::base::node_role::NodeRoles;
+use crate::interface::replica::MessageKind;
+
+/// What a run has not used of its scenario.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Unused {
+    pub parts: Vec<UnusedPart>,
+    /// The kinds of messages that were sent, if the scenario names one that Raft does not have.
+    pub kinds_sent: Vec<MessageKind>,
+    /// Those of the system. A rule or an action for a role is several in the scenario, and one in its file.
+    pub roles: NodeRoles,
+}
+
+/// A part of a scenario, by its position in its list.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum UnusedPart {
+    /// A rule that matched no message.
+    Rule(usize),
+    /// A rule by which no fault point fired.
+    FaultPoint(usize),
+    /// An action with a role that no node had.
+    NoTarget(usize),
+    /// An action that changed nothing.
+    NoChange(usize),
+    /// A fault that was left out, because no client had had an answer.
+    TooEarly(usize),
+    /// An action that prepared a fault, whose moment never came.
+    NeverDue(usize),
+    /// An expectation about something that the system has not shown, with what would show it.
+    NotShown(usize, &'static str),
+    /// A field of the workload that only the key-value store reads.
+    OfTheStore(&'static str),
+}
+
+impl Unused {
+    /// Keeps what another run of the same scenario has not used either.
+    pub fn intersect(&mut self, other: &Self) {
+        self.parts.retain(|part| other.parts.contains(part));
+        for kind in &other.kinds_sent {
+            if !self.kinds_sent.contains(kind) {
+                self.kinds_sent.push(*kind);
+            }
+        }
+    }
+}

@@ -1,0 +1,8 @@
+//! A process that is no Raft. It answers the clients itself, and its disk holds JSON values by key.
+
+mod output;
+mod exit;
+mod replica;
+
+pub use output::NodeOutput;
+pub use replica::AnyReplica;

@@ -1,0 +1,357 @@
+//! A node of such a process as a [`Replica`]: passes inputs on, and turns outputs into effects.
+
+use super::exit::last_call;
+use super::output::{Message, NodeOutput, Record, Reply};
+use crate::base::capabilities::{Capabilities, Shows};
+use crate::base::observation::View;
+use crate::base::property::{Property, Violation};
+use crate::interface::host::{Call, HostEvent, HostId};
+use crate::interface::replica::guarantees::{ClientCommand, CommandAndAnswer, Guarantees};
+use crate::interface::replica::{Boot, Effects, Input, InputOf, MessageFacts, Replica, ReplyOf};
+use crate::systems::process::annotations::{Annotator, state_facts};
+use crate::systems::process::connection::Connection;
+use crate::systems::process::hello::{Hello, ProcessFeature};
+use crate::systems::process::input::{MICROSECOND, NodeInput, Settings, seed};
+use crate::systems::process::json_commands::{Answer, Command, Commands, Versions};
+use crate::systems::process::opaque::opaque_text;
+use crate::systems::process::own_properties::Unmet;
+use crate::systems::process::promises::Promises;
+use crate::systems::process::shared_fields::NodeCount;
+use crate::systems::process::workloads;
+use seaworthy_core::raft::Refusal;
+use seaworthy_core::role::Role;
+use seaworthy_core::state_machine::{Operation, Outcome, Request};
+use seaworthy_core::types::{Instant, NodeId, Token, WriteSeq};
+use serde_json::value::RawValue;
+use serde_json::{Map, Value, json};
+use std::cell::RefCell;
+use std::collections::VecDeque;
+use std::fmt;
+use std::rc::Rc;
+use std::sync::Arc;
+
+pub struct AnyReplica {
+    connection: Rc<RefCell<Connection>>,
+    hello: Arc<Hello>,
+    id: NodeId,
+    annotator: Annotator,
+    deadline: Instant,
+    leads: bool,
+    /// The last that it has reported since its start.
+    value: Option<Value>,
+    versions: Option<Versions>,
+    /// The requests without a reply, by ascending token.
+    requests: Vec<(Token, Command)>,
+    /// Replies, each with the write that must be durable before it leaves.
+    held_replies: Vec<(WriteSeq, Token, ReplyOf<Self>)>,
+    durable: WriteSeq,
+    /// For each record that is not durable yet, the write that contains it.
+    pending_records: VecDeque<WriteSeq>,
+    durable_records: u64,
+}
+
+/// What must become equal on all nodes.
+#[derive(PartialEq)]
+struct ConvergentValue(Value);
+
+impl fmt::Debug for ConvergentValue {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}", self.0)
+    }
+}
+
+impl Replica for AnyReplica {
+    // The answer to `hello` replaces the name and the capabilities, and says which of the guarantees are checked.
+    const SYSTEM: &'static str = "process";
+    const CAPABILITIES: Capabilities = Capabilities { shows: Shows::Answers, ..Capabilities::BASIC };
+
+    type Application = Commands;
+    type Message = Message;
+    type Write = Record;
+    type DurableState = Map<String, Value>;
+
+    fn guarantees() -> Guarantees<Self> {
+        let value = |node: &Self| ConvergentValue(node.value.clone().unwrap_or_else(|| json!(node.versions)));
+        let contains = |node: &Self, _: &Command, update: &Answer| {
+            let known = node.versions.as_deref().unwrap_or_default();
+            update.versions.iter().all(|(key, version)| version_of(known, key) >= Some(version))
+        };
+        let shows_value = |node: &Self| node.value.is_some() || node.versions.is_some();
+        Guarantees::convergence(value, contains)
+            .limited_to_shown(shows_value, |update| !update.versions.is_empty())
+            .unique_ids(|_, answer| answer.is_unique.then(|| answer.versions.clone()))
+            .read_your_writes(reflects)
+            .monotonic_reads(reflects)
+    }
+
+    fn boot(boot: &Boot<'_>, now: Instant, disk: &Map<String, Value>, effects: &mut Effects<Self>) -> Self {
+        let connection: &Rc<RefCell<Connection>> =
+            boot.context.downcast_ref().expect("the run of a process has a connection");
+        let mut node = Self {
+            hello: connection.borrow_mut().choose_program(boot.config.id, boot.version),
+            connection: Rc::clone(connection),
+            id: boot.config.id,
+            annotator: Annotator::default(),
+            deadline: Instant::NEVER,
+            leads: false,
+            value: None,
+            versions: None,
+            requests: Vec::new(),
+            held_replies: Vec::new(),
+            durable: WriteSeq::ZERO,
+            pending_records: VecDeque::new(),
+            durable_records: 0,
+        };
+        let nodes = node.node_count().0;
+        let roles =
+            boot.roles.with_numbers(nodes).map(|(role, numbers)| (role.name, Value::from_iter(numbers)));
+        let mut start = json!({
+            "type": "start", "node": node.id.get(), "now": now.0 / MICROSECOND, "seed": seed(boot.config),
+            "bugs": boot.injected, "settings": Settings::of(boot.config), "nodes": Value::from_iter(1..=nodes),
+            "role": boot.role(), "roles": Value::from_iter(roles), "disk": disk,
+        });
+        if let Some(host) = boot.host() {
+            start["host"] = json!(host);
+            if let Err(violation) = connection.borrow_mut().start_process(node.id, seed(boot.config)) {
+                effects.violation = Some(violation);
+                return node;
+            }
+        }
+        start.sort_all_objects();
+        node.exchange(&|line| line.extend(start.to_string().bytes()), effects);
+        let (is_missing, mistake) = match node.promises().has_clients() {
+            true => (node.versions.is_none(), "`start` needs `versions`, which is {} on a blank disk"),
+            false => (node.value.is_none(), "with `convergence` and without clients, `start` needs `value`"),
+        };
+        if is_missing && node.needs_versions() && boot.roles.of(node.id).has_state {
+            effects.violation.get_or_insert(node.invalid(mistake));
+        }
+        node
+    }
+
+    fn step(&mut self, now: Instant, input: InputOf<Self>, effects: &mut Effects<Self>) {
+        let id = self.id;
+        match input {
+            Input::Timeout => self.exchange(&|line| NodeInput::Timeout.write(line, id, now), effects),
+            Input::Message(Message { from, json, .. }) => {
+                let input = NodeInput::Message { from, message: json.get() };
+                self.exchange(&|line| input.write(line, id, now), effects);
+            }
+            Input::Request { token, request, .. } => self.request(now, None, token, request, effects),
+            Input::Persisted { seq } => {
+                self.durable = seq;
+                self.release_replies(effects);
+                let count = self.pending_records.partition_point(|pending| *pending <= seq);
+                self.pending_records.drain(..count);
+                self.durable_records += count as u64;
+                if count == 0 || !self.hello.has(ProcessFeature::Persisted) {
+                    return;
+                }
+                let input = NodeInput::Persisted { count: self.durable_records };
+                self.exchange(&|line| input.write(line, id, now), effects);
+            }
+            Input::Instruct { token, .. } => effects.reply(token, Err(Refusal::Busy)),
+            Input::Campaign | Input::WorkFinished(_) => {}
+        }
+    }
+
+    fn on_host_events(&mut self, now: Instant, events: Vec<HostEvent>, effects: &mut Effects<Self>) {
+        if events.iter().any(|event| matches!(event, HostEvent::Reseed { .. })) {
+            self.connection.borrow_mut().end_shared_start();
+        }
+        let (id, input) = (self.id, NodeInput::Events { events: &events });
+        self.exchange(&|line| input.write(line, id, now), effects);
+    }
+
+    fn perform(
+        &mut self,
+        now: Instant,
+        node: NodeId,
+        token: Token,
+        request: Request<Command>,
+        effects: &mut Effects<Self>,
+    ) {
+        self.request(now, Some(node), token, request, effects);
+    }
+
+    fn deadline(&self) -> Instant {
+        self.deadline
+    }
+
+    fn persist(disk: &mut Map<String, Value>, Record { key, value, .. }: Record) {
+        if value.is_null() {
+            disk.remove(&key);
+        } else {
+            disk.insert(key, value);
+        }
+    }
+
+    fn view(&self, view: &mut View) {
+        view.role = if self.leads { Role::Leader } else { Role::Follower };
+    }
+
+    fn state_text(&self) -> Option<String> {
+        self.annotator.state_text.clone().or_else(|| self.value.as_ref().map(Value::to_string))
+    }
+
+    fn opaque_message_text(message: &Message) -> Option<String> {
+        opaque_text(message.json.get())
+    }
+
+    fn write_text(Record { key, value, text }: &Record) -> Option<String> {
+        Some(text.clone().unwrap_or_else(|| format!("{key} = {value}")))
+    }
+
+    fn durable_text(disk: &Map<String, Value>) -> Option<String> {
+        serde_json::to_string(disk).ok()
+    }
+
+    fn describe_message(from: NodeId, to: NodeId, message: &Message) -> MessageFacts {
+        MessageFacts::named(from, to, message.fields.kind.as_str())
+    }
+}
+
+impl AnyReplica {
+    pub(in crate::systems::process) fn unmet(&self) -> &[Unmet] {
+        &self.annotator.unmet
+    }
+
+    fn request(
+        &mut self,
+        now: Instant,
+        to: Option<NodeId>,
+        token: Token,
+        request: Request<Command>,
+        effects: &mut Effects<Self>,
+    ) {
+        let Operation::Command(command) = request.operation else { return };
+        let json: Box<RawValue> = serde_json::from_str(&command.text).expect("a command is JSON");
+        let (id, client, sequence, to) = (self.id, request.session.0, request.sequence, to.map(NodeId::get));
+        let input = NodeInput::Request { token: token.0, client, sequence, command: &json, to };
+        let position = self.requests.partition_point(|(other, _)| *other < token);
+        self.requests.insert(position, (token, command));
+        self.exchange(&|line| input.write(line, id, now), effects);
+    }
+
+    fn exchange(&mut self, write: &dyn Fn(&mut Vec<u8>), effects: &mut Effects<Self>) {
+        self.annotator.prepare(&self.hello, effects);
+        let input = |line: &mut Vec<u8>| {
+            write(line);
+            self.annotator.add_fires(line);
+        };
+        let parse =
+            if self.hello.server.is_some() { NodeOutput::parse_for_server } else { NodeOutput::parse };
+        let output = self.connection.borrow_mut().exchange_with(self.id, &input, parse);
+        effects.logged.append(&mut self.connection.borrow_mut().stderr);
+        let result = output
+            .and_then(|output| self.take_output(output, effects).map_err(|mistake| self.invalid(&mistake)));
+        effects.violation =
+            result.err().map(|violation| Violation { node: HostId::from(self.id).node(), ..violation });
+    }
+
+    fn take_output(&mut self, output: NodeOutput, effects: &mut Effects<Self>) -> Result<(), String> {
+        self.annotator.take(output.annotations(), &self.hello, effects)?;
+        self.deadline = output.deadline.map_or(Instant::NEVER, |deadline| Instant(deadline.0 * MICROSECOND));
+        self.leads = output.leads;
+        self.value = output.value.or(self.value.take());
+        self.versions = output.versions.or(self.versions.take());
+        if self.hello.server.is_some() {
+            self.connection.borrow_mut().inputs.extend(output.inputs);
+            effects.calls.extend(output.log.into_iter().map(|line| Call::Print { line }));
+            effects.calls.extend(output.hash.map(|hash| Call::Fingerprint { hash: hash.0 }));
+            effects.calls.extend(output.calls);
+            effects.calls.extend(last_call(output.unsupported, output.error, output.exit));
+        }
+        let first_write = effects.last_write().next();
+        for record in output.writes {
+            let seq = if output.atomic { first_write } else { effects.last_write().next() };
+            effects.writes.push((seq, record));
+            self.pending_records.push_back(seq);
+        }
+        state_facts(output.facts, effects);
+        for message in output.sends {
+            let to = self.node_count().node("to", message.fields.to.0)?;
+            let after = if message.fields.early { WriteSeq::ZERO } else { effects.last_write() };
+            effects.sends.push((after, to, Message { from: self.id.get(), ..message }));
+        }
+        for reply in output.replies {
+            let token = Token(reply.token.0);
+            let after = if reply.early { WriteSeq::ZERO } else { effects.last_write() };
+            // The request may have been answered, or may have come before a restart.
+            let Ok(position) = self.requests.binary_search_by_key(&token, |(token, _)| *token) else {
+                continue;
+            };
+            let (_, command) = self.requests.remove(position);
+            self.held_replies.push((after, token, self.result(command, reply)?));
+        }
+        self.release_replies(effects);
+        Ok(())
+    }
+
+    fn result(&self, command: Command, reply: Reply) -> Result<ReplyOf<Self>, String> {
+        if reply.refused {
+            return Ok(Err(Refusal::NotLeader {
+                leader: self.node_count().optional_node("leader", reply.leader)?,
+            }));
+        }
+        if reply.unknown && self.hello.server.is_some() {
+            return Ok(Err(Refusal::Unknown { leader: None }));
+        }
+        let (promises, is_read) = (self.promises(), command.is_read());
+        // Without these fields, a check could never fail.
+        if !self.hello.workloads().is_empty() {
+            crate::base::workloads::Answer::read(&workloads::unpack(&command), &reply.answer)?;
+        } else if self.needs_versions() && !is_read && reply.versions.as_ref().is_none_or(Vec::is_empty) {
+            return Err("the reply to an update needs `versions`, with at least one key".into());
+        } else if promises.has_session_guarantees() && is_read && reply.versions.is_none() {
+            return Err("with `session_guarantees`, the reply to a read needs `versions`".into());
+        } else if !promises.converges() && command.kind == "cas" && !reply.answer.is_boolean() {
+            return Err("the `answer` to `cas` must be true or false".into());
+        }
+        Ok(Ok(Outcome::Answer(Answer {
+            json: reply.answer.to_string(),
+            kind: command.kind,
+            versions: reply.versions.unwrap_or_default(),
+            is_unique: promises.unique_versions,
+        })))
+    }
+
+    fn release_replies(&mut self, effects: &mut Effects<Self>) {
+        let released = self.held_replies.extract_if(.., |(after, ..)| *after <= self.durable);
+        released.for_each(|(_, token, result)| effects.reply(token, result));
+    }
+
+    fn promises(&self) -> &Promises {
+        self.hello.promises.as_ref().expect("the process is no Raft")
+    }
+
+    /// A server cannot tell which updates a node has. Only its values are compared.
+    fn needs_versions(&self) -> bool {
+        self.promises().converges() && self.hello.server.is_none()
+    }
+
+    fn node_count(&self) -> NodeCount {
+        self.connection.borrow().nodes
+    }
+
+    fn invalid(&self, mistake: &str) -> Violation {
+        Violation::new(
+            Property::ProcessProtocol,
+            format!("the output of {} is not valid: {mistake}", HostId::from(self.id)),
+        )
+    }
+}
+
+fn version_of<'a>(versions: &'a [(String, Vec<u64>)], key: &str) -> Option<&'a Vec<u64>> {
+    versions.binary_search_by_key(&key, |(key, _)| key).ok().map(|position| &versions[position].1)
+}
+
+/// A read of one `key` says nothing about versions that it does not list. Any other read lacks them.
+fn reflects(
+    (read, answer): CommandAndAnswer<'_, Commands>,
+    (_, update): CommandAndAnswer<'_, Commands>,
+) -> Option<bool> {
+    let known = update.versions.iter().map(|(key, version)| (version_of(&answer.versions, key), version));
+    let covered = known.filter(|(known, _)| known.is_some() || !read.has_key);
+    covered.map(|(known, version)| known >= Some(version)).min()
+}

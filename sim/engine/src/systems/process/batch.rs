@@ -1,0 +1,158 @@
+//! One process for all runs that a thread interleaves. It gets the next input of each in one write.
+//!
+//! Whatever goes wrong here cannot be blamed on one run. So each run that it hits is repeated alone, unless it gets a known error.
+
+use super::child::Child;
+use super::input::{FLUSH, InputLine, RESET, append_to_batch};
+use super::line::invalid;
+use super::pool::Pool;
+use crate::base::interleaving::let_others_run;
+use crate::base::property::Violation;
+use std::cell::RefCell;
+use std::ops::Range;
+use std::rc::{Rc, Weak};
+use std::sync::Arc;
+
+thread_local! {
+    /// The process of each program that the next run of this thread joins.
+    static CURRENT: RefCell<Vec<Weak<RefCell<SharedProcess>>>> = const { RefCell::new(Vec::new()) };
+}
+
+/// A run in a shared process.
+pub(super) struct BatchedRun {
+    process: Rc<RefCell<SharedProcess>>,
+    number: u64,
+}
+
+struct SharedProcess {
+    pool: Arc<Pool>,
+    /// `None` after a failure.
+    child: Option<Child>,
+    runs: u64,
+    /// The lines of the next batch, and their number.
+    inputs: Vec<u8>,
+    input_count: usize,
+    batches: u64,
+    /// The lines that answered the last batch, and the place of each.
+    outputs: String,
+    places: Vec<Range<usize>>,
+}
+
+impl BatchedRun {
+    /// Only for an interleaved task. `None` if no process starts.
+    pub(super) fn join(pool: &Arc<Pool>) -> Option<Self> {
+        let is_usable = |process: &Rc<RefCell<SharedProcess>>| {
+            process.borrow().child.is_some() && Arc::ptr_eq(&process.borrow().pool, pool)
+        };
+        let process = match CURRENT.with_borrow(|all| all.iter().filter_map(Weak::upgrade).find(is_usable)) {
+            Some(process) => process,
+            None => {
+                let process = Rc::new(RefCell::new(SharedProcess::new(pool, pool.take().ok()?)));
+                CURRENT.with_borrow_mut(|all| {
+                    all.retain(|other| 0 < other.strong_count());
+                    all.push(Rc::downgrade(&process));
+                });
+                process
+            }
+        };
+        process.borrow_mut().runs += 1;
+        let number = process.borrow().runs;
+        Some(Self { process, number })
+    }
+
+    /// Passes the output for an input to `read`.
+    pub(super) fn exchange<T>(
+        &self,
+        input: &(impl InputLine + ?Sized),
+        read: impl FnOnce(&str) -> T,
+    ) -> Option<T> {
+        let (batch, position) = self.process.borrow_mut().add(self.number, input)?;
+        let_others_run();
+        // All other runs have had a turn since: they have read their outputs, and added their next inputs.
+        let mut process = self.process.borrow_mut();
+        if process.batches == batch {
+            process.send();
+        }
+        Some(read(&process.outputs[process.places.get(position)?.clone()]))
+    }
+
+    /// Makes the process forget the nodes of this run. Returns whether it has confirmed that.
+    pub(super) fn reset(&self) -> bool {
+        let line = self.exchange(RESET, str::to_owned);
+        line.zip(self.process.borrow().child.as_ref())
+            .is_some_and(|(line, child)| child.confirms_reset(&line))
+    }
+}
+
+impl SharedProcess {
+    fn new(pool: &Arc<Pool>, child: Child) -> Self {
+        Self {
+            pool: Arc::clone(pool),
+            child: Some(child),
+            runs: 0,
+            inputs: Vec::new(),
+            input_count: 0,
+            batches: 0,
+            outputs: String::new(),
+            places: Vec::new(),
+        }
+    }
+
+    /// Returns the number of the input's batch, and its position there.
+    fn add(&mut self, run: u64, input: &(impl InputLine + ?Sized)) -> Option<(u64, usize)> {
+        self.child.as_ref()?;
+        append_to_batch(&mut self.inputs, run, input);
+        self.input_count += 1;
+        Some((self.batches, self.input_count - 1))
+    }
+
+    fn send(&mut self) {
+        self.batches += 1;
+        self.places.clear();
+        let outputs = self
+            .child
+            .as_mut()
+            .and_then(|child| exchange_batch(child, &mut self.inputs, self.input_count).ok());
+        self.input_count = 0;
+        let Some(outputs) = outputs else { return self.child = None };
+        let mut start = 0;
+        for end in memchr::memchr_iter(b'\n', outputs.as_bytes()).chain([outputs.len()]) {
+            self.places.push(start..end);
+            start = end + 1;
+        }
+        self.outputs = outputs;
+    }
+}
+
+impl Drop for SharedProcess {
+    fn drop(&mut self) {
+        if let Some(child) = self.child.take() {
+            self.pool.give_back(child);
+        }
+    }
+}
+
+/// Sends `count` inputs and `flush`, and empties `inputs`. Fails unless there is exactly one line for each.
+pub fn exchange_batch(child: &mut Child, inputs: &mut Vec<u8>, count: usize) -> Result<String, Violation> {
+    #[derive(serde::Deserialize)]
+    struct Flushed {
+        flushed: bool,
+    }
+    inputs.extend_from_slice(FLUSH.as_bytes());
+    inputs.push(b'\n');
+    let outputs = child.exchange_lines(inputs, count + 1);
+    inputs.clear();
+    let mut outputs = outputs.map_err(|violation| child.with_stderr(violation))?;
+    // Only runs without a trace are batched.
+    child.pipes.take_stderr();
+    let (others, last) = outputs.rsplit_once('\n').unwrap_or(("", &outputs));
+    if !serde_json::from_str::<Flushed>(last).is_ok_and(|output| output.flushed) {
+        return Err(invalid(
+            r#"`flush` needs the output {"flushed":true}, after one line per input"#,
+            FLUSH,
+            last,
+        ));
+    }
+    outputs.truncate(others.len());
+    Ok(outputs)
+}

@@ -1,0 +1,232 @@
+//! One process that has answered `hello`. Turns a missing output into a violation.
+
+use super::debugger;
+use super::hello::Hello;
+use super::input::{HELLO, RESET};
+use super::last_panic::last_panic;
+use super::line::{QUOTED_MAX, invalid, quote, quote_line};
+use super::pipes::{Allowance, NoLine, Pipes};
+use super::stopwatch::{Stopwatch, TimeLimit, Timeout};
+use crate::base::property::{Property, Violation};
+use crate::base::short_text::printable;
+use crate::engine::breakpoint::NextStep;
+use crate::engine::host::limits::ServerLimits;
+use serde_json::{Map, Value, json};
+use std::time::Duration;
+
+/// The most bytes in a line of stdout, except for the host of a server.
+const LINE_BYTES_MAX: u64 = 16 << 20;
+
+/// The first outputs may take this many times as long as others, because a runtime starts, or compiles or loads code.
+const START_TIMEOUT_FACTOR: u32 = 4;
+
+/// Their number: those for `hello`, for `reset`, and for the first `start` or the first batch.
+const SLOW_OUTPUTS: u8 = 3;
+
+/// The most lines of text before the output for `hello`.
+const BANNER_LINES_MAX: usize = 1_000;
+
+/// A batch may take as long as a single output for each so many inputs.
+const INPUTS_PER_TIMEOUT: usize = 16;
+
+/// The most lines of stderr in an error message.
+const STDERR_LINES_MAX: usize = 20;
+
+/// The variable that tells the process of a server's host the seed of its start.
+const START_SEED: &str = "SEAWORTHY_START_SEED";
+
+pub struct Child {
+    pub pipes: Pipes,
+    timeout: Duration,
+    slow_outputs_left: u8,
+    /// The field that every output of a node has, and by which it differs from that for `reset`.
+    field_of_nodes: &'static str,
+    /// `None` unless it is the host of a server.
+    limits: Option<ServerLimits>,
+    /// The limit of ours for which an output is missing, as the end of a sentence about the process.
+    pub overrun: Option<String>,
+}
+
+impl Child {
+    pub fn start(command: &str, timeout: Duration) -> Result<(Self, Hello), Violation> {
+        let allowance = Allowance { line: LINE_BYTES_MAX, memory: None, launcher: None };
+        let mut child = Self::spawn(command, None, timeout, allowance)?;
+        let hello = child.greet().map_err(|violation| child.with_stderr(violation))?;
+        Ok((child, hello))
+    }
+
+    /// The process for one start of a server's host. It gets no `hello`, which the group `launcher` has answered.
+    pub(super) fn start_for_host(
+        command: &str,
+        seed: u32,
+        timeout: Duration,
+        launcher: u32,
+    ) -> Result<Self, Violation> {
+        let limits = ServerLimits::in_force();
+        let allowance = Allowance {
+            // Base64 and JSON make the data longer.
+            line: LINE_BYTES_MAX + (limits.data.bytes + limits.log.bytes) / 2 * 3,
+            memory: Some(limits.memory.bytes),
+            launcher: Some(launcher),
+        };
+        let child = Self::spawn(command, Some((START_SEED, seed.to_string())), timeout, allowance)?;
+        Ok(Self { limits: Some(limits), ..child })
+    }
+
+    /// A second process in the state of this host, with the bytes that it may take. `None` if the host refuses or fails.
+    pub(super) fn copy(&mut self) -> Option<(Self, u64)> {
+        let (pipes, ends) = Pipes::for_copy(self.pipes.allowance).ok()?;
+        let [stdin, stdout, stderr] = ends.paths();
+        let input = json!({"type": "copy", "stdin": stdin, "stdout": stdout, "stderr": stderr, "group": pipes.group()});
+        // A copy is no step, and may take as long as a start.
+        let slow_outputs_left = std::mem::replace(&mut self.slow_outputs_left, 1);
+        let line = self.exchange(&input.to_string());
+        self.slow_outputs_left = slow_outputs_left;
+        let output: Value = serde_json::from_str(&line.ok()?).ok()?;
+        let copy = Self { pipes, overrun: None, ..*self };
+        (output["copied"] == true).then(|| (copy, output["memory"].as_u64().unwrap_or(0)))
+    }
+
+    fn spawn(
+        command: &str,
+        variable: Option<(&str, String)>,
+        timeout: Duration,
+        allowance: Allowance,
+    ) -> Result<Self, Violation> {
+        let pipes = Pipes::spawn(command, variable, allowance).map_err(|error| {
+            Violation::new(Property::ProcessProtocol, format!("cannot start the process: {error}"))
+        })?;
+        let timeout = if debugger::is_enabled() { Duration::MAX } else { timeout };
+        Ok(Self {
+            pipes,
+            timeout,
+            slow_outputs_left: SLOW_OUTPUTS,
+            field_of_nodes: "role",
+            limits: None,
+            overrun: None,
+        })
+    }
+
+    fn greet(&mut self) -> Result<Hello, Violation> {
+        let first = self.exchange(HELLO)?;
+        let line = self.skip_banner(first.clone()).unwrap_or(first);
+        let hello = Hello::parse(&line).map_err(|mistake| invalid(&mistake, HELLO, &line))?;
+        if hello.promises.is_some() {
+            self.field_of_nodes = "deadline";
+        }
+        self.reset()?;
+        Ok(hello)
+    }
+
+    /// The first line that may be an output. Runtimes and libraries print text before a program can redirect it.
+    fn skip_banner(&mut self, mut line: String) -> Option<String> {
+        let limit =
+            TimeLimit { time: self.timeout.saturating_mul(START_TIMEOUT_FACTOR), allows_all_cores: true };
+        let mut stopwatch = Stopwatch::new(limit);
+        for _ in 0..=BANNER_LINES_MAX {
+            if line.trim_start().starts_with('{') || line.contains("\"protocol\":") {
+                return Some(line);
+            }
+            line = self.pipes.exchange(&[], 1, &mut stopwatch).ok()?;
+        }
+        None
+    }
+
+    /// Makes the process forget its nodes. This also shows that it has printed one line per input so far.
+    pub fn reset(&mut self) -> Result<(), Violation> {
+        let line = self.exchange(RESET)?;
+        if !self.confirms_reset(&line) {
+            return Err(invalid(
+                "`reset` needs the output {}; did an earlier input get more than one line?",
+                RESET,
+                &line,
+            ));
+        }
+        self.pipes.take_stderr();
+        Ok(())
+    }
+
+    pub(super) fn confirms_reset(&self, line: &str) -> bool {
+        serde_json::from_str::<Map<String, Value>>(line).is_ok_and(|fields| {
+            [self.field_of_nodes, "protocol", "error"].iter().all(|key| !fields.contains_key(*key))
+        })
+    }
+
+    /// The output for an input.
+    pub fn exchange(&mut self, input: &str) -> Result<String, Violation> {
+        self.exchange_lines(&[input.as_bytes(), b"\n"].concat(), 1)
+    }
+
+    /// The same at a breakpoint.
+    pub(super) fn debug(&mut self, step: NextStep, input: &str, hello: &Hello) -> Result<String, Violation> {
+        if !hello.has_debugger {
+            debugger::wait_for_user(step, self.pipes.group());
+            return self.exchange(input);
+        }
+        let (input, _folder) = debugger::with_break(input).map_err(|error| {
+            Violation::new(
+                Property::ProcessProtocol,
+                format!("cannot make a socket for the debugger: {error}"),
+            )
+        })?;
+        eprintln!("{step}");
+        self.pipes.shows_stderr = true;
+        let line = self.exchange(&input);
+        self.pipes.shows_stderr = false;
+        line
+    }
+
+    /// The outputs for `count` inputs, of which each ends with a line break.
+    pub(super) fn exchange_lines(&mut self, inputs: &[u8], count: usize) -> Result<String, Violation> {
+        let is_starting = 0 < self.slow_outputs_left;
+        let factor = if is_starting { START_TIMEOUT_FACTOR } else { 1 };
+        let timeout = self.timeout.saturating_mul(factor * count.div_ceil(INPUTS_PER_TIMEOUT) as u32);
+        self.slow_outputs_left = self.slow_outputs_left.saturating_sub(1);
+        let limit = TimeLimit { time: timeout, allows_all_cores: is_starting };
+        self.pipes.exchange(inputs, count, &mut Stopwatch::new(limit)).map_err(|cause| {
+            self.overrun = self.describe_overrun(&cause, timeout);
+            let property = if let NoLine::Closed(_) = cause { Property::NoPanic } else { Property::ProcessProtocol };
+            let what = match cause {
+                NoLine::Closed(Some(status)) => match last_panic(&String::from_utf8_lossy(self.pipes.stderr())) {
+                    Some(panic) => format!("ended ({status}): {panic}"),
+                    None => format!("ended ({status})"),
+                },
+                NoLine::Closed(None) => "closed its stdout".into(),
+                NoLine::TimedOut(_) => format!(
+                    "printed no whole line within {timeout:?}: it hangs, or does not flush stdout. If it is only slow, raise --system-timeout"
+                ),
+                NoLine::TooLong => format!("printed a line of more than {} MiB", self.pipes.allowance.line >> 20),
+                NoLine::OutOfMemory => "exceeded its limit of memory".into(),
+                NoLine::Io(error) => format!("cannot be read: {error}"),
+            };
+            let inputs = String::from_iter(String::from_utf8_lossy(inputs).lines().map(|line| quote_line("input", line)));
+            Violation::new(property, format!("the process {what}{inputs}"))
+        })
+    }
+
+    fn describe_overrun(&mut self, cause: &NoLine, timeout: Duration) -> Option<String> {
+        let text = match (cause, self.limits) {
+            (NoLine::TimedOut(Timeout::Cpu), _) => format!(
+                "is too slow: raise --system-timeout, unless it loops endlessly. One step took more than {timeout:?} of CPU time"
+            ),
+            (NoLine::TimedOut(Timeout::Idle), _) => format!(
+                "is too slow: raise --system-timeout, unless it waits endlessly. One step did nothing for {timeout:?} of real time"
+            ),
+            (NoLine::OutOfMemory, Some(limits)) => format!("needs {}", limits.memory.exceeded("of memory")),
+            (NoLine::TooLong, Some(limits)) => {
+                format!("needs {}", limits.data.exceeded("of output in one step"))
+            }
+            _ => return None,
+        };
+        let place = self.limits.and_then(|_| self.pipes.ask_for_place());
+        Some(text + &place.map_or(String::new(), |place| format!(", at {}", printable(&place, QUOTED_MAX))))
+    }
+
+    /// Adds the end of stderr to a violation outside of a run, where there is no trace for it.
+    pub fn with_stderr(&mut self, mut violation: Violation) -> Violation {
+        let lines = self.pipes.take_stderr();
+        let last = &lines[lines.len().saturating_sub(STDERR_LINES_MAX)..];
+        violation.detail.extend(last.iter().map(|line| quote("stderr", line)));
+        violation
+    }
+}

@@ -1,0 +1,335 @@
+//! The processes of one run, which it takes from a pool and gives back.
+
+use super::batch::BatchedRun;
+use super::child::Child;
+use super::copies::CachedRun;
+use super::hello::Hello;
+use super::input::InputLine;
+use super::kept_outputs::OutputLog;
+use super::line::internal_error_in;
+use super::pool::Pool;
+use super::shared_fields::NodeCount;
+use crate::base::property::{Property, Violation};
+use crate::base::sorted_map::{SortedMap, SortedSet};
+use crate::base::version::Version;
+use crate::engine::breakpoint;
+use crate::interface::host::HostId;
+use seaworthy_core::types::NodeId;
+use std::collections::BTreeSet;
+use std::mem;
+use std::sync::Arc;
+
+/// Which process serves which node.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Placement {
+    OneProcess,
+    /// One process that has served no other run, and serves none afterwards.
+    NewProcess,
+    ProcessPerNode,
+    /// That of every server: see [`Connection::start_process`].
+    ProcessPerStart,
+}
+
+/// An input for a node, and the line that answered it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Exchange {
+    /// The node that got the input.
+    pub node: NodeId,
+    /// The line on stdin.
+    pub input: String,
+    /// The line on stdout; `None` if the process ended or hung instead.
+    pub output: Option<String>,
+}
+
+/// One version of the system in a run.
+struct Program {
+    pool: Arc<Pool>,
+    hello: Arc<Hello>,
+    /// By the node that each serves; `None` for the one that serves all.
+    children: SortedMap<Option<NodeId>, Child>,
+    /// Takes the place of `children`.
+    batched: Option<BatchedRun>,
+    /// With it, a host has a child only from its first new input on.
+    cached: Option<CachedRun>,
+}
+
+/// What the nodes of one run share.
+pub struct Connection {
+    new: Program,
+    /// `None` unless the scenario has an old version.
+    old: Option<Program>,
+    /// The hosts that have last started as the old version.
+    old_hosts: SortedSet<NodeId>,
+    pub nodes: NodeCount,
+    /// Hashes of the states that nodes were given for snapshots. They may write no other.
+    pub(super) snapshot_hashes: BTreeSet<u64>,
+    /// For each version, whether any of its outputs has had a `vote`.
+    reports_votes: [bool; 2],
+    /// Lines of stderr that are not in the trace yet.
+    pub stderr: Vec<String>,
+    /// What the hosts have read of the real machine.
+    pub inputs: BTreeSet<String>,
+    placement: Placement,
+    has_failed_in_batch: bool,
+    /// A mistake that an SDK has reported of itself. It has stopped the run like a violation.
+    pub internal_error: Option<String>,
+    /// The limit of ours that a process has exceeded, in words. It has stopped the run like a violation.
+    pub overrun: Option<String>,
+    /// All outputs so far, if they are wanted and none is missing.
+    pub log: Option<OutputLog>,
+    /// The outputs of the same run, which take the place of any process.
+    kept_outputs: Option<std::vec::IntoIter<String>>,
+    /// The lines of one version.
+    transcript: Vec<Exchange>,
+    transcribed: Version,
+    transcript_bytes_left: usize,
+}
+
+impl Program {
+    fn new(pool: &Arc<Pool>, hello: &Arc<Hello>) -> Self {
+        Self {
+            pool: Arc::clone(pool),
+            hello: Arc::clone(hello),
+            children: SortedMap::new(),
+            batched: None,
+            cached: None,
+        }
+    }
+
+    /// Gives its processes back.
+    fn finish(&mut self, placement: Placement, overrun: &mut Option<String>) -> Result<(), Violation> {
+        if self.batched.take().is_some_and(|run| !run.reset()) {
+            return Err(failure_in_batch());
+        }
+        if placement == Placement::ProcessPerStart {
+            self.children = SortedMap::new();
+        }
+        for mut child in mem::take(&mut self.children).into_values() {
+            if let Err(violation) = child.reset() {
+                *overrun = child.overrun.take().map(|text| format!("the process {text}"));
+                return Err(child.with_stderr(violation));
+            }
+            if placement == Placement::NewProcess {
+                child.pipes.wait_for_exit();
+            } else {
+                self.pool.give_back(child);
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Connection {
+    pub fn new(pool: &Arc<Pool>, hello: &Arc<Hello>, nodes: u64, placement: Placement) -> Self {
+        Self {
+            new: Program::new(pool, hello),
+            old: None,
+            old_hosts: SortedSet::new(),
+            nodes: NodeCount(nodes),
+            snapshot_hashes: BTreeSet::new(),
+            reports_votes: [false; 2],
+            stderr: Vec::new(),
+            inputs: BTreeSet::new(),
+            placement: if hello.server.is_some() { Placement::ProcessPerStart } else { placement },
+            has_failed_in_batch: false,
+            internal_error: None,
+            overrun: None,
+            log: None,
+            kept_outputs: None,
+            transcript: Vec::new(),
+            transcribed: Version::New,
+            transcript_bytes_left: 0,
+        }
+    }
+
+    pub fn with_old_program(self, pool: &Arc<Pool>, hello: &Arc<Hello>) -> Self {
+        Self { old: Some(Program::new(pool, hello)), ..self }
+    }
+
+    pub fn with_transcript(self, transcribed: Version, bytes_max: usize) -> Self {
+        Self { transcribed, transcript_bytes_left: bytes_max, ..self }
+    }
+
+    /// The same in the process of the other runs that the thread interleaves. [`Self::finish`] fails if anything has gone
+    /// wrong there.
+    pub fn in_batches(mut self) -> Self {
+        for program in self.old.iter_mut().chain([&mut self.new]) {
+            program.batched = BatchedRun::join(&program.pool);
+        }
+        self
+    }
+
+    /// The same with the outputs and the copies of earlier runs. It counts only if it has not [diverged](Self::has_diverged).
+    pub fn with_copies(mut self, shared_start: Option<u64>) -> Self {
+        self.new.cached = CachedRun::begin(&self.new.pool.copies, shared_start);
+        if let Some(old) = &mut self.old {
+            old.cached = CachedRun::begin(&old.pool.copies, None);
+        }
+        self
+    }
+
+    pub fn has_diverged(&self) -> bool {
+        self.old.iter().chain([&self.new]).flat_map(|program| &program.cached).any(|run| run.has_diverged)
+    }
+
+    /// Comes before any host gets an input that depends on the run's own seed.
+    pub(super) fn end_shared_start(&mut self) {
+        for Program { cached, children, .. } in self.old.iter_mut().chain([&mut self.new]) {
+            cached.iter_mut().for_each(|run| run.end_shared_start(children));
+        }
+    }
+
+    pub fn with_kept_outputs(self, lines: Vec<String>) -> Self {
+        Self { kept_outputs: Some(lines.into_iter()), ..self }
+    }
+
+    pub fn take_transcript(&mut self) -> Vec<Exchange> {
+        mem::take(&mut self.transcript)
+    }
+
+    /// Leads the inputs of a host to the program of this version from now on. Returns the `hello` of that program.
+    pub(super) fn choose_program(&mut self, host: NodeId, version: Version) -> Arc<Hello> {
+        if self.placement == Placement::ProcessPerStart {
+            self.program_of(host).children.remove(&Some(host));
+        }
+        match version {
+            Version::Old => self.old_hosts.insert(host),
+            Version::New => self.old_hosts.remove(&host),
+        };
+        Arc::clone(&self.program_of(host).hello)
+    }
+
+    /// Starts a process for the host of a server.
+    pub(super) fn start_process(&mut self, host: NodeId, seed: u32) -> Result<(), Violation> {
+        let Program { pool, hello, children, cached, .. } = self.program_of(host);
+        if let Some(run) = cached {
+            children.remove(&Some(host));
+            run.start_host(host, seed);
+        } else {
+            children.insert(Some(host), pool.start_for_host(hello, seed)?);
+        }
+        Ok(())
+    }
+
+    /// Whether any output of the program of this node has had a `vote`.
+    pub(super) fn reports_votes(&mut self, node: NodeId) -> &mut bool {
+        &mut self.reports_votes[self.version_of(node) as usize]
+    }
+
+    fn version_of(&self, host: NodeId) -> Version {
+        if self.old_hosts.contains(&host) { Version::Old } else { Version::New }
+    }
+
+    fn program_of(&mut self, host: NodeId) -> &mut Program {
+        self.old.as_mut().filter(|_| self.old_hosts.contains(&host)).unwrap_or(&mut self.new)
+    }
+
+    /// What `parse` reads from an input and its line. A process that gives no valid line is killed, unless it has reported
+    /// an error.
+    pub fn exchange_with<T>(
+        &mut self,
+        node: NodeId,
+        input: &(impl InputLine + ?Sized),
+        mut parse: impl FnMut(&str, &str) -> Result<T, Violation>,
+    ) -> Result<T, Violation> {
+        let program = self.old.as_ref().filter(|_| self.old_hosts.contains(&node)).unwrap_or(&self.new);
+        let Some(run) = &program.batched else { return self.exchange_alone(node, &input.text(), parse) };
+        let read = |line: &str| {
+            if let Some(log) = &mut self.log {
+                log.push(line);
+            }
+            if internal_error_in(line).is_some() {
+                return Err(failure_in_batch());
+            }
+            // Only a violation needs the text of the input.
+            parse("", line).or_else(|_| parse(&input.text(), line))
+        };
+        match run.exchange(input, read) {
+            Some(Ok(outputs)) => Ok(outputs),
+            Some(Err(error)) if program.pool.known_errors.contains(&error) => Err(error),
+            _ => {
+                self.has_failed_in_batch = true;
+                Err(failure_in_batch())
+            }
+        }
+    }
+
+    /// Not inlined, so that the stack of an interleaved run stays small.
+    #[inline(never)]
+    fn exchange_alone<T>(
+        &mut self,
+        node: NodeId,
+        input: &str,
+        parse: impl FnOnce(&str, &str) -> Result<T, Violation>,
+    ) -> Result<T, Violation> {
+        if let Some(lines) = &mut self.kept_outputs {
+            return parse(input, &lines.next().unwrap_or_default());
+        }
+        let key =
+            matches!(self.placement, Placement::ProcessPerNode | Placement::ProcessPerStart).then_some(node);
+        let is_transcribed = 0 < self.transcript_bytes_left && self.version_of(node) == self.transcribed;
+        let Program { pool, hello, children, cached, .. } =
+            self.old.as_mut().filter(|_| self.old_hosts.contains(&node)).unwrap_or(&mut self.new);
+        if let Some(run) = cached {
+            if !children.contains_key(&key) {
+                if let Some(step) = run.recall(node, input) {
+                    return parse(input, &step.output);
+                }
+                children.insert(key, run.resume(node, |seed| pool.start_for_host(hello, seed))?);
+            }
+            run.begin_step(node);
+        }
+        if !children.contains_key(&key) {
+            let is_new = self.placement == Placement::NewProcess;
+            children.insert(key, if is_new { pool.start_child()? } else { pool.take()? });
+        }
+        let child = children.get_mut(&key).expect("it was inserted");
+        let line = match breakpoint::take_due() {
+            Some(step) => child.debug(step, input, hello),
+            None => child.exchange(input),
+        };
+        if let (Some(run), Ok(line)) = (cached, &line) {
+            run.end_step(node, input, line);
+        }
+        self.stderr.extend(child.pipes.take_stderr());
+        if let Some(text) = child.overrun.take() {
+            self.overrun = Some(format!("{} {text}", HostId::from(node)));
+        }
+        if is_transcribed {
+            let bytes = input.len() + line.as_ref().map_or(0, String::len);
+            self.transcript_bytes_left = self.transcript_bytes_left.saturating_sub(bytes);
+            self.transcript.push(Exchange { node, input: input.to_owned(), output: line.clone().ok() });
+        }
+        match (&mut self.log, &line) {
+            (Some(log), Ok(line)) => log.push(line),
+            _ => self.log = None,
+        }
+        let has_line = line.is_ok();
+        let outputs = line.and_then(|line| {
+            let Some(text) = internal_error_in(&line) else { return parse(input, &line) };
+            let detail = format!("the SDK reported an internal error: {}", self.internal_error.insert(text));
+            Err(Violation::new(Property::ProcessProtocol, detail))
+        });
+        if let Err(violation) = &outputs {
+            let is_usable = has_line && violation.property == Property::NoPanic && child.reset().is_ok();
+            if is_usable {
+                pool.known_errors.add(violation);
+            } else {
+                children.remove(&key);
+            }
+        }
+        outputs
+    }
+
+    /// Ends the run, and gives its processes back.
+    pub fn finish(&mut self) -> Result<(), Violation> {
+        // A batch holds the processes of other runs too, so each program must end its part, whatever the other one does.
+        let of_old = self.old.as_mut().map_or(Ok(()), |old| old.finish(self.placement, &mut self.overrun));
+        let of_new = self.new.finish(self.placement, &mut self.overrun);
+        if self.has_failed_in_batch { Err(failure_in_batch()) } else { of_old.and(of_new) }
+    }
+}
+
+fn failure_in_batch() -> Violation {
+    Violation::new(Property::ProcessProtocol, "the process has failed in a batch".to_owned())
+}

@@ -1,0 +1,51 @@
+//! Stops a process at the step of `replay --break`.
+
+use crate::engine::breakpoint::NextStep;
+use std::io;
+use std::process::Command;
+use std::sync::atomic::{AtomicBool, Ordering};
+use tempfile::TempDir;
+
+/// Tells a process that it may be debugged.
+pub(super) const VARIABLE: &str = "SEAWORTHY_BREAK";
+
+static IS_ENABLED: AtomicBool = AtomicBool::new(false);
+
+/// Gives each process [`VARIABLE`], and any time for its outputs.
+pub fn enable() {
+    IS_ENABLED.store(true, Ordering::Relaxed);
+}
+
+pub fn is_enabled() -> bool {
+    IS_ENABLED.load(Ordering::Relaxed)
+}
+
+/// Waits until the user has attached a debugger to a process of this group.
+pub(super) fn wait_for_user(step: NextStep, group: u32) {
+    // A shell or a build tool may stand between the simulator and the system, which is then the newest process.
+    let newest = Command::new("pgrep").args(["-n", "-g", &group.to_string()]).output().ok();
+    let pid = newest.and_then(|output| String::from_utf8_lossy(&output.stdout).trim().parse::<u32>().ok());
+    let pid = pid.map_or("PID".to_owned(), |pid| pid.to_string());
+    eprintln!("{step} Attach a debugger to the system's process:");
+    eprintln!("  Go:      dlv attach {pid}");
+    eprintln!("  Java:    jdb -connect com.sun.jdi.ProcessAttach:pid={pid}");
+    eprintln!("  others:  gdb -p {pid}");
+    eprintln!("Set a breakpoint in your code, and let the process continue. Then press Enter here.");
+    // Without an input, there is nothing to wait for.
+    let _ = io::stdin().read_line(&mut String::new());
+}
+
+/// `input` for a process that has its own debugger. The field `break` names a socket in the returned folder, from which that
+/// debugger can read what the user types: the process cannot use the terminal, since it is in the background.
+pub(super) fn with_break(input: &str) -> io::Result<(String, TempDir)> {
+    let folder = tempfile::tempdir()?;
+    let path = folder.path().join("stdin");
+    #[cfg(unix)]
+    {
+        let listener = std::os::unix::net::UnixListener::bind(&path)?;
+        #[allow(clippy::disallowed_methods, reason = "no run sees this thread")]
+        std::thread::spawn(move || io::copy(&mut io::stdin(), &mut listener.accept()?.0));
+    }
+    let fields = input.strip_suffix('}').expect("an input is an object");
+    Ok((format!("{fields},\"break\":{}}}", serde_json::to_string(&path)?), folder))
+}

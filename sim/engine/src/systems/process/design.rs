@@ -1,0 +1,126 @@
+//! The fields of `hello` that declare the design of a system.
+
+use crate::base::capabilities::Feature;
+use crate::base::design::{DeclaredDesign, Design};
+use crate::base::server_design::{DeclaredServer, ServerDesign};
+use crate::base::workloads::Workload;
+use serde::Deserialize;
+use std::num::NonZeroU64;
+use std::time::Duration;
+
+/// Each field stands for the method of [`Design`] with the same name.
+#[derive(Deserialize)]
+pub struct DesignJson {
+    quorums: Option<Vec<QuorumsJson>>,
+    always_on: Option<Vec<Feature>>,
+    campaigns_at_boot: Option<bool>,
+    blocking_sync: Option<bool>,
+    late_proposals: Option<bool>,
+    leader_replaces_vote: Option<bool>,
+    early_vote_requests: Option<bool>,
+    names_current_leader: Option<bool>,
+    removal_is_final: Option<bool>,
+    learners_campaign: Option<bool>,
+    answers_every_request: Option<bool>,
+    recovers_answer_rate: Option<bool>,
+    downgrades: Option<bool>,
+    timeouts: Option<TimeoutsJson>,
+    cluster_sizes: Option<Vec<u64>>,
+}
+
+#[derive(Deserialize)]
+#[serde(expecting = "quorums, as in {\"voters\":4,\"election\":3,\"commit\":2}")]
+struct QuorumsJson {
+    voters: u64,
+    election: u64,
+    commit: u64,
+}
+
+/// In microseconds.
+#[derive(Deserialize)]
+#[serde(expecting = "an object with `heartbeat_interval`, `election_timeout_min` and `election_timeout_max`")]
+struct TimeoutsJson {
+    heartbeat_interval: u64,
+    election_timeout_min: u64,
+    election_timeout_max: u64,
+}
+
+/// The field `server`. `docs/server-protocol.md` specifies it.
+#[derive(Debug, Deserialize)]
+#[serde(expecting = "an object, as in {\"operator_commands\":[\"compact\"]}")]
+pub struct ServerJson {
+    operator_commands: Option<Vec<String>>,
+    disk_size: Option<u64>,
+    posix_names: Option<bool>,
+    supervised: Option<bool>,
+    survives_lost_disk: Option<bool>,
+    nodes_losing_power: Option<NonZeroU64>,
+    revision: Option<u32>,
+    #[serde(default, deserialize_with = "super::workloads::deserialize")]
+    pub(super) workloads: Vec<Workload>,
+    max_value_size: Option<u64>,
+    assertions: Option<Vec<String>>,
+    members: Option<bool>,
+    copies: Option<bool>,
+    costly_operations: Option<bool>,
+    mount: Option<String>,
+    /// The shell command for the process of a start.
+    pub(super) command: Option<String>,
+}
+
+impl ServerJson {
+    pub(super) fn design(&self) -> ServerDesign {
+        let defaults = DeclaredServer::default();
+        DeclaredServer {
+            operator_commands: self.operator_commands.clone().unwrap_or_default(),
+            disk_size: self.disk_size.unwrap_or(defaults.disk_size),
+            posix_names: self.posix_names.unwrap_or(false),
+            is_supervised: self.supervised.unwrap_or(false),
+            survives_lost_disk: self.survives_lost_disk.unwrap_or(false),
+            nodes_losing_power: self.nodes_losing_power.map(NonZeroU64::get),
+            can_be_copied: self.copies.unwrap_or(false),
+            has_costly_operations: self.costly_operations.unwrap_or(false),
+            mount: self.mount.as_deref().unwrap_or_default().trim_end_matches('/').to_owned(),
+            workloads: self.workloads.clone(),
+            assertions: self.assertions.clone().unwrap_or_default(),
+            changes_members: self.members.unwrap_or(false),
+            ..DeclaredServer::default()
+        }
+        .builder()
+        .max_value_size(self.max_value_size.unwrap_or(defaults.max_value_size))
+        .revision(self.revision.unwrap_or(1))
+    }
+}
+
+impl From<DesignJson> for Design {
+    fn from(json: DesignJson) -> Self {
+        let mut design = DeclaredDesign {
+            campaigns_at_boot: json.campaigns_at_boot.unwrap_or(false),
+            blocking_sync: json.blocking_sync.unwrap_or(false),
+            late_proposals: json.late_proposals.unwrap_or(false),
+            leader_replaces_vote: json.leader_replaces_vote.unwrap_or(false),
+            early_vote_requests: json.early_vote_requests.unwrap_or(false),
+            names_current_leader: json.names_current_leader.unwrap_or(false),
+            removal_is_final: json.removal_is_final.unwrap_or(false),
+            learners_campaign: json.learners_campaign.unwrap_or(false),
+            answers_every_request: json.answers_every_request.unwrap_or(false),
+            recovers_answer_rate: json.recovers_answer_rate.unwrap_or(false),
+            // It counts only together with an old program.
+            downgrades: json.downgrades.unwrap_or(false),
+            ..DeclaredDesign::default()
+        }
+        .builder();
+        for QuorumsJson { voters, election, commit } in json.quorums.into_iter().flatten() {
+            design = design.quorums(voters, election, commit);
+        }
+        if let Some(json) = json.timeouts {
+            let micros = [json.heartbeat_interval, json.election_timeout_min, json.election_timeout_max];
+            let [heartbeat, min, max] = micros.map(Duration::from_micros);
+            design = design.timeouts(heartbeat, min, max);
+        }
+        if let Some(sizes) = json.cluster_sizes.filter(|sizes| !sizes.is_empty()) {
+            design = design.cluster_sizes(sizes);
+        }
+        json.always_on.into_iter().flatten().fold(design, Self::always_on)
+    }
+}

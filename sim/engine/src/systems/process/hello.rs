@@ -1,0 +1,277 @@
+//! What a process declares in its first output.
+
+use super::design::{DesignJson, ServerJson};
+use super::line::parse;
+use super::own_properties::PropertyJson;
+use super::promises::Promises;
+use super::shared_fields::or_default;
+use crate::base::capabilities::{Activation, Capabilities, Feature, Shows};
+use crate::base::declaration::Declaration;
+use crate::base::design::DeclaredDesign;
+use crate::base::design::Design;
+use crate::base::excuse::Excuse;
+use crate::base::fault::{FAULT_KINDS, FaultKind};
+use crate::base::property::Property;
+use crate::base::property::PropertyExt;
+use crate::base::quorums::MAX_NODES;
+use crate::base::server_design::ServerDesign;
+use crate::base::short_text::is_name;
+use crate::base::workloads::Workload;
+use serde::de::{Error, IgnoredAny};
+use serde::{Deserialize, Deserializer, Serialize};
+use serde_json::Value;
+
+/// The version of the protocol.
+const VERSION: u64 = 1;
+
+/// The most marks, and the most fault points.
+const NAMES_MAX: usize = 200;
+
+#[derive(Debug, Deserialize)]
+#[serde(expecting = "an object with `protocol` and `name`")]
+pub struct Hello {
+    protocol: u64,
+    pub name: String,
+    /// As the process has printed it.
+    #[serde(skip)]
+    pub line: String,
+    #[serde(default, deserialize_with = "or_default")]
+    features: Vec<ProcessFeature>,
+    #[serde(default, deserialize_with = "or_default")]
+    pub bugs: Vec<String>,
+    min_voters: Option<u64>,
+    #[serde(default, deserialize_with = "or_default")]
+    assumes: Vec<Assumption>,
+    activation: Option<Activation>,
+    #[serde(default, deserialize_with = "faults")]
+    unsupported_faults: Vec<FaultKind>,
+    /// Properties, and the names of rules.
+    #[serde(default, deserialize_with = "properties_and_rules")]
+    unchecked: (Vec<Property>, Vec<String>),
+    initial_logs: Option<bool>,
+    #[serde(skip)]
+    pub design: DeclaredDesign,
+    /// Whether a process can serve several runs at once.
+    #[serde(default, deserialize_with = "or_default")]
+    pub batches: bool,
+    /// Whether a process enters a debugger at an input with `break`.
+    #[serde(default, deserialize_with = "or_default")]
+    pub(super) has_debugger: bool,
+    #[serde(default, deserialize_with = "or_default")]
+    pub marks: Vec<String>,
+    #[serde(default, deserialize_with = "or_default")]
+    pub fault_points: Vec<String>,
+    #[serde(default, deserialize_with = "or_default")]
+    pub properties: Vec<PropertyJson>,
+    /// `None` for a Raft.
+    guarantee: Option<IgnoredAny>,
+    /// `false` also declares a system that is no Raft.
+    clients: Option<bool>,
+    /// `None` unless it has sockets and files.
+    pub server: Option<ServerJson>,
+    /// These two fields and those that go with them.
+    #[serde(skip)]
+    pub promises: Option<Promises>,
+    #[serde(skip)]
+    pub declaration: Option<Declaration>,
+}
+
+/// An optional part of the protocol.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ProcessFeature {
+    Learners,
+    PreVote,
+    CheckQuorum,
+    Persisted,
+    Reads,
+    FollowerReads,
+    Snapshots,
+    Transfers,
+    StepDown,
+    MembershipChanges,
+    MinorityDown,
+}
+
+#[derive(Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum Assumption {
+    OrderedLinks,
+    NoDuplicates,
+}
+
+impl Hello {
+    /// Reads a line, and checks it.
+    pub fn parse(line: &str) -> Result<Self, String> {
+        let mut hello = Self { line: line.to_owned(), ..parse(line)? };
+        let has_workloads = hello.server.as_ref().is_some_and(|server| !server.workloads.is_empty());
+        let is_raft = hello.guarantee.is_none() && hello.clients != Some(false) && !has_workloads;
+        hello.promises = (!is_raft).then(|| parse(line)).transpose()?;
+        let rules = hello.unchecked.1.iter().map(String::as_str);
+        hello.design = rules.fold(parse::<DesignJson>(line)?.into(), Design::without_rule).into();
+        if let Some(server) = &hello.server {
+            if is_raft {
+                return Err(
+                    "a `server` needs `workloads` or a `guarantee`, or else `\"clients\":false`".into()
+                );
+            }
+            let ruled_out = hello.unsupported_faults.iter().map(|kind| kind.name());
+            hello.design.server = Some(ruled_out.fold(server.design(), ServerDesign::without_fault).into());
+        }
+        for (feature, same) in
+            [(Feature::PreVote, ProcessFeature::PreVote), (Feature::CheckQuorum, ProcessFeature::CheckQuorum)]
+        {
+            hello.features.extend(hello.design.always_on.contains(&feature).then_some(same));
+        }
+        hello.validate()?;
+        hello.promises.as_ref().map_or(Ok(()), |promises| hello.validate_promises(promises))?;
+        hello.declaration = Some(hello.declare()?);
+        Ok(hello)
+    }
+
+    pub fn has(&self, feature: ProcessFeature) -> bool {
+        self.features.contains(&feature)
+    }
+
+    pub fn workloads(&self) -> &[Workload] {
+        self.server.as_ref().map_or(&[], |server| &server.workloads)
+    }
+
+    pub fn min_voters(&self) -> u64 {
+        self.min_voters.unwrap_or(if self.design.cluster_sizes.contains(&1) { 1 } else { 2 })
+    }
+
+    pub fn supports_voters(&self, voters: u64) -> bool {
+        self.declaration.as_ref().expect("`parse` has set it").supports_voters(voters)
+    }
+
+    pub(super) fn activation(&self) -> Activation {
+        self.activation.unwrap_or(Activation::WhenAppended)
+    }
+
+    /// Checks what the types of the fields do not.
+    fn validate(&self) -> Result<(), String> {
+        let are_names = |names: &[String]| {
+            let is_new =
+                |(position, name): (usize, &String)| is_name(name) && !names[..position].contains(name);
+            names.len() <= NAMES_MAX && names.iter().enumerate().all(is_new)
+        };
+        if self.protocol != VERSION {
+            Err(format!("`protocol` is {}, but this simulator speaks version {VERSION}", self.protocol))
+        } else if !self.bugs.iter().chain([&self.name]).all(|name| is_name(name)) {
+            Err("`name` and each of `bugs` must be one line of 1 to 100 bytes".into())
+        } else if !are_names(&self.marks) || !are_names(&self.fault_points) {
+            Err(format!(
+                "`marks` and `fault_points` each have up to {NAMES_MAX} different names: one line of 1 to 100 bytes"
+            ))
+        } else if !are_names(&Vec::from_iter(self.properties.iter().map(|own| own.name.clone()))) {
+            Err(format!("`properties` has up to {NAMES_MAX} different names: one line of 1 to 100 bytes"))
+        } else if self.design.server.as_ref().is_some_and(|server| !are_names(&server.operator_commands)) {
+            Err(format!(
+                "`operator_commands` has up to {NAMES_MAX} different names: one line of 1 to 100 bytes"
+            ))
+        } else if self.design.server.as_ref().is_some_and(|server| !are_names(&server.assertions)) {
+            Err(format!("`assertions` has up to {NAMES_MAX} different names: one line of 1 to 100 bytes"))
+        } else if !(1..=MAX_NODES).contains(&self.min_voters()) {
+            Err(format!("`min_voters` must be from 1 to {MAX_NODES}"))
+        } else if self.has(ProcessFeature::FollowerReads) && !self.has(ProcessFeature::Reads) {
+            Err("the feature `follower_reads` needs `reads`".into())
+        } else if let Some(property) =
+            self.unchecked.0.iter().find(|property| !property.can_be_switched_off())
+        {
+            Err(format!("`{property}` cannot be unchecked: a run cannot go on after its violation"))
+        } else {
+            Ok(())
+        }
+    }
+
+    fn validate_promises(&self, promises: &Promises) -> Result<(), String> {
+        if self
+            .features
+            .iter()
+            .any(|feature| ![ProcessFeature::Persisted, ProcessFeature::MinorityDown].contains(feature))
+        {
+            return Err(
+                "a system that is no Raft can have only the features `persisted` and `minority_down`".into(),
+            );
+        }
+        if !self.workloads().is_empty() && promises.has_commands() {
+            return Err("a server with `workloads` has no `commands`".into());
+        }
+        promises.validate()
+    }
+
+    fn declare(&self) -> Result<Declaration, String> {
+        let capabilities = self.capabilities();
+        let promised = self.promises.as_ref().map(|promises| promises.declaration(capabilities));
+        let declared = promised.unwrap_or_else(|| Declaration::new(capabilities));
+        let completed = Declaration { unavailable: self.unavailable(), ..declared }.completed();
+        completed.map_err(|mistake| format!("in `roles`, {mistake}"))?.with_design(self.design.clone())
+    }
+
+    /// A process reports no usage. Without `persisted`, its heartbeats wait for its disk.
+    fn unavailable(&self) -> &'static [(Property, Excuse)] {
+        const USAGE: (Property, Excuse) = (Property::BoundedResources, Excuse::NotApplicable);
+        let heartbeats_wait = !self.has(ProcessFeature::Persisted) && !self.design.blocking_sync;
+        if heartbeats_wait { &[USAGE, (Property::LeaderStability, Excuse::NotShown)] } else { &[USAGE] }
+    }
+
+    fn capabilities(&self) -> Capabilities {
+        let declared = self.features.iter().filter_map(|feature| match feature {
+            ProcessFeature::Learners => Some(Feature::Learners),
+            ProcessFeature::Snapshots => Some(Feature::Snapshots),
+            ProcessFeature::Transfers => Some(Feature::LeadershipTransfer),
+            ProcessFeature::StepDown => Some(Feature::StepDown),
+            ProcessFeature::MembershipChanges => Some(Feature::MembershipChanges),
+            ProcessFeature::PreVote => Some(Feature::PreVote),
+            ProcessFeature::CheckQuorum => Some(Feature::CheckQuorum),
+            ProcessFeature::FollowerReads => Some(Feature::FollowerReads),
+            ProcessFeature::MinorityDown => Some(Feature::MinorityDown),
+            ProcessFeature::Persisted | ProcessFeature::Reads => None,
+        });
+        let mut unchecked = self.unchecked.0.clone();
+        unchecked.extend(self.unavailable().iter().map(|(property, _)| property));
+        unchecked.extend((!self.has(ProcessFeature::CheckQuorum)).then_some(Property::Availability));
+        let (shows, implied): (_, &[_]) = match self.promises {
+            Some(_) => (Shows::Answers, &[]),
+            None if self.initial_logs == Some(false) => (Shows::RaftState, &[Feature::MinorityDown]),
+            None => (Shows::RaftState, &[Feature::MinorityDown, Feature::InitialLogs]),
+        };
+        Capabilities {
+            shows,
+            assumes_ordered_links: self.assumes.contains(&Assumption::OrderedLinks),
+            assumes_no_duplicates: self.assumes.contains(&Assumption::NoDuplicates),
+            min_voters: self.min_voters(),
+            activation: self.activation(),
+            features: Vec::from_iter(declared.chain(implied.iter().copied())).leak(),
+            unsupported_faults: Vec::from_iter(
+                self.unsupported_faults.iter().filter_map(|kind| kind.frozen()),
+            )
+            .leak(),
+            unchecked: unchecked.leak(),
+        }
+    }
+}
+
+fn faults<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<FaultKind>, D::Error> {
+    let find = |name: &String| {
+        FAULT_KINDS.iter().copied().find(|kind| kind.name() == name).ok_or_else(|| {
+            let all = Vec::from_iter(FAULT_KINDS.iter().map(|kind| kind.name()));
+            D::Error::custom(format!("unknown fault `{name}`, expected one of {}", all.join(", ")))
+        })
+    };
+    or_default::<_, Vec<String>>(deserializer)?.iter().map(find).collect()
+}
+
+fn properties_and_rules<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<(Vec<Property>, Vec<String>), D::Error> {
+    let (mut properties, mut rules) = (Vec::new(), Vec::new());
+    for name in or_default::<_, Vec<Value>>(deserializer)? {
+        match name {
+            Value::String(rule) if rule.contains('.') => rules.push(rule),
+            property => properties.push(Property::deserialize(property).map_err(D::Error::custom)?),
+        }
+    }
+    Ok((properties, rules))
+}

@@ -1,0 +1,177 @@
+//! Commands and answers as JSON: how they are drawn, and what they mean to a linearizable system.
+
+use crate::checking::LinearizableBySearch;
+use crate::engine::specification::{Specification, TextForm, commands_from};
+use crate::interface::replica::guarantees::{ClientCommand, WithoutModel};
+use crate::scenarios::json_text;
+use arbitrary::Unstructured;
+use seaworthy_history::models::{Keyed, KeyedCommand, Register, RegisterAnswer, RegisterCommand};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use std::fmt;
+use std::sync::Arc;
+
+/// The application of such a process.
+pub type Commands = WithoutModel<Command>;
+
+/// For each key its version, which is compared number by number. Ascending by key.
+pub(super) type Versions = Vec<(String, Vec<u64>)>;
+
+/// A JSON object with a `type`.
+#[derive(Clone, Serialize, Deserialize)]
+pub struct Command {
+    /// Compact, with sorted keys.
+    pub(super) text: String,
+    pub(super) kind: String,
+    pub(super) has_key: bool,
+    /// The other fields determine it, so it is no part of a fingerprint.
+    #[serde(skip)]
+    pub(super) is_read: bool,
+}
+
+/// The answer to a command.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Answer {
+    /// Compact JSON.
+    pub(super) json: String,
+    /// The `type` of its command.
+    pub(super) kind: String,
+    pub(super) versions: Versions,
+    /// Whether no other update has the same versions.
+    pub(super) is_unique: bool,
+}
+
+impl Answer {
+    /// As in scenarios and histories.
+    pub(super) fn text(&self) -> String {
+        json_text::write(&read(&self.json))
+    }
+}
+
+impl ClientCommand for Command {
+    type Answer = Answer;
+
+    fn is_read(&self) -> bool {
+        self.is_read
+    }
+}
+
+impl fmt::Debug for Command {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.text)
+    }
+}
+
+impl Command {
+    pub(super) fn parse(text: &str) -> Result<Self, String> {
+        Self::of(&read(text))
+            .ok_or_else(|| r#"a command is an object with a `type`, as in {"type":"read"}"#.into())
+    }
+
+    /// The same for a command that the model of a linearizable system knows.
+    pub(super) fn parse_for_registers(text: &str) -> Result<Self, String> {
+        let (command, json) = (Self::parse(text)?, read(text));
+        let fields: &[&str] = match command.kind.as_str() {
+            "read" => &["key"],
+            "write" => &["key", "value"],
+            "cas" => &["key", "from", "to"],
+            _ => return Err("the `type` of a linearizable command is `read`, `write` or `cas`".into()),
+        };
+        match fields.iter().find(|field| json.get(field).is_none()) {
+            Some(field) => Err(format!("a command of type `{}` needs `{field}`", command.kind)),
+            None => Ok(command),
+        }
+    }
+
+    fn of(json: &Value) -> Option<Self> {
+        let kind = json.get("type")?.as_str()?.to_owned();
+        Some(Self {
+            text: json_text::write(json),
+            is_read: kind == "read",
+            kind,
+            has_key: json.get("key").is_some(),
+        })
+    }
+}
+
+/// `null` if the text is no JSON.
+fn read(text: &str) -> Value {
+    serde_json::from_str(text).unwrap_or_default()
+}
+
+pub(super) fn default_templates() -> Vec<Value> {
+    vec![json!({"type": "read", "key": "$key"}), json!({"type": "write", "key": "$key", "value": "$random"})]
+}
+
+/// The template with the first value of each placeholder.
+pub(super) fn sample(template: &Value) -> Value {
+    fill(template, &mut Unstructured::new(&[]))
+}
+
+/// Replaces the placeholders of a template. When the random bytes have run out, each gets its first value.
+fn fill(template: &Value, random: &mut Unstructured<'_>) -> Value {
+    let mut up_to = |most: u32| random.int_in_range(1..=most).unwrap_or(1);
+    match template {
+        Value::String(text) if text == "$key" => ["a", "b", "c"][up_to(3) as usize - 1].into(),
+        Value::String(text) if text == "$small" => up_to(4).into(),
+        Value::String(text) if text == "$random" => up_to(999_999_999).into(),
+        Value::Array(items) => items.iter().map(|item| fill(item, random)).collect(),
+        Value::Object(fields) => {
+            fields.iter().map(|(name, value)| (name.clone(), fill(value, random))).collect()
+        }
+        other => other.clone(),
+    }
+}
+
+/// How a process with these templates, which are valid, is tested.
+pub(super) fn specification(templates: Vec<Value>, converges: bool) -> Specification<Commands> {
+    Specification {
+        text: TextForm {
+            parse: if converges { Command::parse } else { Command::parse_for_registers },
+            command: |command| command.text.clone(),
+            answer: Answer::text,
+        },
+        has_store_commands: false,
+        key: |command| read(&command.text).get("key").map(json_text::write).unwrap_or_default(),
+        commands: commands_from::<Commands>(Arc::new(move |random, _| {
+            let template = random.choose(&templates)?;
+            Command::of(&fill(template, random)).ok_or(arbitrary::Error::IncorrectFormat)
+        })),
+        linearizability: Arc::new(|_, _| Box::new(LinearizableBySearch::new(Keyed(Register::default())))),
+        mistakes: None,
+        properties: Vec::new(),
+        carrier: None,
+    }
+}
+
+fn model_value(json: &Value) -> seaworthy_history::Value {
+    use seaworthy_history::Value::{Integer, Nil, Text};
+    match json.as_i64() {
+        _ if json.is_null() => Nil,
+        Some(number) => Integer(number),
+        None => Text(json_text::write(json).into()),
+    }
+}
+
+impl From<Command> for KeyedCommand<RegisterCommand> {
+    fn from(command: Command) -> Self {
+        let json = read(&command.text);
+        let [key, value, from, to] = ["key", "value", "from", "to"].map(|field| model_value(&json[field]));
+        let command = match command.kind.as_str() {
+            "read" => RegisterCommand::Read,
+            "write" => RegisterCommand::Write(value),
+            _ => RegisterCommand::CompareAndSet(from, to),
+        };
+        Self { key, command }
+    }
+}
+
+impl From<Answer> for RegisterAnswer {
+    fn from(answer: Answer) -> Self {
+        match (answer.kind.as_str(), answer.json.as_str()) {
+            ("read", json) => Self::Value(model_value(&read(json))),
+            ("cas", "false") => Self::Differs,
+            _ => Self::Ok,
+        }
+    }
+}

@@ -1,0 +1,84 @@
+//! The outputs of failed runs. From them a sweep makes the trace and the history of a run, without asking the process again.
+
+use crate::base::sorted_map::SortedMap;
+use std::sync::{Mutex, MutexGuard};
+
+/// The outputs of a longer run are not kept.
+const RUN_BYTES_MAX: usize = 4 << 20;
+
+/// The most bytes of all runs that wait to be recorded.
+const ALL_BYTES_MAX: usize = 256 << 20;
+
+/// The size of a piece of [`OutputLog`]. One growing buffer would be copied again and again.
+const PIECE_BYTES: usize = 8 << 10;
+
+/// The lines of one run.
+#[derive(Default)]
+pub struct OutputLog {
+    full: Vec<String>,
+    last: String,
+    bytes: usize,
+}
+
+impl OutputLog {
+    /// Adds a line, unless the run is too long.
+    pub(super) fn push(&mut self, line: &str) {
+        self.bytes += line.len() + 1;
+        if RUN_BYTES_MAX < self.bytes {
+            return self.full.clear();
+        }
+        if self.last.capacity() <= self.last.len() + line.len() {
+            self.full.push(std::mem::replace(&mut self.last, String::with_capacity(PIECE_BYTES)));
+        }
+        self.last.push_str(line);
+        self.last.push('\n');
+    }
+}
+
+/// By the seed and the fingerprint of their run.
+#[derive(Default)]
+pub struct KeptOutputs(Mutex<SortedMap<(u64, u64), OutputLog>>);
+
+impl KeptOutputs {
+    pub fn add(&self, run: (u64, u64), log: OutputLog) {
+        let mut logs = self.logs();
+        if log.bytes <= RUN_BYTES_MAX && logs.values().map(|log| log.bytes).sum::<usize>() < ALL_BYTES_MAX {
+            logs.insert(run, log);
+        }
+    }
+
+    pub fn take(&self, run: (u64, u64)) -> Option<Vec<String>> {
+        let OutputLog { full, last, .. } = self.logs().remove(&run)?;
+        Some(
+            full.iter()
+                .chain([&last])
+                .flat_map(|piece| piece.split_terminator('\n'))
+                .map(str::to_owned)
+                .collect(),
+        )
+    }
+
+    fn logs(&self) -> MutexGuard<'_, SortedMap<(u64, u64), OutputLog>> {
+        self.0.lock().expect("nothing panics while it holds the lock")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_lines_of_a_run_are_kept_whole_or_not_at_all() {
+        for (length, is_kept) in
+            [(0, true), (PIECE_BYTES - 3, true), (3 * PIECE_BYTES, true), (RUN_BYTES_MAX, false)]
+        {
+            let lines = vec!["a".to_owned(), "b".repeat(length), "c\r".to_owned()];
+            let (kept, mut log) = (KeptOutputs::default(), OutputLog::default());
+            lines.iter().for_each(|line| log.push(line));
+            kept.add((1, 2), log);
+            assert_eq!(kept.take((2, 2)), None);
+            assert_eq!(kept.take((1, 2)), is_kept.then_some(lines));
+            assert_eq!(kept.take((1, 2)), None);
+        }
+    }
+}

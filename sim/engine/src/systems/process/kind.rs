@@ -1,0 +1,65 @@
+//! The two kinds of programs, and their worlds.
+
+use super::any_system::AnyReplica;
+use super::connection::Connection;
+use super::hello::Hello;
+use super::json_commands::{self, Commands};
+use super::replica::ProcessReplica;
+use super::workloads;
+use crate::base::randomness::Randomness;
+use crate::engine::report::RunReport;
+use crate::engine::run::{Settings, run_world};
+use crate::engine::specification::{Specification, TestedApplication};
+use crate::engine::trace::Recording;
+use crate::scenarios::{CommandText, Scenario};
+use seaworthy_core::kv::Store;
+use std::cell::RefCell;
+use std::rc::Rc;
+use std::sync::Arc;
+
+/// The kind of a program, with the way in which it is tested.
+#[derive(Clone)]
+pub enum Kind {
+    Raft(Specification<Store>),
+    Other(Specification<Commands>),
+}
+
+impl Kind {
+    pub fn of(hello: &Hello) -> Self {
+        let other = hello.promises.as_ref().map(|it| match hello.workloads() {
+            [] => json_commands::specification(it.templates(), it.converges()),
+            _ => workloads::specification(),
+        });
+        let mut kind = other.map_or_else(|| Self::Raft(Store::specification()), Self::Other);
+        for own in &hello.properties {
+            match &mut kind {
+                Self::Raft(store) => store.properties.push(own.checked_on(ProcessReplica::unmet)),
+                Self::Other(commands) => commands.properties.push(own.checked_on(AnyReplica::unmet)),
+            }
+        }
+        kind
+    }
+
+    pub fn commands(&self) -> Arc<dyn CommandText> {
+        match self {
+            Self::Raft(store) => Arc::new(store.clone()),
+            Self::Other(commands) => Arc::new(commands.clone()),
+        }
+    }
+
+    /// Runs a scenario on the nodes behind `connection`.
+    pub fn run(
+        &self,
+        connection: &Rc<RefCell<Connection>>,
+        scenario: &Scenario,
+        random: &mut Randomness,
+        settings: Settings<'_>,
+    ) -> (RunReport, Recording) {
+        match self {
+            Self::Raft(store) => run_world::<ProcessReplica>(connection, store, scenario, random, settings),
+            Self::Other(commands) => {
+                run_world::<AnyReplica>(connection, commands, scenario, random, settings)
+            }
+        }
+    }
+}

@@ -1,0 +1,107 @@
+//! Reads a line that a process has printed, and makes the violation for one that is not valid.
+
+use super::opaque::without_payloads;
+use crate::base::property::{Property, Violation};
+use crate::base::short_text::printable;
+use memchr::memmem::Finder;
+use serde::de::{DeserializeOwned, IgnoredAny};
+use serde_json::Value;
+use std::sync::LazyLock;
+
+/// The most characters of a line that a report quotes.
+pub(super) const QUOTED_MAX: usize = 300;
+
+/// The most lines of a stack that a report shows at each of its ends. Languages differ in the end at which the cause is.
+const STACK_END_LINES: usize = 30;
+
+/// Reads a line. The error names the field.
+pub fn parse<T: DeserializeOwned>(line: &str) -> Result<T, String> {
+    if serde_json::from_str::<IgnoredAny>(line).is_err() {
+        return Err("it is not one JSON value on one line; print debugging text to stderr".into());
+    }
+    serde_path_to_error::deserialize(&mut serde_json::Deserializer::from_str(line)).map_err(|error| {
+        let text = error.to_string();
+        text.split(" at line 1 column ").next().unwrap_or(&text).to_owned()
+    })
+}
+
+/// The same for the lines of each step. It runs faster, but compiles a second reader of `T`.
+pub(super) fn parse_fast<T: DeserializeOwned>(line: &str) -> Result<T, String> {
+    serde_json::from_str(line).or_else(|_| parse(line))
+}
+
+/// The violation for a `line` that reports an error, or else has this `mistake`.
+pub(super) fn error_or_invalid(mistake: &str, input: &str, line: &str) -> Violation {
+    match serde_json::from_str::<Value>(line).unwrap_or_default()["error"].as_str() {
+        Some(error) => {
+            let error = message_and_stack(error);
+            Violation::new(
+                Property::NoPanic,
+                format!("the process reported an error: {error}{}", quote_line("input", input)),
+            )
+        }
+        None => invalid(mistake, input, line),
+    }
+}
+
+/// The text of the field `internal_error`, if a line has it.
+pub fn internal_error_in(line: &str) -> Option<String> {
+    static KEY: LazyLock<Finder<'_>> = LazyLock::new(|| Finder::new("\"internal_error\""));
+    KEY.find(line.as_bytes())?;
+    serde_json::from_str::<Value>(line).ok()?["internal_error"].as_str().map(message_and_stack)
+}
+
+/// The message of an error, and below it the lines of its stack, with their relative indentation.
+pub(super) fn message_and_stack(error: &str) -> String {
+    let lines = error.lines().map(|line| printable(&line.replace('\t', "  "), QUOTED_MAX));
+    let mut stack = Vec::from_iter(lines.filter(|line| !line.is_empty()));
+    let indentation = |line: &String| line.len() - line.trim_start_matches(' ').len();
+    let position = match stack.first().map(String::as_str) {
+        None => return String::new(),
+        // Python puts the message after the frames.
+        Some("Traceback (most recent call last):") => {
+            let last_frame = stack.iter().rposition(|line| line.starts_with("  File ")).unwrap_or(0);
+            (last_frame..stack.len()).find(|position| indentation(&stack[*position]) == 0).unwrap_or(0)
+        }
+        Some(_) => 0,
+    };
+    let message = stack.remove(position);
+    let common = stack.iter().map(indentation).min().unwrap_or(0);
+    if 2 * STACK_END_LINES + 1 < stack.len() {
+        let middle = STACK_END_LINES..stack.len() - STACK_END_LINES;
+        let note = format!("{:common$}… {} more lines", "", middle.len());
+        stack.splice(middle, [note]);
+    }
+    stack.iter().fold(message, |text, line| text + "\n    " + &line[common..])
+}
+
+/// The violation for a `line` that is no valid answer to `input`.
+pub(super) fn invalid(mistake: &str, input: &str, line: &str) -> Violation {
+    let (mistake, input, line) =
+        (printable(mistake, 1_000), quote_line("input", input), quote_line("output", line));
+    Violation::new(
+        Property::ProcessProtocol,
+        format!("the output of the process is not valid: {mistake}{input}{line}"),
+    )
+}
+
+/// A further line for the detail of a violation.
+pub fn quote(label: &str, line: &str) -> String {
+    format!("\n  {:8}{}", format!("{label}:"), printable(line, QUOTED_MAX))
+}
+
+/// The same for an input or an output.
+pub fn quote_line(label: &str, line: &str) -> String {
+    quote(label, &as_in_any_run(&without_payloads(line)))
+}
+
+/// Two further lines with an input and its output. They are cut late, because any field may be the one that was judged.
+pub fn quote_exchange(input: &str, output: &str) -> String {
+    let [input, output] = [input, output].map(|line| printable(&as_in_any_run(line), 4 * QUOTED_MAX));
+    format!("\n  input:  {input}\n  output: {output}")
+}
+
+/// A line without the field by which a recorded run of a server differs. Its violation must have the same text in both.
+fn as_in_any_run(line: &str) -> String {
+    line.replacen(r#""keeps_log":true,"#, "", 1).replacen(r#""keeps_log":false,"#, "", 1)
+}

@@ -1,0 +1,224 @@
+//! A message between nodes: its JSON, which is delivered unchanged, and the fields that checkers read.
+
+use super::line::parse_fast;
+use super::opaque::opaque_text;
+use super::scanner::{Scan, Scanner, scan_fields};
+use super::shared_fields::{NodeCount, Number, or_default};
+use crate::base::observation::Promise;
+use crate::base::short_text::printable;
+use crate::interface::replica::{MessageFacts, MessageKind, MessageName};
+use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
+use serde::de::value::StrDeserializer;
+use serde::de::{Error, IgnoredAny, SeqAccess, Visitor};
+use serde::{Deserialize, Deserializer};
+use serde_json::value::RawValue;
+use std::cell::Cell;
+use std::fmt;
+use std::rc::Rc;
+
+/// A message in the network.
+#[derive(Clone)]
+pub struct Message {
+    pub(super) facts: MessageFacts,
+    pub(super) json: Box<str>,
+    /// The number of messages that have followed from the same cause as this one, without a write on the way.
+    pub(super) chain_length: Rc<Cell<u64>>,
+}
+
+impl fmt::Debug for Message {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let opaque = opaque_text(&self.json).map(|text| format!("{} {text}", self.facts.kind));
+        f.write_str(&printable(opaque.as_deref().unwrap_or(&self.json), usize::MAX))
+    }
+}
+
+/// A message in an output.
+#[derive(Debug)]
+pub struct SentMessage {
+    pub json: Box<str>,
+    pub fields: Fields,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(expecting = "a message with `to`, `type` and `term`")]
+pub struct Fields {
+    to: Number,
+    #[serde(rename = "type")]
+    kind: Kind,
+    term: Number,
+    #[serde(default, deserialize_with = "or_default")]
+    pub(super) early: bool,
+    last_index: Option<Number>,
+    last_term: Option<Number>,
+    prev_index: Option<Number>,
+    prev_term: Option<Number>,
+    entries: Option<EntryCount>,
+    granted: Option<bool>,
+    success: Option<bool>,
+    match_index: Option<Number>,
+}
+
+impl<'de> Deserialize<'de> for SentMessage {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let json = Box::<RawValue>::deserialize(deserializer)?;
+        Ok(Self { fields: parse_fast(json.get()).map_err(D::Error::custom)?, json: json.into() })
+    }
+}
+
+impl Scan<'_> for SentMessage {
+    fn scan(scanner: &mut Scanner<'_>) -> Option<Self> {
+        scanner.with_text(Fields::scan).map(|(fields, json)| Self { json: json.into(), fields })
+    }
+}
+
+impl Scan<'_> for Fields {
+    fn scan(scanner: &mut Scanner<'_>) -> Option<Self> {
+        scan_fields!(scanner:
+            to, kind as "type", term, early, last_index, last_term, prev_index, prev_term, entries, granted, success, match_index,
+        );
+        let (to, kind, term, early) = (to?, Kind::named(kind?), term?, early.unwrap_or_default());
+        Some(Self {
+            to,
+            kind,
+            term,
+            early,
+            last_index,
+            last_term,
+            prev_index,
+            prev_term,
+            entries,
+            granted,
+            success,
+            match_index,
+        })
+    }
+}
+
+impl Fields {
+    /// The message as checkers see it. A missing field is an error, because it would switch a check off unnoticed.
+    pub fn facts(&self, from: NodeId, nodes: NodeCount) -> Result<MessageFacts, String> {
+        let Kind(kind) = self.kind;
+        let needs = |fields: &str| format!("a message of type {kind} needs {fields}");
+        let id = |term: Option<Number>, index: Option<Number>| {
+            EntryId::new(term.unwrap_or_default().0, index.unwrap_or_default().0)
+        };
+        let about = match kind {
+            MessageKind::RequestVote | MessageKind::PreVote | MessageKind::InstallSnapshot => {
+                self.last_term.and(self.last_index).ok_or_else(|| needs("`last_index` and `last_term`"))?;
+                id(self.last_term, self.last_index)
+            }
+            MessageKind::AppendEntries => id(self.prev_term, self.prev_index),
+            _ => id(None, self.match_index),
+        };
+        let granted = match kind {
+            MessageKind::VoteReply | MessageKind::PreVoteReply => {
+                self.granted.ok_or_else(|| needs("`granted`"))?
+            }
+            MessageKind::AppendReply => self.success.ok_or_else(|| needs("`success`"))?,
+            _ => self.success.unwrap_or(true),
+        };
+        let promise = match kind {
+            MessageKind::RequestVote => Promise::Campaign { last: about },
+            MessageKind::VoteReply if granted => Promise::Vote,
+            MessageKind::AppendReply if granted && LogIndex::ZERO < about.index => {
+                Promise::Acknowledge { matched: about.index }
+            }
+            MessageKind::AppendEntries | MessageKind::InstallSnapshot | MessageKind::TimeoutNow => {
+                Promise::Lead
+            }
+            _ => Promise::Nothing,
+        };
+        let entries = self.entries.filter(|_| kind == MessageKind::AppendEntries).map_or(0, |count| count.0);
+        Ok(MessageFacts {
+            from,
+            to: nodes.node("to", self.to.0)?,
+            term: Term(self.term.0),
+            kind,
+            promise,
+            about,
+            entries,
+            granted,
+        })
+    }
+}
+
+/// The `type` of a message.
+#[derive(Clone, Copy, Debug)]
+struct Kind(MessageKind);
+
+impl Kind {
+    fn named(name: &str) -> Self {
+        let known = MessageKind::deserialize(StrDeserializer::<UnknownKind>::new(name));
+        Self(known.unwrap_or_else(|_| MessageKind::Other(MessageName::new(name))))
+    }
+}
+
+/// Serde's own error would format the list of all kinds, for each message of another kind.
+#[derive(Debug, thiserror::Error)]
+#[error("no message of Raft has this type")]
+struct UnknownKind;
+
+impl Error for UnknownKind {
+    fn custom<T: fmt::Display>(_: T) -> Self {
+        Self
+    }
+}
+
+impl<'de> Deserialize<'de> for Kind {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_str(KindVisitor)
+    }
+}
+
+struct KindVisitor;
+
+impl Visitor<'_> for KindVisitor {
+    type Value = Kind;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a string")
+    }
+
+    fn visit_str<E: Error>(self, name: &str) -> Result<Kind, E> {
+        Ok(Kind::named(name))
+    }
+}
+
+/// The number of entries in a message, which may carry them in any form.
+#[derive(Clone, Copy, Debug)]
+struct EntryCount(u32);
+
+impl Scan<'_> for EntryCount {
+    fn scan(scanner: &mut Scanner<'_>) -> Option<Self> {
+        let count = match scanner.peek()? {
+            b'[' => scanner.array(|scanner| scanner.raw().map(drop))?.len() as u64,
+            _ => Number::scan(scanner)?.0,
+        };
+        count.try_into().ok().map(Self)
+    }
+}
+
+impl<'de> Deserialize<'de> for EntryCount {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_any(Self(0))
+    }
+}
+
+impl<'de> Visitor<'de> for EntryCount {
+    type Value = Self;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("an array of entries, or their number")
+    }
+
+    fn visit_u64<E: Error>(self, count: u64) -> Result<Self, E> {
+        count.try_into().map(Self).map_err(E::custom)
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(mut self, mut entries: A) -> Result<Self, A::Error> {
+        while entries.next_element::<IgnoredAny>()?.is_some() {
+            self.0 += 1;
+        }
+        Ok(self)
+    }
+}

@@ -1,0 +1,32 @@
+//! Nodes in a child process: the lines of `docs/process-protocol.md`, and the processes that answer them.
+
+pub mod opaque;
+pub mod line;
+pub mod last_panic;
+pub mod json_commands;
+pub mod workloads;
+pub mod promises;
+pub mod design;
+pub mod hello;
+pub mod input;
+pub mod output;
+pub mod message;
+pub mod shared_fields;
+pub mod scanner;
+pub mod own_properties;
+pub mod annotations;
+pub mod replica;
+pub mod remote_node;
+pub mod any_system;
+pub mod connection;
+pub mod batch;
+pub mod known_errors;
+pub mod kept_outputs;
+pub mod copies;
+pub mod pool;
+pub mod child;
+pub mod pipes;
+pub mod stopwatch;
+pub mod usage;
+pub mod debugger;
+pub mod kind;

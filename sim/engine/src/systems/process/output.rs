@@ -1,0 +1,299 @@
+//! The lines that a Raft in another process prints.
+
+use super::annotations::{Annotations, FactJson};
+use super::line::{error_or_invalid, parse_fast};
+use super::message::SentMessage;
+use super::own_properties::Unmet;
+use super::scanner::{Scan, Scanner, scan_fields};
+use super::shared_fields::{Data, EntryJson, MembershipJson, Number, or_default};
+use crate::base::property::Violation;
+use seaworthy_core::role::Role;
+use seaworthy_core::types::EntryId;
+use serde::Deserialize;
+use serde::de::IgnoredAny;
+use serde_json::Value;
+
+/// The state of a node after an input, and its effects.
+#[derive(Debug, Deserialize)]
+#[serde(expecting = "an object with `role`, `term` and `commit`")]
+pub struct Output {
+    #[serde(with = "RoleJson")]
+    pub role: Role,
+    pub term: Number,
+    pub commit: Number,
+    pub vote: Option<Number>,
+    pub leader: Option<Number>,
+    pub deadline: Option<Number>,
+    #[serde(default, deserialize_with = "or_default")]
+    pub writes: Vec<Record>,
+    #[serde(default, deserialize_with = "or_default")]
+    pub sends: Vec<SentMessage>,
+    #[serde(default, deserialize_with = "or_default")]
+    pub(super) atomic: bool,
+    #[serde(default, deserialize_with = "or_default")]
+    pub(super) followers: Vec<Follower>,
+    pub applied: Option<Number>,
+    pub membership: Option<Box<MembershipJson>>,
+    #[serde(default, deserialize_with = "or_default")]
+    pub reads: Vec<ConfirmedRead>,
+    #[serde(default, deserialize_with = "or_default")]
+    pub(super) wants_snapshot: bool,
+    #[serde(default, deserialize_with = "or_default")]
+    marks: Vec<String>,
+    #[serde(default, deserialize_with = "or_default")]
+    pub(super) facts: Vec<FactJson>,
+    #[serde(default, deserialize_with = "or_default")]
+    notes: Vec<String>,
+    #[serde(default, deserialize_with = "or_default")]
+    asked: Vec<String>,
+    #[serde(default, deserialize_with = "or_default")]
+    unmet: Vec<Unmet>,
+    state_text: Option<String>,
+    error: Option<IgnoredAny>,
+}
+
+#[derive(Deserialize)]
+#[serde(remote = "Role", rename_all = "snake_case")]
+enum RoleJson {
+    Follower,
+    PreCandidate,
+    Candidate,
+    Leader,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(tag = "type", rename_all = "snake_case", expecting = "a record with a `type`")]
+pub enum Record {
+    Term {
+        term: Number,
+        vote: Option<Number>,
+        commit: Option<Number>,
+    },
+    Append {
+        index: Number,
+        #[serde(default, deserialize_with = "or_default")]
+        entries: Vec<EntryJson>,
+    },
+    Snapshot {
+        index: Number,
+        term: Number,
+        data: Data,
+        compacted: Option<Number>,
+        membership: Option<Box<MembershipJson>>,
+    },
+    Other {
+        value: Value,
+        text: Option<String>,
+    },
+}
+
+#[derive(Debug, Deserialize)]
+pub(super) struct Follower {
+    pub(super) node: Number,
+    pub(super) match_index: Number,
+    pub(super) next_index: Option<Number>,
+}
+
+#[derive(Debug, Deserialize)]
+pub struct ConfirmedRead {
+    pub id: Data,
+    pub index: Number,
+}
+
+impl Output {
+    /// The one or more outputs on the `line` that answers `input`.
+    pub fn parse_all(input: &str, line: &str) -> Result<Vec<Self>, Violation> {
+        let is_array = line.trim_start().starts_with('[');
+        let outputs = if is_array { parse_fast(line) } else { parse_fast::<Self>(line).map(|one| vec![one]) };
+        let mistake = match outputs {
+            Ok(outputs) if outputs.is_empty() => "an array must have at least one output".into(),
+            Ok(outputs) if outputs.iter().all(|output| output.error.is_none()) => return Ok(outputs),
+            Ok(_) => "`error` must be a string, and not inside an array".into(),
+            Err(mistake) => mistake,
+        };
+        Err(error_or_invalid(&mistake, input, line))
+    }
+
+    /// The same, but faster. `last_membership` is the text of the node's last `membership`, or empty. An output that repeats it is
+    /// read as one without that field.
+    pub(super) fn read_all(
+        input: &str,
+        line: &str,
+        last_membership: &mut String,
+    ) -> Result<Vec<Self>, Violation> {
+        Self::scan_all(line, last_membership).map(Ok).unwrap_or_else(|| {
+            last_membership.clear();
+            Self::parse_all(input, line)
+        })
+    }
+
+    fn scan_all(line: &str, last_membership: &mut String) -> Option<Vec<Self>> {
+        let scanner = &mut Scanner::new(line);
+        let outputs = match scanner.peek()? {
+            b'[' => scanner.array(|scanner| Self::scan(scanner, last_membership))?,
+            _ => vec![Self::scan(scanner, last_membership)?],
+        };
+        (scanner.peek().is_none() && !outputs.is_empty()).then_some(outputs)
+    }
+
+    fn scan(scanner: &mut Scanner<'_>, last_membership: &mut String) -> Option<Self> {
+        scan_fields!(scanner:
+            role, term, commit, vote, leader, deadline, writes, sends, atomic, followers, applied, reads, wants_snapshot,
+            membership = changed_membership(scanner, last_membership),
+            marks = scanner.by_serde(), facts = scanner.by_serde(), notes = scanner.by_serde(), asked = scanner.by_serde(),
+            unmet = scanner.by_serde(), state_text = scanner.by_serde(), error = None,
+        );
+        Some(Self {
+            role: role?,
+            term: term?,
+            commit: commit?,
+            vote,
+            leader,
+            deadline,
+            applied,
+            state_text,
+            error,
+            membership: membership.flatten(),
+            writes: writes.unwrap_or_default(),
+            sends: sends.unwrap_or_default(),
+            atomic: atomic.unwrap_or_default(),
+            followers: followers.unwrap_or_default(),
+            reads: reads.unwrap_or_default(),
+            wants_snapshot: wants_snapshot.unwrap_or_default(),
+            marks: marks.unwrap_or_default(),
+            facts: facts.unwrap_or_default(),
+            notes: notes.unwrap_or_default(),
+            asked: asked.unwrap_or_default(),
+            unmet: unmet.unwrap_or_default(),
+        })
+    }
+
+    pub(super) fn annotations(&self) -> Annotations<'_> {
+        Annotations {
+            marks: &self.marks,
+            notes: &self.notes,
+            asked: &self.asked,
+            unmet: &self.unmet,
+            state_text: &self.state_text,
+        }
+    }
+
+    /// The last entry with this data that the output appends.
+    pub(super) fn appends(&self, data: &Data) -> Option<EntryId> {
+        self.writes.iter().rev().find_map(|record| {
+            let Record::Append { index, entries } = record else { return None };
+            let position = entries.iter().rposition(|entry| entry.data == *data)?;
+            Some(EntryId::new(entries[position].term.0, index.0 + position as u64))
+        })
+    }
+}
+
+fn changed_membership(scanner: &mut Scanner<'_>, last: &mut String) -> Option<Option<Box<MembershipJson>>> {
+    if !last.is_empty() && scanner.take(last) {
+        return Some(None);
+    }
+    let (membership, text) = scanner.with_text(Scanner::by_serde)?;
+    text.clone_into(last);
+    Some(membership)
+}
+
+impl Scan<'_> for Role {
+    fn scan(scanner: &mut Scanner<'_>) -> Option<Self> {
+        match <&str>::scan(scanner)? {
+            "follower" => Some(Self::Follower),
+            "pre_candidate" => Some(Self::PreCandidate),
+            "candidate" => Some(Self::Candidate),
+            "leader" => Some(Self::Leader),
+            _ => None,
+        }
+    }
+}
+
+impl Scan<'_> for Record {
+    fn scan(scanner: &mut Scanner<'_>) -> Option<Self> {
+        scan_fields!(scanner:
+            kind as "type" = <&str>::scan(scanner), term, vote, commit, index, entries, data, compacted,
+            membership = scanner.by_serde(), value = scanner.by_serde(), text = scanner.by_serde(),
+        );
+        match kind? {
+            "term" => Some(Self::Term { term: term?, vote, commit }),
+            "append" => Some(Self::Append { index: index?, entries: entries.unwrap_or_default() }),
+            "snapshot" => {
+                Some(Self::Snapshot { index: index?, term: term?, data: data?, compacted, membership })
+            }
+            "other" => Some(Self::Other { value: value?, text }),
+            _ => None,
+        }
+    }
+}
+
+impl Scan<'_> for Follower {
+    fn scan(scanner: &mut Scanner<'_>) -> Option<Self> {
+        scan_fields!(scanner: node, match_index, next_index);
+        Some(Self { node: node?, match_index: match_index?, next_index })
+    }
+}
+
+impl Scan<'_> for ConfirmedRead {
+    fn scan(scanner: &mut Scanner<'_>) -> Option<Self> {
+        scan_fields!(scanner: id, index);
+        Some(Self { id: id?, index: index? })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const FIELDS: [&str; 10] = [
+        r#""vote": null, "leader": 2, "deadline": 999999999999999, "applied": 0, "atomic": true, "wants_snapshot": false"#,
+        r#""followers":[{"node":2,"match_index":3,"next_index":5}],"reads":[{"id":"9f","index":4}],"erro":"a","ter":1"#,
+        r#""membership":{"voters":[1,2],"learners":null},"marks":["a"],"notes":["b"],"asked":["c"],"state_text":"d""#,
+        r#""facts":[{"key":"a","value":1}],"unmet":[{"name":"a"}],"own":[-10,{},[],{"é":"\u0800\n\\"},null,true]"#,
+        r#""writes":[{"type":"term","term":3,"vote":1,"commit":2,"own":"\u0800"},{"value":{"a":2},"type":"other","text":"a"}]"#,
+        r#""writes":[{"type":"append","index":4,"entries":[{"term":3,"data":"01a2","membership":{"voters":[1]}}]}]"#,
+        r#""writes":[{"type":"snapshot","index":4,"term":3,"data":"0b","compacted":2,"membership":{"voters":[1]}}]"#,
+        r#""sends":[ {"to":2,"type":"AppendEntries","term":3,"prev_index":1,"prev_term":2,"entries":[1,{}],"early":true} ]"#,
+        r#""sends":[{"to":2,"type":"Own","term":3,"last_index":1,"last_term":2,"entries":999999999,"text":"é \"a\""}]"#,
+        r#""sends":[{"to":2,"type":"VoteReply","term":3,"granted":true,"success":false,"match_index":7}]"#,
+    ];
+
+    fn line(fields: &str) -> String {
+        format!(r#"{{"role":"leader","term":3,"commit":1,{fields}}}"#)
+    }
+
+    /// Whether the scanner reads a line. If so, serde must read the same.
+    fn is_scanned(line: &str) -> bool {
+        let Some(scanned) = Output::scan_all(line, &mut String::new()) else { return false };
+        assert_eq!(format!("Ok({scanned:?})"), format!("{:?}", Output::parse_all("", line)), "{line}");
+        true
+    }
+
+    #[test]
+    fn the_scanner_reads_each_field_and_agrees_with_serde_after_any_edit() {
+        let array = format!("[{0}, {0}]", line(r#""vote":1"#));
+        for line in FIELDS.map(line).into_iter().chain([array]) {
+            assert!(is_scanned(&line), "{line}");
+            for (position, character) in line.char_indices() {
+                let (before, after) = line.split_at(position);
+                assert!(!is_scanned(before));
+                for new in "\"\\{}[],:-.09demr \t\0é".split("") {
+                    is_scanned(&[before, new, after].concat());
+                    is_scanned(&[before, new, &after[character.len_utf8()..]].concat());
+                }
+            }
+        }
+        assert!(!is_scanned("[]") && !is_scanned(&line(&format!(r#""own":{}"#, "[".repeat(1 << 20)))));
+    }
+
+    #[test]
+    fn a_membership_is_left_out_only_if_it_is_the_last_one() {
+        let mut last = String::new();
+        // Only serde reads a line with a fraction.
+        let changes = [(1, "0"), (1, "0"), (2, "0.5"), (1, "0"), (2, "0"), (2, "0")].map(|(voter, own)| {
+            let line = line(&format!(r#""own":{own},"membership":{{"voters":[{voter}]}}"#));
+            Output::read_all("", &line, &mut last).unwrap()[0].membership.is_some()
+        });
+        assert_eq!(changes, [true, false, true, true, true, false]);
+    }
+}

@@ -1,0 +1,428 @@
+//! The three pipes of a child process. No call blocks beyond its deadline, and no buffer grows without a limit.
+
+#![allow(
+    clippy::disallowed_types,
+    clippy::disallowed_methods,
+    reason = "only real time can tell that a process hangs"
+)]
+
+use super::debugger;
+use super::stopwatch::{Stopwatch, TimeLimit, Timeout};
+use super::usage::Usage;
+use std::io::{self, ErrorKind, Read, Write};
+use std::process::{Child, ChildStderr, ChildStdin, ChildStdout, Command, ExitStatus, Stdio};
+use std::time::{Duration, Instant};
+
+/// The most bytes of stderr that are taken at once. Older ones are dropped.
+const STDERR_BYTES_MAX: usize = 16 << 10;
+
+/// The most that are kept until then. The stacks of all threads may follow the message of a panic.
+const KEPT_BYTES_MAX: usize = 256 << 10;
+
+/// How long a process may take to exit after one of its pipes was closed.
+const EXIT_TIME: TimeLimit = TimeLimit { time: Duration::from_secs(1), allows_all_cores: true };
+
+/// The time that a process may spend in fast steps between two samples of its memory.
+const MEMORY_PERIOD: Duration = Duration::from_millis(500);
+
+/// How a process begins the line of stderr in which it names its place, and how long it may take for that.
+const PLACE_PREFIX: &[u8] = b"seaworthy: at ";
+const PLACE_TIME: TimeLimit = TimeLimit { time: Duration::from_secs(1), allows_all_cores: false };
+
+type Streams = (Option<ChildStdin>, Option<ChildStdout>, Option<ChildStderr>);
+
+/// What a process may use besides time.
+#[derive(Clone, Copy)]
+pub(super) struct Allowance {
+    /// The most bytes in a line of stdout.
+    pub(super) line: u64,
+    /// The most resident bytes.
+    pub(super) memory: Option<u64>,
+    /// See [`Usage::of_group`].
+    pub(super) launcher: Option<u32>,
+}
+
+pub struct Pipes {
+    /// `None` for the copy of a host, which that host has started.
+    child: Option<Child>,
+    /// Kills the child and its children if the simulator is killed, which closes its stdin.
+    watchdog: Child,
+    /// Each pipe is `None` once it is closed.
+    stdin: Option<ChildStdin>,
+    stdout: Option<ChildStdout>,
+    stderr: Option<ChildStderr>,
+    /// Bytes of stdout that were not returned yet.
+    unread: Vec<u8>,
+    logged: Vec<u8>,
+    buffer: Vec<u8>,
+    pub(super) allowance: Allowance,
+    /// The time that the process has spent in steps since its memory was sampled.
+    unsampled: Duration,
+    /// Whether stderr goes to the user, because a debugger speaks there.
+    pub(super) shows_stderr: bool,
+}
+
+/// The other ends of stdin, stdout and stderr, which the simulator holds until a copy has opened them.
+pub(super) struct PipeEnds(system::Ends);
+
+impl PipeEnds {
+    pub(super) fn paths(&self) -> [String; 3] {
+        system::paths(&self.0)
+    }
+}
+
+/// Why there is no line.
+pub(super) enum NoLine {
+    /// Stdout was closed. Without a status, the process still runs.
+    Closed(Option<ExitStatus>),
+    TimedOut(Timeout),
+    OutOfMemory,
+    TooLong,
+    Io(io::Error),
+}
+
+impl Pipes {
+    pub(super) fn spawn(
+        command: &str,
+        variable: Option<(&str, String)>,
+        allowance: Allowance,
+    ) -> io::Result<Self> {
+        let mut shell = Command::new("sh");
+        shell.envs(variable);
+        shell.args(["-c", command]).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+        shell.envs(debugger::is_enabled().then_some((debugger::VARIABLE, "1")));
+        let (mut child, watchdog) = system::spawn(&mut shell)?;
+        let streams = (child.stdin.take(), child.stdout.take(), child.stderr.take());
+        Ok(Self::new(Some(child), watchdog, streams, allowance))
+    }
+
+    /// Pipes and a group that have no process yet.
+    pub(super) fn for_copy(allowance: Allowance) -> io::Result<(Self, PipeEnds)> {
+        let (watchdog, streams, ends) = system::prepare_copy()?;
+        Ok((Self::new(None, watchdog, streams, allowance), PipeEnds(ends)))
+    }
+
+    fn new(
+        child: Option<Child>,
+        watchdog: Child,
+        (stdin, stdout, stderr): Streams,
+        allowance: Allowance,
+    ) -> Self {
+        Self {
+            child,
+            watchdog,
+            stdin,
+            stdout,
+            stderr,
+            unread: Vec::new(),
+            logged: Vec::new(),
+            buffer: vec![0; 64 << 10],
+            allowance,
+            unsampled: Duration::ZERO,
+            shows_stderr: false,
+        }
+    }
+
+    fn try_wait(&mut self) -> io::Result<Option<ExitStatus>> {
+        self.child.as_mut().map_or(Ok(None), Child::try_wait)
+    }
+
+    /// The id of the process group.
+    pub(super) fn group(&self) -> u32 {
+        self.watchdog.id()
+    }
+
+    /// Writes `lines`, and reads `count` lines. Returns them without the last line break.
+    pub(super) fn exchange(
+        &mut self,
+        lines: &[u8],
+        count: usize,
+        stopwatch: &mut Stopwatch,
+    ) -> Result<String, NoLine> {
+        let mut sampled = Instant::now();
+        let (mut unwritten, mut searched, mut missing, mut timeout) = (lines, 0, count, None);
+        loop {
+            self.write(&mut unwritten);
+            while 0 < missing && searched < self.unread.len() {
+                let offset = memchr::memchr(b'\n', &self.unread[searched..]);
+                missing -= usize::from(offset.is_some());
+                searched = offset.map_or(self.unread.len(), |offset| searched + offset + 1);
+            }
+            if missing == 0 && unwritten.is_empty() {
+                self.watch_memory(sampled)?;
+                return Ok(self.take_lines(searched));
+            }
+            if let Some(timeout) = timeout {
+                // Stdout stays open after the end of a process if one of its children holds it.
+                let status = self.try_wait().map_err(NoLine::Io)?;
+                return Err(if status.is_some() {
+                    NoLine::Closed(status)
+                } else {
+                    NoLine::TimedOut(timeout)
+                });
+            }
+            if self.stdout.is_none() {
+                return Err(NoLine::Closed(self.wait_for_exit()));
+            }
+            if self.allowance.line < self.unread.len() as u64 {
+                return Err(NoLine::TooLong);
+            }
+            let time_left = stopwatch.period().saturating_sub(sampled.elapsed());
+            if time_left.is_zero() {
+                timeout = stopwatch.add(sampled.elapsed(), self.sample()?);
+                sampled = Instant::now();
+            }
+            // After a timeout, the pipes are read once more: the output may have come during the sample.
+            self.read(!unwritten.is_empty(), time_left).map_err(NoLine::Io)?;
+        }
+    }
+
+    /// Takes the first `length` bytes of stdout, and drops the line break at their end.
+    fn take_lines(&mut self, length: usize) -> String {
+        let bytes = &self.unread[..length - 1];
+        let lines =
+            str::from_utf8(bytes).map_or_else(|_| String::from_utf8_lossy(bytes), Into::into).into_owned();
+        self.unread.drain(..length);
+        self.unread.shrink_to(4 * self.buffer.len());
+        lines
+    }
+
+    /// Finds memory that grows in steps which are too fast for a sample of their own.
+    fn watch_memory(&mut self, sampled: Instant) -> Result<(), NoLine> {
+        if self.allowance.memory.is_some() {
+            self.unsampled += sampled.elapsed();
+        }
+        if MEMORY_PERIOD <= self.unsampled { self.sample().map(drop) } else { Ok(()) }
+    }
+
+    fn sample(&mut self) -> Result<Usage, NoLine> {
+        self.unsampled = Duration::ZERO;
+        let usage = Usage::of_group(self.group(), self.allowance.launcher);
+        if self.allowance.memory.is_some_and(|max| max < usage.memory) {
+            Err(NoLine::OutOfMemory)
+        } else {
+            Ok(usage)
+        }
+    }
+
+    /// Asks the process where it is in the code of the system. It gets no further input.
+    pub(super) fn ask_for_place(&mut self) -> Option<String> {
+        system::ask_group(&self.watchdog);
+        let (mut stopwatch, mut sampled) = (Stopwatch::new(PLACE_TIME), Instant::now());
+        while self.stderr.is_some() {
+            self.unread = Vec::new();
+            self.read(false, stopwatch.period().saturating_sub(sampled.elapsed())).ok()?;
+            if let Some(start) = memchr::memmem::rfind(&self.logged, PLACE_PREFIX)
+                && let Some(length) = memchr::memchr(b'\n', &self.logged[start..])
+            {
+                let line = Vec::from_iter(self.logged.drain(start..=start + length));
+                return Some(String::from_utf8_lossy(&line[PLACE_PREFIX.len()..length]).into_owned());
+            }
+            if self.is_over(&mut stopwatch, &mut sampled) {
+                break;
+            }
+        }
+        None
+    }
+
+    /// The lines that the process has printed to stderr since the last call.
+    pub fn take_stderr(&mut self) -> Vec<String> {
+        if self.logged.is_empty() {
+            return Vec::new();
+        }
+        let last = &self.logged[self.logged.len().saturating_sub(STDERR_BYTES_MAX)..];
+        let lines = String::from_utf8_lossy(last).lines().map(str::to_owned).collect();
+        self.logged.clear();
+        lines
+    }
+
+    /// The bytes of stderr that were not taken yet.
+    pub(super) fn stderr(&self) -> &[u8] {
+        &self.logged
+    }
+
+    /// Closes stdin, and gives the process a moment to exit, so that it can write a profile or its coverage.
+    pub(super) fn wait_for_exit(&mut self) -> Option<ExitStatus> {
+        self.stdin = None;
+        let (mut stopwatch, mut sampled) = (Stopwatch::new(EXIT_TIME), Instant::now());
+        loop {
+            let status = self.poll_exit().ok()?;
+            if status.is_some() || self.is_over(&mut stopwatch, &mut sampled) {
+                return status;
+            }
+        }
+    }
+
+    /// The same for several processes, which share that moment. No verdict depends on it.
+    pub(super) fn wait_for_all(all: &mut [Self]) {
+        all.iter_mut().for_each(|pipes| pipes.stdin = None);
+        let started = Instant::now();
+        for pipes in all {
+            while matches!(pipes.poll_exit(), Ok(None)) && started.elapsed() < EXIT_TIME.time {}
+        }
+    }
+
+    fn poll_exit(&mut self) -> io::Result<Option<ExitStatus>> {
+        let status = self.try_wait()?;
+        self.unread.clear();
+        self.read(false, Duration::from_millis(1))?;
+        Ok(status)
+    }
+
+    /// Takes a sample if one is due, and says whether the time has run out.
+    fn is_over(&self, stopwatch: &mut Stopwatch, sampled: &mut Instant) -> bool {
+        let elapsed = sampled.elapsed();
+        if elapsed < stopwatch.period() {
+            return false;
+        }
+        *sampled = Instant::now();
+        stopwatch.add(elapsed, Usage::of_group(self.group(), self.allowance.launcher)).is_some()
+    }
+
+    /// Writes as much as the pipe takes. If the process has closed it, its stdout tells what happened.
+    fn write(&mut self, unwritten: &mut &[u8]) {
+        if unwritten.is_empty() {
+            return;
+        }
+        match self.stdin.as_mut().map(|stdin| stdin.write(unwritten)) {
+            Some(Ok(count)) => *unwritten = &unwritten[count..],
+            Some(Err(error)) if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::Interrupted) => {}
+            Some(Err(_)) | None => *unwritten = &[],
+        }
+    }
+
+    /// Waits until a pipe is ready, and reads stdout and stderr.
+    fn read(&mut self, wants_to_write: bool, timeout: Duration) -> io::Result<()> {
+        let [stdout_is_ready, stderr_is_ready] = system::poll(self, wants_to_write, timeout)?;
+        if stdout_is_ready {
+            self.unread.extend(read_some(&mut self.stdout, &mut self.buffer)?);
+        }
+        if stderr_is_ready && self.shows_stderr {
+            io::stderr().write_all(read_some(&mut self.stderr, &mut self.buffer)?)?;
+        } else if stderr_is_ready {
+            self.logged.extend(read_some(&mut self.stderr, &mut self.buffer)?);
+            self.logged.drain(..self.logged.len().saturating_sub(KEPT_BYTES_MAX));
+        }
+        Ok(())
+    }
+}
+
+impl Drop for Pipes {
+    fn drop(&mut self) {
+        system::kill_group(&self.watchdog);
+        let _ = self.watchdog.wait();
+        // An error means that it has ended already.
+        let _ = self.child.as_mut().map(|child| child.kill().and_then(|()| child.wait()));
+        system::wait_for_group(&self.watchdog);
+    }
+}
+
+/// Reads from a pipe that is ready, and closes it at its end.
+fn read_some<'a>(pipe: &mut Option<impl Read>, buffer: &'a mut [u8]) -> io::Result<&'a [u8]> {
+    let count = pipe.as_mut().map_or(Ok(0), |pipe| pipe.read(buffer))?;
+    pipe.take_if(|_| count == 0);
+    Ok(&buffer[..count])
+}
+
+#[cfg(unix)]
+mod system {
+    use super::{Child, Command, Duration, Pipes, Stdio, Streams, io};
+    use rustix::event::{PollFd, PollFlags};
+    use rustix::process::{Pid, Signal, WaitOptions, kill_process_group, waitpgid};
+    use std::os::fd::{AsRawFd, OwnedFd};
+    use std::os::unix::process::CommandExt;
+
+    pub(super) type Ends = [OwnedFd; 3];
+
+    /// It leads a group of its own, which does not get the Ctrl-C of the terminal.
+    fn spawn_watchdog() -> io::Result<Child> {
+        Command::new("sh")
+            .args(["-c", "read -r line; kill -s KILL 0"])
+            .stdin(Stdio::piped())
+            .process_group(0)
+            .spawn()
+    }
+
+    /// The process and its watchdog.
+    pub(super) fn spawn(command: &mut Command) -> io::Result<(Child, Child)> {
+        let watchdog = spawn_watchdog()?;
+        let child = command.process_group(watchdog.id().cast_signed()).spawn()?;
+        rustix::io::ioctl_fionbio(child.stdin.as_ref().expect("it is a pipe"), true)?;
+        Ok((child, watchdog))
+    }
+
+    pub(super) fn prepare_copy() -> io::Result<(Child, Streams, Ends)> {
+        // A copy has no parent. The first process of a container would not wait for it, so that it would keep its id forever.
+        #[cfg(target_os = "linux")]
+        rustix::process::set_child_subreaper(Some(rustix::process::getpid()))?;
+        let ((input, stdin), (stdout, output), (stderr, errors)) = (io::pipe()?, io::pipe()?, io::pipe()?);
+        let [stdin, stdout, stderr]: [OwnedFd; 3] = [stdin.into(), stdout.into(), stderr.into()];
+        rustix::io::ioctl_fionbio(&stdin, true)?;
+        let streams = (Some(stdin.into()), Some(stdout.into()), Some(stderr.into()));
+        Ok((spawn_watchdog()?, streams, [input.into(), output.into(), errors.into()]))
+    }
+
+    pub(super) fn paths(ends: &Ends) -> [String; 3] {
+        ends.each_ref().map(|end| format!("/proc/{}/fd/{}", std::process::id(), end.as_raw_fd()))
+    }
+
+    /// Waits for the killed processes that the simulator has adopted.
+    pub(super) fn wait_for_group(watchdog: &Child) {
+        while waitpgid(Pid::from_child(watchdog), WaitOptions::empty()).is_ok() {}
+    }
+
+    /// Whether stdout and stderr can be read. Stdout is polled first, so that stderr has all that was printed before it.
+    pub(super) fn poll(pipes: &Pipes, wants_to_write: bool, timeout: Duration) -> io::Result<[bool; 2]> {
+        let stdout = pipes.stdout.as_ref().map(|pipe| PollFd::new(pipe, PollFlags::IN));
+        let stderr = pipes.stderr.as_ref().map(|pipe| PollFd::new(pipe, PollFlags::IN));
+        let stdin =
+            pipes.stdin.as_ref().filter(|_| wants_to_write).map(|pipe| PollFd::new(pipe, PollFlags::OUT));
+        let mut open = Vec::from_iter([stdout, stderr, stdin].into_iter().flatten());
+        match rustix::event::poll(&mut open, timeout.try_into().ok().as_ref()) {
+            Ok(_) | Err(rustix::io::Errno::INTR) => {}
+            Err(error) => return Err(error.into()),
+        }
+        let mut ready = open.iter().map(|pipe| !pipe.revents().is_empty());
+        Ok([pipes.stdout.is_some(), pipes.stderr.is_some()]
+            .map(|is_open| is_open && ready.next() == Some(true)))
+    }
+
+    /// A process ignores this signal unless it has a handler.
+    pub(super) fn ask_group(child: &Child) {
+        let _ = kill_process_group(Pid::from_child(child), Signal::WINCH);
+    }
+
+    pub(super) fn kill_group(child: &Child) {
+        // An error means that the group is empty.
+        let _ = kill_process_group(Pid::from_child(child), Signal::KILL);
+    }
+}
+
+#[cfg(not(unix))]
+mod system {
+    use super::{Child, Command, Duration, Pipes, Streams, io};
+
+    pub(super) type Ends = std::convert::Infallible;
+
+    pub(super) fn spawn(_: &mut Command) -> io::Result<(Child, Child)> {
+        Err(io::Error::other("systems in another process need Unix; on Windows, use WSL"))
+    }
+
+    pub(super) fn poll(_: &Pipes, _: bool, _: Duration) -> io::Result<[bool; 2]> {
+        unreachable!("no process was started")
+    }
+
+    pub(super) fn prepare_copy() -> io::Result<(Child, Streams, Ends)> {
+        unreachable!("no process was started")
+    }
+
+    pub(super) fn paths(ends: &Ends) -> [String; 3] {
+        match *ends {}
+    }
+
+    pub(super) fn wait_for_group(_: &Child) {}
+
+    pub(super) fn ask_group(_: &Child) {}
+
+    pub(super) fn kill_group(_: &Child) {}
+}

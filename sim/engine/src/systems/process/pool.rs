@@ -1,0 +1,74 @@
+//! The processes that no run uses.
+
+use super::child::Child;
+use super::copies::Cache;
+use super::hello::Hello;
+use super::kept_outputs::KeptOutputs;
+use super::known_errors::KnownErrors;
+use super::pipes::Pipes;
+use crate::base::property::Violation;
+use std::sync::{Arc, Mutex, MutexGuard};
+use std::time::Duration;
+
+/// A new process is started only if there is none.
+pub struct Pool {
+    /// The system as the user has named it.
+    pub name: String,
+    command: String,
+    timeout: Duration,
+    /// The group of the process that has answered `hello` first. That of a server may launch its hosts.
+    first_group: u32,
+    idle: Mutex<Vec<Child>>,
+    pub(super) known_errors: KnownErrors,
+    pub kept_outputs: KeptOutputs,
+    pub(super) copies: Arc<Cache>,
+}
+
+impl Pool {
+    pub fn new(name: &str, command: &str, timeout: Duration, first: Child) -> Self {
+        Self {
+            name: name.to_owned(),
+            command: command.to_owned(),
+            timeout,
+            first_group: first.pipes.group(),
+            idle: Mutex::new(vec![first]),
+            known_errors: KnownErrors::default(),
+            kept_outputs: KeptOutputs::default(),
+            copies: Arc::default(),
+        }
+    }
+
+    /// A process that no run has used.
+    pub fn start_child(&self) -> Result<Child, Violation> {
+        Child::start(&self.command, self.timeout).map(|(child, _)| child)
+    }
+
+    /// The process for one start of a server's host.
+    pub fn start_for_host(&self, hello: &Hello, seed: u32) -> Result<Child, Violation> {
+        let own = hello.server.as_ref().and_then(|server| server.command.as_ref());
+        Child::start_for_host(own.unwrap_or(&self.command), seed, self.timeout, self.first_group)
+    }
+
+    pub(super) fn take(&self) -> Result<Child, Violation> {
+        self.take_idle().map_or_else(|| self.start_child(), Ok)
+    }
+
+    /// The process that was used last, whose runtime has compiled the most.
+    pub fn take_idle(&self) -> Option<Child> {
+        self.idle().pop()
+    }
+
+    pub fn give_back(&self, child: Child) {
+        self.idle().push(child);
+    }
+
+    fn idle(&self) -> MutexGuard<'_, Vec<Child>> {
+        self.idle.lock().expect("nothing panics while it holds the lock")
+    }
+}
+
+impl Drop for Pool {
+    fn drop(&mut self) {
+        Pipes::wait_for_all(&mut Vec::from_iter(self.idle().drain(..).map(|child| child.pipes)));
+    }
+}

@@ -1,0 +1,132 @@
+//! The fields of `hello` that only a process with a `guarantee`, or without clients, has.
+
+use super::json_commands::{Command, default_templates, sample};
+use crate::base::capabilities::Capabilities;
+use crate::base::declaration::{Declaration, Requests};
+use crate::base::node_role::{NodeRole, NodeRoles};
+use crate::systems::process::shared_fields::or_default;
+use serde::Deserialize;
+use serde_json::Value;
+
+/// What such a process promises, and what it is asked.
+#[derive(Debug, Deserialize)]
+pub struct Promises {
+    guarantee: Option<Guarantee>,
+    clients: Option<bool>,
+    #[serde(default, deserialize_with = "or_default")]
+    commands: Vec<Value>,
+    requests: Option<RequestsJson>,
+    #[serde(default, deserialize_with = "or_default")]
+    session_guarantees: Vec<SessionGuarantee>,
+    #[serde(default, deserialize_with = "or_default")]
+    pub(super) unique_versions: bool,
+    #[serde(default, deserialize_with = "or_default")]
+    roles: Vec<RoleJson>,
+}
+
+#[derive(Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum Guarantee {
+    Linearizability,
+    Convergence,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum RequestsJson {
+    AtMostOnce,
+    Retried,
+}
+
+#[derive(Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum SessionGuarantee {
+    ReadYourWrites,
+    MonotonicReads,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(expecting = "a role, as in {\"name\":\"proxy\",\"count\":1}")]
+struct RoleJson {
+    name: String,
+    count: Option<u64>,
+    disk: Option<bool>,
+    state: Option<bool>,
+    clients: Option<bool>,
+}
+
+impl Promises {
+    pub(super) fn converges(&self) -> bool {
+        self.guarantee == Some(Guarantee::Convergence)
+    }
+
+    pub fn has_clients(&self) -> bool {
+        self.clients != Some(false)
+    }
+
+    pub(super) fn has_commands(&self) -> bool {
+        !self.commands.is_empty()
+    }
+
+    pub(super) fn has_session_guarantees(&self) -> bool {
+        !self.session_guarantees.is_empty()
+    }
+
+    /// The commands, with placeholders.
+    pub fn templates(&self) -> Vec<Value> {
+        if self.commands.is_empty() { default_templates() } else { self.commands.clone() }
+    }
+
+    /// One command of each kind, as in a scenario.
+    pub fn samples(&self) -> Vec<Value> {
+        self.templates().iter().map(sample).collect()
+    }
+
+    /// Checks what the types of the fields do not, except the roles.
+    pub(super) fn validate(&self) -> Result<(), String> {
+        let of_clients = [
+            (self.guarantee == Some(Guarantee::Linearizability), "the guarantee `linearizability`"),
+            (!self.commands.is_empty(), "`commands`"),
+            (self.has_session_guarantees(), "`session_guarantees`"),
+            (self.unique_versions, "`unique_versions`"),
+        ];
+        if let Some((_, field)) = of_clients.iter().find(|(is_set, _)| *is_set && !self.has_clients()) {
+            return Err(format!("a system without clients cannot have {field}"));
+        }
+        if self.converges() && self.has_clients() && self.commands.is_empty() {
+            return Err(
+                r#"`convergence` needs `commands`, as in [{"type":"add","value":"$random"},{"type":"read"}]"#
+                    .into(),
+            );
+        }
+        if !self.converges() && (self.has_session_guarantees() || self.unique_versions) {
+            return Err("`session_guarantees` and `unique_versions` need the guarantee `convergence`".into());
+        }
+        let parse = if self.converges() { Command::parse } else { Command::parse_for_registers };
+        let check = |command: &Value| parse(&command.to_string()).map(drop);
+        self.samples().iter().try_for_each(check).map_err(|mistake| format!("in `commands`, {mistake}"))
+    }
+
+    /// The roles are leaked, because those of all other systems are constants.
+    pub(super) fn declaration(&self, capabilities: Capabilities) -> Declaration {
+        let role = |json: &RoleJson| {
+            let name: &str = json.name.clone().leak();
+            let mut role = json.count.map_or(NodeRole::rest(name), |count| NodeRole::fixed(name, count));
+            [role.has_disk, role.has_state, role.has_clients] =
+                [json.disk, json.state, json.clients].map(|has| has.unwrap_or(true));
+            role
+        };
+        Declaration {
+            converges: self.converges(),
+            has_clients: self.has_clients(),
+            read_your_writes: self.session_guarantees.contains(&SessionGuarantee::ReadYourWrites),
+            monotonic_reads: self.session_guarantees.contains(&SessionGuarantee::MonotonicReads),
+            requests: match self.requests {
+                None | Some(RequestsJson::AtMostOnce) => Requests::AtMostOnce,
+                Some(RequestsJson::Retried) => Requests::Retried,
+            },
+            roles: NodeRoles(Vec::from_iter(self.roles.iter().map(role)).leak()),
+            ..Declaration::new(capabilities)
+        }
+    }
+}

@@ -1,0 +1,207 @@
+//! Runs one scenario with one seed, on any system.
+
+#[cfg(feature = "system-cli")]
+use crate::base::property::{Property, broken_rules::BrokenRules};
+use crate::base::randomness::Randomness;
+use crate::checking::Visibility;
+use crate::engine::call_watcher::CallWatcher;
+use crate::engine::report::RunReport;
+use crate::engine::run::{ProcessUse, Settings};
+use crate::engine::trace::{Recording, RecordingLimit};
+use crate::engine::world::Options;
+use crate::scenarios::journal::{self, NotedRun};
+use crate::scenarios::{Scenario, SystemDescription};
+use std::borrow::Cow;
+use std::sync::Arc;
+
+type Run = dyn Fn(&Scenario, &mut Randomness, Settings<'_>) -> (RunReport, Recording) + Send + Sync;
+
+/// Runs scenarios on one system, whose types it hides: sweeps, shrinking and the command line are compiled once for all
+/// systems. [`System::simulator`](crate::System::simulator) makes one. The default runs `seaworthy-core` with the
+/// key-value store.
+#[derive(Clone)]
+pub struct Simulator {
+    system: SystemDescription,
+    run: Arc<Run>,
+    visibility: Visibility,
+    determinism_check: Option<Arc<dyn DeterminismCheck>>,
+}
+
+/// For a system that can be checked more strictly than by repeating a run.
+pub(crate) trait DeterminismCheck: Send + Sync {
+    fn run_again(&self, scenario: &Scenario, seed: u64, settings: Settings<'_>) -> RunReport;
+    fn first_difference(&self, scenario: &Scenario, seed: u64, settings: Settings<'_>) -> Option<String>;
+}
+
+impl Simulator {
+    pub(crate) fn new(
+        system: SystemDescription,
+        run: impl Fn(&Scenario, &mut Randomness, Settings<'_>) -> (RunReport, Recording) + Send + Sync + 'static,
+    ) -> Self {
+        Self { system, run: Arc::new(run), visibility: Visibility::All, determinism_check: None }
+    }
+
+    #[cfg(feature = "process")]
+    pub(crate) fn with_determinism_check(self, check: impl DeterminismCheck + 'static) -> Self {
+        Self { determinism_check: Some(Arc::new(check)), ..self }
+    }
+
+    /// The same with checkers that see only this part of each run.
+    pub(crate) fn with_visibility(&self, visibility: Visibility) -> Self {
+        Self { visibility, ..self.clone() }
+    }
+
+    /// The same without a property that can be switched off.
+    #[cfg(feature = "system-cli")]
+    pub(crate) fn without(mut self, property: Property) -> Self {
+        self.system.declaration.unchecked.by_user.push(property);
+        self
+    }
+
+    /// The same without one rule.
+    #[cfg(feature = "system-cli")]
+    pub(crate) fn without_rule(mut self, rule: &'static crate::base::property::PropertyRule) -> Self {
+        self.system.declaration.unchecked.rules.push(rule);
+        self
+    }
+
+    /// The same without all rules whose violation is no harm.
+    #[cfg(feature = "system-cli")]
+    pub(crate) fn harms_only(mut self) -> Self {
+        self.system.declaration.unchecked.harms_only = true;
+        self
+    }
+
+    /// The same for one run, with the notes of the rules that it breaks.
+    #[cfg(feature = "system-cli")]
+    pub(crate) fn noting_broken_rules(&self) -> (Self, Arc<BrokenRules>) {
+        let (mut simulator, notes) = (self.clone().harms_only(), Arc::<BrokenRules>::default());
+        simulator.system.declaration.unchecked.broken_rules = Some(Arc::clone(&notes));
+        (simulator, notes)
+    }
+
+    fn settings(&self, options: Options) -> Settings<'_> {
+        Settings { options, visibility: self.visibility, ..Settings::of(&self.system.declaration) }
+    }
+
+    /// The system, to read and validate scenarios for it.
+    pub fn system(&self) -> &SystemDescription {
+        &self.system
+    }
+
+    /// Runs `scenario`, which must be valid for the system, with the random numbers of `seed`.
+    pub(crate) fn simulate(&self, scenario: &Scenario, seed: u64) -> RunReport {
+        self.simulate_with(scenario, Randomness::seeded(seed), seed, Options::default()).0
+    }
+
+    /// The same run, which can be recorded with [`ProcessUse::KeptOutputs`] if it fails.
+    #[cfg(feature = "system-cli")]
+    pub(crate) fn run_keeping_outputs(&self, scenario: &Scenario, seed: u64) -> RunReport {
+        let settings =
+            Settings { process_use: ProcessUse::KeepOutputs { seed }, ..self.settings(Options::default()) };
+        self.run_with_settings(scenario, Randomness::seeded(seed), seed, settings).0
+    }
+
+    /// The same run, to verify determinism. A system in another process gets one process per node this time.
+    pub(crate) fn simulate_again(&self, scenario: &Scenario, seed: u64) -> RunReport {
+        match &self.determinism_check {
+            Some(check) => {
+                let report = check.run_again(scenario, seed, self.settings(Options::default()));
+                RunReport { seed, system: self.system.name.clone(), ..report }
+            }
+            None => self.simulate(scenario, seed),
+        }
+    }
+
+    /// For a system in another process, the first output that differs when the inputs of this run are sent again, with the
+    /// likely cause.
+    pub(crate) fn find_difference(&self, scenario: &Scenario, seed: u64) -> Option<String> {
+        self.determinism_check.as_ref()?.first_difference(scenario, seed, self.settings(Options::default()))
+    }
+
+    /// The same run with its trace, history and actions. They are complete, so their memory grows with the run.
+    pub(crate) fn simulate_recorded(&self, scenario: &Scenario, seed: u64) -> (RunReport, Recording) {
+        self.simulate_with(
+            scenario,
+            Randomness::seeded(seed),
+            seed,
+            Options { record: true, ..Options::default() },
+        )
+    }
+
+    /// As [`Simulator::simulate_recorded`], but of a long run only the end is kept.
+    pub(crate) fn run_recorded_within(
+        &self,
+        limit: RecordingLimit,
+        scenario: &Scenario,
+        seed: u64,
+    ) -> (RunReport, Recording) {
+        self.run_recorded_using(ProcessUse::NewToRecord, limit, scenario, seed)
+    }
+
+    pub(crate) fn run_recorded_using(
+        &self,
+        process_use: ProcessUse,
+        limit: RecordingLimit,
+        scenario: &Scenario,
+        seed: u64,
+    ) -> (RunReport, Recording) {
+        let settings = Settings {
+            process_use,
+            limit: Some(limit),
+            ..self.settings(Options { record: true, ..Options::default() })
+        };
+        self.run_with_settings(scenario, Randomness::seeded(seed), seed, settings)
+    }
+
+    /// A recorded run of which only the end may be kept. A system in another process uses one that has started already.
+    pub(crate) fn run_recorded_in_any_process(
+        &self,
+        scenario: &Scenario,
+        seed: u64,
+        options: Options,
+    ) -> (RunReport, Recording) {
+        let (process_use, limit) = (ProcessUse::Any, Some(RecordingLimit::END_ONLY));
+        let settings = Settings { process_use, limit, ..self.settings(Options { record: true, ..options }) };
+        self.run_with_settings(scenario, Randomness::seeded(seed), seed, settings)
+    }
+
+    /// The first steps of the same run, with the records of its trace and no text.
+    pub(crate) fn run_with_records(
+        &self,
+        scenario: &Scenario,
+        seed: u64,
+        max_steps: u64,
+        watcher: Option<&dyn CallWatcher>,
+    ) -> (RunReport, Recording) {
+        let options = Options { max_steps, ..Options::default() };
+        let settings = Settings { keeps_records: true, watcher, ..self.settings(options) };
+        self.run_with_settings(scenario, Randomness::seeded(seed), seed, settings)
+    }
+
+    /// Runs `scenario` with random numbers of any source, such as a fuzzer's input. `seed` is only copied into the report.
+    pub(crate) fn simulate_with(
+        &self,
+        scenario: &Scenario,
+        random: Randomness,
+        seed: u64,
+        options: Options,
+    ) -> (RunReport, Recording) {
+        self.run_with_settings(scenario, random, seed, self.settings(options))
+    }
+
+    fn run_with_settings(
+        &self,
+        scenario: &Scenario,
+        mut random: Randomness,
+        seed: u64,
+        settings: Settings<'_>,
+    ) -> (RunReport, Recording) {
+        let _noted = journal::begin(|| NotedRun::Whole(Box::new(Cow::Borrowed(scenario)), seed));
+        let (report, recording) = (self.run)(scenario, &mut random, settings);
+        (RunReport { seed, system: self.system.name.clone(), ..report }, recording)
+    }
+}
+
+#[cfg(test)]
+mod tests;

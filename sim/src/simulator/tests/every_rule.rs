@@ -1,0 +1,45 @@
+//! The rules that only a whole run can break. The file of this name in the engine has all others.
+
+use crate::base::property::rule::RULES;
+use crate::engine::report::RunReport;
+use crate::scenarios::Scenario;
+use crate::search::sweep::Source;
+use crate::{Raft, System};
+use seaworthy_engine::testing;
+
+fn broken_in(report: &RunReport) -> Option<&'static str> {
+    report.violation.as_ref().map(|found| found.rule())
+}
+
+#[test]
+fn runs_break_their_rule() {
+    for (name, scenarios, bug) in testing::RULES_OF_RUNS {
+        let others =
+            RULES.iter().filter(|rule| rule.name != *name && rule.risk.is_some() && !rule.is_essential);
+        let simulator =
+            others.fold(System::<Raft>::new(), |system, rule| system.without_rule(rule.name)).simulator();
+        let source = Source::find(scenarios, simulator.system()).unwrap();
+        let source = bug.iter().fold(source, |source, bug| source.with_bug(bug));
+        let is_broken = |seed| {
+            let scenario = Scenario { expect: Vec::new(), ..source.scenario(seed).into_owned() };
+            broken_in(&simulator.simulate(&scenario, seed)) == Some(name)
+        };
+        assert!((0..500).any(is_broken), "{name}");
+    }
+}
+
+#[cfg(all(unix, feature = "process"))]
+#[test]
+fn outputs_of_a_process_break_their_rule() {
+    for (name, fields) in testing::RULES_OF_OUTPUTS {
+        let output = format!(r#"{{"role":"follower","term":0,"commit":0,{fields}}}"#);
+        let command = format!(
+            r#"read line; echo '{{"protocol":1,"name":"sh"}}'
+            while read -r line; do case $line in *reset*) echo {{}};; *) echo '{output}';; esac; done"#
+        );
+        let system =
+            crate::process::ProcessSystem::start(&command, std::time::Duration::from_secs(60)).unwrap();
+        let scenario = crate::scenarios::parse("a.json", r#"{"name": "a", "claim": "It holds."}"#).unwrap();
+        assert_eq!(broken_in(&system.simulator().simulate(&scenario, 0)), Some(*name));
+    }
+}

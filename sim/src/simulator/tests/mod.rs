@@ -1,0 +1,17 @@
+//! The tests of the engine that need the layers of this crate: to read a scenario, to draw one, or to explain a run.
+
+mod raft;
+mod verdicts;
+mod every_rule;
+mod designs;
+mod recovery_check;
+mod limits;
+mod time_limits;
+mod late_nodes;
+mod first_answer;
+mod expected_violation;
+mod recording_limit;
+mod servers;
+mod hosts;
+mod server_search;
+mod toy_server;

@@ -1,0 +1,62 @@
+//! The Raft of `seaworthy-core` as a system under test.
+
+use crate::engine::specification::{Specification, SpecificationExt};
+use crate::interface::replica::InjectedBug;
+use crate::scenarios::SystemDescription;
+use crate::scenarios::model::HoldsFor;
+use seaworthy_core::Application;
+pub(crate) use seaworthy_engine::systems::builtin::{bug_catalogue, raft_replica};
+
+/// Completes the description of this Raft with an application.
+pub(crate) fn describe<A: Application>(
+    description: SystemDescription,
+    specification: &Specification<A>,
+) -> SystemDescription {
+    // A seed of `swarm` must give this Raft the scenario that `swarm::generate` returns, which has no fault points.
+    let description = SystemDescription { draws_fault_points: false, ..description };
+    if !specification.has_store_commands() {
+        // The scenarios and properties in the catalogue are those of the store.
+        let for_any_application = |bug: &InjectedBug| {
+            let caught_by = if bug.caught_by.is_empty() { &[] } else { InjectedBug::ANY_PROPERTY };
+            InjectedBug { caught_by, directed: None, ..*bug }
+        };
+        return SystemDescription {
+            bugs: description.bugs.iter().map(for_any_application).collect(),
+            ..description
+        };
+    }
+    SystemDescription {
+        class: HoldsFor::Seaworthy,
+        type_in_tests: Some("Raft".to_owned()),
+        program: specification.properties().is_empty().then_some("seaworthy"),
+        // More than a hundred runs would bury the user's own failures.
+        saves_found_bugs: false,
+        ..description
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::bug_catalogue::{all, bugs, find};
+    use seaworthy_core::injected_bug::InjectedBugs;
+
+    #[test]
+    fn every_bug_has_a_unique_name_a_source_and_properties_that_find_it() {
+        let all_names = || all().flat_map(|bug| [Some(bug.name), bug.former_name]).flatten();
+        for (position, name) in all_names().enumerate() {
+            assert!(all_names().take(position).all(|other| other != name), "{name} is used twice");
+        }
+        for bug in all() {
+            assert!(!bug.source.is_empty() && bugs([bug.name]) != InjectedBugs::default(), "{}", bug.name);
+            assert_eq!(bug.caught_by.is_empty(), bug.name == "address_leak");
+            let Some(directed) = bug.directed else { continue };
+            let path = format!("{}.json", directed.scenario);
+            let file = crate::scenarios::bundled().iter().find(|bundled| bundled.path == path);
+            let file = file.unwrap_or_else(|| panic!("{} names {path}, which does not exist", bug.name));
+            let scenario =
+                crate::scenarios::parse(file.path, file.text).expect("bundled scenarios are valid");
+            let injects = |name: &String| find(name).is_some_and(|injected| injected.name == bug.name);
+            assert!(scenario.injected.iter().any(injects), "{path} does not inject {}", bug.name);
+        }
+    }
+}

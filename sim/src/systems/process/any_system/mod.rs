@@ -1,8 +1,0 @@
-//! A process that is no Raft. It answers the clients itself, and its disk holds JSON values by key.
-
-mod output;
-mod exit;
-mod replica;
-
-pub(super) use output::NodeOutput;
-pub(super) use replica::AnyReplica;
