@@ -200,7 +200,10 @@ class Claims:
                 generics = replace(generics, predicates=tuple(dict.fromkeys(bounds_of_type + generics.predicates)))
             types = {item["name"]: item["inner"].get("assoc_type") for item in self.crate.items(block["items"])}
             constraints = [f"{name} = {syntax.type(each['type'])}" for name, each in types.items() if each]
-            traits[syntax.self_type, generics].append(replace(syntax, elided="'any").path(trait, *constraints))
+            bound = replace(syntax, elided="'any").path(trait, *constraints)
+            # No program can name what the engine has only for seaworthy-sim.
+            if not any(re.search(r"(^|: |<)_\b", part) for part in (bound, syntax.self_type, *generics.predicates)):
+                traits[syntax.self_type, generics].append(bound)
         for (subject, generics), bounds in traits.items():
             yield Claim(f"{subject} keeps its traits", implies(generics, subject, f"{subject}: {' + '.join(bounds)}"))
 

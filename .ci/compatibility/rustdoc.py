@@ -55,11 +55,20 @@ class Crate:
         blocks = [block["inner"]["impl"] for block in self.items(data_type["impls"])]
         return [block for block in blocks if block["trait"] is None]
 
-    def paths(self) -> Iterator[PublicPath]:
+    def exported_items(self) -> dict[str, Json]:
+        """The items of this crate that can be imported, by their definitions."""
+        return {self.definition(each): item for _, each in self.exports() for item in self.items([each])}
+
+    def paths(self, inner_crates: list["Crate"]) -> Iterator[PublicPath]:
+        """Its paths, with the members of its own items and of those that it exports from `inner_crates`."""
+        owners = [(crate, crate.exported_items()) for crate in inner_crates]
         for path, item_id in self.exports():
             yield PublicPath(path, "item")
-            for item in self.items([item_id]):
-                yield from (PublicPath(f"{path}::{name}", kind) for name, kind in self.members(item))
+            definition = self.definition(item_id)
+            found = [(self, item) for item in self.items([item_id])]
+            found += [(crate, items[definition]) for crate, items in owners if definition in items]
+            for crate, item in found:
+                yield from (PublicPath(f"{path}::{name}", kind) for name, kind in crate.members(item))
 
     def members(self, item: Json) -> Iterator[tuple[str, str]]:
         kind, inner = tagged(item["inner"])
