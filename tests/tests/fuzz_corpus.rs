@@ -1,5 +1,9 @@
 //! Runs the fuzz targets on the committed corpora, without a fuzzer.
 
+#[path = "../amount.rs"]
+mod amount;
+
+use amount::plain_or_gate;
 use seaworthy_sim::fuzzing::{self, TARGETS};
 use seaworthy_sim::randomness::{Randomness, Stream};
 use seaworthy_sim::sweep::catch_panic;
@@ -74,7 +78,7 @@ fn an_empty_schedule_has_one_election_and_no_fault() {
 #[test]
 fn random_inputs_pass() {
     for target in TARGETS {
-        for seed in 0..200 {
+        for seed in 0..plain_or_gate(20, 200) {
             println!("{} {seed}", target.name);
             let mut random = Randomness::seeded(seed);
             let length = random.below(Stream::Swarm, 1_000);

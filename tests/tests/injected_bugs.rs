@@ -7,7 +7,7 @@ mod amount;
 mod small_systems;
 
 use Property as P;
-use amount::short_or_full;
+use amount::{plain_or_gate, short_or_full};
 use seaworthy_core::injected_bug::InjectedBugs;
 use seaworthy_core::kv::Store;
 use seaworthy_sim::bug_catalogue::{self, InjectedBug};
@@ -109,7 +109,7 @@ fn random_scenarios_find_bugs_in_storage() {
 /// The control: the same random scenarios without an injected bug.
 #[test]
 fn random_scenarios_find_nothing_without_an_injected_bug() {
-    for (scenario, seed) in random_runs(0..short_or_full(10, CLEAN_SEEDS)) {
+    for (scenario, seed) in random_runs(0..short_or_full(plain_or_gate(2, 10), CLEAN_SEEDS)) {
         let RunReport { verdict, violation, steps, .. } = run(&scenario, seed);
         assert!(verdict == Verdict::Ok, "{}: {verdict:?} {violation:?}", scenario.name);
         assert!(steps < MAX_STEPS, "{} takes {steps} steps", scenario.name);
@@ -124,7 +124,7 @@ fn a_leader_may_keep_few_but_large_entries_for_a_follower_that_gets_a_snapshot()
 /// With any bug, a second dispatcher steps the core. With every bug off, it must do what the right code does.
 #[test]
 fn the_code_that_injects_bugs_changes_nothing_while_they_are_off() {
-    for (scenario, seed) in random_runs(0..short_or_full(3, 20)) {
+    for (scenario, seed) in random_runs(0..short_or_full(plain_or_gate(1, 3), 20)) {
         let mut random = Randomness::seeded(seed);
         let world =
             World::<RaftReplica<Store, InjectedBugs>>::new(&scenario, &mut random, Options::default());

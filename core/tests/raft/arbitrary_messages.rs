@@ -1,6 +1,7 @@
 //! A single node under arbitrary messages: it never panics, keeps its invariants, and ignores impossible terms and
 //! snapshots.
 
+use crate::amount::{plain_or_gate, short_or_full};
 use crate::cluster::node_with_scripted_peers::{NodeUnderTest, append};
 use crate::cluster::{Options, disk, entry};
 use proptest::prelude::*;
@@ -287,7 +288,7 @@ fn entries_that_contradict_compacted_entries_are_ignored() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(crate::amount::short_or_full(1000, 8000)) })]
+    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(short_or_full(plain_or_gate(200, 1000), 8000)) })]
 
     #[test]
     fn no_message_makes_a_node_panic(

@@ -2,12 +2,14 @@
 //!
 //! `cargo test -p seaworthy-history --test layouts -- --nocapture` prints the shares of the results.
 
+mod amount;
 mod flags;
 mod history;
 mod layout;
 #[path = "../random_histories/random.rs"]
 mod random;
 
+use amount::{plain_or_gate, short_or_full};
 use flags::with_flags;
 use history::{CLIENTS, RandomHistory};
 use layout::Layout;
@@ -63,7 +65,7 @@ fn assert_none(mut wrong: Vec<String>) {
 }
 
 fn seeds() -> std::ops::Range<u64> {
-    0..if std::env::var_os("FULL_TESTS").is_some() { 300 } else { 40 }
+    0..short_or_full(plain_or_gate(6, 40), 300)
 }
 
 #[test]
@@ -140,7 +142,10 @@ fn a_flag_that_confirms_a_guess_keeps_the_verdict() {
     }
     assert_none(wrong);
     println!("{confirmed} guesses have a flag that confirms them, and {unconfirmed} have none");
-    assert!(100 < confirmed && 10 * unconfirmed < confirmed, "too few guesses can be confirmed");
+    assert!(
+        plain_or_gate(15, 100) < confirmed && 10 * unconfirmed < confirmed,
+        "too few guesses can be confirmed"
+    );
 }
 
 #[test]

@@ -2,6 +2,7 @@
 //!
 //! `HISTORIES=1000000 cargo test --release -p seaworthy-history --test random_histories` checks that many per model.
 
+mod amount;
 mod erased;
 mod explanation;
 mod files;
@@ -13,6 +14,7 @@ mod thousands_of_operations;
 mod without_shortcuts;
 mod wrong_effects;
 
+use crate::amount::plain_or_gate;
 use erased::{Erased, Opaque, typed};
 use generator::{History, Workload, history};
 use random::Random;
@@ -24,7 +26,7 @@ use seaworthy_history::{Budget, Model, Operation, Value, Verdict, brute_force, c
 fn rounds() -> usize {
     match std::env::var("HISTORIES") {
         Ok(number) => number.parse().expect("HISTORIES is a number"),
-        Err(_) => 2_000,
+        Err(_) => plain_or_gate(300, 2_000),
     }
 }
 

@@ -1,5 +1,6 @@
 //! A history gets the same verdict while it happens as afterwards.
 
+use crate::amount::plain_or_gate;
 use crate::explanation::assert_is_shortest_prefix;
 use crate::generator::{History, Workload, history};
 use crate::random::Random;
@@ -52,7 +53,8 @@ pub(crate) fn check_online<M: Model + Clone>(model: &M, history: &History<M>, is
 fn forgetting_old_operations_rarely_costs_a_verdict_and_never_changes_one() {
     let model = Register::new(0.into());
     let (mut undecided, mut forgetting) = (0, 0);
-    for seed in 0..2_000 {
+    let seeds = plain_or_gate(300, 2_000);
+    for seed in 0..seeds as u64 {
         let workload =
             Workload { processes: 3, operations: 100, command: &|random, _, _| register_command(random) };
         let history = history(&model, &mut Random(seed), &workload);
@@ -65,5 +67,8 @@ fn forgetting_old_operations_rarely_costs_a_verdict_and_never_changes_one() {
         assert_eq!(is_accepted, is_linearizable(&model, &history), "seed {seed}");
         forgetting += usize::from(is_accepted && checker.operations() < 70);
     }
-    assert!(undecided < 400 && 400 < forgetting, "{undecided} are undecided, {forgetting} forgot much");
+    assert!(
+        undecided < seeds / 5 && seeds / 5 < forgetting,
+        "{undecided} are undecided, {forgetting} forgot much"
+    );
 }

@@ -1,5 +1,6 @@
 //! The checkers of workloads: each rule, each weaker promise, and random histories beside other judges.
 
+mod amount;
 #[path = "../random_histories/random.rs"]
 mod random;
 mod script;
@@ -13,5 +14,5 @@ mod files;
 
 /// The seeds of a test, which has five times as many in the gate.
 fn seeds(short: u64) -> std::ops::Range<u64> {
-    0..if std::env::var_os("FULL_TESTS").is_some() { 5 * short } else { short }
+    0..amount::short_or_full(short, 5 * short)
 }

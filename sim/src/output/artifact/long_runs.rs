@@ -1,8 +1,7 @@
 //! The history and the trace of a run that is too long to be recorded whole. Their older parts are compressed JSON lines.
 
 use super::{HistoryRecord, compressed_lines, platform, write_lines};
-use crate::engine::trace::RecordingExt;
-use crate::engine::trace::{Recording, RecordingLimit};
+use crate::engine::trace::{Recording, RecordingExt, RecordingLimit};
 use std::io::{self, Write};
 
 const IN_MEMORY: &str = "plain data is compressed into memory";
@@ -54,6 +53,7 @@ pub(crate) fn for_each_line(
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::amount::plain_or_gate;
     use crate::base::time::Span;
     use crate::in_tests::generate;
     use crate::output::explanation::Explanation;
@@ -72,9 +72,10 @@ mod tests {
     #[test]
     fn a_limit_changes_neither_history_and_trace_nor_the_nodes_at_the_end() {
         let (simulator, limit) = (Simulator::default(), RecordingLimit { lines: 150, ..WHOLE_TRACE });
-        let short = (0..40).map(|seed| crate::swarm::random_message_order::generate(seed).current());
+        let short = (0..plain_or_gate(10, 40))
+            .map(|seed| crate::swarm::random_message_order::generate(seed).current());
         let long = (0..).map(generate).filter(|scenario| scenario.duration < Span::seconds(5));
-        for scenario in short.chain(long.take(3)) {
+        for scenario in short.chain(long.take(plain_or_gate(1, 3))) {
             let (report, whole) = simulator.simulate_recorded(&scenario, 0);
             let (again, end) = simulator.run_recorded_within(limit, &scenario, 0);
             assert_eq!(report, again);

@@ -1,8 +1,7 @@
 use super::*;
-use crate::amount::short_or_full;
+use crate::amount::{plain_or_gate, short_or_full};
 use crate::base::capabilities::Shows;
-use crate::base::design::DeclaredDesign;
-use crate::base::design::Design;
+use crate::base::design::{DeclaredDesign, Design};
 use crate::base::fault::frozen::{FAULT_KINDS, FaultKind};
 use crate::engine::report::{RunReport, Verdict};
 use crate::in_tests::run;
@@ -103,9 +102,9 @@ fn each_scenario_is_valid_as_it_is_drawn() {
     for (number, system) in (0..).zip(systems()) {
         for generator in GENERATORS {
             let count = if number < 5 && 0 < generator.shares.raft {
-                short_or_full(100, 2_000)
+                short_or_full(plain_or_gate(20, 100), 2_000)
             } else {
-                short_or_full(2, 10)
+                short_or_full(plain_or_gate(1, 2), 10)
             };
             for seed in number * count..(number + 1) * count {
                 let scenario = generator.scenario(seed, &system);

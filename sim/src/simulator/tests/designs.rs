@@ -1,5 +1,6 @@
 //! The world keeps to the design of a system. The built-in Raft stands in for systems that declare one.
 
+use crate::amount::plain_or_gate;
 use crate::base::capabilities::Feature;
 use crate::base::design::Design;
 use crate::base::randomness::Randomness;
@@ -7,8 +8,7 @@ use crate::base::time::Span;
 use crate::engine::report::{RunReport, Verdict};
 use crate::engine::run::{Settings, run_world};
 use crate::engine::specification::TestedApplication;
-use crate::engine::world::WorldExt;
-use crate::engine::world::{Options, Stop, World};
+use crate::engine::world::{Options, Stop, World, WorldExt};
 use crate::scenarios::{Scenario, SystemDescription};
 use crate::search::generators::tests::any_design;
 use crate::search::generators::{MEMBERSHIP, MESSAGE_ORDERS, RECONFIGURATIONS, STAGED};
@@ -43,7 +43,7 @@ fn run(design: Design, fields: &str) -> RunReport {
 #[test]
 fn random_runs_pass_and_keep_to_the_declared_sizes_while_members_change() {
     let mut changed = 0;
-    for seed in 0..400 {
+    for seed in 0..plain_or_gate(100, 400) {
         let system = system(any_design(seed, false));
         let generator = &[RECONFIGURATIONS, MESSAGE_ORDERS, MEMBERSHIP, STAGED][seed as usize % 4];
         let (scenario, random) = (generator.scenario(seed, &system), &mut Randomness::seeded(seed));
@@ -72,7 +72,7 @@ fn random_runs_pass_and_keep_to_the_declared_sizes_while_members_change() {
             .any(|(_, view)| view.snapshot.is_some() && view.membership.voters != world.founders().voters);
         changed += u32::from(has_changed && !sizes.is_empty());
     }
-    assert!(20 <= changed, "{changed}");
+    assert!(plain_or_gate(5, 20) <= changed, "{changed}");
 }
 
 #[test]

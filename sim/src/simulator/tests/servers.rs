@@ -1,9 +1,9 @@
 use super::toy_server::ToyServer;
+use crate::amount::plain_or_gate;
 use crate::base::catch_panic::catch_panic;
 use crate::base::property::Property;
 use crate::base::randomness::Randomness;
-use crate::engine::report::ReachedExt;
-use crate::engine::report::{RunReport, Verdict, headline};
+use crate::engine::report::{ReachedExt, RunReport, Verdict, headline};
 use crate::engine::trace::Recording;
 use crate::engine::world::Options;
 use crate::frontend::system::System;
@@ -67,7 +67,7 @@ fn a_correct_server_survives_every_fault_and_each_run_repeats() {
             r#"{{"fault": "{fault}", "every": {{"constant": "300ms"}}, "for": {{"constant": "200ms"}}}}"#
         );
         let fields = format!(r#""duration": "3s", "workload": {{"clients": 3}}, "nemesis": [{nemesis}]"#);
-        let reports = Vec::from_iter((0..4).map(|seed| run(&fields, seed).0));
+        let reports = Vec::from_iter((0..plain_or_gate(2, 4)).map(|seed| run(&fields, seed).0));
         for report in &reports {
             assert_eq!(report.verdict, Verdict::Ok, "{fault}: {}", headline(report).1);
             assert!(20 < report.operations.ok, "{fault}: {:?}", report.operations);

@@ -1,7 +1,7 @@
 //! Two programs in one cluster.
 
 use super::{PYTHON, Seaworthy, broken};
-use crate::amount::short_or_full;
+use crate::amount::{plain_or_gate, short_or_full};
 use crate::program::{CommandResult, seaworthy, shell};
 
 const ROLLING: &str = r#"{ "name": "rolling", "claim": "It holds.", "duration": "1500ms", "workload": { "clients": 1 },
@@ -49,7 +49,7 @@ fn the_default_sweep_finds_each_mistake_and_says_that_it_needs_both_versions() {
 #[test]
 fn a_compatible_pair_passes() {
     let Some(seaworthy) = Seaworthy::with_python() else { return };
-    let (pair, seeds) = ([&*version("old"), &version("new")], short_or_full(10, 40));
+    let (pair, seeds) = ([&*version("old"), &version("new")], short_or_full(plain_or_gate(3, 10), 40));
     seaworthy.expect_of_pair(
         pair,
         &format!("sweep upgrades --seeds {seeds} --jobs 2"),

@@ -5,7 +5,7 @@ mod store;
 mod server;
 mod reports;
 
-use crate::amount::short_or_full;
+use crate::amount::{plain_or_gate, short_or_full};
 use crate::test_directory::TestDirectory;
 use seaworthy_history::workloads::Rule;
 use seaworthy_sim::ServerDesign;
@@ -103,7 +103,7 @@ fn the_default_sweep_finds_each_mistake_by_its_own_rule() {
 #[test]
 fn a_server_that_keeps_only_its_promise_passes() {
     let (strict, queue) = (Workload::transactions, Workload::queue);
-    let seeds = 0..short_or_full(4, 20);
+    let seeds = 0..short_or_full(plain_or_gate(1, 4), 20);
     let all = [Workload::register(), Workload::counter(), strict(), log(), queue().redelivers()];
     let design = all.into_iter().fold(ServerDesign::new(), ServerDesign::workload);
     sweep(design, "", || Sweep::generator("servers")).seeds(0..5 * seeds.end).assert_holds();

@@ -1,12 +1,11 @@
+use crate::amount::plain_or_gate;
 use crate::base::capabilities::{Capabilities, Feature, Shows};
-use crate::base::design::DeclaredDesign;
-use crate::base::design::Design;
+use crate::base::design::{DeclaredDesign, Design};
 use crate::base::fault::{FAULT_KINDS, FaultKind};
 use crate::base::host_fault::HostFault;
 use crate::base::node_role::{NodeRole, NodeRoles};
 use crate::base::serialized_name::serialized_name;
-use crate::base::server_design::DeclaredServer;
-use crate::base::server_design::ServerDesign;
+use crate::base::server_design::{DeclaredServer, ServerDesign};
 use crate::base::time::Span;
 use crate::engine::report::Verdict;
 use crate::in_tests::run;
@@ -57,7 +56,7 @@ fn each_scenario_is_valid_for_its_server_and_leaves_it_time_to_recover() {
         (declaration.has_clients, declaration.converges) = (!draw.one_in(4), draw.one_in(4));
         let design = DeclaredDesign { always_on: Vec::new(), ..any_design(number, true).into() }.builder();
         *declaration = declaration.clone().with_design(design.server(server)).unwrap();
-        for seed in number * 30..(number + 1) * 30 {
+        for seed in number * 30..number * 30 + plain_or_gate(10, 30) {
             let generator = [FILE_FAULTS, RETURNS].into_iter().nth(seed as usize % 10).unwrap_or(SERVERS);
             let scenario = generator.scenario(seed, &system);
             assert_eq!(system.validate_scenario(&scenario), Ok(()), "{scenario}");

@@ -3,6 +3,7 @@
 use super::super::key_specification::State;
 use super::random_history::HistoryGenerator;
 use super::{Ending, Event, first_refused};
+use crate::base::amount::plain_or_gate;
 use seaworthy_core::kv::Command;
 use seaworthy_core::types::Bytes;
 use std::collections::BTreeMap;
@@ -90,7 +91,7 @@ fn is_first_impossible(history: &[Event], refused: Option<usize>) -> bool {
 
 /// So many histories for each case of a property test. `PROPTEST_CASES` raises the number, up to 2,500 cases.
 fn histories(per_case: u32) -> u32 {
-    per_case * proptest::test_runner::Config::default().cases.clamp(256, 2_500)
+    plain_or_gate(per_case / 8, per_case) * proptest::test_runner::Config::default().cases.clamp(256, 2_500)
 }
 
 /// Both must accept the same histories, and refuse the others at the same answer.

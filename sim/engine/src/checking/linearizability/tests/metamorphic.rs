@@ -2,7 +2,7 @@
 
 use super::random_history::HistoryGenerator;
 use super::{Ending, Event, first_refused, observe_event};
-use crate::base::amount::short_or_full;
+use crate::base::amount::{plain_or_gate, short_or_full};
 use crate::base::time::Time;
 use crate::checking::linearizability::Checker;
 use seaworthy_core::kv::{Answer, Command};
@@ -10,7 +10,7 @@ use seaworthy_core::types::Bytes;
 use std::collections::BTreeMap;
 
 fn rounds() -> u32 {
-    short_or_full(4_000, 20_000)
+    short_or_full(plain_or_gate(1_000, 4_000), 20_000)
 }
 
 fn refused(history: &[Event]) -> Option<usize> {
