@@ -25,12 +25,9 @@ use crate::base::property::{Property, Violation};
 use crate::base::randomness::Randomness;
 use crate::base::time::Time;
 use crate::base::version::Version;
-use crate::engine::report::ReachedExt;
-use crate::engine::report::RunReportExt;
-use crate::engine::report::{FoundViolation, RunReport, Verdict};
+use crate::engine::report::{FoundViolation, ReachedExt, RunReport, RunReportExt, Verdict};
 use crate::engine::run::{ProcessUse, Settings};
-use crate::engine::trace::Recording;
-use crate::engine::trace::RecordingExt;
+use crate::engine::trace::{Recording, RecordingExt};
 use crate::interface::replica::InjectedBug;
 use crate::scenarios::{Scenario, SystemDescription};
 use crate::simulator::Simulator;
@@ -100,10 +97,10 @@ impl ProcessSystem {
 
     /// The same, with what messages show in place of the command.
     fn start_named(name: &str, command: &str, timeout: Duration) -> Result<Self, StartError> {
-        let (child, hello) = Child::start(command, timeout)
+        let (child, hello) = Child::start(command, timeout, Hello::parse)
             .map_err(|Violation { detail, .. }| StartError { command: name.to_owned(), detail })?;
         let (description, kind) = Self::describe(&hello);
-        let pool = Arc::new(Pool::new(name, command, timeout, child));
+        let pool = Arc::new(Pool::new(name, command, timeout, Hello::parse, child));
         Ok(Self { pool, hello: Arc::new(hello), description, kind, old: None, file: None })
     }
 

@@ -1,7 +1,7 @@
 //! One process that has answered `hello`. Turns a missing output into a violation.
 
 use super::debugger;
-use super::hello::Hello;
+use super::hello::{Hello, ReadHello};
 use super::input::{HELLO, RESET};
 use super::last_panic::last_panic;
 use super::line::{QUOTED_MAX, invalid, quote, quote_line};
@@ -48,10 +48,14 @@ pub struct Child {
 }
 
 impl Child {
-    pub fn start(command: &str, timeout: Duration) -> Result<(Self, Hello), Violation> {
+    pub fn start(
+        command: &str,
+        timeout: Duration,
+        read_hello: ReadHello,
+    ) -> Result<(Self, Hello), Violation> {
         let allowance = Allowance { line: LINE_BYTES_MAX, memory: None, launcher: None };
         let mut child = Self::spawn(command, None, timeout, allowance)?;
-        let hello = child.greet().map_err(|violation| child.with_stderr(violation))?;
+        let hello = child.greet(read_hello).map_err(|violation| child.with_stderr(violation))?;
         Ok((child, hello))
     }
 
@@ -107,10 +111,10 @@ impl Child {
         })
     }
 
-    fn greet(&mut self) -> Result<Hello, Violation> {
+    fn greet(&mut self, read_hello: ReadHello) -> Result<Hello, Violation> {
         let first = self.exchange(HELLO)?;
         let line = self.skip_banner(first.clone()).unwrap_or(first);
-        let hello = Hello::parse(&line).map_err(|mistake| invalid(&mistake, HELLO, &line))?;
+        let hello = read_hello(&line).map_err(|mistake| invalid(&mistake, HELLO, &line))?;
         if hello.promises.is_some() {
             self.field_of_nodes = "deadline";
         }

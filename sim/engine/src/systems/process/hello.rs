@@ -7,12 +7,10 @@ use super::promises::Promises;
 use super::shared_fields::or_default;
 use crate::base::capabilities::{Activation, Capabilities, Feature, Shows};
 use crate::base::declaration::Declaration;
-use crate::base::design::DeclaredDesign;
-use crate::base::design::Design;
+use crate::base::design::{DeclaredDesign, Design};
 use crate::base::excuse::Excuse;
 use crate::base::fault::{FAULT_KINDS, FaultKind};
-use crate::base::property::Property;
-use crate::base::property::PropertyExt;
+use crate::base::property::{Property, PropertyExt};
 use crate::base::quorums::MAX_NODES;
 use crate::base::server_design::ServerDesign;
 use crate::base::short_text::is_name;
@@ -26,6 +24,10 @@ const VERSION: u64 = 1;
 
 /// The most marks, and the most fault points.
 const NAMES_MAX: usize = 200;
+
+/// [`Hello::parse`], as `seaworthy-sim` passes it in. Its readers are much code that runs once per process. An inline function is
+/// compiled where it is named, so the build of the engine does not optimize them.
+pub type ReadHello = fn(&str) -> Result<Hello, String>;
 
 #[derive(Debug, Deserialize)]
 #[serde(expecting = "an object with `protocol` and `name`")]
@@ -101,7 +103,8 @@ enum Assumption {
 }
 
 impl Hello {
-    /// Reads a line, and checks it.
+    /// Reads a line, and checks it. See [`ReadHello`] before you call it in this crate.
+    #[inline]
     pub fn parse(line: &str) -> Result<Self, String> {
         let mut hello = Self { line: line.to_owned(), ..parse(line)? };
         let has_workloads = hello.server.as_ref().is_some_and(|server| !server.workloads.is_empty());

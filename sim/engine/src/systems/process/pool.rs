@@ -2,7 +2,7 @@
 
 use super::child::Child;
 use super::copies::Cache;
-use super::hello::Hello;
+use super::hello::{Hello, ReadHello};
 use super::kept_outputs::KeptOutputs;
 use super::known_errors::KnownErrors;
 use super::pipes::Pipes;
@@ -16,6 +16,7 @@ pub struct Pool {
     pub name: String,
     command: String,
     timeout: Duration,
+    read_hello: ReadHello,
     /// The group of the process that has answered `hello` first. That of a server may launch its hosts.
     first_group: u32,
     idle: Mutex<Vec<Child>>,
@@ -25,11 +26,12 @@ pub struct Pool {
 }
 
 impl Pool {
-    pub fn new(name: &str, command: &str, timeout: Duration, first: Child) -> Self {
+    pub fn new(name: &str, command: &str, timeout: Duration, read_hello: ReadHello, first: Child) -> Self {
         Self {
             name: name.to_owned(),
             command: command.to_owned(),
             timeout,
+            read_hello,
             first_group: first.pipes.group(),
             idle: Mutex::new(vec![first]),
             known_errors: KnownErrors::default(),
@@ -40,7 +42,7 @@ impl Pool {
 
     /// A process that no run has used.
     pub fn start_child(&self) -> Result<Child, Violation> {
-        Child::start(&self.command, self.timeout).map(|(child, _)| child)
+        Child::start(&self.command, self.timeout, self.read_hello).map(|(child, _)| child)
     }
 
     /// The process for one start of a server's host.
