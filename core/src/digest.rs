@@ -52,6 +52,7 @@ impl Item {
     }
 
     /// Begins the item of a session; its last use follows.
+    #[inline]
     pub(crate) fn session(id: u64) -> Self {
         Self(4).number(id)
     }
@@ -77,6 +78,7 @@ impl Item {
     }
 
     /// Appends a number as a part.
+    #[inline]
     pub(crate) fn number(self, number: u64) -> Self {
         self.part(&number.to_le_bytes())
     }

@@ -64,6 +64,7 @@ impl EncodedState {
     }
 
     /// The number of bytes.
+    #[inline]
     pub fn size(&self) -> u64 {
         self.size
     }

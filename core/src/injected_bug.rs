@@ -60,6 +60,7 @@ impl InjectedBugs {
 impl Bugs for InjectedBugs {
     const INJECTED: bool = true;
 
+    #[inline]
     fn has(self, bug: Bug) -> bool {
         self.0[bug as usize / 64] & (1 << (bug as usize % 64)) != 0
     }

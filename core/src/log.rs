@@ -37,16 +37,19 @@ impl Log {
     }
 
     /// The entry just before the first, up to which the log was compacted.
+    #[inline]
     pub fn base(&self) -> EntryId {
         self.base
     }
 
     /// The last entry, or the one before the first if there is none.
+    #[inline]
     pub fn last(&self) -> EntryId {
         self.entries.last().map_or(self.base, |entry| entry.id)
     }
 
     /// The term of the entry at `index`, which may be the base. `None` if `index` is outside.
+    #[inline]
     pub fn term(&self, index: LogIndex) -> Option<Term> {
         if index == self.base.index {
             return Some(self.base.term);
@@ -60,6 +63,7 @@ impl Log {
     }
 
     /// Whether the log holds the entry `id`, and so, by Log Matching, the same entries before it.
+    #[inline]
     pub fn contains(&self, id: EntryId) -> bool {
         self.term(id.index) == Some(id.term)
     }
@@ -74,6 +78,7 @@ impl Log {
     }
 
     /// All entries, ascending.
+    #[inline]
     pub fn entries(&self) -> &[Entry] {
         &self.entries
     }
@@ -93,6 +98,7 @@ impl Log {
     ///
     /// # Panics
     /// If that would reach below the base.
+    #[inline]
     pub fn truncate(&mut self, index: LogIndex) {
         let keep = self.position(index).expect("compacted entries are committed and never truncated");
         self.entries.truncate(keep);

@@ -14,6 +14,7 @@ impl<Inner: Bugs> Bugs for WithMarks<Inner> {
     const INJECTED: bool = Inner::INJECTED;
     const MARKS: bool = true;
 
+    #[inline]
     fn has(self, bug: Bug) -> bool {
         self.0.has(bug)
     }

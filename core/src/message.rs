@@ -182,6 +182,7 @@ pub struct Entry {
 
 impl Entry {
     /// The size in bytes that counts against limits.
+    #[inline]
     pub fn size(&self) -> usize {
         self.payload.size()
     }

@@ -42,6 +42,7 @@ impl Majority {
     }
 
     /// The number of voters in the smallest majority.
+    #[inline]
     pub fn size(&self) -> usize {
         self.0.len() / 2 + 1
     }
@@ -105,11 +106,13 @@ pub struct JointMajority {
 
 impl JointMajority {
     /// Whether `node` has a vote in either.
+    #[inline]
     pub fn contains(&self, node: NodeId) -> bool {
         self.incoming.contains(node) || self.outgoing.contains(node)
     }
 
     /// The largest value that majorities of both have reached; see [`Majority::reached_by_quorum`].
+    #[inline]
     pub fn reached_by_quorum(&self, reached: impl Fn(NodeId) -> u64) -> u64 {
         self.incoming.reached_by_quorum(&reached).min(self.outgoing.reached_by_quorum(&reached))
     }

@@ -262,16 +262,19 @@ impl<A: Application, B: Bugs> Raft<A, B> {
     }
 
     /// The consensus.
+    #[inline]
     pub fn node(&self) -> &Node<B> {
         &self.node
     }
 
     /// The replicated state, as of [`Raft::applied`].
+    #[inline]
     pub fn machine(&self) -> &StateMachine<A> {
         &self.machine
     }
 
     /// The last index that was applied.
+    #[inline]
     pub fn applied(&self) -> LogIndex {
         self.applied
     }

@@ -24,11 +24,13 @@ impl NodeId {
     ///
     /// # Panics
     /// If `number` is 0.
+    #[inline]
     pub const fn new(number: u64) -> Self {
         Self::try_new(number).expect("node numbers start at 1")
     }
 
     /// The number of the id, at least 1.
+    #[inline]
     pub const fn get(self) -> u64 {
         self.0.get()
     }
@@ -114,6 +116,7 @@ counter! {
 impl LogIndex {
     /// The previous index; 0 stays 0.
     #[must_use]
+    #[inline]
     pub const fn previous(self) -> Self {
         Self(self.0.saturating_sub(1))
     }
@@ -170,6 +173,7 @@ impl Instant {
 impl Add<Duration> for Instant {
     type Output = Self;
 
+    #[inline]
     fn add(self, span: Duration) -> Self {
         Self(self.0.saturating_add(u64::try_from(span.as_nanos()).unwrap_or(u64::MAX)))
     }

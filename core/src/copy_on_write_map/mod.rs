@@ -168,6 +168,7 @@ impl<K: Ord + Clone, V: Clone> CopyOnWriteMap<K, V> {
     }
 
     /// The smallest key with its value.
+    #[inline]
     pub fn first(&self) -> Option<(&K, &V)> {
         let mut node = self.root.as_deref()?;
         loop {
@@ -238,16 +239,19 @@ struct BinarySearch {
 }
 
 impl BinarySearch {
+    #[inline]
     fn new(len: usize) -> Self {
         Self { low: 0, high: len }
     }
 
     /// The item to compare next.
+    #[inline]
     fn middle(&self) -> usize {
         self.low.midpoint(self.high)
     }
 
     /// Halves the range. Once it has a single item, `low` stays.
+    #[inline]
     fn narrow(&mut self, is_before_middle: bool) {
         if is_before_middle { self.high = self.middle() } else { self.low = self.middle() }
     }

@@ -89,6 +89,7 @@ impl<'a> Reader<'a> {
     }
 
     /// An error at the current position.
+    #[inline]
     pub(crate) fn problem(&self, problem: Problem) -> DecodeError {
         DecodeError { offset: self.offset, problem }
     }

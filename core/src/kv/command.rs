@@ -154,6 +154,7 @@ impl Command {
     }
 
     /// The key of the command. Each command has exactly one; for KEYS, it is the prefix.
+    #[inline]
     pub fn key(&self) -> &Bytes {
         match self {
             Self::Set { key, .. }
@@ -176,6 +177,7 @@ impl Command {
     }
 
     /// Whether the command changes nothing in any state, so that it need not go through the log.
+    #[inline]
     pub fn is_read(&self) -> bool {
         match self {
             Self::Get { .. }

@@ -40,11 +40,13 @@ impl Configurations {
     }
 
     /// The configuration in force.
+    #[inline]
     pub(super) fn latest(&self) -> &Arc<Membership> {
         &self.0.last().expect("there is always one").1
     }
 
     /// The index of its entry, or the snapshot's last index if it came with the snapshot.
+    #[inline]
     pub(super) fn latest_index(&self) -> LogIndex {
         self.0.last().expect("there is always one").0
     }

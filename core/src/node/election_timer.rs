@@ -62,6 +62,7 @@ impl ElectionTimer {
         }
     }
 
+    #[inline]
     pub(super) fn expires_at(&self) -> Instant {
         self.expires_at
     }

@@ -149,6 +149,7 @@ impl<B: Bugs> Node<B> {
 
 impl Append {
     /// The last entry that the message speaks of.
+    #[inline]
     fn last(&self) -> EntryId {
         self.entries.last().map_or(self.prev, |entry| entry.id)
     }

@@ -169,6 +169,7 @@ impl<B: Bugs> Node<B> {
     ///
     /// # Panics
     /// If [`Input::Persisted`] names a write that was never issued: only a wrong driver does that.
+    #[inline]
     pub fn step(&mut self, now: Instant, input: Input, effects: &mut Effects) {
         if B::INJECTED {
             return self.step_with_bugs(now, input, effects);
@@ -178,6 +179,7 @@ impl<B: Bugs> Node<B> {
     }
 
     /// The marks since the last call: see [`crate::mark`].
+    #[inline]
     pub(crate) fn take_marks(&mut self) -> Marks {
         core::mem::take(&mut self.marks)
     }
@@ -212,6 +214,7 @@ impl<B: Bugs> Node<B> {
     }
 
     /// When [`Input::Timeout`] is due. May change with every step.
+    #[inline]
     pub fn deadline(&self) -> Instant {
         let State::Leader(leadership) = &self.state else { return self.election_timer.expires_at() };
         let mut deadline = leadership.heartbeat_at;

@@ -297,6 +297,7 @@ impl Progress {
     }
 
     /// The number of unacknowledged messages with entries.
+    #[inline]
     pub(super) fn inflight_messages(&self) -> usize {
         match &self.state {
             ProgressState::Replicate { inflight } => inflight.messages.len(),
@@ -310,6 +311,7 @@ impl Progress {
     }
 
     /// Whether the follower has lost entries that it had acknowledged, and gets nothing any more.
+    #[inline]
     pub fn has_lost_state(&self) -> bool {
         matches!(self.state, ProgressState::LostState)
     }

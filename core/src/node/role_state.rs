@@ -22,6 +22,7 @@ pub(super) enum State {
 }
 
 impl State {
+    #[inline]
     pub(super) fn role(&self) -> Role {
         match self {
             Self::Follower => Role::Follower,
@@ -79,6 +80,7 @@ pub(super) struct Leadership {
 }
 
 impl Leadership {
+    #[inline]
     pub(super) fn follower(&self, node: NodeId) -> Option<&Progress> {
         self.followers.iter().find(|follower| follower.node == node)
     }
@@ -94,6 +96,7 @@ impl Leadership {
 
     /// A number per voter, for quorum arithmetic: `own` for the leader itself, or what `of` reads from a follower's
     /// progress. 0 for a voter that is not a follower.
+    #[inline]
     pub(super) fn value_of(&self, voter: NodeId, me: NodeId, own: u64, of: impl Fn(&Progress) -> u64) -> u64 {
         if voter == me { own } else { self.follower(voter).map_or(0, of) }
     }

@@ -88,6 +88,7 @@ impl WriteQueue {
     }
 
     /// The write to wait for until everything issued so far is durable.
+    #[inline]
     pub(super) fn everything(&self) -> WriteSeq {
         self.pending(self.issued)
     }

@@ -189,6 +189,7 @@ impl<R: Clone + Encoding> Sessions<R> {
     }
 
     /// The hash of the table, which is part of the hash of the state.
+    #[inline]
     pub(crate) fn hash(&self) -> u64 {
         self.digest.get()
     }

@@ -363,6 +363,7 @@ pub struct ReportedUsage {
 }
 
 impl From<Usage> for ReportedUsage {
+    #[inline]
     fn from(usage: Usage) -> Self {
         Self {
             log_entries: Some(usage.log_entries),

@@ -42,6 +42,7 @@ impl Quorums {
         }
     }
 
+    #[inline]
     pub fn size(&self, quorum: Quorum, voters: usize) -> usize {
         let Some(&Some((election, commit))) = self.0.get(voters) else { return voters / 2 + 1 };
         usize::from(match quorum {

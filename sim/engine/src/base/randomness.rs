@@ -160,6 +160,7 @@ impl Randomness {
     }
 
     /// True with a probability of `ppm` parts per million. Draws nothing if the answer is certain.
+    #[inline]
     pub fn chance(&mut self, stream: Stream, ppm: u32) -> bool {
         const WHOLE: u64 = 1_000_000;
         match u64::from(ppm) {

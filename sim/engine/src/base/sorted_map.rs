@@ -27,6 +27,7 @@ impl<K, V> SortedMap<K, V> {
         self.0.len()
     }
 
+    #[inline]
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
@@ -74,10 +75,12 @@ impl<K: Ord, V> SortedMap<K, V> {
         self.find(key).is_ok()
     }
 
+    #[inline]
     pub fn get(&self, key: &K) -> Option<&V> {
         Some(&self.0[self.find(key).ok()?].1)
     }
 
+    #[inline]
     pub fn get_mut(&mut self, key: &K) -> Option<&mut V> {
         let place = self.find(key).ok()?;
         Some(&mut self.0[place].1)
@@ -198,6 +201,7 @@ impl<T> SortedSet<T> {
 }
 
 impl<T: Ord> SortedSet<T> {
+    #[inline]
     pub fn contains(&self, value: &T) -> bool {
         self.0.contains_key(value)
     }

@@ -45,6 +45,7 @@ impl Span {
 impl Add<Span> for Time {
     type Output = Self;
 
+    #[inline]
     fn add(self, span: Span) -> Self {
         Self(self.0.saturating_add(span.0))
     }
@@ -54,6 +55,7 @@ impl Sub for Time {
     type Output = Span;
 
     /// Zero if `earlier` is later.
+    #[inline]
     fn sub(self, earlier: Self) -> Span {
         Span(self.0.saturating_sub(earlier.0))
     }

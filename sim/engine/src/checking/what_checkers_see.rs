@@ -21,6 +21,7 @@ pub enum Visibility {
 }
 
 impl Visibility {
+    #[inline]
     pub(super) fn includes_disks(self) -> bool {
         matches!(self, Self::All | Self::AllExcept(_))
     }

@@ -34,6 +34,7 @@ impl Key {
         Self(u128::from(at.0) << 64 | u128::from(last | number << SLOT_BITS | u64::from(slot)))
     }
 
+    #[inline]
     fn at(self) -> Time {
         Time((self.0 >> 64) as u64)
     }
@@ -95,6 +96,7 @@ impl<E> Queue<E> {
     }
 
     /// The number of future events.
+    #[inline]
     pub fn len(&self) -> usize {
         self.soon.len() + self.later.len()
     }

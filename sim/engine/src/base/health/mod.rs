@@ -191,6 +191,7 @@ impl Health {
         Nodes::MAX.unbounded_shr(Nodes::BITS - self.hosts.len() as u32)
     }
 
+    #[inline]
     pub(crate) fn host(&self, node: NodeId) -> HostGrade {
         self.hosts[position(node)].grade
     }

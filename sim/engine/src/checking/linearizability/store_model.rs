@@ -20,6 +20,7 @@ impl Model for Store {
         State::Missing
     }
 
+    #[inline]
     fn step(&self, state: &State, command: &Command) -> (Answer, Option<State>) {
         let Step { answer, next } = state.apply(command);
         (answer, next)

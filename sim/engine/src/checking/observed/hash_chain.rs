@@ -88,6 +88,7 @@ impl HashChain {
     }
 
     /// The index of the last entry.
+    #[inline]
     pub(crate) fn end(&self) -> LogIndex {
         self.links.next().previous()
     }
@@ -98,16 +99,19 @@ impl HashChain {
     }
 
     /// The last entry; [`EntryId::ZERO`] if there is none.
+    #[inline]
     pub(crate) fn last(&self) -> EntryId {
         EntryId { term: self.tip().term, index: self.end() }
     }
 
     /// The last link.
+    #[inline]
     pub(crate) fn tip(&self) -> Link {
         *self.links.last().expect("the base is never truncated")
     }
 
     /// The link at `index`; `None` behind the end and for forgotten entries.
+    #[inline]
     pub(crate) fn get(&self, index: LogIndex) -> Option<Link> {
         self.links.get(index).copied()
     }
@@ -118,12 +122,14 @@ impl HashChain {
     }
 
     /// The bytes of the entries after `base` up to `end`; `None` if either is behind the end or forgotten.
+    #[inline]
     pub(crate) fn bytes(&self, base: LogIndex, end: LogIndex) -> Option<u64> {
         self.get(end)?.bytes.checked_sub(self.get(base)?.bytes)
     }
 
     /// Whether the log up to `index` has this hash. Always true for a forgotten index: those entries were committed, so
     /// every log held the same.
+    #[inline]
     pub(crate) fn holds(&self, index: LogIndex, hash: u64) -> bool {
         self.get(index).map_or(index < self.base(), |link| link.hash == hash)
     }

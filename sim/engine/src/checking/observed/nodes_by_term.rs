@@ -29,6 +29,7 @@ impl NodesByTerm {
     }
 
     /// The highest term, and its node.
+    #[inline]
     pub(crate) fn latest(&self) -> Option<(Term, NodeId)> {
         self.nodes.last().copied()
     }

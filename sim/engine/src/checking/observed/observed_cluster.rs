@@ -75,6 +75,7 @@ impl ObservedCluster {
     }
 
     /// The record of `node`, which must be one of those given at the start.
+    #[inline]
     pub(crate) fn node(&self, node: NodeId) -> &ObservedNode {
         &self.nodes[position(node)]
     }

@@ -76,6 +76,7 @@ impl CommittedLog {
     }
 
     /// The last index that was committed in a term before `term`; [`LogIndex::ZERO`] also if that is forgotten.
+    #[inline]
     pub(crate) fn end_before(&self, term: Term) -> LogIndex {
         let ranges = self.ranges.partition_point(|range| range.term < term);
         ranges.checked_sub(1).map_or(LogIndex::ZERO, |last| self.ranges[last].end)

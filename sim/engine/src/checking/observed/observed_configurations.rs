@@ -18,6 +18,7 @@ impl MembershipHistory {
     }
 
     /// The configuration in force, and its index.
+    #[inline]
     pub(crate) fn latest(&self) -> (LogIndex, &Membership) {
         let (index, membership) = self.0.last().expect("there is always one");
         (*index, membership)

@@ -100,6 +100,7 @@ impl ObservedNode {
     }
 
     /// Whether it has neither a snapshot nor a log: it belongs to no cluster yet, or lost its disk.
+    #[inline]
     pub(crate) fn is_blank(&self) -> bool {
         self.snapshot.is_none() && self.log.end() == LogIndex::ZERO
     }
@@ -147,11 +148,13 @@ impl ObservedNode {
     }
 
     /// Whether it runs and is leader.
+    #[inline]
     pub(crate) fn leads(&self) -> bool {
         self.up && self.last_view.role == Role::Leader
     }
 
     /// Whether entries of its log were replaced since the latest step.
+    #[inline]
     pub(crate) fn has_replaced_entries(&self) -> bool {
         self.log_was_replaced || self.appended_from.is_some_and(|first| first <= self.last_view.last.index)
     }
@@ -162,6 +165,7 @@ impl ObservedNode {
     }
 
     /// Its match index for `follower` after its latest step, in its current term as leader.
+    #[inline]
     pub(crate) fn matched(&self, follower: NodeId) -> LogIndex {
         self.matched[position(follower)]
     }

@@ -58,6 +58,7 @@ impl OpenRequests {
     }
 
     /// The step is over.
+    #[inline]
     pub(crate) fn step(&mut self, node: NodeId) {
         let open = &mut self.nodes[position(node)];
         (open.new, open.granted_at_once) = (None, None);

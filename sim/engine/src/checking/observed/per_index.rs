@@ -23,6 +23,7 @@ impl<T> PerIndex<T> {
     }
 
     /// The index after that of the last item.
+    #[inline]
     pub(crate) fn next(&self) -> LogIndex {
         LogIndex(self.base.0 + self.items.len() as u64)
     }
@@ -33,11 +34,13 @@ impl<T> PerIndex<T> {
     }
 
     /// The item at `index`; `None` if it was forgotten or does not exist yet.
+    #[inline]
     pub(crate) fn get(&self, index: LogIndex) -> Option<&T> {
         self.items.get(self.slot(index)?)
     }
 
     /// The last item.
+    #[inline]
     pub(crate) fn last(&self) -> Option<&T> {
         self.items.last()
     }
@@ -48,11 +51,13 @@ impl<T> PerIndex<T> {
     }
 
     /// Adds an item after the last.
+    #[inline]
     pub(crate) fn push(&mut self, item: T) {
         self.items.push(item);
     }
 
     /// Drops the items from `index` on.
+    #[inline]
     pub(crate) fn truncate(&mut self, index: LogIndex) {
         self.items.truncate(self.slot(index).unwrap_or(0));
     }

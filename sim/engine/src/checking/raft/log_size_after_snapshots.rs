@@ -78,6 +78,7 @@ impl LogCompaction {
     }
 
     /// Whether the node may be encoding its state.
+    #[inline]
     pub(crate) fn may_be_under_way(&self, node: NodeId) -> bool {
         self.nodes_at_work.contains(&node)
     }

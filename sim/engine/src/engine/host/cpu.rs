@@ -27,6 +27,7 @@ impl Cpu {
     }
 
     /// Whether work takes time.
+    #[inline]
     pub fn takes_time(self) -> bool {
         0 < self.slowdown
     }

@@ -113,6 +113,7 @@ pub(crate) struct Timer {
 
 impl<R: Replica> Host<R> {
     /// Whether new events must wait: the node is frozen or busy, or older events are still waiting.
+    #[inline]
     pub(crate) fn queues_events(&self, now: Time) -> bool {
         now < self.busy_until || self.has_waiting_events()
     }
@@ -178,6 +179,7 @@ impl<R: Replica> Host<R> {
 impl Timer {
     /// Makes the timer fire at `at` or earlier. Returns the id for the event to schedule; `None` if the timer is
     /// already armed early enough.
+    #[inline]
     pub(crate) fn arm(&mut self, at: Time) -> Option<u32> {
         if self.armed.is_some_and(|armed| armed <= at) {
             return None;

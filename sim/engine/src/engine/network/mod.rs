@@ -200,6 +200,7 @@ impl Network {
     }
 
     /// A message arrived, and no longer counts for the capacity of its link.
+    #[inline]
     pub fn arrived(&mut self, from: NodeId, to: NodeId) {
         let link = self.link(from, to);
         link.in_flight = link.in_flight.checked_sub(1).expect("a message that arrives was sent");

@@ -205,6 +205,7 @@ impl<A: Application> Clients<A> {
     }
 
     /// Wakes a client, at the time that a [`ClientEffect::Wake`] asked for.
+    #[inline]
     pub(crate) fn wake(
         &mut self,
         now: Time,
@@ -279,6 +280,7 @@ impl<A: Application> Context<'_, A> {
 }
 
 impl<A: Application> Shared<A> {
+    #[inline]
     fn token(&mut self) -> Token {
         let token = self.next_token;
         self.next_token = token.next();

@@ -173,6 +173,7 @@ impl<R: Replica> Effects<R> {
         true
     }
 
+    #[inline]
     pub(crate) fn counts(&self) -> [usize; 3] {
         [self.writes.len(), self.applied.len(), self.replies.len()]
     }

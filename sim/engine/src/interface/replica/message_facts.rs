@@ -96,6 +96,7 @@ impl MessageFacts {
 #[easy_ext::ext(MessageKindExt)]
 pub impl MessageKind {
     /// The kind as a part of fingerprints.
+    #[inline]
     fn number(&self) -> u8 {
         match self {
             Self::PreVote => 0,

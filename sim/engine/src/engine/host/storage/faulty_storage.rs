@@ -81,6 +81,7 @@ impl DiskFaults {
     }
 
     /// An operation reaches a point. The error is the fault that has waited for it.
+    #[inline]
     pub(crate) fn reach(&mut self, point: Option<CrashPoint>) -> Result<(), DiskFailure> {
         let take = |armed: &mut Option<CrashPoint>| armed.take_if(|at| Some(*at) == point);
         let crash = take(&mut self.crash_at).map(DiskFailure::Crash);

@@ -54,7 +54,6 @@ pub(crate) mod countdown;
 pub use faulty_storage::{DiskFailure, StartFailure};
 pub use file_system::CrashLosses;
 
-use crate::base::capabilities::CapabilitiesExt;
 use crate::base::randomness::{Randomness, Stream};
 use crate::base::time::Time;
 use crate::engine::duration_sampler::Sampler;
@@ -174,11 +173,13 @@ impl<R: Replica> Disk<R> {
     }
 
     /// The last write that is durable, with all before it.
+    #[inline]
     pub fn synced(&self) -> WriteSeq {
         self.synced
     }
 
     /// The last write that was queued.
+    #[inline]
     pub fn written(&self) -> WriteSeq {
         self.written
     }
@@ -198,6 +199,7 @@ impl<R: Replica> Disk<R> {
     }
 
     /// Begins a sync of all pending writes. Returns false if there are none, or if a sync is in progress.
+    #[inline]
     pub fn begin_sync(&mut self) -> bool {
         let begins = self.syncing == 0 && !self.pending.is_empty();
         if begins {

@@ -103,6 +103,7 @@ impl<R: Replica> Observers<R> {
         self.judge.note_fault(fault, self.now);
     }
 
+    #[inline]
     pub(super) fn note(&mut self, record: Record) {
         self.trace.note(self.now, self.steps, record);
     }
