@@ -6,7 +6,7 @@
 FROM docker.io/library/rust:1.95-bookworm AS build
 WORKDIR /source
 COPY . .
-RUN CARGO_PROFILE_RELEASE_DEBUG=false cargo install --locked --path sim --root /installed
+RUN CARGO_PROFILE_DIST_DEBUG=false cargo install --profile dist --locked --path sim --root /installed
 RUN .ci/licence-notices "$(rustc --print host-tuple)" seaworthy-sim >/installed/THIRD-PARTY-LICENSES
 
 # Not an empty image: --system needs a shell, and images for other languages can be built on this one.

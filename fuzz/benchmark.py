@@ -33,7 +33,7 @@ DOES_NOT_REPEAT, NOT_DETERMINISTIC = "address_leak", "the system is not determin
 
 
 def build(programs: Path, fuzzers: Path) -> None:
-    subprocess.run(["cargo", "build", "--release", "-p", "seaworthy-sim", "-p", "seaworthy-examples"], check=True)
+    subprocess.run(["cargo", "build", "--profile=dist", "-pseaworthy-sim", "-pseaworthy-examples"], check=True)
     options = ["-O", "--sanitizer", "none", "--no-trace-compares", "--target-dir", str(ROOT / "fuzz/target")]
     subprocess.run(["cargo", "fuzz", "build", *options, "message_orders"], check=True)
     subprocess.run(["cargo", "fuzz", "build", *options, "--fuzz-dir", "examples/fuzz"], check=True)
@@ -150,7 +150,7 @@ def main() -> None:
     else:
         os.chdir(ROOT)
         host = subprocess.run(["rustc", "--print", "host-tuple"], stdout=subprocess.PIPE, text=True, check=True).stdout
-        programs, fuzzers = ROOT / "target/release", ROOT / "fuzz/target" / host.strip() / "release"
+        programs, fuzzers = ROOT / "target/dist", ROOT / "fuzz/target" / host.strip() / "release"
         build(programs, fuzzers)
 
     def target(name: str) -> Target:

@@ -28,9 +28,9 @@ jobs:
         with:
           init-shell: none
       - run: rustup default 1.95 && rustup target add wasm32-unknown-unknown
-      - run: cargo build --profile quick
+      - run: cargo build --release
       - run: playground/build
-      - run: playground/test target/quick/seaworthy
+      - run: playground/test target/release/seaworthy
       - run: docs/build
       - run: cp -R target/book target/site/book
       - uses: actions/upload-pages-artifact@v5

@@ -26,7 +26,7 @@ jobs:
     timeout-minutes: 90
     env:
       TARGET: ${{ matrix.target }}
-      CARGO_PROFILE_RELEASE_DEBUG: "false"
+      CARGO_PROFILE_DIST_DEBUG: "false"
     steps:
       - uses: actions/checkout@v5
         with:
@@ -34,11 +34,11 @@ jobs:
       - run: rustup default 1.95 && rustup target add "$TARGET"
       - if: runner.os == 'Linux'
         run: sudo apt-get update -q && sudo apt-get install -qy musl-tools
-      - run: cargo build --locked --release --target "$TARGET" -p seaworthy-sim -p seaworthy-server
-      - run: .ci/release-archive "target/$TARGET/release" "seaworthy-$TARGET" "$TARGET"
+      - run: cargo build --locked --profile dist --target "$TARGET" -p seaworthy-sim -p seaworthy-server
+      - run: .ci/release-archive "target/$TARGET/dist" "seaworthy-$TARGET" "$TARGET"
       - name: Check that the tag is the version
         if: github.ref_type == 'tag'
-        run: test "$("target/$TARGET/release/seaworthy" --version)" = "seaworthy ${GITHUB_REF_NAME#v}"
+        run: test "$("target/$TARGET/dist/seaworthy" --version)" = "seaworthy ${GITHUB_REF_NAME#v}"
       - uses: actions/setup-python@v6
         with:
           python-version: "3.11"
