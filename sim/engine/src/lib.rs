@@ -4,7 +4,11 @@
 //! **Depend on `seaworthy-sim`, and not on this crate.** Only what that one exports is kept from one version to the next.
 
 #![forbid(unsafe_code)]
-#![allow(missing_docs, reason = "most items are public only for `seaworthy-sim`")]
+#![allow(
+    missing_docs,
+    rustdoc::private_intra_doc_links,
+    reason = "most items are public only for `seaworthy-sim`"
+)]
 
 // The layers, from the lowest. Each imports only from those before it.
 pub mod base;

@@ -100,7 +100,7 @@ pub mod replica {
 }
 
 pub mod raft_replica {
-    //! `seaworthy-core` as a [`Replica`]: the simulator runs the same code as the real server.
+    //! `seaworthy-core` as a [`Replica`](crate::Replica): the simulator runs the same code as the real server.
 
     pub use crate::systems::builtin::raft_replica::{FromInjected, RaftReplica, SYSTEM};
 }

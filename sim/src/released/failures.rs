@@ -9,7 +9,7 @@ pub(super) mod artifact {
     };
     use crate::released::scenario::inexpressible;
     use crate::scenarios::SystemDescription;
-    use crate::scenarios::model::frozen::Scenario;
+    use crate::scenarios::model::frozen::{Scenario, ScenarioExt};
     use std::path::{Path, PathBuf};
 
     /// A saved run.
@@ -92,7 +92,7 @@ pub(super) mod viewer {
     use crate::engine::report::RunReport;
     use crate::engine::trace::Recording;
     use crate::output::viewer as current;
-    use crate::scenarios::model::frozen::Scenario;
+    use crate::scenarios::model::frozen::{Scenario, ScenarioExt};
 
     /// The page of a run of `scenario`. The timeline needs a trace that was recorded in this process: one that was read
     /// from a file is only shown as text. Of a long run, the page shows the end.
@@ -113,7 +113,7 @@ pub(super) mod viewer {
 pub(super) mod shrink {
     use crate::engine::report::RunReport;
     use crate::engine::trace::Recording;
-    use crate::scenarios::model::frozen::Scenario;
+    use crate::scenarios::model::frozen::{Scenario, ScenarioExt};
     use crate::search::injected_bug_search::shrunk_sizes::ShrinkResult;
     use crate::search::shrink::{self as current, Failure, Options, ShrinkError, Size};
     use crate::simulator::Simulator;

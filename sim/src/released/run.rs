@@ -6,7 +6,7 @@ use crate::engine::world::Options;
 use crate::injected_bug_search::BugSearch;
 use crate::protocol_coverage::Coverage;
 use crate::randomness::Randomness;
-use crate::scenarios::model::frozen::Scenario;
+use crate::scenarios::model::frozen::{Scenario, ScenarioExt};
 use crate::simulator::Simulator;
 
 impl Simulator {

@@ -1,7 +1,7 @@
 //! The functions that read a released `Scenario`.
 
 use crate::scenarios::model;
-use crate::scenarios::model::frozen::Scenario;
+use crate::scenarios::model::frozen::{Scenario, ScenarioExt};
 use crate::scenarios::{Diagnostics, Problem, SystemDescription};
 use std::path::Path;
 

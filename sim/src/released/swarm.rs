@@ -1,7 +1,7 @@
 //! The public form of the generators: their scenarios for a Raft with all features.
 
 use crate::base::capabilities::Capabilities;
-use crate::scenarios::model::frozen::Scenario;
+use crate::scenarios::model::frozen::{Scenario, ScenarioExt};
 use crate::search::generators::language::claim;
 use crate::search::generators::{GENERATORS, Generator, SWARM};
 

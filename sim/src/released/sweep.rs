@@ -2,7 +2,7 @@
 
 use super::scenario::{frozen, inexpressible};
 use crate::engine::report::RunReport;
-use crate::scenarios::model::frozen::Scenario;
+use crate::scenarios::model::frozen::{Scenario, ScenarioExt};
 use crate::scenarios::{self, Diagnostics, SystemDescription};
 use crate::search::generators::{self, Generator};
 use crate::search::sweep::{

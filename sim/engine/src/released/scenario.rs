@@ -2,7 +2,7 @@
 
 use crate::base::fault::frozen::FaultKind;
 use crate::scenarios::model;
-use crate::scenarios::model::frozen::{Action, Scenario};
+use crate::scenarios::model::frozen::{Action, Scenario, ScenarioExt};
 use crate::scenarios::scalar::Target;
 use std::collections::BTreeSet;
 use std::fmt;

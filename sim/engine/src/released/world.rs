@@ -10,7 +10,7 @@ use crate::engine::network::Network;
 use crate::engine::specification::TestedApplication;
 use crate::engine::world::{Options, World, WorldExt};
 use crate::interface::replica::Replica;
-use crate::scenarios::model::frozen::{Action, Scenario};
+use crate::scenarios::model::frozen::{Action, Scenario, ScenarioExt};
 use std::borrow::Cow;
 
 impl<'a, R: Replica> World<'a, R> {

@@ -3,7 +3,7 @@
 use crate::engine::report::RunReport;
 use crate::interface::replica::InjectedBug;
 use crate::scenarios::SystemDescription;
-use crate::scenarios::model::frozen::Scenario;
+use crate::scenarios::model::frozen::{Scenario, ScenarioExt};
 pub use crate::search::injected_bug_search::*;
 use crate::search::sweep::{Mix, Source, SourceError};
 use crate::simulator::Simulator;

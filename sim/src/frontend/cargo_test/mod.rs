@@ -35,7 +35,7 @@ use crate::engine::specification::SpecificationExt;
 use crate::frontend::system::{Simulated, System};
 use crate::interface::custom_property::{Cluster, PropertyResult};
 use crate::output::artifact::out_of_environment;
-use crate::scenarios::model::frozen::Scenario;
+use crate::scenarios::model::frozen::{Scenario, ScenarioExt};
 use crate::search::generators::{MESSAGE_ORDERS, SWARM, TRANSITIONS};
 use crate::simulator::Simulator;
 use assertions::{check, find_violation};

@@ -58,6 +58,7 @@ mod tests {
     use crate::in_tests::generate;
     use crate::output::explanation::Explanation;
     use crate::output::viewer;
+    use crate::scenarios::model::frozen::ScenarioExt;
     use crate::scenarios::parse;
     use crate::search::shrink::Size;
     use crate::simulator::Simulator;

@@ -6,6 +6,7 @@ use crate::base::work_counter::work_of;
 use crate::engine::report::{FoundViolation, MessageCounts};
 use crate::engine::trace::{Detail, RecordingExt, TraceLine};
 use crate::in_tests::run_recorded;
+use crate::scenarios::model::frozen::ScenarioExt;
 use crate::scenarios::{bundled, parse};
 use seaworthy_core::types::{EntryId, LogIndex, Term};
 

@@ -7,6 +7,7 @@ use crate::engine::report::{RunReport, Verdict};
 use crate::in_tests::run;
 use crate::scenarios::CommandText;
 use crate::scenarios::model::Action;
+use crate::scenarios::model::frozen::ScenarioExt;
 use std::time::Duration;
 
 fn system_with(capabilities: Capabilities) -> SystemDescription {

@@ -1,6 +1,7 @@
 //! The random scenarios that an argument selects.
 
 use crate::scenarios::model::frozen;
+use crate::scenarios::model::frozen::ScenarioExt;
 use crate::scenarios::{Scenario, SystemDescription};
 use crate::search::generators::language::claim::claim;
 use crate::search::generators::{FULL_RAFT, Generator};

@@ -248,6 +248,7 @@ fn with_controls(sources: Vec<Source>) -> Vec<Source> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::scenarios::model::frozen::ScenarioExt;
     use crate::search::sweep::built_in_names;
     use crate::swarm::RandomScenarios;
 

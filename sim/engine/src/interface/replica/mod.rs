@@ -1,4 +1,4 @@
-//! The trait that a system under test implements. [`crate::raft_replica`] implements it for `seaworthy-core`.
+//! The trait that a system under test implements. [`crate::systems::builtin::raft_replica`] implements it for `seaworthy-core`.
 
 mod effects;
 mod fault_points;

@@ -16,9 +16,11 @@ macro_rules! copy {
     };
 }
 
-impl Scenario {
+#[doc(hidden)]
+#[easy_ext::ext(ScenarioExt)]
+pub impl Scenario {
     /// The form with which the simulator works.
-    pub fn current(&self) -> super::Scenario {
+    fn current(&self) -> super::Scenario {
         use super::{Action, Fault, Nemesis, Scenario, TimelineEvent};
         let timeline = self
             .timeline

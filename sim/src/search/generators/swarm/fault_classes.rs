@@ -124,6 +124,7 @@ impl Script<'_> {
 #[cfg(test)]
 mod tests {
     use crate::scenarios::SystemDescription;
+    use crate::scenarios::model::frozen::ScenarioExt;
     use crate::swarm::fault_classes::FAULT_CLASSES;
     use std::collections::BTreeSet;
 
