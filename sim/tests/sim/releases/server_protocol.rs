@@ -129,7 +129,7 @@ fn fields(transcripts: &[Transcript], word: &str) -> BTreeSet<String> {
 
 #[test]
 fn every_transcript_is_repeated_and_a_renamed_field_of_an_input_is_noticed() {
-    for transcript in transcripts().iter().step_by(short_or_full(2, 1)) {
+    for transcript in &transcripts() {
         let run = transcript.run();
         if let Some(lost) = transcript.lost_in(&run) {
             let inputs = String::from_iter(run.inputs.iter().map(|input| format!("> {input}\n")));

@@ -103,7 +103,8 @@ fn assert_stored_exit_codes(release: &str) {
     let mut archives = names_in(&releases().join(release));
     // The tests of the SDKs run the archives that need their tools.
     archives.retain(|name| name.ends_with(".tar.gz") && !name.starts_with("sdk-"));
-    assert!(3 <= archives.len());
+    let least = if release == SIXTH { 3 } else { 4 };
+    assert!(least <= archives.len());
     for archive in &archives {
         let name = archive.strip_prefix("sim-").and_then(|name| name.strip_suffix(".tar.gz")).unwrap();
         if name == "process" && cfg!(not(unix)) {
