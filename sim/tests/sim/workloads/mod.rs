@@ -3,7 +3,9 @@
 
 mod store;
 mod server;
+mod puppet;
 mod reports;
+mod sentences;
 
 use crate::amount::{plain_or_gate, short_or_full};
 use crate::test_directory::TestDirectory;

@@ -1,5 +1,6 @@
 //! The server around the store, its clients and its operator. Node 1 syncs each request to a journal before it answers.
 
+use super::puppet::{Puppet, SCRIPT};
 use super::store::{Asked, Reply, Store};
 use seaworthy_sim::ServerDesign;
 use seaworthy_sim::host::{Call, FileKind, HostEvent, HostId, HostStart, MemberStep, ROOT, StreamError};
@@ -19,6 +20,8 @@ thread_local! {
 #[derive(Default)]
 pub(super) struct Server {
     behaviour: &'static str,
+    /// It acts in place of all else.
+    puppet: Option<Puppet>,
     store: Store,
     /// Whether it passes each request on to node 2, and keeps nothing.
     is_proxy: bool,
@@ -54,15 +57,17 @@ impl Replica for Server {
     type DurableState = ();
 
     fn design() -> Design {
-        let faults = ["fail_sync", "fill_disk", "corrupt_disk"];
+        let faults =
+            ["fail_sync", "fill_disk", "corrupt_disk"].into_iter().filter(|_| SCRIPT.get().is_empty());
         let server = DESIGN.with_borrow(Clone::clone).revision(3).max_value_size(2_000);
-        Design::new()
-            .cluster_sizes([2, 3])
-            .server(faults.into_iter().fold(server, ServerDesign::without_fault))
+        Design::new().cluster_sizes([2, 3]).server(faults.fold(server, ServerDesign::without_fault))
     }
 
     fn boot(boot: &Boot<'_>, _: Instant, (): &(), effects: &mut Effects<Self>) -> Self {
         let host = boot.host().expect("it is a server");
+        if let puppet @ Some(_) = Puppet::boot(host, effects) {
+            return Self { puppet, ..Self::default() };
+        }
         let behaviour = Self::BUGS.iter().copied().find(|name| boot.has_bug(name)).unwrap_or_default();
         let mut server = Self { behaviour, store: Store::new(behaviour), ..Self::default() };
         server.is_proxy = behaviour == "proxy forgets" && host.id == PRIMARY.into();
@@ -89,6 +94,9 @@ impl Replica for Server {
         let Operation::Command(mut command) = request.operation else {
             unreachable!("a server has no sessions")
         };
+        if let Some(puppet) = &mut self.puppet {
+            return puppet.ask(node, token, command, effects);
+        }
         let holds = self.behaviour != "false at a client" || request.sequence < 20;
         effects.call(Call::Assert {
             name: "a client is young".into(),
@@ -110,6 +118,9 @@ impl Replica for Server {
     }
 
     fn on_host_events(&mut self, now: Instant, events: Vec<HostEvent>, effects: &mut Effects<Self>) {
+        if let Some(puppet) = &mut self.puppet {
+            return events.into_iter().for_each(|event| puppet.handle(event, effects));
+        }
         for event in events {
             match event {
                 HostEvent::Terminate => effects.call(Call::Exit { text: "goodbye".into() }),

@@ -1,0 +1,101 @@
+//! The sentences of "What happened", for each way in which a script loses an update.
+
+use super::puppet::{SCRIPT, timeline};
+use super::server::{DESIGN, Server};
+use seaworthy_engine::base::declaration::Declaration;
+use seaworthy_engine::base::randomness::Randomness;
+use seaworthy_engine::engine::run::{Settings, run_world};
+use seaworthy_engine::engine::specification::TestedApplication;
+use seaworthy_sim::ServerDesign;
+use seaworthy_sim::explanation::Explanation;
+use seaworthy_sim::report::RunReport;
+use seaworthy_sim::run::Recording;
+use seaworthy_sim::workloads::{Workload, Workloads};
+use std::collections::BTreeSet;
+
+/// An update that shows that values can be seen in files and in the packets between nodes.
+const VISIBLE: &str = "n1 write a 7000009: append log, sync log, sync /, tell 2, tell 1, reply";
+const SYNCED: &str = "n1 write b 7000001: append log, sync log, sync /, reply";
+const UNSYNCED: &str = "n1 write b 7000001: append log, reply";
+const MISSING: &str = "n1 read b: reply nil";
+const CRASH: &str = "crash 1";
+const RESTART: &str = "restart 1";
+
+#[rustfmt::skip]
+pub(super) const SCRIPTS: &[(&str, &[&str])] = &[
+    ("no write", &[VISIBLE, "n1 write b 7000001: reply", "kill 1", RESTART, MISSING]),
+    ("no sync", &[UNSYNCED, CRASH, RESTART, MISSING]),
+    ("no sync, and no copy elsewhere", &[VISIBLE, UNSYNCED, CRASH, RESTART, MISSING]),
+    ("no sync at two nodes", &["n1 write b 7000001: append log, tell 2, append log, tell 1, reply", "crash 1 2", "restart 1 2", MISSING]),
+    ("no sync of an addition", &["n1 add c 3: append log, reply", CRASH, RESTART, "n1 read_counter c: reply 0"]),
+    ("a sync only elsewhere", &["n1 write b 7000001: append log, tell 2, append log, sync log, tell 1, reply", CRASH, RESTART, MISSING]),
+    ("a write after the answer", &["n1 write b 7000001: reply, tell 2 x, tell 1 x, append log", CRASH, RESTART, MISSING]),
+    ("a read of what a killed process has written", &["n1 write b 7000001: append log, reply unknown", "kill 1", RESTART, "n1 read b: reply 7000001", CRASH, RESTART, MISSING]),
+    ("a failed sync before the answer", &[VISIBLE, "fail_sync 1", "n1 write b 7000001: append log, sync log, reply", CRASH, RESTART, MISSING]),
+    ("a failed sync after the answer", &[VISIBLE, "fail_sync 1", "n1 write b 7000001: append log, reply, sync log", CRASH, RESTART, MISSING]),
+    ("a copy without a sync", &["n1 write b 7000001: append log, sync log, sync /, reply, append copy, cut log, sync log", CRASH, RESTART, MISSING]),
+    ("no sync of the name", &["n1 write b 7000001: append log, sync log, reply", CRASH, RESTART, MISSING]),
+    ("no sync of a rename", &[VISIBLE, "n1 write b 7000001: append new, sync new, rename new log, reply", CRASH, RESTART, MISSING]),
+    ("damage", &[SYNCED, "corrupt_disk 1", MISSING]),
+    ("a lost disk", &[SYNCED, "wipe 1", MISSING]),
+    ("a start cuts off the log", &["at a restart: cut log", SYNCED, "kill 1", RESTART, MISSING]),
+    ("a start after a power loss cuts off the log", &["at a restart: cut log", SYNCED, "n1 write a 7000002: append log, reply", CRASH, RESTART, MISSING]),
+    ("a start cuts off what a power loss has kept", &["at a restart: cut log", VISIBLE, UNSYNCED, CRASH, RESTART, "n1 read b: reply nil"]),
+    ("a second start cuts off what a power loss has kept", &[VISIBLE, UNSYNCED, CRASH, RESTART, "n1 read b: reply 7000001", "kill 1", RESTART, "n1 read b: cut log, reply nil"]),
+    ("a removal without a sync", &[SYNCED, "n1 delete b: remove log, reply", CRASH, RESTART, "n1 read b: reply 7000001"]),
+    ("an older value is written again", &[SYNCED, "n1 write b 7000002: append log, sync log, reply", "n1 read a: append log 7000001, reply nil", "n1 read b: reply 7000001"]),
+    ("the file has it", &[SYNCED, MISSING]),
+    ("the file has it without a sync", &[UNSYNCED, MISSING]),
+    ("a packet has brought it", &["n1 write b 7000001: append log, tell 2, tell 1, reply", "n2 read b: reply nil"]),
+    ("it reaches a third node", &["n1 write b 7000001: append log, tell 3, tell 1, reply", "n2 read b: reply nil"]),
+    ("it reaches no other node", &[VISIBLE, SYNCED, "n2 read b: reply nil"]),
+    ("the same node returns it later", &[VISIBLE, SYNCED, "n2 read b: reply nil", "n2 read b: tell 1 x, tell 2 7000001, reply 7000001"]),
+    ("only another node returns it later", &[VISIBLE, SYNCED, "n2 read b: reply nil", "n1 read b: reply 7000001"]),
+    ("nothing but a restart", &[SYNCED, "n1 delete b: reply", "kill 1", RESTART, "n1 read b: reply 7000001"]),
+    ("a key with digits", &["n1 write user1000001 7654321: append log user1000001=7654321, reply", CRASH, RESTART, "n1 read user1000001: reply nil"]),
+    ("a key that contains its value", &[VISIBLE, "n1 write k7000001 7000001: append log k7000001=7000001, tell 2 k7000001, tell 1 x, reply", "n2 read k7000001: reply nil"]),
+];
+
+/// The runs of a script that end with a violation.
+pub(super) fn failing_runs(script: &'static [&'static str]) -> Vec<(RunReport, Recording)> {
+    SCRIPT.set(script);
+    let design = ServerDesign::new().posix_names().survives_lost_disk();
+    DESIGN.set(design.workload(Workload::register()).workload(Workload::counter()));
+    let (millisecond, timeline) = (serde_json::json!({"constant": "1ms"}), timeline(script));
+    let scenario = serde_json::json!({
+        "name": "x", "claim": "It holds.", "duration": "30s", "cluster": {"nodes": 3}, "timeline": timeline,
+        "network": {"latency": millisecond, "client_latency": millisecond}, "disk": {"sync": millisecond},
+    });
+    let runs = (0..12).map(|seed| run_recorded(&scenario, seed));
+    let runs = runs.filter(|(report, _)| report.violation.is_some()).collect();
+    SCRIPT.take();
+    runs
+}
+
+/// The released `Simulator` takes no scenario with the faults of a server.
+pub(super) fn run_recorded(scenario: &serde_json::Value, seed: u64) -> (RunReport, Recording) {
+    let (scenario, declaration) =
+        (serde_json::from_value(scenario.clone()).unwrap(), Declaration::of::<Server>());
+    let mut settings = Settings::of(&declaration);
+    settings.options.record = true;
+    run_world::<Server>(&(), &Workloads::specification(), &scenario, &mut Randomness::seeded(seed), settings)
+}
+
+pub(super) fn what_happened(report: &RunReport, recording: &Recording) -> Option<String> {
+    let notes = Explanation::new(report, recording).notes;
+    notes.iter().find_map(|note| note.strip_prefix("What happened: ")).map(str::to_owned)
+}
+
+#[test]
+fn each_way_to_lose_an_update_has_its_sentences() {
+    let mut table = String::new();
+    for (name, script) in SCRIPTS {
+        let row = |(report, recording): &(RunReport, Recording)| {
+            let rule = report.violation.as_ref().unwrap().rule();
+            format!("  {rule}: {}\n", what_happened(report, recording).unwrap_or("(nothing)".into()))
+        };
+        let rows = BTreeSet::from_iter(failing_runs(script).iter().map(row));
+        table += &format!("{name}\n{}", String::from_iter(rows));
+    }
+    insta::assert_snapshot!(table);
+}
