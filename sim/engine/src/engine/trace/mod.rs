@@ -5,7 +5,7 @@
 //! lost, `⇨` became.
 
 pub mod fingerprint_hasher;
-mod trace_event;
+mod record;
 mod line;
 mod reply_notation;
 mod marks_and_firings;
@@ -27,11 +27,11 @@ pub use details::{Detail, MessageLabel, NodeSoFar, PlacedDetail};
 pub use line::{Description, TraceLine, TraceLineExt};
 pub use marks_and_firings::StatementExt;
 pub use omission::{OmissionExt, RecordingLimit};
+pub use record::{InstructionName, Record, RecordExt, write_content};
 pub use recorded_run::{
     AppliedAction, InternalRecording, NodeStart, Omitted, Recording, RecordingExt, frozen,
 };
 pub use reply_notation::ReplyNotation;
-pub use trace_event::{InstructionName, Record, RecordExt, write_content};
 pub use written_log::{Write, WrittenLog, entries_text};
 
 use crate::base::history::{Completion, HistoryEvent, RecordedEvent};
