@@ -8,13 +8,13 @@ use crate::base::history::ClientId;
 use crate::base::sorted_map::SortedMap;
 use crate::engine::report::{FoundViolation, RunReport};
 use crate::engine::trace::arrows::sending_lines;
-use crate::engine::trace::{Record, Recording, TraceLine, TraceLineExt};
+use crate::engine::trace::{Record, Recording, RecordingExt, TraceEvent, TraceLine};
 use seaworthy_core::types::NodeId;
 
 /// Number of events in the causal past of the violation: received messages, timeouts, requests, instructions, crashes
 /// and restarts. A model checker calls this the depth.
 pub fn causal_depth(report: &RunReport, recording: &Recording) -> u64 {
-    let past = CausalPast::of(report.violation.as_ref(), &recording.trace);
+    let past = CausalPast::of(report.violation.as_ref(), recording);
     let counts = |line: &TraceLine| match line.record {
         Some(
             Record::Delivered { .. }
@@ -41,34 +41,41 @@ pub(super) struct CausalPast {
 
 impl CausalPast {
     /// The past of all events at the nodes that a violation is about.
-    pub(super) fn of(found: Option<&FoundViolation>, trace: &[TraceLine]) -> Self {
+    pub(super) fn of(found: Option<&FoundViolation>, recording: &Recording) -> Self {
+        let trace = &recording.trace;
         let mut nodes = found.map_or(Vec::new(), |found| Subjects::new(found.node, &found.detail).nodes);
         if nodes.is_empty() {
             nodes.extend(trace.iter().filter_map(|line| line.node));
         }
         let all_clients = found.is_some_and(|found| found.node.is_none());
-        Self::up_to(nodes.into_iter().map(|node| (node, trace.len())).collect(), all_clients, trace)
+        Self::up_to(nodes.into_iter().map(|node| (node, trace.len())).collect(), all_clients, recording)
     }
 
     /// The past of one line per node, and with `all_clients` also that of everything that clients saw.
-    pub(super) fn up_to(mut nodes: SortedMap<NodeId, usize>, all_clients: bool, trace: &[TraceLine]) -> Self {
+    pub(super) fn up_to(
+        mut nodes: SortedMap<NodeId, usize>,
+        all_clients: bool,
+        recording: &Recording,
+    ) -> Self {
         // For each client, the last of its lines that is in the causal past.
         let mut clients: SortedMap<ClientId, usize> = SortedMap::new();
         let reach = |nodes: &mut SortedMap<NodeId, usize>, node, line| {
             let reached = nodes.get_or_insert_with(node, || line);
             *reached = (*reached).max(line);
         };
-        let sending_lines = sending_lines(trace);
-        let mut inside = vec![false; trace.len()];
-        for (number, line) in trace.iter().enumerate().rev() {
-            if let Some(node) = line.node.filter(|_| line.description().is_some()) {
-                inside[number] = nodes.get(&node).is_some_and(|end| number <= *end);
-                continue;
-            }
+        let sending_lines = sending_lines(&recording.trace);
+        let mut inside = vec![false; recording.trace.len()];
+        for (number, line) in recording.lines().enumerate().rev() {
             let Some(record) = line.record else {
-                // A line without a record is about a client, or was read from a file; the latter is always included.
-                let reached = |client| clients.get(&client).is_some_and(|end| number <= *end);
-                inside[number] = all_clients || client_in(&line.text).is_none_or(reached);
+                let is_reached = |end: Option<&usize>| end.is_some_and(|end| number <= *end);
+                inside[number] = match line.event {
+                    Some(TraceEvent::Operation(client)) => all_clients || is_reached(clients.get(client)),
+                    None
+                    | Some(TraceEvent::Mark(_) | TraceEvent::Statement { .. } | TraceEvent::Firing(_)) => {
+                        true
+                    }
+                    Some(_) => is_reached(line.node.and_then(|node| nodes.get(&node))),
+                };
                 continue;
             };
             inside[number] = match record.node() {
@@ -95,10 +102,4 @@ impl CausalPast {
         }
         Self { inside }
     }
-}
-
-/// The client of a line such as `c3 #7 asks GET a`.
-fn client_in(text: &str) -> Option<ClientId> {
-    let (client, _) = text.strip_prefix('c')?.split_once(" #")?;
-    client.parse().ok().map(ClientId)
 }

@@ -4,7 +4,7 @@ use super::selection::Rank::{Cause, Context, Fact};
 use super::selection::Selection;
 use super::steps::{Effect, Step, Steps};
 use crate::checking::Disagreement;
-use crate::engine::trace::{StatementExt, TraceLine};
+use crate::engine::trace::TraceEvent;
 use seaworthy_core::role::Role;
 
 impl Steps<'_> {
@@ -16,8 +16,9 @@ impl Steps<'_> {
             };
             let Some(step) = self.steps.iter_mut().find(is_its_step) else { continue };
             step.effects
-                .retain(|effect| !matches!(effect, Effect::Other(text) if TraceLine::is_statement(text)));
-            step.effects.push(Effect::Stated(TraceLine::statement_text(key, statement)));
+                .retain(|effect| !matches!(effect, Effect::Other(line) if matches!(line.event, Some(TraceEvent::Statement { .. }))));
+            step.effects
+                .push(Effect::Stated(TraceEvent::of_statement(key, statement).line_text(statement.node)));
         }
     }
 }

@@ -11,7 +11,7 @@ impl Steps<'_> {
     pub(super) fn take_way_to_timeout(&mut self, node: Option<NodeId>, now: Time) -> Option<Span> {
         let [.., before, jump] = &self.steps[..] else { return None };
         let record = |step: &Step| {
-            self.trace[*step.lines.first()?].record.filter(|_| (step.node, step.at) == (node, now))
+            self.recording.trace[*step.lines.first()?].record.filter(|_| (step.node, step.at) == (node, now))
         };
         let Record::ClockJumped { by, .. } = record(jump).filter(|_| self.has_own_words)? else {
             return None;

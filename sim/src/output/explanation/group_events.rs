@@ -11,8 +11,8 @@ use crate::engine::trace::bracketed_text::RequestId;
 use crate::engine::trace::cut_links::cut_periods;
 use crate::engine::trace::waiting_messages::WaitingMessages;
 use crate::engine::trace::{
-    AppliedAction, Description, Detail, MessageLabel, NodeSoFar, Record, Recording, RecordingExt,
-    ReplyNotation, TraceLineExt, Write, WrittenLog,
+    AppliedAction, Detail, MessageLabel, NodeSoFar, Record, Recording, RecordingExt, ReplyNotation,
+    TraceEvent, Write, WrittenLog,
 };
 use crate::interface::replica::MessageFacts;
 use seaworthy_core::types::{NodeId, Term, Token};
@@ -24,7 +24,7 @@ impl<'a> Steps<'a> {
         let trace = &recording.trace;
         let mut grouping = Grouping {
             run: Steps {
-                trace,
+                recording,
                 steps: Vec::new(),
                 nodes: SortedMap::new(),
                 operations: SortedMap::new(),
@@ -52,14 +52,12 @@ impl<'a> Steps<'a> {
             }
             let Some(traced) = trace.get(line) else { break };
             (grouping.at, grouping.number, grouping.line) = (traced.at, traced.step, line);
-            // A trace that was read from a file has no details, and so no nodes.
-            let description = traced.description().filter(|_| !grouping.run.nodes.is_empty());
-            match (description, traced.node) {
-                (Some((Description::End, text)), Some(node)) => {
+            match (recording.line(line).event, traced.node) {
+                (Some(TraceEvent::End(text)), Some(node)) => {
                     grouping.node(node).end_texts.push(text);
                     continue;
                 }
-                (Some((Description::Write | Description::State, _)), _) => {
+                (Some(TraceEvent::Write(_) | TraceEvent::State(_)), _) => {
                     grouping.claim_line();
                     continue;
                 }
@@ -264,7 +262,7 @@ impl<'a> Grouping<'a> {
     /// A line of a node that is only text.
     fn node_line(&mut self, node: Option<NodeId>, text: &'a str) {
         if self.run.steps.last().is_some_and(|step| step.node == node) {
-            self.add(Effect::Other(text));
+            self.add(Effect::Other(self.run.recording.line(self.line)));
         } else {
             self.begin(None, Input::Text, text);
         }
@@ -389,7 +387,7 @@ impl<'a> Grouping<'a> {
 
     fn delivered(&mut self, message: MessageFacts, text: &'a str) {
         let sending = self.sending();
-        let sent = sending.map_or(self.at, |(line, _)| self.run.trace[line].at);
+        let sent = sending.map_or(self.at, |(line, _)| self.run.recording.trace[line].at);
         let is_duplicate = sending.is_some_and(|(line, _)| self.is_duplicate(line));
         let label = sending.and_then(|(_, place)| *self.label(place)?);
         self.begin(
@@ -407,7 +405,7 @@ impl<'a> Grouping<'a> {
     }
 
     fn is_duplicate(&self, line: usize) -> bool {
-        matches!(self.run.trace[line].record, Some(Record::Duplicated { .. }))
+        matches!(self.run.recording.trace[line].record, Some(Record::Duplicated { .. }))
     }
 
     fn sent(&mut self, message: MessageFacts, fate: Fate) {

@@ -138,7 +138,7 @@ impl Selection<'_> {
             })
         };
         let writes_it = |step: &Step| step.writes_text(|write| is_in(write.text));
-        let logs_it = |effect: &Effect| matches!(effect, Effect::Other(text) if is_in(text));
+        let logs_it = |effect: &Effect| matches!(effect, Effect::Other(line) if is_in(&line.text));
         self.first(Origin, |step| writes_it(step) || step.effects.iter().any(logs_it));
         for &node in self.run.nodes.keys() {
             self.first(Cause, |step| step.is_at(node) && writes_it(step));

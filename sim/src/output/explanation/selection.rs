@@ -5,7 +5,7 @@ use super::steps::{Effect, Input, Step, Steps};
 use super::subjects::Subjects;
 use crate::base::shared_sort::SharedSort;
 use crate::base::sorted_map::{SortedMap, SortedSet};
-use crate::engine::trace::{StatementExt, TraceLine, UNKNOWN_WRITE};
+use crate::engine::trace::{TraceEvent, UNKNOWN_WRITE};
 use seaworthy_core::role::Role;
 use std::cmp::Reverse;
 
@@ -127,7 +127,7 @@ impl<'a> Selection<'a> {
         for fact in &facts {
             self.add_causes(*fact, &[Rank::Context]);
         }
-        let is_firing = |effect: &Effect| matches!(effect, Effect::Other(text) if TraceLine::is_firing(text));
+        let is_firing = |effect: &Effect| matches!(effect, Effect::Other(line) if matches!(line.event, Some(TraceEvent::Firing(_))));
         self.last(Rank::Context, 4, |step| step.effects.iter().any(is_firing));
         if let Some(violating) = self.violating {
             self.add_causes(violating, &[Rank::Cause, Rank::Cause, Rank::Context]);
@@ -136,9 +136,9 @@ impl<'a> Selection<'a> {
         let ends: SortedMap<_, _> =
             essential.filter_map(|(step, _)| Some((steps[*step].node?, steps[*step].line))).collect();
         let past = if ends.is_empty() {
-            CausalPast::of(None, self.run.trace)
+            CausalPast::of(None, self.run.recording)
         } else {
-            CausalPast::up_to(ends.clone(), false, self.run.trace)
+            CausalPast::up_to(ends.clone(), false, self.run.recording)
         };
         let is_past =
             |step: &Step| matches!(step.input, Input::Action(_) | Input::Text) || past.inside[step.line];

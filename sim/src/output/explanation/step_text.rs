@@ -373,7 +373,7 @@ fn stated(effect: &Effect) -> Option<String> {
 }
 
 fn other(effect: &Effect) -> Option<String> {
-    if let Effect::Other(text) = effect { Some((*text).to_owned()) } else { None }
+    if let Effect::Other(line) = effect { Some(line.text.clone()) } else { None }
 }
 
 fn at_most(texts: Vec<String>) -> Vec<String> {

@@ -8,7 +8,7 @@ use crate::base::work_counter::count_work;
 use crate::engine::network::LossCause;
 use crate::engine::trace::bracketed_text::RequestId;
 use crate::engine::trace::cut_links::CutPeriod;
-use crate::engine::trace::{MessageLabel, ReplyNotation, TraceLine, Write, WrittenLog};
+use crate::engine::trace::{EventLine, MessageLabel, Recording, ReplyNotation, Write, WrittenLog};
 use crate::interface::replica::{MessageFacts, MessageKind};
 use crate::scenarios::model::Action;
 use seaworthy_core::role::Role;
@@ -17,7 +17,7 @@ use std::collections::VecDeque;
 
 /// The steps of a run. A step is named by its position in `steps`.
 pub(super) struct Steps<'a> {
-    pub(super) trace: &'a [TraceLine],
+    pub(super) recording: &'a Recording,
     pub(super) steps: Vec<Step<'a>>,
     /// The nodes after the last step.
     pub(super) nodes: SortedMap<NodeId, Node<'a>>,
@@ -146,8 +146,8 @@ pub(super) enum Effect<'a> {
     },
     /// One of the two stated facts that differ.
     Stated(String),
-    /// A line of the trace without a record.
-    Other(&'a str),
+    /// Any other line of the trace.
+    Other(EventLine<'a>),
 }
 
 /// A write in the words of its system.

@@ -104,6 +104,7 @@ pub(super) fn notation(run: &Steps, shown: impl Iterator<Item = usize>) -> Vec<S
 pub(super) fn damage(run: &Steps, subjects: &Subjects) -> Option<String> {
     let is_subject = |node: NodeId| subjects.nodes.is_empty() || subjects.nodes.contains(&node);
     let line = run
+        .recording
         .trace
         .iter()
         .rfind(|line| matches!(line.record, Some(Record::Rotted { node }) if is_subject(node)))?;

@@ -4,7 +4,7 @@ use super::*;
 use crate::base::history::{Completion, HistoryEvent};
 use crate::base::work_counter::work_of;
 use crate::engine::report::{FoundViolation, MessageCounts};
-use crate::engine::trace::{Detail, RecordingExt, TraceLine};
+use crate::engine::trace::{Detail, Note, RecordingExt, TraceEvent, TraceLine};
 use crate::in_tests::run_recorded;
 use crate::scenarios::model::frozen::ScenarioExt;
 use crate::scenarios::{bundled, parse};
@@ -145,10 +145,15 @@ fn a_step_has_the_same_number_in_the_trace() {
 fn the_story_of_a_server_has_yields_only_after_shrinking() {
     let (report, mut recording) = recorded("injected/stale-vote-counted.json");
     let last = recording.trace.last().unwrap().clone();
-    let note =
-        |text| TraceLine { text: format!("n1 logs: a goroutine {text}"), record: None, ..last.clone() };
-    recording.trace.push(note("stalls for 1s at a.go:1"));
-    recording.trace.extend(vec![note("lets others go first at a.go:2"); 20]);
+    for text in ["stalls for 1s at a.go:1"].into_iter().chain(["lets others go first at a.go:2"; 20]) {
+        let event = TraceEvent::Note(Note::read(format!("a goroutine {text}")));
+        recording.trace.push(TraceLine {
+            text: event.line_text(NodeId::new(1)),
+            record: None,
+            ..last.clone()
+        });
+        recording.internal_mut().events.push(Some(Box::new(event)));
+    }
     recording.internal_mut().has_sockets_and_files = true;
     for is_shrunk in [false, true] {
         recording.internal_mut().is_shrunk = is_shrunk;
@@ -186,14 +191,16 @@ fn a_line_of_text_at_a_node_is_shown_with_its_step() {
 fn events_without_a_message_to_a_node_are_not_in_its_causal_past() {
     let calm = crate::scenarios::Scenario::named("calm", "Nothing happens.");
     let (report, recording) = run_recorded(&calm, 1);
-    let all = CausalPast::of(None, &recording.trace);
+    let all = CausalPast::of(None, &recording);
     assert!(all.inside.iter().all(|inside| *inside), "without a violation, every line is included");
     let first = recording.trace.iter().position(|line| line.is_role_change()).unwrap();
     let line = &recording.trace[first];
     let detail = String::new();
     let (property, at, step) = (Property::VoteOnce, line.at, line.step);
     let found = FoundViolation { property, at, step, node: line.node, detail };
-    let past = CausalPast::of(Some(&found), &recording.trace[..=first]);
+    let mut beginning = recording.clone();
+    beginning.trace.truncate(first + 1);
+    let past = CausalPast::of(Some(&found), &beginning);
     let others = |number: &usize| recording.trace[*number].node != line.node;
     assert!(
         (0..=first).filter(others).all(|number| !past.inside[number]),

@@ -1,6 +1,6 @@
-//! The kind of a line of the trace, and the client that it belongs to.
+//! The kind of a line of the trace.
 
-use crate::engine::trace::{Description, TraceLine, TraceLineExt};
+use crate::engine::trace::{FileCall, TraceEvent};
 use serde::Serialize;
 
 /// The kind of a line, which gives it its mark and its filter.
@@ -28,39 +28,21 @@ pub(super) enum Kind {
     End,
 }
 
-/// The kind of a line that is in the words of the system.
-pub(super) fn kind_of_described(line: &TraceLine) -> Kind {
-    match line.description() {
-        Some((Description::Write, _)) => Kind::Write,
-        Some((Description::File, text)) if text.starts_with("writes ") => Kind::Write,
-        Some((Description::File, text)) if text.starts_with("the sync of ") => Kind::Sync,
-        Some((Description::File, _)) => Kind::Disk,
-        Some((Description::Fault, _)) => Kind::Fault,
-        Some((Description::Loss, _)) => Kind::Loss,
-        Some((Description::State, _)) => Kind::Log,
-        Some((Description::End, _)) => Kind::End,
-        Some((Description::Print | Description::ClientPrint, _)) => Kind::Print,
-        Some((Description::Asked | Description::ClientPacket, _)) => Kind::Client,
-        _ if client_statement(line).is_some() => Kind::Statement,
-        _ => Kind::Message,
-    }
-}
-
-fn client_statement(line: &TraceLine) -> Option<&str> {
-    line.text.split_once(' ')?.1.strip_prefix("client states: ")
-}
-
-/// The client that a line at a node comes from or goes to. The operator has the number 0.
-pub(super) fn client_of(line: &TraceLine) -> Option<u32> {
-    let name = match line.description() {
-        Some((Description::ClientPrint, text)) => text.strip_prefix('(')?,
-        Some((Description::Asked, name)) => name,
-        // As in `Connect from c1, :40001 to :80`.
-        Some((Description::ClientPacket, text)) => text.splitn(3, ' ').nth(2)?,
-        _ => client_statement(line)?.strip_prefix('(')?,
-    };
-    match name.split([',', ')']).next()? {
-        "the operator" => Some(0),
-        name => name.strip_prefix('c')?.parse().ok(),
+/// The kind of a line at a node that has no record.
+pub(super) fn kind_of_event(event: &TraceEvent) -> Kind {
+    match event {
+        TraceEvent::Write(_) | TraceEvent::File(FileCall::Write { .. }) => Kind::Write,
+        TraceEvent::Synced(_) => Kind::Sync,
+        TraceEvent::File(_) => Kind::Disk,
+        TraceEvent::Fault(_) | TraceEvent::Ended(_) | TraceEvent::Damage(_) => Kind::Fault,
+        TraceEvent::Loss(_) => Kind::Loss,
+        TraceEvent::State(_) => Kind::Log,
+        TraceEvent::End(_) => Kind::End,
+        TraceEvent::Print(_) | TraceEvent::ClientPrint { .. } => Kind::Print,
+        TraceEvent::Operation(_) | TraceEvent::Asked(_) | TraceEvent::ClientPacket { .. } => Kind::Client,
+        TraceEvent::Statement { client: Some(_), .. } => Kind::Statement,
+        TraceEvent::Statement { .. } | TraceEvent::Note(_) | TraceEvent::Mark(_) | TraceEvent::Firing(_) => {
+            Kind::Message
+        }
     }
 }

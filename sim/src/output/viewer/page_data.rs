@@ -1,7 +1,7 @@
 //! The data of the page, which its script draws.
 
 use super::cycle::{Member, cycle};
-use super::line_kinds::{Kind, client_of, kind_of_described};
+use super::line_kinds::{Kind, kind_of_event};
 use super::logs::{LogChange, Progress, log_changes, progress};
 use super::states::{StateChange, state_changes};
 use super::why::{Order, Why};
@@ -14,7 +14,7 @@ use crate::engine::report::{
 };
 use crate::engine::trace::arrows::{Arrow, arrows};
 use crate::engine::trace::cut_links::{CutPeriod, cut_periods};
-use crate::engine::trace::{Description, Record, Recording, RecordingExt, TraceLine, TraceLineExt};
+use crate::engine::trace::{EventLine, Record, Recording, RecordingExt, TraceEvent, TraceLine};
 use crate::output::artifact::{HistoryKind, HistoryRecord};
 use crate::output::explanation::{Explanation, omission, path_of_data};
 use crate::scenarios::Scenario;
@@ -161,19 +161,19 @@ impl PageData {
             recording.trace.last().map_or(Time::ZERO, |line| line.at).max(Time::ZERO + report.virtual_time);
         let mut builder = PageDataBuilder::new(end);
         let mut history = HistoryRecord::all(&recording.history);
-        for line in &recording.trace {
+        for line in recording.lines() {
             match (&line.record, line.node) {
-                (Some(record), _) => builder.record(line, record),
+                (Some(record), _) => builder.record(&line, record),
                 // The lines of clients correspond to the events of the history, in the same order.
-                (None, None) => builder.client(line, history.next()),
-                (None, Some(node)) => builder.described(line, node),
+                (None, None) => builder.client(&line, history.next()),
+                (None, Some(node)) => builder.described(&line, node),
             }
         }
         let (word, rest) = headline(report);
         let failed = matches!(report.verdict, Verdict::Violation | Verdict::Expectation);
         let last_step = report.violation.as_ref().map_or(u64::MAX, |found| found.step);
-        let is_event = |line: &TraceLine| !matches!(line.description(), Some((Description::End, _)));
-        let focus = recording.trace.iter().rposition(|line| line.step <= last_step && is_event(line));
+        let is_event = |line: EventLine| !matches!(line.event, Some(TraceEvent::End(_)));
+        let focus = recording.lines().rposition(|line| line.step <= last_step && is_event(line));
         let PageDataBuilder {
             lines, bands, absences, calls, client_lines, mut operations, positions, ..
         } = builder;
@@ -295,14 +295,14 @@ impl PageDataBuilder {
     }
 
     /// Adds a line that is in the words of the system.
-    fn described(&mut self, traced: &TraceLine, node: NodeId) {
-        if let Some(client) = client_of(traced) {
+    fn described(&mut self, traced: &EventLine, node: NodeId) {
+        if let Some(client) = traced.event.and_then(TraceEvent::client) {
             self.client_lines.push((self.lines.len(), client));
-            if client != 0 && matches!(traced.description(), Some((Description::Asked, _))) {
+            if client != 0 && matches!(traced.event, Some(TraceEvent::Asked(_))) {
                 self.call(client, node, "request");
             }
         }
-        self.line(traced, kind_of_described(traced));
+        self.line(traced, traced.event.map_or(Kind::Message, kind_of_event));
     }
 
     /// Adds the effect of a fault.

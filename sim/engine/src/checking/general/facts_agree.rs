@@ -68,9 +68,14 @@ impl Statement {
             .map_or_else(|| self.node.to_string(), |client| format!("c{client}, asking {},", self.node))
     }
 
+    /// The key and the value as a line has them.
+    pub(crate) fn shown(&self, key: &str) -> [String; 2] {
+        [key, &self.value].map(|text| printable(text, LENGTH_MAX))
+    }
+
     /// `the leader of term 3 is n1`
-    pub(crate) fn text(&self, key: &str) -> String {
-        format!("{} is {}", printable(key, LENGTH_MAX), printable(&self.value, LENGTH_MAX))
+    fn text(&self, key: &str) -> String {
+        self.shown(key).join(" is ")
     }
 }
 

@@ -1,9 +1,11 @@
 //! One line of a trace, in words and as data.
 
-use super::Record;
+use super::events::LOGS;
+use super::{Record, TraceEvent};
 use crate::base::time::Time;
 use seaworthy_core::types::NodeId;
 use std::fmt;
+use std::ops::Deref;
 use std::time::Duration;
 
 /// One line of a trace.
@@ -22,71 +24,37 @@ pub struct TraceLine {
     pub record: Option<Record>,
 }
 
-/// The kind of a line in the words of the system.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Description {
-    Note,
-    Write,
-    /// The state of a node after a step that has changed it.
-    State,
-    /// A node when the run has ended.
-    End,
-    /// A line of a server's own log.
-    Print,
-    /// A line that the host of a client has printed about this node.
-    ClientPrint,
-    /// A call on a file of a server, or the end of a sync.
-    File,
-    /// What a fault has done to the host of a server.
-    Fault,
-    /// A change that a power loss has undone.
-    Loss,
-    /// The host of a client begins to ask this node.
-    Asked,
-    /// A packet between this node and the host of a client.
-    ClientPacket,
+/// A line with its event, for which the released type has no field.
+#[derive(Clone, Copy, Debug)]
+pub struct EventLine<'a> {
+    pub line: &'a TraceLine,
+    /// `None` if its record says all, and for a line that was read from a file.
+    pub event: Option<&'a TraceEvent>,
 }
 
-impl Description {
-    /// The words between the node and the text.
-    pub(super) fn words(self) -> &'static str {
-        match self {
-            Self::Note => "logs:",
-            Self::Write => "writes",
-            Self::State => "state:",
-            Self::End => "at the end:",
-            Self::Print => "prints:",
-            Self::ClientPrint => "client prints:",
-            Self::File => "files:",
-            Self::Fault => "host:",
-            Self::Loss => "loses",
-            Self::Asked => "is asked by",
-            Self::ClientPacket => "client packet:",
-        }
+impl Deref for EventLine<'_> {
+    type Target = TraceLine;
+
+    fn deref(&self) -> &TraceLine {
+        self.line
     }
 }
 
 impl TraceLine {
     /// Whether a node changed its role.
     pub fn is_role_change(&self) -> bool {
-        self.node.is_some() && self.text.split(' ').nth(1) == Some("⇨")
+        self.record
+            .map_or_else(|| self.second_word() == Some("⇨"), |record| matches!(record, Record::Became { .. }))
     }
 
     /// Whether a node has logged it.
     pub fn is_logged(&self) -> bool {
-        matches!(self.description(), Some((Description::Note, _)))
+        self.record.is_none() && self.second_word() == Some(LOGS)
     }
-}
 
-#[doc(hidden)]
-#[easy_ext::ext(TraceLineExt)]
-pub impl TraceLine {
-    /// The kind and the text of a line in the words of the system.
-    fn description(&self) -> Option<(Description, &str)> {
-        let (_, rest) = self.text.split_once(' ').filter(|_| self.node.is_some() && self.record.is_none())?;
-        use Description::*;
-        let kinds = [Note, Write, State, End, Print, ClientPrint, File, Fault, Loss, Asked, ClientPacket];
-        kinds.into_iter().find_map(|kind| Some((kind, rest.strip_prefix(kind.words())?.trim_start())))
+    /// For the released methods, which must also work for a line from a file.
+    fn second_word(&self) -> Option<&str> {
+        self.node.and(self.text.split(' ').nth(1))
     }
 }
 

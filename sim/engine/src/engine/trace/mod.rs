@@ -6,6 +6,7 @@
 
 pub mod fingerprint_hasher;
 mod record;
+mod events;
 mod line;
 mod reply_notation;
 mod marks_and_firings;
@@ -24,8 +25,8 @@ pub mod cut_links;
 
 pub use data_flow::{DataFlow, FileCopy, long_numbers};
 pub use details::{Detail, MessageLabel, NodeSoFar, PlacedDetail};
-pub use line::{Description, TraceLine, TraceLineExt};
-pub use marks_and_firings::StatementExt;
+pub use events::{Ending, FileCall, HostFaultEvent, Loss, Note, Stall, SyncTarget, TraceEvent};
+pub use line::{EventLine, TraceLine};
 pub use omission::{OmissionExt, RecordingLimit};
 pub use record::{InstructionName, Record, RecordExt, write_content};
 pub use recorded_run::{
@@ -63,6 +64,8 @@ pub struct Trace {
     bytes: Vec<u8>,
     /// The text of a record is added last, because a long run leaves most lines out.
     lines: Option<Vec<TraceLine>>,
+    /// For each line.
+    pub(crate) events: Vec<Option<Box<TraceEvent>>>,
     /// About the bytes of the recorded values that can have any size.
     pub(crate) value_bytes: usize,
     logged_lines: usize,
@@ -115,7 +118,10 @@ impl Trace {
             if record.is_input() && self.open_input(at, step, record.node()).is_none() {
                 self.input_line = Some(self.line_count());
             }
-            self.line(TraceLine { at, step, node: record.node(), text: String::new(), record: Some(record) });
+            self.line(
+                TraceLine { at, step, node: record.node(), text: String::new(), record: Some(record) },
+                None,
+            );
         }
     }
 
@@ -164,22 +170,30 @@ impl Trace {
         self.fingerprint.word(at.0);
         words.into_iter().for_each(|word| self.fingerprint.word(word));
         if let Some(event) = recorded {
-            self.line(TraceLine { at, step, node: None, text: client_text(event), record: None });
+            let (HistoryEvent::Invoked { client, .. } | HistoryEvent::Completed { client, .. }) = event;
+            let line = TraceLine { at, step, node: None, text: client_text(event), record: None };
+            self.line(line, Some(TraceEvent::Operation(*client)));
         }
     }
 
     /// Adds a line that a node has logged.
     pub(crate) fn note_logged(&mut self, at: Time, step: u64, node: NodeId, text: &str) {
-        self.note_text(at, step, node, Description::Note, text);
+        if self.lines.is_some() && !text.trim().is_empty() {
+            self.note_limited(at, step, node, TraceEvent::Note(Note::read(logged_text(text))));
+        }
     }
 
-    /// Adds a line with a text that the system has a part in.
-    pub(crate) fn note_text(&mut self, at: Time, step: u64, node: NodeId, kind: Description, text: &str) {
-        if self.lines.is_some() && !text.trim().is_empty() && self.logged_lines < LOGGED_LINES_MAX {
+    /// Adds an event of which a system can cause any number to a recorded trace, unless that has too many.
+    pub(crate) fn note_limited(&mut self, at: Time, step: u64, node: NodeId, event: TraceEvent) {
+        if self.logged_lines < LOGGED_LINES_MAX {
             self.logged_lines += 1;
-            let text =
-                if self.logged_lines < LOGGED_LINES_MAX { text } else { "(further lines are left out)" };
-            self.describe(at, step, node, kind, &printable(text, LOGGED_LENGTH_MAX));
+            let last = || TraceEvent::Note(Note::Other("(further lines are left out)".into()));
+            self.note_event(
+                at,
+                step,
+                node,
+                if self.logged_lines < LOGGED_LINES_MAX { event } else { last() },
+            );
         }
     }
 
@@ -188,10 +202,18 @@ impl Trace {
         self.fingerprint.word(xxhash_rust::xxh3::xxh3_64(data));
     }
 
-    /// Adds a line in the words of the system to a recorded trace. `text` must be printable.
-    pub(crate) fn describe(&mut self, at: Time, step: u64, node: NodeId, kind: Description, text: &str) {
-        let text = format!("{node} {} {text}", kind.words());
-        self.line(TraceLine { at, step, node: Some(node), text, record: None });
+    /// Adds the line of an event to a recorded trace.
+    pub(crate) fn note_event(&mut self, at: Time, step: u64, node: NodeId, event: TraceEvent) {
+        let text = event.line_text(node);
+        self.line(TraceLine { at, step, node: Some(node), text, record: None }, Some(event));
+    }
+
+    /// Gives the last line, which has a record, its event and a remark that tells of it.
+    pub(crate) fn add_event<T: Display>(&mut self, what: T, event: fn(T) -> TraceEvent) {
+        if self.lines.is_some() {
+            self.add_remark(&what);
+            *self.events.last_mut().expect("the record has a line") = Some(Box::new(event(what)));
+        }
     }
 
     /// Adds the text of a message to the last line, which has its kind already.
@@ -245,12 +267,10 @@ impl Trace {
         }
     }
 
-    /// Replaces what follows these words in the last line.
-    pub(crate) fn replace_after(&mut self, words: &str, text: &str) {
-        if let Some(line) = self.lines.as_mut().and_then(|lines| lines.last_mut())
-            && let Some(start) = line.text.find(words)
-        {
-            line.text.replace_range(start + words.len().., &in_one_line(text));
+    /// Makes the last line again, from its event of the history in other words.
+    pub(crate) fn reword_client(&mut self, event: &RecordedEvent) {
+        if let Some(line) = self.lines.as_mut().and_then(|lines| lines.last_mut()) {
+            line.text = client_text(event);
         }
     }
 
@@ -273,6 +293,7 @@ impl Trace {
     /// former position of the first detail that stays.
     pub(crate) fn omit_older_half(&mut self, rest: &mut Recording, limit: RecordingLimit) -> usize {
         rest.trace = self.lines.take().unwrap_or_default();
+        rest.internal.events = std::mem::take(&mut self.events);
         let carried = rest.internal.omitted.carried_lines;
         let start = rest.start_of_step(carried.midpoint(rest.trace.len()));
         if let Some(pack) = limit.pack_trace {
@@ -283,14 +304,22 @@ impl Trace {
         }
         let first_detail = rest.omit_before(start, limit.pack_history);
         self.lines = Some(std::mem::take(&mut rest.trace));
+        self.events = std::mem::take(&mut rest.internal.events);
         (self.logged_lines, self.value_bytes, self.input_line) = (0, self.value_bytes / 2, None);
         first_detail
     }
 
-    fn line(&mut self, line: TraceLine) {
-        self.value_bytes += line.text.len();
+    fn line(&mut self, line: TraceLine, event: Option<TraceEvent>) {
+        // An event has about the text of its line.
+        self.value_bytes += line.text.len() << usize::from(event.is_some());
+        self.events.push(event.map(Box::new));
         self.lines.as_mut().expect("only a recorded trace has lines").push(line);
     }
+}
+
+/// A text of the system as an event has it.
+pub(crate) fn logged_text(text: &str) -> String {
+    printable(text, LOGGED_LENGTH_MAX)
 }
 
 /// `Ping`, or `Raft(Append)` for a message that wraps another one.

@@ -103,6 +103,7 @@ pub impl Recording {
         let carried = Vec::from_iter((0..start).filter(|line| lines[*line]));
         let first_detail = self.omit_details(start, &carried);
         retain(&mut self.trace, &lines);
+        retain(&mut self.internal.events, &lines);
         let omitted_events = retain(&mut self.history, &events);
         self.internal.omitted.faults +=
             self.internal.firings.extract_if(.., |firing| firing.at < until).count();

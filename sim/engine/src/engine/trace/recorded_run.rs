@@ -1,6 +1,6 @@
 //! The full recording of a run.
 
-use super::{DataFlow, Detail, PlacedDetail, Record, TraceLine};
+use super::{DataFlow, Detail, EventLine, PlacedDetail, Record, TraceEvent, TraceLine};
 use crate::base::history::RecordedEvent;
 use crate::base::playground::IS_PLAYGROUND;
 use crate::base::time::Time;
@@ -29,7 +29,9 @@ pub struct Recording {
 /// The fields of a [`Recording`] that users do not see.
 #[derive(Clone, Debug, Default)]
 pub struct InternalRecording {
-    /// The same with those that the released type cannot express. The simulator reads only this.
+    /// For each line of the trace. Empty if that was read from a file.
+    pub events: Vec<Option<Box<TraceEvent>>>,
+    /// The actions with those that the released type cannot express. The simulator reads only this.
     pub applied: Vec<AppliedAction>,
     /// The firings of fault points, in order.
     pub firings: Vec<Firing>,
@@ -74,6 +76,16 @@ pub impl Recording {
     #[inline]
     fn is_of_server(&self) -> bool {
         !IS_PLAYGROUND && self.internal.has_sockets_and_files
+    }
+
+    /// The line at this position of the trace.
+    fn line(&self, position: usize) -> EventLine<'_> {
+        let event = self.internal.events.get(position).and_then(Option::as_deref);
+        EventLine { line: &self.trace[position], event }
+    }
+
+    fn lines(&self) -> impl DoubleEndedIterator<Item = EventLine<'_>> + ExactSizeIterator {
+        (0..self.trace.len()).map(|position| self.line(position))
     }
 
     /// The details about values before the line `end`, each with its line.

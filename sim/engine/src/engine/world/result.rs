@@ -111,6 +111,7 @@ impl<R: Replica> World<'_, R> {
     fn into_recording(mut self, report: &RunReport) -> Recording {
         let judge = &self.observers.judge;
         let internal = InternalRecording {
+            events: std::mem::take(&mut self.observers.trace.events),
             inputs: Default::default(),
             file_operations: self.counts.file_operations,
             has_own_words: self.observers.trace.has_own_words(),

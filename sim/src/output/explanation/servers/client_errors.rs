@@ -5,7 +5,7 @@ use crate::base::property::rule;
 use crate::base::short_text::printable;
 use crate::base::sorted_map::SortedMap;
 use crate::engine::report::{FoundViolationExt, RunReport};
-use crate::engine::trace::{Description, Recording, RecordingExt, TraceLineExt};
+use crate::engine::trace::{Recording, RecordingExt, TraceEvent};
 use std::collections::BTreeSet;
 
 /// The most lines that are quoted, and the most characters of each.
@@ -48,12 +48,13 @@ fn last_error(recording: &Recording, client: ClientId) -> Option<String> {
         }
         _ => None,
     });
-    let (name, prefix) = (format!("c{}", client.0), format!("(c{}) ", client.0));
     let mut lines = Vec::new();
-    for line in recording.trace.iter().rev().take_while(|line| answered_at < Some(line.at)) {
-        match line.description() {
-            Some((Description::ClientPrint, text)) => lines.extend(text.strip_prefix(&prefix)),
-            Some((Description::Asked, asker)) if asker == name && !lines.is_empty() => break,
+    let events =
+        recording.lines().rev().take_while(|line| answered_at < Some(line.at)).filter_map(|line| line.event);
+    for event in events.filter(|event| event.client() == Some(client.0)) {
+        match event {
+            TraceEvent::ClientPrint { text, .. } if !text.is_empty() => lines.push(text),
+            TraceEvent::Asked(_) if !lines.is_empty() => break,
             _ => {}
         }
     }

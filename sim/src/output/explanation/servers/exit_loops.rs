@@ -1,9 +1,9 @@
 //! A node that ends in the same way each time that its supervisor starts it. The first exit has the cause, and the others would
 //! fill the report.
 
-use super::lines::{ends_process, nodes_in, time};
+use super::lines::{ending, ends_process, nodes_in, time};
 use super::logs::pattern;
-use crate::engine::trace::{Description, Detail, Record, Recording, RecordingExt, TraceLine, TraceLineExt};
+use crate::engine::trace::{Detail, Ending, EventLine, Record, Recording, RecordingExt, TraceEvent};
 use seaworthy_core::types::NodeId;
 
 /// Fewer exits are shown one by one.
@@ -19,15 +19,16 @@ pub(super) struct ExitLoop {
     pub(super) lasts: bool,
 }
 
-pub(super) fn exit_loops(recording: &Recording) -> Vec<ExitLoop> {
-    let trace = &recording.trace[..];
+pub(super) fn exit_loops(recording: &Recording, trace: &[EventLine]) -> Vec<ExitLoop> {
     let supervised = Vec::from_iter(recording.internal().details.iter().filter_map(|placed| {
         let Detail::SupervisedExit(node) = placed.detail else { return None };
         (placed.lines_before..trace.len()).find(|line| ends_process(&trace[*line], node))
     }));
-    let is_repeated = |one: &usize, next: &usize| {
-        supervised.contains(one) && pattern(&trace[*one].text) == pattern(&trace[*next].text)
+    let way = |line: usize| match ending(&trace[line], trace[line].node?)? {
+        Ending::Exit { excuse, reason } => Some((excuse, pattern(reason))),
+        _ => None,
     };
+    let is_repeated = |one: &usize, next: &usize| supervised.contains(one) && way(*one) == way(*next);
     let mut loops = Vec::new();
     for node in nodes_in(trace) {
         let ends = Vec::from_iter((0..trace.len()).filter(|line| ends_process(&trace[*line], node)));
@@ -45,15 +46,15 @@ pub(super) fn exit_loops(recording: &Recording) -> Vec<ExitLoop> {
 
 impl ExitLoop {
     /// Whether a line is a start, an exit or a log line between the first exit and the last one.
-    pub(super) fn repeats(&self, trace: &[TraceLine], position: usize) -> bool {
+    pub(super) fn repeats(&self, trace: &[EventLine], position: usize) -> bool {
         let line = &trace[position];
         (self.first + 1..self.last).contains(&position)
             && line.node == Some(self.node)
             && (matches!(line.record, Some(Record::Booted { .. } | Record::Crashed { .. }))
-                || matches!(line.description(), Some((Description::Print | Description::Note, _))))
+                || matches!(line.event, Some(TraceEvent::Print(_) | TraceEvent::Note(_))))
     }
 
-    pub(super) fn note(&self, trace: &[TraceLine]) -> String {
+    pub(super) fn note(&self, trace: &[EventLine]) -> String {
         let (first, last) = (time(&trace[self.first]), time(&trace[self.last]));
         format!(
             "{} ended {} times in the same way, from {first} to {last}. The exits between these are left out.",

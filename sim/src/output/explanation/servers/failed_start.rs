@@ -3,17 +3,17 @@
 use super::super::summary::rounded;
 use super::exit_loops::ExitLoop;
 use super::lead::Lead;
-use super::lines::{ends_process, is_lossy_crash, is_of_kind, losses, remark, time};
+use super::lines::{ending, file_call, is_lossy_crash, losses, time};
 use crate::base::property::Property;
 use crate::base::time::Span;
 use crate::engine::report::FoundViolation;
-use crate::engine::trace::{Description, Record, TraceLine, TraceLineExt};
+use crate::engine::trace::{EventLine, Record, TraceEvent};
 use seaworthy_core::types::NodeId;
 
 /// The most losses that are named.
 const NAMED_MAX: usize = 2;
 
-pub(super) fn lead(found: &FoundViolation, trace: &[TraceLine], loops: &[ExitLoop]) -> Option<Lead<'static>> {
+pub(super) fn lead(found: &FoundViolation, trace: &[EventLine], loops: &[ExitLoop]) -> Option<Lead<'static>> {
     let is_cause = |node: NodeId| match found.property {
         Property::NoPanic => found.node == Some(node),
         property => property == Property::Liveness,
@@ -28,20 +28,30 @@ pub(super) fn lead(found: &FoundViolation, trace: &[TraceLine], loops: &[ExitLoo
     let mut starts = (0..trace.len()).rev().filter(own).filter(is_start);
     let (start, earlier) = (starts.next()?, starts.next()?);
     let before = || (earlier..start).rev().filter(own);
-    let damage = before().find(|line| trace[*line].record == Some(Record::Rotted { node }));
-    let (fault, what, lines) = if let Some(damage) = damage {
-        (damage, format!("its disk was damaged ({})", remark(&trace[damage])), Vec::new())
+    let damage = before().find_map(|line| match trace[line].event? {
+        TraceEvent::Damage(damage) => Some((line, damage)),
+        _ => None,
+    });
+    let (fault, what, lines) = if let Some((line, damage)) = damage {
+        (line, format!("its disk was damaged ({damage})"), Vec::new())
     } else if let Some(crash) = before().find(|line| is_lossy_crash(trace, *line)) {
-        let lost = Vec::from_iter(losses(trace, crash).filter_map(|line| Some(trace[line].description()?.1)));
+        let lost = Vec::from_iter(losses(trace, crash).map(|(_, loss)| loss.to_string()));
         let more = if NAMED_MAX < lost.len() { ", and more" } else { "" };
         let named = lost[..lost.len().min(NAMED_MAX)].join("; ");
         (crash, format!("a power loss undid what it had not synced: {named}{more}"), Vec::new())
     } else {
-        let end = before().find(|line| ends_process(&trace[*line], node))?;
-        let call = before().find(|line| *line < end && is_of_kind(&trace[*line], Description::File))?;
+        let (end, ending) = before().find_map(|line| Some((line, ending(&trace[line], node)?)))?;
+        let (call, last) =
+            before().filter(|line| *line < end).find_map(|line| match trace[line].event? {
+                TraceEvent::Synced(target) => Some((line, format!("the sync of {target} ends"))),
+                _ => Some((line, file_call(&trace[line])?.to_string())),
+            })?;
         // A crash point says where in a call the process has ended.
-        let point = before().find(|line| matches!(trace[*line].record, Some(Record::DiskFailed { .. })));
-        let (how, last) = (remark(&trace[point.unwrap_or(end)]), remark(&trace[call]));
+        let point = before().find_map(|line| match trace[line].record? {
+            Record::DiskFailed { failure, .. } => Some(failure.to_string()),
+            _ => None,
+        });
+        let how = point.unwrap_or_else(|| ending.to_string());
         (end, format!("its process ended ({how}). Its last call on a file: {last}"), vec![call])
     };
     let sentences = vec![

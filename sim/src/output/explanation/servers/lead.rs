@@ -4,14 +4,15 @@
 //! because a server may compress or encrypt them.
 
 use super::super::summary::rounded;
-use super::lines::{ends_process, is_lossy_crash, is_of_kind, is_power_loss, losses, remark, time};
+use super::lines::{ending, is_lossy_crash, is_of_files, losses, time};
 use super::operations::Operation;
 use super::trail::{CopyLife, Trail};
 use crate::base::shared_sort::SharedSort;
 use crate::checking::list_nodes;
 use crate::engine::report::FoundViolation;
 use crate::engine::trace::{
-    DataFlow, Description, Record, Recording, RecordingExt, TraceLineExt, long_numbers,
+    DataFlow, EventLine, HostFaultEvent, Loss, Record, Recording, RecordingExt, SyncTarget, TraceEvent,
+    long_numbers,
 };
 use crate::interface::host::HostId;
 use seaworthy_core::types::NodeId;
@@ -40,6 +41,7 @@ pub(super) struct Lead<'a> {
 /// A wrong answer: its line, and the node that gave it.
 struct Case<'a> {
     recording: &'a Recording,
+    trace: Vec<EventLine<'a>>,
     line: usize,
     node: NodeId,
 }
@@ -60,7 +62,8 @@ pub(super) fn lead<'a>(
 ) -> Option<Lead<'a>> {
     let wrong = operations.first()?;
     let (line, node) = wrong.answered()?;
-    let (case, mut lead) = (Case { recording, line, node }, Lead::default());
+    let (case, mut lead) =
+        (Case { recording, trace: recording.lines().collect(), line, node }, Lead::default());
     let named = Vec::from_iter(long_numbers(found.detail.as_bytes()).into_iter().map(|(_, value)| value));
     let mut missed = case.missed_updates(&named, wrong, &operations[1..]);
     let lacks_update = LACKS_UPDATE.iter().any(|end| found.rule().ends_with(end));
@@ -127,7 +130,7 @@ impl<'a> Case<'a> {
 
     /// Tells how the node with the wrong answer, or else each node, has lost the update. Returns whether it has.
     fn loss(&self, missed: &Missed, lead: &mut Lead) -> bool {
-        let (trail, trace) = (&missed.trail, &self.recording.trace);
+        let (trail, trace) = (&missed.trail, &self.trace[..]);
         // The server may have written the value in a form that cannot be seen.
         let others = match trail.is_value && missed.proof.is_update {
             true => {
@@ -136,13 +139,14 @@ impl<'a> Case<'a> {
             false => Vec::new(),
         };
         if trail.copies.is_empty() {
-            let ends = (missed.line..self.line).find(|line| ends_process(&trace[*line], missed.node));
-            let Some(ends) = ends.filter(|_| !trail.packets.is_empty() && others.is_empty()) else {
+            let ends =
+                (missed.line..self.line).find_map(|line| Some((line, ending(&trace[line], missed.node)?)));
+            let Some((ends, how)) = ends.filter(|_| !trail.packets.is_empty() && others.is_empty()) else {
                 return false;
             };
             let (node, name, at) = (missed.node, &trail.name, self.time(ends));
             lead.sentences.push(format!("{node} answered before any node had written {name} to a file."));
-            lead.sentences.push(format!("At {at}, its process ended ({}).", remark(&trace[ends])));
+            lead.sentences.push(format!("At {at}, its process ended ({how})."));
             return true;
         }
         let lost = Vec::from_iter(trail.nodes().into_iter().filter_map(|node| trail.loss_at(node)));
@@ -160,7 +164,7 @@ impl<'a> Case<'a> {
         }
         let gone = copy.gone.expect("it is lost");
         // A server overwrites much that has nothing to do with the update.
-        if !trail.is_value && is_of_kind(&trace[gone], Description::File) {
+        if !trail.is_value && is_of_files(&trace[gone]) {
             return false;
         }
         lead.sentences.push(self.acknowledgement(missed, copy, &mut lead.lines));
@@ -178,21 +182,19 @@ impl<'a> Case<'a> {
     fn acknowledgement(&self, missed: &Missed, lost: &CopyLife, lines: &mut Vec<usize>) -> String {
         let Missed { trail, proof, node, .. } = missed;
         let (name, path, answer) = (&trail.name, lost.path, self.answer_left(missed));
-        let (trace, gone) = (&self.recording.trace, lost.gone.unwrap_or(self.line));
-        let ends = (lost.written..=gone).find(|line| ends_process(&trace[*line], lost.node));
+        let (trace, gone) = (&self.trace[..], lost.gone.unwrap_or(self.line));
+        let ends = (lost.written..=gone).find_map(|line| Some((line, ending(&trace[line], lost.node)?)));
         let wrote = match (trail.is_value, proof.is_update) {
             (true, _) => format!("{} wrote {name} to {path}", lost.node),
             (false, true) => format!("While it handled `{name}`, {} wrote to {path}", lost.node),
             (false, false) => format!("Before `{name}`, {} wrote to {path}", lost.node),
         };
-        let Some(ends) = ends else { return format!("{wrote}.") };
+        let Some((ends, how)) = ends else { return format!("{wrote}.") };
         let who = if *node == lost.node { String::new() } else { format!("{node} ") };
         let answered = if proof.is_update || !trail.is_value { "answered" } else { "returned it" };
-        let fails = |line: &usize| {
-            let line = &trace[*line];
-            line.node == Some(lost.node)
-                && line.description() == Some((Description::Fault, &format!("the sync of {path} fails")))
-        };
+        let failure = TraceEvent::Fault(HostFaultEvent::SyncFails(SyncTarget::Path(path.to_owned())));
+        let fails =
+            |line: &usize| trace[*line].node == Some(lost.node) && trace[*line].event == Some(&failure);
         let is_safe = |node: &NodeId| trail.at(*node).any(|copy| copy.synced.is_some_and(|at| at < answer));
         let safe = Vec::from_iter(trail.nodes().into_iter().filter(is_safe));
         let failed = (lost.written..gone).find(fails).filter(|_| lost.synced.is_none());
@@ -228,8 +230,7 @@ impl<'a> Case<'a> {
                 format!("{wrote} only after {node} had {answered}.")
             }
             None if ends < answer => format!(
-                "{wrote}, and its process ended before a sync ({}). After its restart, {node} {answered}, still before any sync.",
-                remark(&trace[ends])
+                "{wrote}, and its process ended before a sync ({how}). After its restart, {node} {answered}, still before any sync."
             ),
             None => format!("{wrote}, and {who}{answered} before any sync."),
         }
@@ -245,17 +246,15 @@ impl<'a> Case<'a> {
 
     /// What happened at the line at which the last copy of a node was `gone`.
     fn destruction(&self, copy: &CopyLife, gone: usize, lines: &mut Vec<usize>) -> String {
-        let (trace, at, node) = (&self.recording.trace, self.time(gone), copy.node);
-        match (trace[gone].record, trace[gone].description()) {
-            (Some(Record::Rotted { .. }), _) => {
-                format!("Damage to the disk at {at} destroyed it ({}).", remark(&trace[gone]))
+        let (trace, at, node) = (&self.trace[..], self.time(gone), copy.node);
+        match (trace[gone].record, trace[gone].event) {
+            (_, Some(TraceEvent::Damage(damage))) => {
+                format!("Damage to the disk at {at} destroyed it ({damage}).")
             }
-            (Some(Record::Wiped { .. }), _) | (_, Some((Description::Fault, _)))
-                if !is_power_loss(&trace[gone]) =>
-            {
+            (Some(Record::Wiped { .. }), _) | (_, Some(TraceEvent::Fault(_))) => {
                 format!("{node} lost its disk at {at}.")
             }
-            (_, Some((Description::File, call))) => {
+            (_, Some(TraceEvent::File(call))) => {
                 let crash = (copy.written..gone)
                     .rfind(|line| trace[*line].node == Some(node) && is_lossy_crash(trace, *line));
                 lines.extend(crash);
@@ -267,16 +266,12 @@ impl<'a> Case<'a> {
             }
             _ if copy.synced.is_none() => format!("The power loss at {at} destroyed it."),
             _ => {
-                let undone =
-                    losses(trace, gone).filter(|line| !trace[*line].text.contains("writes to bytes"));
-                let is_of_file = |line: &usize| {
-                    let mut words = trace[*line].text.split(' ');
-                    words.any(|word| word.starts_with('/') && copy.last_path.starts_with(word))
-                };
+                let undone = losses(trace, gone).filter(|(_, loss)| !matches!(loss, Loss::Writes { .. }));
+                let is_of_file =
+                    |(_, loss): &(usize, &Loss)| loss.paths().any(|path| copy.last_path.starts_with(path));
                 let what = undone.clone().find(is_of_file).or(undone.clone().next());
-                lines.extend(what);
-                let what =
-                    what.and_then(|line| trace[line].description()).map_or("its file", |(_, text)| text);
+                lines.extend(what.map(|(line, _)| line));
+                let what = what.map_or("its file".to_owned(), |(_, loss)| loss.to_string());
                 format!("But it had not synced {what}, which the power loss at {at} undid.")
             }
         }
@@ -369,16 +364,13 @@ impl<'a> Case<'a> {
 
     /// The last start, pause or command of the node since the line `since`. Among many, the last one proves nothing.
     fn last_disturbance(&self, since: usize) -> Option<String> {
-        let trace = &self.recording.trace;
+        let trace = &self.trace;
         let all = Vec::from_iter(trace[..self.line].iter().enumerate().filter_map(|(position, line)| {
-            let what = match (line.record, line.description()) {
+            let what = match (line.record, line.event) {
                 (Some(Record::Booted { .. }), _) if 0 < line.at.0 => "it had started again".to_owned(),
                 (Some(Record::Resumed { .. }), _) => "a pause of it had ended".to_owned(),
-                (_, Some((Description::Fault, text))) => {
-                    format!(
-                        "the operator's command {}",
-                        text.strip_prefix("the operator gives the command ")?
-                    )
+                (_, Some(TraceEvent::Fault(HostFaultEvent::OperatorCommand(command)))) => {
+                    format!("the operator's command {command:?}")
                 }
                 _ => return None,
             };

@@ -1,40 +1,53 @@
 //! What the lines in the trace of a server say about its faults and files.
 
 use crate::base::shared_sort::tree_of;
-use crate::engine::trace::{Description, Record, TraceLine, TraceLineExt};
+use crate::engine::trace::{Ending, EventLine, FileCall, Loss, TraceEvent, TraceLine};
 use seaworthy_core::types::NodeId;
 use std::collections::BTreeSet;
 
-pub(super) fn nodes_in(trace: &[TraceLine]) -> BTreeSet<NodeId> {
+pub(super) fn nodes_in(trace: &[EventLine]) -> BTreeSet<NodeId> {
     tree_of(trace.iter().filter_map(|line| line.node))
 }
 
-pub(super) fn is_of_kind(line: &TraceLine, wanted: Description) -> bool {
-    line.description().is_some_and(|(kind, _)| kind == wanted)
-}
-
-/// The lines about what the power loss at this line has destroyed.
-pub(super) fn losses(trace: &[TraceLine], crash: usize) -> impl Iterator<Item = usize> + Clone {
-    (crash + 1..trace.len()).take_while(|line| is_of_kind(&trace[*line], Description::Loss))
+/// What the power loss at this line has destroyed, each with its line.
+pub(super) fn losses<'a>(
+    trace: &[EventLine<'a>],
+    crash: usize,
+) -> impl Iterator<Item = (usize, &'a Loss)> + Clone {
+    (crash + 1..trace.len()).map_while(|line| match trace[line].event {
+        Some(TraceEvent::Loss(loss)) => Some((line, loss)),
+        _ => None,
+    })
 }
 
 /// Whether a line is a power loss that has destroyed something.
-pub(super) fn is_lossy_crash(trace: &[TraceLine], line: usize) -> bool {
+pub(super) fn is_lossy_crash(trace: &[EventLine], line: usize) -> bool {
     is_power_loss(&trace[line]) && losses(trace, line).next().is_some()
 }
 
-pub(super) fn is_power_loss(line: &TraceLine) -> bool {
-    let is_fault = line.record.is_some() || is_of_kind(line, Description::Fault);
-    is_fault && line.text.ends_with("power loss")
+pub(super) fn is_power_loss(line: &EventLine) -> bool {
+    matches!(line.event, Some(TraceEvent::Ended(Ending::PowerLoss)))
 }
 
-pub(super) fn ends_process(line: &TraceLine, node: NodeId) -> bool {
-    line.node == Some(node) && matches!(line.record, Some(Record::Crashed { .. }))
+/// How the process of `node` has ended, if it has at this line.
+pub(super) fn ending<'a>(line: &EventLine<'a>, node: NodeId) -> Option<&'a Ending> {
+    match line.event {
+        Some(TraceEvent::Ended(ending)) if line.node == Some(node) && line.record.is_some() => Some(ending),
+        _ => None,
+    }
 }
 
-/// `power loss`, of the line `n1 crashed: power loss`.
-pub(super) fn remark(line: &TraceLine) -> &str {
-    line.text.split_once(": ").map_or(&line.text, |(_, remark)| remark)
+pub(super) fn ends_process(line: &EventLine, node: NodeId) -> bool {
+    ending(line, node).is_some()
+}
+
+pub(super) fn file_call<'a>(line: &EventLine<'a>) -> Option<&'a FileCall> {
+    if let Some(TraceEvent::File(call)) = line.event { Some(call) } else { None }
+}
+
+/// Whether a line is a call on a file, or the end of a sync that has succeeded.
+pub(super) fn is_of_files(line: &EventLine) -> bool {
+    matches!(line.event, Some(TraceEvent::File(_) | TraceEvent::Synced(_)))
 }
 
 /// `3.900s`

@@ -2,7 +2,7 @@
 
 use crate::base::shared_sort::SharedSort;
 use crate::base::short_text::printable;
-use crate::engine::trace::{Description, TraceLine, TraceLineExt};
+use crate::engine::trace::{EventLine, TraceEvent, TraceLine};
 use seaworthy_core::types::NodeId;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -99,14 +99,13 @@ pub(super) fn pattern(text: &str) -> String {
 }
 
 /// The text of a line as a report shows it.
-pub(super) fn shown_text(line: &TraceLine) -> String {
-    match line.description() {
-        Some((Description::Print, text)) => {
-            let start = &line.text[..line.text.len() - text.len()];
-            format!("{start}{}", printable(&without_time(text), LENGTH_MAX))
+pub(super) fn shown_text(line: &EventLine) -> String {
+    match (line.event, line.node) {
+        (Some(TraceEvent::Print(text)), Some(node)) => {
+            TraceEvent::Print(printable(&without_time(text), LENGTH_MAX)).line_text(node)
         }
         // The line of an exit quotes the log.
-        None if line.record.is_some() => printable(&line.text, LENGTH_MAX),
+        _ if line.record.is_some() => printable(&line.text, LENGTH_MAX),
         _ => line.text.clone(),
     }
 }

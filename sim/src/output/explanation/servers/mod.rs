@@ -26,12 +26,12 @@ use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::engine::report::RunReport;
 use crate::engine::trace::{
-    Description, Detail, Record, Recording, RecordingExt, StatementExt, TraceLine, TraceLineExt,
+    Detail, EventLine, FileCall, Note, Record, Recording, RecordingExt, TraceEvent, TraceLine,
 };
 use crate::scenarios::model::Action;
 use exit_loops::{ExitLoop, exit_loops};
 use lead::Lead;
-use lines::{is_lossy_crash, is_of_kind, losses, nodes_in};
+use lines::{file_call, is_lossy_crash, is_of_files, losses, nodes_in};
 use operations::{Operation, operations};
 use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
@@ -59,7 +59,7 @@ const CALLS_PER_LOSS: usize = 4;
 
 /// The lines that were chosen, each with whether it is one of the facts.
 struct Story<'a> {
-    trace: &'a [TraceLine],
+    trace: &'a [EventLine<'a>],
     chosen: SortedMap<usize, bool>,
     /// The nodes that the failure is about.
     nodes: BTreeSet<NodeId>,
@@ -95,13 +95,15 @@ pub(super) fn explain(
     recording: &Recording,
     subjects: &Subjects,
 ) -> Explanation {
-    let (trace, nodes) = (&recording.trace[..], subjects.nodes.iter().copied().collect());
-    let mut story = Story { trace, chosen: SortedMap::new(), nodes, loops: exit_loops(recording) };
+    let (trace, nodes) = (&Vec::from_iter(recording.lines())[..], subjects.nodes.iter().copied().collect());
+    let mut story = Story { trace, chosen: SortedMap::new(), nodes, loops: exit_loops(recording, trace) };
     explanation.notes.extend(story.loops.iter().rev().take(LOOPS_MAX).rev().map(|each| each.note(trace)));
     let (operations, lead) = follow(report, recording, subjects);
     let of_failed_start = || failed_start::lead(report.violation.as_ref()?, trace, &story.loops);
     let mut lead = lead.or_else(of_failed_start).unwrap_or_default();
-    story.add(lead.lines.iter().copied().chain(data_path::data_path(trace, &lead.trails, &operations).1));
+    story.add(
+        lead.lines.iter().copied().chain(data_path::data_path(&recording.trace, &lead.trails, &operations).1),
+    );
     story.add_operations(&operations);
     story.add_disagreement(recording);
     let first = operations.iter().map(|operation| operation.began).min().unwrap_or(0);
@@ -136,11 +138,14 @@ pub(super) fn explain(
     let mut steps = Vec::from_iter(story.chosen.iter().map(|(line, is_fact)| story.step(*line, *is_fact)));
     steps.extend(actions(recording));
     steps.sort_shared_by_key(|step| (step.line, !step.lines.is_empty()));
-    let ends = trace.iter().filter(|line| matches!(line.description(), Some((Description::End, _))));
+    let state = |line: &EventLine| match line.event? {
+        TraceEvent::End(text) => Some(format!("{}: {text}", line.node?)),
+        _ => None,
+    };
     Explanation {
         left_out: trace.len() - story.chosen.len(),
         steps,
-        states: ends.map(|line| line.text.replacen(" at the end:", ":", 1)).collect(),
+        states: trace.iter().filter_map(state).collect(),
         operations: subjects.operations.clone(),
         ..explanation
     }
@@ -148,7 +153,7 @@ pub(super) fn explain(
 
 impl Story<'_> {
     /// Chooses the last `count` lines before `end` that are `wanted`, and returns them, the latest first.
-    fn last(&mut self, end: usize, count: usize, wanted: &dyn Fn(&TraceLine) -> bool) -> Vec<usize> {
+    fn last(&mut self, end: usize, count: usize, wanted: &dyn Fn(&EventLine) -> bool) -> Vec<usize> {
         let is_wanted = |line: &usize| wanted(&self.trace[*line]) && !self.is_repetition(*line);
         let found = Vec::from_iter((0..end).rev().filter(is_wanted).take(count));
         self.add(found.iter().copied());
@@ -183,8 +188,12 @@ impl Story<'_> {
             return;
         };
         for statement in &found.statements {
-            let text = TraceLine::statement_text(&found.key, statement);
-            let line = self.trace.iter().position(|line| line.step == statement.step && line.text == text);
+            let (place, event) =
+                ((statement.step, Some(statement.node)), TraceEvent::of_statement(&found.key, statement));
+            let line = self
+                .trace
+                .iter()
+                .position(|line| (line.step, line.node) == place && line.event == Some(&event));
             self.add_facts(line);
             self.nodes.insert(statement.node);
         }
@@ -230,15 +239,16 @@ impl Story<'_> {
                 let crash = (copy.written..=copy.gone.unwrap_or(0))
                     .rfind(|line| trace[*line].node == Some(copy.node) && is_crash(line));
                 let lost = crash.into_iter().flat_map(|crash| losses(trace, crash));
-                self.add(lost.filter(|line| trace[*line].text.contains(copy.last_path)).take(LINES_PER_LOSS));
+                let own = lost.filter(|(_, loss)| loss.paths().any(|path| path == copy.last_path));
+                self.add(own.map(|(line, _)| line).take(LINES_PER_LOSS));
             }
             return;
         }
         for line in (0..trace.len()).rev().filter(is_crash).take(LOSSES_MAX) {
-            self.add([line].into_iter().chain(losses(trace, line).take(LINES_PER_LOSS)));
-            self.last(line, CALLS_PER_LOSS, &|call| {
-                call.node == trace[line].node && is_of_kind(call, Description::File)
-            });
+            self.add(
+                [line].into_iter().chain(losses(trace, line).map(|(line, _)| line).take(LINES_PER_LOSS)),
+            );
+            self.last(line, CALLS_PER_LOSS, &|call| call.node == trace[line].node && is_of_files(call));
         }
     }
 
@@ -246,11 +256,7 @@ impl Story<'_> {
     fn add_changes_of_names(&mut self, node: NodeId, lines: Range<usize>) {
         let trace = self.trace;
         let changes_name = |line: &usize| {
-            let call = trace[*line].description().filter(|(kind, _)| *kind == Description::File);
-            trace[*line].node == Some(node)
-                && call.is_some_and(|(_, call)| {
-                    ["creates ", "renames ", "removes "].iter().any(|verb| call.starts_with(verb))
-                })
+            trace[*line].node == Some(node) && file_call(&trace[*line]).is_some_and(FileCall::changes_name)
         };
         self.add(lines.rev().filter(changes_name).take(NAMES_MAX));
     }
@@ -259,10 +265,10 @@ impl Story<'_> {
     fn add_logs(&mut self, recording: &Recording, lead: &Lead, conflict: Option<Range<usize>>) {
         let (trace, lines) = (self.trace, conflict.clone().unwrap_or(0..self.trace.len()));
         let texts = Vec::from_iter(trace[..lines.end].iter().enumerate().filter_map(|(position, line)| {
-            let (kind, text) = line.description()?;
-            let is_note = kind == Description::Note && !is_stall(line) && !is_yield(line);
-            ((kind == Description::Print || is_note) && !self.is_repetition(position))
-                .then_some((position, text))
+            let (TraceEvent::Print(text) | TraceEvent::Note(Note::Other(text))) = line.event? else {
+                return None;
+            };
+            (!self.is_repetition(position)).then_some((position, text.as_str()))
         }));
         let first_answer = recording.history.iter().find_map(|event| match event {
             HistoryEvent::Completed { completion: Completion::Ok(_), at, .. } => Some(*at),
@@ -271,7 +277,7 @@ impl Story<'_> {
         let serving = first_answer.map_or(0, |at| trace.partition_point(|line| line.at < at));
         let values =
             Vec::from_iter(lead.trails.iter().filter(|trail| trail.is_value).map(|trail| &trail.name[..]));
-        let rare = logs::rare_lines(trace, &texts, [serving, lines.start], &self.nodes, &values);
+        let rare = logs::rare_lines(&recording.trace, &texts, [serving, lines.start], &self.nodes, &values);
         self.add(rare.into_iter().take(if lead.tells_loss { RARE_LINES_MAX / 4 } else { RARE_LINES_MAX }));
         if conflict.is_some() {
             return;
@@ -287,11 +293,13 @@ impl Story<'_> {
                 count,
             ));
         }
-        self.last(trace.len(), PRINTS_OF_CLIENTS, &|line| is_of_kind(line, Description::ClientPrint));
+        self.last(trace.len(), PRINTS_OF_CLIENTS, &|line| {
+            matches!(line.event, Some(TraceEvent::ClientPrint { .. }))
+        });
     }
 
     fn step(&self, line: usize, is_fact: bool) -> ShownStep {
-        let TraceLine { at, step: number, node, .. } = self.trace[line];
+        let TraceLine { at, step: number, node, .. } = *self.trace[line];
         let text = logs::shown_text(&self.trace[line]);
         ShownStep {
             at,
@@ -308,7 +316,7 @@ impl Story<'_> {
 }
 
 /// Whether a line tells of a fault of a host, or of its repair.
-fn is_fault(line: &TraceLine) -> bool {
+fn is_fault(line: &EventLine) -> bool {
     match line.record {
         Some(Record::Booted { .. }) => 0 < line.at.0,
         Some(record) => matches!(
@@ -324,7 +332,7 @@ fn is_fault(line: &TraceLine) -> bool {
                 | Record::Wiped { .. }
                 | Record::Healed
         ),
-        None => is_of_kind(line, Description::Fault),
+        None => matches!(line.event, Some(TraceEvent::Fault(_) | TraceEvent::Ended(_))),
     }
 }
 

@@ -2,7 +2,7 @@
 
 use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
 use crate::base::workloads::{Command, CommandExt, CommandKindExt, answer_words, command_words};
-use crate::engine::trace::{DataFlow, Description, Recording, RecordingExt, TraceLineExt, long_numbers};
+use crate::engine::trace::{DataFlow, Recording, RecordingExt, TraceEvent, long_numbers};
 use crate::interface::host::HostId;
 use seaworthy_core::kv;
 use seaworthy_core::types::NodeId;
@@ -64,9 +64,8 @@ pub(super) fn operations(recording: &Recording, wanted: &[OperationId]) -> Vec<O
                 let Some((own, command)) = found.iter_mut().find(|(own, _)| own.id == *operation) else {
                     continue;
                 };
-                let name = format!("c{}", own.client.0);
-                let is_attempt =
-                    |line: &usize| trace[*line].description() == Some((Description::Asked, &name));
+                let attempt = TraceEvent::Asked(HostId::of_client(own.client.0));
+                let is_attempt = |line: &usize| recording.line(*line).event == Some(&attempt);
                 own.asked =
                     (own.began..line).rfind(is_attempt).and_then(|line| Some((line, trace[line].node?)));
                 let sender = last_sender(recording, own, line).filter(|_| !is_of_subscription(command));

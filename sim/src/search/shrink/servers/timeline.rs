@@ -5,7 +5,7 @@ use crate::base::shared_sort::SharedSort;
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::{Span, Time};
 use crate::engine::report::RunReport;
-use crate::engine::trace::{Description, Recording, TraceLineExt};
+use crate::engine::trace::{Recording, RecordingExt, TraceEvent};
 use crate::output::explanation::Explanation;
 use crate::scenarios::model::{self, Action, Scenario, TimelineEvent};
 use crate::scenarios::scalar::Target;
@@ -58,9 +58,9 @@ impl Operations {
                 }
             }
         }
-        for line in &recording.trace {
-            if let Some((Description::Asked, asker)) = line.description()
-                && let Some(client) = asker.strip_prefix('c').and_then(|number| number.parse::<u32>().ok())
+        for line in recording.lines() {
+            if let Some(TraceEvent::Asked(asker)) = line.event
+                && let Some(client) = asker.client()
                 && let Some(own) = all.0.get_mut(&(client + offset))
                 && let Some(open) = own.partition_point(|operation| operation.began <= line.at).checked_sub(1)
             {

@@ -298,7 +298,7 @@ impl<R: Replica> Disk<R> {
             Some(files) if Self::MAY_BE_OF_SERVER => {
                 files.lose_power(now, &mut |bound| random.below(stream, bound))
             }
-            _ => Losses { kinds: self.crash(random, stream), texts: Vec::new() },
+            _ => Losses { kinds: self.crash(random, stream), changes: Vec::new() },
         }
     }
 

@@ -8,7 +8,7 @@ use crate::engine::duration_sampler::Sampler;
 use crate::engine::host::storage::countdown::Countdown;
 use crate::engine::host::storage::{Disk, DiskFailure};
 use crate::engine::host::{Standing, base_sync, position};
-use crate::engine::trace::Record;
+use crate::engine::trace::{Ending, Record, TraceEvent, logged_text};
 use crate::engine::world::recording::data_flow::Scope;
 use crate::interface::host::HostEvent;
 use crate::interface::replica::Replica;
@@ -85,7 +85,11 @@ impl<R: Replica> World<'_, R> {
     pub(crate) fn on_disk_failure(&mut self, node: usize, failure: DiskFailure) -> Result<(), Stop> {
         self.note(Record::DiskFailed { node: self.hosts[node].id, failure });
         self.counts.fault(FaultKind::from(failure));
-        if let DiskFailure::Crash(_) = failure { self.crash(node) } else { self.end_process(node, "killed") }
+        if let DiskFailure::Crash(_) = failure {
+            self.crash(node)
+        } else {
+            self.end_process(node, Ending::Killed)
+        }
     }
 
     /// Stops a node, changes its disk with `lose`, and starts it again under its old id. It has forgotten its votes and
@@ -116,7 +120,7 @@ impl<R: Replica> World<'_, R> {
             && let Some(damage) = host.disk.damage(self.random, Stream::Disk(node))
         {
             self.note(Record::Rotted { node });
-            self.observers.trace.add_remark(&damage);
+            self.observers.trace.add_event(logged_text(&damage), TraceEvent::Damage);
             self.follow_disk(position(node), &Scope::All);
             self.counts.fault(FaultKind::CorruptDisk);
         }
@@ -146,7 +150,7 @@ impl<R: Replica> World<'_, R> {
             && self.is_up(id)
             && self.hosts[node].process.disk_fault.is_some()
         {
-            self.end_process(node, "killed for a restart after the fault of its disk")?;
+            self.end_process(node, Ending::KilledAfterDiskFault)?;
         }
         Ok(())
     }

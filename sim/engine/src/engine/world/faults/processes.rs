@@ -8,7 +8,7 @@ use crate::base::time::Span;
 use crate::engine::agenda::ServerEvent;
 use crate::engine::host::position;
 use crate::engine::judging::Exit;
-use crate::engine::trace::{Description, Detail, Record};
+use crate::engine::trace::{Detail, Ending, Loss, Record, TraceEvent, logged_text};
 use crate::engine::world::recording::data_flow::Scope;
 use crate::interface::custom_property::ActiveFault;
 use crate::interface::host::{HostEvent, HostId};
@@ -39,14 +39,14 @@ impl<R: Replica> World<'_, R> {
         self.count_fault_if(FaultKind::TornWrite, losses.kinds.torn);
         self.count_fault_if(FaultKind::LostName, losses.kinds.names);
         self.count_effects_on_files(node);
-        self.go_down(node, pending, "power loss")?;
+        self.go_down(node, pending, Ending::PowerLoss)?;
         self.follow_disk(node, &Scope::All);
-        if LOSSES_MAX < losses.texts.len() {
-            let more = losses.texts.split_off(LOSSES_MAX).len();
-            losses.texts.push(format!("{more} more changes"));
+        if LOSSES_MAX < losses.changes.len() {
+            let more = losses.changes.split_off(LOSSES_MAX).len();
+            losses.changes.push(Loss::More(more));
         }
-        for text in losses.texts {
-            self.note_host(id, Description::Loss, |_| text);
+        for loss in losses.changes {
+            self.note_host(id, |_| TraceEvent::Loss(loss));
         }
         Ok(())
     }
@@ -69,7 +69,7 @@ impl<R: Replica> World<'_, R> {
     }
 
     /// Ends the process of a node. Its host keeps the files, and closes the sockets.
-    pub(crate) fn end_process(&mut self, node: usize, how: &str) -> Result<(), Stop> {
+    pub(crate) fn end_process(&mut self, node: usize, how: Ending) -> Result<(), Stop> {
         self.observers.steps += 1;
         let host = &mut self.hosts[node];
         let (id, pending, is_awaited) = (host.id, host.disk.pending_len(), host.process.is_awaited);
@@ -87,11 +87,11 @@ impl<R: Replica> World<'_, R> {
     }
 
     /// Marks a node as down. `pending` writes were not yet reported durable. Only the trace of a server says `how`.
-    fn go_down(&mut self, node: usize, pending: usize, how: &str) -> Result<(), Stop> {
+    fn go_down(&mut self, node: usize, pending: usize, how: Ending) -> Result<(), Stop> {
         let (id, replica) = (self.hosts[node].id, self.hosts[node].replica.take());
         self.hosts[node].go_down();
         if replica.is_none() && self.servers.is_some() {
-            self.note_host(id, Description::Fault, |_| how.to_owned());
+            self.note_host(id, |_| TraceEvent::Ended(how));
             return Ok(());
         }
         self.observers.touch(id);
@@ -102,7 +102,7 @@ impl<R: Replica> World<'_, R> {
         }
         self.note(Record::Crashed { node: id, pending: pending as u64 });
         if self.servers.is_some() {
-            self.observers.trace.add_remark(&how);
+            self.observers.trace.add_event(how, TraceEvent::Ended);
         }
         self.observers.observe(&Fact::Crashed { node: id })
     }
@@ -125,7 +125,7 @@ impl<R: Replica> World<'_, R> {
         if host.replica.is_none() || host.incarnation != incarnation {
             return Ok(());
         }
-        self.end_process(node, &format!("killed {STOP_TIME} after SIGTERM"))
+        self.end_process(node, Ending::KilledAfterSigterm(STOP_TIME))
     }
 
     /// A program has ended by itself, for the reason in `text`. Its end `is_chosen` unless it is a panic.
@@ -133,7 +133,7 @@ impl<R: Replica> World<'_, R> {
         let (judge, run) = self.judge();
         let exit = judge.on_exit(&run, host, text, is_chosen)?;
         let id = host.node().expect("no exit of a client is excused");
-        let why = match exit {
+        let excuse = match exit {
             Exit::Stopped => "after SIGTERM".to_owned(),
             Exit::AfterFault(fault) => format!("after a fault ({fault})"),
             Exit::OnDamagedDisk => "on its damaged disk".to_owned(),
@@ -142,10 +142,8 @@ impl<R: Replica> World<'_, R> {
                 "under its supervisor".to_owned()
             }
         };
-        self.end_process(
-            position(id),
-            &format!("it ends {why}: {}", text.lines().next().unwrap_or_default()),
-        )?;
+        let reason = logged_text(text.lines().next().unwrap_or_default());
+        self.end_process(position(id), Ending::Exit { excuse, reason })?;
         let host = &mut self.hosts[position(id)];
         match exit {
             Exit::OnDamagedDisk => self.give_up_disk(position(id)),

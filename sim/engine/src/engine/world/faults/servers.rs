@@ -4,7 +4,7 @@ use super::{Stop, World};
 use crate::base::time::Span;
 use crate::engine::host::position;
 use crate::engine::network::Owner;
-use crate::engine::trace::Description;
+use crate::engine::trace::{Ending, HostFaultEvent};
 use crate::interface::custom_property::ActiveFault;
 use crate::interface::host::{HostEvent, HostId};
 use crate::interface::replica::Replica;
@@ -37,12 +37,18 @@ impl<R: Replica> World<'_, R> {
     /// Returns whether the action has had an effect.
     fn apply_to_host(&mut self, owner: Owner, action: &Action, id: NodeId) -> Result<bool, Stop> {
         let node = position(id);
-        let text = match action {
-            Action::Kill(_) if self.is_up(id) => return self.end_process(node, "killed").map(|()| true),
-            Action::Stop(_) if self.terminate(node) => "SIGTERM".to_owned(),
+        // The bytes for the fingerprint are those of the releases, whatever the line of the event says.
+        let (event, hashed) = match action {
+            Action::Kill(_) if self.is_up(id) => {
+                return self.end_process(node, Ending::Killed).map(|()| true);
+            }
+            Action::Stop(_) if self.terminate(node) => (HostFaultEvent::Sigterm, "SIGTERM".to_owned()),
             Action::ResetConnections(_) => match self.servers().streams.reset_all(id.into()) {
                 0 => return Ok(false),
-                count => format!("a reset ends each of its connections, {count} in all"),
+                count => (
+                    HostFaultEvent::Reset(count),
+                    format!("a reset ends each of its connections, {count} in all"),
+                ),
             },
             Action::CutClient { client, .. } => {
                 let cut = (owner, HostId::of_client(*client), id.into());
@@ -51,30 +57,37 @@ impl<R: Replica> World<'_, R> {
                 }
                 self.servers().client_cuts.push(cut);
                 self.clients.note_broken_connections();
-                format!("cut off from {}", cut.1)
+                (HostFaultEvent::CutOffFrom(cut.1), format!("cut off from {}", cut.1))
             }
             Action::Operate { command, .. } => {
                 self.tell_operator(id, HostEvent::Operate { command: command.clone(), to: id.into() })?;
-                format!("the operator gives the command {command:?}")
+                (
+                    HostFaultEvent::OperatorCommand(command.clone()),
+                    format!("the operator gives the command {command:?}"),
+                )
             }
-            Action::WallClockForward { by, .. } => self.set_wall_clock(id, *by, 1, "forward"),
-            Action::WallClockBack { by, .. } => self.set_wall_clock(id, *by, -1, "back"),
+            Action::WallClockForward { by, .. } => {
+                self.set_wall_clock(id, *by, 1);
+                (HostFaultEvent::WallClockForward(*by), format!("its wall clock is set forward by {by}"))
+            }
+            Action::WallClockBack { by, .. } => {
+                self.set_wall_clock(id, *by, -1);
+                (HostFaultEvent::WallClockBack(*by), format!("its wall clock is set back by {by}"))
+            }
             _ => return Ok(false),
         };
         self.observers.touch(id);
-        self.observers.trace.note_bytes(text.as_bytes());
-        self.note_host(id, Description::Fault, |_| text);
+        self.observers.trace.note_bytes(hashed.as_bytes());
+        self.note_fault_of_host(id, event);
         self.follow_streams().map(|()| true)
     }
 
-    /// Returns what has happened, in words.
-    fn set_wall_clock(&mut self, id: NodeId, by: Span, sign: i64, way: &str) -> String {
+    fn set_wall_clock(&mut self, id: NodeId, by: Span, sign: i64) {
         let host = &mut self.hosts[position(id)];
         host.wall_offset += sign * (by.0 / 1_000).cast_signed();
         let offset = host.wall_offset;
         self.observers.note_fault(ActiveFault::ClockJump(id));
         self.tell(id.into(), HostEvent::WallClock { offset });
-        format!("its wall clock is set {way} by {by}")
     }
 
     /// Ends the cuts of clients by `owner`, or all if that is the timeline. Returns their number.

@@ -5,7 +5,7 @@ use crate::base::fault::FaultKind;
 use crate::base::version::Version;
 use crate::engine::host::position;
 use crate::engine::network::Owner;
-use crate::engine::trace::Description;
+use crate::engine::trace::{Ending, HostFaultEvent};
 use crate::interface::replica::Replica;
 use crate::scenarios::model::Action;
 
@@ -24,13 +24,9 @@ impl<R: Replica> World<'_, R> {
                 _ if !self.is_up(*id) => {}
                 Some(FaultKind::Stop) if !self.terminate(node) => {}
                 Some(FaultKind::Stop) => {
-                    self.note_host(*id, Description::Fault, |_| {
-                        format!("SIGTERM for a restart as {version}")
-                    });
+                    self.note_fault_of_host(*id, HostFaultEvent::SigtermForVersion(version));
                 }
-                Some(FaultKind::Kill) => {
-                    self.end_process(node, &format!("killed for a restart as {version}"))?
-                }
+                Some(FaultKind::Kill) => self.end_process(node, Ending::KilledForVersion(version))?,
                 _ if self.may_lose_power(*id) => self.crash(node)?,
                 _ => {}
             }

@@ -6,7 +6,7 @@ use crate::base::time::{Span, Time};
 use crate::base::version::Version;
 use crate::engine::agenda::ServerEvent;
 use crate::engine::host::{Host, Standing, position};
-use crate::engine::trace::Description;
+use crate::engine::trace::{Ending, HostFaultEvent};
 use crate::engine::world::Phase;
 use crate::engine::world::recording::data_flow::Scope;
 use crate::interface::host::{HostEvent, HostId, MemberStep};
@@ -102,7 +102,7 @@ impl<R: Replica> World<'_, R> {
         }
         self.counts.fault(FaultKind::Wipe);
         self.stop_host(position(node))?;
-        self.erase(node, "it has lost its disk");
+        self.erase(node, HostFaultEvent::DiskLost);
         self.plan_steps(node, &[MemberStep::Remove, MemberStep::Add, MemberStep::Promote])
     }
 
@@ -137,9 +137,7 @@ impl<R: Replica> World<'_, R> {
         self.observers.steps += 1;
         self.observers.trace.note_bytes(&id.to_le_bytes());
         if is_first {
-            self.note_host(node, Description::Fault, |_| {
-                format!("the operator begins to {} it", step.name())
-            });
+            self.note_fault_of_host(node, HostFaultEvent::MemberStep(step));
         }
         if is_first && step == MemberStep::Promote {
             self.start_joining(node)?;
@@ -241,15 +239,15 @@ impl<R: Replica> World<'_, R> {
             }
             MemberStep::Promote => {
                 self.hosts[position(node)].standing = Standing::Member;
-                self.note_host(node, Description::Fault, |_| "it has joined".into());
+                self.note_fault_of_host(node, HostFaultEvent::Joined);
             }
             MemberStep::Remove => {
                 members.nodes.retain(|other| *other != node);
                 self.hosts[position(node)].standing = Standing::Outside;
                 if self.is_up(node) {
-                    self.end_process(position(node), "killed after its removal")?;
+                    self.end_process(position(node), Ending::KilledAfterRemoval)?;
                 }
-                self.erase(node, "it is removed, and its disk is erased");
+                self.erase(node, HostFaultEvent::Removed);
             }
         }
         let nodes = self.servers().members.nodes.clone();
@@ -258,12 +256,12 @@ impl<R: Replica> World<'_, R> {
     }
 
     /// Erases the disk of a node that is down, and keeps it down.
-    fn erase(&mut self, node: NodeId, text: &str) {
+    fn erase(&mut self, node: NodeId, why: HostFaultEvent) {
         let host = &mut self.hosts[position(node)];
         (host.standing, host.supervisor) = (Standing::Outside, Default::default());
         host.disk.wipe();
         self.clients.note_broken_connections();
-        self.note_host(node, Description::Fault, |_| text.to_owned());
+        self.note_fault_of_host(node, why);
         self.follow_disk(position(node), &Scope::All);
     }
 }

@@ -3,7 +3,7 @@
 use super::known_values::KnownValues;
 use super::{Observers, World};
 use crate::base::history::{Completion, HistoryEvent};
-use crate::base::safe_text::in_one_line;
+use crate::base::safe_text::printable_path;
 use crate::base::workloads::{answer_words, command_words};
 use crate::engine::host::connections::packet::Packet;
 use crate::engine::host::storage::files::ServerFiles;
@@ -81,7 +81,7 @@ impl FollowedData {
         for ((_, number), file) in self.files.range_mut((node, *numbers.start())..=(node, *numbers.end())) {
             let is_named = named.as_ref().map_or(file.is_named, |named| named.contains(number));
             if is_named {
-                file.path = in_one_line(&disk.path(*number));
+                file.path = printable_path(&disk.path(*number));
             }
             if std::mem::replace(&mut file.is_named, is_named) == is_named && matches!(scope, Scope::Names) {
                 continue;
@@ -110,24 +110,25 @@ impl<R: Replica> Observers<R> {
     #[cold]
     pub(super) fn follow_client_event(&mut self) {
         let (Some(followed), Some(history)) = (&mut self.followed, &self.history) else { return };
-        match history.last() {
-            Some(HistoryEvent::Invoked { command, .. }) => {
+        let Some(mut event) = history.last().cloned() else { return };
+        match &mut event {
+            HistoryEvent::Invoked { command, .. } => {
                 followed.known.add_those_of(&command.text);
-                self.trace.replace_after(" asks ", &command_words(&command.text));
+                command.text = command_words(&command.text);
             }
-            Some(HistoryEvent::Completed { operation, completion: Completion::Ok(answer), .. }) => {
+            HistoryEvent::Completed { operation, completion: Completion::Ok(answer), .. } => {
                 let command = history.iter().rev().find_map(|event| match event {
                     HistoryEvent::Invoked { operation: own, command, .. } if own == operation => {
                         Some(command)
                     }
                     _ => None,
                 });
-                if let Some(command) = command {
-                    self.trace.replace_after(" ⇨ ", &answer_words(&command.text, answer));
-                }
+                let Some(command) = command else { return };
+                *answer = answer_words(&command.text, answer);
             }
-            _ => {}
+            HistoryEvent::Completed { .. } => return,
         }
+        self.trace.reword_client(&event);
     }
 }
 

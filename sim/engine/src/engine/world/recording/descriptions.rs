@@ -8,7 +8,7 @@ use crate::base::short_text::{debug_up_to, printable};
 use crate::engine::host::{Host, position};
 use crate::engine::trace::bracketed_text::{RequestId, requests};
 use crate::engine::trace::own_words::{Place, VALUE_WIDTH, Values, guarded};
-use crate::engine::trace::{Description, Detail, UNKNOWN_WRITE};
+use crate::engine::trace::{Detail, TraceEvent, UNKNOWN_WRITE};
 use crate::interface::replica::{MessageKind, Replica};
 use seaworthy_core::kv::Store;
 use seaworthy_core::types::NodeId;
@@ -145,7 +145,7 @@ impl<R: Replica> World<'_, R> {
             };
             observers.trace.value_bytes += whole.len();
             let text = observers.trace.values.shorten(Place::Write(id), &whole);
-            observers.trace.describe(observers.now, observers.steps, id, Description::Write, &text);
+            observers.trace.note_event(observers.now, observers.steps, id, TraceEvent::Write(text.clone()));
             observers.note_detail(|| Detail::WriteText { node: id, text, requests: requests(&whole) });
         }
         let state = guarded(&|| host.replica.as_ref()?.state_text());
@@ -153,7 +153,7 @@ impl<R: Replica> World<'_, R> {
             [&state, &descriptions.states[node]].map(|text| Some(split_state(text.as_ref()?).0));
         if let Some(whole) = now.filter(|_| now != before) {
             let text = observers.trace.values.shorten(Place::State(id), whole);
-            observers.trace.describe(observers.now, observers.steps, id, Description::State, &text);
+            observers.trace.note_event(observers.now, observers.steps, id, TraceEvent::State(text.clone()));
             observers.note_detail(|| Detail::StateText(id, text));
         }
         descriptions.states[node] = state;
@@ -187,7 +187,7 @@ impl<R: Replica> World<'_, R> {
             let (observers, first) = (&mut self.observers, (!parts.is_empty()).then(|| parts.join("; ")));
             let further = appendix.lines().take(APPENDIX_MAX.0).map(|line| printable(line, APPENDIX_MAX.1));
             for text in first.into_iter().chain(further) {
-                observers.trace.describe(observers.now, observers.steps, host.id, Description::End, &text);
+                observers.trace.note_event(observers.now, observers.steps, host.id, TraceEvent::End(text));
             }
         }
         if let Some(size) = disks.iter().flatten().map(String::len).max() {

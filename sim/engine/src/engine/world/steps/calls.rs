@@ -19,7 +19,7 @@ use crate::engine::host::limits::ServerLimits;
 use crate::engine::host::position;
 use crate::engine::network::Owner;
 use crate::engine::report::Cutoff;
-use crate::engine::trace::Description;
+use crate::engine::trace::{HostFaultEvent, TraceEvent, logged_text};
 use crate::engine::world::operators::members::Members;
 use crate::interface::host::{Call, HostEvent, HostId};
 use crate::interface::replica::Replica;
@@ -152,9 +152,7 @@ impl<R: Replica> World<'_, R> {
         if has_both && self.has_host_fault(HostFault::LateTimers) && self.random.below(Stream::Swarm, 2) == 1
         {
             self.counts.fault(FaultKind::LateTimers);
-            self.note_host(id, Description::Fault, |_| {
-                "it handles what has arrived before its timers".into()
-            });
+            self.note_fault_of_host(id, HostFaultEvent::LateTimers);
             self.hosts[position(id)].process.inbox.insert(0, HostEvent::LateTimers);
             self.wake_soon(id.into());
             self.queue.schedule(self.now, Event::Backlog { node: id });
@@ -246,12 +244,7 @@ impl<R: Replica> World<'_, R> {
             }
             let flow = match call {
                 Call::Print { line } => {
-                    let (kind, line) = match host.node() {
-                        Some(_) => (Description::Print, line),
-                        None => (Description::ClientPrint, format!("({host}) {line}")),
-                    };
-                    let (now, step) = (self.now, self.observers.steps);
-                    self.observers.trace.note_text(now, step, at, kind, &without_colors(&line));
+                    self.note_print(host, at, &line);
                     Flow::GoesOn
                 }
                 Call::Fingerprint { hash } => {
@@ -305,17 +298,29 @@ impl<R: Replica> World<'_, R> {
         Stop::Cutoff(Cutoff::Steps)
     }
 
-    /// Adds a line about a host to a recorded trace.
-    pub(crate) fn note_host(
-        &mut self,
-        node: NodeId,
-        kind: Description,
-        text: impl FnOnce(&mut Self) -> String,
-    ) {
-        if self.options.record {
-            let (now, step, text) = (self.now, self.observers.steps, text(self));
-            self.observers.trace.note_text(now, step, node, kind, &text);
+    /// Adds a line of a program's log to a recorded trace. That of a client is `at` the node that it asks.
+    fn note_print(&mut self, host: HostId, at: NodeId, line: &str) {
+        if !self.options.record {
+            return;
         }
+        let text = logged_text(&without_colors(line));
+        match host.node() {
+            Some(_) if text.is_empty() => {}
+            Some(_) => self.note_host(at, |_| TraceEvent::Print(text)),
+            None => self.note_host(at, |_| TraceEvent::ClientPrint { client: host, text }),
+        }
+    }
+
+    /// Adds an event of a host to the trace. It is only made if the run is recorded.
+    pub(crate) fn note_host(&mut self, node: NodeId, event: impl FnOnce(&mut Self) -> TraceEvent) {
+        if self.options.record {
+            let (now, step, event) = (self.now, self.observers.steps, event(self));
+            self.observers.trace.note_limited(now, step, node, event);
+        }
+    }
+
+    pub(crate) fn note_fault_of_host(&mut self, node: NodeId, fault: HostFaultEvent) {
+        self.note_host(node, |_| TraceEvent::Fault(fault));
     }
 }
 

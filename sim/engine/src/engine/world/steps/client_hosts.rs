@@ -8,7 +8,7 @@ use crate::base::time::Time;
 use crate::engine::agenda::ServerEvent;
 use crate::engine::event::Event;
 use crate::engine::host::{PendingRequest, Timer, position};
-use crate::engine::trace::Description;
+use crate::engine::trace::TraceEvent;
 use crate::interface::host::{Call, HostEvent, HostId};
 use crate::interface::replica::{Effects, Input, Replica};
 use seaworthy_core::Application;
@@ -43,7 +43,7 @@ impl<R: Replica> World<'_, R> {
             !matches!(&request.operation, Operation::Command(command) if R::Application::is_read(command));
         let pending = PendingRequest { client, id: (request.session, request.sequence), is_write };
         self.client_host(host).requests.insert(token, (node, pending));
-        self.note_host(node, Description::Asked, |_| format!("{host}"));
+        self.note_host(node, |_| TraceEvent::Asked(host));
         self.step_client(host, |replica, now, effects| {
             replica.perform(now, node, token, request, effects);
         })

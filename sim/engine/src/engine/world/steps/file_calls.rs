@@ -4,13 +4,14 @@ use super::calls::{Flow, mistake};
 use super::{Stop, World};
 use crate::base::fault::FaultKind;
 use crate::base::randomness::Stream;
+use crate::base::safe_text::printable_path;
 use crate::base::time::Time;
 use crate::engine::agenda::ServerEvent;
 use crate::engine::host::position;
 use crate::engine::host::process::PendingSync;
 use crate::engine::host::storage::DiskFailure;
 use crate::engine::host::storage::files::{PAGE, ServerFiles};
-use crate::engine::trace::Description;
+use crate::engine::trace::{FileCall, HostFaultEvent, SyncTarget, TraceEvent};
 use crate::engine::world::recording::data_flow::Scope;
 use crate::interface::host::{Call, HostEvent, HostId};
 use crate::interface::replica::Replica;
@@ -49,7 +50,7 @@ impl<R: Replica> World<'_, R> {
             }
         }
         if !grows_further(&call, next, self.files(node)) {
-            self.note_host(id, Description::File, |world| text(&call, world.files(node)));
+            self.note_host(id, |world| TraceEvent::File(with_paths(&call, world.files(node))));
         }
         if let Call::Sync { file, id: number } = call {
             let last_change = self.files(node).begin_sync(file).map_err(|text| mistake(host, text))?;
@@ -58,8 +59,8 @@ impl<R: Replica> World<'_, R> {
             if fault == Some(FileFault::HangSync) || self.hosts[node].process.syncs.iter().any(awaits_hung) {
                 self.counts.fault(FaultKind::SlowDisk);
                 self.observers.touch(id);
-                self.note_host(id, Description::Fault, |world| {
-                    format!("the sync of {} hangs", synced(file, world.files(node)))
+                self.note_host(id, |world| {
+                    TraceEvent::Fault(HostFaultEvent::SyncHangs(sync_target(file, world.files(node))))
                 });
             } else {
                 due = now + self.hosts[node].disk.sync.draw(self.random, Stream::Disk(id));
@@ -95,8 +96,10 @@ impl<R: Replica> World<'_, R> {
             self.files(node).sync(file, last_change, bytes);
             self.count_effects_on_files(node);
         }
-        let (kind, end) = if failed { (Description::Fault, "fails") } else { (Description::File, "ends") };
-        self.note_host(id, kind, |world| format!("the sync of {} {end}", synced(file, world.files(node))));
+        self.note_host(id, |world| match sync_target(file, world.files(node)) {
+            target if failed => TraceEvent::Fault(HostFaultEvent::SyncFails(target)),
+            target => TraceEvent::Synced(target),
+        });
         self.follow_disk(node, &Scope::Sync(file));
         self.tell(id.into(), HostEvent::Synced { id: number, failed });
         self.stop_at(node, &[point]).map(drop)
@@ -186,31 +189,34 @@ fn grows_further(call: &Call, next: Option<&Call>, files: &ServerFiles) -> bool 
     file == next_file && files.size(*file) < *size && size < next_size
 }
 
-/// A call in words, before it is carried out.
-fn text(call: &Call, files: &ServerFiles) -> String {
+/// A call as the trace has it, before it is carried out.
+fn with_paths(call: &Call, files: &ServerFiles) -> FileCall {
+    let path = |file: &u64| printable_path(&files.path(*file));
+    let path_in = |directory: &u64, name: &str| printable_path(&files.path_in(*directory, name));
     match call {
-        Call::Create { directory, name, .. } => format!("creates {}", files.path_in(*directory, name)),
+        Call::Create { directory, name, .. } => FileCall::Create(path_in(directory, name)),
         Call::Link { directory, name, file } => {
-            format!("links {} to {}", files.path_in(*directory, name), files.path(*file))
+            FileCall::Link { path: path_in(directory, name), to: path(file) }
         }
         Call::Rename { directory, name, to_directory, to_name } => {
-            format!(
-                "renames {} to {}",
-                files.path_in(*directory, name),
-                files.path_in(*to_directory, to_name)
-            )
+            FileCall::Rename { path: path_in(directory, name), to: path_in(to_directory, to_name) }
         }
-        Call::Remove { directory, name } => format!("removes {}", files.path_in(*directory, name)),
+        Call::Remove { directory, name } => FileCall::Remove(path_in(directory, name)),
         Call::Write { file, offset, data } => {
-            format!("writes {} bytes at {offset} of {}", data.len(), files.path(*file))
+            FileCall::Write { path: path(file), offset: *offset, length: data.len() }
         }
-        Call::Resize { file, size } => format!("sets the size of {} to {size}", files.path(*file)),
-        Call::SetMode { file, mode } => format!("sets the mode of {} to {mode:o}", files.path(*file)),
-        Call::Sync { file, .. } => format!("begins to sync {}", synced(*file, files)),
-        _ => "has its files installed".into(),
+        Call::Resize { file, size } => FileCall::Resize { path: path(file), size: *size },
+        Call::SetMode { file, mode } => FileCall::SetMode { path: path(file), mode: *mode },
+        Call::Sync { file, .. } => FileCall::Sync(sync_target(*file, files)),
+        _ => FileCall::Install,
     }
 }
 
+fn sync_target(file: u64, files: &ServerFiles) -> SyncTarget {
+    if file == 0 { SyncTarget::All } else { SyncTarget::Path(printable_path(&files.path(file))) }
+}
+
+/// What the `path` of a `file_fault` is compared with for a sync.
 fn synced(file: u64, files: &ServerFiles) -> String {
     if file == 0 { "all files".into() } else { files.path(file) }
 }

@@ -11,7 +11,7 @@ use crate::engine::host::connections::packet::{Packet, Payload};
 use crate::engine::host::connections::{Alarm, Output};
 use crate::engine::host::position;
 use crate::engine::network::LossCause;
-use crate::engine::trace::{Description, Record};
+use crate::engine::trace::{Record, TraceEvent};
 use crate::interface::host::{Call, HostEvent, HostId, SEND_BUFFER};
 use crate::interface::replica::Replica;
 
@@ -163,7 +163,7 @@ impl<R: Replica> World<'_, R> {
                 self.observers.judge.scenario_use.note_delivered(facts.kind);
             }
         }
-        self.note_packet(&packet, facts.map(|message| Record::Delivered { message }), "");
+        self.note_packet(&packet, facts.map(|message| Record::Delivered { message }), None);
         self.follow_packet(&packet, true);
         if let (Some(node), Some(client)) = (from.node(), self.servers().clients.get_mut(&to)) {
             client.peer = node;
@@ -191,12 +191,12 @@ impl<R: Replica> World<'_, R> {
     fn lose_packet(&mut self, packet: &Packet, cause: LossCause) {
         let (now, record) = (self.now, packet.facts().map(|message| Record::Lost { message, cause }));
         self.counts.messages.dropped += u64::from(record.is_some());
-        self.note_packet(packet, record, cause.name());
+        self.note_packet(packet, record, Some(cause.name()));
         self.servers().streams.lose(now, packet);
     }
 
     /// Only a packet between nodes has a record. Any other one gets a line at its node, with the cause of its loss.
-    fn note_packet(&mut self, packet: &Packet, record: Option<Record>, loss: &str) {
+    fn note_packet(&mut self, packet: &Packet, record: Option<Record>, loss: Option<&'static str>) {
         let (from, to) = (packet.from.0, packet.to.0);
         if let Some(record) = record {
             self.observers.note(record);
@@ -205,10 +205,14 @@ impl<R: Replica> World<'_, R> {
                 self.observers.trace.add_message_text(&text);
             }
         } else if let Some(node) = from.node().or(to.node()) {
-            self.note_host(node, Description::ClientPacket, |world| {
-                let way = if from.node().is_some() { format!("to {to}") } else { format!("from {from}") };
-                let loss = if loss.is_empty() { String::new() } else { format!(" ({loss})") };
-                format!("{} {way}, {}{loss}", packet.kind, world.packet_text(packet))
+            let is_to_client = from.node().is_some();
+            let (client, kind) = (if is_to_client { to } else { from }, packet.kind);
+            self.note_host(node, |world| TraceEvent::ClientPacket {
+                client,
+                is_to_client,
+                kind,
+                content: world.packet_text(packet),
+                loss,
             });
         }
     }

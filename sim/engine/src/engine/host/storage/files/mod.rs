@@ -5,6 +5,7 @@
 
 mod content;
 mod syncs;
+pub(crate) mod loss;
 mod power_loss;
 mod damage;
 

@@ -1,7 +1,9 @@
 //! What a power loss keeps of the changes that were not synced.
 
+use super::loss::{Loss, Zeros};
 use super::{Change, Entry, Inode, ServerFiles};
 use crate::base::host_fault::HostFault;
+use crate::base::safe_text::printable_path;
 use crate::base::time::{Span, Time};
 use crate::engine::host::storage::file_system::{CrashLosses, Draw};
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,8 +18,7 @@ const COMMIT: Span = Span::seconds(5);
 #[derive(Debug, Default)]
 pub(crate) struct Losses {
     pub(crate) kinds: CrashLosses,
-    /// Each loss in words, such as `bytes 0 to 99 of /data/log`.
-    pub(crate) texts: Vec<String>,
+    pub(crate) changes: Vec<Loss>,
 }
 
 impl ServerFiles {
@@ -38,18 +39,10 @@ impl ServerFiles {
             inode.durable.content.size = inode.durable.content.size.max(new_size);
             inode.cached = inode.durable.clone();
             if let Some((first, end)) = lost.filter(|_| named.contains(&file)) {
-                let share = if is_torn { "some of the writes to " } else { "the writes to " };
                 let was_renamed = early_renames.iter().any(|rename| rename.file == file);
-                let kept = match () {
-                    () if was_renamed => ", but keeps its name and size, with zeros",
-                    () if has_zero_tail => ", but keeps a larger size, with zeros",
-                    () => "",
-                };
-                losses.texts.push(format!(
-                    "{share}bytes {first} to {} of {}{kept}",
-                    end - 1,
-                    self.path(file)
-                ));
+                let zeros = was_renamed.then_some(Zeros::Renamed).or(has_zero_tail.then_some(Zeros::Tail));
+                let path = printable_path(&self.path(file));
+                losses.changes.push(Loss::Writes { path, bytes: first..end, is_torn, zeros });
                 self.effects.extend(was_renamed.then_some(HostFault::RenameBeforeData));
                 self.effects.extend(has_zero_tail.then_some(HostFault::ZeroTail));
                 losses.kinds.writes = true;
@@ -88,20 +81,20 @@ impl ServerFiles {
                 Change::Size(_) => _ = lost_sizes.entry(entry.file).or_insert(entry.change),
                 Change::Name { .. } => losses.kinds.names = true,
             }
-            losses.texts.push(self.describe(entry));
+            losses.changes.push(self.loss_of(entry));
         }
         lost_sizes
     }
 
-    fn describe(&self, entry: &Entry) -> String {
-        let path = |(directory, name): &(u64, String)| self.path_in(*directory, name);
+    fn loss_of(&self, entry: &Entry) -> Loss {
+        let path = |(directory, name): &(u64, String)| printable_path(&self.path_in(*directory, name));
         match &entry.what {
-            Change::Size(size) => format!("the size {size} of {}", self.path(entry.file)),
+            Change::Size(size) => Loss::Size { path: printable_path(&self.path(entry.file)), size: *size },
             Change::Name { removed: Some(old), added: Some(new), .. } => {
-                format!("the renaming of {} to {}", path(old), path(new))
+                Loss::Rename { path: path(old), to: path(new) }
             }
-            Change::Name { removed: Some(old), .. } => format!("the removal of {}", path(old)),
-            Change::Name { added, .. } => format!("the name {}", added.as_ref().map_or(String::new(), path)),
+            Change::Name { removed: Some(old), .. } => Loss::Removal(path(old)),
+            Change::Name { added, .. } => Loss::Name(added.as_ref().map_or(String::new(), path)),
         }
     }
 }

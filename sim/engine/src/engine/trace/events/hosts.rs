@@ -1,0 +1,92 @@
+//! What happens to the host and the process of a server.
+
+use super::SyncTarget;
+use crate::base::time::Span;
+use crate::base::version::Version;
+use crate::interface::host::{HostId, MemberStep};
+use std::fmt;
+
+/// How the process of a server has ended.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Ending {
+    PowerLoss,
+    Killed,
+    /// It was still running so long after SIGTERM.
+    KilledAfterSigterm(Span),
+    KilledForVersion(Version),
+    KilledAfterDiskFault,
+    KilledAfterRemoval,
+    /// It has ended by itself. `excuse` is a phrase such as `after SIGTERM`, and `reason` is in the words of the program.
+    Exit {
+        excuse: String,
+        reason: String,
+    },
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum HostFaultEvent {
+    Sigterm,
+    SigtermForVersion(Version),
+    /// So many connections are reset.
+    Reset(usize),
+    CutOffFrom(HostId),
+    OperatorCommand(String),
+    WallClockForward(Span),
+    WallClockBack(Span),
+    /// See [`HostFault::LateTimers`](crate::base::host_fault::HostFault::LateTimers).
+    LateTimers,
+    SyncFails(SyncTarget),
+    SyncHangs(SyncTarget),
+    /// The operator's first attempt at this step.
+    MemberStep(MemberStep),
+    Joined,
+    /// The node loses its disk, and is replaced.
+    DiskLost,
+    /// The node is no member any more, and its disk is erased.
+    Removed,
+}
+
+impl Ending {
+    /// In a few words, without those of the program.
+    pub fn short_text(&self) -> String {
+        match self {
+            Self::PowerLoss => "power loss".into(),
+            Self::Killed => "killed".into(),
+            Self::KilledAfterSigterm(time) => format!("killed {time} after SIGTERM"),
+            Self::KilledForVersion(version) => format!("killed for a restart as {version}"),
+            Self::KilledAfterDiskFault => "killed for a restart after the fault of its disk".into(),
+            Self::KilledAfterRemoval => "killed after its removal".into(),
+            Self::Exit { excuse, .. } => format!("it ends {excuse}"),
+        }
+    }
+}
+
+impl fmt::Display for Ending {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Exit { reason, .. } => write!(f, "{}: {reason}", self.short_text()),
+            _ => f.write_str(&self.short_text()),
+        }
+    }
+}
+
+impl fmt::Display for HostFaultEvent {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Sigterm => f.write_str("SIGTERM"),
+            Self::SigtermForVersion(version) => write!(f, "SIGTERM for a restart as {version}"),
+            Self::Reset(count) => write!(f, "a reset ends each of its connections, {count} in all"),
+            Self::CutOffFrom(client) => write!(f, "cut off from {client}"),
+            Self::OperatorCommand(command) => write!(f, "the operator gives the command {command:?}"),
+            Self::WallClockForward(by) => write!(f, "its wall clock is set forward by {by}"),
+            Self::WallClockBack(by) => write!(f, "its wall clock is set back by {by}"),
+            Self::LateTimers => f.write_str("it handles what has arrived before its timers"),
+            Self::SyncFails(target) => write!(f, "the sync of {target} fails"),
+            Self::SyncHangs(target) => write!(f, "the sync of {target} hangs"),
+            Self::MemberStep(step) => write!(f, "the operator begins to {} it", step.name()),
+            Self::Joined => f.write_str("it has joined"),
+            Self::DiskLost => f.write_str("it has lost its disk"),
+            Self::Removed => f.write_str("it is removed, and its disk is erased"),
+        }
+    }
+}

@@ -1,0 +1,120 @@
+//! What has happened at a line of the trace, beyond its [`Record`](super::Record). The text of the line is made from it, and is
+//! never read back. An event is no part of the fingerprint, and only a recorded run has any.
+//!
+//! Each text in an event is printable.
+
+mod files;
+mod hosts;
+mod notes;
+
+pub use files::{FileCall, SyncTarget};
+pub use hosts::{Ending, HostFaultEvent};
+pub use notes::{Note, Stall};
+
+use crate::base::history::ClientId;
+use crate::interface::host::HostId;
+use seaworthy_core::types::NodeId;
+
+pub use crate::engine::host::storage::files::loss::Loss;
+
+/// The word between the node and the text of a note. The released [`TraceLine::is_logged`](super::TraceLine::is_logged) has only
+/// the text of a line.
+pub(super) const LOGS: &str = "logs:";
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum TraceEvent {
+    /// An operation of this client begins or ends. The history has the rest.
+    Operation(ClientId),
+    Note(Note),
+    Mark(String),
+    /// A node states a fact, or a client that asks it.
+    Statement {
+        client: Option<u32>,
+        key: String,
+        value: String,
+    },
+    /// A fault point fires.
+    Firing(String),
+    /// A write in the words of the system.
+    Write(String),
+    /// The state of a node after a step that has changed it.
+    State(String),
+    /// A node when the run has ended.
+    End(String),
+    /// A line of a server's own log.
+    Print(String),
+    /// A line that the host of a client has printed about this node.
+    ClientPrint {
+        client: HostId,
+        text: String,
+    },
+    /// The host of a client begins to ask this node.
+    Asked(HostId),
+    /// A packet between this node and the host of a client arrives, or is lost for a cause.
+    ClientPacket {
+        client: HostId,
+        is_to_client: bool,
+        kind: &'static str,
+        content: String,
+        loss: Option<&'static str>,
+    },
+    /// A server is about to call this.
+    File(FileCall),
+    /// A sync has succeeded.
+    Synced(SyncTarget),
+    /// What a fault or the operator has done to the host of a server.
+    Fault(HostFaultEvent),
+    /// The process of a server has ended. The line has no record if only the host was still running.
+    Ended(Ending),
+    /// What the fault `corrupt_disk` has done, in words.
+    Damage(String),
+    /// A change that the power loss before it has undone.
+    Loss(Loss),
+}
+
+impl TraceEvent {
+    /// The text of its line at a node, if that has no record.
+    pub fn line_text(&self, node: NodeId) -> String {
+        match self {
+            Self::Operation(client) => format!("c{}", client.0),
+            Self::Note(note) => format!("{node} {LOGS} {note}"),
+            Self::Mark(name) => format!("{node} marks: {name}"),
+            Self::Statement { client: None, key, value } => format!("{node} states that {key} is {value}"),
+            Self::Statement { client: Some(client), key, value } => {
+                format!("{node} client states: (c{client}) {key} is {value}")
+            }
+            Self::Firing(name) => format!("{node} fault point fires: {name}"),
+            Self::Write(text) => format!("{node} writes {text}"),
+            Self::State(text) => format!("{node} state: {text}"),
+            Self::End(text) => format!("{node} at the end: {text}"),
+            Self::Print(text) => format!("{node} prints: {text}"),
+            Self::ClientPrint { client, text } => {
+                format!("{node} client prints: ({client}) {text}").trim_end().into()
+            }
+            Self::Asked(client) => format!("{node} is asked by {client}"),
+            Self::ClientPacket { client, is_to_client, kind, content, loss } => {
+                let way = if *is_to_client { "to" } else { "from" };
+                let loss = loss.map_or(String::new(), |cause| format!(" ({cause})"));
+                format!("{node} client packet: {kind} {way} {client}, {content}{loss}")
+            }
+            Self::File(call) => format!("{node} files: {call}"),
+            Self::Synced(target) => format!("{node} files: the sync of {target} ends"),
+            Self::Fault(fault) => format!("{node} host: {fault}"),
+            Self::Ended(ending) => format!("{node} host: {ending}"),
+            Self::Damage(damage) => format!("{node} host: {damage}"),
+            Self::Loss(loss) => format!("{node} loses {loss}"),
+        }
+    }
+
+    /// The client that it comes from or goes to. The operator has the number 0.
+    pub fn client(&self) -> Option<u32> {
+        match self {
+            Self::Operation(client) => Some(client.0),
+            Self::Statement { client, .. } => *client,
+            Self::ClientPrint { client, .. } | Self::Asked(client) | Self::ClientPacket { client, .. } => {
+                client.client()
+            }
+            _ => None,
+        }
+    }
+}
