@@ -7,6 +7,7 @@ mod short_forms;
 mod old_names;
 mod normalize;
 mod node_roles;
+mod cluster_size;
 mod hints;
 mod structure;
 mod repair;
@@ -32,6 +33,11 @@ impl SystemDescription {
         let mut tree = json_syntax::tree(name, text)?;
         let mut diagnostics = Diagnostics::new(name, text);
         normalize::normalize(&mut tree, schema_tree::scenario(), &mut diagnostics);
+        // A bundled scenario is written for its size.
+        let is_bundled = !IS_PLAYGROUND && bundled().iter().any(|entry| entry.text == text);
+        if !is_bundled {
+            cluster_size::fill_in(&mut tree, &self.declaration);
+        }
         node_roles::replace(&mut tree, schema_tree::scenario(), self.declaration.roles, &mut diagnostics);
         structure::check(&tree, schema_tree::scenario(), &json_path::Path::ROOT, &mut diagnostics);
         if !diagnostics.problems.is_empty() {
@@ -49,7 +55,7 @@ impl SystemDescription {
                 return Err(diagnostics);
             }
         };
-        if !IS_PLAYGROUND && bundled().iter().any(|entry| entry.text == text) {
+        if is_bundled {
             self.fit_bundled_expectations(&mut scenario);
         }
         let (problems, omitted) = validation::problems(&scenario, self);

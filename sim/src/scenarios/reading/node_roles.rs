@@ -15,7 +15,8 @@ use jsonc_parser::common::Ranged;
 use std::ops::Range;
 
 /// The numbers of the nodes of the largest cluster.
-const NUMBERS: [&str; 15] = ["1", "2", "3", "4", "5", "6", "7", "8", "9", "10", "11", "12", "13", "14", "15"];
+pub(super) const NUMBERS: [&str; 15] =
+    ["1", "2", "3", "4", "5", "6", "7", "8", "9", "10", "11", "12", "13", "14", "15"];
 
 /// The fields that hold the number of a node, and no target.
 const NODE_FIELDS: [&str; 5] = ["node", "from", "to", "leads", "does_not_lead"];

@@ -16,7 +16,6 @@ fn a_wrong_declaration_is_refused_with_its_cause() {
         (r#""always_on":["learners"]"#, "only `pre_vote` and `check_quorum`"),
         (r#""cluster_sizes":[3,16]"#, "from 1 to 15"),
         (r#""cluster_sizes":[2],"min_voters":3"#, "must be at least 3"),
-        (r#""cluster_sizes":[2,4]"#, "does not support 3 voters"),
         (r#""timeouts":{"heartbeat_interval":5,"election_timeout_min":9,"election_timeout_max":9}"#, "1 ms"),
         (r#""unchecked":["monotonicity.votes"]"#, r#"did you mean "monotonicity.vote"?"#),
         (r#""unchecked":["liveness.no_loop"]"#, "cannot be switched off"),

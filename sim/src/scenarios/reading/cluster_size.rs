@@ -1,0 +1,39 @@
+//! The number of nodes of a scenario that does not state it, for a system whose `cluster_sizes` rule out the default.
+
+use super::node_roles::NUMBERS;
+use crate::base::declaration::Declaration;
+use crate::scenarios::model::Cluster;
+use jsonc_parser::ast::{NumberLit, Object, ObjectProp, ObjectPropName, StringLit, Value};
+use jsonc_parser::common::Range;
+
+/// Writes the nearest size that the system supports into `tree`, whose short forms are expanded.
+pub(super) fn fill_in(tree: &mut Value<'_>, declaration: &Declaration) {
+    let Value::Object(root) = tree else { return };
+    let learners = root.get_object("cluster").and_then(|cluster| cluster.get_array("learners"));
+    let learners = learners.map_or(0, |list| list.elements.len() as u64);
+    let voters = Cluster::default().nodes.saturating_sub(learners);
+    if declaration.design.cluster_sizes.is_empty() || declaration.supports_voters(voters) {
+        return;
+    }
+    let Some(value) = NUMBERS.get((declaration.voters_near(voters) + learners) as usize - 1) else { return };
+    let empty = |range| Value::Object(Object { properties: Vec::new(), range });
+    if let Value::Object(cluster) = field_or(root, "cluster", empty) {
+        field_or(cluster, "nodes", |range| Value::NumberLit(NumberLit { value, range }));
+    }
+}
+
+/// The value of a field. One that is missing is added, with the opening brace of the object as its place.
+fn field_or<'o, 'a>(
+    object: &'o mut Object<'a>,
+    name: &'static str,
+    default: impl FnOnce(Range) -> Value<'a>,
+) -> &'o mut Value<'a> {
+    let position = object.properties.iter().position(|field| field.name.as_str() == name);
+    let position = position.unwrap_or_else(|| {
+        let range = Range::new(object.range.start, object.range.start + 1);
+        let name = ObjectPropName::String(StringLit { value: name.into(), range });
+        object.properties.push(ObjectProp { name, value: default(range), range });
+        object.properties.len() - 1
+    });
+    &mut object.properties[position].value
+}
