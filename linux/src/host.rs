@@ -7,8 +7,8 @@ use crate::outcome::Stop;
 use crate::output::Ending;
 use crate::protocol::{Event, Input, InputKind, Start};
 use crate::real::{confinement, heap, turns, vdso};
-use crate::stalls::STALL;
 use rustix::io::Errno;
+use seaworthy_protocol::commands::STALL;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::process::ExitCode;
@@ -166,6 +166,7 @@ impl Kernel {
             Event::Operate { command, to } => driver::on_operate(self, command, to),
             Event::Reseed { seed } => self.reseed(seed),
             Event::ChangeMembers(change) => driver::on_change_members(self, change),
+            Event::AfterFaults { to } => driver::on_after_faults(self, to),
             Event::LateTimers => self.holds_timers = true,
             Event::WallClock { offset } => {
                 self.clock.set_wall_offset(offset);

@@ -30,7 +30,6 @@ cfg_if::cfg_if! {
         mod stack;
         mod code;
         mod io;
-        mod system_file;
         mod driver;
         mod protocol;
         mod output;

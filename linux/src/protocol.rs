@@ -187,6 +187,9 @@ pub(crate) enum Event {
         to: u64,
     },
     ChangeMembers(MemberChange),
+    AfterFaults {
+        to: u64,
+    },
     WallClock {
         offset: i64,
     },
@@ -315,6 +318,9 @@ pub(crate) enum Call<'a> {
     MembersChanged {
         id: u64,
         done: bool,
+    },
+    AfterFaultsDone {
+        node: u64,
     },
 }
 

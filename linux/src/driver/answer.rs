@@ -6,7 +6,7 @@ use crate::kernel::Kernel;
 use crate::output::Ending;
 use crate::process::Exit;
 use crate::protocol::Request;
-use crate::system_file::{Commands, Guarantee};
+use seaworthy_protocol::commands::{Commands, Guarantee};
 use serde_json::{Value, json};
 
 /// The exit code with which a command says that its operation has had no effect. It is the number of `ECONNREFUSED`.

@@ -3,7 +3,7 @@
 use crate::kernel::Kernel;
 use crate::output::Ending;
 use crate::protocol::Call;
-use crate::system_file::{NAME_RULE, is_name};
+use seaworthy_protocol::commands::{NAME_RULE, is_name};
 use serde::Deserialize;
 
 /// The bytes of a text that reach the report.

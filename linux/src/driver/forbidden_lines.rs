@@ -2,7 +2,7 @@
 
 use super::assertions::Assertion;
 use crate::kernel::Kernel;
-use crate::system_file::Commands;
+use seaworthy_protocol::commands::Commands;
 use std::collections::BTreeMap;
 
 /// Of a line that is still open, at least so many bytes are kept.

@@ -10,7 +10,7 @@ use crate::io::{DriverPipe, Stdio};
 use crate::kernel::Kernel;
 use crate::output::Ending;
 use crate::protocol::Request;
-use crate::system_file::{Commands, NAME_RULE, is_name};
+use seaworthy_protocol::commands::{Commands, NAME_RULE, is_name};
 use serde::{Deserialize, Deserializer};
 use serde_json::{Value, json};
 

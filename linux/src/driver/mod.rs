@@ -24,13 +24,13 @@ use crate::machine::{Machine, OPERATOR};
 use crate::output::Ending;
 use crate::process::{Exit, Pid};
 use crate::protocol::{MemberChange, Request, Start};
-use crate::system_file::Commands;
 use forbidden_lines::ForbiddenLines;
 use launch::Launch;
 use line_client::LineClient;
 use node::Node;
 use operations::Operations;
 use operator::Operator;
+use seaworthy_protocol::commands::Commands;
 use serde_json::Value;
 use shell::Shell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -127,6 +127,13 @@ pub(crate) fn on_change_members(kernel: &mut Kernel, change: MemberChange) {
     act(kernel, |user, kernel| {
         let User::Operator(operator) = user else { unreachable!("only the operator changes the members") };
         operator.change_members(kernel, change);
+    });
+}
+
+pub(crate) fn on_after_faults(kernel: &mut Kernel, to: u64) {
+    act(kernel, |user, kernel| {
+        let User::Operator(operator) = user else { unreachable!("only the operator has `after_faults`") };
+        operator.after_faults(kernel, to);
     });
 }
 

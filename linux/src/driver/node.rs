@@ -7,7 +7,7 @@ use crate::kernel::Kernel;
 use crate::output::Ending;
 use crate::process::Exit;
 use crate::protocol::Start;
-use crate::system_file::{Commands, FINISHED};
+use seaworthy_protocol::commands::{Commands, FINISHED};
 use serde_json::json;
 
 pub(super) struct Node {

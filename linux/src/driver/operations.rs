@@ -7,7 +7,7 @@ use crate::io::{DriverPipe, Stdio};
 use crate::kernel::Kernel;
 use crate::process::Exit;
 use crate::protocol::Request;
-use crate::system_file::Commands;
+use seaworthy_protocol::commands::Commands;
 use serde_json::Value;
 
 /// Lets a shell pass on an unquoted `$VALUE` as one word, with its spaces and wildcards.

@@ -1,47 +1,87 @@
 //! The commands of the operator. They run side by side, and as long as they need. Only a change of the members has a timeout.
 
 use super::shell::{self, Job, Shell};
+use crate::clock::SECOND;
 use crate::io::Stdio;
 use crate::kernel::Kernel;
 use crate::output::Ending;
 use crate::process::Exit;
 use crate::protocol::{Call, MemberChange};
-use crate::system_file::Commands;
+use seaworthy_protocol::commands::Commands;
+
+/// The time between two attempts at `after_faults`. A node has just been started again, and may not listen yet.
+const PAUSE: u64 = SECOND / 4;
 
 pub(super) struct Operator {
     commands: Commands,
     shell: Shell,
     timeout: u64,
     running: Vec<Task>,
+    /// The nodes for which `after_faults` has failed, each with the time of the next attempt.
+    repetitions: Vec<(u64, u64)>,
 }
 
 struct Task {
     /// Its name and its node, in words.
     what: String,
     job: Job,
-    /// For a change of the members: the request, and the time at which it is given up.
-    change: Option<(MemberChange, u64)>,
+    purpose: Purpose,
+}
+
+enum Purpose {
+    /// One of `operator_commands`, whose result nothing waits for.
+    Command,
+    /// The request, and the time at which it is given up.
+    Change(MemberChange, u64),
+    AfterFaults {
+        node: u64,
+    },
+}
+
+impl Purpose {
+    fn deadline(&self) -> Option<u64> {
+        if let Self::Change(_, deadline) = self { Some(*deadline) } else { None }
+    }
 }
 
 impl Operator {
     pub(super) fn new(commands: Commands, shell: Shell, timeout: u64) -> Self {
-        Self { commands, shell, timeout, running: Vec::new() }
+        Self { commands, shell, timeout, running: Vec::new(), repetitions: Vec::new() }
     }
 
     pub(super) fn operate(&mut self, kernel: &mut Kernel, name: &str, to: u64) {
         let script = self.commands.operator_commands.get(name).expect("`hello` has declared it");
         let job = self.shell.run(kernel, script, shell::of_node(to), [Stdio::Null, Stdio::Log, Stdio::Log]);
-        self.running.push(Task { what: format!("{name} at n{to}"), job, change: None });
+        self.running.push(Task { what: format!("{name} at n{to}"), job, purpose: Purpose::Command });
+    }
+
+    pub(super) fn after_faults(&mut self, kernel: &mut Kernel, node: u64) {
+        let script = self.commands.after_faults.as_ref().expect("`hello` has declared it");
+        let job = self.shell.run(kernel, script, shell::of_node(node), [Stdio::Null, Stdio::Log, Stdio::Log]);
+        self.running.push(Task {
+            what: format!("`after_faults` for n{node}"),
+            job,
+            purpose: Purpose::AfterFaults { node },
+        });
     }
 
     pub(super) fn change_members(&mut self, kernel: &mut Kernel, change: MemberChange) {
         let MemberChange { id, ref step, node, to, ref members } = change;
         // Another attempt has done the earlier step. One that still runs could undo this step.
         self.running.retain(|task| {
-            let earlier = task.change.as_ref().filter(|(other, _)| (&other.step, other.node) != (step, node));
-            earlier.inspect(|_| task.job.signal(kernel, libc::SIGKILL)).is_none()
+            let is_earlier = matches!(&task.purpose, Purpose::Change(other, _) if (&other.step, other.node) != (step, node));
+            if is_earlier {
+                task.job.signal(kernel, libc::SIGKILL);
+            }
+            !is_earlier
         });
-        let Some(script) = self.commands.members.get(step) else {
+        let commands = self.commands.members.as_ref().expect("`hello` has declared them");
+        let script = match step.as_str() {
+            "add" => commands.add.as_ref(),
+            "promote" => commands.promote.as_ref(),
+            _ => Some(&commands.remove),
+        };
+        let Some(script) = script else {
             return kernel.output.call(&Call::MembersChanged { id, done: true });
         };
         let mut variables = shell::of_node(to);
@@ -50,14 +90,22 @@ impl Operator {
             .extend(shell::of_node(node).into_iter().map(|(name, value)| (format!("NODE_{name}"), value)));
         let job = self.shell.run(kernel, script, variables, [Stdio::Null, Stdio::Log, Stdio::Log]);
         let what = format!("`{step}` of n{node} at n{to}");
-        self.running.push(Task { what, job, change: Some((change, kernel.clock.now() + self.timeout)) });
+        self.running.push(Task {
+            what,
+            job,
+            purpose: Purpose::Change(change, kernel.clock.now() + self.timeout),
+        });
     }
 
     pub(super) fn advance(&mut self, kernel: &mut Kernel) -> Option<u64> {
-        self.running.retain_mut(|Task { what, job, change }| {
+        let now = kernel.clock.now();
+        for (node, _) in Vec::from_iter(self.repetitions.extract_if(.., |(_, due)| *due <= now)) {
+            self.after_faults(kernel, node);
+        }
+        self.running.retain_mut(|Task { what, job, purpose }| {
             let exit = job.exit(kernel);
             match exit {
-                None if change.as_ref().is_none_or(|(_, deadline)| kernel.clock.now() < *deadline) => {
+                None if purpose.deadline().is_none_or(|deadline| now < deadline) => {
                     return true;
                 }
                 None => {
@@ -69,13 +117,23 @@ impl Operator {
                 }
                 Some(exit) => kernel.output.print(format!("{what} has failed: {exit}\n").as_bytes()),
             }
-            if let Some((MemberChange { id, .. }, _)) = *change {
-                // A process that is left could repeat this step after a later one.
-                job.signal(kernel, libc::SIGKILL);
-                kernel.output.call(&Call::MembersChanged { id, done: matches!(exit, Some(Exit::Code(0))) });
+            let done = matches!(exit, Some(Exit::Code(0)));
+            match *purpose {
+                Purpose::Command => {}
+                Purpose::Change(MemberChange { id, .. }, _) => {
+                    // A process that is left could repeat this step after a later one.
+                    job.signal(kernel, libc::SIGKILL);
+                    kernel.output.call(&Call::MembersChanged { id, done });
+                }
+                Purpose::AfterFaults { node } if done => {
+                    kernel.output.print(format!("{what} has succeeded\n").as_bytes());
+                    kernel.output.call(&Call::AfterFaultsDone { node });
+                }
+                Purpose::AfterFaults { node } => self.repetitions.push((node, now + PAUSE)),
             }
             false
         });
-        self.running.iter().filter_map(|task| Some(task.change.as_ref()?.1)).min()
+        let deadlines = self.running.iter().filter_map(|task| task.purpose.deadline());
+        deadlines.chain(self.repetitions.iter().map(|(_, due)| *due)).min()
     }
 }

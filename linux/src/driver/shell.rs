@@ -7,7 +7,7 @@ use crate::outcome::Stop;
 use crate::output::Ending;
 use crate::process::{Command, Exit, Pid};
 use crate::protocol::Start;
-use crate::system_file::Commands;
+use seaworthy_protocol::commands::Commands;
 use std::collections::BTreeMap;
 
 const SHELL: &str = "/bin/sh";
@@ -55,7 +55,7 @@ impl Shell {
                 start.fires.iter().filter(|name| commands.fault_points.contains(name)).cloned(),
             );
             given.extend(variables([("ROLE", start.role.clone()), ("FAULT_POINTS", fires.join(" "))]));
-            if !commands.members.is_empty() {
+            if commands.members.is_some() {
                 given.extend(of_members(&start.host.members));
                 given.insert("JOINS".into(), start.host.joins.to_string());
             }

@@ -7,7 +7,7 @@ use crate::io::{DriverPipe, Stdio};
 use crate::kernel::Kernel;
 use crate::output::Ending;
 use crate::process::Exit;
-use crate::system_file::Commands;
+use seaworthy_protocol::commands::Commands;
 use serde_json::{Value, json};
 
 /// Each look starts processes, which costs more than most servers need in this time.

@@ -15,10 +15,9 @@ use crate::process::Pid;
 use crate::protocol::{Event, Input, Start};
 use crate::real::cpu::{Fault, Trap};
 use firing::Firing;
+use seaworthy_protocol::commands::STALL;
 use sites::Sites;
 use std::collections::{BTreeMap, VecDeque};
-
-pub(crate) const STALL: &str = "stall";
 
 /// A short program is over within its first step. So a firing in that step only makes the host ask so often before it begins.
 const EARLY_QUESTIONS: u32 = 48;

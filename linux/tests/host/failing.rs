@@ -81,7 +81,7 @@ fn no_process_is_left_when_the_simulator_or_the_host_is_killed() {
 
 #[test]
 fn a_machine_that_forbids_seccomp_gets_a_clear_error() {
-    let (line, _file) = Host::command_line("true");
+    let line = Host::command_line("true");
     let output = Command::new(compile("without_seccomp", &[])).args(line).output().expect("it runs");
     let error = String::from_utf8_lossy(&output.stderr);
     assert!(error.starts_with("error: this machine forbids the seccomp filter"), "{error}");
@@ -90,8 +90,10 @@ fn a_machine_that_forbids_seccomp_gets_a_clear_error() {
 
 #[test]
 fn an_unlimited_stack_leaves_the_programs_addresses_free() {
-    let (line, _file) = Host::command_line("true");
+    let line = Host::command_line("true");
     let script = "ulimit -s \"$(ulimit -H -s)\"; echo '{\"type\":\"hello\"}' | \"$@\"";
-    let output = Command::new("sh").args(["-c", script, "sh"]).args(line).output().expect("`sh` runs");
+    let mut shell = Command::new("sh");
+    shell.env(seaworthy_protocol::commands::HELLO_VARIABLE, r#"{"protocol":1}"#);
+    let output = shell.args(["-c", script, "sh"]).args(line).output().expect("`sh` runs");
     assert!(String::from_utf8_lossy(&output.stdout).contains("\"protocol\":1"), "{output:?}");
 }

@@ -14,7 +14,7 @@ fn a_node_knows_the_members_and_whether_it_joins() {
 
 #[test]
 fn a_step_is_done_if_its_command_succeeds_in_time_or_if_there_is_none() {
-    let keys = "start = 'true'\nclient = 'true'\nclient_timeout = '1s'
+    let keys = "start = 'true'\nclient = 'true'\nclient_timeout = 1_000_000
         members.add = 'echo $NODE_ID $NODE_IP at $IP of $MEMBER_IDS; [ $ID = 2 ]'\nmembers.remove = 'sleep 2; echo late'";
     let mut host = Host::of_file(keys, 100, json!({}));
     host.receive();

@@ -1,11 +1,11 @@
 //! The least simulator for one host: time passes, syncs succeed, and nobody connects.
 
+use seaworthy_protocol::commands::{COMMANDS_VARIABLE, Commands};
 use serde_json::{Value, json};
 use std::io::{BufRead, BufReader, Write};
 use std::os::fd::{AsRawFd, OwnedFd};
 use std::os::unix::process::CommandExt;
 use std::process::{Child, ChildStdout, Command, Stdio};
-use tempfile::NamedTempFile;
 
 /// A host that runs one shell command.
 pub(crate) struct Host {
@@ -16,7 +16,6 @@ pub(crate) struct Host {
     /// The steps so far, if `stall` fires in every other one.
     pub(crate) steps: Option<u64>,
     pub(crate) run: Run,
-    _file: Option<NamedTempFile>,
 }
 
 /// What a host has reported.
@@ -36,19 +35,19 @@ pub(crate) fn run(command: &str, seed: u64) -> Run {
 }
 
 impl Host {
-    /// The host's program with its arguments. It needs the system file while it runs.
-    pub(crate) fn command_line(command: &str) -> (Vec<String>, NamedTempFile) {
+    /// The command line that starts the host's program.
+    pub(crate) fn command_line(command: &str) -> Vec<String> {
         let start = json!(format!("set +e; cd /data; {command}"));
-        // With a client, the exit code 0 ends the host too.
-        Self::command_line_of_file(&format!("client = 'true'\nstart = {start}"))
+        // With a guarantee, the exit code 0 ends the host too.
+        Self::command_line_of_file(&format!("guarantee = 'linearizability'\nstart = {start}"))
     }
 
-    fn command_line_of_file(keys: &str) -> (Vec<String>, NamedTempFile) {
-        // A command starts in the folder of its file, which must be the same in each run.
-        let file = NamedTempFile::new_in(env!("CARGO_TARGET_TMPDIR")).expect("a file can be made");
-        let text = format!("name = 'test'\ncluster_sizes = [1]\n{keys}");
-        std::fs::write(&file, text).expect("the file can be written");
-        (vec![env!("CARGO_BIN_EXE_linux-host").into(), file.path().display().to_string()], file)
+    fn command_line_of_file(keys: &str) -> Vec<String> {
+        let mut commands: Commands = toml::from_str(keys).expect("the keys are valid");
+        // A command starts in this folder, which must be the same in each run.
+        commands.folder = env!("CARGO_TARGET_TMPDIR").into();
+        let variable = format!("{COMMANDS_VARIABLE}={}", json!(commands));
+        vec!["env".into(), variable, env!("CARGO_BIN_EXE_linux-host").into()]
     }
 
     pub(crate) fn start(command: &str, seed: u64, variables: &[(&str, &str)]) -> Self {
@@ -59,13 +58,13 @@ impl Host {
         Self::spawn(Self::command_line(command), &[], (1, seed), json!({}), Some(0))
     }
 
-    /// The host with this number, of a system file with these keys. `fields` are added to `host` of its `start`.
+    /// The host with this number, and these [`Commands`] as TOML. `fields` are added to `host` of its `start`.
     pub(crate) fn of_file(keys: &str, number: u64, fields: Value) -> Self {
         Self::spawn(Self::command_line_of_file(keys), &[], (number, 1), fields, None)
     }
 
     fn spawn(
-        (line, file): (Vec<String>, NamedTempFile),
+        line: Vec<String>,
         variables: &[(&str, &str)],
         (number, seed): (u64, u64),
         mut fields: Value,
@@ -76,7 +75,7 @@ impl Host {
         program.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         let mut process = program.spawn().expect("the host starts");
         let outputs = process.stdout.take().map(BufReader::new);
-        let mut host = Self { process, outputs, now: 0, steps, run: Run::default(), _file: Some(file) };
+        let mut host = Self { process, outputs, now: 0, steps, run: Run::default() };
         let size = 1 << 30;
         let root = json!({"file": 1, "kind": "directory", "mode": 0o755});
         let mut start = json!({"type": "start", "node": number, "seed": seed, "nodes": [1], "host": {
@@ -143,8 +142,7 @@ impl Host {
         self.send(json!({"type": "copy", "stdin": from, "stdout": to, "stderr": "/dev/null", "group": process.id()}));
         process.stdin = Some(OwnedFd::from(input).into());
         let outputs = Some(BufReader::new(OwnedFd::from(outputs).into()));
-        let copy =
-            Self { process, outputs, now: self.now, steps: self.steps, run: self.run.clone(), _file: None };
+        let copy = Self { process, outputs, now: self.now, steps: self.steps, run: self.run.clone() };
         self.receive();
         let answer = std::mem::replace(&mut self.run.last, copy.run.last.clone());
         (answer["copied"] == true).then_some(copy)

@@ -9,15 +9,15 @@ struct Client {
 }
 
 impl Client {
-    fn new(workload: &str, keys: &str) -> Self {
-        let keys = format!("start = 'true'\nworkloads = ['{workload}']\nclient_timeout = '1s'\n{keys}");
+    fn new(keys: &str) -> Self {
+        let keys = format!("start = 'true'\nhas_workloads = true\nclient_timeout = 1_000_000\n{keys}");
         let mut host = Host::of_file(&keys, 101, json!({}));
         host.receive();
         Self { host, last_token: 0 }
     }
 
     fn of_log(subscribe: &str) -> Self {
-        Self::new("log", &format!("operations = {{ append = 'exit 1', subscribe = {} }}", json!(subscribe)))
+        Self::new(&format!("operations = {{ append = 'exit 1', subscribe = {} }}", json!(subscribe)))
     }
 
     fn request(&mut self, command: Value) -> Value {
@@ -60,7 +60,6 @@ fn is_error_with(reply: &Value, text: &str) -> bool {
 fn a_long_value_passes_through_variables_and_pipes() {
     let value = "7_".repeat(65_000);
     let mut client = Client::new(
-        "register",
         "operations = { write = 'env printf %s $VALUE | cat >/run/$KEY', read = 'cat /run/$KEY' }",
     );
     assert_eq!(client.ask(json!({"type": "write", "key": "a", "value": value})), json!({"answer": ""}));
@@ -74,8 +73,7 @@ fn a_transaction_has_a_line_for_each_access_and_prints_one_for_each_read() {
     let script = r#"echo "$ACCESSES" | while read type key value; do
         touch /run/$key; if [ $type = read ]; then xargs </run/$key; else echo $value >>/run/$key; fi
     done"#;
-    let with_script =
-        |script: &str| Client::new("transactions", &format!("operations.transaction = {}", json!(script)));
+    let with_script = |script: &str| Client::new(&format!("operations.transaction = {}", json!(script)));
     let append = |value| json!({"type": "append", "key": "a", "value": value});
     let read = |key| json!({"type": "read", "key": key});
     let all =
@@ -149,7 +147,7 @@ fn a_failure_beside_a_subscription_is_not_taken_for_a_refusal() {
 fn the_timeout_begins_after_the_wait() {
     let take = "operations = { put = 'true', take = 'sleep 3; echo $WAIT_MS' }";
     for keys in [take, r#"client = '''while read line; do sleep 3; echo '{"answer":"2500"}'; done'''"#] {
-        let mut client = Client::new("queue", keys);
+        let mut client = Client::new(keys);
         assert_eq!(client.ask(json!({"type": "take", "wait_ms": 2_500})), json!({"answer": "2500"}));
         assert_eq!(client.ask(json!({"type": "take", "wait_ms": 1_500})), json!({"unknown": true}));
     }
@@ -160,7 +158,7 @@ const ECHO: &str = r#"client = '''while read -r line; do case $line in *put*) ex
 
 #[test]
 fn a_client_gets_values_as_text_and_times_and_positions_as_numbers() {
-    let mut client = Client::new("log", ECHO);
+    let mut client = Client::new(ECHO);
     let line = client.subscribe(7)["answer"].take();
     assert_eq!([&line["from"], &line["wait_ms"]], [7, 3_000]);
     let line =
@@ -170,7 +168,7 @@ fn a_client_gets_values_as_text_and_times_and_positions_as_numbers() {
 
 #[test]
 fn a_client_that_was_started_again_has_no_subscription_and_no_message() {
-    let mut client = Client::new("queue", ECHO);
+    let mut client = Client::new(ECHO);
     let confirm = json!({"type": "confirm", "value": 7});
     client.subscribe(0);
     client.ask(json!({"type": "take", "wait_ms": 0}));
@@ -184,7 +182,7 @@ fn a_client_that_was_started_again_has_no_subscription_and_no_message() {
 #[test]
 fn a_line_of_a_client_carries_assertions() {
     let line = r#"{"refused":true,"assertions":[{"name":"sorted","holds":false,"text":"2 before 1"}]}"#;
-    let mut client = Client::new("register", &format!("client = '''read line; echo '{line}'; read line'''"));
+    let mut client = Client::new(&format!("client = '''read line; echo '{line}'; read line'''"));
     client.ask(json!({"type": "read", "key": "a"}));
     assert_eq!(
         client.host.run.calls_of(&["assert"]),

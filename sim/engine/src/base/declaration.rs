@@ -1,5 +1,6 @@
 //! The one record of what a system shows, assumes, supports and promises.
 
+use super::invalid_field::InvalidField;
 use super::playground::IS_PLAYGROUND;
 use crate::base::capabilities::{Capabilities, CapabilitiesExt, Feature, Shows};
 use crate::base::design::DeclaredDesign;
@@ -94,41 +95,48 @@ impl Declaration {
     }
 
     /// Adds a design, and what follows from it. The error says what is wrong with it.
-    pub fn with_design(mut self, design: impl Into<DeclaredDesign>) -> Result<Self, String> {
+    pub fn with_design(mut self, design: impl Into<DeclaredDesign>) -> Result<Self, InvalidField> {
         let mut design = design.into();
         design.mistake.take().map_or(Ok(()), Err)?;
         let names = Vec::from_iter(FAULT_KINDS.iter().map(|kind| kind.name()));
         let mut ruled_out = design.server.iter().flat_map(|server| &server.unsupported_faults);
         if let Some(name) = ruled_out.find(|name| !names.contains(&name.as_str())) {
-            return Err(format!("unknown fault `{name}`, expected one of {}", names.join(", ")));
+            let message = format!("unknown fault `{name}`, expected one of {}", names.join(", "));
+            return Err(InvalidField::new("unsupported_faults", message));
         }
         if design.server.is_none() && design.cluster_sizes.iter().max() == Some(&1) {
-            return Err("one of `cluster_sizes` must be above 1, unless the system is a server".into());
+            let message = "one of `cluster_sizes` must be above 1, unless the system is a server";
+            return Err(InvalidField::new("cluster_sizes", message));
         }
         let capabilities = &mut self.capabilities;
         let least = capabilities.min_voters;
         capabilities.min_voters = design.cluster_sizes.iter().copied().min().unwrap_or(least);
         if capabilities.min_voters < least {
-            return Err(format!(
-                "`cluster_sizes` must be at least {least}, as `min_voters` or the roles demand"
-            ));
+            let message =
+                format!("`cluster_sizes` must be at least {least}, as `min_voters` or the roles demand");
+            return Err(InvalidField::new("cluster_sizes", message));
         }
         if !design.always_on.iter().all(|feature| capabilities.has(*feature)) {
             capabilities.features = [capabilities.features, &design.always_on].concat().leak();
         }
         if let Some(server) = &design.server {
-            server.workloads.iter().try_for_each(Workload::validate)?;
+            server
+                .workloads
+                .iter()
+                .try_for_each(Workload::validate)
+                .map_err(InvalidField::named("workloads"))?;
             if !server.workloads.is_empty() && (self.converges || !self.has_clients) {
-                return Err("`workloads` need clients, and do not go with `convergence`".into());
+                let message = "`workloads` need clients, and do not go with `convergence`";
+                return Err(InvalidField::new("workloads", message));
             }
             if server.changes_members && !self.roles.0.is_empty() {
-                return Err("a server with `roles` cannot change its members".into());
+                return Err(InvalidField::new("members", "a server with `roles` cannot change its members"));
             }
             let is_allowed = |feature: &Feature| *feature == Feature::MinorityDown;
             if capabilities.shows_raft_state() || !capabilities.features.iter().all(is_allowed) {
-                return Err(
-                    "a server shows no state of a Raft, and can have only the feature `minority_down`".into(),
-                );
+                let message =
+                    "a server shows no state of a Raft, and can have only the feature `minority_down`";
+                return Err(InvalidField::new("features", message));
             }
             capabilities.shows = Shows::Answers;
             if self.requests == Requests::InSessions {
@@ -211,10 +219,17 @@ impl Declaration {
         self.server.as_ref().is_some_and(|server| server.changes_members)
     }
 
+    /// Whether it is a server whose operator does something for each member once the faults have ended.
+    pub fn operates_after_faults(&self) -> bool {
+        self.server.as_ref().is_some_and(|server| server.operates_after_faults)
+    }
+
     /// Whether an operator can ask it for something that has a reply. The commands of a server's operator have none.
     pub(crate) fn replies_to_operators(&self) -> bool {
         let features = [Feature::MembershipChanges, Feature::LeadershipTransfer, Feature::StepDown];
-        features.into_iter().any(|feature| self.capabilities.has(feature)) || self.changes_members()
+        features.into_iter().any(|feature| self.capabilities.has(feature))
+            || self.changes_members()
+            || self.operates_after_faults()
     }
 
     /// Whether a run can end with a read-back. Without workloads, no last read would judge a cluster that need not recover.

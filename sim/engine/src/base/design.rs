@@ -1,5 +1,6 @@
 //! The legal ways in which a system may differ from the published Raft, and from what a scenario sets.
 
+use super::invalid_field::InvalidField;
 use crate::base::capabilities::Feature;
 use crate::base::property::PropertyRule;
 use crate::base::quorums::{MAX_NODES, Quorums};
@@ -49,7 +50,7 @@ pub struct DeclaredDesign {
     pub unchecked_rules: Vec<&'static PropertyRule>,
     pub server: Option<DeclaredServer>,
     /// The first argument that was not valid.
-    pub mistake: Option<String>,
+    pub mistake: Option<InvalidField>,
 }
 
 /// The three timeouts of a cluster. Each is longer than the one before.
@@ -70,14 +71,14 @@ impl Design {
     /// `voters`. Other numbers of voters use majorities.
     pub fn quorums(mut self, voters: u64, election: u64, commit: u64) -> Self {
         let result = self.declared.quorums.set(voters, election, commit);
-        self.with_mistake(result.err())
+        self.with_mistake("quorums", result.err())
     }
 
     /// [`Feature::PreVote`] or [`Feature::CheckQuorum`] is on, whatever a scenario sets.
     pub fn always_on(mut self, feature: Feature) -> Self {
         self.declared.always_on.push(feature);
         let is_setting = matches!(feature, Feature::PreVote | Feature::CheckQuorum);
-        self.demand(is_setting, "only `pre_vote` and `check_quorum` can be `always_on`")
+        self.demand("always_on", is_setting, "only `pre_vote` and `check_quorum` can be `always_on`")
     }
 
     /// A node may campaign as soon as it starts, without waiting for a timeout.
@@ -175,6 +176,7 @@ impl Design {
         });
         self.declared.timeouts = timeouts;
         self.demand(
+            "timeouts",
             are_valid,
             "`timeouts` need 1 ms ≤ heartbeat_interval < election_timeout_min ≤ election_timeout_max ≤ 120 s",
         )
@@ -187,13 +189,13 @@ impl Design {
         let are_valid =
             !cluster_sizes.is_empty() && cluster_sizes.iter().all(|size| (1..=MAX_NODES).contains(size));
         self.declared.cluster_sizes = cluster_sizes;
-        self.demand(are_valid, "`cluster_sizes` must be from 1 to 15")
+        self.demand("cluster_sizes", are_valid, "`cluster_sizes` must be from 1 to 15")
     }
 
     /// The system is not meant to keep this rule, such as `"monotonicity.vote"`. `list rules` shows the names.
     pub fn without_rule(mut self, name: &str) -> Self {
         let result = PropertyRule::to_switch_off(name).map(|rule| self.declared.unchecked_rules.push(rule));
-        self.with_mistake(result.err())
+        self.with_mistake("unchecked", result.err())
     }
 
     /// Its nodes are programs with sockets and files, and its clients run on hosts of their own: see the module `host`.
@@ -202,12 +204,12 @@ impl Design {
         self
     }
 
-    fn demand(self, condition: bool, mistake: &str) -> Self {
-        self.with_mistake((!condition).then(|| mistake.to_owned()))
+    fn demand(self, field: &'static str, condition: bool, mistake: &str) -> Self {
+        self.with_mistake(field, (!condition).then(|| mistake.to_owned()))
     }
 
-    fn with_mistake(mut self, mistake: Option<String>) -> Self {
-        self.declared.mistake = self.declared.mistake.or(mistake);
+    fn with_mistake(mut self, field: &'static str, mistake: Option<String>) -> Self {
+        self.declared.mistake = self.declared.mistake.or(mistake.map(InvalidField::named(field)));
         self
     }
 }

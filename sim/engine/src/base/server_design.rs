@@ -27,6 +27,8 @@ pub struct DeclaredServer {
     pub max_value_size: u64,
     pub assertions: Vec<String>,
     pub changes_members: bool,
+    /// Whether its operator has something to do for each member once the faults have ended.
+    pub operates_after_faults: bool,
     /// Whether its hosts are processes that handle `copy` and `reseed`.
     pub can_be_copied: bool,
     /// Whether a client needs much more real time for an operation than the server does.
@@ -50,6 +52,7 @@ impl Default for DeclaredServer {
             max_value_size: 60_000,
             assertions: Vec::new(),
             changes_members: false,
+            operates_after_faults: false,
             can_be_copied: false,
             has_costly_operations: false,
             mount: String::new(),

@@ -273,6 +273,8 @@ pub enum Call {
     },
     /// The result of the [`HostEvent::ChangeMembers`] with this `id`.
     MembersChanged { id: u64, done: bool },
+    /// The command of a [`HostEvent::AfterFaults`] has succeeded for this node.
+    AfterFaultsDone { node: HostId },
 }
 
 /// What happens to a program on its host.
@@ -325,6 +327,9 @@ pub enum HostEvent {
     /// Only at [`HostId::OPERATOR`]: ask the member `to` for a step of `node`. `members` are all others. The step is repeated until
     /// [`Call::MembersChanged`] says that it is done.
     ChangeMembers { id: u64, step: MemberStep, node: HostId, to: HostId, members: Vec<HostId> },
+    /// Only at [`HostId::OPERATOR`], of a process that declares `after_faults`: the faults have ended, so do what the node `to` needs.
+    /// Try until it succeeds, and then call [`Call::AfterFaultsDone`].
+    AfterFaults { to: HostId },
 }
 
 /// A part of a change of the members. Each must be safe to repeat.

@@ -1,5 +1,6 @@
 //! A sweep of the Linux programs of a system file.
 
+use super::assertions::print_now;
 use super::{Runs, Sweep};
 use crate::base::property::Property;
 use crate::base::safe_text::safe_text;
@@ -88,7 +89,10 @@ impl SystemFileSweep {
             }
             Err(_) => FILE_TIMEOUT,
         };
-        let start = |path: &String| SystemFile { path: path.clone(), timeout, traces_calls: false }.start();
+        let start = |path: &String| {
+            let started = SystemFile { path: path.clone(), timeout, traces_calls: false }.start();
+            started.inspect(|system| system.warnings.iter().for_each(|all| print_now(&all.to_string())))
+        };
         let new = start(&self.path)?;
         Ok(match &self.old_path {
             Some(old) => new.upgrade_from(start(old)?)?.simulator(),

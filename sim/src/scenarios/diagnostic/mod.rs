@@ -140,6 +140,18 @@ impl Diagnostics {
         all
     }
 
+    /// The same for warnings; `None` if there are none.
+    #[cfg(feature = "process")]
+    pub(crate) fn warnings_of_other_file(
+        name: &str,
+        text: &str,
+        problems: impl Iterator<Item = (Problem, Option<Range<usize>>)>,
+    ) -> Option<Self> {
+        let mut all = Self::new(name, text);
+        problems.for_each(|(problem, span)| all.warn(problem, span.unwrap_or_default()));
+        (!all.warnings.is_empty()).then_some(all)
+    }
+
     /// Whether further errors will only be counted.
     pub(super) fn is_full(&self) -> bool {
         self.problems.len() == LIMIT

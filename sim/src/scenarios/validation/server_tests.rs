@@ -66,7 +66,7 @@ fn a_fault_needs_what_it_names_and_must_not_be_ruled_out() {
 fn a_server_cannot_rule_out_a_fault_that_does_not_exist() {
     let design = Design::new().server(ServerDesign::new().without_fault("kil"));
     let error = Declaration::new(Capabilities::BASIC).with_design(design).unwrap_err();
-    assert!(error.starts_with("unknown fault `kil`"), "{error}");
+    assert!(error.message.starts_with("unknown fault `kil`"), "{error}");
 }
 
 #[test]
@@ -97,7 +97,7 @@ fn only_a_server_can_be_a_single_node_and_it_is_told_how_to_lose_a_disk() {
     let declare =
         |design: Design| Declaration::new(Capabilities::BASIC).with_design(design.cluster_sizes([1]));
     assert!(declare(Design::new().server(ServerDesign::new())).is_ok());
-    assert!(declare(Design::new()).unwrap_err().contains("must be above 1"));
+    assert!(declare(Design::new()).unwrap_err().message.contains("must be above 1"));
     let wipe = with_action(r#"{"wipe": 1}"#);
     assert!(server(ServerDesign::new().survives_lost_disk()).parse_scenario("x.json", &wipe).is_ok());
     let refusal = server(ServerDesign::new()).parse_scenario("x.json", &wipe).unwrap_err().to_string();

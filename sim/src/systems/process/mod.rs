@@ -29,7 +29,7 @@ use crate::engine::report::{FoundViolation, ReachedExt, RunReport, RunReportExt,
 use crate::engine::run::{ProcessUse, Settings};
 use crate::engine::trace::{Recording, RecordingExt};
 use crate::interface::replica::InjectedBug;
-use crate::scenarios::{Scenario, SystemDescription};
+use crate::scenarios::{Diagnostics, Scenario, SystemDescription};
 use crate::simulator::Simulator;
 use child::Child;
 pub use connection::Exchange;
@@ -52,7 +52,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use system_file::SystemFile;
 #[doc(hidden)]
-pub use system_file::{HOST_ARGUMENT, use_this_program_as_host};
+pub use system_file::{HOST_ARGUMENT, give_host_its_commands, use_this_program_as_host};
 
 /// The default for the time that a process may take for one output.
 pub const TIMEOUT: Duration = Duration::from_secs(5);
@@ -74,6 +74,8 @@ pub struct ProcessSystem {
     old: Option<Arc<Self>>,
     /// `None` unless it is the system of a file.
     file: Option<SystemFile>,
+    /// What is probably a mistake in that file.
+    pub(crate) warnings: Option<Diagnostics>,
 }
 
 /// A program did not start, or gave no valid answer to `hello`.
@@ -101,7 +103,7 @@ impl ProcessSystem {
             .map_err(|Violation { detail, .. }| StartError { command: name.to_owned(), detail })?;
         let (description, kind) = Self::describe(&hello);
         let pool = Arc::new(Pool::new(name, command, timeout, Hello::parse, child));
-        Ok(Self { pool, hello: Arc::new(hello), description, kind, old: None, file: None })
+        Ok(Self { pool, hello: Arc::new(hello), description, kind, old: None, file: None, warnings: None })
     }
 
     /// This program as the new version of `old`. Scenarios then use what both support. `docs/upgrades.md` is the guide.

@@ -19,7 +19,7 @@ enum Rule {
     Either,
 }
 
-const RULES: [(&str, Rule); 30] = [
+const RULES: [(&str, Rule); 31] = [
     ("/guarantee", Rule::Equal("null")),
     ("/clients", Rule::Equal("true")),
     ("/activation", Rule::Equal("\"when_appended\"")),
@@ -41,6 +41,7 @@ const RULES: [(&str, Rule); 30] = [
     ("/recovers_answer_rate", Rule::Both),
     ("/server/survives_lost_disk", Rule::Both),
     ("/server/members", Rule::Both),
+    ("/server/after_faults", Rule::Both),
     ("/server/assertions", Rule::Joined),
     ("/server/supervised", Rule::Either),
     ("/blocking_sync", Rule::Either),

@@ -75,6 +75,56 @@ fn a_mistake_in_the_file_has_a_caret_and_a_remedy() {
 }
 
 #[test]
+fn a_probable_mistake_is_a_warning_and_the_file_runs() {
+    let result = run(&system("start = 'echo at $IPP.'"), "", "");
+    result.expect(0, "warning[W0401]: nothing sets `$IPP`").expect(0, "prints: at .");
+}
+
+#[test]
+fn a_scenario_without_a_size_gets_the_nearest_one_of_the_system() {
+    for (sizes, cluster, last) in [("[1]", "", 1), ("[1, 4]", r#", "cluster": {}"#, 4), ("[1, 3]", "", 3)] {
+        let directory = system(&format!("cluster_sizes = {sizes}\nstart = 'echo $IDS.'"));
+        let scenario = format!(r#"{{"name": "x", "claim": "It works.", "duration": "100ms"{cluster}}}"#);
+        fs::write(directory.path("x.json"), scenario).unwrap();
+        directory.run("run x.json --trace").expect(0, &format!(" {last}.\n"));
+    }
+    run(&system("start = 'true'"), r#""cluster": {"nodes": 3}"#, "").expect(2, "does not support 3 voters");
+}
+
+/// After a restart, the server listens only once it has been told to on a second port.
+#[test]
+fn the_operator_does_what_the_file_says_once_the_faults_have_ended() {
+    const SERVER: &str = "import os, socket, time
+if os.path.exists('/data/started'):
+    time.sleep(0.5)
+    socket.create_server(('', 7001)).accept()
+open('/data/started', 'w')
+server = socket.create_server(('', 7000))
+while True:
+    server.accept()[0].close()";
+    if !fs::exists("/usr/bin/python3").unwrap() {
+        return crate::skip::needs("/usr/bin/python3");
+    }
+    let with = |key: &str| {
+        let operations = OWN_VALUES
+            .replace("/run/value", "/run/$KEY")
+            .replace(" = '", " = 'bash -c \": </dev/tcp/$IP/7000\"; ");
+        let directory =
+            system(&format!("{key}{}", operations.replace("sleep 1000", "python3 -IS server.py")));
+        fs::write(directory.path("server.py"), SERVER).unwrap();
+        let fields = r#""duration": "1s", "workload": {"clients": 1, "think_time": "300ms"},
+            "liveness": {"within": "2s"}, "timeline": [{"at": "900ms", "do": {"kill": 1}}]"#;
+        run(&directory, fields, "")
+    };
+    let rejoin = "bash -c \": </dev/tcp/$IP/7001\"";
+    with("").expect(1, "liveness");
+    with(&format!("after_faults = '{rejoin}'"))
+        .expect(0, "`after_faults` for n1 has failed")
+        .expect(0, "`after_faults` for n1 has succeeded");
+    with(&format!("after_faults = '{rejoin}; false'")).expect(1, "`after_faults` has not succeeded for n1");
+}
+
+#[test]
 fn the_exit_code_of_a_program_without_operations_is_its_result() {
     run(&system("start = 'sleep 1'"), "", "").expect(0, "using the system file seaworthy.toml");
     run(&system("start = 'sleep 1; echo wrong sum; exit 3'"), "", "").expect(1, "exit code 3: wrong sum");

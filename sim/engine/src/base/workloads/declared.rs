@@ -3,10 +3,18 @@
 use super::command::{Command, Start};
 use crate::base::property::Property;
 use crate::base::serialized_name::serialized_name;
+use crate::base::time::Span;
 use crate::base::workloads::CommandExt;
 use schemars::JsonSchema;
 use seaworthy_history::workloads::{self as checked, Promises};
 use serde::{Deserialize, Serialize};
+use std::num::NonZeroU64;
+
+/// The time after which a queue delivers a message again at the latest, unless it declares another.
+const USUAL_REDELIVERY: Span = Span::seconds(60);
+
+/// The longest such time that a queue can declare, in microseconds: an hour.
+const REDELIVERY_MAX: u64 = 3_600_000_000;
 
 /// A kind of operations with its checker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
@@ -67,7 +75,9 @@ impl Kind {
             Self::Log => {
                 (&["tombstones", "trims", "starts_ahead", "repeated_deliveries", "repeated_appends"], &[])
             }
-            Self::Queue => (&["without", "redelivers", "repeated_deliveries"], &["confirm"]),
+            Self::Queue => {
+                (&["without", "redelivers", "redelivers_within", "repeated_deliveries"], &["confirm"])
+            }
         }
     }
 }
@@ -94,6 +104,8 @@ pub(crate) struct Options {
     repeated_deliveries: bool,
     repeated_appends: bool,
     pub(crate) redelivers: bool,
+    /// In microseconds. Only `hello` has it.
+    redelivers_within: Option<NonZeroU64>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
@@ -216,6 +228,7 @@ impl Workload {
             ("repeated_deliveries", options.repeated_deliveries),
             ("repeated_appends", options.repeated_appends),
             ("redelivers", options.redelivers),
+            ("redelivers_within", options.redelivers_within.is_some()),
         ];
         if let Some((option, _)) = given.iter().find(|(option, is_set)| *is_set && !allowed.contains(option))
         {
@@ -227,6 +240,8 @@ impl Workload {
             ))
         } else if options.redelivers && self.lacks("confirm") {
             Err("a queue that `redelivers` needs `confirm`".into())
+        } else if options.redelivers_within.is_some_and(|time| REDELIVERY_MAX < time.get()) {
+            Err("`redelivers_within` is at most an hour".into())
         } else {
             Ok(())
         }
@@ -238,6 +253,11 @@ impl Workload {
 pub impl Workload {
     fn kind(&self) -> Kind {
         self.kind
+    }
+
+    /// The longest time after which a queue delivers a message again that is not confirmed.
+    fn redelivery_time(&self) -> Span {
+        self.options.redelivers_within.map_or(USUAL_REDELIVERY, |micros| Span(micros.get() * 1_000))
     }
 
     /// The `type` of each of its operations.

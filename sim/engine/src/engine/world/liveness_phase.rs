@@ -22,6 +22,7 @@ impl<R: Replica> World<'_, R> {
             return Err(Stop::Ended);
         }
         self.heal_everything()?;
+        self.give_command_after_faults()?;
         self.queue.schedule_last(
             self.now + if check { within } else { READ_BACK_PATIENCE },
             Event::LivenessDeadline,
@@ -29,9 +30,9 @@ impl<R: Replica> World<'_, R> {
         Ok(())
     }
 
-    /// Begins the read-back once all else has ended. Returns whether the run must wait for that, or for a change of the members.
+    /// Begins the read-back once all else has ended. Returns whether the run must wait for that, or for the operator.
     fn waits_for_server(&mut self) -> Result<bool, Stop> {
-        if self.members().is_some_and(Members::are_changing) {
+        if self.members().is_some_and(Members::are_changing) || self.node_awaiting_command().is_some() {
             return Ok(true);
         }
         if self.clients.await_read_back() && self.clients.open() == 0 {
@@ -75,13 +76,13 @@ impl<R: Replica> World<'_, R> {
         if self.recovery_check.has_time(self.now) {
             return Ok(());
         }
-        // Each change of the members gets its own time.
-        let due = self.members().and_then(|members| members.changed_at).map(|time| time + within);
+        // Each task of the operator gets its own time.
+        let due = self.last_success_of_operator().map(|time| time + within);
         if let Some(due) = due.filter(|due| self.now < *due) {
             self.queue.schedule_last(due, Event::LivenessDeadline);
             return Ok(());
         }
-        let instruction = self.recovery_check.outstanding().or_else(|| self.members()?.outstanding());
+        let instruction = self.recovery_check.outstanding().or_else(|| self.open_task_of_operator());
         let open = self.clients.open();
         let (judge, run) = self.judge();
         let Err(violation) = judge.check_recovery(&run, open, instruction) else { return Err(Stop::Ended) };
@@ -108,9 +109,9 @@ impl<R: Replica> World<'_, R> {
     pub(super) fn last_requests(&self) -> LastRequests {
         LastRequests {
             of_clients: self.clients.have_probed(),
-            of_operators: self.recovery_check.has_begun()
-                || self.members().is_some_and(|it| it.changed_at.is_some()),
+            of_operators: self.recovery_check.has_begun() || self.last_success_of_operator().is_some(),
             has_open_change: self.operators.have_open_change()
+                || self.node_awaiting_command().is_some()
                 || self.members().is_some_and(|it| it.are_changing() || it.has_started_over),
             unread: self.clients.unread_kinds(),
         }

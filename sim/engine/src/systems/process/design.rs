@@ -61,6 +61,7 @@ pub struct ServerJson {
     max_value_size: Option<u64>,
     assertions: Option<Vec<String>>,
     members: Option<bool>,
+    after_faults: Option<bool>,
     copies: Option<bool>,
     costly_operations: Option<bool>,
     mount: Option<String>,
@@ -84,6 +85,7 @@ impl ServerJson {
             workloads: self.workloads.clone(),
             assertions: self.assertions.clone().unwrap_or_default(),
             changes_members: self.members.unwrap_or(false),
+            operates_after_faults: self.after_faults.unwrap_or(false),
             ..DeclaredServer::default()
         }
         .builder()

@@ -10,7 +10,8 @@ use crate::base::declaration::Declaration;
 use crate::base::design::{DeclaredDesign, Design};
 use crate::base::excuse::Excuse;
 use crate::base::fault::{FAULT_KINDS, FaultKind};
-use crate::base::property::{Property, PropertyExt};
+use crate::base::invalid_field::InvalidField;
+use crate::base::property::{Property, PropertyExt, PropertyRule};
 use crate::base::quorums::MAX_NODES;
 use crate::base::server_design::ServerDesign;
 use crate::base::short_text::is_name;
@@ -106,17 +107,24 @@ impl Hello {
     /// Reads a line, and checks it. See [`ReadHello`] before you call it in this crate.
     #[inline]
     pub fn parse(line: &str) -> Result<Self, String> {
-        let mut hello = Self { line: line.to_owned(), ..parse(line)? };
+        Self::read(line).map_err(|invalid| invalid.message)
+    }
+
+    /// The same, with the field that is wrong.
+    #[inline]
+    pub fn read(line: &str) -> Result<Self, InvalidField> {
+        let unreadable = InvalidField::named("");
+        let mut hello = Self { line: line.to_owned(), ..parse(line).map_err(&unreadable)? };
         let has_workloads = hello.server.as_ref().is_some_and(|server| !server.workloads.is_empty());
         let is_raft = hello.guarantee.is_none() && hello.clients != Some(false) && !has_workloads;
-        hello.promises = (!is_raft).then(|| parse(line)).transpose()?;
+        hello.promises = (!is_raft).then(|| parse(line)).transpose().map_err(&unreadable)?;
         let rules = hello.unchecked.1.iter().map(String::as_str);
-        hello.design = rules.fold(parse::<DesignJson>(line)?.into(), Design::without_rule).into();
+        let design = parse::<DesignJson>(line).map_err(&unreadable)?;
+        hello.design = rules.fold(design.into(), Design::without_rule).into();
         if let Some(server) = &hello.server {
             if is_raft {
-                return Err(
-                    "a `server` needs `workloads` or a `guarantee`, or else `\"clients\":false`".into()
-                );
+                let message = "a `server` needs `workloads` or a `guarantee`, or else `\"clients\":false`";
+                return Err(InvalidField::new("server", message));
             }
             let ruled_out = hello.unsupported_faults.iter().map(|kind| kind.name());
             hello.design.server = Some(ruled_out.fold(server.design(), ServerDesign::without_fault).into());
@@ -153,63 +161,64 @@ impl Hello {
     }
 
     /// Checks what the types of the fields do not.
-    fn validate(&self) -> Result<(), String> {
+    fn validate(&self) -> Result<(), InvalidField> {
         let are_names = |names: &[String]| {
             let is_new =
                 |(position, name): (usize, &String)| is_name(name) && !names[..position].contains(name);
             names.len() <= NAMES_MAX && names.iter().enumerate().all(is_new)
         };
-        if self.protocol != VERSION {
-            Err(format!("`protocol` is {}, but this simulator speaks version {VERSION}", self.protocol))
+        let (server, properties) = (self.design.server.as_ref(), self.properties.iter());
+        let lists = [
+            ("marks", &self.marks[..]),
+            ("fault_points", &self.fault_points),
+            ("properties", &Vec::from_iter(properties.map(|own| own.name.clone()))),
+            ("operator_commands", server.map_or(&[], |server| &server.operator_commands)),
+            ("assertions", server.map_or(&[], |server| &server.assertions)),
+        ];
+        let (field, message) = if self.protocol != VERSION {
+            (
+                "protocol",
+                format!("`protocol` is {}, but this simulator speaks version {VERSION}", self.protocol),
+            )
         } else if !self.bugs.iter().chain([&self.name]).all(|name| is_name(name)) {
-            Err("`name` and each of `bugs` must be one line of 1 to 100 bytes".into())
-        } else if !are_names(&self.marks) || !are_names(&self.fault_points) {
-            Err(format!(
-                "`marks` and `fault_points` each have up to {NAMES_MAX} different names: one line of 1 to 100 bytes"
-            ))
-        } else if !are_names(&Vec::from_iter(self.properties.iter().map(|own| own.name.clone()))) {
-            Err(format!("`properties` has up to {NAMES_MAX} different names: one line of 1 to 100 bytes"))
-        } else if self.design.server.as_ref().is_some_and(|server| !are_names(&server.operator_commands)) {
-            Err(format!(
-                "`operator_commands` has up to {NAMES_MAX} different names: one line of 1 to 100 bytes"
-            ))
-        } else if self.design.server.as_ref().is_some_and(|server| !are_names(&server.assertions)) {
-            Err(format!("`assertions` has up to {NAMES_MAX} different names: one line of 1 to 100 bytes"))
+            let field = if is_name(&self.name) { "bugs" } else { "name" };
+            (field, "`name` and each of `bugs` must be one line of 1 to 100 bytes".into())
+        } else if let Some((field, _)) = lists.iter().find(|(_, names)| !are_names(names)) {
+            (*field, format!("`{field}` has up to {NAMES_MAX} different names: one line of 1 to 100 bytes"))
         } else if !(1..=MAX_NODES).contains(&self.min_voters()) {
-            Err(format!("`min_voters` must be from 1 to {MAX_NODES}"))
+            ("min_voters", format!("`min_voters` must be from 1 to {MAX_NODES}"))
         } else if self.has(ProcessFeature::FollowerReads) && !self.has(ProcessFeature::Reads) {
-            Err("the feature `follower_reads` needs `reads`".into())
-        } else if let Some(property) =
-            self.unchecked.0.iter().find(|property| !property.can_be_switched_off())
-        {
-            Err(format!("`{property}` cannot be unchecked: a run cannot go on after its violation"))
+            ("features", "the feature `follower_reads` needs `reads`".into())
         } else {
-            Ok(())
-        }
+            let checked = self.unchecked.0.iter().copied().try_for_each(can_be_unchecked);
+            return checked.map_err(InvalidField::named("unchecked"));
+        };
+        Err(InvalidField { field, message })
     }
 
-    fn validate_promises(&self, promises: &Promises) -> Result<(), String> {
+    fn validate_promises(&self, promises: &Promises) -> Result<(), InvalidField> {
         if self
             .features
             .iter()
             .any(|feature| ![ProcessFeature::Persisted, ProcessFeature::MinorityDown].contains(feature))
         {
-            return Err(
-                "a system that is no Raft can have only the features `persisted` and `minority_down`".into(),
-            );
+            let message =
+                "a system that is no Raft can have only the features `persisted` and `minority_down`";
+            return Err(InvalidField::new("features", message));
         }
         if !self.workloads().is_empty() && promises.has_commands() {
-            return Err("a server with `workloads` has no `commands`".into());
+            return Err(InvalidField::new("commands", "a server with `workloads` has no `commands`"));
         }
         promises.validate()
     }
 
-    fn declare(&self) -> Result<Declaration, String> {
+    fn declare(&self) -> Result<Declaration, InvalidField> {
         let capabilities = self.capabilities();
         let promised = self.promises.as_ref().map(|promises| promises.declaration(capabilities));
         let declared = promised.unwrap_or_else(|| Declaration::new(capabilities));
         let completed = Declaration { unavailable: self.unavailable(), ..declared }.completed();
-        completed.map_err(|mistake| format!("in `roles`, {mistake}"))?.with_design(self.design.clone())
+        let of_roles = |mistake| InvalidField::new("roles", format!("in `roles`, {mistake}"));
+        completed.map_err(of_roles)?.with_design(self.design.clone())
     }
 
     /// A process reports no usage. Without `persisted`, its heartbeats wait for its disk.
@@ -253,6 +262,22 @@ impl Hello {
             .leak(),
             unchecked: unchecked.leak(),
         }
+    }
+}
+
+/// Whether `unchecked` may have this name of a property or a rule.
+pub fn check_unchecked(name: &str) -> Result<(), String> {
+    if name.contains('.') {
+        return PropertyRule::to_switch_off(name).map(drop);
+    }
+    can_be_unchecked(Property::deserialize(Value::from(name)).map_err(|error| error.to_string())?)
+}
+
+fn can_be_unchecked(property: Property) -> Result<(), String> {
+    if property.can_be_switched_off() {
+        Ok(())
+    } else {
+        Err(format!("`{property}` cannot be unchecked: a run cannot go on after its violation"))
     }
 }
 

@@ -3,6 +3,7 @@
 use super::json_commands::{Command, default_templates, sample};
 use crate::base::capabilities::Capabilities;
 use crate::base::declaration::{Declaration, Requests};
+use crate::base::invalid_field::InvalidField;
 use crate::base::node_role::{NodeRole, NodeRoles};
 use crate::systems::process::shared_fields::or_default;
 use serde::Deserialize;
@@ -83,7 +84,7 @@ impl Promises {
     }
 
     /// Checks what the types of the fields do not, except the roles.
-    pub(super) fn validate(&self) -> Result<(), String> {
+    pub(super) fn validate(&self) -> Result<(), InvalidField> {
         let of_clients = [
             (self.guarantee == Some(Guarantee::Linearizability), "the guarantee `linearizability`"),
             (!self.commands.is_empty(), "`commands`"),
@@ -91,20 +92,25 @@ impl Promises {
             (self.unique_versions, "`unique_versions`"),
         ];
         if let Some((_, field)) = of_clients.iter().find(|(is_set, _)| *is_set && !self.has_clients()) {
-            return Err(format!("a system without clients cannot have {field}"));
+            return Err(InvalidField::new(
+                "clients",
+                format!("a system without clients cannot have {field}"),
+            ));
         }
         if self.converges() && self.has_clients() && self.commands.is_empty() {
-            return Err(
-                r#"`convergence` needs `commands`, as in [{"type":"add","value":"$random"},{"type":"read"}]"#
-                    .into(),
-            );
+            let message =
+                r#"`convergence` needs `commands`, as in [{"type":"add","value":"$random"},{"type":"read"}]"#;
+            return Err(InvalidField::new("guarantee", message));
         }
         if !self.converges() && (self.has_session_guarantees() || self.unique_versions) {
-            return Err("`session_guarantees` and `unique_versions` need the guarantee `convergence`".into());
+            let field = if self.unique_versions { "unique_versions" } else { "session_guarantees" };
+            let message = "`session_guarantees` and `unique_versions` need the guarantee `convergence`";
+            return Err(InvalidField::new(field, message));
         }
         let parse = if self.converges() { Command::parse } else { Command::parse_for_registers };
         let check = |command: &Value| parse(&command.to_string()).map(drop);
-        self.samples().iter().try_for_each(check).map_err(|mistake| format!("in `commands`, {mistake}"))
+        let checked = self.samples().iter().try_for_each(check);
+        checked.map_err(|mistake| InvalidField::new("commands", format!("in `commands`, {mistake}")))
     }
 
     /// The roles are leaked, because those of all other systems are constants.

@@ -123,7 +123,9 @@ impl SystemArguments {
             timeout: timeout(FILE_TIMEOUT),
             traces_calls: self.traces_calls,
         };
-        Ok(file.start()?)
+        let system = file.start()?;
+        system.warnings.iter().for_each(output::print_diagnostics);
+        Ok(system)
     }
 
     /// `--upgrade-from` as a part of the commands that reports suggest.

@@ -1,6 +1,7 @@
 //! Operators, who request changes of the membership and repeat them until they are done, also after a new election.
 
 pub(super) mod after_faults;
+pub(super) mod command_after_faults;
 pub(super) mod members;
 pub(super) mod unwritten_changes;
 

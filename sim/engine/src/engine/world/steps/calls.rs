@@ -20,6 +20,7 @@ use crate::engine::host::position;
 use crate::engine::network::Owner;
 use crate::engine::report::Cutoff;
 use crate::engine::trace::{HostFaultEvent, TraceEvent, logged_text};
+use crate::engine::world::operators::command_after_faults::CommandAfterFaults;
 use crate::engine::world::operators::members::Members;
 use crate::interface::host::{Call, HostEvent, HostId};
 use crate::interface::replica::Replica;
@@ -38,6 +39,7 @@ pub(crate) struct Servers<R: Replica> {
     pub(crate) clients: SortedMap<HostId, ClientHost<R>>,
     pub(crate) streams: Streams,
     pub(crate) members: Members,
+    pub(crate) after_faults: CommandAfterFaults,
     /// The links between the hosts of clients and of nodes that are cut, in both directions.
     pub(crate) client_cuts: Vec<(Owner, HostId, HostId)>,
     /// Packets that are held back, in the order of their arrival.
@@ -62,6 +64,7 @@ impl<R: Replica> ServersIfAny<R> {
                 clients: SortedMap::new(),
                 streams: Streams::new(&scenario.host_faults),
                 members: Members::founded_by(scenario.cluster.nodes),
+                after_faults: CommandAfterFaults::default(),
                 client_cuts: Vec::new(),
                 clogged: Vec::new(),
                 unsupported: None,
@@ -262,6 +265,13 @@ impl<R: Replica> World<'_, R> {
                 }
                 Call::MembersChanged { .. } => {
                     return Err(mistake(host, "only the operator changes the members".into()));
+                }
+                Call::AfterFaultsDone { node } if host == HostId::OPERATOR => {
+                    self.on_command_after_faults_done(node);
+                    Flow::GoesOn
+                }
+                Call::AfterFaultsDone { .. } => {
+                    return Err(mistake(host, "only the operator has the command `after_faults`".into()));
                 }
                 Call::Unsupported { text } => return Err(self.unsupported(host, &text)),
                 Call::Create { .. }

@@ -1,18 +1,24 @@
 //! What a system file must keep besides its schema: the keys that need or exclude each other.
 
+use super::Mistake;
+use super::conversion::{closest, move_up};
 use super::declaration::{BUILT_IN, command_types};
-use super::schema::{SCHEMA, closest, example, move_up};
-use super::workloads::{WORKLOADS, Workload, declared};
-use super::{Commands, Guarantee, Mistake, NAME_RULE, is_name};
-use serde_json::Value;
+use super::document::Document;
+use super::keys::Keys;
+use super::schema::{example, is_of_top};
+use super::workloads::{declared, operation_named, with_commands};
+use crate::base::fault::FAULT_KINDS;
+use crate::systems::process::hello::check_unchecked;
+use seaworthy_protocol::commands::{Commands, Guarantee, NAME_RULE, STALL, is_name};
+use seaworthy_protocol::operations::Operation;
 use std::ops::Range;
-use toml::de::{DeTable, DeValue};
 
 /// The longest value that a command gets. Linux limits a variable to 128 KiB.
 const VALUE_SIZE_MAX: u64 = 130_000;
 
-pub(super) fn check(document: &DeTable<'_>, fields: &Value, commands: &Commands) -> Vec<Mistake> {
-    let mut rules = Rules { document, fields, commands, mistakes: Vec::new() };
+pub(super) fn check(document: &Document<'_>) -> Vec<Mistake> {
+    let (keys, commands) = (&document.keys, &document.keys.host);
+    let mut rules = Rules { document, keys, commands, mistakes: Vec::new() };
     rules.nodes();
     rules.clients();
     if commands.has_workloads {
@@ -23,12 +29,13 @@ pub(super) fn check(document: &DeTable<'_>, fields: &Value, commands: &Commands)
     }
     rules.assertions();
     rules.environment();
+    rules.names();
     rules.mistakes
 }
 
 struct Rules<'a> {
-    document: &'a DeTable<'a>,
-    fields: &'a Value,
+    document: &'a Document<'a>,
+    keys: &'a Keys,
     commands: &'a Commands,
     mistakes: Vec<Mistake>,
 }
@@ -49,7 +56,7 @@ impl Rules<'_> {
                 "give it a `start`, or give one to the whole file",
             );
         }
-        if !self.commands.tests_itself() && self.fields["cluster_sizes"].is_null() {
+        if !self.commands.tests_itself() && self.keys.hello.cluster_sizes.is_none() {
             self.missing("cluster_sizes", ": it lists the numbers of nodes with which the system works");
         }
         match (guarantee, value) {
@@ -70,8 +77,8 @@ impl Rules<'_> {
         if client.is_some() && !operations.is_empty() {
             self.add(self.key("client"), "the file has both `client` and `operations`", "remove one of them");
         }
-        let of_clients = ["workloads", "commands", "requests", "client_timeout"]
-            .map(|key| (key, !self.fields[key].is_null()));
+        let of_clients =
+            ["workloads", "commands", "requests", "client_timeout"].map(|key| (key, self.document.has(key)));
         let is_linearizable = *guarantee == Some(Guarantee::Linearizability);
         for (key, is_set) in of_clients.into_iter().chain([("guarantee", is_linearizable)]) {
             if is_set && !self.commands.has_clients() {
@@ -80,7 +87,7 @@ impl Rules<'_> {
             }
         }
         for key in ["session_guarantees", "unique_versions"] {
-            if client.is_none() && !self.fields[key].is_null() {
+            if client.is_none() && self.document.has(key) {
                 self.add(self.key(key), format!("`{key}` needs answers with `versions`"), "use a `client`");
             }
         }
@@ -89,7 +96,7 @@ impl Rules<'_> {
 
     fn workloads(&mut self) {
         let operations = &self.commands.operations;
-        if !self.fields["commands"].is_null() {
+        if self.keys.commands.is_some() {
             self.add(
                 self.key("commands"),
                 "the file has both `workloads` and `commands`",
@@ -99,33 +106,32 @@ impl Rules<'_> {
         if operations.is_empty() {
             return;
         }
-        if Some(VALUE_SIZE_MAX) < self.fields["max_value_size"].as_u64() {
+        if Some(VALUE_SIZE_MAX) < self.keys.server.max_value_size {
             let help = format!("write at most {VALUE_SIZE_MAX}, or use a `client`");
             self.add(self.key("max_value_size"), "a variable cannot hold so long a value", help);
         }
-        let (declared, all) = (declared(self.fields, self.commands), operation_names());
-        let misspelled = operations.keys().filter(|name| Workload::with_operation(name).is_none());
+        let (declared, all) = (declared(&self.keys.workloads, self.commands), operation_names());
+        let misspelled = operations.keys().filter(|name| operation_named(name).is_none());
         let meant = Vec::from_iter(misspelled.filter_map(|name| closest(name, &all)));
-        for Workload { name: workload, required, .. } in &WORKLOADS {
+        for operation @ Operation { name, workload, is_optional, .. } in with_commands() {
             let Some(options) = declared.get(*workload) else { continue };
-            let tombstone = (options["tombstones"] == true).then_some("tombstone");
-            for name in required.iter().copied().chain(tombstone) {
-                if !operations.contains_key(name) && !meant.contains(&name) {
-                    let message = format!("the workload `{workload}` needs a command for `{name}`");
-                    let help = format!("add it to `operations`, as in: {name} = '{}'", example_command(name));
-                    self.add(self.key("operations"), message, help);
-                }
+            let is_needed = !is_optional || *name == "tombstone" && options["tombstones"] == true;
+            if is_needed && !operations.contains_key(*name) && !meant.contains(name) {
+                let message = format!("the workload `{workload}` needs a command for `{name}`");
+                let help =
+                    format!("add it to `operations`, as in: {name} = '{}'", example_command(operation));
+                self.add(self.key("operations"), message, help);
             }
         }
     }
 
     fn operations_of_workloads(&mut self) {
-        let (declared, all) = (declared(self.fields, self.commands), operation_names());
+        let (declared, all) = (declared(&self.keys.workloads, self.commands), operation_names());
         for name in self.commands.operations.keys() {
             let unknown = format!("there is no operation `{name}`");
-            let (message, help) = match Workload::with_operation(name) {
-                Some(workload) if declared.contains_key(workload.name) => continue,
-                Some(Workload { name: workload, .. }) => (
+            let (message, help) = match operation_named(name) {
+                Some(operation) if declared.contains_key(operation.workload) => continue,
+                Some(Operation { workload, .. }) => (
                     format!("`{name}` belongs to the workload `{workload}`, which the file does not name"),
                     format!("add `{workload}` to `workloads`, or remove `{name}`"),
                 ),
@@ -133,7 +139,7 @@ impl Rules<'_> {
                     "`receive` has no command".into(),
                     "remove it: `subscribe` runs on, and prints a line for each entry".into(),
                 ),
-                None if self.is_of_top(name) => (unknown, move_up(name)),
+                None if is_of_top(name) => (unknown, move_up(name)),
                 None if let Some(right) = closest(name, &all) => (unknown, format!("write `{right}`")),
                 None => (unknown, format!("the operations are: {}", all.join(", "))),
             };
@@ -143,8 +149,8 @@ impl Rules<'_> {
 
     fn assertions(&mut self) {
         const NO_NAME: &str = "this is no name for an assertion";
-        for (position, name) in self.fields["assertions"].as_array().into_iter().flatten().enumerate() {
-            if !name.as_str().is_some_and(is_name) {
+        for (position, name) in self.keys.assertions.iter().enumerate() {
+            if !is_name(name) {
                 self.add(self.item("assertions", position), NO_NAME, NAME_RULE);
             }
         }
@@ -167,7 +173,7 @@ impl Rules<'_> {
 
     fn types_of_commands(&mut self) {
         let Commands { operations, guarantee, .. } = self.commands;
-        let (built_in, listed) = (BUILT_IN.map(|(name, _)| name), self.fields["commands"].as_array());
+        let (built_in, listed) = (BUILT_IN.map(|(name, _)| name), &self.keys.commands);
         let as_table =
             |name: &str| format!("commands = [\"read\", {{ type = {name:?}, value = \"$random\" }}]");
         let unknown = |name: &str| match closest(name, &built_in) {
@@ -175,13 +181,13 @@ impl Rules<'_> {
             None if *guarantee == Some(Guarantee::Convergence) => {
                 format!("describe it, as in: {}", as_table(name))
             }
-            None if let Some(workload) = Workload::with_operation(name) => {
-                format!("name its workload, as in: workloads = [{:?}]", workload.name)
+            None if let Some(operation) = operation_named(name) => {
+                format!("name its workload, as in: workloads = [{:?}]", operation.workload)
             }
             None => format!("the operations of a linearizable system are: {}", built_in.join(", ")),
         };
-        let types = command_types(self.fields, self.commands);
-        for (position, (command, name)) in listed.into_iter().flatten().zip(&types).enumerate() {
+        let types = command_types(self.keys);
+        for (position, (command, name)) in listed.iter().flatten().zip(&types).enumerate() {
             if command.is_string() && !built_in.contains(&name.as_str()) {
                 self.add(
                     self.item("commands", position),
@@ -196,7 +202,7 @@ impl Rules<'_> {
         for name in
             operations.keys().filter(|name| !built_in.contains(&name.as_str()) && !types.contains(name))
         {
-            let help = match self.is_of_top(name) {
+            let help = match is_of_top(name) {
                 true => move_up(name),
                 false => unknown(name),
             };
@@ -222,7 +228,7 @@ impl Rules<'_> {
             ("forbidden_lines", &self.commands.forbidden_lines),
         ];
         for (table, entries) in tables {
-            for name in Vec::from_iter(entries.keys().filter(|name| self.is_of_top(name))) {
+            for name in entries.keys().filter(|name| is_of_top(name)) {
                 let message = format!("`{name}` is a key of the whole file, but stands in `{table}`");
                 self.add(
                     self.inner_key(table, name),
@@ -237,13 +243,28 @@ impl Rules<'_> {
         }
     }
 
-    fn is_of_top(&self, key: &str) -> bool {
-        let schema: Value = serde_json::from_str(SCHEMA).expect("the schema is JSON");
-        schema["properties"].get(key).is_some()
+    /// The lists whose items are names that the simulator knows.
+    fn names(&mut self) {
+        let faults = Vec::from_iter(FAULT_KINDS.iter().map(|kind| kind.name()).chain([STALL]));
+        for (position, name) in self.commands.unsupported_faults.iter().enumerate() {
+            if !faults.contains(&name.as_str()) {
+                let (span, help) = (self.item("unsupported_faults", position), faults.join(", "));
+                self.add(span, format!("there is no fault `{name}`"), format!("write one of {help}"));
+            }
+        }
+        for (position, name) in self.keys.hello.unchecked.iter().flatten().enumerate() {
+            if let Err(message) = check_unchecked(name) {
+                self.add(
+                    self.item("unchecked", position),
+                    message,
+                    "`seaworthy list properties rules` shows the names",
+                );
+            }
+        }
     }
 
     fn needs(&mut self, key: &str, other: &str) {
-        if !self.fields[key].is_null() && self.fields[other].is_null() {
+        if self.document.has(key) && !self.document.has(other) {
             self.add(self.key(key), format!("`{key}` needs `{other}`"), format!("add: {}", example(other)));
         }
     }
@@ -257,39 +278,24 @@ impl Rules<'_> {
     }
 
     fn key(&self, key: &str) -> Range<usize> {
-        key_in(self.document, key)
+        self.document.key(&[key])
     }
 
     fn inner_key(&self, table: &str, key: &str) -> Range<usize> {
-        self.value(table).and_then(DeValue::as_table).map_or(0..0, |table| key_in(table, key))
+        self.document.key(&[table, key])
     }
 
     fn item(&self, list: &str, position: usize) -> Range<usize> {
-        self.value(list).and_then(|list| list.get(position)).map_or(0..0, |item| item.span())
-    }
-
-    fn value(&self, key: &str) -> Option<&DeValue<'_>> {
-        self.document.get(key).map(|value| value.get_ref())
+        self.document.item(list, position)
     }
 }
 
 fn operation_names() -> Vec<&'static str> {
-    WORKLOADS.iter().flat_map(Workload::operations).collect()
+    with_commands().map(|operation| operation.name).collect()
 }
 
 /// A command with the variables of this operation.
-fn example_command(operation: &str) -> String {
-    let arguments = match operation {
-        "write" | "add" | "append" => "$KEY $VALUE",
-        "transaction" => "\"$ACCESSES\"",
-        "subscribe" => "$FROM",
-        "put" => "$VALUE",
-        "take" => "$WAIT_MS",
-        _ => "$KEY",
-    };
-    format!("my-client $IP {operation} {arguments}")
-}
-
-fn key_in(table: &DeTable<'_>, key: &str) -> Range<usize> {
-    table.get_key_value(key).map_or(0..0, |(key, _)| key.span())
+fn example_command(Operation { name, fields, .. }: &Operation) -> String {
+    let arguments = String::from_iter(fields.iter().map(|field| format!(" \"${}\"", field.to_uppercase())));
+    format!("my-client $IP {name}{arguments}")
 }

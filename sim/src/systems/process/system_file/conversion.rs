@@ -1,12 +1,11 @@
 //! Checks a document against the JSON Schema of system files, and turns it into JSON. The remedies are the schema's examples.
 
 use super::Mistake;
+use super::schema::{SCHEMA, example, is_of_top};
 use serde_json::{Map, Value};
 use std::ops::Range;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
-
-pub(super) const SCHEMA: &str = include_str!("../../system.schema.json");
 
 /// The microseconds of each unit of time.
 const UNITS: [(&str, u64); 4] = [("us", 1), ("ms", 1_000), ("s", 1_000_000), ("min", 60_000_000)];
@@ -15,16 +14,9 @@ const UNITS: [(&str, u64); 4] = [("us", 1), ("ms", 1_000), ("s", 1_000_000), ("m
 const TIME_MAX: u64 = 3_600_000_000;
 
 pub(super) fn convert(document: &DeTable<'_>) -> Result<Value, Vec<Mistake>> {
-    let schema = serde_json::from_str(SCHEMA).expect("the schema is JSON");
-    let mut converter = Converter { schema: &schema, mistakes: Vec::new() };
-    let fields = converter.table(document, 0..0, &schema, "");
+    let mut converter = Converter { mistakes: Vec::new() };
+    let fields = converter.table(document, 0..0, &SCHEMA, "");
     if converter.mistakes.is_empty() { Ok(fields) } else { Err(converter.mistakes) }
-}
-
-/// A line with a key of the top level and its example.
-pub(super) fn example(key: &str) -> String {
-    let schema: Value = serde_json::from_str(SCHEMA).expect("the schema is JSON");
-    format!("{key} = {}", as_toml(&schema["properties"][key]["examples"][0]))
 }
 
 /// The remedy for a key of the top level in a table. In TOML, all keys below a header belong to its table.
@@ -34,7 +26,7 @@ pub(super) fn move_up(key: &str) -> String {
 
 /// The name that a misspelled one probably stands for.
 pub(super) fn closest<'a>(name: &str, names: &[&'a str]) -> Option<&'a str> {
-    let distance = |other: &str| strsim::osa_distance(&name.to_lowercase(), other);
+    let distance = |other: &str| strsim::osa_distance(&name.to_lowercase(), &other.to_lowercase());
     names
         .iter()
         .copied()
@@ -42,12 +34,11 @@ pub(super) fn closest<'a>(name: &str, names: &[&'a str]) -> Option<&'a str> {
         .filter(|other| distance(other) <= name.len().div_ceil(4))
 }
 
-struct Converter<'a> {
-    schema: &'a Value,
+struct Converter {
     mistakes: Vec<Mistake>,
 }
 
-impl Converter<'_> {
+impl Converter {
     /// `path` has the keys that lead to the value, with dots between them.
     fn value(&mut self, value: &Spanned<DeValue<'_>>, schema: &Value, path: &str) -> Value {
         let span = value.span();
@@ -122,7 +113,7 @@ impl Converter<'_> {
         for (key, value) in table {
             let name: &str = key.get_ref();
             let of_value = schema["properties"].get(name).unwrap_or(&schema["additionalProperties"]);
-            let is_of_top = !path.is_empty() && self.schema["properties"].get(name).is_some();
+            let is_of_top = !path.is_empty() && is_of_top(name);
             let is_no_text = of_value["type"] == "string" && !value.get_ref().is_str();
             if *of_value == false || is_of_top && is_no_text && !known.contains(&name) {
                 misspelled.extend(closest(name, &known));
@@ -175,16 +166,4 @@ fn microseconds(text: &str) -> Option<u64> {
     let (number, unit) = text.split_at(text.find(|character: char| !character.is_ascii_digit())?);
     let (_, factor) = UNITS.iter().find(|(name, _)| *name == unit)?;
     number.parse::<u64>().ok()?.checked_mul(*factor).filter(|time| (1..=TIME_MAX).contains(time))
-}
-
-fn as_toml(value: &Value) -> String {
-    match value {
-        Value::Array(items) => format!("[{}]", Vec::from_iter(items.iter().map(as_toml)).join(", ")),
-        Value::Object(fields) if !fields.is_empty() => {
-            let fields =
-                Vec::from_iter(fields.iter().map(|(key, value)| format!("{key} = {}", as_toml(value))));
-            format!("{{ {} }}", fields.join(", "))
-        }
-        other => other.to_string(),
-    }
 }

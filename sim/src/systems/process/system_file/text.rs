@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 /// The commands reach each host in one argument, which Linux limits to 128 KiB.
 const BYTES_MAX: u64 = 32 << 10;
 
-/// The text, and the absolute path of its folder.
+/// The text, and the absolute path of the file.
 pub(super) fn read(path: &Path) -> Result<(String, PathBuf), Mistake> {
     let mistake = |message: String, help: &str| Mistake { message, help: help.into(), span: None };
     let unreadable = |error| {
@@ -29,7 +29,7 @@ pub(super) fn read(path: &Path) -> Result<(String, PathBuf), Mistake> {
     if folder.to_str().is_none() {
         return Err(mistake("the path of its folder is not UTF-8".into(), "rename the folder"));
     }
-    Ok((text, folder))
+    Ok((text, folder.join(path.file_name().unwrap_or_default())))
 }
 
 /// A shell would take the carriage return of a line break for a part of the last word.

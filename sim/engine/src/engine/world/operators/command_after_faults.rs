@@ -1,0 +1,62 @@
+//! What the operator of a server does for each member once the faults have ended, such as a repair.
+//!
+//! The operator's host repeats the command until it succeeds. All members get it at once, because one may need another.
+
+use super::{Stop, World};
+use crate::base::time::Time;
+use crate::engine::host::Standing;
+use crate::engine::trace::HostFaultEvent;
+use crate::interface::host::{HostEvent, HostId};
+use crate::interface::replica::Replica;
+use seaworthy_core::types::NodeId;
+
+/// The progress of that command.
+#[derive(Debug, Default)]
+pub(crate) struct CommandAfterFaults {
+    /// The nodes for which it has not succeeded yet, ascending.
+    open: Vec<NodeId>,
+    /// When it has last succeeded for a node.
+    done_at: Option<Time>,
+}
+
+impl<R: Replica> World<'_, R> {
+    pub(crate) fn give_command_after_faults(&mut self) -> Result<(), Stop> {
+        if !Self::MAY_BE_SERVER || !self.declaration.operates_after_faults() {
+            return Ok(());
+        }
+        let members = self.hosts.iter().filter(|host| host.standing != Standing::Outside && !host.shut_down);
+        for node in Vec::from_iter(members.map(|host| host.id)) {
+            self.servers().after_faults.open.push(node);
+            self.note_fault_of_host(node, HostFaultEvent::OperatorCommand("after_faults".into()));
+            self.tell_operator(node, HostEvent::AfterFaults { to: node.into() })?;
+        }
+        Ok(())
+    }
+
+    /// The operator's host reports a success.
+    pub(crate) fn on_command_after_faults_done(&mut self, host: HostId) {
+        let now = self.now;
+        let command = &mut self.servers().after_faults;
+        if let Some(position) = command.open.iter().position(|node| HostId::from(*node) == host) {
+            command.open.remove(position);
+            command.done_at = Some(now);
+        }
+    }
+
+    /// A node that still waits for the command. None waits while it is down: whether that is allowed is judged by its exit.
+    pub(crate) fn node_awaiting_command(&self) -> Option<NodeId> {
+        self.servers.as_ref()?.after_faults.open.iter().copied().find(|node| self.is_up(*node))
+    }
+
+    /// When the operator of a server has last completed something: this command, or a step of a change of the members.
+    pub(crate) fn last_success_of_operator(&self) -> Option<Time> {
+        let servers = self.servers.as_ref()?;
+        servers.after_faults.done_at.max(servers.members.changed_at)
+    }
+
+    /// What the operator of a server has not completed, in words.
+    pub(crate) fn open_task_of_operator(&self) -> Option<String> {
+        let command = |node| format!("the command `after_faults` has not succeeded for {node}");
+        self.members()?.outstanding().or_else(|| self.node_awaiting_command().map(command))
+    }
+}

@@ -1,0 +1,205 @@
+//! The keys of a system file that the host of Linux programs carries out, and the way in which it gets them.
+//!
+//! The comment of a key is its description in the schema of system files, and its example is the remedy for a mistake.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+/// The variable in which a host gets the [`Commands`], as JSON. So an edit of the file does not reach a sweep that has begun.
+pub const COMMANDS_VARIABLE: &str = "SEAWORTHY_HOST_COMMANDS";
+
+/// The variable in which the first process gets its output for `hello`. It adds the command that starts a host.
+pub const HELLO_VARIABLE: &str = "SEAWORTHY_HOST_HELLO";
+
+/// With this variable, each system call is a line of the log.
+pub const TRACE_VARIABLE: &str = "SEAWORTHY_TRACE_CALLS";
+
+/// The mark of a program that tests itself, and has exited with 0. A sweep says if no run has got that far.
+pub const FINISHED: &str = "the program has finished";
+
+/// The fault point at which a host stalls threads. `unsupported_faults` can name it.
+pub const STALL: &str = "stall";
+
+/// What the simulator demands of the name of an assertion or a mark.
+pub const NAME_RULE: &str = "a name is one line of 1 to 100 bytes";
+
+/// Whether a name keeps the [`NAME_RULE`].
+pub fn is_name(name: &str) -> bool {
+    (1..=100).contains(&name.len()) && !name.contains(char::is_control)
+}
+
+/// The part of a system file that a host needs. Times are microseconds.
+#[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct Commands {
+    /// The real folder of the file, in which each command starts.
+    #[schemars(skip)]
+    pub folder: PathBuf,
+    /// The real path of the file.
+    #[schemars(skip)]
+    pub path: String,
+    /// Whether the file has `workloads`.
+    #[schemars(skip)]
+    pub has_workloads: bool,
+
+    /// The command of a node, at first and after each crash. Its disk is /data. It has $ID, $IP, $IDS, $IPS and $ROLE.
+    #[schemars(length(min = 1), extend("examples" = ["my-server --dir /data --listen $IP"]))]
+    pub start: Option<String>,
+    /// The command that prepares a blank disk, before `start`. All that it writes is durable at once.
+    #[schemars(length(min = 1), extend("examples" = ["cp server.conf /data"]))]
+    pub install: Option<String>,
+    /// Groups of nodes with the same job, in the order of their numbers. All but the last have a `count`. A role may have its own
+    /// `start` and `install`.
+    #[schemars(length(min = 1))]
+    #[schemars(extend("examples" = [[{"name": "proxy", "count": 1, "start": "my-proxy"}, {"name": "server", "clients": false}]]))]
+    pub roles: Vec<Role>,
+    /// The environment of all commands. A value may use $PWD, $PATH and the other variables that Seaworthy sets.
+    #[schemars(extend("examples" = [{"PATH": "$PWD/bin:$PATH"}]))]
+    pub variables: BTreeMap<String, String>,
+    /// The folder that the programs see as /, such as an unpacked image. It needs /bin/sh.
+    #[schemars(length(min = 1), extend("examples" = ["image"]))]
+    pub root: Option<PathBuf>,
+    /// The number of processors that the programs see. The default is 2.
+    #[schemars(range(min = 1, max = 64), extend("examples" = [4]))]
+    pub processors: Option<u32>,
+
+    /// A command for each type of operation. It has $IP and $ID of the node to ask, and the fields of the operation, such as $KEY
+    /// and $VALUE. It prints the answer. The exit code 111 means refused, and any other failure an unknown outcome.
+    #[schemars(extend("minProperties" = 1, "additionalProperties" = {"type": "string", "minLength": 1}))]
+    #[schemars(extend("examples" = [{"read": "my-client $IP get $KEY", "write": "my-client $IP set $KEY $VALUE"}]))]
+    pub operations: BTreeMap<String, String>,
+    /// In place of `operations`: the command of a program that answers each line of JSON with one line.
+    #[schemars(length(min = 1), extend("examples" = ["python3 client.py"]))]
+    pub client: Option<String>,
+    /// After this time, the command of an operation, or the client, is killed. The default is twice `election_timeout_max`, and at
+    /// least 1s.
+    #[schemars(with = "String", extend("format" = "time", "examples" = ["5s"]))]
+    pub client_timeout: Option<u64>,
+    /// What the system promises. With clients and without workloads, the default is `linearizability`.
+    #[schemars(extend("examples" = ["convergence"]))]
+    pub guarantee: Option<Guarantee>,
+
+    /// What an operator may do at any time. Each command has $IP and $ID of the chosen node.
+    #[schemars(extend("additionalProperties" = {"type": "string", "minLength": 1}))]
+    #[schemars(extend("examples" = [{"compact": "my-client $IP compact"}]))]
+    pub operator_commands: BTreeMap<String, String>,
+    /// What the operator does for each running member once the faults have ended, such as a repair. It has $IP and $ID of that
+    /// node. It is repeated until it exits with 0.
+    #[schemars(length(min = 1), extend("examples" = ["my-admin $IP rejoin"]))]
+    pub after_faults: Option<String>,
+    /// How the operator changes the members. Each command has $NODE_ID and $NODE_IP of the node that joins or leaves, $ID and $IP of
+    /// a member to ask, and $MEMBER_IDS and $MEMBER_IPS of the other members. It is repeated until it exits with 0.
+    #[schemars(extend("examples" = [{"add": "my-admin $IP add $NODE_IP", "remove": "my-admin $IP remove $NODE_IP"}]))]
+    pub members: Option<Members>,
+
+    /// A command that runs on each node from time to time. The exit code 0 means that the node leads.
+    #[schemars(length(min = 1), extend("examples" = ["my-client $IP status | grep -q leader"]))]
+    pub leads: Option<String>,
+    /// With the guarantee `convergence`: a command that runs on each node from time to time, and prints what must become equal.
+    #[schemars(length(min = 1), extend("examples" = ["my-client $IP list | sort"]))]
+    pub value: Option<String>,
+    /// Properties of your own. Each `check` runs on each node from time to time. The exit code 0 means true, 1 means false, and any
+    /// other changes nothing.
+    #[schemars(extend("examples" = [[{"name": "it is ready", "holds": "eventually", "check": "test -e /run/ready"}]]))]
+    pub properties: Vec<Property>,
+    /// By the name of an assertion: a text that no line of a node's output or log files may contain. `*` stands for any text.
+    #[schemars(extend("additionalProperties" = {"type": "string", "minLength": 1}))]
+    #[schemars(extend("examples" = [{"no_damage": "checksum of * is wrong"}]))]
+    pub forbidden_lines: BTreeMap<String, String>,
+    /// The paths of the files in which `forbidden_lines` are searched. `*` stands for any text. The default is *.log.
+    #[schemars(inner(length(min = 1)), extend("examples" = [["/data/logs/*"]]))]
+    pub log_files: Option<Vec<String>>,
+
+    /// Rare, legal ways to start a node. $FAULT_POINTS has those that fire at a start.
+    #[schemars(extend("items" = {"type": "string", "format": "word"}, "examples" = [["small_cache"]]))]
+    pub fault_points: Vec<String>,
+    /// The faults that the system does not claim to survive.
+    #[schemars(extend("examples" = [["corrupt_disk"]]))]
+    pub unsupported_faults: Vec<String>,
+}
+
+/// A group of nodes with the same job.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Role {
+    /// The value of $ROLE.
+    #[schemars(length(min = 1))]
+    pub name: String,
+    /// The number of its nodes.
+    #[schemars(range(min = 1, max = 15))]
+    pub count: Option<u64>,
+    /// false: each start has a blank disk.
+    pub disk: Option<bool>,
+    /// false: it has no copy of the state.
+    pub state: Option<bool>,
+    /// false: clients do not ask it.
+    pub clients: Option<bool>,
+    /// In place of that of the whole file.
+    #[schemars(length(min = 1))]
+    pub start: Option<String>,
+    /// In place of that of the whole file.
+    #[schemars(length(min = 1))]
+    pub install: Option<String>,
+}
+
+/// The commands for the steps of a change of the members.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Members {
+    /// Before the new node starts.
+    #[schemars(length(min = 1))]
+    pub add: Option<String>,
+    /// After the new node has started.
+    #[schemars(length(min = 1))]
+    pub promote: Option<String>,
+    /// Before the node is killed, and its disk erased.
+    #[schemars(length(min = 1))]
+    pub remove: String,
+}
+
+/// A property that a command checks.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Property {
+    /// The name in reports.
+    #[schemars(length(min = 1))]
+    pub name: String,
+    /// When it must be true.
+    #[schemars(extend("enum" = ["always", "eventually", "eventually_always", "at_end"]))]
+    pub holds: String,
+    /// The command.
+    #[schemars(length(min = 1))]
+    pub check: String,
+}
+
+/// What a system without workloads promises.
+#[allow(missing_docs, reason = "with comments, the schema would not be a plain list of names")]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Guarantee {
+    Linearizability,
+    Convergence,
+}
+
+impl Commands {
+    /// Whether the file says how to ask a node.
+    pub fn has_clients(&self) -> bool {
+        self.client.is_some() || !self.operations.is_empty()
+    }
+
+    /// Whether a host may stall threads.
+    pub fn allows_stalls(&self) -> bool {
+        !self.unsupported_faults.iter().any(|name| name == STALL)
+    }
+
+    /// Whether the exit code of `start` is the result of the test.
+    pub fn tests_itself(&self) -> bool {
+        self.guarantee.is_none() && !self.has_workloads
+    }
+}
+
+impl Property {
+    /// Whether it counts as false until its check succeeds.
+    pub fn is_eventual(&self) -> bool {
+        self.holds.starts_with("eventually")
+    }
+}

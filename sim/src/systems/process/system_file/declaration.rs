@@ -1,0 +1,128 @@
+//! Turns the keys of a valid system file into the fields of `hello`.
+
+use super::keys::Keys;
+use super::workloads;
+use seaworthy_protocol::commands::{Commands, FINISHED, Property, Role, STALL};
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+
+/// The operations of a file without workloads that need no description, with their commands.
+pub(super) const BUILT_IN: [(&str, &str); 3] = [
+    ("read", r#"{"type":"read","key":"$key"}"#),
+    ("write", r#"{"type":"write","key":"$key","value":"$random"}"#),
+    ("cas", r#"{"type":"cas","key":"$key","from":"$small","to":"$small"}"#),
+];
+
+/// The revision of the protocol of servers that a host speaks.
+const REVISION: u64 = 3;
+
+pub(super) fn of(keys: &Keys) -> Value {
+    let host = &keys.host;
+    let mut hello = without_nulls(json!(keys.hello));
+    // Two versions of a system may differ in the commands of a role or a property.
+    let role = |Role { name, count, disk, state, clients, .. }: &Role| {
+        without_nulls(json!({"name": name, "count": count, "disk": disk, "state": state, "clients": clients}))
+    };
+    let property = |Property { name, holds, .. }: &Property| json!({"name": name, "holds": holds});
+    set_list(&mut hello, "roles", host.roles.iter().map(role));
+    set_list(&mut hello, "properties", host.properties.iter().map(property));
+    declare_stalls(&mut hello, host);
+    (hello["protocol"], hello["server"]) = (1.into(), server(keys));
+    (hello["guarantee"], hello["clients"]) = (json!(host.guarantee), host.has_clients().into());
+    if host.has_clients() && !host.has_workloads {
+        hello["commands"] = templates(keys).into();
+    }
+    if host.tests_itself() {
+        hello["marks"] = keys.hello.marks.iter().flatten().map(String::as_str).chain([FINISHED]).collect();
+        if keys.hello.cluster_sizes.is_none() && host.roles.is_empty() {
+            hello["cluster_sizes"] = json!([1]);
+        }
+    }
+    hello["system_file"] = json!({"has_leads": host.leads.is_some()});
+    hello
+}
+
+fn server(keys: &Keys) -> Value {
+    let host = &keys.host;
+    let mut server = without_nulls(json!(keys.server));
+    server["revision"] = REVISION.into();
+    server["copies"] = true.into();
+    server["mount"] = "/data".into();
+    server["costly_operations"] = host.client.is_none().into();
+    server["operator_commands"] = host.operator_commands.keys().cloned().collect();
+    if host.has_workloads {
+        server["workloads"] = workloads::declared(&keys.workloads, host).into();
+    }
+    // Such a property is judged only once its check has given a result, like an assertion once it is reached.
+    let watched = host.properties.iter().filter(|it| !it.is_eventual()).map(|it| &it.name);
+    let assertions =
+        BTreeSet::from_iter(keys.assertions.iter().chain(host.forbidden_lines.keys()).chain(watched));
+    set_list(&mut server, "assertions", assertions.into_iter().map(String::as_str));
+    for (field, is_set) in
+        [("members", host.members.is_some()), ("after_faults", host.after_faults.is_some())]
+    {
+        if is_set {
+            server[field] = true.into();
+        }
+    }
+    server
+}
+
+fn without_nulls(mut object: Value) -> Value {
+    object.as_object_mut().expect("it is an object").retain(|_, value| !value.is_null());
+    object
+}
+
+/// An empty list is left out.
+fn set_list(object: &mut Value, field: &str, items: impl Iterator<Item = impl Into<Value>>) {
+    let items = Vec::from_iter(items.map(Into::into));
+    if !items.is_empty() {
+        object[field] = Value::Array(items);
+    }
+}
+
+/// The simulator knows `stall` only as a fault point, so `unsupported_faults` must not pass it on.
+fn declare_stalls(hello: &mut Value, host: &Commands) {
+    let own = host.fault_points.iter().map(String::as_str);
+    if host.allows_stalls() {
+        set_list(hello, "fault_points", own.filter(|name| *name != STALL).chain([STALL]));
+    } else {
+        set_list(hello, "fault_points", own);
+    }
+    let faults = host.unsupported_faults.iter().map(String::as_str);
+    set_list(hello, "unsupported_faults", faults.filter(|name| *name != STALL));
+}
+
+/// The `type` of each command that clients choose from.
+pub(super) fn command_types(keys: &Keys) -> Vec<String> {
+    let name =
+        |command: &Value| command.get("type").unwrap_or(command).as_str().unwrap_or_default().to_owned();
+    let is_performed = |name: &&str| match keys.host.operations.is_empty() {
+        true => *name != "cas",
+        false => keys.host.operations.contains_key(*name),
+    };
+    match &keys.commands {
+        Some(listed) => listed.iter().map(name).collect(),
+        None => BUILT_IN.iter().map(|(name, _)| *name).filter(is_performed).map(str::to_owned).collect(),
+    }
+}
+
+/// The commands that clients choose from, with placeholders.
+pub(super) fn templates(keys: &Keys) -> Vec<Value> {
+    let types = command_types(keys);
+    let template = |(position, name): (usize, &String)| {
+        let listed = keys.commands.as_ref().map(|listed| &listed[position]);
+        let described = listed.filter(|command| command.is_object()).cloned();
+        described.unwrap_or_else(|| {
+            let (_, text) =
+                BUILT_IN.iter().find(|(known, _)| known == name).expect("the rules have checked it");
+            serde_json::from_str(text).expect("the table has JSON")
+        })
+    };
+    let mut templates = Vec::from_iter(types.iter().enumerate().map(template));
+    // A `cas` expects a small number, which no other write would store.
+    if ["write", "cas"].iter().all(|name| types.iter().any(|listed| listed == name)) {
+        templates.push(json!({"type": "write", "key": "$key", "value": "$small"}));
+    }
+    templates
+}

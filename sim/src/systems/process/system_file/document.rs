@@ -1,0 +1,69 @@
+//! A system file whose keys have the right types, with the place of each key in the text.
+
+use super::Mistake;
+use super::conversion::convert;
+use super::keys::Keys;
+use seaworthy_protocol::commands::Guarantee;
+use serde::Deserialize;
+use std::ops::Range;
+use std::path::Path;
+use toml::Spanned;
+use toml::de::{DeTable, DeValue};
+
+pub(super) struct Document<'a> {
+    pub(super) keys: Keys,
+    root: Spanned<DeValue<'a>>,
+}
+
+impl<'a> Document<'a> {
+    /// `path` is the real path of the file.
+    pub(super) fn parse(text: &'a str, path: &Path) -> Result<Self, Vec<Mistake>> {
+        let table = DeTable::parse(text).map(Spanned::into_inner).map_err(|error| {
+            let help = "the file is TOML: write each command in quotes, as in start = 'my-server --dir \"$HOME\"', or between ''' \
+                        if it has several lines";
+            vec![Mistake::at(error.span().unwrap_or(0..0), error.message(), help)]
+        })?;
+        let mut keys = Keys::deserialize(convert(&table)?).expect("the schema has checked the types");
+        let host = &mut keys.host;
+        host.path = path.to_string_lossy().into_owned();
+        host.folder = path.parent().unwrap_or(path).to_owned();
+        host.root = host.root.take().map(|root| host.folder.join(root));
+        host.root = host.root.take().map(|root| root.canonicalize().unwrap_or(root));
+        host.has_workloads = !keys.workloads.is_null();
+        if host.has_clients() && !host.has_workloads {
+            host.guarantee.get_or_insert(Guarantee::Linearizability);
+        }
+        Ok(Self { keys, root: Spanned::new(0..0, DeValue::Table(table)) })
+    }
+
+    /// Whether the file has this key at its top level, even if the value is the default.
+    pub(super) fn has(&self, key: &str) -> bool {
+        self.find(&[key]).is_some()
+    }
+
+    /// The bytes of the last key of a path; the start of the file if there is no such key.
+    pub(super) fn key(&self, path: &[&str]) -> Range<usize> {
+        let span = || {
+            let (last, parents) = path.split_last()?;
+            Some(self.find(parents)?.get_ref().as_table()?.get_key_value(*last)?.0.span())
+        };
+        span().unwrap_or(0..0)
+    }
+
+    /// The same for the value. In a list, a part of the path is a position.
+    pub(super) fn value(&self, path: &[&str]) -> Range<usize> {
+        self.find(path).map_or(0..0, Spanned::span)
+    }
+
+    /// The same for an item of a list of the top level.
+    pub(super) fn item(&self, list: &str, position: usize) -> Range<usize> {
+        self.value(&[list, &position.to_string()])
+    }
+
+    fn find(&self, path: &[&str]) -> Option<&Spanned<DeValue<'a>>> {
+        path.iter().try_fold(&self.root, |value, part| match value.get_ref() {
+            DeValue::Array(items) => items.get(part.parse::<usize>().ok()?),
+            other => other.as_table()?.get(*part),
+        })
+    }
+}

@@ -1,0 +1,193 @@
+//! A system file as a system: a TOML file with the commands that run a system, and with its declarations. `docs/programs.md` is the
+//! guide. The program `seaworthy` is the host of its Linux programs, and gets only the commands.
+#![allow(clippy::disallowed_methods, reason = "the environment names the program; no run sees it")]
+
+mod text;
+mod workloads;
+mod keys;
+mod schema;
+mod conversion;
+mod document;
+mod declaration;
+mod rules;
+mod shell_text;
+mod warnings;
+
+#[cfg(test)]
+mod tests;
+
+use super::ProcessSystem;
+use super::hello::Hello;
+use crate::base::invalid_field::InvalidField;
+use crate::base::safe_text::shell_quoted;
+use crate::scenarios::{Diagnostics, Problem};
+use document::Document;
+use seaworthy_protocol::commands::{COMMANDS_VARIABLE, Commands, HELLO_VARIABLE, TRACE_VARIABLE};
+use serde_json::Value;
+use std::ops::Range;
+use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
+use std::time::Duration;
+
+/// The first argument with which `seaworthy` is a host.
+#[doc(hidden)]
+pub const HOST_ARGUMENT: &str = "linux-host";
+
+/// The default for the time of one step. A runtime may compile for seconds before it first waits.
+pub(crate) const FILE_TIMEOUT: Duration = Duration::from_secs(20);
+
+const CODE: &str = "E0401";
+const WARNING_CODE: &str = "W0401";
+
+static OWN_PROGRAM: OnceLock<PathBuf> = OnceLock::new();
+
+/// Says that this program is a host if it gets [`HOST_ARGUMENT`]. Any other program starts an installed `seaworthy`.
+#[doc(hidden)]
+pub fn use_this_program_as_host() {
+    if let Ok(program) = std::env::current_exe() {
+        OWN_PROGRAM.get_or_init(|| program);
+    }
+}
+
+/// How the system of a file is started.
+#[derive(Clone)]
+pub(crate) struct SystemFile {
+    pub(crate) path: String,
+    pub(crate) timeout: Duration,
+    /// Whether each system call is a line of the log.
+    pub(crate) traces_calls: bool,
+}
+
+/// Why a system file cannot be used.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum FileError {
+    #[error(transparent)]
+    Invalid(#[from] Diagnostics),
+    #[error("cannot run {path}: {detail}")]
+    NoHost { path: String, detail: String },
+}
+
+/// What a valid file says.
+struct Content {
+    text: String,
+    hello: Value,
+    commands: Commands,
+    warnings: Vec<Mistake>,
+}
+
+#[derive(Debug)]
+struct Mistake {
+    message: String,
+    /// What would be right.
+    help: String,
+    /// The bytes of the text; `None` if the file has no text.
+    span: Option<Range<usize>>,
+}
+
+impl SystemFile {
+    /// Whether the value of `--system` names a file. A command may end with such a name too.
+    #[cfg(feature = "system-cli")]
+    pub(crate) fn is_named_by(value: &str) -> bool {
+        value.to_ascii_lowercase().ends_with(".toml")
+            && (!value.contains(char::is_whitespace) || Path::new(value).is_file())
+    }
+
+    pub(crate) fn start(&self) -> Result<ProcessSystem, FileError> {
+        let content = Content::read(&self.path)?;
+        let named = || std::env::var_os("SEAWORTHY").filter(|name| !name.is_empty()).map(PathBuf::from);
+        let program = OWN_PROGRAM.get().cloned().or_else(named).unwrap_or_else(|| "seaworthy".into());
+        let variables =
+            content.variables().into_iter().chain(self.traces_calls.then(|| (TRACE_VARIABLE, "1".into())));
+        let variables =
+            String::from_iter(variables.map(|(name, value)| format!("{name}={} ", shell_quoted(&value))));
+        let [program, path] = [&*program.to_string_lossy(), &self.path].map(shell_quoted);
+        let command = format!("{variables}exec {program} {HOST_ARGUMENT} {path}");
+        let system = ProcessSystem::start_named(&self.path, &command, self.timeout).map_err(|error| {
+            let remedy =
+                "\nThe host is the program `seaworthy`. Install it, or name it in the variable SEAWORTHY";
+            let remedy = if OWN_PROGRAM.get().is_none() { remedy } else { "" };
+            FileError::NoHost { path: self.path.clone(), detail: error.detail + remedy }
+        })?;
+        let warnings = content.warnings.into_iter().map(|warning| warning.with_code(WARNING_CODE));
+        let warnings = Diagnostics::warnings_of_other_file(&self.path, &content.text, warnings);
+        Ok(ProcessSystem { file: Some(self.clone()), warnings, ..system })
+    }
+}
+
+/// For `seaworthy linux-host FILE` as a command of a user, or of the library 0.1.4: reads the file, and starts this program again
+/// with the variables of a host. Returns at once if it has these already.
+///
+/// # Errors
+/// If the file is not valid.
+#[doc(hidden)]
+pub fn give_host_its_commands() -> Result<(), String> {
+    #[cfg(unix)]
+    if std::env::var_os(COMMANDS_VARIABLE).is_none() {
+        use std::os::unix::process::CommandExt;
+        let path = std::env::args_os().skip(2).last().ok_or("error: the host needs a system file")?;
+        let mut content = Content::read(&path.to_string_lossy()).map_err(|mistakes| mistakes.to_string())?;
+        content.hello["system_file"]["text"] = content.text.as_str().into();
+        let error = std::env::current_exe().map_or_else(
+            |error| error,
+            |program| {
+                let mut host = std::process::Command::new(program);
+                host.args(std::env::args_os().skip(1)).envs(content.variables()).exec()
+            },
+        );
+        return Err(format!("error: cannot start the host: {error}"));
+    }
+    Ok(())
+}
+
+impl Content {
+    fn read(name: &str) -> Result<Self, Diagnostics> {
+        let refusal = |text: &str, mistakes: Vec<Mistake>| {
+            Diagnostics::of_other_file(
+                name,
+                text,
+                mistakes.into_iter().map(|mistake| mistake.with_code(CODE)),
+            )
+        };
+        let (text, path) = text::read(Path::new(name)).map_err(|mistake| refusal("", vec![mistake]))?;
+        Self::parse(&text, &path).map_err(|mut mistakes| {
+            mistakes.sort_by_key(|mistake| mistake.span.as_ref().map(|span| span.start));
+            refusal(&text, mistakes)
+        })
+    }
+
+    /// `path` is the real path of the file.
+    fn parse(text: &str, path: &Path) -> Result<Self, Vec<Mistake>> {
+        let document = Document::parse(text, path)?;
+        let mistakes = rules::check(&document);
+        if !mistakes.is_empty() {
+            return Err(mistakes);
+        }
+        let hello = declaration::of(&document.keys);
+        // A field of `hello` has the name of its key.
+        if let Err(InvalidField { field, message }) = Hello::read(&hello.to_string()) {
+            return Err(vec![Mistake::at(
+                document.key(&[field]),
+                message,
+                "docs/system-file.md describes the keys",
+            )]);
+        }
+        let warnings = warnings::check(&document);
+        Ok(Self { text: text.to_owned(), hello, commands: document.keys.host, warnings })
+    }
+
+    /// The environment of the host's first process.
+    fn variables(&self) -> [(&'static str, String); 2] {
+        let commands = serde_json::to_string(&self.commands).expect("the paths are text");
+        [(HELLO_VARIABLE, self.hello.to_string()), (COMMANDS_VARIABLE, commands)]
+    }
+}
+
+impl Mistake {
+    fn at(span: Range<usize>, message: impl Into<String>, help: impl Into<String>) -> Self {
+        Self { message: message.into(), help: help.into(), span: Some(span) }
+    }
+
+    fn with_code(self, code: &'static str) -> (Problem, Option<Range<usize>>) {
+        (Problem { code, message: self.message, path: String::new(), help: self.help }, self.span)
+    }
+}

@@ -1,0 +1,61 @@
+//! The JSON Schema of system files, which is derived from [`Keys`]. `linux/system.schema.json` is a copy for editors.
+
+use super::keys::Keys;
+use schemars::generate::SchemaSettings;
+use serde_json::Value;
+use std::sync::LazyLock;
+
+pub(super) static SCHEMA: LazyLock<Value> = LazyLock::new(|| {
+    let settings = SchemaSettings::draft07().with(|settings| settings.inline_subschemas = true);
+    let mut schema = settings.into_generator().into_root_schema_for::<Keys>().to_value();
+    fit_to_toml(&mut schema);
+    schema
+});
+
+/// Whether this is a key of the top level.
+pub(super) fn is_of_top(key: &str) -> bool {
+    SCHEMA["properties"].get(key).is_some()
+}
+
+/// A line with a key of the top level and its example.
+pub(super) fn example(key: &str) -> String {
+    format!("{key} = {}", as_toml(&SCHEMA["properties"][key]["examples"][0]))
+}
+
+/// TOML has no null, the descriptions state the defaults, and a table has no keys but those that are listed.
+fn fit_to_toml(schema: &mut Value) {
+    let Some(keywords) = schema.as_object_mut() else { return };
+    keywords.remove("default");
+    if let Some(Value::Array(values)) = keywords.get_mut("enum") {
+        values.retain(|value| !value.is_null());
+    }
+    if let Some(Value::Array(types)) = keywords.get_mut("type") {
+        types.retain(|name| name != "null");
+        if let [only] = &types[..] {
+            keywords["type"] = only.clone();
+        }
+    }
+    if keywords.get("type").is_some_and(|name| name == "integer") {
+        keywords.remove("format");
+    }
+    if let Some(Value::String(description)) = keywords.get_mut("description") {
+        *description = description.replace('\n', " ");
+    }
+    if let Some(Value::Object(properties)) = keywords.get_mut("properties") {
+        properties.values_mut().for_each(fit_to_toml);
+        keywords.entry("additionalProperties").or_insert(false.into());
+    }
+    keywords.get_mut("items").into_iter().for_each(fit_to_toml);
+}
+
+fn as_toml(value: &Value) -> String {
+    match value {
+        Value::Array(items) => format!("[{}]", Vec::from_iter(items.iter().map(as_toml)).join(", ")),
+        Value::Object(fields) if !fields.is_empty() => {
+            let fields =
+                Vec::from_iter(fields.iter().map(|(key, value)| format!("{key} = {}", as_toml(value))));
+            format!("{{ {} }}", fields.join(", "))
+        }
+        other => other.to_string(),
+    }
+}

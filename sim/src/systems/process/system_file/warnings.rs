@@ -1,0 +1,182 @@
+//! What is probably a mistake in a valid system file. Each has a legal reading too, so the file runs as it is written.
+
+use super::Mistake;
+use super::conversion::closest;
+use super::declaration::templates;
+use super::document::Document;
+use super::shell_text::{NamedFile, named_files, needed_variables, words};
+use super::workloads::operation_named;
+use seaworthy_protocol::commands::{Commands, Guarantee};
+use std::ops::Range;
+
+/// The variables that a host gives to each command, and those that a shell sets itself.
+const OF_ALL: &str = "IDS IPS BUGS PATH PWD HOME USER HOSTNAME TZ IFS PPID OLDPWD OPTIND OPTARG LINENO RANDOM SECONDS UID REPLY _";
+
+/// A command of the file.
+struct Command<'a> {
+    span: Range<usize>,
+    script: &'a str,
+    /// The variables that it gets besides [`OF_ALL`], with spaces between them.
+    given: String,
+    /// Those of them without which it cannot do its job.
+    required: Vec<String>,
+}
+
+pub(super) fn check(document: &Document<'_>) -> Vec<Mistake> {
+    let host = &document.keys.host;
+    let mut warnings = patterns(document);
+    for command in commands(document) {
+        let files = named_files(command.script, &host.folder);
+        let unset = unset_variables(&command, host);
+        warnings.extend(unused_field(&command, host, &files).filter(|_| unset.is_empty()));
+        warnings.extend(unset);
+        for NamedFile { path, .. } in
+            files.iter().filter(|file| file.is_shell_script() && file.text.contains("\r\n"))
+        {
+            let message = format!("{} has the line ends of Windows (CRLF)", path.display());
+            // Many commands may name one script.
+            if warnings.iter().all(|earlier| earlier.message != message) {
+                let help = "save it with LF: a shell takes the carriage return for a part of the last word of each line";
+                warnings.push(Mistake::at(command.span.clone(), message, help));
+            }
+        }
+    }
+    warnings
+}
+
+fn patterns(document: &Document<'_>) -> Vec<Mistake> {
+    let host = &document.keys.host;
+    let warning = |span, sign: &str, instead: &str| {
+        let message = format!("this is no regular expression, so `{sign}` stands for itself");
+        let help = format!(
+            "only `*` is special, and stands for any text. {instead}. If `{sign}` is meant, write `*` in its place"
+        );
+        Mistake::at(span, message, help)
+    };
+    let lines = host.forbidden_lines.iter().filter_map(|(name, text)| {
+        let span = document.value(&["forbidden_lines", name]);
+        Some(warning(span, sign_of_regular_expression(text)?, "Give each text a name of its own"))
+    });
+    let paths = host.log_files.iter().flatten().enumerate().filter_map(|(position, path)| {
+        let sign = sign_of_regular_expression(&path.replace(".*", "")).map(str::to_owned);
+        let sign = path.matches(['?', '[', '{', '$']).next().map(str::to_owned).or(sign)?;
+        Some(warning(document.item("log_files", position), &sign, "List each path"))
+    });
+    lines.chain(paths).collect()
+}
+
+/// A part that regular expressions have, and the lines of a log rarely do. `[ERROR]` and `| ERROR |` are such lines.
+fn sign_of_regular_expression(text: &str) -> Option<&str> {
+    const SIGNS: [&str; 22] = [
+        ".*", ".+", "(?", ")?", ")+", "]+", "]?", "]{", "[^", "[[:", "0-9", "a-z", "A-Z", r"\d", r"\w",
+        r"\s", r"\S", r"\b", r"\.", r"\[", r"\(", r"\|",
+    ];
+    let has_alternatives = text.contains('|') && text.split('|').all(|part| !part.trim().is_empty());
+    let is_either_case = |class: &&str| match class.as_bytes() {
+        [b'[', one, other, b']'] => one != other && one.eq_ignore_ascii_case(other),
+        _ => false,
+    };
+    let either_case =
+        text.match_indices('[').filter_map(|(start, _)| text.get(start..start + 4)).find(is_either_case);
+    let others = [(has_alternatives, "|"), (text.starts_with('^'), "^"), (text.ends_with('$'), "$")];
+    let other = others.into_iter().find_map(|(is_there, sign)| is_there.then_some(sign));
+    SIGNS.into_iter().find(|sign| text.contains(sign)).or(other).or(either_case)
+}
+
+fn unset_variables(command: &Command<'_>, host: &Commands) -> Vec<Mistake> {
+    let own =
+        Vec::from_iter(command.given.split_whitespace().chain(host.variables.keys().map(String::as_str)));
+    let known = Vec::from_iter(own.iter().copied().chain(OF_ALL.split(' ')));
+    let warning = |name: &str| {
+        let unused = command.required.iter().find(|field| words(command.script).all(|word| word != *field));
+        let help = match closest(name, &known).or(unused.map(String::as_str)) {
+            Some(meant) => format!("write `${meant}`"),
+            None => format!(
+                "set it in `variables`, or write `${{{name}-}}`. This command has: {}",
+                own.join(", ")
+            ),
+        };
+        Mistake::at(
+            command.span.clone(),
+            format!("nothing sets `${name}` for this command, so it is empty"),
+            help,
+        )
+    };
+    needed_variables(command.script).into_iter().filter(|name| !known.contains(name)).map(warning).collect()
+}
+
+/// A program may read a variable itself, so its name counts wherever it stands.
+fn unused_field(command: &Command<'_>, host: &Commands, files: &[NamedFile]) -> Option<Mistake> {
+    let is_used = |name: &str| {
+        let mut texts = host.variables.values().map(String::as_str).chain([command.script]);
+        texts.any(|text| words(text).any(|word| word == name))
+            || files.iter().any(|file| file.text.contains(name))
+    };
+    let name = command.required.iter().find(|name| !is_used(name))?;
+    let help = format!(
+        "pass it on. If a program reads the variable itself, end the command with the comment `# reads {name}`"
+    );
+    Some(Mistake::at(command.span.clone(), format!("this operation does not use `${name}`"), help))
+}
+
+fn commands<'a>(document: &'a Document<'_>) -> Vec<Command<'a>> {
+    let host = &document.keys.host;
+    let of_members = if host.members.is_some() { " MEMBER_IDS MEMBER_IPS JOINS" } else { "" };
+    let of_node = format!("ID IP ROLE FAULT_POINTS{of_members}");
+    let mut all = Vec::new();
+    let mut add = |path: &[&str], script: Option<&'a String>, given: &str| {
+        let (span, given) = (document.value(path), given.to_owned());
+        all.extend(script.map(|script| Command { span, script, given, required: Vec::new() }));
+    };
+    for (key, script) in
+        [("start", &host.start), ("install", &host.install), ("leads", &host.leads), ("value", &host.value)]
+    {
+        add(&[key], script.as_ref(), &of_node);
+    }
+    for (position, role) in host.roles.iter().enumerate() {
+        add(&["roles", &position.to_string(), "start"], role.start.as_ref(), &of_node);
+        add(&["roles", &position.to_string(), "install"], role.install.as_ref(), &of_node);
+    }
+    for (position, property) in host.properties.iter().enumerate() {
+        add(&["properties", &position.to_string(), "check"], Some(&property.check), &of_node);
+    }
+    add(&["client"], host.client.as_ref(), "CLIENT");
+    add(&["after_faults"], host.after_faults.as_ref(), "ID IP");
+    for (name, script) in &host.operator_commands {
+        add(&["operator_commands", name], Some(script), "ID IP");
+    }
+    if let Some(members) = &host.members {
+        for (step, script) in [
+            ("add", members.add.as_ref()),
+            ("promote", members.promote.as_ref()),
+            ("remove", Some(&members.remove)),
+        ] {
+            add(&["members", step], script, "ID IP NODE_ID NODE_IP MEMBER_IDS MEMBER_IPS");
+        }
+    }
+    all.extend(host.operations.iter().map(|(name, script)| operation(document, name, script)));
+    all
+}
+
+fn operation<'a>(document: &Document<'_>, name: &str, script: &'a str) -> Command<'a> {
+    let keys = &document.keys;
+    let row = operation_named(name).filter(|_| keys.host.guarantee != Some(Guarantee::Convergence));
+    let mut fields = Vec::from_iter(row.iter().flat_map(|row| row.fields).map(|field| field.to_uppercase()));
+    // The key of an append only spreads the entries, a client may know what it has taken, and `commands` may fix the key.
+    let is_required = |field: &&String| match (name, field.as_str()) {
+        (_, "WAIT_MS") | ("append", "KEY") | ("confirm", _) => false,
+        (_, "KEY") => keys.commands.is_none(),
+        _ => true,
+    };
+    let required = fields.iter().filter(is_required).cloned().collect();
+    if !keys.host.has_workloads {
+        for template in templates(keys).iter().filter(|template| template["type"] == name) {
+            let own = template.as_object().into_iter().flatten().filter(|(field, _)| *field != "type");
+            let own =
+                Vec::from_iter(own.map(|(field, _)| field.to_uppercase()).filter(|it| !fields.contains(it)));
+            fields.extend(own);
+        }
+    }
+    let given = format!("{} ID IP CLIENT SEQUENCE", fields.join(" "));
+    Command { span: document.value(&["operations", name]), script, given, required }
+}
