@@ -17,7 +17,7 @@ mod regular;
 pub(crate) mod endpoints;
 pub(crate) mod sockets;
 pub(crate) mod calls;
-mod system_files;
+mod pseudo_files;
 mod processes;
 
 pub(crate) use descriptors::{exec, exit, fork};
@@ -40,12 +40,12 @@ use files::mappings::{Mappings, report_mapped_writes};
 use files::syncs::{self, Syncs};
 use files::volume::Volume;
 use files::watches::Watches;
+use pseudo_files::{DATA, NAMELESS_DEVICE};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use sockets::socket::Network;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
-use system_files::{DATA, NAMELESS_DEVICE};
 
 #[derive(Default)]
 pub(crate) struct Io {
@@ -105,7 +105,7 @@ pub(crate) fn start(kernel: &mut Kernel, start: &Start) -> Result<()> {
         ))
     };
     kernel.io.fixed = Some(Fixed {
-        root: system_files::build(kernel, &data, start.seed),
+        root: pseudo_files::build(kernel, &data, start.seed),
         data,
         first_file: start.host.next_file,
         nameless: Volume::scratch(NAMELESS_DEVICE),
@@ -155,7 +155,7 @@ pub(crate) fn show_folder(kernel: &mut Kernel, real: &Path) -> Result<()> {
     let is_visible =
         kernel.machine.root == Path::new("/") && !["/run", "/dev"].iter().any(|own| real.starts_with(own));
     if !is_visible && real.parent().is_some() {
-        system_files::show_folder(kernel, &kernel.io.root(), real);
+        pseudo_files::show_folder(kernel, &kernel.io.root(), real);
     }
     Ok(())
 }
