@@ -25,7 +25,6 @@ cfg_if::cfg_if! {
         mod instructions;
         mod hardware_random;
         mod spin;
-        mod counters;
         mod stalls;
         mod stack;
         mod code;

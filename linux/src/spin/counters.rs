@@ -10,14 +10,14 @@ use rangemap::RangeSet;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The bytes of a counter. A narrower one would overflow.
-pub(crate) const SIZE: u64 = 8;
+pub(super) const SIZE: u64 = 8;
 /// A loop is taken forward to a multiple of so many rounds. Half as many take several minutes.
 const PERIOD: i128 = 1 << 42;
 /// What an instruction such as `xsave` may use, whose size the decoder does not know.
 const LARGEST_OPERAND: u64 = 16 << 10;
 
 /// What the instructions so far have done with memory.
-pub(crate) struct Uses {
+pub(super) struct Uses {
     decoder: InstructionInfoFactory,
     added_to: BTreeSet<Address>,
     /// The memory that anything else has read or written.
@@ -27,22 +27,22 @@ pub(crate) struct Uses {
 }
 
 impl Uses {
-    pub(crate) fn new() -> Self {
+    pub(super) fn new() -> Self {
         let (added_to, used, flags) = Default::default();
         Self { decoder: InstructionInfoFactory::new(), added_to, used, flags }
     }
 
-    pub(crate) fn counters(&self) -> Vec<Address> {
+    pub(super) fn counters(&self) -> Vec<Address> {
         self.added_to.iter().copied().filter(|word| !self.used.overlaps(&(*word..word + SIZE))).collect()
     }
 
     /// Whether the flags depend on one of these words.
-    pub(crate) fn has_flags_of(&self, words: &[Address]) -> bool {
+    pub(super) fn has_flags_of(&self, words: &[Address]) -> bool {
         words.iter().any(|word| self.flags.contains_key(word))
     }
 
     /// Takes note of an instruction that has begun in this context.
-    pub(crate) fn note(&mut self, instruction: &Instruction, context: &Context) {
+    pub(super) fn note(&mut self, instruction: &Instruction, context: &Context) {
         use Mnemonic::{Add, And, Cmp, Dec, Inc, Or, Sub, Test, Xor};
         let mnemonic = instruction.mnemonic();
         // Others, such as a shift, may leave the flags as they are.
@@ -87,7 +87,7 @@ fn value_of(register: Register, context: &Context) -> Option<u64> {
 /// The further rounds after which a counter has a value that does not depend on how many it has had in real time.
 ///
 /// `step` is what a round adds, and not 0. It gives `None` near the middle of a period, where real time would choose the side.
-pub(crate) fn rounds_to_skip(value: i64, step: i64) -> Option<i64> {
+pub(super) fn rounds_to_skip(value: i64, step: i64) -> Option<i64> {
     let rounds = i128::from(value).div_euclid(step.into());
     let past_nearest = (rounds + PERIOD / 2).rem_euclid(PERIOD) - PERIOD / 2;
     (past_nearest.abs() < PERIOD / 4).then_some((PERIOD - past_nearest) as i64)

@@ -5,18 +5,20 @@
 //! round forever, and the number of its rounds leaves no trace. It stops in the state of the round that has the lowest
 //! hash, wherever the tick has found it. So the run does not depend on real time.
 //!
-//! The one exception is a [counter](crate::counters) on which the loop does not depend. The loop is then taken forward to a round
+//! The one exception is a [counter](counters) on which the loop does not depend. The loop is then taken forward to a round
 //! whose number does not depend on real time either.
 //!
 //! A loop that changes anything else is never interrupted. If it does not end by itself, the simulator's time limit ends the
 //! run undecided.
 
-use crate::counters::{self, Uses};
+mod counters;
+
 use crate::kernel::Kernel;
 use crate::memory::{Address, PAGE};
 use crate::outcome::Wait;
 use crate::real::cpu::{self, Registers, TRAP_FLAG, Trap};
 use crate::real::{pages, turns};
+use counters::Uses;
 use iced_x86::{Decoder, DecoderOptions, Instruction, Mnemonic};
 use std::collections::BTreeMap;
 use std::ops::Range;
