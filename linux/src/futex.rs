@@ -28,6 +28,10 @@ struct Waiter {
 }
 
 impl Futexes {
+    pub(crate) fn has(&self, tid: Pid) -> bool {
+        self.0.iter().any(|waiter| waiter.tid == tid)
+    }
+
     /// Returns whether the thread was waiting.
     pub(crate) fn remove(&mut self, tid: Pid) -> bool {
         self.0.iter().position(|waiter| waiter.tid == tid).map(|index| self.0.remove(index)).is_some()
@@ -106,7 +110,7 @@ fn expect(kernel: &mut Kernel, address: Address, value: u32) -> Result<()> {
 /// Succeeds once another thread has taken the current one from the queue.
 fn wait(kernel: &mut Kernel, deadline: Option<u64>) -> Outcome {
     let tid = kernel.tid();
-    if !kernel.futexes.0.iter().any(|waiter| waiter.tid == tid) {
+    if !kernel.futexes.has(tid) {
         return Ok(0);
     }
     let is_late = deadline.is_some_and(|time| time <= kernel.clock.now());

@@ -11,6 +11,7 @@ use crate::machine::Machine;
 use crate::memory::Memory;
 use crate::outcome::{Attempt, Errno, OnSignal, Stop};
 use crate::output::{Ending, Output};
+use crate::process::failures::Failures;
 use crate::process::{Pid, Process, Table, Thread};
 use crate::protocol::Start;
 use crate::random::Random;
@@ -22,7 +23,7 @@ use crate::spin::SpinSearch;
 use crate::stalls::Stalls;
 use crate::trace::Trace;
 use crate::{calls, process};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The virtual nanoseconds that a trap takes, so that a loop which polls ends.
 pub(crate) const TRAP_TIME: u64 = 500;
@@ -65,8 +66,9 @@ pub(crate) struct Kernel {
     pub(crate) step_began: u64,
     /// Whether overdue timers wait for the next step.
     pub(crate) holds_timers: bool,
-    /// The description of the last crash of a process.
-    pub(crate) crash: Option<String>,
+    pub(crate) failures: Failures,
+    /// The answers to [`Kernel::ask_for_stacks`], by thread.
+    pub(crate) stacks: BTreeMap<Pid, String>,
     /// What [`Kernel::lacks`] has reported.
     lacked: BTreeSet<String>,
 }
@@ -102,7 +104,8 @@ impl Kernel {
             copy: None,
             step_began: start.now * 1_000,
             holds_timers: false,
-            crash: None,
+            failures: Failures::default(),
+            stacks: BTreeMap::new(),
             lacked: BTreeSet::new(),
         }
     }
@@ -290,10 +293,6 @@ impl Kernel {
             self.output.push("marks", &&mark[..mark.floor_char_boundary(LONGEST_MARK)]);
         }
         error.into()
-    }
-
-    pub(crate) fn take_crash(&mut self) -> Option<String> {
-        self.crash.take()
     }
 
     /// The id of the current thread.

@@ -15,9 +15,9 @@ const LEAST_LINE_COST: usize = 100;
 /// Why a host stops.
 #[derive(Debug)]
 pub(crate) enum Ending {
-    /// Its program has ended by its own choice.
+    /// Its program has ended.
     Exit { code: i32, text: String },
-    /// Its program has crashed. The first line is the message, and the others are the stack.
+    /// A command cannot be run, or does not keep to its contract. No fault explains that.
     Error(String),
     /// The run is undecided.
     Unsupported(String),
@@ -162,7 +162,10 @@ impl Output {
         }
         match &self.ending {
             Some(Ending::Exit { code, text }) => self.set("exit", json!({"code": code, "text": text})),
-            Some(Ending::Error(text)) => self.set("error", json!(text)),
+            Some(Ending::Error(text)) => {
+                self.set("error", json!(text));
+                self.set("is_setup_error", true.into());
+            }
             Some(Ending::Unsupported(text)) => self.set("unsupported", json!(text)),
             None => {}
         }

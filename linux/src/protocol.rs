@@ -324,6 +324,30 @@ pub(crate) enum Call<'a> {
     },
 }
 
+/// A process of a node that may have failed. The simulator decides that.
+#[derive(Debug, Serialize)]
+pub(crate) struct Failure {
+    pub(crate) kind: FailureKind,
+    pub(crate) program: String,
+    /// As a shell reports it.
+    pub(crate) code: i32,
+    /// What has happened, and below it the stack. Empty for a plain exit.
+    pub(crate) text: String,
+    /// Its last writes to stdout and stderr.
+    pub(crate) printed: Vec<String>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum FailureKind {
+    /// An exit code other than 0.
+    Exit,
+    /// A signal with which a program ends itself on purpose.
+    Abort,
+    /// A memory fault, or another instruction that has failed.
+    Crash,
+}
+
 mod base64_text {
     use base64::Engine;
     use base64::engine::general_purpose::STANDARD;

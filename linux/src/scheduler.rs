@@ -121,6 +121,11 @@ impl Scheduler {
         true
     }
 
+    /// Those on which a thread waits.
+    pub(crate) fn channels_of(&self, tid: Pid) -> &[Channel] {
+        self.waiting.get(&tid).map_or(&[], |wait| &wait.channels)
+    }
+
     pub(crate) fn set_alarm(&mut self, time: u64, alarm: Alarm) {
         self.alarms.insert((time, alarm));
     }

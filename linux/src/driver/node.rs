@@ -10,6 +10,9 @@ use crate::protocol::Start;
 use seaworthy_protocol::commands::{Commands, FINISHED};
 use serde_json::json;
 
+/// A failure waits so many nanoseconds at most for the end of its node, which a shell or a parent may pass on.
+const PASSING_TIME: u64 = 10_000_000;
+
 pub(super) struct Node {
     shell: Shell,
     watches: Watches,
@@ -18,6 +21,14 @@ pub(super) struct Node {
     phase: Phase,
     /// The command of the phase.
     job: Job,
+    deadlock: Deadlock,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Deadlock {
+    NotFound,
+    AwaitsStacks,
+    Reported,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -54,7 +65,7 @@ impl Node {
             Some(install) => run(kernel, &shell, &install),
             None => run_server(kernel, &shell, &command),
         };
-        Self { shell, watches, start: command, tests_itself, phase, job }
+        Self { shell, watches, start: command, tests_itself, phase, job, deadlock: Deadlock::NotFound }
     }
 
     pub(super) fn terminate(&mut self, kernel: &mut Kernel) {
@@ -72,10 +83,34 @@ impl Node {
         if let Some(exit) = self.job.exit(kernel) {
             self.after_exit(kernel, exit);
         }
+        report_failures(kernel);
+        // The command of a watch could wake the program.
+        if self.tests_itself && self.phase == Phase::Running && self.watches.is_empty() {
+            self.look_for_deadlock(kernel);
+        }
         let is_watched = matches!(self.phase, Phase::Running | Phase::Finished);
         let deadline = is_watched.then(|| self.watches.advance(kernel, &self.shell)).flatten();
         self.watches.report(kernel);
         deadline
+    }
+
+    fn look_for_deadlock(&mut self, kernel: &mut Kernel) {
+        match self.deadlock {
+            Deadlock::NotFound if kernel.is_deadlocked() => {
+                kernel.ask_for_stacks();
+                self.deadlock = Deadlock::AwaitsStacks;
+            }
+            Deadlock::AwaitsStacks if kernel.scheduler.is_idle() => {
+                let stacks = Vec::from_iter(std::mem::take(&mut kernel.stacks).into_values());
+                self.deadlock = Deadlock::NotFound;
+                // A signal may have come meanwhile.
+                if kernel.is_deadlocked() {
+                    kernel.output.set("deadlock", stacks.into());
+                    self.deadlock = Deadlock::Reported;
+                }
+            }
+            _ => {}
+        }
     }
 
     /// The shell may end long before its server: if that is a daemon, or if SIGTERM has ended the shell at once.
@@ -107,12 +142,19 @@ impl Node {
         };
         let text = self.shell.missing_command(kernel, exit).unwrap_or_else(|| kernel.output.last_lines());
         let place = if self.phase == Phase::Installing { " (in `install`)" } else { "" };
-        // A shell reports the signal of its command in its exit code. Nothing reports that of a daemon.
-        let ending = match kernel.take_crash().filter(|_| code == 0 || 128 < code) {
-            Some(crash) => Ending::Error(crash),
-            None => Ending::Exit { code, text: text + place },
-        };
-        kernel.output.end(ending);
+        kernel.output.end(Ending::Exit { code, text: text + place });
+    }
+}
+
+/// Failures in the same output as the exit of the node are its cause. Others are those of single processes.
+fn report_failures(kernel: &mut Kernel) {
+    let is_old = |(time, _): &(u64, _)| *time + PASSING_TIME < kernel.clock.now();
+    let first = kernel.failures.unreported.first();
+    if kernel.output.has_ended() || first.is_some_and(|first| kernel.scheduler.is_idle() || is_old(first)) {
+        for (_, failure) in std::mem::take(&mut kernel.failures.unreported) {
+            kernel.output.push("failures", &failure);
+        }
+        kernel.output.set("met_full_disk", io::has_met_full_disk(kernel).into());
     }
 }
 
@@ -123,5 +165,7 @@ fn run_server(kernel: &mut Kernel, shell: &Shell, script: &str) -> Job {
 }
 
 fn run(kernel: &mut Kernel, shell: &Shell, script: &str) -> Job {
-    shell.run(kernel, script, Variables::new(), [Stdio::Null, Stdio::Log, Stdio::Log])
+    let job = shell.run(kernel, script, Variables::new(), [Stdio::Null, Stdio::Log, Stdio::Log]);
+    kernel.failures.job = job.pid;
+    job
 }

@@ -61,6 +61,10 @@ impl Watches {
         Self { all, period: election_timeout.max(PERIOD_MIN), timeout }
     }
 
+    pub(super) fn is_empty(&self) -> bool {
+        self.all.is_empty()
+    }
+
     pub(super) fn advance(&mut self, kernel: &mut Kernel, shell: &Shell) -> Option<u64> {
         let now = kernel.clock.now();
         for watch in &mut self.all {

@@ -94,6 +94,16 @@ impl Buffers {
         }
     }
 
+    /// The last `most` of the first `count` bytes. Reading them does not change the fingerprint.
+    pub(super) fn end_of_first(&self, kernel: &Kernel, count: usize, most: usize) -> Result<Vec<u8>> {
+        let Storage::Program(parts) = &self.storage else { return Ok(Vec::new()) };
+        let mut bytes = vec![0; count.min(most)];
+        for (address, range) in pieces(parts, count - bytes.len(), bytes.len()) {
+            kernel.memory.peek_into(address, &mut bytes[range])?;
+        }
+        Ok(bytes)
+    }
+
     /// Removes up to `most` of the next bytes.
     pub(super) fn take(&mut self, kernel: &mut Kernel, most: usize) -> Result<Vec<u8>> {
         let bytes = self.peek(kernel, most)?;

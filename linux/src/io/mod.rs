@@ -123,6 +123,20 @@ pub(crate) fn on_event(kernel: &mut Kernel, event: Event) {
     }
 }
 
+/// Whether a call has met a full disk since the start.
+pub(crate) fn has_met_full_disk(kernel: &Kernel) -> bool {
+    kernel.io.fixed().data.volume.has_lacked_space.get()
+}
+
+pub(crate) fn is_syncing(kernel: &Kernel) -> bool {
+    kernel.io.syncs.are_under_way()
+}
+
+/// Whether a socket waits for clients, or is connected to another host.
+pub(crate) fn is_reachable(kernel: &Kernel) -> bool {
+    kernel.io.network.is_reachable()
+}
+
 /// A step ends. What mappings have written so far survives a kill.
 pub(crate) fn before_output(kernel: &mut Kernel) {
     let result = report_mapped_writes(kernel);

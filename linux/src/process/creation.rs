@@ -1,5 +1,6 @@
 //! New threads and processes.
 
+use super::failures::LastWrites;
 use super::{INIT, Pid, Preparation, Process, Thread, attributes, execution};
 use crate::io::{self, Stdio};
 use crate::kernel::Kernel;
@@ -42,6 +43,7 @@ impl Process {
             timers: BTreeMap::new(),
             killed: None,
             exit: None,
+            last_writes: LastWrites::default(),
             exit_signal: 0,
             orphan_signal: 0,
             holds_parent: false,

@@ -97,6 +97,7 @@ pub(crate) fn exit(kernel: &mut Kernel, code: u8) -> Outcome {
 }
 
 pub(crate) fn exit_group(kernel: &mut Kernel, code: u8) -> Outcome {
+    kernel.note_exit(code);
     kernel.end_process(Exit::Code(code));
     Ok(0)
 }

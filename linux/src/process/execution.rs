@@ -46,7 +46,7 @@ pub(crate) fn execveat(
     }
     // The thread takes the id of its process.
     let mut thread = kernel.remove_thread(tid);
-    thread.signals.forget_alternate_stack();
+    thread.signals.forget_stacks();
     thread.preparation = Some(Preparation::Load(program));
     (thread.call, thread.cpu_time) = (None, 0);
     kernel.add_thread(pid, thread);

@@ -4,6 +4,8 @@ pub(crate) mod creation;
 pub(crate) mod execution;
 mod loader;
 pub(crate) mod ending;
+pub(crate) mod failures;
+pub(crate) mod deadlock;
 pub(crate) mod attributes;
 mod table;
 
@@ -18,6 +20,7 @@ use crate::signals::{self, ProcessSignals, ThreadSignals};
 use crate::stalls::Stall;
 use crate::timers::Timer;
 use attributes::Limit;
+use failures::LastWrites;
 use loader::Program;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -49,6 +52,7 @@ pub(crate) struct Process {
     pub(crate) killed: Option<Exit>,
     /// `None` until it has ended.
     pub(crate) exit: Option<Exit>,
+    pub(crate) last_writes: LastWrites,
     /// The signal that its parent gets when it ends, or 0.
     exit_signal: i32,
     /// The signal that it gets when its parent ends, or 0.
@@ -83,6 +87,8 @@ pub(crate) enum Preparation {
     Load(Box<Program>),
     /// Stores the thread's id here.
     StoreTid(Address),
+    /// Notes where the thread waits, for the report of a deadlock.
+    NoteStack,
 }
 
 /// How a process has ended.
@@ -173,6 +179,7 @@ impl Kernel {
             Preparation::Load(program) => self.load(&program),
             // Like Linux, it ignores a bad pointer.
             Preparation::StoreTid(address) => drop(self.memory.write(address, &self.scheduler.current)),
+            Preparation::NoteStack => self.note_stack(),
         }
     }
 }

@@ -4,6 +4,7 @@ use super::{Action, DEFAULT, SignalInfo, bit, name};
 use crate::kernel::Kernel;
 use crate::memory::Address;
 use crate::outcome::{Errno, Outcome, Result};
+use crate::process::failures::Origin;
 use crate::real::cpu::{Fault, Registers};
 use crate::real::floats::{self, Floats};
 use bytemuck::{Pod, Zeroable};
@@ -63,17 +64,46 @@ struct Frame {
     information: SignalInfo,
 }
 
+/// A signal that stands for a crash unless its handler recovers, as those of Go and Java do.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct HandledFault {
+    origin: Origin,
+    information: SignalInfo,
+    frame: Address,
+    /// Whether the signal is blocked while its handler runs.
+    is_blocked: bool,
+}
+
 impl Kernel {
+    /// The signal of a crash, if the current thread is in its handler.
+    pub(crate) fn handled_fault(&self) -> Option<(i32, Origin)> {
+        let (signals, rsp) = (&self.thread().signals, self.thread().context.registers.rsp);
+        let HandledFault { origin, information, frame, is_blocked } = signals.fault?;
+        // A handler can also leave by a jump or an exception. Then the thread has another stack, mask or frame.
+        let stack = signals.alternate_stack;
+        let is_below = rsp <= frame + 8 && stack.holds(rsp) == stack.holds(frame);
+        let stored = self.memory.peek::<Frame>(frame).ok()?.information;
+        let is_intact = bytemuck::bytes_of(&stored) == bytemuck::bytes_of(&information);
+        let has_mask = !is_blocked || signals.mask & bit(information.signal) != 0;
+        (is_below && is_intact && has_mask).then_some((information.signal, origin))
+    }
+
     /// Lets the current thread go on in the handler of a signal.
     pub(super) fn enter_handler(&mut self, information: &SignalInfo, fault: Option<&Fault>) {
         let signal = information.signal;
         let action = self.process().signals.action(signal);
         self.memory.fingerprint.add(signal as u64);
         self.trace_line(self.tid(), || format!("handles {}", name(signal)));
+        let origin = fault.map_or(information.origin(), |fault| Origin::Instruction(*fault));
         let Ok(frame) = self.push_frame(&action, information, fault) else {
-            return self.die(libc::SIGSEGV, fault);
+            return self.die(libc::SIGSEGV, origin);
         };
         let thread = self.thread_mut();
+        if [libc::SIGSEGV, libc::SIGBUS, libc::SIGFPE].contains(&signal) {
+            let is_blocked = !action.has(libc::SA_NODEFER);
+            thread.signals.fault =
+                Some(HandledFault { origin, information: *information, frame, is_blocked });
+        }
         let registers = &mut thread.context.registers;
         (registers.rip, registers.rsp, registers.rax) = (action.handler, frame, 0);
         registers.rdi = signal as u64;
@@ -131,7 +161,9 @@ impl Kernel {
 
     fn pop_frame(&mut self) -> Result<()> {
         // The handler's return has removed the return address.
-        let saved: SavedContext = self.memory.peek(self.thread().context.registers.rsp)?;
+        let rsp = self.thread().context.registers.rsp;
+        let saved: SavedContext = self.memory.peek(rsp)?;
+        self.thread_mut().signals.fault.take_if(|fault| fault.frame + 8 == rsp);
         let floats = match saved.floats {
             0 => Floats::initial(),
             address => Floats::from_bytes(self.memory.peek(address)?),
@@ -153,7 +185,7 @@ pub(crate) fn interrupted_registers(kernel: &Kernel, registers: &Registers) -> O
 
 pub(crate) fn sigreturn(kernel: &mut Kernel) -> Outcome {
     if kernel.pop_frame().is_err() {
-        kernel.die(libc::SIGSEGV, None);
+        kernel.die(libc::SIGSEGV, Origin::Kernel);
         return Ok(0);
     }
     Ok(kernel.thread().context.registers.rax)

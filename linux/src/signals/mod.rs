@@ -7,11 +7,12 @@ use crate::kernel::Kernel;
 use crate::machine::USER;
 use crate::memory::Address;
 use crate::outcome::{Errno, Result};
-use crate::process::{Exit, Pid};
+use crate::process::failures::Origin;
+use crate::process::{Exit, Pid, Process};
 use crate::real::cpu::Fault;
 use crate::scheduler::Channel;
 use bytemuck::{Pod, Zeroable};
-use frame::AlternateStack;
+use frame::{AlternateStack, HandledFault};
 use libc::{SIGCHLD, SIGCONT, SIGKILL, SIGSTOP, SIGTSTP, SIGTTIN, SIGTTOU, SIGURG, SIGWINCH};
 use std::ops::RangeInclusive;
 
@@ -68,6 +69,11 @@ impl SignalInfo {
 
     pub(crate) fn from_timer(signal: i32, id: i32, value: u64) -> Self {
         Self { signal, code: libc::SI_TIMER, pid: id, value, ..Self::zeroed() }
+    }
+
+    fn origin(&self) -> Origin {
+        let is_of_process = [libc::SI_USER, libc::SI_TKILL, libc::SI_QUEUE].contains(&self.code);
+        if is_of_process { Origin::Process(self.pid) } else { Origin::Kernel }
     }
 
     fn from_fault(fault: &Fault) -> Self {
@@ -173,6 +179,8 @@ pub(crate) struct ThreadSignals {
     /// Whether it takes the signals of its process. As on Linux, a signal interrupts only the thread chosen for it.
     is_chosen: bool,
     alternate_stack: AlternateStack,
+    /// The last one whose handler has not returned.
+    fault: Option<HandledFault>,
 }
 
 impl ThreadSignals {
@@ -182,8 +190,8 @@ impl ThreadSignals {
         Self { mask: self.mask, alternate_stack, ..Self::default() }
     }
 
-    pub(crate) fn forget_alternate_stack(&mut self) {
-        self.alternate_stack = AlternateStack::default();
+    pub(crate) fn forget_stacks(&mut self) {
+        (self.alternate_stack, self.fault) = (AlternateStack::default(), None);
     }
 }
 
@@ -325,7 +333,7 @@ impl Kernel {
         } else if [SIGSTOP, SIGTSTP, SIGTTIN, SIGTTOU].contains(&signal) {
             self.give_up(&format!("stopping a process with {}", name(signal)));
         } else {
-            self.die(signal, None);
+            self.die(signal, information.origin());
         }
         false
     }
@@ -334,33 +342,15 @@ impl Kernel {
     pub(crate) fn signal_fault(&mut self, fault: &Fault) {
         let is_blocked = self.thread().signals.mask & bit(fault.signal) != 0;
         if is_blocked || self.process().signals.action(fault.signal).handler <= IGNORE {
-            self.die(fault.signal, Some(fault));
+            self.die(fault.signal, Origin::Instruction(*fault));
         } else {
             self.enter_handler(&SignalInfo::from_fault(fault), Some(fault));
         }
     }
 
-    /// Ends the current process. If the signal stands for a crash, the log gets a stack.
-    fn die(&mut self, signal: i32, fault: Option<&Fault>) {
-        use libc::{SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGSYS, SIGTRAP};
-        if [SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGSYS, SIGTRAP].contains(&signal) {
-            let program = String::from_utf8_lossy(&self.process().program);
-            let access = fault.filter(|fault| fault.exception == 14).map(|fault| {
-                format!(
-                    ", {} the address {:#x}",
-                    if fault.is_write() { "writing" } else { "reading" },
-                    fault.address
-                )
-            });
-            let crash = format!(
-                "{program} was killed by {}{}\n{}",
-                name(signal),
-                access.unwrap_or_default(),
-                self.stack()
-            );
-            self.output.print(format!("{crash}\n").as_bytes());
-            self.crash = Some(crash);
-        }
-        self.end_process(Exit::Signal(signal));
+    /// Whether a process handles a signal, or blocks it in order to wait for it.
+    pub(crate) fn expects_signal(&self, process: &Process, signal: i32) -> bool {
+        let blocks = |tid: &Pid| self.threads[tid].signals.mask & bit(signal) != 0;
+        IGNORE < process.signals.action(signal).handler || process.threads.first().is_some_and(blocks)
     }
 }

@@ -16,6 +16,7 @@ use crate::io::sockets::socket::Socket;
 use crate::kernel::Kernel;
 use crate::memory::Address;
 use crate::outcome::{Errno, Outcome, Result};
+use crate::process::failures::LastWrites;
 use bytemuck::bytes_of;
 use std::rc::Rc;
 
@@ -128,13 +129,22 @@ impl Request {
             require(if writes { description.is_writable() } else { description.is_readable() }, Errno::BADF)?;
             require(self.flags & !KNOWN == 0, Errno::OPNOTSUPP)?;
             let buffers = &mut buffers(kernel)?;
-            if description.endpoint.is_some() {
+            let count = if description.endpoint.is_some() {
                 transfer(kernel, description, self.side, buffers, self.flags & libc::RWF_NOWAIT == 0)
             } else if writes {
                 regular::write(kernel, description, buffers, position, self.open_flags(), |_, _| Ok(()))
             } else {
                 regular::read(kernel, description, buffers, position)
+            }?;
+            if writes
+                && [libc::STDOUT_FILENO, libc::STDERR_FILENO].contains(&fd)
+                && kernel.reports_failures()
+                && let Ok(bytes) = buffers.end_of_first(kernel, count as usize, LastWrites::SIZE_MAX)
+            {
+                let now = kernel.clock.now();
+                kernel.process_mut().last_writes.add(now, bytes);
             }
+            Ok(count)
         })
     }
 

@@ -19,7 +19,21 @@ pub(in crate::io) const SIZE_MAX: u64 = (16 << 40) - BLOCK;
 /// Large contents are copied in parts of this size.
 pub(in crate::io) const PART_SIZE: usize = 1 << 20;
 
-pub(in crate::io) fn free_blocks(inode: &Inode) -> u64 {
+/// The free blocks, for a call whose result shows whether there are any.
+pub(in crate::io) fn shown_free_blocks(inode: &Inode) -> u64 {
+    let free = free_blocks(inode);
+    inode.volume.has_lacked_space.update(|has_lacked| has_lacked || free == 0);
+    free
+}
+
+/// How many of these bytes of a file its volume has room for.
+fn fitting_length(inode: &Inode, content: &Content, bytes: &Range<u64>) -> u64 {
+    let length = content.fitting_length(bytes, free_blocks(inode));
+    inode.volume.has_lacked_space.update(|has_lacked| has_lacked || length < bytes.end - bytes.start);
+    length
+}
+
+fn free_blocks(inode: &Inode) -> u64 {
     let volume = &inode.volume;
     let is_full = volume.is_full.get() && inode.stored.get().is_some();
     if is_full { 0 } else { volume.total_blocks.saturating_sub(volume.usage.blocks.get()) }
@@ -61,7 +75,7 @@ pub(in crate::io) fn new_inode(kernel: &Kernel, volume: &Rc<Volume>, mode: u32, 
 pub(in crate::io) fn create(kernel: &mut Kernel, place: &Place, mode: u32, body: Body) -> Result<Rc<Inode>> {
     let is_directory = matches!(body, Body::Directory(_));
     check_new_name(place, is_directory)?;
-    require(!is_directory || free_blocks(&place.directory) > 0, Errno::NOSPC)?;
+    require(!is_directory || shown_free_blocks(&place.directory) > 0, Errno::NOSPC)?;
     let inode = new_inode(kernel, &place.directory.volume, mode, body);
     if let Some(directory) = place.directory.stored.get() {
         report_creation(kernel, directory, &place.name, &inode, inode.number)?;
@@ -227,7 +241,7 @@ pub(in crate::io) fn write(kernel: &mut Kernel, inode: &Inode, offset: u64, data
     require(offset < SIZE_MAX, Errno::FBIG)?;
     let mut content = inode.content()?.borrow_mut();
     let wanted = offset..SIZE_MAX.min(offset + data.len() as u64);
-    let data = &data[..content.fitting_length(&wanted, free_blocks(inode)) as usize];
+    let data = &data[..fitting_length(inode, &content, &wanted) as usize];
     require(!data.is_empty(), Errno::NOSPC)?;
     let mut known_size = content.size();
     let changed = content.write(offset, data)?;
@@ -274,7 +288,7 @@ pub(in crate::io) fn resize(kernel: &mut Kernel, inode: &Inode, size: u64) -> Re
 /// Gives these bytes their space, without changing the size.
 pub(in crate::io) fn allocate(inode: &Inode, bytes: &Range<u64>) -> Result<()> {
     let mut content = inode.content()?.borrow_mut();
-    require(content.fitting_length(bytes, free_blocks(inode)) == bytes.end - bytes.start, Errno::NOSPC)?;
+    require(fitting_length(inode, &content, bytes) == bytes.end - bytes.start, Errno::NOSPC)?;
     content.allocate(bytes);
     Ok(())
 }

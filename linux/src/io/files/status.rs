@@ -1,6 +1,6 @@
 //! The structures in which `stat`, `statx` and `statfs` describe a file.
 
-use super::changes::free_blocks;
+use super::changes::shown_free_blocks;
 use super::content::BLOCK;
 use super::inode::{Body, Device, Inode};
 use super::paths::NAME_MAX;
@@ -148,8 +148,8 @@ impl VolumeStatus {
             magic,
             block_size: BLOCK,
             blocks: volume.total_blocks,
-            free_blocks: free_blocks(inode),
-            available_blocks: free_blocks(inode),
+            free_blocks: shown_free_blocks(inode),
+            available_blocks: shown_free_blocks(inode),
             files: FILES,
             free_files: FILES,
             id: volume.device,

@@ -27,6 +27,12 @@ pub(in crate::io) struct Syncs {
     waiting: BTreeMap<u64, Waiting>,
 }
 
+impl Syncs {
+    pub(in crate::io) fn are_under_way(&self) -> bool {
+        self.waiting.values().any(|waiting| waiting.has_failed.is_none())
+    }
+}
+
 struct Waiting {
     channel: Channel,
     /// `Some` once the sync has ended.

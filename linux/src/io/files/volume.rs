@@ -26,6 +26,8 @@ pub(in crate::io) struct Volume {
     pub(in crate::io) next_number: Cell<u64>,
     /// The fault `fill_disk`.
     pub(in crate::io) is_full: Cell<bool>,
+    /// Whether a call has found less space than it asked for, or none.
+    pub(in crate::io) has_lacked_space: Cell<bool>,
 }
 
 /// The first SCSI disk, 8:0. The devices of the other volumes have the major number 0.
@@ -33,8 +35,15 @@ pub(in crate::io) const DISK_DEVICE: u64 = 8 << 8;
 
 impl Volume {
     pub(in crate::io) fn new(kind: VolumeKind, device: u64, size: u64) -> Rc<Self> {
-        let (usage, next_number, is_full) = (Rc::default(), Cell::new(1), Cell::new(false));
-        Rc::new(Self { kind, device, total_blocks: size / BLOCK, usage, next_number, is_full })
+        Rc::new(Self {
+            kind,
+            device,
+            total_blocks: size / BLOCK,
+            usage: Rc::default(),
+            next_number: Cell::new(1),
+            is_full: Cell::new(false),
+            has_lacked_space: Cell::new(false),
+        })
     }
 
     pub(in crate::io) fn scratch(device: u64) -> Rc<Self> {

@@ -118,6 +118,12 @@ pub(in crate::io) struct Socket {
 }
 
 impl Network {
+    pub(in crate::io) fn is_reachable(&self) -> bool {
+        let serves =
+            |socket: &Rc<Socket>| socket.state.get() == State::Listening || socket.kind == Kind::Datagrams;
+        !self.streams.is_empty() || self.bound.values().flatten().any(serves)
+    }
+
     pub(in crate::io) fn new(host: &HostStart, now: u64) -> Self {
         let has_fault = |name: &str| host.faults.iter().any(|fault| fault == name);
         // The options of those connections are not known. SO_REUSEADDR on the new socket is enough.

@@ -1,0 +1,136 @@
+//! What the kernel knows about a process that fails: its signal, its stack, and what it has printed last.
+
+use super::{Exit, Pid};
+use crate::clock::SECOND;
+use crate::kernel::Kernel;
+use crate::protocol::{Failure, FailureKind};
+use crate::real::cpu::Fault;
+use crate::signals;
+use libc::{SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGSYS, SIGTRAP};
+use std::collections::VecDeque;
+
+/// The failures of the processes of one job.
+#[derive(Default)]
+pub(crate) struct Failures {
+    pub(crate) job: Pid,
+    /// Each with its time.
+    pub(crate) unreported: Vec<(u64, Failure)>,
+}
+
+/// The last writes of a process to stdout and stderr, wherever these lead. Each has its time.
+#[derive(Debug, Default)]
+pub(crate) struct LastWrites {
+    writes: VecDeque<(u64, Vec<u8>)>,
+    size: usize,
+}
+
+impl LastWrites {
+    /// Go prints the stack of each goroutine after its message.
+    pub(crate) const SIZE_MAX: usize = 256 << 10;
+
+    /// What a process has printed earlier is not why it ends.
+    const AGE_MAX: u64 = SECOND;
+
+    pub(crate) fn add(&mut self, now: u64, bytes: Vec<u8>) {
+        self.size += bytes.len();
+        self.writes.push_back((now, bytes));
+        self.forget_old(now);
+    }
+
+    fn forget_old(&mut self, now: u64) {
+        while let Some((_, bytes)) =
+            self.writes.pop_front_if(|(time, _)| *time + Self::AGE_MAX < now || Self::SIZE_MAX < self.size)
+        {
+            self.size -= bytes.len();
+        }
+    }
+
+    fn into_texts(mut self, now: u64) -> Vec<String> {
+        self.forget_old(now);
+        self.writes.iter().map(|(_, bytes)| String::from_utf8_lossy(bytes).into_owned()).collect()
+    }
+}
+
+/// Why a signal has come.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Origin {
+    Instruction(Fault),
+    Process(Pid),
+    Kernel,
+}
+
+impl Origin {
+    /// For a fault of a page, the end of a sentence.
+    fn access(self) -> String {
+        match self {
+            Self::Instruction(fault) if fault.exception == 14 => {
+                let verb = if fault.is_write() { "writing" } else { "reading" };
+                format!(", {verb} the address {:#x}", fault.address)
+            }
+            _ => String::new(),
+        }
+    }
+}
+
+impl Kernel {
+    /// Whether the failures of the current process are reported.
+    pub(crate) fn reports_failures(&self) -> bool {
+        self.process().job == self.failures.job
+    }
+
+    /// Ends the current process by a signal. If that stands for a crash or an abort, the log gets a stack.
+    pub(crate) fn die(&mut self, signal: i32, origin: Origin) {
+        /// The instruction with which compilers end a program.
+        const UD2: [u8; 2] = [0x0f, 0x0b];
+        let handled = self.handled_fault();
+        let is_trap = || self.memory.peek(self.thread().context.registers.rip).ok() == Some(UD2);
+        let kind = match signal {
+            SIGSEGV | SIGBUS | SIGFPE | SIGSYS => FailureKind::Crash,
+            SIGABRT | SIGTRAP | SIGILL if handled.is_some() => FailureKind::Crash,
+            SIGILL if !is_trap() => FailureKind::Crash,
+            SIGABRT | SIGTRAP | SIGILL => FailureKind::Abort,
+            _ => return self.end_process(Exit::Signal(signal)),
+        };
+        let circumstances = match handled {
+            Some((other, origin)) if other != signal => in_handler(other, origin),
+            Some((_, origin)) => origin.access(),
+            None => origin.access(),
+        };
+        let text = self.describe_failure(&format!("was killed by {}{circumstances}", signals::name(signal)));
+        self.output.print(format!("{text}\n").as_bytes());
+        // A watchdog ends a worker with SIGABRT to get its core dump.
+        let is_killed = matches!(origin, Origin::Process(sender) if sender != self.pid());
+        if kind == FailureKind::Crash || !is_killed {
+            self.note_failure(kind, 128 + signal, text);
+        }
+        self.end_process(Exit::Signal(signal));
+    }
+
+    /// The current process is about to exit with this code.
+    pub(super) fn note_exit(&mut self, code: u8) {
+        if let Some((signal, origin)) = self.handled_fault() {
+            let text =
+                self.describe_failure(&format!("exited with code {code}{}", in_handler(signal, origin)));
+            self.note_failure(FailureKind::Crash, code.into(), text);
+        } else if code != 0 && 0 < self.process().last_writes.size {
+            self.note_failure(FailureKind::Exit, code.into(), String::new());
+        }
+    }
+
+    fn describe_failure(&self, what: &str) -> String {
+        format!("{} {what}\n{}", String::from_utf8_lossy(&self.process().program), self.stack())
+    }
+
+    fn note_failure(&mut self, kind: FailureKind, code: i32, text: String) {
+        if self.reports_failures() {
+            let (now, process) = (self.clock.now(), self.process_mut());
+            let program = String::from_utf8_lossy(&process.program).into_owned();
+            let printed = std::mem::take(&mut process.last_writes).into_texts(now);
+            self.failures.unreported.push((now, Failure { kind, program, code, text, printed }));
+        }
+    }
+}
+
+fn in_handler(signal: i32, origin: Origin) -> String {
+    format!(" in the handler of {}{}", signals::name(signal), origin.access())
+}
