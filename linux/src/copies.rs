@@ -3,13 +3,14 @@
 use crate::kernel::Kernel;
 use crate::memory::{Image, PAGE, SpaceId};
 use crate::protocol::CopyRequest;
-use crate::real::copying::{self, Side};
+use crate::real::copying::Side;
 use crate::real::turns::Handover;
 use crate::trace::Trace;
 use rustix::fs::{Mode, OFlags};
 use rustix::io::Errno;
 use serde_json::json;
 use std::collections::{BTreeMap, VecDeque};
+use std::os::fd::OwnedFd;
 
 /// A copy while the real processes make their images.
 pub(crate) struct PendingCopy {
@@ -45,22 +46,28 @@ impl Kernel {
         }
         self.connection.free_buffers();
         self.output.free_buffers();
-        match imaged.and_then(|_| fork(&copy.request)) {
+        let streams = imaged.and_then(|_| open_streams(&copy.request));
+        let group = copy.request.group;
+        self.copy = Some(copy);
+        let streams = streams.map_err(|error| self.finish_copy(Err(error))).ok()?;
+        Some(Handover::Copy { streams, group })
+    }
+
+    pub(crate) fn finish_copy(&mut self, result: Result<Side, Errno>) {
+        let copy = self.copy.take().expect("a copy is under way");
+        match result {
             Ok(Side::Copy) => self.memory.begin_copy(copy.images),
             Ok(Side::Original(of_files)) => {
                 self.connection.send_value(&json!({"copied": true, "memory": of_files + private_bytes()}));
             }
             Err(_) => self.connection.send_value(&json!({"copied": false})),
         }
-        None
     }
 }
 
-fn fork(CopyRequest { stdin, stdout, stderr, group }: &CopyRequest) -> Result<Side, Errno> {
+fn open_streams(CopyRequest { stdin, stdout, stderr, .. }: &CopyRequest) -> Result<[OwnedFd; 3], Errno> {
     let open = |path, flags| rustix::fs::open(path, flags, Mode::empty());
-    let streams =
-        [open(stdin, OFlags::RDONLY)?, open(stdout, OFlags::WRONLY)?, open(stderr, OFlags::WRONLY)?];
-    copying::copy_host(&streams, *group)
+    Ok([open(stdin, OFlags::RDONLY)?, open(stdout, OFlags::WRONLY)?, open(stderr, OFlags::WRONLY)?])
 }
 
 /// The resident memory of this real process that belongs to no file.

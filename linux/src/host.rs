@@ -13,10 +13,12 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use std::process::ExitCode;
 
-/// Runs the host until the simulator closes its input.
+/// Runs the host until the simulator closes its input. It refuses a process with threads, or with another allocator.
+///
+/// Call it first in `main`: programs replace the memory at low addresses, where a static may have put its blocks.
 pub fn main() -> ExitCode {
     if let Err(error) = heap::share() {
-        return fail(&format!("the host cannot reserve the addresses of its heap: {error}"));
+        return fail(&error);
     }
     confinement::leave_low_addresses();
     let driver = match Driver::from_arguments(std::env::args_os().skip(1).collect()) {

@@ -15,6 +15,7 @@ use crate::process::failures::Failures;
 use crate::process::{Pid, Process, Table, Thread};
 use crate::protocol::Start;
 use crate::random::Random;
+use crate::real::copying::Side;
 use crate::real::cpu::{self, Trap};
 use crate::real::turns::Handover;
 use crate::real::vdso::ClockPage;
@@ -117,8 +118,11 @@ impl Kernel {
         self.stalls.seed = seed;
     }
 
-    /// Runs threads until another real process is needed.
-    pub(crate) fn run(&mut self) -> Handover {
+    /// Runs threads until another real process is needed. `copied` is the result of a [`Handover::Copy`].
+    pub(crate) fn run(&mut self, copied: Option<Result<Side, Errno>>) -> Handover {
+        if let Some(result) = copied {
+            self.finish_copy(result);
+        }
         self.memory.begin_turn();
         loop {
             if let Some(fork) = self.memory.take_fork() {

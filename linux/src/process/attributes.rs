@@ -4,6 +4,7 @@ use super::Pid;
 use crate::kernel::Kernel;
 use crate::memory::Address;
 use crate::outcome::{Errno, Outcome, unsupported};
+use crate::real::cpu::Context;
 use bytemuck::{Pod, Zeroable};
 
 /// Linux's `rlimit`. Only those of descriptors, of the size of files and of the stack have an effect.
@@ -125,13 +126,13 @@ pub(crate) fn arch_prctl(kernel: &mut Kernel, operation: i32, address: Address) 
     const SET_FS: i32 = 0x1002;
     const GET_FS: i32 = 0x1003;
     const GET_GS: i32 = 0x1004;
-    let fs = kernel.thread().context.fs;
+    let Context { fs, gs, .. } = kernel.thread().context;
     match operation {
-        SET_FS if address >> 47 != 0 => return Err(Errno::PERM.into()),
+        SET_FS | SET_GS if address >> 47 != 0 => return Err(Errno::PERM.into()),
         SET_FS => kernel.thread_mut().context.fs = address,
         GET_FS => kernel.memory.write(address, &fs)?,
-        GET_GS => kernel.memory.write(address, &0_u64)?,
-        SET_GS => return Err(unsupported("the register `gs`")),
+        GET_GS => kernel.memory.write(address, &gs)?,
+        SET_GS => kernel.thread_mut().context.gs = address,
         _ => return Err(Errno::INVAL.into()),
     }
     Ok(0)

@@ -7,7 +7,7 @@ use rustix::fs::{MemfdFlags, OFlags, SeekFrom};
 use rustix::io::Errno;
 use std::os::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd, RawFd};
 
-/// In which of the two hosts [`copy_host`] has returned.
+/// Which of the two hosts a process belongs to after a copy.
 pub(crate) enum Side {
     /// With the bytes of the files that were copied.
     Original(u64),
@@ -22,7 +22,10 @@ pub(crate) fn is_in_memory(file: BorrowedFd<'_>) -> bool {
 }
 
 /// The copy has these as its stdin, stdout and stderr, and joins this process group. It is no child of the original.
-pub(crate) fn copy_host(streams: &[OwnedFd; 3], group: u32) -> Result<Side, Errno> {
+///
+/// # Safety
+/// No mutable reference into the heap may be in use: the compiler could keep its changes from memory until after the copy.
+pub(super) unsafe fn copy_host(streams: &[OwnedFd; 3], group: u32) -> Result<Side, Errno> {
     let mut files = Vec::new();
     for number in open_descriptors()?.into_iter().filter(|number| is_in_memory(borrow(*number))) {
         files.push((number, rustix::fs::memfd_create(c"copy", MemfdFlags::CLOEXEC)?));

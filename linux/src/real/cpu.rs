@@ -55,6 +55,8 @@ pub(crate) struct Context {
     pub(crate) registers: Registers,
     /// The address of the thread's local storage.
     pub(crate) fs: u64,
+    /// The base of the other segment, which only programs use.
+    pub(crate) gs: u64,
     trap: Trap,
     pub(crate) floats: Floats,
 }
@@ -119,7 +121,7 @@ pub(crate) const TRAP_FLAG: u64 = 0x100;
 impl Context {
     pub(crate) fn new(rip: u64, rsp: u64) -> Self {
         let registers = Registers { rip, rsp, ..Registers::default() };
-        Self { registers, fs: 0, trap: Trap::Tick, floats: Floats::initial() }
+        Self { registers, fs: 0, gs: 0, trap: Trap::Tick, floats: Floats::initial() }
     }
 }
 
@@ -141,7 +143,8 @@ pub(crate) fn step(context: &mut Context) -> Trap {
 }
 
 fn run_with(context: &mut Context, flags: u64) -> Trap {
-    if PROGRAM_END <= context.registers.rip || PROGRAM_END <= context.fs {
+    let is_canonical = |address: u64| (address as i64) << 16 >> 16 == address as i64;
+    if PROGRAM_END <= context.registers.rip || PROGRAM_END <= context.fs || !is_canonical(context.gs) {
         let address = context.registers.rip;
         return Trap::Fault(Fault { signal: libc::SIGSEGV, code: 1, address, exception: 14, error: 0x14 });
     }
@@ -171,6 +174,7 @@ unsafe extern "C" fn enter(context: *mut Context) {
         "mov [rip + {stack}], rsp",
         "rdfsbase rax; mov [rip + {kernel_fs}], rax",
         "mov rax, [rdi + {fs}]; wrfsbase rax",
+        "mov rax, [rdi + {gs}]; wrgsbase rax",
         "mov eax, {components}; xor edx, edx; xrstor64 [rdi + {floats}]",
         // `iretq` loads the stack pointer, the flags and the instruction pointer at once.
         "mov eax, ss; push rax; push [rdi + 120]; push [rdi + 136]; mov eax, cs; push rax; push [rdi + 128]",
@@ -182,6 +186,7 @@ unsafe extern "C" fn enter(context: *mut Context) {
         stack = sym KERNEL_STACK,
         kernel_fs = sym KERNEL_FS,
         fs = const offset_of!(Context, fs),
+        gs = const offset_of!(Context, gs),
         floats = const offset_of!(Context, floats),
         components = const floats::COMPONENTS,
     )
@@ -192,6 +197,7 @@ unsafe extern "C" fn enter(context: *mut Context) {
 unsafe extern "C" fn leave(context: *mut Context) -> ! {
     naked_asm!(
         "rdfsbase rax; mov [rdi + {fs}], rax",
+        "rdgsbase rax; mov [rdi + {gs}], rax",
         "mov rax, [rip + {kernel_fs}]; wrfsbase rax",
         "mov rsp, [rip + {stack}]",
         "pop r15; pop r14; pop r13; pop r12; pop rbp; pop rbx",
@@ -199,6 +205,7 @@ unsafe extern "C" fn leave(context: *mut Context) -> ! {
         stack = sym KERNEL_STACK,
         kernel_fs = sym KERNEL_FS,
         fs = const offset_of!(Context, fs),
+        gs = const offset_of!(Context, gs),
     )
 }
 
@@ -245,6 +252,13 @@ struct Frame {
 
 pub(super) const X86_64: u32 = 0xc000_003e;
 
+/// Linux leaves the program's flags to a handler. With the alignment check, any unaligned access of the kernel would fault, and
+/// so would `iretq` with the flag for nested tasks.
+#[unsafe(naked)]
+unsafe extern "C" fn handler() {
+    naked_asm!("push {flags}; popfq; jmp {on_signal}", flags = const FIXED_FLAGS, on_signal = sym on_signal)
+}
+
 /// It runs with the program's `fs`, so it must not use thread-local storage.
 unsafe extern "C" fn on_signal(signal: i32, information: &Information, frame: &mut Frame) {
     let is_program_code = frame.registers.rip < PROGRAM_END;
@@ -289,7 +303,7 @@ pub(super) fn catch_traps() -> Result<(), Errno> {
         let stack = [call(libc::SYS_mmap, [0, STACK_SIZE, protection, flags, u64::MAX])?, 0, STACK_SIZE];
         call(libc::SYS_sigaltstack, [&raw const stack as u64])?;
         let mut action: libc::sigaction = std::mem::zeroed();
-        action.sa_sigaction = on_signal as *const () as usize;
+        action.sa_sigaction = handler as *const () as usize;
         action.sa_flags = libc::SA_SIGINFO | libc::SA_ONSTACK | libc::SA_NODEFER | libc::SA_RESTART;
         for signal in [SIGSYS, SIGSEGV, SIGBUS, SIGILL, SIGFPE, SIGTRAP, SIGVTALRM, SIGWINCH] {
             libc::sigaction(signal, &action, null_mut());

@@ -40,12 +40,35 @@ static HEADER: AtomicPtr<Header> = AtomicPtr::new(null_mut());
 /// The descriptor of the file in memory that holds the heap.
 static FILE: AtomicI32 = AtomicI32::new(-1);
 
-/// Takes all further blocks from the shared heap. No earlier block may be in use: a program's memory can take its place.
-pub(crate) fn share() -> Result<(), Errno> {
+/// Takes all further blocks from the shared heap. The error is for the user.
+///
+/// Earlier blocks may still be freed. One below [`PROGRAM_END`](super::PROGRAM_END) must not be read once a program runs, because that takes its place.
+pub(crate) fn share() -> Result<(), String> {
+    // The folder has two links, and one for each thread.
+    let links = rustix::fs::stat("/proc/self/task")
+        .map_err(|error| format!("the host needs /proc: {error}"))?
+        .st_nlink;
+    if 3 < links || !header().is_null() {
+        return Err("the host needs a process of its own, without threads".into());
+    }
+    // SAFETY: There is no heap yet, and no other thread.
+    unsafe { create() }
+        .map_err(|error| format!("the host cannot reserve the addresses of its heap: {error}"))?;
+    let mut block = std::hint::black_box(Box::new(0));
+    if is_shared(&raw mut *block) {
+        Ok(())
+    } else {
+        Err("the host needs `heap` as the global allocator".into())
+    }
+}
+
+/// # Safety
+/// There must be no heap yet. From now on, only one thread may use a [`Heap`].
+unsafe fn create() -> Result<(), Errno> {
     let file = rustix::fs::memfd_create(c"heap", MemfdFlags::CLOEXEC)?;
     rustix::fs::ftruncate(&file, SIZE as u64)?;
     FILE.store(file.into_raw_fd(), Relaxed);
-    // SAFETY: There is no heap yet.
+    // SAFETY: The new file is an empty heap.
     unsafe { map_again() }
 }
 
@@ -68,7 +91,11 @@ fn header() -> *mut Header {
     HEADER.load(Relaxed)
 }
 
-// SAFETY: Each block goes back to the allocator that has made it, because none is in use when `share` is called.
+fn is_shared(block: *mut u8) -> bool {
+    !header().is_null() && (block as usize).wrapping_sub(header() as usize) < SIZE
+}
+
+// SAFETY: Each block goes back to the allocator that has made it, which its address shows, or to none.
 unsafe impl<Usual: GlobalAlloc> GlobalAlloc for Heap<Usual> {
     #[inline]
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
@@ -88,7 +115,12 @@ unsafe impl<Usual: GlobalAlloc> GlobalAlloc for Heap<Usual> {
     unsafe fn dealloc(&self, block: *mut u8, layout: Layout) {
         // SAFETY: See `alloc`.
         unsafe {
-            if header().is_null() { self.0.dealloc(block, layout) } else { SharedHeap.dealloc(block, layout) }
+            // A block from before `share` stays: a program may have replaced it, or the state of its allocator.
+            if header().is_null() {
+                self.0.dealloc(block, layout)
+            } else if is_shared(block) {
+                SharedHeap.dealloc(block, layout)
+            }
         }
     }
 
@@ -142,8 +174,10 @@ unsafe impl GlobalAlloc for SharedHeap {
         }
     }
 
+    /// Also takes a block of another allocator, and leaves that where it is.
     unsafe fn realloc(&self, block: *mut u8, layout: Layout, size: usize) -> *mut u8 {
-        if block_size(size, layout) == block_size(layout.size(), layout) {
+        let is_own = is_shared(block);
+        if is_own && block_size(size, layout) == block_size(layout.size(), layout) {
             return block;
         }
         // SAFETY: The caller guarantees a valid size. The two blocks differ, and each holds the copied bytes.
@@ -151,9 +185,38 @@ unsafe impl GlobalAlloc for SharedHeap {
             let moved = self.alloc(Layout::from_size_align_unchecked(size, layout.align()));
             if !moved.is_null() {
                 moved.copy_from_nonoverlapping(block, size.min(layout.size()));
-                self.dealloc(block, layout);
+                if is_own {
+                    self.dealloc(block, layout);
+                }
             }
             moved
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::alloc::System;
+
+    #[test]
+    fn a_process_with_threads_is_refused() {
+        let error = std::thread::spawn(share).join().unwrap().unwrap_err();
+        assert!(error.ends_with("without threads"), "{error}");
+    }
+
+    #[test]
+    fn a_block_from_before_the_shared_heap_never_enters_it() {
+        let (allocator, layout) = (heap(System), Layout::new::<[u8; 20]>());
+        // SAFETY: No other test makes or uses a heap. Each block is used within its size, and given up once.
+        unsafe {
+            let [freed, grown] = [(); 2].map(|()| allocator.alloc(layout));
+            grown.write(7);
+            create().unwrap();
+            allocator.dealloc(freed, layout);
+            let moved = allocator.realloc(grown, layout, 30);
+            assert!(is_shared(moved) && moved.read() == 7);
+            assert!(is_shared(allocator.alloc(layout)));
         }
     }
 }

@@ -1,7 +1,8 @@
 //! The real machine: its processor, its memory and its processes. All `unsafe` code of the crate is here.
 //!
 //! The program and the kernel share an address space. The program has the addresses below [`PROGRAM_END`], and no Rust
-//! object lives there. So changing that memory cannot break the kernel.
+//! object lives there. So the kernel's changes of that memory cannot break it. Nothing keeps the program to its part, though:
+//! a wild store above that address can reach the kernel's heap, stack or statics. The host is no sandbox.
 
 pub(crate) mod cpu;
 pub(crate) mod floats;

@@ -80,6 +80,9 @@ pub(crate) fn remap(from: &Range<u64>, to: &Range<u64>) -> Result<(), Errno> {
 }
 
 /// The bytes of a file, mapped for the kernel. It exists only in this real process, so it must not outlive a turn.
+///
+/// It assumes that no process outside of the host changes the file meanwhile. Linux assumes the same of a library that a program
+/// has loaded. A copy would cost the size of the program for each stack and each stall.
 pub(crate) struct FileView {
     address: u64,
     length: usize,
@@ -100,7 +103,8 @@ impl Deref for FileView {
     type Target = [u8];
 
     fn deref(&self) -> &[u8] {
-        // SAFETY: The mapping lives as long as `self`. No program runs while the kernel looks at a file.
+        // SAFETY: The mapping lives as long as `self`. No program runs while the kernel looks at a file, and the type
+        // states its assumption about other processes.
         unsafe { std::slice::from_raw_parts(self.address as *const u8, self.length) }
     }
 }

@@ -2,8 +2,11 @@
 //!
 //! They share the heap and the table of real descriptors. All are children of the first one, and die with it.
 
+use super::copying::{self, Side};
 use super::pages::{self, MAPPABLE};
 use super::{call, cpu};
+use rustix::io::Errno;
+use std::os::fd::OwnedFd;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
 
 /// A real process waits on this word for its turn.
@@ -20,6 +23,8 @@ pub(crate) enum Handover {
     Fork(Turn),
     /// The same without the program's memory, whose pages a fork would have to protect one by one.
     ForkEmpty(Turn),
+    /// Makes a second host, with these standard streams and in this process group. Both go on.
+    Copy { streams: [OwnedFd; 3], group: u32 },
 }
 
 /// The real id of the first process, which never ends. Forks inherit it.
@@ -44,22 +49,26 @@ impl Turn {
         while self.0.swap(0, Ordering::SeqCst) == 0 {
             let arguments = [self.0.as_ptr() as u64, libc::FUTEX_WAIT as u64, 0, timeout];
             // SAFETY: The word lives forever, and the timeout during the call.
-            if unsafe { call(libc::SYS_futex, arguments) } == Err(rustix::io::Errno::TIMEDOUT) {
+            if unsafe { call(libc::SYS_futex, arguments) } == Err(Errno::TIMEDOUT) {
                 reap();
             }
         }
     }
 }
 
-/// Calls `run` again and again, in whichever process has the turn.
+/// Calls `run` again and again, in whichever process has the turn. After a copy, it gets the result.
 ///
-/// No reference to the state exists while another process changes it.
-pub(crate) fn take_turns<State>(state: Box<State>, run: fn(&mut State) -> Handover) -> ! {
+/// No reference to the state exists while another process changes it, or while it is copied.
+pub(crate) fn take_turns<State>(
+    state: Box<State>,
+    run: fn(&mut State, Option<Result<Side, Errno>>) -> Handover,
+) -> ! {
     let state = Box::into_raw(state);
     become_first();
+    let mut copied = None;
     loop {
         // SAFETY: The state is in the shared heap, is never freed, and belongs to the process that has the turn.
-        match run(unsafe { &mut *state }) {
+        match run(unsafe { &mut *state }, copied.take()) {
             Handover::Pass { own, next } => {
                 next.give();
                 own.wait();
@@ -81,6 +90,10 @@ pub(crate) fn take_turns<State>(state: Box<State>, run: fn(&mut State) -> Handov
                 } else {
                     let _ = pages::advise(&MAPPABLE, libc::MADV_DOFORK);
                 }
+            }
+            Handover::Copy { streams, group } => {
+                // SAFETY: `run` has returned, so nothing borrows the state.
+                copied = Some(unsafe { copying::copy_host(&streams, group) });
             }
         }
     }

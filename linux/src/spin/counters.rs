@@ -76,6 +76,7 @@ impl Uses {
 fn value_of(register: Register, context: &Context) -> Option<u64> {
     match register {
         Register::FS => Some(context.fs),
+        Register::GS => Some(context.gs),
         _ if register.is_segment_register() => Some(0),
         _ if register.is_gpr64() || register.is_gpr32() => {
             Some(*{ context.registers }.by_number()[register.number()])

@@ -173,3 +173,20 @@ CASE(clocks_agree_and_sleeps_last) {
   SHOW(nanosleep(&(struct timespec){0, 1000000000}, NULL));
   SHOW(alarm(1000)), SHOW(alarm(0) > 900);
 }
+
+// Makes a call with these flags of the processor, and returns those of them that are still set.
+static long write_with_flags(long flags) {
+  long result = SYS_write, left;
+  __asm__ volatile("sub $128, %%rsp; pushfq; or %[flags], (%%rsp); popfq; syscall;"
+                   "pushfq; mov (%%rsp), %[left]; andq $~0x44000, (%%rsp); popfq; add $128, %%rsp"
+                   : "+a"(result), [left] "=&r"(left)
+                   : [flags] "r"(flags), "D"(1), "S"("odd in length\n"), "d"(14)
+                   : "rcx", "r11", "memory", "cc");
+  return left & flags;
+}
+
+CASE(flags_of_the_program_do_not_reach_the_kernel) {
+  enum { NESTED_TASK = 0x4000, ALIGNMENT_CHECK = 0x40000 };
+  SHOW(write_with_flags(ALIGNMENT_CHECK));
+  write_with_flags(NESTED_TASK);
+}

@@ -165,3 +165,29 @@ CASE(a_thread_has_a_name) {
   pthread_getname_np(pthread_self(), name, sizeof name);
   puts(name);
 }
+
+enum { SET_GS = 0x1001, GET_GS = 0x1004 };
+
+static long gs_base(void) {
+  long base;
+  __asm__ volatile("rdgsbase %0" : "=r"(base));
+  return base;
+}
+
+static void *change_gs(void *base) {
+  SHOW(gs_base());
+  __asm__ volatile("wrgsbase %0" ::"r"(base));
+  sched_yield();
+  SHOW(gs_base());
+  return NULL;
+}
+
+CASE(each_thread_has_its_own_gs) {
+  long base = -2;
+  SHOW(syscall(SYS_arch_prctl, SET_GS, 0x1000));
+  pthread_join(start(change_gs, (void *)0x2000), NULL);
+  SHOW(gs_base());
+  SHOW(syscall(SYS_arch_prctl, GET_GS, &base));
+  SHOW(base);
+  SHOW(syscall(SYS_arch_prctl, SET_GS, 1L << 62));
+}
