@@ -1,6 +1,7 @@
 //! The host of a *server*: a program with sockets and files instead of messages and records.
 //! The documentation for users is at `seaworthy_sim::host`.
 
+use super::process_end::ProcessReport;
 use seaworthy_core::types::NodeId;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -248,7 +249,8 @@ pub enum Call {
     /// The SDK has made a mistake of its own. No call of the step counts, and the run ends like a panic of the simulator.
     #[serde(skip)]
     InternalError { text: String },
-    /// As `Exit`, but the program has not chosen to end, so that a supervisor is no excuse.
+    /// As `Exit`, but the program has not chosen to end, so that a supervisor is no excuse. Nothing is one if `text` is
+    /// the message of a crash, such as an index out of range.
     #[serde(skip)]
     Panic { text: String },
     /// As `Sync`, for `fdatasync`, `msync` and a write with `O_DSYNC`. The `length` 0 means up to the end of the file.
@@ -275,6 +277,9 @@ pub enum Call {
     MembersChanged { id: u64, done: bool },
     /// The command of a [`HostEvent::AfterFaults`] has succeeded for this node.
     AfterFaultsDone { node: HostId },
+    #[doc(hidden)]
+    #[serde(skip)]
+    Report(ProcessReport),
 }
 
 /// What happens to a program on its host.

@@ -107,7 +107,10 @@ impl Summary {
             let after = smallest.cause.violation().and_then(|found| found.circumstances());
             CauseGroup {
                 name: match &place {
-                    _ if rule.is_some() || after.is_some() || property == Some(Property::FACTS_AGREE) => {
+                    _ if rule.is_some() && property != Some(Property::NoPanic)
+                        || after.is_some()
+                        || property == Some(Property::FACTS_AGREE) =>
+                    {
                         smallest.short_name()
                     }
                     Some(place) if !place.contains(".rs:") => {

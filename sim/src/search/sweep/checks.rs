@@ -76,7 +76,10 @@ fn applies(checked: &PropertyRule, declaration: &Declaration) -> bool {
     ];
     let promises = promises(declaration.workloads());
     let is_waived = Rule::ALL.iter().any(|rule| rule.name() == checked.name && rule.is_waived_by(&promises));
-    !is_waived && needs.into_iter().all(|(rule, is_met)| is_met || rule != checked)
+    // Most violations of `no_panic` name no rule, so the runs cannot be counted by rule.
+    !is_waived
+        && !rule::OF_PROCESSES.contains(&checked)
+        && needs.into_iter().all(|(rule, is_met)| is_met || rule != checked)
 }
 
 #[cfg(test)]

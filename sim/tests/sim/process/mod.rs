@@ -4,6 +4,7 @@
 
 mod batches;
 mod declarations;
+mod ends;
 mod facts_and_properties;
 mod conformance;
 mod harm;

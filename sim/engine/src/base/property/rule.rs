@@ -76,9 +76,9 @@ impl PropertyRule {
         }
     }
 
-    /// Those of this table, and those of the workloads.
+    /// Those of this table, those of the processes of a server, and those of the workloads.
     pub fn all() -> impl Iterator<Item = &'static Self> {
-        RULES.iter().copied().chain(OF_WORKLOADS.iter())
+        RULES.iter().chain(OF_PROCESSES).copied().chain(OF_WORKLOADS.iter())
     }
 
     /// The rules of a property.
@@ -119,15 +119,17 @@ const FULL_MEMORY: &str = "a node can run out of memory";
 
 /// Declares a constant for each row, and the list of all.
 macro_rules! rules {
-    ($($row:ident = $property:expr, $name:literal, $statement:literal $(, $method:ident $arguments:tt)*;)+) => {
+    ($(#[$doc:meta])* $list:ident: $($row:ident = $property:expr, $name:literal, $statement:literal $(, $method:ident $arguments:tt)*;)+) => {
         $(pub const $row: &PropertyRule = &PropertyRule::harm($property, $name, $statement)$(.$method $arguments)*;)+
 
-        /// The rules of the table, in the order of their properties.
-        pub static RULES: &[&PropertyRule] = &[$($row),+];
+        $(#[$doc])*
+        pub static $list: &[&PropertyRule] = &[$($row),+];
     };
 }
 
 rules! {
+    /// The rules of the table, in the order of their properties.
+    RULES:
     ONE_LEADER = ElectionSafety, "election_safety.one_leader",
         "A term has at most one leader.", or(OTHER_ENTRIES);
     ELECTED_ONCE = ElectionSafety, "election_safety.elected_once",
@@ -314,6 +316,26 @@ rules! {
         "A healthy node answers or refuses each request.", or("a client must wait for its timeout");
     REFUSALS_END = Property::REQUESTS_ANSWERED, "requests_answered.refusals",
         "A steady leader does not refuse one request forever.";
+}
+
+rules! {
+    /// The parts of `no_panic` after whose violation a server can go on. Scripts know the violations of the first three by the
+    /// name of the property, so those do not name their rule.
+    OF_PROCESSES:
+    NODE_KEEPS_RUNNING = NoPanic, "no_panic.exit",
+        "A node ends only after SIGTERM, after a fault of its disk, or under a supervisor.";
+    SUPERVISED_NODE_EXITS = NoPanic, "no_panic.supervised",
+        "A node with a supervisor may exit, but does not panic.";
+    NO_EXIT_LOOP = NoPanic, "no_panic.exit_loop",
+        "After the last fault a node with a supervisor soon stays up.";
+    NO_CRASH_AFTER_FAULT = NoPanic, "no_panic.crash_after_fault",
+        "After SIGTERM or a fault of its disk a node may exit or panic, but has no memory fault, nil pointer or the like.";
+    EXIT_FOLLOWS_FAULT = NoPanic, "no_panic.unrelated_exit",
+        "A node that ends after a fault of its disk has met that fault, and ends soon after it.";
+    NO_FAILED_CHILD = NoPanic, "no_panic.child",
+        "No process of a running node crashes, and none panics without SIGTERM or a fault of its disk.";
+    NO_DEADLOCK = NoPanic, "no_panic.deadlock",
+        "Something can always wake a program that tests itself.";
 }
 
 #[cfg(test)]

@@ -13,12 +13,52 @@ pub(crate) struct Process {
     /// Whether they have waited during a pause.
     pub(crate) has_backlog: bool,
     pub(crate) syncs: Vec<PendingSync>,
-    /// A fault that it has met, and because of which it may exit.
+    /// A fault of its disk since its start.
     pub(crate) disk_fault: Option<DiskFailure>,
+    pub(crate) fault_times: FaultTimes,
     /// Whether it has got SIGTERM.
     pub(crate) is_stopping: bool,
     /// Whether a restart waits for its end.
     pub(crate) is_awaited: bool,
+}
+
+/// When the faults of a disk have ended. The time stands still while the process is paused, because it cannot react then.
+#[derive(Debug, Default)]
+pub(crate) struct FaultTimes {
+    failed_sync: Option<Span>,
+    freed_space: Option<Span>,
+    paused_since: Option<Time>,
+    paused_for: Span,
+}
+
+impl FaultTimes {
+    pub(crate) fn on_failed_sync(&mut self, now: Time) {
+        self.failed_sync = Some(self.running_time(now));
+    }
+
+    pub(crate) fn on_freed_space(&mut self, now: Time) {
+        self.freed_space = Some(self.running_time(now));
+    }
+
+    pub(crate) fn on_pause(&mut self, now: Time) {
+        self.paused_since = Some(now);
+    }
+
+    pub(crate) fn on_resume(&mut self, now: Time) {
+        self.paused_for.0 += (now - self.paused_since.take().unwrap_or(now)).0;
+    }
+
+    pub(crate) fn since_failed_sync(&self, now: Time) -> Option<Span> {
+        self.failed_sync.map(|time| Span(self.running_time(now).0 - time.0))
+    }
+
+    pub(crate) fn since_freed_space(&self, now: Time) -> Option<Span> {
+        self.freed_space.map(|time| Span(self.running_time(now).0 - time.0))
+    }
+
+    fn running_time(&self, now: Time) -> Span {
+        Span(self.paused_since.unwrap_or(now).0 - self.paused_for.0)
+    }
 }
 
 #[derive(Debug)]

@@ -1,14 +1,23 @@
-//! Whether the program of a server may end by itself.
+//! Whether a process of a server may end by itself.
+//!
+//! An excuse covers what its fault explains. SIGTERM and the faults of a disk explain an exit or a panic, a supervisor only an
+//! exit, and nothing explains a crash.
 
 use super::{Judge, Situation};
 use crate::base::excuse::Excuse;
-use crate::base::property::{Property, Violation};
+use crate::base::property::{Property, Violation, rule};
 use crate::base::sorted_map::SortedMap;
+use crate::base::time::Span;
 use crate::engine::host::storage::DiskFailure;
 use crate::engine::host::{Host, Standing, position};
+use crate::engine::report::excused_ends::{EndExcuse, ExcusedEnds};
 use crate::interface::host::HostId;
+use crate::interface::process_end::{EndKind, ProcessEnd};
 use crate::interface::replica::Replica;
 use seaworthy_core::types::NodeId;
+
+/// How long a fault of a disk explains an end once it is over. Docker gives a server as long to shut down.
+const REACTION_TIME: Span = Span::seconds(10);
 
 /// Why an exit is no violation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,40 +37,137 @@ pub(super) struct Exits {
     pub(super) excuse: Option<Excuse>,
     /// What the last exit under a supervisor would have been, by node.
     supervised: SortedMap<NodeId, Violation>,
+    excused: ExcusedEnds,
+}
+
+/// What the faults of a node say about the end of one of its processes.
+enum Explanation {
+    Fault(EndExcuse),
+    /// Its disk has had a fault that does not explain the end, for the reason in these words.
+    Unrelated(String),
+    None,
+}
+
+fn explain<R: Replica>(run: &Situation<'_, R>, host: &Host<R>, end: &ProcessEnd) -> Explanation {
+    let (process, faults) = (&host.process, &host.disk.faults);
+    let is_recent = |time: Option<Span>| time.is_some_and(|time| time <= REACTION_TIME);
+    let was_full = faults.is_full || is_recent(process.fault_times.since_freed_space(run.now));
+    // Damage lasts, and a server may read the damaged block at any time.
+    let explains_any_end = faults.is_damaged || run.declaration.unchecked.names(rule::EXIT_FOLLOWS_FAULT);
+    Explanation::Fault(match process.disk_fault {
+        _ if process.is_stopping => EndExcuse::Stop,
+        None if faults.is_damaged => EndExcuse::DamagedDisk,
+        None => return Explanation::None,
+        Some(_) if is_recent(process.fault_times.since_failed_sync(run.now)) => EndExcuse::FailedSync,
+        Some(_) if was_full && end.met_full_disk != Some(false) => EndExcuse::FullDisk,
+        Some(DiskFailure::Sync) if explains_any_end => EndExcuse::FailedSync,
+        Some(_) if explains_any_end => EndExcuse::FullDisk,
+        Some(_) if was_full => {
+            return Explanation::Unrelated("although no call had met its full disk".into());
+        }
+        Some(_) => {
+            return Explanation::Unrelated(format!("more than {REACTION_TIME} after the fault of its disk"));
+        }
+    })
+}
+
+fn is_forbidden_crash<R: Replica>(run: &Situation<'_, R>, end: &ProcessEnd) -> bool {
+    end.kind == EndKind::Crash && !run.declaration.unchecked.names(rule::NO_CRASH_AFTER_FAULT)
 }
 
 impl<R: Replica> Judge<R> {
-    /// A program has ended, for the reason in `text`. Its end `is_chosen` unless it is a panic.
+    /// The program of a host has ended.
     pub(crate) fn on_exit(
         &mut self,
         run: &Situation<'_, R>,
         id: HostId,
-        text: &str,
-        is_chosen: bool,
+        end: &ProcessEnd,
     ) -> Result<Exit, Violation> {
+        let ProcessEnd { kind, text, place, .. } = end;
         let violation = Violation {
             node: id.node(),
             ..Violation::new(Property::NoPanic, format!("{id} has ended: {text}"))
         };
-        let Some(host) = id.node().map(|node| &run.hosts[position(node)]) else { return Err(violation) };
+        let Some(node) = id.node().filter(|_| *kind != EndKind::SetupError) else { return Err(violation) };
+        let (host, unchecked) = (&run.hosts[position(node)], &run.declaration.unchecked);
         // A node that cannot reach the cluster yet, or learns of its removal, may give up. The operator starts it again.
-        let is_changing = host.standing == Standing::Changing;
-        let is_supervised = is_chosen
-            && (is_changing || run.declaration.server.as_ref().is_some_and(|server| server.is_supervised));
-        let (exit, excuse) = match host.process.disk_fault {
-            _ if host.process.is_stopping => return Ok(Exit::Stopped),
-            Some(_) if is_supervised => (Exit::Supervised, Excuse::DiskFault),
-            Some(fault) => (Exit::AfterFault(fault), Excuse::DiskFault),
-            None if host.disk.faults.is_damaged => (Exit::OnDamagedDisk, Excuse::DiskFault),
-            None if is_supervised && is_changing => (Exit::Supervised, Excuse::MembershipChange),
-            None if is_supervised => (Exit::Supervised, Excuse::Supervised),
-            None => return Err(violation),
+        let supervisor = match &run.declaration.server {
+            _ if host.standing == Standing::Changing => {
+                Some((EndExcuse::MembershipChange, Excuse::MembershipChange))
+            }
+            Some(server) if server.is_supervised => Some((EndExcuse::Supervised, Excuse::Supervised)),
+            _ => None,
+        };
+        let is_supervised = supervisor.is_some() && *kind == EndKind::Exit;
+        let (exit, reason, excuse) = match (explain(run, host, end), supervisor) {
+            (Explanation::Fault(fault), _) if is_forbidden_crash(run, end) => {
+                let detail = format!("{id} has crashed {}: {text}", fault.words());
+                return Err(rule::NO_CRASH_AFTER_FAULT.violation(node, detail));
+            }
+            (Explanation::Fault(EndExcuse::Stop), _) => {
+                (Exit::Stopped, (*kind != EndKind::Exit).then_some(EndExcuse::Stop), None)
+            }
+            (Explanation::Fault(fault), _) => {
+                let exit = match fault {
+                    EndExcuse::DamagedDisk => Exit::OnDamagedDisk,
+                    _ if is_supervised => Exit::Supervised,
+                    EndExcuse::FailedSync => Exit::AfterFault(DiskFailure::Sync),
+                    _ => Exit::AfterFault(DiskFailure::Full),
+                };
+                (exit, Some(fault), Some(Excuse::DiskFault))
+            }
+            (_, Some((reason, excuse))) if is_supervised || unchecked.names(rule::SUPERVISED_NODE_EXITS) => {
+                (Exit::Supervised, Some(reason), Some(excuse))
+            }
+            (_, None) if unchecked.names(rule::NODE_KEEPS_RUNNING) => {
+                (Exit::Supervised, Some(EndExcuse::Supervised), None)
+            }
+            (Explanation::Unrelated(why), _) => {
+                return Err(rule::EXIT_FOLLOWS_FAULT.violation(node, format!("{id} has ended {why}: {text}")));
+            }
+            (Explanation::None, _) => return Err(violation),
         };
         if exit == Exit::Supervised {
-            self.exits.supervised.insert(host.id, violation);
+            self.exits.supervised.insert(node, violation);
         }
-        self.exits.excuse.get_or_insert(excuse);
+        if let Some(reason) = reason {
+            self.exits.excused.count(reason, place, 1);
+        }
+        self.exits.excuse = self.exits.excuse.or(excuse);
         Ok(exit)
+    }
+
+    /// A process has panicked or crashed, and its node goes on. A supervisor is no excuse for either.
+    pub(crate) fn on_child_end(
+        &mut self,
+        run: &Situation<'_, R>,
+        id: HostId,
+        end: &ProcessEnd,
+    ) -> Result<(), Violation> {
+        match id.node().map(|node| explain(run, &run.hosts[position(node)], end)) {
+            Some(Explanation::Fault(fault)) if !is_forbidden_crash(run, end) => {
+                self.exits.excused.count(fault, &end.place, 1);
+                Ok(())
+            }
+            _ if run.declaration.unchecked.names(rule::NO_FAILED_CHILD) => Ok(()),
+            _ => Err(rule::NO_FAILED_CHILD
+                .violation(id.node(), format!("a process of {id} has ended: {}", end.text))),
+        }
+    }
+
+    /// Nothing can wake the threads of a program that tests itself.
+    pub(crate) fn on_deadlock(
+        run: &Situation<'_, R>,
+        id: HostId,
+        stacks: &[String],
+    ) -> Result<(), Violation> {
+        let stacks = String::from_iter(stacks.iter().map(|stack| format!("\n  {stack}")));
+        let detail = format!("{id} is deadlocked: all its threads wait, and nothing can wake one{stacks}");
+        run.declaration.unchecked.filter(Err(rule::NO_DEADLOCK.violation(id.node(), detail)))
+    }
+
+    pub(crate) fn take_excused_ends(&mut self) -> ExcusedEnds {
+        std::mem::take(&mut self.exits.excused)
     }
 
     /// Whether a supervisor has lately started a node again, which may not stay up.
@@ -72,11 +178,9 @@ impl<R: Replica> Judge<R> {
     /// The time to recover is over. A node may go on exiting only if another one, which it may need, is down for good.
     pub(super) fn check_exit_loops(&self, run: &Situation<'_, R>) -> Result<(), Violation> {
         let loops = |host: &&Host<R>| host.supervisor.is_in_loop(run.now);
-        let Some(host) =
-            run.hosts.iter().find(loops).filter(|_| run.hosts.iter().all(|host| !host.shut_down))
-        else {
-            return Ok(());
-        };
+        let is_excused = run.hosts.iter().any(|host| host.shut_down)
+            || run.declaration.unchecked.names(rule::NO_EXIT_LOOP);
+        let Some(host) = run.hosts.iter().find(loops).filter(|_| !is_excused) else { return Ok(()) };
         let last = self.exits.supervised[&host.id].clone();
         let detail = format!("a supervisor keeps starting a node again, and {}", last.detail);
         Err(Violation { detail, ..last })

@@ -4,6 +4,7 @@ mod json;
 mod reached;
 mod circumstances;
 mod not_judged;
+pub mod excused_ends;
 mod text;
 
 #[cfg(test)]
@@ -205,14 +206,14 @@ pub impl FoundViolation {
 
     /// The file and the line of a panic, if its text has them.
     fn place(&self) -> Option<String> {
-        (self.property == Property::NoPanic).then(|| place_of_panic(&self.detail))?
+        (self.property == Property::NoPanic).then(|| place_of_panic(self.without_rule()))?
     }
 
     /// What violations with the same cause have in common: the rule or the property, the place of a panic, and the kind of a
     /// fact. One bug often breaks a rule in many different words, so these do not count.
     fn cause(&self) -> String {
         match self.property {
-            Property::NoPanic => format!("{}: {}", self.property, cause_of_panic(&self.detail)),
+            Property::NoPanic => format!("{}: {}", self.property, cause_of_panic(self.without_rule())),
             Property::FACTS_AGREE => format!("{}: {}", self.property, kind_of_fact(&self.detail)),
             _ => self.broken_rule().map_or_else(|| self.property.to_string(), |rule| rule.name.to_owned()),
         }

@@ -1,5 +1,6 @@
 //! What a run has reached in the code of the system, what it has not used of its scenario, and what it has not judged.
 
+use super::excused_ends::ExcusedEnds;
 use super::{Cutoff, NotJudged};
 use crate::base::fault::FaultKind;
 use crate::base::shared_sort::tree_of;
@@ -43,6 +44,8 @@ pub struct InternalReached {
     pub overrun: Option<String>,
     #[serde(flatten)]
     pub not_judged: NotJudged,
+    #[serde(default, skip_serializing_if = "ExcusedEnds::is_empty")]
+    pub excused_ends: ExcusedEnds,
     /// The parts of the scenario that had no effect in a run. Empty for a sweep.
     #[serde(skip)]
     pub unused: Unused,
@@ -80,6 +83,7 @@ pub impl Reached {
             self.internal.cutoff_detail.take().max(other.internal.cutoff_detail.clone());
         self.internal.unsupported = self.internal.unsupported.take().max(other.internal.unsupported.clone());
         self.internal.not_judged.add(&other.internal.not_judged);
+        self.internal.excused_ends.add(&other.internal.excused_ends);
         for (sums, counts) in [
             (&mut self.marks, &other.marks),
             (&mut self.fault_points_asked, &other.fault_points_asked),

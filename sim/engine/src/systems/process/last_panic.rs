@@ -4,42 +4,86 @@ use super::line::QUOTED_MAX;
 use crate::base::short_text::printable;
 use crate::engine::panic_place::{place_in, place_in_stack};
 
-/// `KeyError: 3 (raft.py:12)`. Each repetition of a run must give the same text, so it has no address, thread or date.
-pub(super) fn last_panic(stderr: &str) -> Option<String> {
-    let lines = Vec::from_iter(stderr.lines());
-    let (message, place) = (0..lines.len()).rev().find_map(|start| panic_at(&lines[start..]))?;
-    let message = printable(&without_addresses(message), QUOTED_MAX);
-    Some(place.map_or_else(|| message.clone(), |place| format!("{message} ({place})")))
+/// The first line of the stack that Python prints.
+pub(super) const TRACEBACK: &str = "Traceback (most recent call last):";
+
+/// A panic or an exception, as its runtime prints it.
+pub(super) struct PrintedPanic<'a> {
+    pub(super) form: Form,
+    pub(super) message: &'a str,
+    pub(super) place: Option<String>,
+    /// All lines after its first one.
+    pub(super) rest: &'a [&'a str],
 }
 
-/// The message and the place of a panic that begins with the first of these lines.
-fn panic_at<'a>(lines: &[&'a str]) -> Option<(&'a str, Option<String>)> {
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Form {
+    Python,
+    Rust,
+    /// Of C.
+    Assertion,
+    Go,
+    /// A line of Go's package `log`.
+    GoLog,
+    /// An exception that has ended a thread of Java.
+    JavaThread {
+        is_main: bool,
+    },
+    /// Any other exception of Java or JavaScript.
+    Exception,
+}
+
+/// `KeyError: 3 (raft.py:12)`. Each repetition of a run must give the same text, so it has no address, thread or date.
+pub(super) fn last_panic(stderr: &str) -> Option<String> {
+    panics(&Vec::from_iter(stderr.lines())).next().map(|panic| panic.text())
+}
+
+/// From the last one to the first.
+pub(super) fn panics<'a>(lines: &'a [&'a str]) -> impl Iterator<Item = PrintedPanic<'a>> {
+    (0..lines.len()).rev().filter_map(|start| panic_at(&lines[start..]))
+}
+
+impl PrintedPanic<'_> {
+    pub(super) fn text(&self) -> String {
+        let message = printable(&without_addresses(self.message), QUOTED_MAX);
+        self.place.as_ref().map_or_else(|| message.clone(), |place| format!("{message} ({place})"))
+    }
+}
+
+/// The panic that begins with the first of these lines.
+fn panic_at<'a>(lines: &'a [&'a str]) -> Option<PrintedPanic<'a>> {
     let (&first, rest) = lines.split_first()?;
-    if first == "Traceback (most recent call last):" {
-        return Some((rest.iter().find(|line| !line.starts_with(' '))?, place_in_stack(rest)));
+    let found = |form, message, place| Some(PrintedPanic { form, message, place, rest });
+    if first == TRACEBACK {
+        return found(Form::Python, *rest.iter().find(|line| !line.starts_with(' '))?, place_in_stack(rest));
     }
     if first.starts_with("thread '") && first.contains(" panicked at ") {
-        return Some((rest.first()?, place_in(first)));
+        return found(Form::Rust, rest.first()?, place_in(first));
     }
     if let Some(start) = first.find("Assertion `").or_else(|| first.find("Assertion failed: ")) {
-        return Some((&first[start..], place_in(first)));
+        return found(Form::Assertion, &first[start..], place_in(first));
     }
     // Go's `log.Fatal` prints the date, the time and a message, and `log.Panic` goes on with a panic.
     if let [date, _, message] = Vec::from_iter(first.splitn(3, ' '))[..]
         && date.split('/').map(str::len).eq([4, 2, 2])
         && rest.is_empty()
     {
-        return Some((message, None));
+        return found(Form::GoLog, message, None);
     }
     let of_thread = first.strip_prefix("Exception in thread \"").and_then(|rest| rest.split_once("\" "));
     let message = of_thread.map_or(first, |(_, message)| message);
     let name = message.split([':', ' ']).next()?;
     let is_exception =
         ["Error", "Exception"].iter().any(|end| name.ends_with(end)) || first.contains(" [Error]: ");
-    let is_panic = of_thread.is_some()
-        || ["panic: ", "fatal error: "].iter().any(|start| first.starts_with(start))
-        || is_exception && rest.iter().any(|line| line.trim_start().starts_with("at "));
-    is_panic.then(|| (message, place_in_stack(rest)))
+    let form = match of_thread {
+        Some((thread, _)) => Form::JavaThread { is_main: thread == "main" },
+        None if ["panic: ", "fatal error: "].iter().any(|start| first.starts_with(start)) => Form::Go,
+        None if is_exception && rest.iter().any(|line| line.trim_start().starts_with("at ")) => {
+            Form::Exception
+        }
+        None => return None,
+    };
+    found(form, message, place_in_stack(rest))
 }
 
 /// Replaces pointers, as in `0xc000012345`, and the identities of Java's objects, as in `Node@1b6d3586`.

@@ -8,7 +8,7 @@ use crate::frontend::cli::formats::failure::{advise, print_explanation};
 use crate::frontend::cli::formats::human_output::LINE_MAX;
 use crate::frontend::cli::formats::human_output::counted;
 use crate::frontend::cli::formats::{
-    human_output, marks_output, not_judged_output, sweep_coverage, sweep_table,
+    excused_ends_output, human_output, marks_output, not_judged_output, sweep_coverage, sweep_table,
 };
 use crate::frontend::cli::terminal::output::{BAD, is_quiet};
 use crate::search::sweep::{CauseGroup, ExaminedRun, Outcome, Plan, Source, Summary};
@@ -38,6 +38,7 @@ impl Reporter for Human {
     fn verdict_of_single_run(&self, output: &mut Output, report: &RunReport) -> io::Result<()> {
         human_output::run(output, report)?;
         marks_output::print_run(output, &report.reached)?;
+        excused_ends_output::print(output, &report.reached, "  ", Some("--format json"))?;
         not_judged_output::print_run(output, report)
     }
 
@@ -99,6 +100,7 @@ impl Reporter for Human {
             sweep_coverage::print(covered, output)?;
         }
         marks_output::print_sweep(output, &summary.reached, self.all_rows)?;
+        excused_ends_output::print(output, &summary.reached, "", (!self.all_rows).then_some("--all-rows"))?;
         human_output::untested_faults(output, summary)?;
         not_judged_output::print_sweep(output, summary, self.all_rows)?;
         human_output::undecided(output, summary)?;

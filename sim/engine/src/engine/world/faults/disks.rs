@@ -75,7 +75,11 @@ impl<R: Replica> World<'_, R> {
     pub(crate) fn on_change_of_space(&mut self, node: NodeId, is_full: bool) {
         self.note(Record::DiskSpaceChanged { node, full: is_full });
         if Self::MAY_BE_SERVER && self.servers.is_some() {
-            self.hosts[position(node)].process.disk_fault.get_or_insert(DiskFailure::Full);
+            let process = &mut self.hosts[position(node)].process;
+            process.disk_fault.get_or_insert(DiskFailure::Full);
+            if !is_full {
+                process.fault_times.on_freed_space(self.now);
+            }
             self.count_fault_if(FaultKind::FillDisk, is_full);
             self.tell(node.into(), HostEvent::Disk { is_full });
         }

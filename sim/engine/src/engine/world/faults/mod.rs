@@ -266,6 +266,7 @@ impl<R: Replica> World<'_, R> {
             }
             Action::Pause(_) if up && !host.paused => {
                 (host.paused, host.pauses) = (true, host.pauses + 1);
+                host.process.fault_times.on_pause(self.now);
                 self.note(Record::Paused { node });
                 self.count_fault_if(FaultKind::Pause, true);
             }
@@ -298,6 +299,7 @@ impl<R: Replica> World<'_, R> {
         let host = &mut self.hosts[position(node)];
         if host.paused {
             host.paused = false;
+            host.process.fault_times.on_resume(self.now);
             self.note(Record::Resumed { node });
             if Self::MAY_BE_SERVER && self.servers.is_some() {
                 self.resume_process(node);

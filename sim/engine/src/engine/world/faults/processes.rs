@@ -12,6 +12,7 @@ use crate::engine::trace::{Detail, Ending, Loss, Record, TraceEvent, logged_text
 use crate::engine::world::recording::data_flow::Scope;
 use crate::interface::custom_property::ActiveFault;
 use crate::interface::host::{HostEvent, HostId};
+use crate::interface::process_end::ProcessEnd;
 use crate::interface::replica::Replica;
 use seaworthy_core::types::NodeId;
 
@@ -128,10 +129,10 @@ impl<R: Replica> World<'_, R> {
         self.end_process(node, Ending::KilledAfterSigterm(STOP_TIME))
     }
 
-    /// A program has ended by itself, for the reason in `text`. Its end `is_chosen` unless it is a panic.
-    pub(crate) fn on_exit(&mut self, host: HostId, text: &str, is_chosen: bool) -> Result<(), Stop> {
+    /// A program has ended by itself.
+    pub(crate) fn on_exit(&mut self, host: HostId, end: &ProcessEnd) -> Result<(), Stop> {
         let (judge, run) = self.judge();
-        let exit = judge.on_exit(&run, host, text, is_chosen)?;
+        let exit = judge.on_exit(&run, host, end)?;
         let id = host.node().expect("no exit of a client is excused");
         let excuse = match exit {
             Exit::Stopped => "after SIGTERM".to_owned(),
@@ -142,7 +143,7 @@ impl<R: Replica> World<'_, R> {
                 "under its supervisor".to_owned()
             }
         };
-        let reason = logged_text(text.lines().next().unwrap_or_default());
+        let reason = logged_text(end.text.lines().next().unwrap_or_default());
         self.end_process(position(id), Ending::Exit { excuse, reason })?;
         let host = &mut self.hosts[position(id)];
         match exit {

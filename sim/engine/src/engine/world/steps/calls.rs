@@ -17,12 +17,14 @@ use crate::engine::host::connections::backlog;
 use crate::engine::host::connections::packet::Packet;
 use crate::engine::host::limits::ServerLimits;
 use crate::engine::host::position;
+use crate::engine::judging::Judge;
 use crate::engine::network::Owner;
 use crate::engine::report::Cutoff;
 use crate::engine::trace::{HostFaultEvent, TraceEvent, logged_text};
 use crate::engine::world::operators::command_after_faults::CommandAfterFaults;
 use crate::engine::world::operators::members::Members;
 use crate::interface::host::{Call, HostEvent, HostId};
+use crate::interface::process_end::{ProcessEnd, ProcessReport};
 use crate::interface::replica::Replica;
 use crate::scenarios::Scenario;
 use seaworthy_core::types::NodeId;
@@ -214,7 +216,13 @@ impl<R: Replica> World<'_, R> {
             }
         }
         let has_effect = |call: &Call| {
-            !matches!(call, Call::Print { .. } | Call::Fingerprint { .. } | Call::Assert { .. })
+            !matches!(
+                call,
+                Call::Print { .. }
+                    | Call::Fingerprint { .. }
+                    | Call::Assert { .. }
+                    | Call::Report(ProcessReport::ChildEnd(_) | ProcessReport::Deadlock { .. })
+            )
         };
         let count = calls.iter().filter(|call| has_effect(call)).count() as u64;
         let crashes = self.hosts[node].crash_mid_step && 0 < count;
@@ -254,9 +262,11 @@ impl<R: Replica> World<'_, R> {
                     self.observers.trace.note_bytes(&hash.to_le_bytes());
                     Flow::GoesOn
                 }
-                Call::Exit { ref text } | Call::Panic { ref text } => self
-                    .on_exit(host, text, matches!(call, Call::Exit { .. }))
-                    .map(|()| Flow::ProcessEnded)?,
+                Call::Exit { text } => self.on_report(host, ProcessReport::End(ProcessEnd::of_exit(text)))?,
+                Call::Panic { text } => {
+                    self.on_report(host, ProcessReport::End(ProcessEnd::of_panic(text)))?
+                }
+                Call::Report(report) => self.on_report(host, report)?,
                 Call::Assert { name, holds, text } => {
                     self.assert(host, name, (!holds).then_some(&text)).map(|()| Flow::GoesOn)?
                 }
@@ -289,6 +299,16 @@ impl<R: Replica> World<'_, R> {
             if flow == Flow::ProcessEnded {
                 return Ok(flow);
             }
+        }
+        Ok(Flow::GoesOn)
+    }
+
+    fn on_report(&mut self, host: HostId, report: ProcessReport) -> Result<Flow, Stop> {
+        let (judge, run) = self.judge();
+        match report {
+            ProcessReport::End(end) => return self.on_exit(host, &end).map(|()| Flow::ProcessEnded),
+            ProcessReport::ChildEnd(end) => judge.on_child_end(&run, host, &end)?,
+            ProcessReport::Deadlock { stacks } => Judge::on_deadlock(&run, host, &stacks)?,
         }
         Ok(Flow::GoesOn)
     }

@@ -6,6 +6,7 @@ use crate::base::shared_sort::tree_of;
 use crate::base::time::Time;
 use crate::engine::report::{InternalReached, Reached};
 use crate::interface::custom_property::ActiveFault;
+use crate::interface::process_end::FINISHED;
 use crate::interface::replica::{MarkOrFiring, Replica, Trigger};
 use crate::scenarios::scalar::Ppm;
 
@@ -75,6 +76,11 @@ impl<R: Replica> World<'_, R> {
         let (judge, run) = self.judge();
         let (unused, nothing_checked) =
             (judge.scenario_use.take_unused(&run), judge.has_checked_nothing(&run));
+        let excused_ends = judge.take_excused_ends();
+        let mut marks = std::mem::take(&mut self.effects.marks).into_counts();
+        if let Some(count) = marks.get_mut(FINISHED).filter(|_| self.servers.is_some()) {
+            *count = 1.min(*count);
+        }
         let points = self.effects.fault_points.points.iter();
         Reached {
             nothing_checked,
@@ -82,8 +88,8 @@ impl<R: Replica> World<'_, R> {
                 points.clone().map(|point| (point.name.clone(), point.asked.iter().sum())),
             ),
             fault_points_fired: tree_of(points.map(|point| (point.name.clone(), point.fired))),
-            marks: std::mem::take(&mut self.effects.marks).into_counts(),
-            internal: InternalReached { unused, ..InternalReached::default() },
+            marks,
+            internal: InternalReached { unused, excused_ends, ..InternalReached::default() },
         }
     }
 }

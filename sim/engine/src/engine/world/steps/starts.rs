@@ -7,6 +7,7 @@ use crate::base::observation::{Fact, View};
 use crate::base::randomness::Stream;
 use crate::base::version::Version;
 use crate::engine::breakpoint;
+use crate::engine::host::process::FaultTimes;
 use crate::engine::host::storage::files::ServerFiles;
 use crate::engine::host::storage::{DiskFailure, StartFailure};
 use crate::engine::host::{Standing, position};
@@ -49,6 +50,7 @@ impl<R: Replica> World<'_, R> {
         let seed = drawn ^ (host.id.get() << 32 | u64::from(host.incarnation));
         host.has_power = true;
         host.process.disk_fault = host.disk.faults.is_full.then_some(DiskFailure::Full);
+        host.process.fault_times = FaultTimes::default();
         self.log.clear();
         let (hard_state, snapshot) = R::describe_durable(host.disk.durable(), &mut self.log);
         let log = &self.log;

@@ -1,11 +1,26 @@
-//! The fields of an output with which the process of a server ends.
+//! The fields of an output that say how the processes of a server have ended.
 
+use super::fatal_panic::fatal_panic;
 use crate::base::short_text::{printable, without_colors};
+use crate::engine::panic_kind::common_words;
 use crate::engine::panic_place::EARLIER_LINES;
 use crate::interface::host::Call;
+use crate::interface::process_end::{EndKind, ProcessEnd, ProcessReport};
 use crate::systems::process::line::message_and_stack;
 use crate::systems::process::shared_fields::or_default;
 use serde::Deserialize;
+
+/// The fields of one output.
+#[derive(Default)]
+pub(super) struct Ends {
+    pub(super) unsupported: Option<String>,
+    pub(super) error: Option<String>,
+    pub(super) is_setup_error: bool,
+    pub(super) exit: Option<ExitJson>,
+    pub(super) failures: Vec<FailureJson>,
+    pub(super) met_full_disk: Option<bool>,
+    pub(super) deadlock: Vec<String>,
+}
 
 /// The field `exit` of an output.
 #[derive(Debug, Deserialize)]
@@ -16,47 +31,160 @@ pub(super) struct ExitJson {
     text: String,
 }
 
-/// The codes of a process that a signal of its own mistake has ended: 128 and SIGILL to SIGFPE, SIGSEGV or SIGSYS.
-const CRASH_CODES: [i64; 7] = [132, 133, 134, 135, 136, 139, 159];
+/// One of the `failures` of an output: a process that may have panicked or crashed.
+#[derive(Debug, Deserialize)]
+#[serde(expecting = "an object with `kind`, `program` and `code`")]
+pub(super) struct FailureJson {
+    kind: FailureKind,
+    program: String,
+    code: i64,
+    #[serde(default, deserialize_with = "or_default")]
+    text: String,
+    #[serde(default, deserialize_with = "or_default")]
+    printed: Vec<String>,
+}
 
-/// The call that ends the process, if an output has one of these fields.
-pub(super) fn last_call(
-    unsupported: Option<String>,
-    error: Option<String>,
-    exit: Option<ExitJson>,
-) -> Option<Call> {
-    let exit_text = |ExitJson { code, text }| {
-        let text = without_colors(&text);
-        // The cause is in the last line.
-        let (earlier, last) = text.trim_end().rsplit_once('\n').unwrap_or(("", text.trim_end()));
-        let cause = if last.is_empty() { String::new() } else { format!(": {last}") };
-        let earlier =
-            if earlier.is_empty() { String::new() } else { format!("\n{EARLIER_LINES}\n{earlier}") };
-        format!("exit code {code}{cause}{earlier}")
-    };
-    let unsupported = unsupported.map(|text| Call::Unsupported { text: printable(&text, 1_000) });
-    let is_chosen = error.is_none() && exit.as_ref().is_some_and(|exit| !CRASH_CODES.contains(&exit.code));
-    unsupported.or_else(|| {
-        let text = message_and_stack(&error.or(exit.map(exit_text))?);
-        Some(if is_chosen { Call::Exit { text } } else { Call::Panic { text } })
-    })
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum FailureKind {
+    Exit,
+    Abort,
+    Crash,
+}
+
+/// The codes that stand for SIGILL, SIGTRAP and SIGABRT, with which programs end themselves.
+const ABORT_CODES: [i64; 3] = [132, 133, 134];
+
+/// Those for SIGBUS, SIGFPE, SIGSEGV and SIGSYS.
+const CRASH_CODES: [i64; 4] = [135, 136, 139, 159];
+
+/// How many lines of a process its report has.
+const LAST_LINES: usize = 30;
+
+impl Ends {
+    /// The last calls of the step.
+    pub(super) fn into_calls(self) -> Vec<Call> {
+        let Self { unsupported, error, is_setup_error, exit, failures, met_full_disk, deadlock } = self;
+        if let Some(text) = unsupported {
+            return vec![Call::Unsupported { text: printable(&text, 1_000) }];
+        }
+        let of_error = error.map(|error| {
+            let end = ProcessEnd::of_panic(message_and_stack(&error));
+            ProcessEnd { kind: if is_setup_error { EndKind::SetupError } else { end.kind }, ..end }
+        });
+        let with_disk = |end| ProcessEnd { met_full_disk, ..end };
+        if let Some(end) = of_error.or_else(|| exit.map(|exit| exit.end(&failures))) {
+            return vec![Call::Report(ProcessReport::End(with_disk(end)))];
+        }
+        let of_children = failures.iter().filter_map(|failure| failure.end(None));
+        let stacks = Vec::from_iter(deadlock.iter().map(|stack| message_and_stack(stack)));
+        let deadlock = (!stacks.is_empty()).then_some(ProcessReport::Deadlock { stacks });
+        let reports = of_children.map(with_disk).map(ProcessReport::ChildEnd).chain(deadlock);
+        reports.map(Call::Report).collect()
+    }
+}
+
+impl ExitJson {
+    /// Its cause is the first of the gravest `failures`, which a shell or a parent has only passed on.
+    fn end(&self, failures: &[FailureJson]) -> ProcessEnd {
+        let cause =
+            failures.iter().filter_map(|failure| failure.end(Some(self))).rev().max_by_key(|end| end.kind);
+        cause.unwrap_or_else(|| {
+            let text = without_colors(&self.text);
+            // The cause is in the last line.
+            let (earlier, last) = text.trim_end().rsplit_once('\n').unwrap_or(("", text.trim_end()));
+            let end = ProcessEnd::of_exit(exit_text(self.code, last, earlier));
+            let kind = match self.code {
+                code if CRASH_CODES.contains(&code) => EndKind::Crash,
+                code if ABORT_CODES.contains(&code) => EndKind::Panic,
+                _ => EndKind::Exit,
+            };
+            ProcessEnd { kind, ..end }
+        })
+    }
+}
+
+impl FailureJson {
+    /// `None` if it is a plain exit. `exit` is that of its node, if that has ended with it.
+    fn end(&self, exit: Option<&ExitJson>) -> Option<ProcessEnd> {
+        let writes = Vec::from_iter(self.printed.iter().map(|write| without_colors(write)));
+        let (panic, printed) = (fatal_panic(&writes, self.code), writes.concat());
+        let lines = Vec::from_iter(printed.trim_end().lines());
+        let last_lines = lines[lines.len().saturating_sub(LAST_LINES)..].join("\n");
+        let (kind, text, place) = match (self.kind, panic) {
+            (FailureKind::Exit, None) => return None,
+            (FailureKind::Exit, Some(panic)) => {
+                // A script that waits for a peer ends by an exception as often as it tries.
+                let is_passed_on = exit.is_some_and(|exit| [0, self.code].contains(&exit.code));
+                if panic.is_exception && panic.kind == EndKind::Panic && !is_passed_on {
+                    return None;
+                }
+                let program = if exit.is_some() { String::new() } else { format!("{}, with ", self.program) };
+                let text = program + &exit_text(self.code, &panic.text, "");
+                (panic.kind, text, panic.place)
+            }
+            (FailureKind::Abort, Some(panic)) => (panic.kind, self.with_stack(&last_lines), panic.place),
+            (FailureKind::Abort, None) => {
+                let words = Vec::from_iter(self.text.lines().take(1).chain(lines.last().copied())).join(": ");
+                (EndKind::Panic, self.with_stack(&last_lines), common_words(&words, None))
+            }
+            (FailureKind::Crash, _) => {
+                let place = common_words(self.text.lines().next().unwrap_or_default(), None);
+                (EndKind::Crash, message_and_stack(&self.text), place)
+            }
+        };
+        Some(ProcessEnd { kind, text, place, met_full_disk: None })
+    }
+
+    fn with_stack(&self, last_lines: &str) -> String {
+        message_and_stack(&format!("{}{}", self.text, earlier_lines(last_lines)))
+    }
+}
+
+fn exit_text(code: i64, cause: &str, earlier: &str) -> String {
+    let colon = if cause.is_empty() { "" } else { ": " };
+    message_and_stack(&format!("exit code {code}{colon}{cause}{}", earlier_lines(earlier)))
+}
+
+fn earlier_lines(lines: &str) -> String {
+    if lines.is_empty() { String::new() } else { format!("\n{EARLIER_LINES}\n{lines}") }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    fn end(ends: Ends) -> ProcessEnd {
+        let Some(Call::Report(ProcessReport::End(end))) = ends.into_calls().pop() else {
+            panic!("it is an end")
+        };
+        end
+    }
+
+    fn exit(code: i64, text: &str) -> Ends {
+        Ends { exit: Some(ExitJson { code, text: text.into() }), ..Ends::default() }
+    }
+
     #[test]
     fn an_exit_begins_with_the_last_line_without_its_colors() {
-        let exit = ExitJson { code: 1, text: "starting\n[\x1b[31mFTL\x1b[0m] no disk\n".into() };
-        let Some(Call::Exit { text }) = last_call(None, None, Some(exit)) else { panic!("it is an exit") };
+        let text = end(exit(1, "starting\n[\x1b[31mFTL\x1b[0m] no disk\n")).text;
         assert_eq!(text.lines().next(), Some("exit code 1: [FTL] no disk"));
     }
 
     #[test]
-    fn an_error_and_a_fatal_signal_are_no_chosen_exits() {
-        let exit = |code| Some(ExitJson { code, text: String::new() });
-        assert!(matches!(last_call(None, None, exit(139)), Some(Call::Panic { .. })));
-        assert!(matches!(last_call(None, Some("nil map".into()), exit(2)), Some(Call::Panic { .. })));
+    fn the_kind_of_an_end_is_read_from_the_code_or_the_error_of_an_sdk() {
+        let kinds = [1, 143, 134, 139].map(|code| end(exit(code, "")).kind);
+        assert_eq!(kinds, [EndKind::Exit, EndKind::Exit, EndKind::Panic, EndKind::Crash]);
+        for (error, kind) in [
+            ("panic: sync: input/output error\n  at wal.go:9 in main.save", EndKind::Panic),
+            ("panic: assignment to entry in nil map\n  at wal.go:9 in main.save", EndKind::Crash),
+            ("OSError: [Errno 28] No space left on device\n  at log.py:3 in save: f()", EndKind::Panic),
+            (
+                "AttributeError: 'NoneType' object has no attribute 'a'\n  at log.py:3 in save: f()",
+                EndKind::Crash,
+            ),
+        ] {
+            assert_eq!(end(Ends { error: Some(error.into()), ..exit(2, "") }).kind, kind, "{error}");
+        }
     }
 }

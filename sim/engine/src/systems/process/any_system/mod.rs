@@ -2,6 +2,7 @@
 
 mod output;
 mod exit;
+mod fatal_panic;
 mod replica;
 
 pub use output::NodeOutput;

@@ -1,6 +1,6 @@
 //! The line with which a node of such a process answers an input.
 
-use super::exit::ExitJson;
+use super::exit::{Ends, ExitJson, FailureJson};
 use crate::base::property::Violation;
 use crate::base::shared_sort::SharedSort;
 use crate::base::short_text::printable;
@@ -54,8 +54,15 @@ pub struct NodeOutput {
     pub(super) log: Vec<String>,
     #[serde(default, deserialize_with = "or_default")]
     pub(super) inputs: Vec<String>,
-    pub(super) exit: Option<ExitJson>,
-    pub(super) unsupported: Option<String>,
+    exit: Option<ExitJson>,
+    #[serde(default, deserialize_with = "or_default")]
+    is_setup_error: bool,
+    #[serde(default, deserialize_with = "or_default")]
+    failures: Vec<FailureJson>,
+    met_full_disk: Option<bool>,
+    #[serde(default, deserialize_with = "or_default")]
+    deadlock: Vec<String>,
+    unsupported: Option<String>,
     pub(super) hash: Option<Number>,
 }
 
@@ -125,6 +132,18 @@ impl NodeOutput {
             let output = Self::deserialize(only_error).ok().filter(|output| output.error.is_some());
             output.ok_or_else(|| invalid(&mistake, input, line))
         })
+    }
+
+    pub(super) fn take_ends(&mut self) -> Ends {
+        Ends {
+            unsupported: self.unsupported.take(),
+            error: self.error.take(),
+            is_setup_error: self.is_setup_error,
+            exit: self.exit.take(),
+            failures: std::mem::take(&mut self.failures),
+            met_full_disk: self.met_full_disk,
+            deadlock: std::mem::take(&mut self.deadlock),
+        }
     }
 
     pub(super) fn annotations(&self) -> Annotations<'_> {

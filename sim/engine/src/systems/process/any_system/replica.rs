@@ -1,6 +1,5 @@
 //! A node of such a process as a [`Replica`]: passes inputs on, and turns outputs into effects.
 
-use super::exit::last_call;
 use super::output::{Message, NodeOutput, Record, Reply};
 use crate::base::capabilities::{Capabilities, Shows};
 use crate::base::observation::View;
@@ -249,10 +248,11 @@ impl AnyReplica {
             result.err().map(|violation| Violation { node: HostId::from(self.id).node(), ..violation });
     }
 
-    fn take_output(&mut self, output: NodeOutput, effects: &mut Effects<Self>) -> Result<(), String> {
+    fn take_output(&mut self, mut output: NodeOutput, effects: &mut Effects<Self>) -> Result<(), String> {
         self.annotator.take(output.annotations(), &self.hello, effects)?;
         self.deadline = output.deadline.map_or(Instant::NEVER, |deadline| Instant(deadline.0 * MICROSECOND));
         self.leads = output.leads;
+        let ends = output.take_ends();
         self.value = output.value.or(self.value.take());
         self.versions = output.versions.or(self.versions.take());
         if self.hello.server.is_some() {
@@ -260,7 +260,7 @@ impl AnyReplica {
             effects.calls.extend(output.log.into_iter().map(|line| Call::Print { line }));
             effects.calls.extend(output.hash.map(|hash| Call::Fingerprint { hash: hash.0 }));
             effects.calls.extend(output.calls);
-            effects.calls.extend(last_call(output.unsupported, output.error, output.exit));
+            effects.calls.extend(ends.into_calls());
         }
         let first_write = effects.last_write().next();
         for record in output.writes {

@@ -6,7 +6,7 @@ mod standstills;
 
 use super::scenario_for;
 use crate::amount::short_or_full;
-use crate::base::property::rule::RULES;
+use crate::base::property::rule::{OF_PROCESSES, RULES};
 use crate::base::property::{PropertyRule, TABLE};
 use crate::base::time::{Span, Time};
 use crate::engine::report::{FoundViolation, Verdict};
@@ -107,7 +107,9 @@ const OPTIONS: Options = Options { record: false, details: true, check: true, ma
 
 #[test]
 fn every_harm_has_a_row() {
-    let without_rules = TABLE.iter().filter(|row| PropertyRule::all_of(row.property).next().is_none());
+    let without_rules = TABLE
+        .iter()
+        .filter(|row| PropertyRule::all_of(row.property).all(|rule| OF_PROCESSES.contains(&rule)));
     let harms = RULES.iter().filter(|rule| rule.risk.is_none()).map(|rule| rule.name);
     let all = BTreeSet::from_iter(harms.chain(without_rules.map(|row| row.name)));
     assert_eq!(all, BTreeSet::from_iter(HARMS.iter().map(|row| row.0).chain(OF_OTHER_SYSTEMS)));

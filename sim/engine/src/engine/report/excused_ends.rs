@@ -1,0 +1,55 @@
+//! The ends of processes that were no violations. Users read them to see whether their server has meant each one.
+
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// What explains the end of a process.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum EndExcuse {
+    Stop,
+    FailedSync,
+    FullDisk,
+    DamagedDisk,
+    MembershipChange,
+    Supervised,
+}
+
+impl EndExcuse {
+    /// A phrase for reports.
+    pub fn words(self) -> &'static str {
+        match self {
+            Self::Stop => "after SIGTERM",
+            Self::FailedSync => "after a failed sync",
+            Self::FullDisk => "after a full disk",
+            Self::DamagedDisk => "on a damaged disk",
+            Self::MembershipChange => "in a change of the members",
+            Self::Supervised => "under a supervisor",
+        }
+    }
+}
+
+/// The number of ends by their excuse and their place, in one run or in many. A plain exit after SIGTERM is none of them.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ExcusedEnds(BTreeMap<EndExcuse, BTreeMap<String, u64>>);
+
+impl ExcusedEnds {
+    pub(crate) fn count(&mut self, excuse: EndExcuse, place: &str, count: u64) {
+        let sum = self.0.entry(excuse).or_default().entry(place.to_owned()).or_default();
+        *sum = sum.saturating_add(count);
+    }
+
+    pub(super) fn add(&mut self, other: &Self) {
+        other.iter().for_each(|(excuse, place, count)| self.count(excuse, place, count));
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    pub fn iter(&self) -> impl Iterator<Item = (EndExcuse, &str, u64)> {
+        self.0
+            .iter()
+            .flat_map(|(excuse, places)| places.iter().map(|(place, count)| (*excuse, &**place, *count)))
+    }
+}

@@ -1,0 +1,39 @@
+//! How a process of a server has ended, as far as its kernel knows.
+
+/// The mark of a program that tests itself and has passed. A run counts it once, however often the program is started.
+pub const FINISHED: &str = "the program has finished";
+
+/// What a kernel reports about the processes of its host.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ProcessReport {
+    /// The program of the host has ended.
+    End(ProcessEnd),
+    /// One process has failed, and the others go on.
+    ChildEnd(ProcessEnd),
+    /// Nothing can wake a program that tests itself. Each thread has its stack.
+    Deadlock { stacks: Vec<String> },
+}
+
+/// The end of a process that no fault has killed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ProcessEnd {
+    pub(crate) kind: EndKind,
+    /// The cause in a line, and below it a stack or the last lines of the log.
+    pub(crate) text: String,
+    /// What ends with the same cause have in common, in a line.
+    pub(crate) place: String,
+    /// Whether a call of its host has met a full disk; `None` if the kernel does not say.
+    pub(crate) met_full_disk: Option<bool>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum EndKind {
+    /// The program has chosen to end.
+    Exit,
+    /// It has given up: by a panic, an abort, a failed assertion, or an exception that it has not caught.
+    Panic,
+    /// A mistake that no program makes on purpose: a memory fault, a nil pointer, an index out of range.
+    Crash,
+    /// A command of the system cannot be run, or does not keep to its contract.
+    SetupError,
+}

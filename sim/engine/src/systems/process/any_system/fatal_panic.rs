@@ -1,0 +1,169 @@
+//! Decides whether a Linux process has ended by a panic, from its exit code and from what it has printed last.
+//!
+//! Servers also print panics and exceptions that they have caught. So one counts only if the process has the exit code of its
+//! runtime's panics, or has printed nothing after it.
+
+use crate::engine::panic_kind::{common_words, is_crash};
+use crate::interface::process_end::EndKind;
+use crate::systems::process::last_panic::{Form, PrintedPanic, TRACEBACK, panics};
+
+/// The exit code that stands for SIGABRT.
+const ABORTED: i64 = 134;
+
+/// Parts of the messages with which Rust passes an earlier panic on.
+const CONSEQUENCES: [&str; 5] =
+    ["Any { .. }", "PoisonError", "JoinError::Panic", "a scoped thread panicked", "that cannot unwind"];
+
+/// The panic that has ended a process.
+#[derive(Debug)]
+pub(super) struct FatalPanic {
+    pub(super) kind: EndKind,
+    /// Its message and its place, and below them its stack.
+    pub(super) text: String,
+    pub(super) place: String,
+    /// Scripts end by an exception where other programs exit with 1.
+    pub(super) is_exception: bool,
+}
+
+pub(super) fn fatal_panic(writes: &[String], code: i64) -> Option<FatalPanic> {
+    let printed = writes.concat();
+    let lines = Vec::from_iter(printed.lines().filter(|line| !line.trim().is_empty()));
+    if let Some(line) = lines.iter().rev().take(2).find(|line| code == ABORTED && is_abort_at_crash(line)) {
+        let (text, place) = ((*line).to_owned(), common_words(line, None));
+        return Some(FatalPanic { kind: EndKind::Crash, text, place, is_exception: false });
+    }
+    let mut found = panics(&lines).filter(|panic| panic.form != Form::GoLog);
+    let last = found.next()?;
+    let is_uncaught = is_uncaught(&last, writes, code);
+    if !is_uncaught && !is_last_output(&last) {
+        return None;
+    }
+    let is_consequence = |panic: &PrintedPanic<'_>| {
+        panic.form == Form::Rust && CONSEQUENCES.iter().any(|part| panic.message.contains(part))
+    };
+    let is_cause = |panic: &PrintedPanic<'_>| panic.form == Form::Rust && !is_consequence(panic);
+    let panic = if is_consequence(&last) { found.find(is_cause).unwrap_or(last) } else { last };
+    let is_exception = matches!(panic.form, Form::Python | Form::JavaThread { .. } | Form::Exception);
+    let mut causes = panic.rest.iter().filter_map(|line| line.strip_prefix("Caused by: "));
+    let kind = if is_crash(panic.message) || is_exception && causes.any(is_crash) {
+        EndKind::Crash
+    } else if is_uncaught || !is_exception {
+        EndKind::Panic
+    } else {
+        // The program has caught the exception, and has chosen to exit.
+        return None;
+    };
+    let place = common_words(panic.message, panic.place.as_deref());
+    let stack = panic.rest.iter().filter(|line| **line != panic.message);
+    let text = stack.fold(panic.text(), |text, line| text + "\n" + line);
+    Some(FatalPanic { kind, text, place, is_exception })
+}
+
+/// The libraries of C and C++ print one or two lines without a stack.
+fn is_abort_at_crash(line: &str) -> bool {
+    let starts =
+        ["free()", "malloc()", "realloc()", "munmap_chunk()", "double free", "corrupted", "***", "terminate"];
+    starts.iter().any(|start| line.starts_with(start)) && is_crash(line)
+}
+
+/// Whether the runtime has printed it, and has then ended the process.
+fn is_uncaught(panic: &PrintedPanic<'_>, writes: &[String], code: i64) -> bool {
+    let has_line = |start| panic.rest.iter().any(|line| line.starts_with(start));
+    match panic.form {
+        Form::Rust => [101, ABORTED].contains(&code),
+        Form::Go => [2, ABORTED].contains(&code) && has_line("goroutine "),
+        Form::Assertion => code == ABORTED,
+        Form::JavaThread { is_main } => is_main && code == 1 || is_last_output(panic),
+        Form::Exception => has_line("Node.js v"),
+        // The stack of a caught exception begins at its handler, and `logging` writes it together with a message.
+        Form::Python => {
+            let is_outermost =
+                |frame: &&str| frame.ends_with("in <module>") || frame.ends_with("in _run_module_as_main");
+            let last_write = writes.iter().rfind(|write| write.contains(TRACEBACK));
+            code == 1
+                && is_last_output(panic)
+                && panic.rest.first().is_some_and(is_outermost)
+                && last_write.is_some_and(|write| write.starts_with(TRACEBACK))
+        }
+        Form::GoLog => false,
+    }
+}
+
+/// Whether nothing but its own stack follows it.
+fn is_last_output(panic: &PrintedPanic<'_>) -> bool {
+    let others = |own: &[&str]| {
+        let is_own =
+            |line: &str| line.starts_with([' ', '\t']) || own.iter().any(|start| line.starts_with(start));
+        panic.rest.iter().filter(|line| !is_own(line)).count()
+    };
+    match panic.form {
+        // Their message has a line of its own.
+        Form::Python => others(&[]) == 1,
+        Form::Rust => others(&["note: ", "stack backtrace:"]) == 1,
+        Form::Go => panic.rest.last().is_some_and(|line| line.starts_with('\t') && line.contains(".go:")),
+        Form::JavaThread { .. } | Form::Exception => others(&["Caused by: ", "}"]) == 0,
+        Form::Assertion | Form::GoLog => false,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::EndKind::{Crash, Panic};
+    use super::*;
+
+    fn kind(writes: &[&str], code: i64) -> Option<EndKind> {
+        fatal_panic(&Vec::from_iter(writes.iter().map(ToString::to_string)), code).map(|panic| panic.kind)
+    }
+
+    #[test]
+    fn a_panic_of_rust_or_go_counts_with_its_exit_code_or_as_the_last_output() {
+        let rust =
+            |message| format!("\nthread 'main' (7) panicked at src/a.rs:3:5:\n{message}\nnote: run with\n");
+        let none = rust("called `Option::unwrap()` on a `None` value");
+        assert_eq!(kind(&[&rust("no sync"), "bye\n"], 101), Some(Panic));
+        assert_eq!(kind(&[&none], 1), Some(Crash));
+        assert_eq!(kind(&[&none, "the disk is full\n"], 1), None);
+        assert_eq!(kind(&[&none, &rust("no sync")], 101), Some(Panic));
+        assert_eq!(kind(&[&none, &rust("an `Err` value: Any { .. }")], 101), Some(Crash));
+        let go = |message| format!("{message}\n\ngoroutine 1 [running]:\nmain.f()\n\t/a/a.go:4 +0x1\n");
+        let nil = go("panic: runtime error: invalid memory address or nil pointer dereference");
+        assert_eq!(kind(&[&go("panic: no space left on device")], 2), Some(Panic));
+        assert_eq!(kind(&[&nil], 2), Some(Crash));
+        assert_eq!(kind(&[&nil], 1), Some(Crash));
+        assert_eq!(kind(&[&nil, "2026/01/02 10:11:12 the disk is full\n"], 1), None);
+        assert_eq!(kind(&["fatal error: no such file\n"], 2), None);
+    }
+
+    #[test]
+    fn an_exception_that_was_caught_is_no_panic() {
+        let python = |function, message| {
+            format!("{TRACEBACK}\n  File \"a.py\", line 3, in {function}\n    f()\n{message}\n")
+        };
+        let refused = python("<module>", "ConnectionRefusedError: [Errno 111]");
+        assert_eq!(kind(&[&refused], 1), Some(Panic));
+        assert_eq!(kind(&[&refused, "giving up\n"], 1), None);
+        assert_eq!(kind(&[&format!("ERROR:root:cannot join\n{refused}")], 1), None);
+        assert_eq!(kind(&[&python("main", "OSError: full")], 1), None);
+        let none = python("main", "AttributeError: 'NoneType' object has no attribute 'a'");
+        assert_eq!(kind(&[&none], 3), Some(Crash));
+        assert_eq!(kind(&[&none, "the disk is full\n"], 1), None);
+        let (main, stack) = ("Exception in thread \"main\" ", "\n\tat a.B.f(B.java:5)\n");
+        let (io, null) = ("java.io.IOException: full", "java.lang.NullPointerException");
+        assert_eq!(kind(&[main, io, stack, "shutting down\n"], 1), Some(Panic));
+        assert_eq!(kind(&[main, io, stack, "Caused by: ", null, stack], 1), Some(Crash));
+        assert_eq!(kind(&[io, stack], 1), None);
+        assert_eq!(kind(&[null, stack], 1), Some(Crash));
+        assert_eq!(kind(&[null, stack, "the disk is full\n"], 1), None);
+        assert_eq!(
+            kind(&["Error: ENOSPC\n    at f (/a.js:1:2) {\n  errno: -28\n}\n\nNode.js v22.1.0\n"], 1),
+            Some(Panic)
+        );
+    }
+
+    #[test]
+    fn an_abort_of_the_allocator_is_a_crash() {
+        assert_eq!(kind(&["free(): invalid pointer\n"], ABORTED), Some(Crash));
+        assert_eq!(kind(&["a: a.c:8: f: Assertion `i > 0' failed.\n"], ABORTED), Some(Panic));
+        assert_eq!(kind(&["PANIC: could not write\n"], ABORTED), None);
+    }
+}
