@@ -126,6 +126,12 @@ impl Checker {
         self.record.forget_long_answer(operation);
     }
 
+    /// A take that has ended without an answer can no longer get a message. So it explains the loss of none that is put from now on.
+    /// Nothing happens for another operation.
+    pub fn expire(&mut self, take: usize) {
+        self.queue.expire(&self.record, take);
+    }
+
     /// Judges the history so far. A search is put off until its operations have grown by a quarter.
     ///
     /// # Errors
@@ -165,7 +171,8 @@ impl Checker {
     }
 
     /// Whether the answer of this operation lacks something that was acknowledged, or read, before its call. For a take:
-    /// whether an acknowledged message was still due after it. This may be allowed, and needs no [`check`](Self::check).
+    /// whether an acknowledged message was still due after it, unless it found none and [that is
+    /// explained](Self::may_have_swallowed). This may be allowed, and needs no [`check`](Self::check).
     pub fn is_behind(&self, operation: usize) -> bool {
         self.behind.get(operation) == Some(&true)
     }

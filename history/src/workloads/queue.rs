@@ -20,6 +20,8 @@ pub(super) struct Queue {
     open_takes: usize,
     /// The takes that have ended without an answer, and may have got a message.
     unknown_takes: Vec<usize>,
+    /// Those of them that can no longer get one, each with the time from which that holds. These times ascend.
+    expired: IndexMap<usize, u64, FxBuildHasher>,
     /// The last message that each process has taken.
     held: FxHashMap<u64, Held>,
     /// The last take of each message by each process, for a confirm that names its value.
@@ -115,11 +117,38 @@ impl Queue {
             Outcome::Failed => {}
             _ => self.unknown_takes.push(take),
         }
-        Ending { is_behind: 0 < self.due_copies && !self.may_have_swallowed(record), is_test }
+        // While takes get messages, the missing ones may still come.
+        Ending { is_behind: 0 < self.due_copies && (is_test || !self.may_have_swallowed(record)), is_test }
+    }
+
+    pub(super) fn expire(&mut self, record: &Record, take: usize) {
+        if self.unknown_takes.contains(&take) {
+            self.expired.entry(take).or_insert(record.now());
+        }
     }
 
     pub(super) fn may_have_swallowed(&self, record: &Record) -> bool {
-        !redelivers(record) && (1..=self.unknown_takes.len()).contains(&self.due_copies)
+        let (takes, expired) = (self.unknown_takes.len(), self.expired.len());
+        !redelivers(record)
+            && (1..=takes).contains(&self.due_copies)
+            && (expired == 0 || self.count_swallowed(record, u64::MAX, takes - expired).1 == self.due_copies)
+    }
+
+    /// Counts the copies that were acknowledged before the time `settled` and are due, and the most of them that takes can have
+    /// swallowed. So many takes can have got any message, and an expired one only a message that was put before.
+    fn count_swallowed(&self, record: &Record, settled: u64, unlimited: usize) -> (usize, usize) {
+        let expired = self.expired.values().rev().copied().filter(|_| !redelivers(record));
+        let mut limits = std::iter::repeat_n(u64::MAX, unlimited).chain(expired).peekable();
+        let (mut copies, mut swallowed) = (0, 0);
+        // Messages have their places in the order of their first puts, so the latest limit goes to the newest message.
+        for message in self.due.iter().rev().map(|place| &self.messages[*place]) {
+            for _ in 0..message.due(record, settled) {
+                copies += 1;
+                swallowed +=
+                    usize::from(limits.next_if(|limit| record.call(message.puts[0]) <= *limit).is_some());
+            }
+        }
+        (copies, swallowed)
     }
 
     fn deliver(&mut self, record: &Record, take: usize, value: &Value) {
@@ -171,16 +200,17 @@ impl Queue {
     /// A take has found no message.
     fn judge_emptiness(&self, record: &Record, take: usize) {
         let settled = record.settled_before(take);
-        let returned =
-            if redelivers(record) { ended_before(record, &self.unknown_takes, settled) } else { 0 };
-        let swallowed = self.open_takes + self.unknown_takes.len() - returned;
-        if settled == 0 || self.due_copies <= swallowed || !record.is_wanted(Rule::QueueLost) {
+        let over = match redelivers(record) {
+            true => ended_before(record, &self.unknown_takes, settled),
+            false => self.expired.len(),
+        };
+        let unlimited = self.open_takes + self.unknown_takes.len() - over;
+        if settled == 0 || self.due_copies <= unlimited || !record.is_wanted(Rule::QueueLost) {
             return;
         }
-        let due = self.due.iter().map(|place| &self.messages[*place]);
-        let copies: usize = due.clone().map(|message| message.due(record, settled)).sum();
-        let Some(message) = due.rev().find(|message| swallowed < copies && 0 < message.due(record, settled))
-        else {
+        let (copies, swallowed) = self.count_swallowed(record, settled, unlimited);
+        let mut due = self.due.iter().rev().map(|place| &self.messages[*place]);
+        let Some(message) = due.find(|message| swallowed < copies && 0 < message.due(record, settled)) else {
             return;
         };
         record.report(Rule::QueueLost, || {

@@ -70,6 +70,11 @@ impl Record {
         }
     }
 
+    /// The time of the last event.
+    pub(super) fn now(&self) -> u64 {
+        self.now
+    }
+
     pub(super) fn len(&self) -> usize {
         self.operations.len()
     }

@@ -22,8 +22,10 @@ pub(super) struct Register {
     /// The last two updates that stopped being pending, the later one first, with the time of that.
     last_done: [Option<(usize, u64)>; 2],
     doubt: Option<Box<Doubt>>,
-    /// Whether a read after a settle has missed an update. If that rule is off, the search must not find it again.
+    /// Whether a read after a settle has missed an update, or differed from another. If that rule is off, the search must not find it again.
     has_lost: bool,
+    /// The last read after a settle whose value was written before that settle.
+    settled_read: Option<usize>,
 }
 
 /// The updates that write one value, and its reads.
@@ -162,6 +164,9 @@ impl Register {
         }
         self.compare_with_doubt(record, read, value);
         let is_behind = self.judge_miss(record, read);
+        if !is_behind && Self::allows_stale_reads(record) {
+            self.judge_agreement(record, read, value);
+        }
         let origin = self.origins.get_mut(value).expect("it was added");
         if let ([update], 1, false) = (&origin.updates[..], origin.pending, *value == Value::Nil) {
             let effect = Effect { update: *update, witness: read };
@@ -253,6 +258,27 @@ impl Register {
             self.doubt = Some(Box::new(Doubt { missed, first_read, last_read: read, is_hidden: false }));
         }
         true
+    }
+
+    /// After concurrent updates, a read of either value misses none. But once they have settled, the register has only one.
+    fn judge_agreement(&mut self, record: &Record, read: usize, value: &Value) {
+        let (settled, origin) = (record.settled_before(read), &self.origins[value]);
+        if settled == 0 || 0 < origin.pending || settled < origin.done {
+            return;
+        }
+        let differs = |other: &usize| {
+            record.settled_before(*other) == settled && record.answer(*other) != record.answer(read)
+        };
+        if let Some(other) = self.settled_read.replace(read).filter(differs) {
+            self.has_lost = true;
+            record.report(Rule::RegisterDiverged, || {
+                format!(
+                    "{}, but {}. The system has had its time to settle, so its copies differ",
+                    seen_text(record, read),
+                    seen_text(record, other)
+                )
+            });
+        }
     }
 
     /// An operation has seen this value. That may show that an earlier read was stale.

@@ -12,7 +12,7 @@ macro_rules! rules {
         }
 
         impl Rule {
-            /// All rules, by workload.
+            /// All rules.
             pub const ALL: &[Self] = &[$(Self::$rule),*];
 
             /// Such as `register.lost`.
@@ -76,6 +76,7 @@ rules! {
     QueueLost, Queue, "queue.lost", "In the end, each acknowledged message is delivered.";
     QueuePhantom, Queue, "queue.phantom", "A take returns only a message that was put, and not refused.";
     QueueRepeated, Queue, "queue.repeated", "A message does not come again after it was removed.";
+    RegisterDiverged, Register, "register.diverged", "Once the system has had its time to settle, stale reads of a key agree.";
 }
 
 impl Rule {

@@ -1,7 +1,7 @@
 //! What each weaker promise allows, and what it still forbids.
 
-use crate::script::{promising, verdict};
-use seaworthy_history::workloads::{Isolation, Promises};
+use crate::script::{apply, events, promising, verdict};
+use seaworthy_history::workloads::{Checker, Isolation, Promises};
 
 /// Each row has a script, its verdict without the promise, and that with it.
 fn compare(promise: impl FnOnce(&mut Promises), rows: &[(&str, &str, &str)]) {
@@ -31,8 +31,15 @@ fn stale_reads_of_registers_show_an_earlier_value_until_the_system_has_settled()
             (
                 "1 write b 5 ...; 2 write b 7; 1 = ok; settle; 3 read b = 5; 4 read b = 7",
                 "register.order",
-                "register.order",
+                "register.diverged",
             ),
+            (
+                "1 write b 5 ...; 2 write b 7; 1 = ok; 3 read b = 5; settle; 4 read b = 7",
+                "register.order",
+                "ok",
+            ),
+            ("1 write b 5; 2 write b 7 = unknown; settle; 3 read b = 5; 4 read b = 7", "ok", "ok"),
+            ("1 write b 5; settle; 3 read b = 5; 2 write b 7; 4 read b = 7", "ok", "ok"),
         ],
     );
 }
@@ -140,6 +147,30 @@ fn a_take_that_removes_gets_each_message_once() {
         |promises| promises.takes_remove = true,
         &[("1 put 7; 2 take = 7; 3 take = 7", "ok", "queue.repeated")],
     );
+}
+
+#[test]
+fn a_take_that_has_expired_explains_only_the_loss_of_an_older_message() {
+    // The first operation expires after so many operations.
+    for (script, expiry, is_lost) in [
+        ("2 take = unknown; 1 put 7", 1, true),
+        ("2 take = unknown; 1 put 7", 2, false),
+        ("2 take = unknown; 1 put 7; 1 put 8", 2, true),
+        ("2 take = unknown; 1 put 7; 1 put 8; 3 take = unknown", 2, false),
+        ("2 take = unknown; 1 put 7; 1 put 8; 3 take = unknown", 1, true),
+        ("2 take = unknown; 1 put 7; 1 put 8; 3 take = 8", 2, false),
+    ] {
+        let mut checker = Checker::new(Promises::default(), &[]);
+        for (count, event) in (1..).zip(events(&format!("{script}; settle; 3 take = nil"))) {
+            apply(&mut checker, &event);
+            if count == 2 * expiry {
+                checker.expire(0);
+            }
+        }
+        let rule = checker.finish().err().map(|anomaly| anomaly.rule.name());
+        assert_eq!(rule, is_lost.then_some("queue.lost"), "{script}, {expiry}");
+        assert_eq!(checker.may_have_swallowed(), !is_lost, "{script}, {expiry}");
+    }
 }
 
 #[test]

@@ -124,7 +124,10 @@ fn each_mistake_gets_its_own_rule_and_sentence() {
         sentences += &format!("{script}\n  {rule} {:?}: {sentence}\n\n", anomaly.operations);
     }
     insta::assert_snapshot!(sentences);
-    assert!(Rule::ALL.iter().all(|rule| WRONG.iter().any(|(name, _)| *name == rule.name())));
+    // Only stale reads can diverge, so `promises.rs` has that rule.
+    let has_row =
+        |rule: &Rule| *rule == Rule::RegisterDiverged || WRONG.iter().any(|(name, _)| *name == rule.name());
+    assert!(Rule::ALL.iter().all(has_row));
     assert!(Rule::ALL.iter().all(|rule| rule.name().starts_with(rule.workload().name())));
 }
 
