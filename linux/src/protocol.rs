@@ -322,6 +322,10 @@ pub(crate) enum Call<'a> {
     AfterFaultsDone {
         node: u64,
     },
+    Operated {
+        command: &'a str,
+        done: bool,
+    },
 }
 
 /// A process of a node that may have failed. The simulator decides that.

@@ -29,8 +29,8 @@ struct Task {
 }
 
 enum Purpose {
-    /// One of `operator_commands`, whose result nothing waits for.
-    Command,
+    /// The name of one of `operator_commands`.
+    Command(String),
     /// The request, and the time at which it is given up.
     Change(MemberChange, u64),
     AfterFaults {
@@ -52,7 +52,11 @@ impl Operator {
     pub(super) fn operate(&mut self, kernel: &mut Kernel, name: &str, to: u64) {
         let script = self.commands.operator_commands.get(name).expect("`hello` has declared it");
         let job = self.shell.run(kernel, script, shell::of_node(to), [Stdio::Null, Stdio::Log, Stdio::Log]);
-        self.running.push(Task { what: format!("{name} at n{to}"), job, purpose: Purpose::Command });
+        self.running.push(Task {
+            what: format!("{name} at n{to}"),
+            job,
+            purpose: Purpose::Command(name.to_owned()),
+        });
     }
 
     pub(super) fn after_faults(&mut self, kernel: &mut Kernel, node: u64) {
@@ -119,7 +123,7 @@ impl Operator {
             }
             let done = matches!(exit, Some(Exit::Code(0)));
             match *purpose {
-                Purpose::Command => {}
+                Purpose::Command(ref command) => kernel.output.call(&Call::Operated { command, done }),
                 Purpose::Change(MemberChange { id, .. }, _) => {
                     // A process that is left could repeat this step after a later one.
                     job.signal(kernel, libc::SIGKILL);

@@ -19,6 +19,7 @@ mod reading;
 mod validation;
 mod template;
 mod system_description;
+mod calm;
 pub(crate) mod journal;
 
 pub use bundle::{Bundled, bundled, index};

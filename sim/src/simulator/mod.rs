@@ -1,5 +1,7 @@
 //! Runs one scenario with one seed, on any system.
 
+mod standbys;
+
 #[cfg(feature = "system-cli")]
 use crate::base::property::{Property, broken_rules::BrokenRules};
 use crate::base::randomness::Randomness;
@@ -198,7 +200,7 @@ impl Simulator {
         settings: Settings<'_>,
     ) -> (RunReport, Recording) {
         let _noted = journal::begin(|| NotedRun::Whole(Box::new(Cow::Borrowed(scenario)), seed));
-        let (report, recording) = (self.run)(scenario, &mut random, settings);
+        let (report, recording) = self.run_knowing_standbys(scenario, &mut random, settings);
         (RunReport { seed, system: self.system.name.clone(), ..report }, recording)
     }
 }

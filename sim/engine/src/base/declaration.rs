@@ -9,8 +9,13 @@ use crate::base::fault::{FAULT_KINDS, FaultKind};
 use crate::base::node_role::NodeRoles;
 use crate::base::property::{Need, Property, PropertyExt, Unchecked};
 use crate::base::server_design::DeclaredServer;
-use crate::base::workloads::Workload;
+use crate::base::service::CalmServices;
+use crate::base::time::Span;
+use crate::base::workloads::{Kind, Workload, WorkloadExt};
 use seaworthy_core::membership::Membership;
+
+/// The least time for which a server may lag at the end. Shrinking must not make a loss out of a delay.
+pub(crate) const READ_BACK_PATIENCE: Span = Span::seconds(60);
 
 /// How clients send a request that changes the state. They repeat a read in every case.
 ///
@@ -49,6 +54,8 @@ pub struct Declaration {
     pub unavailable: &'static [(Property, Excuse)],
     /// Whether its code runs in the process of the simulator.
     pub is_linked: bool,
+    /// What a server cannot declare, and runs without faults have shown.
+    pub calm_services: CalmServices,
 }
 
 impl Declaration {
@@ -66,6 +73,7 @@ impl Declaration {
             server: None,
             unavailable: &[],
             is_linked: false,
+            calm_services: CalmServices::default(),
             unchecked: Unchecked { by_system: capabilities.unchecked, ..Unchecked::default() },
         }
     }
@@ -204,6 +212,11 @@ impl Declaration {
         }
     }
 
+    /// Whether it is a server with a workload whose updates have keys.
+    pub fn has_keys(&self) -> bool {
+        self.workloads().iter().any(|workload| workload.kind() != Kind::Queue)
+    }
+
     /// The assertions that a server declares.
     pub fn assertions(&self) -> &[String] {
         self.server.as_ref().map_or(&[], |server| &server.assertions)
@@ -236,6 +249,12 @@ impl Declaration {
     pub fn can_read_back(&self, must_recover: bool) -> bool {
         !self.workloads().is_empty()
             || self.server.is_some() && self.has_all(&[Need::Linearizability]) && must_recover
+    }
+
+    /// How long the read-back waits for an update or a message, if the cluster must recover `within` this time.
+    pub(crate) fn read_back_patience(&self, within: Span) -> Span {
+        let redeliveries = self.workloads().iter().map(Workload::redelivery_time);
+        redeliveries.fold(within.max(READ_BACK_PATIENCE), Span::max)
     }
 
     pub fn has_operator(&self) -> bool {

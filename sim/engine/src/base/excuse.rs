@@ -118,6 +118,12 @@ excuses! {
     UnknownTake = "a take without an answer",
         "A message is missing, and a take whose outcome is unknown may have swallowed it.",
         "If the client certainly gives the message back after an error, let it refuse the take.";
+    Standby = "a node that does not serve without faults",
+        "A node has not answered at the end, and not every node answers that request in a run without faults.",
+        "If every node is meant to serve, see with `process check` why one does not.";
+    AwaitsOperator = "a node may await its operator",
+        "A node has not answered at the end, and its disk has failed, been full or been damaged.",
+        "Run scenarios without faults of the disk, too.";
 }
 
 impl Excuse {

@@ -28,6 +28,7 @@ pub mod declaration;
 pub mod design;
 pub mod workloads;
 pub mod server_design;
+pub mod service;
 pub mod version;
 pub mod quorums;
 pub(crate) mod node_sets;

@@ -29,6 +29,15 @@ pub fn first_items(items: &[String], width: usize, hint: &str) -> String {
     longest_first.find(|text| text.chars().count() <= width).unwrap_or_else(|| with(items.len().min(1), ""))
 }
 
+/// `n1, n2 and n3`
+pub fn listed(items: impl IntoIterator<Item = impl fmt::Display>) -> String {
+    let items = Vec::from_iter(items.into_iter().map(|item| item.to_string()));
+    match items.split_last() {
+        Some((last, others @ [_, ..])) => format!("{} and {last}", others.join(", ")),
+        _ => items.concat(),
+    }
+}
+
 /// The `Debug` form of a value, shortened to fit into a message.
 pub(crate) fn short_debug(value: &impl Debug) -> String {
     debug_up_to(value, LENGTH_MAX)

@@ -1,6 +1,7 @@
 //! What the world counts in a run, for its report and its expectations.
 
 use crate::base::fault::FaultKind;
+use crate::base::service::Tries;
 use crate::base::sorted_map::SortedMap;
 use crate::engine::report::{MessageCounts, OperationCounts};
 
@@ -12,6 +13,11 @@ pub(crate) struct Counts {
     /// The most that one `file_fault` has counted.
     pub(crate) file_operations: u32,
     pub(crate) faults: SortedMap<FaultKind, u64>,
+    /// Whether the time of the faults has ended before the first answer, for which they were waiting.
+    pub(crate) has_started_late: bool,
+    /// Whether the first assertion was checked before the faults had ended; `None` before it.
+    pub(crate) has_asserted_in_time: Option<bool>,
+    pub(crate) operator_commands: SortedMap<String, Tries>,
 }
 
 impl Counts {

@@ -277,6 +277,8 @@ pub enum Call {
     MembersChanged { id: u64, done: bool },
     /// The command of a [`HostEvent::AfterFaults`] has succeeded for this node.
     AfterFaultsDone { node: HostId },
+    /// The `command` of a [`HostEvent::Operate`] has ended, and is `done` if it has succeeded. A sweep warns of one that never is.
+    Operated { command: String, done: bool },
     #[doc(hidden)]
     #[serde(skip)]
     Report(ProcessReport),

@@ -132,6 +132,7 @@ impl RandomOperations {
                 };
                 Command::Subscribe { from, wait_ms: WAIT_MS }
             }
+            Kind::Queue if self.settings.only_puts => self.update(workload, dice),
             Kind::Queue => Command::Take { wait_ms: WAIT_MS },
         }
     }

@@ -43,9 +43,13 @@ pub fn remove_unsupported(scenario: &mut Scenario, system: &Declaration) -> Vec<
     if !system.design.upgrades && !mem::take(&mut scenario.old_nodes).is_empty() {
         remover.removed.push(Unsupported { path: "old_nodes".into(), needs: Need::OldVersion });
     }
-    if system.server.is_none() && mem::take(&mut scenario.read_back) {
-        let needs = Need::Other("`read_back`, which is only for servers".into());
-        remover.removed.push(Unsupported { path: "read_back".into(), needs });
+    for (key, is_set) in
+        [("read_back", &mut scenario.read_back), ("last_updates", &mut scenario.last_updates)]
+    {
+        if system.server.is_none() && mem::take(is_set) {
+            let needs = Need::Other(format!("`{key}`, which is only for servers"));
+            remover.removed.push(Unsupported { path: key.into(), needs });
+        }
     }
     if system.workloads().is_empty() && !mem::take(&mut scenario.operations).is_default() {
         let needs = Need::Other("`operations`, which is only for servers with `workloads`".into());

@@ -106,7 +106,7 @@ pub(super) fn check(
         let not_judged = &summary.reached.internal().not_judged;
         let test =
             Some(test_name()).filter(|name| !name.is_empty()).map_or_else(String::new, |name| name + ": ");
-        for gap in not_judged.gaps(runs(batches)) {
+        for gap in summary.reached.gaps(runs(batches)) {
             print_now(&format!("warning: {test}{}: {}", gap.what, gap.remedy));
         }
         if let Some(text) = not_judged.text() {

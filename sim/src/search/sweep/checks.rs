@@ -73,11 +73,14 @@ fn applies(checked: &PropertyRule, declaration: &Declaration) -> bool {
         (rule::OPERATIONS_END, declaration.has_clients),
         (rule::MEMBERS_CATCH_UP, capabilities.shows != Shows::Answers),
         (rule::OPERATORS_ARE_OBEYED, declaration.has_operator()),
+        (rule::MEMBERS_SERVE, declaration.server.is_some() && declaration.has_clients),
+        (rule::OLD_KEYS_CHANGE, declaration.has_keys()),
     ];
     let promises = promises(declaration.workloads());
     let is_waived = Rule::ALL.iter().any(|rule| rule.name() == checked.name && rule.is_waived_by(&promises));
     // Most violations of `no_panic` name no rule, so the runs cannot be counted by rule.
     !is_waived
+        && (checked.name != Rule::RegisterDiverged.name() || promises.stale_register_reads)
         && !rule::OF_PROCESSES.contains(&checked)
         && needs.into_iter().all(|(rule, is_met)| is_met || rule != checked)
 }

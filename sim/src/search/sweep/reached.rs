@@ -4,6 +4,7 @@ use super::checks::Checks;
 use super::{Source, Summary};
 use crate::engine::report::{Reached, ReachedExt, RunReport};
 use crate::scenarios::{Diagnostics, SystemDescription, Unused, bundled, warnings_about};
+use crate::search::generators::Generator;
 
 impl Summary {
     /// Adds the marks and fault points that `system` declares, so that those which no run reaches are counted with 0.
@@ -20,6 +21,14 @@ impl Summary {
         let is_cut_short = report.violation.is_some() || report.cutoff.is_some();
         let unused = if is_cut_short { &Unused::default() } else { &report.reached.internal().unused };
         self.scenarios[position].unused.get_or_insert_with(|| unused.clone()).intersect(unused);
+    }
+
+    /// The faults that a server supports, and that none of its random scenarios has had. The author of a written one knows its faults.
+    pub(crate) fn never_generated(&self) -> impl Iterator<Item = &str> {
+        let is_random = self.scenarios.iter().any(|figures| Generator::named(&figures.argument).is_some());
+        let activity =
+            self.reached.internal().activity.as_ref().filter(|_| is_random && self.tally.failed() == 0);
+        activity.into_iter().flat_map(|activity| &activity.unplanned_faults).map(String::as_str)
     }
 
     /// The warnings about the rules and actions that had no effect in any run of the batch at `position`; `None` if

@@ -5,6 +5,8 @@ mod store;
 mod server;
 mod puppet;
 mod reports;
+mod excuses;
+mod recovery;
 mod sentences;
 
 use crate::amount::{plain_or_gate, short_or_full};
@@ -99,28 +101,18 @@ fn the_default_sweep_finds_each_mistake_by_its_own_rule() {
     }
     assert_eq!(wrong, [""; 0]);
     let planted = BTreeSet::from_iter(mistakes().into_iter().map(|(rule, ..)| rule));
-    assert_eq!(planted, Rule::ALL.iter().map(|rule| rule.name()).collect());
+    // Random runs seldom end with two concurrent writes. `recovery.rs` has a scenario for that.
+    let rules = Rule::ALL.iter().filter(|rule| **rule != Rule::RegisterDiverged);
+    assert_eq!(planted, rules.map(|rule| rule.name()).collect());
 }
 
 #[test]
-fn a_server_that_keeps_only_its_promise_passes() {
+fn a_correct_server_passes() {
     let (strict, queue) = (Workload::transactions, Workload::queue);
     let seeds = 0..short_or_full(plain_or_gate(1, 4), 20);
     let all = [Workload::register(), Workload::counter(), strict(), log(), queue().redelivers()];
     let design = all.into_iter().fold(ServerDesign::new(), ServerDesign::workload);
     sweep(design, "", || Sweep::generator("servers")).seeds(0..5 * seeds.end).assert_holds();
-    for (workload, behaviour) in [
-        (Workload::register().stale_reads(), "lagging replica"),
-        (Workload::counter().stale_reads(), "lagging replica"),
-        (strict().serializable(), "lagging replica"),
-        (strict().snapshot_isolation(), "snapshots"),
-        (log().repeated_deliveries(), "delivers again"),
-        (Workload::log().trims().repeated_appends(), "applies twice"),
-        (queue().repeated_deliveries(), "delivers again"),
-        (queue().without("confirm"), "takes remove"),
-    ] {
-        random(workload, behaviour).seeds(seeds.clone()).assert_holds();
-    }
 }
 
 #[test]

@@ -6,7 +6,7 @@ use seaworthy_sim::ServerDesign;
 use seaworthy_sim::host::{Call, FileKind, HostEvent, HostId, HostStart, MemberStep, ROOT, StreamError};
 use seaworthy_sim::prelude::*;
 use seaworthy_sim::workloads::{Answer, Command, Start, Workloads};
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 
 const PORT: u16 = 7_000;
@@ -15,6 +15,8 @@ const PRIMARY: NodeId = NodeId::new(1);
 thread_local! {
     /// What the server of this test declares. A type for each declaration would compile the simulator again and again.
     pub(super) static DESIGN: RefCell<ServerDesign> = RefCell::default();
+    /// Whether scenarios may have faults of disks, which only the nodes without a journal survive.
+    pub(super) static HAS_DISK_FAULTS: Cell<bool> = const { Cell::new(false) };
 }
 
 #[derive(Default)]
@@ -49,6 +51,8 @@ impl Replica for Server {
         "positions descend", "starts late", "starts early", "skips", "stalls", "never redelivers", "takes remove",
         "false at a node", "false at a client", "never promotes", "exits until promoted", "never reads", "swallows",
         "unsynced checkpoint", "scrambles", "proxy forgets", "blank replica",
+        "keeps two values", "reconciles late", "standby", "read-only replica", "stays away", "stays read-only", "returns late",
+        "returns late and blank", "locks stay", "locks expire", "swallows once", "swallows and forgets",
     ];
 
     type Application = Workloads;
@@ -57,8 +61,9 @@ impl Replica for Server {
     type DurableState = ();
 
     fn design() -> Design {
-        let faults =
-            ["fail_sync", "fill_disk", "corrupt_disk"].into_iter().filter(|_| SCRIPT.get().is_empty());
+        let faults = ["fail_sync", "fill_disk", "corrupt_disk"]
+            .into_iter()
+            .filter(|_| SCRIPT.get().is_empty() && !HAS_DISK_FAULTS.get());
         let server = DESIGN.with_borrow(Clone::clone).revision(3).max_value_size(2_000);
         Design::new().cluster_sizes([2, 3]).server(faults.fold(server, ServerDesign::without_fault))
     }
@@ -195,6 +200,7 @@ impl Server {
             }
             self.journal.1 += line.len() as u64;
         }
+        self.store.note_restart();
         // What follows a torn line must not come back behind later ones.
         effects.call(Call::Resize { file: journal.file, size: self.journal.1 });
         effects.call(Call::Install);

@@ -10,6 +10,9 @@ use std::collections::BTreeMap;
 const LAG: u64 = 400;
 const REDELIVERY: u64 = 3_000;
 
+/// When a server that is slow to recover has done so, in milliseconds since the start of the run.
+const LATE: u64 = 45_000;
+
 /// The most entries in an answer.
 const BATCH: usize = 16;
 
@@ -55,6 +58,8 @@ pub(super) struct Store {
     trimmed: u64,
     /// Each message, with the time from which it can be taken.
     queue: Vec<(String, u64)>,
+    /// The number of requests before its last restart; `None` before the first.
+    restart: Option<u64>,
 }
 
 impl Store {
@@ -67,12 +72,40 @@ impl Store {
         self.behaviour == behaviour && self.requests.is_multiple_of(7)
     }
 
+    pub(super) fn note_restart(&mut self) {
+        self.restart = Some(self.requests);
+        if self.behaviour == "swallows and forgets" {
+            self.queue.pop();
+        }
+    }
+
+    /// Whether a behaviour keeps this request from being served.
+    fn refuses(&self, asked: &Asked, command: &Command) -> bool {
+        let (is_update, is_early) = (!matches!(command, Command::Read { .. }), asked.at < LATE);
+        let is_locked =
+            |key: &String| self.changes.get(key).is_some_and(|all| Some(all[0].request) <= self.restart);
+        match (self.behaviour, command) {
+            ("locks stay", Command::Write { key, .. }) => is_locked(key),
+            ("locks expire", Command::Write { key, .. }) => is_locked(key) && is_early,
+            _ if asked.node != 2 => false,
+            ("standby", _) => true,
+            ("read-only replica", _) => is_update,
+            ("stays away", _) => self.restart.is_some(),
+            ("stays read-only", _) => self.restart.is_some() && is_update,
+            ("returns late" | "returns late and blank", _) => self.restart.is_some() && is_early,
+            _ => false,
+        }
+    }
+
     pub(super) fn apply(&mut self, asked: &Asked) -> Reply {
         self.requests += 1;
         let Some(command) = &asked.command else {
             self.trimmed = self.log.keys().rev().nth(2).copied().unwrap_or(0);
             return Reply::Answer(Answer::Done);
         };
+        if self.refuses(asked, command) {
+            return Reply::Refused;
+        }
         if self.now_and_then("applies twice") && !matches!(command, Command::Subscribe { .. }) {
             self.perform(asked, command);
         }
@@ -92,6 +125,21 @@ impl Store {
             Command::Take { .. } if self.behaviour == "swallows" && !self.queue.is_empty() => {
                 self.queue.pop();
                 return Reply::Silence;
+            }
+            Command::Take { .. } if self.behaviour.starts_with("swallows ") && self.requests == 2 => {
+                self.queue.pop();
+                return Reply::Silence;
+            }
+            Command::Read { .. }
+                if self.behaviour == "returns late and blank"
+                    && asked.node == 2
+                    && self.restart.is_some() =>
+            {
+                Answer::Value(None)
+            }
+            Command::Read { key } if asked.node == 2 && self.has_two_values(key, asked) => {
+                let all = &self.changes[key];
+                Answer::Value(all[all.len() - 2].value.clone())
             }
             Command::Read { .. } if self.behaviour == "blank replica" && asked.node == 2 => {
                 if self.requests.is_multiple_of(4) {
@@ -141,6 +189,13 @@ impl Store {
             }
             other => panic!("no client gives the command {other:?}"),
         })
+    }
+
+    /// Whether the last two updates of a key have come so close together that the nodes have them in different orders.
+    fn has_two_values(&self, key: &str, asked: &Asked) -> bool {
+        let last_two = self.changes.get(key).and_then(|all| all.last_chunk());
+        (self.behaviour == "keeps two values" || self.behaviour == "reconciles late" && asked.at < LATE)
+            && last_two.is_some_and(|[one, other]| other.at <= one.at + 100)
     }
 
     /// The values of the changes that are at least `lag` old.

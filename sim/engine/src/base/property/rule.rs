@@ -76,9 +76,9 @@ impl PropertyRule {
         }
     }
 
-    /// Those of this table, those of the processes of a server, and those of the workloads.
+    /// Those of this table, those of servers, and those of the workloads.
     pub fn all() -> impl Iterator<Item = &'static Self> {
-        RULES.iter().chain(OF_PROCESSES).copied().chain(OF_WORKLOADS.iter())
+        RULES.iter().chain(OF_PROCESSES).chain(OF_ROLL_CALL).copied().chain(OF_WORKLOADS.iter())
     }
 
     /// The rules of a property.
@@ -336,6 +336,15 @@ rules! {
         "No process of a running node crashes, and none panics without SIGTERM or a fault of its disk.";
     NO_DEADLOCK = NoPanic, "no_panic.deadlock",
         "Something can always wake a program that tests itself.";
+}
+
+rules! {
+    /// The parts of `liveness` that follow the read-back of a server.
+    OF_ROLL_CALL:
+    MEMBERS_SERVE = Liveness, "liveness.members",
+        "After the last fault each running node of a server soon answers what all nodes answer without faults.";
+    OLD_KEYS_CHANGE = Liveness, "liveness.old_keys",
+        "After the last fault a server soon accepts updates of the keys that it has had before.";
 }
 
 #[cfg(test)]

@@ -28,6 +28,9 @@ pub trait ApplicationChecker<A: Application> {
     /// No operation on a key is open, and none will follow.
     fn on_retired(&mut self, _: &Bytes) {}
 
+    /// An operation without an answer can no longer take effect.
+    fn on_expired(&mut self, _: OperationId) {}
+
     /// The run is over, regularly or with a violation of this property. An error is the cause of that violation, and replaces it.
     fn on_end(&mut self, _: Option<Property>) -> Result<(), Violation> {
         Ok(())

@@ -4,6 +4,7 @@ use crate::base::declaration::Declaration;
 use crate::base::history::{ClientId, HistoryEvent, OperationId};
 use crate::base::property::{Property, PropertyRule, Violation};
 use crate::base::sorted_map::SortedMap;
+use crate::base::time::Span;
 use crate::base::workloads::{Carrier, Command, Kind, promises};
 use crate::checking::ApplicationChecker;
 use crate::checking::linearizability::Contradiction;
@@ -13,6 +14,9 @@ use seaworthy_history::workloads::{Anomaly, Checker, Rule};
 pub(crate) struct WorkloadChecker<A: Application> {
     carrier: Carrier<A>,
     checker: Checker,
+    /// How long the read-back waits before it settles.
+    patience: Span,
+    redelivers: bool,
     /// By operation. The checker numbers operations as the run does.
     clients: Vec<ClientId>,
     open: SortedMap<OperationId, Command>,
@@ -30,9 +34,19 @@ fn row_of(rule: Rule) -> &'static PropertyRule {
 }
 
 impl<A: Application> WorkloadChecker<A> {
-    pub(crate) fn new(carrier: Carrier<A>, declaration: &Declaration) -> Self {
+    pub(crate) fn new(carrier: Carrier<A>, declaration: &Declaration, within: Span) -> Self {
         let checker = checker_without(declaration, |rule| declaration.unchecked.excuses(rule));
-        Self { carrier, checker, clients: Vec::new(), open: SortedMap::new(), contradiction: None }
+        let (patience, redelivers) =
+            (declaration.read_back_patience(within), promises(declaration.workloads()).redelivers);
+        Self {
+            carrier,
+            checker,
+            patience,
+            redelivers,
+            clients: Vec::new(),
+            open: SortedMap::new(),
+            contradiction: None,
+        }
     }
 
     fn violation(&mut self, anomaly: &Anomaly) -> Violation {
@@ -40,7 +54,14 @@ impl<A: Application> WorkloadChecker<A> {
         let wrong = operations.first().copied();
         self.contradiction = wrong.map(|wrong| Contradiction { wrong, operations, orders: Vec::new() });
         let name = |number: usize| format!("operation {number} of client {}", self.clients[number].0);
-        row_of(anomaly.rule).violation(None, anomaly.sentence(&name))
+        let mut detail = anomaly.sentence(&name);
+        if anomaly.rule == Rule::QueueLost {
+            detail += &format!(". The read-back has waited {}", self.patience);
+            if self.redelivers {
+                detail += ". If the queue redelivers later than that, declare `redelivers_within`";
+            }
+        }
+        row_of(anomaly.rule).violation(None, detail)
     }
 }
 
@@ -78,6 +99,10 @@ impl<A: Application> ApplicationChecker<A> for WorkloadChecker<A> {
             return Ok(());
         }
         self.checker.finish().map_err(|anomaly| self.violation(&anomaly))
+    }
+
+    fn on_expired(&mut self, operation: OperationId) {
+        self.checker.expire(operation.0 as usize);
     }
 
     fn contradiction(&self) -> Option<&Contradiction> {

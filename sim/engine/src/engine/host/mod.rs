@@ -36,6 +36,8 @@ pub(crate) struct Host<R: Replica> {
     pub(crate) has_power: bool,
     /// Whether it is one of the limited number of hosts that may lose power.
     pub(crate) loses_power: bool,
+    /// Whether a sync has failed on the disk of a server, or it has been full or damaged, since it was last blank.
+    pub(crate) has_had_disk_fault: bool,
     /// Frozen: events that arrive wait in `backlog`.
     pub(crate) paused: bool,
     /// The number of pauses that have begun.

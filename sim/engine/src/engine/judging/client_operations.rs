@@ -105,6 +105,11 @@ impl<A: Application> ClientOperations<A> {
         self.checkers.iter_mut().for_each(|checker| checker.on_retired(key));
     }
 
+    /// An operation without an answer can no longer take effect.
+    pub(crate) fn on_expired(&mut self, operation: OperationId) {
+        self.checkers.iter_mut().for_each(|checker| checker.on_expired(operation));
+    }
+
     pub(super) fn was_fed(&self, property: Property) -> bool {
         self.checkers.iter().any(|checker| checker.was_fed(property))
     }

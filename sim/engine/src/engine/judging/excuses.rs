@@ -5,9 +5,11 @@ use crate::base::capabilities::Shows;
 use crate::base::excuse::Excuse;
 use crate::base::property::reported::rule_in;
 use crate::base::property::{Definition, Property, PropertyExt, PropertyRule, TABLE, rule};
+use crate::base::service::Attendance;
 use crate::base::time::Time;
 use crate::base::workloads::Kind;
 use crate::checking::Checkers;
+use crate::engine::host::position;
 use crate::engine::report::NotJudged;
 use crate::interface::custom_property::When;
 use crate::interface::replica::Replica;
@@ -23,6 +25,7 @@ pub(crate) struct LastRequests {
     pub(crate) has_open_change: bool,
     /// The workloads with an update that nobody has read back.
     pub(crate) unread: Vec<Kind>,
+    pub(crate) attendance: Attendance,
 }
 
 /// A run that has ended.
@@ -160,6 +163,29 @@ impl<R: Replica> Ending<'_, R> {
         }
     }
 
+    /// Whether the roll call of a server has been made to its end.
+    fn roll_call(&self, is_asked_for: bool) -> Judged {
+        self.recovery()?;
+        match () {
+            () if !self.run.scenario.read_back || !is_asked_for => Err(Excuse::Settings),
+            () if !self.judge.was_asked => Err(Excuse::NoClients),
+            () => self.last_requests.attendance.is_complete.then_some(()).ok_or(Excuse::ShortRun),
+        }
+    }
+
+    fn members_serve(&self) -> Judged {
+        if self.run.hosts.len() == 1 {
+            return Err(Excuse::NotApplicable);
+        }
+        self.roll_call(true)?;
+        let silent = self.last_requests.attendance.silent.iter();
+        let excuse = |node| match self.run.hosts[position(node)].has_had_disk_fault {
+            true => Excuse::AwaitsOperator,
+            false => Excuse::Standby,
+        };
+        silent.map(|(node, _)| excuse(*node)).min().map_or(Ok(()), Err)
+    }
+
     /// `None` if the system has no operator.
     fn operators(&self) -> Option<Judged> {
         self.run.declaration.has_operator().then(|| match () {
@@ -190,6 +216,12 @@ impl<R: Replica> Ending<'_, R> {
         }
         if declaration.checks(Property::Liveness) {
             results.extend(declaration.has_clients.then(|| (rule::OPERATIONS_END.name, self.last_answers())));
+            if declaration.server.is_some() && declaration.has_clients {
+                results.push((rule::MEMBERS_SERVE.name, self.members_serve()));
+            }
+            if declaration.has_keys() {
+                results.push((rule::OLD_KEYS_CHANGE.name, self.roll_call(self.run.scenario.last_updates)));
+            }
             results.extend(self.operators().map(|result| (rule::OPERATORS_ARE_OBEYED.name, result)));
         }
         results

@@ -78,7 +78,7 @@ pub(crate) struct Judge<R: Replica> {
     cannot_recover: bool,
     /// Whether the properties of the end were checked.
     has_checked_end: bool,
-    text: TextForm<R::Application>,
+    pub(crate) text: TextForm<R::Application>,
     /// The declaration that would allow the last violation of a checker, and the rule of that violation.
     advice: Option<(&'static PropertyRule, &'static str)>,
     /// By node.

@@ -41,18 +41,20 @@ impl<R: Replica> Judge<R> {
             .and_then(|()| liveness(instruction.map(|text| (rule::OPERATORS_ARE_OBEYED, text))))
             .map_err(|violation| {
                 let within = run.scenario.liveness.within;
-                let detail = format!("{within} after the last fault: {}", violation.detail);
+                let is_calm = run.declaration.server.is_some() && run.scenario.enabled_faults().is_empty();
+                let when = if is_calm { "the end of a run without faults" } else { "the last fault" };
+                let detail = format!("{within} after {when}: {}", violation.detail);
                 self.note_advice(Violation { detail, ..violation })
             })
     }
 
-    /// No node has answered a read of something that was acknowledged.
-    pub(crate) fn on_unanswered_read_back(
+    /// The clients have given up a request of the read-back or of the roll call.
+    pub(crate) fn on_standstill(
         &mut self,
         run: &Situation<'_, R>,
-        text: String,
+        standstill: Violation,
     ) -> Result<(), Violation> {
-        let verdict = run.declaration.unchecked.filter(Err(rule::OPERATIONS_END.violation(None, text)));
+        let verdict = run.declaration.unchecked.filter(Err(standstill));
         if self.checkers.is_none() || self.excuses_standstill(run) { Ok(()) } else { verdict }
     }
 

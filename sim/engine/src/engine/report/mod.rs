@@ -5,6 +5,7 @@ mod reached;
 mod circumstances;
 mod not_judged;
 pub mod excused_ends;
+mod activity;
 mod text;
 
 #[cfg(test)]
@@ -16,10 +17,11 @@ use crate::base::property::{Property, PropertyExt, PropertyRule};
 use crate::base::time::{Span, Time};
 use crate::checking::kind_of_fact;
 use crate::engine::panic_place::{cause_of_panic, place_of_panic};
+pub use activity::Activity;
 pub use circumstances::CircumstancesExt;
 pub use json::check_schema_version;
 pub use json::{Fingerprint, RunRecord, SCHEMA_VERSION, VERSION};
-pub use not_judged::NotJudged;
+pub use not_judged::{Gap, NotJudged};
 pub use reached::{InternalReached, Reached, ReachedExt};
 use seaworthy_core::types::NodeId;
 use serde::{Deserialize, Serialize};

@@ -2,6 +2,8 @@
 
 mod gaps;
 
+pub use gaps::Gap;
+
 use crate::base::excuse::Excuse;
 use crate::base::property::PropertyRule;
 use crate::base::sorted_map::SortedMap;

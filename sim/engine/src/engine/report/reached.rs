@@ -1,8 +1,9 @@
 //! What a run has reached in the code of the system, what it has not used of its scenario, and what it has not judged.
 
 use super::excused_ends::ExcusedEnds;
-use super::{Cutoff, NotJudged};
+use super::{Activity, Cutoff, Gap, NotJudged};
 use crate::base::fault::FaultKind;
+use crate::base::service::Attendance;
 use crate::base::shared_sort::tree_of;
 use crate::scenarios::Unused;
 use serde::{Deserialize, Serialize};
@@ -46,6 +47,12 @@ pub struct InternalReached {
     pub not_judged: NotJudged,
     #[serde(default, skip_serializing_if = "ExcusedEnds::is_empty")]
     pub excused_ends: ExcusedEnds,
+    /// `None` unless the system is a server.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub activity: Option<Box<Activity>>,
+    /// Empty for a sweep.
+    #[serde(skip)]
+    pub attendance: Attendance,
     /// The parts of the scenario that had no effect in a run. Empty for a sweep.
     #[serde(skip)]
     pub unused: Unused,
@@ -71,6 +78,13 @@ pub impl Reached {
             .then_some("the system has no clients, and no fact or property of its own was checked")
     }
 
+    /// What makes the "ok" of so many runs worth little, the most important first.
+    fn gaps(&self, runs: u64) -> Vec<Gap> {
+        let mut gaps = self.internal.not_judged.gaps(runs);
+        gaps.extend(self.internal.activity.iter().flat_map(|activity| activity.gaps(runs)));
+        gaps
+    }
+
     /// Why a run is undecided that has reached this limit. The released `Cutoff` has no variant for what is unsupported.
     fn why_undecided(&self, cutoff: Cutoff) -> &str {
         self.internal.unsupported.as_deref().filter(|_| cutoff == Cutoff::Steps).unwrap_or(cutoff.words())
@@ -84,6 +98,11 @@ pub impl Reached {
         self.internal.unsupported = self.internal.unsupported.take().max(other.internal.unsupported.clone());
         self.internal.not_judged.add(&other.internal.not_judged);
         self.internal.excused_ends.add(&other.internal.excused_ends);
+        match (&mut self.internal.activity, &other.internal.activity) {
+            (Some(sum), Some(activity)) => sum.add(activity),
+            (sum @ None, activity) => sum.clone_from(activity),
+            (Some(_), None) => {}
+        }
         for (sums, counts) in [
             (&mut self.marks, &other.marks),
             (&mut self.fault_points_asked, &other.fault_points_asked),

@@ -1,11 +1,13 @@
 //! The trait by which clients get the commands of an application.
 
-use crate::base::history::{ClientId, Completion};
+use crate::base::history::{ClientId, Completion, OperationId};
 use crate::base::randomness::Randomness;
+use crate::base::service::{Service, Tries};
 use crate::base::time::{Span, Time};
 use crate::base::workloads::Kind;
 use seaworthy_core::Application;
 use seaworthy_core::types::{Bytes, NodeId};
+use std::collections::BTreeMap;
 
 /// Draws the commands of one run.
 pub trait CommandSource<A: Application> {
@@ -33,6 +35,8 @@ pub trait CommandSource<A: Application> {
     /// A fault may have left connections of clients silent for good.
     fn note_broken_connections(&mut self) {}
 
+    fn note_power_loss(&mut self) {}
+
     /// From now on, commands may depend on all settings of the scenario.
     fn end_shared_start(&mut self) {}
 
@@ -52,6 +56,62 @@ pub trait CommandSource<A: Application> {
     /// The workloads with an acknowledged update whose loss no read would have shown.
     fn unread_kinds(&self) -> Vec<Kind> {
         Vec::new()
+    }
+
+    /// The services that the clients of this run use.
+    fn services(&self) -> Vec<Service> {
+        Service::both_of(None).into()
+    }
+
+    /// `None` if its answer does not show that a node serves.
+    fn service_of(&self, command: &A::Command) -> Option<Service> {
+        Some(Service { workload: None, is_update: !A::is_read(command) })
+    }
+
+    /// A request for a service, with one of the [old keys](Self::old_keys) or else with any key. The others are as for [`Self::next`].
+    fn request(
+        &mut self,
+        (client, number): (ClientId, u64),
+        service: Service,
+        _old_key: Option<&str>,
+        random: &mut Randomness,
+    ) -> A::Command {
+        self.next(
+            client,
+            number,
+            if service.is_update { Wanted::LastWrite } else { Wanted::LastRead },
+            random,
+        )
+    }
+
+    /// The keys to update again at the end.
+    fn old_keys(&self) -> Vec<(Kind, String)> {
+        Vec::new()
+    }
+
+    /// A command for people, if its text in scenarios is not meant for them.
+    fn words(&self, _: &A::Command) -> Option<String> {
+        None
+    }
+
+    /// A sentence about the updates that were last seen missing.
+    fn missing_text(&self) -> Option<String> {
+        None
+    }
+
+    /// Whether a take without an answer may still get a message.
+    fn has_lost_takes(&self) -> bool {
+        false
+    }
+
+    /// Returns those that no longer can. A request `is_held_up` by a fault now, or by a stall of the given length at any time.
+    fn expire_takes(&mut self, _now: Time, _is_held_up: bool, _stall: Span) -> Vec<OperationId> {
+        Vec::new()
+    }
+
+    /// The operations that were sent and answered, by their type.
+    fn tries(&self) -> BTreeMap<String, Tries> {
+        BTreeMap::new()
     }
 }
 

@@ -13,6 +13,7 @@ mod store_commands;
 mod generator;
 mod application_commands;
 mod of_servers;
+mod roll_call;
 
 pub(crate) use application_commands::{ApplicationCommands, Generate, mostly_small};
 pub(crate) use command_source::{CommandSource, Wanted};
@@ -28,8 +29,9 @@ use crate::base::time::{Span, Time};
 use crate::engine::duration_sampler::Sampler;
 use crate::scenarios::Scenario;
 use crate::scenarios::model::{Cluster, Workload};
+pub(crate) use client::ScriptedOperation;
 use client::{Client, ClientKind};
-pub(crate) use client::{READ_BACK_PATIENCE, ScriptedOperation};
+use roll_call::RollCall;
 use seaworthy_core::Application;
 use seaworthy_core::raft::{ReadMode, Refusal};
 use seaworthy_core::state_machine::{Outcome, Request};
@@ -104,6 +106,8 @@ struct Shared<A: Application> {
     /// The time from which on clients begin no random operations; `None` if the scenario sets none.
     stop: Option<Time>,
     commands: Box<dyn CommandSource<A>>,
+    /// `None` unless the system is a server that must recover.
+    roll_call: Option<Box<RollCall>>,
     next_operation: OperationId,
     next_token: Token,
 }
@@ -144,6 +148,7 @@ impl<A: Application> Clients<A> {
             reads: workload.reads.iter().map(|(name, weight)| (ReadMode::from(*name), *weight)).collect(),
             stop: workload.stop.map(|stop| Time::ZERO + stop),
             commands,
+            roll_call: None,
             next_operation: OperationId(0),
             next_token: Token::ZERO,
         };
@@ -181,6 +186,7 @@ impl<A: Application> Clients<A> {
         }
         self.shared.has_sessions = declaration.has_sessions();
         self.shared.at_most_once = declaration.requests == Requests::AtMostOnce;
+        self.shared.roll_call = RollCall::new(declaration, scenario);
         Self { converges: declaration.converges, ..self }
     }
 

@@ -2,11 +2,12 @@
 
 use super::operators::members::Members;
 use super::{Phase, Stop, World};
-use crate::base::property::{Property, rule};
+use crate::base::declaration::READ_BACK_PATIENCE;
+use crate::base::node_sets::{Nodes, only};
+use crate::base::property::{Property, Violation, rule};
 use crate::base::time::Span;
 use crate::engine::event::Event;
 use crate::engine::judging::LastRequests;
-use crate::engine::workload::READ_BACK_PATIENCE;
 use crate::interface::replica::Replica;
 use crate::scenarios::model::Liveness;
 
@@ -30,22 +31,49 @@ impl<R: Replica> World<'_, R> {
         Ok(())
     }
 
-    /// Begins the read-back once all else has ended. Returns whether the run must wait for that, or for the operator.
+    /// Begins the read-back once all else has ended, and then the roll call. Returns whether the run must wait for these, or
+    /// for the operator.
     fn waits_for_server(&mut self) -> Result<bool, Stop> {
         if self.members().is_some_and(Members::are_changing) || self.node_awaiting_command().is_some() {
             return Ok(true);
         }
-        if self.clients.await_read_back() && self.clients.open() == 0 {
+        if let Some(standstill) = self.clients.take_standstill() {
+            let standstill = self.with_notes_of_clients(standstill);
+            let (judge, run) = self.judge();
+            judge.on_standstill(&run, standstill)?;
+        }
+        if self.scenario.read_back && self.clients.open() == 0 && !self.clients.are_reading_back() {
             // Enough for a server that lags, after subscribers and slow nodes have taken their time.
-            let end = self.now + Span(3 * self.scenario.liveness.within.max(READ_BACK_PATIENCE).0);
-            self.clients.begin_read_back(self.now, end, &mut self.client_effects);
+            let end =
+                self.now + Span(3 * self.declaration.read_back_patience(self.scenario.liveness.within).0);
+            if self.clients.await_read_back() {
+                self.clients.begin_read_back(self.now, end, &mut self.client_effects);
+            } else if self.clients.await_roll_call() {
+                let excused = self.nodes_that_may_await_operator();
+                self.clients.go_on_with_roll_call(self.now, end, excused, &mut self.client_effects);
+            }
             self.apply_client_effects()?;
         }
-        if let Some(unanswered) = self.clients.take_unanswered() {
-            let (judge, run) = self.judge();
-            judge.on_unanswered_read_back(&run, unanswered)?;
-        }
         Ok(self.clients.are_reading_back())
+    }
+
+    /// None does if the operator has had a command for it.
+    fn nodes_that_may_await_operator(&self) -> Nodes {
+        let hosts = self.hosts.iter().filter(|_| !self.declaration.operates_after_faults());
+        hosts.filter(|host| host.has_had_disk_fault).map(|host| only(host.id)).sum()
+    }
+
+    /// Adds to the standstill of a server which operation waits, and which updates a read-back would have looked for.
+    fn with_notes_of_clients(&self, mut standstill: Violation) -> Violation {
+        let waits = standstill.rule == Some(rule::OPERATIONS_END);
+        if Self::MAY_BE_SERVER && self.servers.is_some() && waits {
+            let waiting = self.clients.waiting_text(self.observers.judge.text.command);
+            let waiting = waiting.filter(|_| self.clients.await_read_back() || !self.scenario.read_back);
+            for sentence in waiting.into_iter().chain(self.clients.missing_text()) {
+                standstill.detail = format!("{}. {sentence}", standstill.detail);
+            }
+        }
+        standstill
     }
 
     /// Continues with the recovery check, or ends the run, if all operations are answered and the nodes have converged.
@@ -100,7 +128,7 @@ impl<R: Replica> World<'_, R> {
             self.apply_client_effects()?;
             lost.min(within)
         } else {
-            return Err(violation.into());
+            return Err(self.with_notes_of_clients(violation).into());
         };
         self.queue.schedule_last(self.now + more_time, Event::LivenessDeadline);
         Ok(())
@@ -114,6 +142,7 @@ impl<R: Replica> World<'_, R> {
                 || self.node_awaiting_command().is_some()
                 || self.members().is_some_and(|it| it.are_changing() || it.has_started_over),
             unread: self.clients.unread_kinds(),
+            attendance: self.clients.attendance(),
         }
     }
 

@@ -8,6 +8,7 @@ mod steps;
 mod faults;
 mod operators;
 mod liveness_phase;
+mod activity;
 mod limits;
 mod recording;
 mod result;
@@ -110,6 +111,8 @@ pub struct World<'a, R: Replica> {
     /// The highest index that any node has applied. Only kept for a system with a blocking sync.
     highest_applied: LogIndex,
     phase: Phase,
+    /// Whether a signal, or the end of its sweep, has ended the run.
+    is_interrupted: bool,
     counts: Counts,
     /// The node and the number of each pause that ends by itself. Their events have the positions that follow those of the timeline.
     ending_pauses: Vec<(NodeId, u32)>,
@@ -418,6 +421,7 @@ pub impl<'a, R: Replica> World<'a, R> {
             answered_last_write: None,
             highest_applied: LogIndex::ZERO,
             phase: Phase::Faults,
+            is_interrupted: false,
             counts: Counts::default(),
             ending_pauses: Vec::new(),
             effects: Effects::default(),

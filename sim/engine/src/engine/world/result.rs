@@ -37,6 +37,7 @@ impl<R: Replica> World<'_, R> {
                     break stop;
                 }
                 if deadline.ends_run() {
+                    self.is_interrupted = true;
                     break Stop::Cutoff(Cutoff::Steps);
                 }
                 if let Some(limit) = self.observers.limit {
@@ -57,13 +58,16 @@ impl<R: Replica> World<'_, R> {
         let stop = until_panic(|| match stop {
             Stop::Ended => self.end().err().unwrap_or_else(|| self.observers.judge.regular_end()),
             Stop::Violation(violation) => self.observers.judge.cause_of(violation),
-            Stop::Cutoff(_) if !self.declaration.workloads().is_empty() => {
+            // After Ctrl-C, the reads that would decide a doubt are missing.
+            Stop::Cutoff(_) if !self.is_interrupted && !self.declaration.workloads().is_empty() => {
                 self.observers.judge.doubt().unwrap_or(stop)
             }
             other => other,
         });
         self.describe_end();
         let last_requests = self.last_requests();
+        let attendance = last_requests.attendance.clone();
+        let activity = self.server_activity(&attendance);
         let (judge, run) = self.judge();
         let not_judged = judge.not_judged(&run, &stop, last_requests);
         let verdict = stop.verdict(&self.scenario);
@@ -84,8 +88,15 @@ impl<R: Replica> World<'_, R> {
             cutoff.filter(|_| unsupported.is_none()).and_then(|cutoff| self.frequent_events(cutoff));
         let added_faults = enabled.iter().copied().filter(|kind| kind.frozen().is_none()).collect();
         let mut reached = self.take_reached();
-        reached.internal =
-            InternalReached { cutoff_detail, unsupported, not_judged, added_faults, ..reached.internal };
+        reached.internal = InternalReached {
+            cutoff_detail,
+            unsupported,
+            not_judged,
+            added_faults,
+            activity,
+            attendance,
+            ..reached.internal
+        };
         let report = RunReport {
             system: R::SYSTEM.to_owned(),
             scenario: self.scenario.name.clone(),

@@ -46,6 +46,7 @@ pub(super) fn host<R: Replica>(
         process: Process::default(),
         has_power: false,
         loses_power: false,
+        has_had_disk_fault: false,
         wall_offset: 0,
         supervisor: Supervisor::default(),
         paused: false,

@@ -42,7 +42,8 @@ pub impl Scenario {
                 late_nodes: Vec::new(),
                 host_faults: Vec::new(),
                 operations: Default::default(),
-                read_back: false
+                read_back: false,
+                last_updates: false
             }
         )
     }
@@ -59,6 +60,7 @@ impl super::Scenario {
             ("host_faults", !self.host_faults.is_empty()),
             ("operations", !self.operations.is_default()),
             ("read_back", self.read_back),
+            ("last_updates", self.last_updates),
         ];
         if let Some((field, _)) = added.into_iter().find(|(_, is_set)| *is_set) {
             return Err(field.into());

@@ -20,11 +20,15 @@ pub struct Operations {
     pub fresh_keys: Ppm,
     /// The most bytes of a value in a register, a log or a queue. 0: all values are numbers.
     pub value_size: u64,
+    /// Whether clients only put messages into a queue, and leave them to the read-back. Then no fault interrupts a take, which
+    /// would excuse the loss of a message.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub only_puts: bool,
 }
 
 impl Default for Operations {
     fn default() -> Self {
-        Self { workloads: Vec::new(), keys: 3, fresh_keys: Ppm::ZERO, value_size: 0 }
+        Self { workloads: Vec::new(), keys: 3, fresh_keys: Ppm::ZERO, value_size: 0, only_puts: false }
     }
 }
 

@@ -7,6 +7,7 @@ use super::{
 use crate::base::capabilities::Feature;
 use crate::base::host_fault::HostFault;
 use crate::base::property::Property;
+use crate::base::service::CalmCluster;
 use crate::base::time::Span;
 use crate::scenarios::scalar::{MAX_SPAN, Target};
 use schemars::JsonSchema;
@@ -133,6 +134,9 @@ scenario! {
     /// end early if an answer has missed an update. Only for a server.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     read_back: bool,
+    /// Whether clients update old keys again after the read-back, and ask each node for each kind of request. Only for a server.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    last_updates: bool,
 }
 
 fn default_duration() -> Span {
@@ -171,6 +175,7 @@ impl Scenario {
             host_faults: Vec::new(),
             operations: Operations::default(),
             read_back: false,
+            last_updates: false,
         }
     }
 
@@ -181,6 +186,11 @@ impl Scenario {
         scenario.injected.clear();
         scenario.expect.retain(|expectation| !expectation.is_violation());
         scenario
+    }
+
+    /// The cluster whose run without faults shows what the nodes of this one serve. A node that joins needs another to compare with.
+    pub fn calm_cluster(&self) -> CalmCluster {
+        (self.cluster.nodes.max(2), self.injected.clone())
     }
 
     /// Whether it has the expectation and the claim that shrinking gives the scenario of a violation.

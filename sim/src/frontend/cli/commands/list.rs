@@ -1,7 +1,7 @@
 //! `seaworthy list`: the scenarios, injected bugs, properties and rules of the system under test.
 
 use crate::base::nearest_name::nearest;
-use crate::base::property::rule::OF_PROCESSES;
+use crate::base::property::rule::{OF_PROCESSES, OF_ROLL_CALL};
 use crate::base::property::{Property, PropertyExt, PropertyRule};
 use crate::base::short_text::printable;
 use crate::engine::report::SCHEMA_VERSION;
@@ -116,7 +116,8 @@ pub(super) fn properties(system: &SystemDescription) -> Vec<Entry> {
 /// The rules of the properties that are checked, unless they are switched off.
 pub(super) fn rules(system: &SystemDescription) -> Vec<Entry> {
     let rules = system.checked_properties().flat_map(PropertyRule::all_of);
-    let applies = |rule: &&PropertyRule| system.declaration.server.is_some() || !OF_PROCESSES.contains(rule);
+    let is_of_servers = |rule: &&PropertyRule| OF_PROCESSES.contains(rule) || OF_ROLL_CALL.contains(rule);
+    let applies = |rule: &&PropertyRule| system.declaration.server.is_some() || !is_of_servers(rule);
     let checked = rules.filter(applies).filter(|rule| !system.declaration.unchecked.names(rule));
     checked
         .map(|rule| Entry {

@@ -95,15 +95,13 @@ fn row(output: &mut Output, title: &str, counts: &[(&str, u64)]) -> io::Result<(
     list(output, FAINT, &format!("  {title:10}"), &items)
 }
 
-/// Prints the faults that were enabled but never happened: the sweep has not tested them.
+/// Prints the faults that were enabled but never happened, or that no generator has chosen: the sweep has not tested them.
 pub(crate) fn untested_faults(output: &mut Output, summary: &Summary) -> io::Result<()> {
     let faults = &summary.tally.never_fired;
-    if faults.is_empty() {
-        return Ok(());
-    }
     let item = |(name, runs)| format!("{name} (enabled in {})", counted(runs, "run"));
-    let items: Vec<_> = faults.iter().map(|(name, runs)| (fault_name(name), *runs)).map(item).collect();
-    list(output, UNSURE, "untested faults:", &items)
+    let mut items: Vec<_> = faults.iter().map(|(name, runs)| (fault_name(name), *runs)).map(item).collect();
+    items.extend(summary.never_generated().map(|name| format!("{name} (never generated)")));
+    if items.is_empty() { Ok(()) } else { list(output, UNSURE, "untested faults:", &items) }
 }
 
 /// Prints the runs that exceeded a limit, so that their verdict is unknown.

@@ -1,7 +1,7 @@
 //! What an "ok" does not cover, for people: first the gaps that matter, then the rest in one line.
 
 use super::rows::{COLUMNS, paragraph, wrapped_row};
-use crate::engine::report::{NotJudged, ReachedExt, RunReport, Verdict};
+use crate::engine::report::{NotJudged, Reached, ReachedExt, RunReport, Verdict};
 use crate::frontend::cli::terminal::output::{FAINT, Output, UNSURE, is_quiet};
 use crate::search::sweep::Summary;
 use std::io;
@@ -11,7 +11,7 @@ pub(crate) fn print_run(output: &mut Output, report: &RunReport) -> io::Result<(
     if report.verdict != Verdict::Ok || report.violation.is_some() || is_quiet() {
         return Ok(());
     }
-    print_gaps(output, &report.reached.internal().not_judged, 1, "  ")?;
+    print_gaps(output, &report.reached, 1, "  ")?;
     print_rest(output, &report.reached.internal().not_judged, "  not judged", "--format json")
 }
 
@@ -22,15 +22,15 @@ pub(crate) fn print_sweep(output: &mut Output, summary: &Summary, all_rows: bool
     if 0 < summary.tally.failed() || is_quiet() {
         return Ok(());
     }
-    print_gaps(output, not_judged, summary.tally.runs, "")?;
+    print_gaps(output, &summary.reached, summary.tally.runs, "")?;
     match not_judged.text().filter(|_| all_rows) {
         Some(text) => wrapped_row(output, FAINT, TITLE, text.split(' ')),
         None => print_rest(output, not_judged, TITLE, "--all-rows"),
     }
 }
 
-fn print_gaps(output: &mut Output, not_judged: &NotJudged, runs: u64, indent: &str) -> io::Result<()> {
-    not_judged
+fn print_gaps(output: &mut Output, reached: &Reached, runs: u64, indent: &str) -> io::Result<()> {
+    reached
         .gaps(runs)
         .iter()
         .try_for_each(|gap| paragraph(output, UNSURE, &format!("{indent}{}:", gap.what), &gap.remedy))

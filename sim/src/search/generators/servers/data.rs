@@ -3,7 +3,7 @@
 use super::START;
 use super::episodes::BURST_CLIENTS;
 use crate::base::time::Span;
-use crate::base::workloads::{Kind, WorkloadExt};
+use crate::base::workloads::{Kind, WorkloadExt, promises};
 use crate::scenarios::model::Operations;
 use crate::scenarios::scalar::{Ppm, Target};
 use crate::search::generators::language::draw::whole_micros;
@@ -20,6 +20,7 @@ impl Script<'_> {
     pub(crate) fn choose_operations(&mut self) {
         let system = &self.system.declaration;
         self.scenario.read_back = system.can_read_back(self.scenario.liveness.check);
+        self.scenario.last_updates = self.scenario.read_back && self.scenario.liveness.check;
         let (Some(server), false) = (&system.server, system.workloads().is_empty()) else { return };
         // A log has the most to choose: the node, the start and the speed of each subscriber.
         let weight = |kind| if kind == Kind::Log { 3 } else { 1 };
@@ -30,7 +31,12 @@ impl Script<'_> {
         let has_large_values = self.draw.one_in(5) && self.scenario.cluster.nodes <= 3;
         let size =
             if self.draw.one_in(2) { server.max_value_size } else { LARGE * self.draw.any_magnitude(5) };
+        // Only a queue that does not redeliver has the excuse of a take without an answer. Even a sweep of two seeds has both kinds
+        // of runs.
+        let promises = promises(&server.workloads);
+        let has_queue = kinds.iter().any(|(kind, _)| *kind == Kind::Queue);
         self.scenario.operations = Operations {
+            only_puts: has_queue && !promises.redelivers && self.seed % 2 == 1,
             workloads,
             keys: self.draw.any_of(&[1, 2, 3, 3, 6]),
             fresh_keys: Ppm::new(self.draw.of(&[(0, 3), (400_000, 2), (900_000, 1)])),

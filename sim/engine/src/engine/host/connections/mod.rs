@@ -185,6 +185,18 @@ impl Streams {
         data
     }
 
+    /// Whether something that was sent arrives only after this time, or a node has not heard that another has lost their connection.
+    pub(crate) fn are_held_up(&self, time: Time) -> bool {
+        self.ends.iter().enumerate().any(|(place, end)| {
+            let peer = &self.ends[EndId(place).peer().0];
+            match (end.state, peer.state) {
+                (State::Open, State::Gone) => end.host.node().is_some(),
+                (State::Gone, _) | (_, State::Gone) => false,
+                _ => !end.queue.is_empty() && (end.stall.is_some() || time < end.last_arrival),
+            }
+        })
+    }
+
     /// The memory that all connections take.
     pub(crate) fn held_bytes(&self) -> usize {
         let items = self.ends.iter().flat_map(|end| &end.queue);

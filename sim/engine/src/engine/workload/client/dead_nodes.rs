@@ -19,8 +19,7 @@ impl<A: Application> Clients<A> {
         self.clients.values_mut().for_each(|client| client.count_wait(now, &self.shared));
         let waiting = self.clients.values().filter(|client| 0 < client.open());
         let lost = waiting.map(|client| client.time_at_dead_nodes).max().filter(|lost| Span::ZERO < *lost)?;
-        let living =
-            Vec::from_iter(self.shared.nodes.iter().copied().filter(|node| !self.shared.is_dead(*node)));
+        let living = self.shared.living_nodes();
         if living.is_empty() {
             return None;
         }
@@ -56,5 +55,9 @@ impl<A: Application> Client<A> {
 impl<A: Application> Shared<A> {
     pub(super) fn is_dead(&self, node: NodeId) -> bool {
         self.dead & only(node) != 0
+    }
+
+    pub(super) fn living_nodes(&self) -> Vec<NodeId> {
+        self.nodes.iter().copied().filter(|node| !self.is_dead(*node)).collect()
     }
 }

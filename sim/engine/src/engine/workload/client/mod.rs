@@ -3,10 +3,10 @@
 mod open_operation;
 mod dead_nodes;
 mod read_back;
-
-pub(crate) use read_back::READ_BACK_PATIENCE;
+mod accounts;
 
 use super::command_source::{Choices, Wanted};
+use super::roll_call::RollCall;
 use super::{ClientEffect, Context, MIN_PAUSE, Shared};
 use crate::base::history::{ClientId, Completion, HistoryEvent};
 use crate::base::randomness::Stream;
@@ -41,6 +41,8 @@ pub(super) struct Client<A: Application> {
     late_duplicate: Option<(NodeId, Request<A::Command>, ReadMode)>,
     /// The number of its last operations that have ended without an answer.
     unanswered_probes: u64,
+    /// The last of these, and the node that was asked.
+    unanswered_probe: Option<(A::Command, NodeId)>,
     /// For how long it has waited for nodes that stay down, since the end of the workload.
     time_at_dead_nodes: Span,
     at_dead_node_since: Option<Time>,
@@ -93,6 +95,8 @@ struct Task<A: Application> {
     node: Option<NodeId>,
     stay: bool,
     probe: Option<Probe>,
+    /// Whether it is a call of the roll call, which has one attempt.
+    is_call: bool,
 }
 
 impl<A: Application> Client<A> {
@@ -111,6 +115,7 @@ impl<A: Application> Client<A> {
             stopped: false,
             late_duplicate: None,
             unanswered_probes: 0,
+            unanswered_probe: None,
             time_at_dead_nodes: Span::ZERO,
             at_dead_node_since: None,
             reads_back_until: None,
@@ -205,6 +210,9 @@ impl<A: Application> Client<A> {
             }
             (Ok(Outcome::Answer(answer)), Stage::Asking(_)) => {
                 self.contact = Some(from);
+                if self.stopped {
+                    context.shared.note_for_roll_call(&open.command, from, RollCall::on_answer);
+                }
                 self.complete(Completion::Ok(answer.clone()), context);
             }
             (Ok(Outcome::UnknownSession | Outcome::Superseded | Outcome::Malformed), Stage::Asking(_)) => {
@@ -316,7 +324,7 @@ impl<A: Application> Client<A> {
             operation,
             command: task.command,
             sent: None,
-            has_single_attempt: false,
+            has_single_attempt: task.is_call,
             mode: task.mode,
             probe: task.probe,
             stay: task.stay,
@@ -340,13 +348,13 @@ impl<A: Application> Client<A> {
 
     fn next_task(&mut self, context: &mut Context<'_, A>) -> Option<Task<A>> {
         if let Some(ScriptedOperation { command, mode, node, stay }) = self.scripts.pop_front() {
-            return Some(Task { command, mode, node, stay, probe: None });
+            return Some(Task { command, mode, node, stay, probe: None, is_call: false });
         }
         if let Some(probe) = self.probes.pop_front() {
             let wanted = if probe == Probe::Write { Wanted::LastWrite } else { Wanted::LastRead };
             let command = context.shared.commands.next(self.id, self.begun, wanted, context.random);
             let mode = ReadMode::Leader;
-            return Some(Task { command, mode, node: None, stay: false, probe: Some(probe) });
+            return Some(Task { command, mode, node: None, stay: false, probe: Some(probe), is_call: false });
         }
         if let Some(end) = self.reads_back_until {
             return self.read_back(end, context);
@@ -362,7 +370,7 @@ impl<A: Application> Client<A> {
         } else {
             ReadMode::Leader
         };
-        Some(Task { command, mode, node: None, stay: false, probe: None })
+        Some(Task { command, mode, node: None, stay: false, probe: None, is_call: false })
     }
 
     /// Sends the request of the open operation, or opens a session first if it needs one.
@@ -395,6 +403,9 @@ impl<A: Application> Client<A> {
             }
         };
         open.waiting = Some(context.shared.next_token);
+        if self.stopped {
+            context.shared.note_for_roll_call(&open.command, open.target, RollCall::on_request);
+        }
         let twice = self.kind != ClientKind::Timeline && context.random.chance(stream, context.shared.resend);
         let copies = if twice && !open.is_sent_once(context) { 2 } else { 1 };
         for _ in 0..copies {
@@ -445,6 +456,10 @@ impl<A: Application> Client<A> {
         if let Some(probe) = open.probe.filter(|_| !answered) {
             self.probes.push_front(probe);
             self.unanswered_probes += 1;
+            self.unanswered_probe = Some((open.command, open.target));
+        }
+        if let Some(roll_call) = &mut context.shared.roll_call {
+            roll_call.ended(context.now, self.id, answered);
         }
         context.effects.push(ClientEffect::History(HistoryEvent::Completed {
             operation: open.operation,

@@ -1,15 +1,18 @@
-//! The last phase of the clients: they ask every node for what was acknowledged. The source of commands says what to ask.
+//! The last phase of the clients: they ask every node for what was acknowledged. The source of commands says what to ask. The roll
+//! call follows.
 
 use super::{Client, Task};
-use crate::base::time::{Span, Time};
+use crate::base::node_sets::Nodes;
+use crate::base::property::{Violation, rule};
+use crate::base::service::Service;
+use crate::base::time::Time;
 use crate::base::workloads::Kind;
 use crate::engine::workload::command_source::ReadBack;
-use crate::engine::workload::{ClientEffect, Clients, Context, MIN_PAUSE};
+use crate::engine::workload::roll_call::{Next, Purpose, RollCall, Stage};
+use crate::engine::workload::{ClientEffect, Clients, Context, MIN_PAUSE, Shared};
 use seaworthy_core::Application;
 use seaworthy_core::raft::ReadMode;
-
-/// The least time for which a server may lag at the end. Shrinking must not make a loss out of a delay.
-pub(crate) const READ_BACK_PATIENCE: Span = Span::seconds(60);
+use seaworthy_core::types::NodeId;
 
 impl<A: Application> Clients<A> {
     /// Whether the scenario asks for a read-back that has not begun.
@@ -26,9 +29,38 @@ impl<A: Application> Clients<A> {
     /// Begins the read-back, in which no operation begins after `end`. No operation may be open.
     pub(crate) fn begin_read_back(&mut self, now: Time, end: Time, effects: &mut Vec<ClientEffect<A>>) {
         self.read_back_is_due = false;
-        let living =
-            Vec::from_iter(self.shared.nodes.iter().copied().filter(|node| !self.shared.is_dead(*node)));
+        let living = self.shared.living_nodes();
         self.shared.commands.begin_read_back(now, &living);
+        self.wake_all_until(now, end, effects);
+    }
+
+    /// Whether a stage of the roll call is still to come.
+    pub(crate) fn await_roll_call(&self) -> bool {
+        self.shared.roll_call.as_ref().is_some_and(|roll_call| roll_call.has_stages())
+    }
+
+    /// Begins its next stage, in which no operation begins after `end`. The `excused` nodes need not serve.
+    pub(crate) fn go_on_with_roll_call(
+        &mut self,
+        now: Time,
+        end: Time,
+        excused: Nodes,
+        effects: &mut Vec<ClientEffect<A>>,
+    ) {
+        let (living, Shared { roll_call, commands, .. }) = (self.shared.living_nodes(), &mut self.shared);
+        let Some(roll_call) = roll_call else { return };
+        // An update would hide whether a wrong answer was stale, or has shown a loss.
+        if commands.has_doubt() || living.is_empty() {
+            return roll_call.cancel();
+        }
+        match roll_call.begin_stage(now, (&living, excused), &commands.services(), &commands.old_keys()) {
+            Some(Stage::ReadBack) => self.begin_read_back(now, end, effects),
+            Some(Stage::SilentNodes | Stage::LastUpdates) => self.wake_all_until(now, end, effects),
+            None => {}
+        }
+    }
+
+    fn wake_all_until(&mut self, now: Time, end: Time, effects: &mut Vec<ClientEffect<A>>) {
         for client in self.clients.values_mut() {
             client.reads_back_until = Some(end);
             client.sleep(now + MIN_PAUSE, effects);
@@ -39,9 +71,11 @@ impl<A: Application> Clients<A> {
         self.clients.values().any(|client| client.reads_back_until.is_some())
     }
 
-    /// Describes the read that no node has answered during the read-back. A second call returns `None`.
-    pub(crate) fn take_unanswered(&mut self) -> Option<String> {
-        self.shared.commands.take_unanswered()
+    /// The request of the read-back or the roll call that was given up. A second call returns `None`.
+    pub(crate) fn take_standstill(&mut self) -> Option<Violation> {
+        let of_read_back = self.shared.commands.take_unanswered();
+        (of_read_back.map(|text| rule::OPERATIONS_END.violation(None, text)))
+            .or_else(|| self.shared.roll_call.as_mut()?.take_standstill())
     }
 
     /// The workloads with an acknowledged update whose loss no read would have shown.
@@ -52,6 +86,27 @@ impl<A: Application> Clients<A> {
     /// A fault may have left their connections silent for good.
     pub(crate) fn note_broken_connections(&mut self) {
         self.shared.commands.note_broken_connections();
+    }
+
+    pub(crate) fn note_power_loss(&mut self) {
+        self.shared.commands.note_power_loss();
+        self.note_broken_connections();
+    }
+}
+
+impl<A: Application> Shared<A> {
+    /// Tells the roll call of a request or an answer after the last fault.
+    pub(super) fn note_for_roll_call(
+        &mut self,
+        command: &A::Command,
+        node: NodeId,
+        note: fn(&mut RollCall, NodeId, Service),
+    ) {
+        if let Some(roll_call) = &mut self.roll_call
+            && let Some(service) = self.commands.service_of(command)
+        {
+            note(roll_call, node, service);
+        }
     }
 }
 
@@ -64,11 +119,33 @@ impl<A: Application> Client<A> {
         let stay = matches!(next, ReadBack::AskOnly(..));
         match next {
             ReadBack::Ask(command, node) | ReadBack::AskOnly(command, node) => {
-                return Some(Task { command, mode: ReadMode::Leader, node: Some(node), stay, probe: None });
+                return Some(Task { stay, ..Task::at(node, command) });
             }
             ReadBack::WaitUntil(time) => self.sleep(time, context.effects),
-            ReadBack::Done => self.reads_back_until = None,
+            ReadBack::Done if is_over => self.reads_back_until = None,
+            ReadBack::Done => return self.call(context),
         }
         None
+    }
+
+    /// The same for the roll call.
+    fn call(&mut self, context: &mut Context<'_, A>) -> Option<Task<A>> {
+        let Shared { roll_call, commands, .. } = &mut *context.shared;
+        match roll_call.as_mut().map_or(Next::Done, |roll_call| roll_call.next(context.now, self.id)) {
+            Next::Call(call) => {
+                let key = if let Purpose::OldKey(key) = &call.purpose { Some(key.as_str()) } else { None };
+                let command = commands.request((self.id, self.begun), call.service, key, context.random);
+                return Some(Task { stay: true, is_call: true, ..Task::at(call.node, command) });
+            }
+            Next::WaitUntil(time) => self.sleep(time, context.effects),
+            Next::Done => self.reads_back_until = None,
+        }
+        None
+    }
+}
+
+impl<A: Application> Task<A> {
+    fn at(node: NodeId, command: A::Command) -> Self {
+        Self { command, mode: ReadMode::Leader, node: Some(node), stay: false, probe: None, is_call: false }
     }
 }

@@ -2,24 +2,38 @@
 
 mod subscriptions;
 mod read_back;
+mod copies;
+mod old_keys;
+mod lost_takes;
 
 use super::command_source::{Choices, CommandSource, ReadBack, Sending, Wanted};
 use crate::base::declaration::Declaration;
-use crate::base::history::{ClientId, Completion};
+use crate::base::history::{ClientId, Completion, OperationId};
 use crate::base::property::PropertyRule;
 use crate::base::randomness::{Randomness, Stream};
+use crate::base::service::{Service, Tries};
+use crate::base::shared_sort::tree_of;
 use crate::base::sorted_map::{SortedMap, SortedSet};
 use crate::base::time::{Span, Time};
-use crate::base::workloads::{Answer, Carrier, Command, Kind, Workload, Workloads};
+use crate::base::workloads::{
+    Access, Answer, Carrier, Command, CommandExt, CommandKindExt, Kind, Workload, Workloads,
+};
 use crate::checking::checker_without;
 use crate::scenarios::Scenario;
 use crate::scenarios::model::Operations;
-use crate::scenarios::random_operations::{Dice, RandomOperations};
+use crate::scenarios::random_operations::{Dice, RandomOperations, WAIT_MS};
+use copies::Copies;
+use lost_takes::LostTakes;
+use old_keys::OldKeys;
 use read_back::LastReads;
 use seaworthy_core::Application;
 use seaworthy_core::types::NodeId;
-use seaworthy_history::workloads::Checker;
+use seaworthy_history::workloads::{Checker, Rule};
+use std::collections::BTreeMap;
 use subscriptions::Subscriptions;
+
+/// Above all values that are drawn, and those of the read-back.
+const FIRST_REQUEST: u64 = 30_000_000;
 
 pub(crate) struct WorkloadCommands<A: Application> {
     carrier: Carrier<A>,
@@ -40,6 +54,12 @@ struct State {
     /// The message that each client has taken and not confirmed, and where.
     taken: SortedMap<ClientId, (String, NodeId)>,
     last_reads: LastReads,
+    old_keys: OldKeys,
+    lost_takes: LostTakes,
+    /// The number of requests that the roll call has asked for.
+    requests: u64,
+    /// By the type of the operation.
+    tries: SortedMap<&'static str, Tries>,
 }
 
 impl<A: Application> WorkloadCommands<A> {
@@ -55,6 +75,15 @@ impl<A: Application> WorkloadCommands<A> {
         };
         let lagging =
             declared.iter().filter(|workload| workload.may_lag() || is_stale_allowed(workload.kind));
+        let lagging = SortedSet::from_iter(lagging.map(|it| it.kind));
+        let is_compared = |kind: &Kind| match kind {
+            Kind::Register => !PropertyRule::named(Rule::RegisterDiverged.name()).is_ok_and(is_off),
+            Kind::Counter | Kind::Transactions => true,
+            Kind::Log | Kind::Queue => false,
+        };
+        let copies = Copies::new(lagging.iter().copied().filter(is_compared).collect());
+        let patience =
+            scenario.liveness.check.then(|| declaration.read_back_patience(scenario.liveness.within));
         let state = State {
             declared: declared.to_vec(),
             operations: match scenario.shared_start {
@@ -66,7 +95,11 @@ impl<A: Application> WorkloadCommands<A> {
             open: SortedMap::new(),
             subscriptions: Subscriptions::default(),
             taken: SortedMap::new(),
-            last_reads: LastReads::new(&scenario.liveness, SortedSet::from_iter(lagging.map(|it| it.kind))),
+            last_reads: LastReads::new(patience, lagging, copies),
+            old_keys: OldKeys::default(),
+            lost_takes: LostTakes::default(),
+            requests: 0,
+            tries: SortedMap::new(),
         };
         Self { carrier, state }
     }
@@ -116,6 +149,10 @@ impl<A: Application> CommandSource<A> for WorkloadCommands<A> {
         self.state.last_reads.has_broken_connections = true;
     }
 
+    fn note_power_loss(&mut self) {
+        self.state.old_keys.note_power_loss();
+    }
+
     fn end_shared_start(&mut self) {
         self.state.operations.change_settings(&self.state.declared, &self.state.settings);
     }
@@ -145,6 +182,63 @@ impl<A: Application> CommandSource<A> for WorkloadCommands<A> {
 
     fn unread_kinds(&self) -> Vec<Kind> {
         Vec::from_iter(self.state.last_reads.unread_kinds())
+    }
+
+    fn services(&self) -> Vec<Service> {
+        let State { declared, settings, .. } = &self.state;
+        let kinds = declared.iter().map(|workload| workload.kind);
+        let used = kinds.filter(|kind| settings.workloads.is_empty() || settings.workloads.contains(kind));
+        // A subscription may get nothing from a node that serves, and a take is an update.
+        let exists = |service: &Service| {
+            service.is_update || !matches!(service.workload, Some(Kind::Log | Kind::Queue))
+        };
+        used.map(Some).flat_map(Service::both_of).filter(exists).collect()
+    }
+
+    fn service_of(&self, command: &A::Command) -> Option<Service> {
+        match (self.carrier.unpack_command)(command) {
+            Command::Subscribe { .. }
+            | Command::Receive { .. }
+            | Command::Confirm { .. }
+            | Command::Settle {} => None,
+            command => Some(Service { workload: command.kind(), is_update: !command.is_read() }),
+        }
+    }
+
+    fn request(
+        &mut self,
+        _: (ClientId, u64),
+        service: Service,
+        old_key: Option<&str>,
+        _: &mut Randomness,
+    ) -> A::Command {
+        (self.carrier.pack_command)(self.state.request(service, old_key))
+    }
+
+    fn old_keys(&self) -> Vec<(Kind, String)> {
+        self.state.old_keys.to_update()
+    }
+
+    fn words(&self, command: &A::Command) -> Option<String> {
+        Some((self.carrier.unpack_command)(command).checked().to_string())
+    }
+
+    fn missing_text(&self) -> Option<String> {
+        self.state.old_keys.missing_text()
+    }
+
+    fn has_lost_takes(&self) -> bool {
+        !self.state.lost_takes.is_empty()
+    }
+
+    fn expire_takes(&mut self, now: Time, is_held_up: bool, stall: Span) -> Vec<OperationId> {
+        let takes = self.state.lost_takes.expire(now, is_held_up, stall);
+        takes.iter().for_each(|take| self.state.checker.expire(*take));
+        takes.into_iter().map(|take| OperationId(take as u64)).collect()
+    }
+
+    fn tries(&self) -> BTreeMap<String, Tries> {
+        tree_of(self.state.tries.iter().map(|(name, tries)| ((*name).to_owned(), *tries)))
     }
 }
 
@@ -176,6 +270,28 @@ impl State {
                 RandomOperations::receive(dice)
             }
             None => self.operations.read(&workload, dice),
+        }
+    }
+
+    /// It draws no random number. No drawn key has a number that begins with 0.
+    fn request(&mut self, service: Service, old_key: Option<&str>) -> Command {
+        self.requests += 1;
+        let (number, value) = (self.requests, (FIRST_REQUEST + self.requests).to_string());
+        let key = |word: &str| old_key.map_or_else(|| format!("{word}0{number}"), str::to_owned);
+        match (service.workload.expect("it is that of a workload"), service.is_update) {
+            (Kind::Register, false) => Command::Read { key: key("k") },
+            (Kind::Register, true) => Command::Write { key: key("k"), value },
+            (Kind::Counter, false) => Command::ReadCounter { key: key("counter") },
+            (Kind::Counter, true) => Command::Add { key: key("counter"), value: 1 },
+            (Kind::Transactions, false) => {
+                Command::Transaction { accesses: vec![Access::Read { key: key("list") }] }
+            }
+            (Kind::Transactions, true) => {
+                Command::Transaction { accesses: vec![Access::Append { key: key("list"), value }] }
+            }
+            (Kind::Log, _) => Command::Append { key: key("ek"), value },
+            // No consumer would follow a put.
+            (Kind::Queue, _) => Command::Take { wait_ms: WAIT_MS },
         }
     }
 
@@ -230,7 +346,18 @@ impl State {
         self.checker.end(number, completion.checked());
         // The judge reports an anomaly. Here, the check only finds doubts.
         let _ = self.checker.check();
-        self.last_reads.ended(client, command, &completion, || self.checker.is_behind(number));
+        let is_behind = self.checker.is_behind(number);
+        self.last_reads.ended(client, command, &completion, is_behind);
+        self.old_keys.ended(number, command, &completion, is_behind);
+        if let (Command::Take { wait_ms }, Some(node)) = (command, node) {
+            self.lost_takes.ended(number, (client, node), Span::millis((*wait_ms).into()), &completion);
+        }
+        // A client that holds nothing sends no `receive` or `confirm`.
+        if node.is_some()
+            || !matches!(command, Command::Receive { .. } | Command::Confirm { .. } | Command::Settle {})
+        {
+            self.tries.get_or_default(command.name()).count(matches!(completion, Completion::Ok(_)));
+        }
         completion
     }
 }

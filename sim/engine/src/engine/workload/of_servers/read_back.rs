@@ -4,12 +4,11 @@
 //! [`Command::Settle`] tells the checker that one more such answer is a loss.
 
 use super::ReadBack;
+use super::copies::Copies;
 use crate::base::history::{ClientId, Completion};
 use crate::base::sorted_map::{SortedMap, SortedSet};
 use crate::base::time::{Span, Time};
 use crate::base::workloads::{Access, Answer, Command, CommandExt, CommandKindExt, Kind, Start};
-use crate::engine::workload::READ_BACK_PATIENCE;
-use crate::scenarios::model::Liveness;
 use seaworthy_core::types::NodeId;
 use std::collections::VecDeque;
 
@@ -32,6 +31,7 @@ pub(super) struct LastReads {
     /// How long a server may lag; `None` if the cluster need not recover.
     patience: Option<Span>,
     lagging: SortedSet<Kind>,
+    copies: Copies,
     /// The keys that have had an acknowledged update. That of a log or a queue is empty.
     updated: SortedSet<(Kind, String)>,
     /// Those that no last read has shown completely; `None` before the read-back.
@@ -53,6 +53,8 @@ struct Task {
     kind: Kind,
     key: String,
     node: NodeId,
+    /// Whether it repeats a read whose answer has differed from that of another node.
+    is_compared: bool,
     /// Whether the subscription of its client is the one to follow.
     has_subscribed: bool,
     /// Whether that subscription is older than the read-back, and so may have begun anywhere.
@@ -80,6 +82,7 @@ impl Task {
             kind,
             key,
             node,
+            is_compared: false,
             has_subscribed: false,
             is_inherited: false,
             may_be_silent: false,
@@ -111,10 +114,11 @@ impl Task {
 }
 
 impl LastReads {
-    pub(super) fn new(liveness: &Liveness, lagging: SortedSet<Kind>) -> Self {
+    pub(super) fn new(patience: Option<Span>, lagging: SortedSet<Kind>, copies: Copies) -> Self {
         Self {
-            patience: liveness.check.then_some(liveness.within.max(READ_BACK_PATIENCE)),
+            patience,
             lagging,
+            copies,
             updated: SortedSet::new(),
             unread: None,
             unanswered: None,
@@ -136,6 +140,7 @@ impl LastReads {
         subscribers: impl Iterator<Item = (ClientId, NodeId, bool)>,
     ) {
         (self.began, self.nodes, self.unread) = (now, nodes.to_vec(), Some(self.updated.clone()));
+        self.copies.forget_answers();
         for (client, node, is_trusted) in subscribers.filter(|(_, node, _)| nodes.contains(node)) {
             let task = Task { has_subscribed: true, is_inherited: true, ..Task::new(Kind::Log, "", node) };
             self.current.insert(client, Task { may_be_silent: !is_trusted, ..task });
@@ -149,7 +154,7 @@ impl LastReads {
 
     pub(super) fn next(&mut self, now: Time, client: ClientId, is_subscribed: bool) -> ReadBack<Command> {
         let Some(mut task) = self.current.remove(&client).or_else(|| self.waiting.pop_front()) else {
-            return ReadBack::Done;
+            return self.compare_copies(now);
         };
         task.stuck_since = task.is_stuck.then(|| task.stuck_since.unwrap_or(now));
         task.insists_since = task.insists.then(|| task.insists_since.unwrap_or(now));
@@ -185,7 +190,7 @@ impl LastReads {
             _ => match task.pause.take() {
                 Some(pause) => ReadBack::WaitUntil(now + pause),
                 // The answer of another node would say nothing about the one that has missed an update.
-                None if task.is_stuck && task.kind != Kind::Queue => {
+                None if task.is_compared || task.is_stuck && task.kind != Kind::Queue => {
                     ReadBack::AskOnly(task.command(is_subscribed), task.node)
                 }
                 None => ReadBack::Ask(task.command(is_subscribed), task.node),
@@ -195,13 +200,28 @@ impl LastReads {
         next
     }
 
+    /// Once all tasks are done, the last client reads a key again whose copies have differed.
+    fn compare_copies(&mut self, now: Time) -> ReadBack<Command> {
+        let patience = self.patience.filter(|_| self.current.is_empty() && !self.is_settled);
+        let Some(round) = patience.and_then(|patience| self.copies.next_round(now, patience)) else {
+            return ReadBack::Done;
+        };
+        let task = |node: &NodeId| Task { is_compared: true, ..Task::new(round.kind, &round.key, *node) };
+        self.waiting.extend(round.nodes.iter().map(task));
+        self.is_settled = round.pause.is_none();
+        match round.pause {
+            Some(pause) => ReadBack::WaitUntil(now + pause),
+            None => ReadBack::Ask(Command::Settle {}, round.nodes[0]),
+        }
+    }
+
     /// Notes how any operation has ended. An answer `is_behind` if it misses something that was acknowledged.
     pub(super) fn ended(
         &mut self,
         client: ClientId,
         command: &Command,
         completion: &Completion<Answer>,
-        is_behind: impl FnOnce() -> bool,
+        is_behind: bool,
     ) {
         if matches!(completion, Completion::Ok(_)) && !command.is_read() {
             self.note_update(command);
@@ -224,7 +244,10 @@ impl LastReads {
             Completion::Ok(Answer::Entries(part)) => has_news || !part.has_ended || part.trimmed.is_some(),
             other => matches!(other, Completion::Ok(_)),
         };
-        let is_complete = matches!(completion, Completion::Ok(_)) && !is_behind();
+        let is_complete = matches!(completion, Completion::Ok(_)) && !is_behind;
+        if let (Completion::Ok(answer), true) = (completion, is_complete) {
+            self.copies.note(task.kind, &task.key, task.node, answer);
+        }
         if let Some(unread) = self.unread.as_mut().filter(|_| is_complete && !task.is_inherited) {
             unread.remove(&(task.kind, task.key.clone()));
         }

@@ -80,6 +80,7 @@ impl<R: Replica> World<'_, R> {
             if !is_full {
                 process.fault_times.on_freed_space(self.now);
             }
+            self.hosts[position(node)].has_had_disk_fault |= is_full;
             self.count_fault_if(FaultKind::FillDisk, is_full);
             self.tell(node.into(), HostEvent::Disk { is_full });
         }
@@ -107,7 +108,7 @@ impl<R: Replica> World<'_, R> {
     ) -> Result<(), Stop> {
         let place = position(node);
         self.stop_host(place)?;
-        self.hosts[place].wiped = true;
+        (self.hosts[place].wiped, self.hosts[place].has_had_disk_fault) = (true, false);
         lose(&mut self.hosts[place].disk);
         self.drop_from_goals(node);
         self.note(record);
@@ -123,6 +124,7 @@ impl<R: Replica> World<'_, R> {
         if !host.shut_down
             && let Some(damage) = host.disk.damage(self.random, Stream::Disk(node))
         {
+            host.has_had_disk_fault = true;
             self.note(Record::Rotted { node });
             self.observers.trace.add_event(logged_text(&damage), TraceEvent::Damage);
             self.follow_disk(position(node), &Scope::All);

@@ -312,6 +312,7 @@ impl<R: Replica> World<'_, R> {
     /// Ends all faults, and begins the liveness phase.
     pub(super) fn heal_everything(&mut self) -> Result<(), Stop> {
         self.phase = Phase::Healed;
+        self.counts.has_started_late = self.awaits_first_answer();
         self.effects.fault_points.ended = true;
         self.observers.judge.touch(Nodes::MAX, self.now);
         let (judge, run) = self.judge();

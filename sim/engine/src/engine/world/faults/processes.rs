@@ -34,7 +34,7 @@ impl<R: Replica> World<'_, R> {
         self.hosts[node].has_power = false;
         if let Some(servers) = self.servers.as_mut() {
             servers.streams.lose_power(id.into());
-            self.clients.note_broken_connections();
+            self.clients.note_power_loss();
         }
         self.count_fault_if(FaultKind::LostWrites, losses.kinds.writes);
         self.count_fault_if(FaultKind::TornWrite, losses.kinds.torn);

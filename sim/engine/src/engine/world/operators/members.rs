@@ -156,7 +156,7 @@ impl<R: Replica> World<'_, R> {
     }
 
     /// Whether a fault can hold a request up for any length of time.
-    fn are_requests_held_up(&self) -> bool {
+    pub(crate) fn are_requests_held_up(&self) -> bool {
         let is_cut_off = |from: NodeId| {
             self.hosts.iter().any(|to| from != to.id && self.network.is_blocked(self.now, from, to.id))
         };
@@ -260,6 +260,7 @@ impl<R: Replica> World<'_, R> {
         let host = &mut self.hosts[position(node)];
         (host.standing, host.supervisor) = (Standing::Outside, Default::default());
         host.disk.wipe();
+        host.has_had_disk_fault = false;
         self.clients.note_broken_connections();
         self.note_fault_of_host(node, why);
         self.follow_disk(position(node), &Scope::All);

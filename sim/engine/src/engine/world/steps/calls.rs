@@ -21,6 +21,7 @@ use crate::engine::judging::Judge;
 use crate::engine::network::Owner;
 use crate::engine::report::Cutoff;
 use crate::engine::trace::{HostFaultEvent, TraceEvent, logged_text};
+use crate::engine::world::Phase;
 use crate::engine::world::operators::command_after_faults::CommandAfterFaults;
 use crate::engine::world::operators::members::Members;
 use crate::interface::host::{Call, HostEvent, HostId};
@@ -273,6 +274,15 @@ impl<R: Replica> World<'_, R> {
                 Call::MembersChanged { id, done } if host == HostId::OPERATOR => {
                     self.on_attempt_result(id, done).map(|()| Flow::GoesOn)?
                 }
+                Call::Operated { command, done }
+                    if self.declaration.operator_commands().contains(&command) =>
+                {
+                    self.counts.operator_commands.get_or_default(command).count(done);
+                    Flow::GoesOn
+                }
+                Call::Operated { .. } => {
+                    return Err(mistake(host, "`operated` must name a declared command".into()));
+                }
                 Call::MembersChanged { .. } => {
                     return Err(mistake(host, "only the operator changes the members".into()));
                 }
@@ -318,6 +328,7 @@ impl<R: Replica> World<'_, R> {
         if !is_name(&name) {
             return Err(mistake(host, "the name of an assertion must be one line of 1 to 100 bytes".into()));
         }
+        self.counts.has_asserted_in_time.get_or_insert(self.phase == Phase::Faults);
         let (judge, run) = self.judge();
         Ok(judge.on_assertion(&run, host, name, failure)?)
     }

@@ -69,6 +69,22 @@ impl<R: Replica> World<'_, R> {
         self.observers.note(Record::CallLost { client, node });
     }
 
+    /// Tells the judge of the takes without an answer that can get no message any more.
+    #[cold]
+    fn expire_takes(&mut self) {
+        let (now, soon) = (self.now, self.now + self.scenario.cluster.heartbeat_interval);
+        let is_held_up = self.are_requests_held_up()
+            || self.hosts.iter().any(|host| host.process.syncs.iter().any(|sync| soon < sync.due))
+            || self.servers.as_ref().is_some_and(|servers| {
+                !servers.clogged.is_empty()
+                    || !servers.client_cuts.is_empty()
+                    || servers.streams.are_held_up(soon)
+            });
+        for take in self.clients.expire_takes(now, is_held_up, self.scenario.cluster.election_timeout_max) {
+            self.observers.judge.operations.on_expired(take);
+        }
+    }
+
     /// Carries out the effects of clients.
     pub(crate) fn apply_client_effects(&mut self) -> Result<(), Stop> {
         let mut effects = std::mem::take(&mut self.client_effects);
@@ -124,7 +140,11 @@ impl<R: Replica> World<'_, R> {
                 }
                 self.observers.record_client_event(&event);
                 let (judge, run) = self.judge();
-                judge.on_client(&run, &event)
+                judge.on_client(&run, &event)?;
+                if Self::MAY_BE_SERVER && self.servers.is_some() && self.clients.have_lost_takes() {
+                    self.expire_takes();
+                }
+                Ok(())
             }
             ClientEffect::KeyRetired(key) => {
                 self.observers.judge.operations.on_retired(&key);

@@ -91,6 +91,7 @@ impl<R: Replica> World<'_, R> {
             self.files(node).fail_sync(file, last_change, bytes);
             self.hosts[node].process.disk_fault = Some(DiskFailure::Sync);
             self.hosts[node].process.fault_times.on_failed_sync(now);
+            self.hosts[node].has_had_disk_fault = true;
             self.counts.fault(FaultKind::FailSync);
             self.observers.touch(id);
         } else {

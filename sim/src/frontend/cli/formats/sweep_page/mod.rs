@@ -100,7 +100,7 @@ impl SweepPage<'_> {
     /// What matters of all that was not judged. If no run has passed, the failures are the reason for it.
     fn gaps(&self) -> String {
         let Summary { tally, reached, .. } = self.summary;
-        let gaps = if 0 < tally.ok { reached.internal().not_judged.gaps(tally.runs) } else { Vec::new() };
+        let gaps = if 0 < tally.ok { reached.gaps(tally.runs) } else { Vec::new() };
         let items = gaps.iter().map(|gap| {
             format!("<li><b>{}</b>: {}</li>\n", Text(&gap.what, LINE_MAX), Text(&gap.remedy, LINE_MAX))
         });

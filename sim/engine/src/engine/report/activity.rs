@@ -1,0 +1,142 @@
+//! What the clients, the operator and the faults of a server have achieved. A run passes even if they have achieved little, so that is
+//! counted and said.
+
+use super::not_judged::Gap;
+use crate::base::service::{Attendance, Tries};
+use crate::base::short_text::{grouped, listed, printable};
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// With fewer tries, faults may explain that none has succeeded.
+const TRIES_MIN: u64 = 3;
+
+/// A node that serves is unreliable if it leaves at least so many requests without an answer, and more than this many per answer.
+const UNANSWERED_MIN: u64 = 20;
+const UNANSWERED_PER_ANSWER: u64 = 3;
+
+/// The most characters of the name of a command.
+const NAME_MAX: usize = 60;
+
+/// That of one run, or the sum of several.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Activity {
+    /// The operations of workloads, by their `type`.
+    pub operations: BTreeMap<String, Tries>,
+    /// The commands of the operator whose result is known, by name.
+    pub operator_commands: BTreeMap<String, Tries>,
+    /// For each node, the runs in which it was asked after the last fault, and has answered nothing.
+    pub(crate) silent_nodes: BTreeMap<String, u64>,
+    /// The runs in which nodes that served again after the last fault have left most requests without an answer, and those requests.
+    pub(crate) unreliable_runs: u64,
+    pub(crate) unreliable_requests: Tries,
+    /// The runs whose faults were all left out, because the first answer came after them.
+    pub(crate) late_starts: u64,
+    /// The runs with faults that have checked an assertion, and those of them that did so before the faults had ended.
+    pub(crate) runs_with_assertions: Tries,
+    /// The faults that the system supports, and that no run has planned.
+    pub unplanned_faults: BTreeSet<String>,
+}
+
+impl Activity {
+    pub(crate) fn note_attendance(&mut self, attendance: &Attendance) {
+        for node in attendance.absent.iter().filter(|_| attendance.is_complete) {
+            self.silent_nodes.insert(node.to_string(), 1);
+        }
+        let (tried, succeeded) = (attendance.later_requests, attendance.later_answers);
+        if UNANSWERED_MIN.max(UNANSWERED_PER_ANSWER * succeeded) < tried - succeeded {
+            (self.unreliable_runs, self.unreliable_requests) = (1, Tries { tried, succeeded });
+        }
+    }
+
+    pub(super) fn add(&mut self, other: &Self) {
+        for (sums, all) in [
+            (&mut self.operations, &other.operations),
+            (&mut self.operator_commands, &other.operator_commands),
+        ] {
+            all.iter().for_each(|(name, tries)| sums.entry(name.clone()).or_default().add(*tries));
+        }
+        for (node, runs) in &other.silent_nodes {
+            *self.silent_nodes.entry(node.clone()).or_default() += runs;
+        }
+        self.unreliable_runs += other.unreliable_runs;
+        self.unreliable_requests.add(other.unreliable_requests);
+        self.late_starts += other.late_starts;
+        self.runs_with_assertions.add(other.runs_with_assertions);
+        self.unplanned_faults.retain(|name| other.unplanned_faults.contains(name));
+    }
+
+    /// What so many runs have hardly tested.
+    pub fn gaps(&self, runs: u64) -> Vec<Gap> {
+        let of_runs = |count: u64| match runs {
+            1 => String::new(),
+            _ => format!(" in {} of {} runs", grouped(count), grouped(runs)),
+        };
+        let mut gaps = Vec::new();
+        let mut add = |what: String, remedy: &str| gaps.push(Gap { what, remedy: remedy.to_owned() });
+        // Without any answer, another gap says that.
+        let has_answer = self.operations.values().any(|tries| 0 < tries.succeeded);
+        for (name, tried) in never_succeeded(&self.operations, TRIES_MIN).filter(|_| has_answer) {
+            add(
+                format!("no `{name}` was answered, in {tried}"),
+                "it is not tested. `process check` shows why it fails.",
+            );
+        }
+        for (name, tried) in never_succeeded(&self.operator_commands, 1) {
+            add(
+                format!("the operator's command `{name}` has never succeeded, in {tried}"),
+                "it is not tested. --trace shows what it prints.",
+            );
+        }
+        if runs / 2 < self.late_starts {
+            add(
+                format!("the planned faults were left out{}", of_runs(self.late_starts)),
+                "the first answer came only after them. Shorten the first start, or declare longer `timeouts`.",
+            );
+        }
+        if 0 < self.runs_with_assertions.tried && self.runs_with_assertions.succeeded == 0 {
+            add(
+                "no assertion was checked during a fault".into(),
+                "the first one came after all faults had ended. Begin the test sooner, or declare longer `timeouts`.",
+            );
+        }
+        if 0 < self.unreliable_runs {
+            let Tries { tried, succeeded } = self.unreliable_requests;
+            add(
+                format!("most requests had no answer after the last fault{}", of_runs(self.unreliable_runs)),
+                &format!(
+                    "nodes that served again have answered {} of {}. --trace shows how the others end.",
+                    grouped(succeeded),
+                    grouped(tried)
+                ),
+            );
+        }
+        if let Some(most) = self.silent_nodes.values().max() {
+            let verb = if self.silent_nodes.len() == 1 { "has" } else { "have" };
+            let when = if self.silent_nodes.values().all(|count| count == most) {
+                of_runs(*most)
+            } else {
+                " in some runs".into()
+            };
+            add(
+                format!(
+                    "{} {verb} answered nothing after the last fault{when}",
+                    listed(self.silent_nodes.keys())
+                ),
+                "that is no violation for a standby, or after a fault of the node's disk. --trace shows what the node prints.",
+            );
+        }
+        gaps
+    }
+}
+
+/// Each name with the number of its tries in words.
+fn never_succeeded(all: &BTreeMap<String, Tries>, least: u64) -> impl Iterator<Item = (String, String)> {
+    let failed = all.iter().filter(move |(_, tries)| least <= tries.tried && tries.succeeded == 0);
+    failed.map(|(name, Tries { tried, .. })| {
+        (
+            printable(name, NAME_MAX),
+            format!("{} {}", grouped(*tried), if *tried == 1 { "try" } else { "tries" }),
+        )
+    })
+}

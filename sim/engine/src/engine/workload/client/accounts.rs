@@ -1,0 +1,48 @@
+//! What the clients of a server know about their operations, for the judge and the report.
+
+use crate::base::history::OperationId;
+use crate::base::service::{Attendance, Tries};
+use crate::base::short_text::printable;
+use crate::base::time::{Span, Time};
+use crate::engine::workload::Clients;
+use seaworthy_core::Application;
+use std::collections::BTreeMap;
+
+/// The most characters of a command in a sentence.
+const COMMAND_MAX: usize = 80;
+
+impl<A: Application> Clients<A> {
+    /// A sentence about the first client that still waits. `text` writes a command as in scenarios.
+    pub(crate) fn waiting_text(&self, text: fn(&A::Command) -> String) -> Option<String> {
+        let client = self.clients.values().find(|client| 0 < client.open())?;
+        let open = client.open.as_ref().map(|open| (&open.command, open.target));
+        let (command, node) =
+            open.or(client.unanswered_probe.as_ref().map(|(command, node)| (command, *node)))?;
+        let words = self.shared.commands.words(command).unwrap_or_else(|| text(command));
+        Some(format!("Client {} has last asked {node} for `{}`", client.id.0, printable(&words, COMMAND_MAX)))
+    }
+
+    /// A sentence about the updates that were last seen missing.
+    pub(crate) fn missing_text(&self) -> Option<String> {
+        self.shared.commands.missing_text()
+    }
+
+    /// Whether a take without an answer may still get a message.
+    pub(crate) fn have_lost_takes(&self) -> bool {
+        self.shared.commands.has_lost_takes()
+    }
+
+    /// Returns those that no longer can.
+    pub(crate) fn expire_takes(&mut self, now: Time, is_held_up: bool, stall: Span) -> Vec<OperationId> {
+        self.shared.commands.expire_takes(now, is_held_up, stall)
+    }
+
+    /// The operations that were sent and answered, by their type.
+    pub(crate) fn tries(&self) -> BTreeMap<String, Tries> {
+        self.shared.commands.tries()
+    }
+
+    pub(crate) fn attendance(&self) -> Attendance {
+        self.shared.roll_call.as_ref().map(|roll_call| roll_call.attendance()).unwrap_or_default()
+    }
+}

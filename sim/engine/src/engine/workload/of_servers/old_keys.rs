@@ -1,0 +1,141 @@
+//! What last happened to each key: which keys to update again at the end, and which updates were last seen missing.
+
+use crate::base::history::Completion;
+use crate::base::shared_sort::SharedSort;
+use crate::base::short_text::first_items;
+use crate::base::sorted_map::SortedMap;
+use crate::base::workloads::{Access, Answer, Command, CommandKindExt, Kind};
+use std::cmp::Reverse;
+
+/// The most keys that are updated again, for each way in which their last update has ended.
+const KEYS_PER_ENDING: usize = 8;
+
+/// About the most characters of the missing updates in a violation.
+const UPDATES_WIDTH: usize = 120;
+
+#[derive(Default)]
+pub(super) struct OldKeys {
+    keys: SortedMap<(Kind, String), Key>,
+    power_losses: u64,
+}
+
+struct Key {
+    /// How its last update has ended, and the number of that operation.
+    last_update: (Ending, Reverse<usize>),
+    /// Its last acknowledged update, and the number of power losses before the answer.
+    acknowledged: Option<(Command, u64)>,
+    /// `None` unless its last read has missed an update.
+    miss: Option<Miss>,
+}
+
+/// An update that a fault has interrupted is the most likely to have left a lock behind.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Ending {
+    Unknown,
+    Refused,
+    Acknowledged,
+}
+
+struct Miss {
+    /// The last update of the key that was acknowledged before the read ended.
+    update: Command,
+    follows_power_loss: bool,
+}
+
+impl OldKeys {
+    pub(super) fn note_power_loss(&mut self) {
+        self.power_losses += 1;
+    }
+
+    /// An operation has ended. Its answer `is_behind` if it misses something that was acknowledged.
+    pub(super) fn ended(
+        &mut self,
+        number: usize,
+        command: &Command,
+        completion: &Completion<Answer>,
+        is_behind: bool,
+    ) {
+        let Some(kind) = command.kind() else { return };
+        let (read, updated) = keys_of(command);
+        let ending = match completion {
+            Completion::Ok(_) => Ending::Acknowledged,
+            Completion::Failed => Ending::Refused,
+            Completion::Unknown => Ending::Unknown,
+        };
+        for name in read.iter().filter(|_| ending == Ending::Acknowledged) {
+            let Some(key) = self.keys.get_mut(&(kind, (*name).to_owned())) else { continue };
+            // A transaction with several reads does not tell which of them is behind.
+            let missed = key.acknowledged.as_ref().filter(|_| is_behind && read.len() == 1);
+            key.miss = missed.map(|(update, power_losses)| Miss {
+                update: update.clone(),
+                follows_power_loss: *power_losses < self.power_losses,
+            });
+        }
+        let has_effect =
+            ending == Ending::Acknowledged && *completion != Completion::Ok(Answer::Swapped(false));
+        for name in updated.into_iter().map(|name| (kind, name.to_owned())) {
+            if ending == Ending::Refused && !self.keys.contains_key(&name) {
+                continue;
+            }
+            let last_update = (ending, Reverse(number));
+            let key =
+                self.keys.get_or_insert_with(name, || Key { last_update, acknowledged: None, miss: None });
+            key.last_update = last_update;
+            if has_effect {
+                key.acknowledged = Some((command.clone(), self.power_losses));
+            }
+        }
+    }
+
+    /// Some of the keys that may have had an update.
+    pub(super) fn to_update(&self) -> Vec<(Kind, String)> {
+        let names = Vec::from_iter(self.keys.keys());
+        let mut order = Vec::from_iter(self.keys.values().map(|key| key.last_update).zip(0..names.len()));
+        order.sort_shared();
+        let groups = order.chunk_by(|(one, _), (other, _)| one.0 == other.0);
+        groups
+            .flat_map(|group| group.iter().take(KEYS_PER_ENDING))
+            .map(|(_, place)| names[*place].clone())
+            .collect()
+    }
+
+    /// A sentence about the keys whose last read has missed an update; `None` without any.
+    pub(super) fn missing_text(&self) -> Option<String> {
+        let misses = Vec::from_iter(self.keys.values().filter_map(|key| key.miss.as_ref()));
+        let updates = Vec::from_iter(misses.iter().map(|miss| format!("`{}`", miss.update.checked())));
+        let (keys, last) = match misses.len() {
+            0 => return None,
+            1 => ("one key".to_owned(), "Its last update was"),
+            count => (format!("{count} keys"), "Their last updates were"),
+        };
+        let when = if misses.iter().all(|miss| miss.follows_power_loss) { " after a power loss" } else { "" };
+        Some(format!(
+            "Data may be lost too: the last read of {keys} has missed an acknowledged update{when}. {last} {}",
+            first_items(&updates, UPDATES_WIDTH, "")
+        ))
+    }
+}
+
+/// The keys that a command reads, and those that it updates.
+fn keys_of(command: &Command) -> (Vec<&str>, Vec<&str>) {
+    match command {
+        Command::Read { key } | Command::ReadCounter { key } => (vec![key], Vec::new()),
+        Command::Write { key, .. }
+        | Command::Delete { key }
+        | Command::Cas { key, .. }
+        | Command::Add { key, .. }
+        | Command::Append { key, .. }
+        | Command::Tombstone { key } => (Vec::new(), vec![key]),
+        Command::Transaction { accesses } => {
+            let (mut read, mut updated) = (Vec::new(), Vec::new());
+            for access in accesses {
+                match access {
+                    Access::Read { key } => read.push(key.as_str()),
+                    Access::Append { key, .. } => updated.push(key.as_str()),
+                }
+            }
+            (read, updated)
+        }
+        _ => Default::default(),
+    }
+}

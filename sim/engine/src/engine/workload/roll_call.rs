@@ -1,0 +1,300 @@
+//! What follows the read-back of a server: each node must serve again, and old keys must take updates.
+//!
+//! The probes and the read-back are content with any node that answers, and update only new keys. A stage without a call takes no
+//! step, so a run in which every node has answered ends as it would without this module.
+
+use crate::base::declaration::Declaration;
+use crate::base::history::ClientId;
+use crate::base::node_sets::{Nodes, members, only};
+use crate::base::property::{Violation, rule};
+use crate::base::service::{Attendance, Service};
+use crate::base::short_text::{listed, printable};
+use crate::base::sorted_map::{SortedMap, SortedSet};
+use crate::base::time::{Span, Time};
+use crate::base::workloads::Kind;
+use crate::scenarios::Scenario;
+use seaworthy_core::types::NodeId;
+use std::collections::VecDeque;
+
+/// The first pause before a call is repeated, and the longest.
+const PAUSES: (Span, Span) = (Span::millis(50), Span::seconds(2));
+
+/// The most characters of a key in a violation.
+const KEY_MAX: usize = 60;
+
+pub(super) struct RollCall {
+    stages: VecDeque<Stage>,
+    /// The services that every node gives without faults. Empty while that is not known.
+    demanded: Vec<Service>,
+    checks_members: bool,
+    checks_old_keys: bool,
+    patience: Span,
+    /// A call that begins from then on, and has no answer, is given up. Each answer moves it on.
+    deadline: Time,
+    /// The living nodes that take requests.
+    nodes: Vec<NodeId>,
+    records: SortedMap<(NodeId, Service), Record>,
+    waiting: VecDeque<Call>,
+    current: SortedMap<ClientId, Call>,
+    given_up: Vec<Call>,
+    /// The nodes that have been given up.
+    lost: Nodes,
+    /// Whether a node has answered a read only after the read-back.
+    has_late_reader: bool,
+    doubted: SortedSet<Service>,
+    /// Whether a stage was left out, or has ended before its calls.
+    is_cut_short: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Stage {
+    /// Asks each node whose last request has had no answer, until it answers.
+    SilentNodes,
+    /// The read-back again, because other nodes have answered for a late one.
+    ReadBack,
+    /// Updates old keys, and asks each node once for each service that it was not asked for.
+    LastUpdates,
+}
+
+/// The requests for one service that one node has had since the last fault.
+#[derive(Clone, Copy, Default)]
+struct Record {
+    is_last_answered: bool,
+    answers: u64,
+    /// Those after its first answer.
+    later_requests: u64,
+}
+
+/// One request, which is sent to one node in one attempt.
+#[derive(Clone)]
+pub(super) struct Call {
+    pub(super) node: NodeId,
+    pub(super) service: Service,
+    pub(super) purpose: Purpose,
+    began: Time,
+    /// `None` unless a pause is due.
+    pause: Option<Span>,
+    next_pause: Span,
+}
+
+#[derive(Clone, PartialEq, Eq)]
+pub(super) enum Purpose {
+    /// It is not repeated.
+    FirstRequest,
+    /// It is repeated at the same node.
+    SilentNode,
+    /// It is repeated at the next node.
+    OldKey(String),
+}
+
+pub(super) enum Next {
+    Call(Call),
+    WaitUntil(Time),
+    Done,
+}
+
+impl RollCall {
+    /// `None` unless a server must recover for its clients.
+    pub(super) fn new(declaration: &Declaration, scenario: &Scenario) -> Option<Box<Self>> {
+        if declaration.server.is_none() || !declaration.has_clients || !scenario.liveness.check {
+            return None;
+        }
+        let mut stages = vec![Stage::SilentNodes, Stage::ReadBack];
+        if scenario.last_updates {
+            stages.extend([Stage::LastUpdates, Stage::SilentNodes]);
+        }
+        Some(Box::new(Self {
+            stages: stages.into(),
+            demanded: declaration.calm_services.of(&scenario.calm_cluster()).unwrap_or_default(),
+            checks_members: !declaration.unchecked.excuses(rule::MEMBERS_SERVE),
+            checks_old_keys: !declaration.unchecked.excuses(rule::OLD_KEYS_CHANGE),
+            patience: declaration.read_back_patience(scenario.liveness.within),
+            deadline: Time::ZERO,
+            nodes: Vec::new(),
+            records: SortedMap::new(),
+            waiting: VecDeque::new(),
+            current: SortedMap::new(),
+            given_up: Vec::new(),
+            lost: 0,
+            has_late_reader: false,
+            doubted: SortedSet::new(),
+            is_cut_short: false,
+        }))
+    }
+
+    /// A node is sent a request after the last fault.
+    pub(super) fn on_request(&mut self, node: NodeId, service: Service) {
+        let record = self.records.get_or_default((node, service));
+        record.is_last_answered = false;
+        record.later_requests += u64::from(0 < record.answers);
+    }
+
+    pub(super) fn on_answer(&mut self, node: NodeId, service: Service) {
+        let record = self.records.get_or_default((node, service));
+        (record.is_last_answered, record.answers) = (true, record.answers + 1);
+    }
+
+    pub(super) fn has_stages(&self) -> bool {
+        !self.stages.is_empty()
+    }
+
+    /// Leaves out the other stages.
+    pub(super) fn cancel(&mut self) {
+        self.stages.clear();
+        self.is_cut_short = true;
+    }
+
+    /// Begins the next stage that has something to do. The `excused` nodes need not serve.
+    pub(super) fn begin_stage(
+        &mut self,
+        now: Time,
+        (nodes, excused): (&[NodeId], Nodes),
+        services: &[Service],
+        old_keys: &[(Kind, String)],
+    ) -> Option<Stage> {
+        self.is_cut_short |= !self.waiting.is_empty() || !self.current.is_empty();
+        self.waiting.clear();
+        self.current.clear();
+        (self.nodes, self.deadline) = (nodes.to_vec(), now + self.patience);
+        while let Some(stage) = self.stages.pop_front() {
+            match stage {
+                Stage::SilentNodes => self.call_silent_nodes(excused),
+                Stage::ReadBack if self.has_late_reader => return Some(stage),
+                Stage::ReadBack => {}
+                Stage::LastUpdates => self.plan_last_updates(services, old_keys),
+            }
+            if !self.waiting.is_empty() {
+                return Some(stage);
+            }
+        }
+        None
+    }
+
+    /// With one node, the probes of the clients have shown that it serves.
+    fn compares_nodes(&self) -> bool {
+        self.checks_members && 1 < self.nodes.len()
+    }
+
+    fn silent(&self) -> Vec<(NodeId, Service)> {
+        let silent = self.records.iter().filter(|(_, record)| !record.is_last_answered);
+        silent
+            .map(|(pair, _)| *pair)
+            .filter(|(node, _)| self.compares_nodes() && self.nodes.contains(node))
+            .collect()
+    }
+
+    fn call_silent_nodes(&mut self, excused: Nodes) {
+        for (node, service) in self.silent() {
+            if only(node) & (excused | self.lost) == 0 {
+                self.doubted.insert(service);
+                if self.demanded.contains(&service) {
+                    self.waiting.push_back(Call::new(node, service, Purpose::SilentNode));
+                }
+            }
+        }
+    }
+
+    fn plan_last_updates(&mut self, services: &[Service], old_keys: &[(Kind, String)]) {
+        for ((kind, key), node) in old_keys.iter().zip(self.nodes.iter().cycle()) {
+            let service = Service { workload: Some(*kind), is_update: true };
+            if self.checks_old_keys {
+                self.waiting.push_back(Call::new(*node, service, Purpose::OldKey(key.clone())));
+            }
+        }
+        for node in self.nodes.clone().into_iter().filter(|_| self.checks_members && 1 < self.nodes.len()) {
+            for service in services {
+                let is_planned =
+                    self.waiting.iter().any(|call| (call.node, call.service) == (node, *service));
+                if !is_planned && !self.records.contains_key(&(node, *service)) {
+                    self.waiting.push_back(Call::new(node, *service, Purpose::FirstRequest));
+                }
+            }
+        }
+    }
+
+    /// What a client without an open operation does next.
+    pub(super) fn next(&mut self, now: Time, client: ClientId) -> Next {
+        let Some(mut call) = self.current.remove(&client).or_else(|| self.waiting.pop_front()) else {
+            return Next::Done;
+        };
+        call.began = now;
+        let next =
+            call.pause.take().map_or_else(|| Next::Call(call.clone()), |pause| Next::WaitUntil(now + pause));
+        self.current.insert(client, call);
+        next
+    }
+
+    /// The call of a client has ended.
+    pub(super) fn ended(&mut self, now: Time, client: ClientId, is_answered: bool) {
+        let Some(mut call) = self.current.remove(&client) else { return };
+        if is_answered {
+            self.deadline = self.deadline.max(now + self.patience);
+            self.has_late_reader |= !call.service.is_update;
+        } else if call.purpose == Purpose::FirstRequest {
+            // The next stage repeats it.
+        } else if self.deadline <= call.began {
+            self.lost |= if call.purpose == Purpose::SilentNode { only(call.node) } else { 0 };
+            self.given_up.push(call);
+        } else {
+            call.pause = Some(call.next_pause);
+            call.next_pause = Span(2 * call.next_pause.0).min(PAUSES.1);
+            if call.purpose != Purpose::SilentNode {
+                call.node =
+                    self.nodes.iter().copied().find(|next| call.node < *next).unwrap_or(self.nodes[0]);
+            }
+            self.current.insert(client, call);
+        }
+    }
+
+    /// The calls of a stage that have stayed without an answer, once it is over. A second call returns `None`.
+    pub(super) fn take_standstill(&mut self) -> Option<Violation> {
+        if !self.waiting.is_empty() || !self.current.is_empty() {
+            return None;
+        }
+        let calls = std::mem::take(&mut self.given_up);
+        let (Call { node, service, purpose, .. }, patience) = (calls.first()?, self.patience);
+        if let Purpose::OldKey(key) = purpose {
+            let detail = format!(
+                "after the last fault, no node has answered a `{service}` of the old key {} for {patience}, although updates of new keys \
+                 were answered",
+                printable(key, KEY_MAX)
+            );
+            return Some(rule::OLD_KEYS_CHANGE.violation(None, detail));
+        }
+        let silent =
+            calls.iter().filter(|call| call.service == *service).fold(0, |set, call| set | only(call.node));
+        let detail = format!(
+            "after the last fault, {} {} answered no `{service}` for {patience}, although every node answers that in a run without faults",
+            listed(members(silent)),
+            if silent == only(*node) { "has" } else { "have" },
+        );
+        Some(rule::MEMBERS_SERVE.violation(*node, detail))
+    }
+
+    pub(super) fn attendance(&self) -> Attendance {
+        let silent = self.silent();
+        let has_answered =
+            |node| self.records.iter().any(|((other, _), it)| *other == node && 0 < it.answers);
+        let absent =
+            SortedSet::from_iter(silent.iter().map(|(node, _)| *node).filter(|node| !has_answered(*node)));
+        let is_over = self.stages.is_empty() && self.waiting.is_empty() && self.current.is_empty();
+        Attendance {
+            is_complete: is_over && !self.is_cut_short,
+            doubted: self.doubted.iter().copied().collect(),
+            absent: absent.into_iter().collect(),
+            silent,
+            later_requests: self.records.values().map(|record| record.later_requests).sum(),
+            later_answers: self
+                .records
+                .values()
+                .map(|it| it.answers.saturating_sub(1).min(it.later_requests))
+                .sum(),
+        }
+    }
+}
+
+impl Call {
+    fn new(node: NodeId, service: Service, purpose: Purpose) -> Self {
+        Self { node, service, purpose, began: Time::ZERO, pause: None, next_pause: PAUSES.0 }
+    }
+}

@@ -1,0 +1,61 @@
+//! Collects what the clients, the operator and the faults of a server have achieved in a run.
+
+use super::World;
+use crate::base::fault::FaultKind;
+use crate::base::service::Attendance;
+use crate::base::shared_sort::tree_of;
+use crate::engine::report::Activity;
+use crate::interface::replica::Replica;
+
+/// The faults that a user would look for, each with the smallest cluster in which it has an effect. Their variants, such as
+/// `crash_at` or `isolate`, would only make the list longer.
+const MAIN_FAULTS: [(FaultKind, u64); 14] = [
+    (FaultKind::Crash, 1),
+    (FaultKind::Kill, 1),
+    (FaultKind::Stop, 1),
+    (FaultKind::Pause, 1),
+    (FaultKind::SlowDisk, 1),
+    (FaultKind::FailSync, 1),
+    (FaultKind::FillDisk, 1),
+    (FaultKind::CorruptDisk, 1),
+    (FaultKind::Wipe, 2),
+    (FaultKind::Partition, 2),
+    (FaultKind::ResetConnections, 1),
+    (FaultKind::CutClient, 1),
+    (FaultKind::Operate, 1),
+    (FaultKind::ChangeMembership, 1),
+];
+
+impl<R: Replica> World<'_, R> {
+    /// `None` unless the system is a server.
+    pub(super) fn server_activity(&self, attendance: &Attendance) -> Option<Box<Activity>> {
+        self.servers.as_ref()?;
+        let (counts, planned) = (&self.counts, self.scenario.enabled_faults());
+        let largest = self.declaration.design.cluster_sizes.iter().copied().max().unwrap_or(u64::MAX);
+        let is_unplanned = |(kind, least): &(FaultKind, u64)| {
+            *least <= largest
+                && self.declaration.supports(*kind)
+                && !planned.contains(kind)
+                && !counts.faults.contains_key(kind)
+        };
+        let unplanned = MAIN_FAULTS.into_iter().filter(is_unplanned).map(|(kind, _)| kind.name().to_owned());
+        let mut activity = Activity {
+            operations: self.clients.tries(),
+            operator_commands: tree_of(
+                counts.operator_commands.iter().map(|(name, tries)| (name.clone(), *tries)),
+            ),
+            late_starts: (counts.has_started_late && !planned.is_empty()).into(),
+            unplanned_faults: tree_of(unplanned),
+            ..Activity::default()
+        };
+        // With clients, the answers are checked while faults last.
+        if let Some(is_in_time) = counts.has_asserted_in_time
+            && !self.declaration.has_clients
+            && !planned.is_empty()
+        {
+            activity.runs_with_assertions.count(is_in_time);
+        }
+        activity.note_attendance(attendance);
+        Some(Box::new(activity))
+    }
+}

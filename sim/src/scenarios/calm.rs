@@ -1,0 +1,40 @@
+//! The run without faults that shows whether a server works, and which of its nodes serve.
+
+use super::model::{Distribution, Workload};
+use super::{Scenario, SystemDescription};
+use crate::base::declaration::Declaration;
+use crate::base::service::{CalmServices, Service};
+use crate::base::time::Span;
+
+/// How long a cluster may need for its first answer.
+const PATIENCE: Span = Span::seconds(60);
+
+impl SystemDescription {
+    /// One client asks a cluster of about this size for a few election timeouts, and then each node for each kind of request.
+    pub(crate) fn calm_scenario(&self, nodes: u64) -> Scenario {
+        let declaration = &self.declaration;
+        let think_time = Distribution::Constant(Span::millis(50));
+        let mut scenario = Scenario {
+            duration: Span::seconds(1),
+            read_back: declaration.has_clients,
+            last_updates: declaration.has_clients,
+            workload: declaration.has_clients.then_some(Workload {
+                clients: 1,
+                think_time,
+                ..Workload::default()
+            }),
+            ..Scenario::named("first-run", "The system works without faults.")
+        };
+        scenario.cluster.nodes = declaration.voters_near(nodes);
+        declaration.design.scale(&mut scenario);
+        scenario.liveness.within = scenario.liveness.within.max(PATIENCE);
+        self.adapt(scenario.clone(), 0).unwrap_or(scenario)
+    }
+
+    /// The declaration with which a run of `scenario` insists that every node serves every kind of request.
+    pub(crate) fn demanding_every_service(&self, scenario: &Scenario) -> Declaration {
+        let calm_services = CalmServices::default();
+        calm_services.note(scenario.calm_cluster(), Service::all());
+        Declaration { calm_services, ..self.declaration.clone() }
+    }
+}
