@@ -5,7 +5,7 @@ use crate::base::time::Time;
 use crate::engine::report::{ReachedExt, RunReport};
 use crate::engine::trace::{Recording, RecordingLimit, TraceLine};
 use crate::frontend::cli::arguments::{Format, RunArguments, TraceArguments};
-use crate::frontend::cli::formats::failure::{announce_controls, save};
+use crate::frontend::cli::formats::failure::{announce_controls, save, save_first};
 use crate::frontend::cli::formats::marks_output::warn_of_unused;
 use crate::frontend::cli::output_file::OutputKind;
 use crate::frontend::cli::reporter::SingleRun;
@@ -120,6 +120,10 @@ fn run_one(
     if let Outcome::Finished(report) = &outcome {
         announce_controls(simulator, &source.scenario(seed), report);
     }
+    save_first(
+        &mut ExaminedRun::unrecorded(simulator, (source, seed), outcome.clone()),
+        &arguments.outcome.out,
+    );
     let mut run = ExaminedRun::without_controls(simulator, (source, seed), outcome.clone(), record);
     // SIGTERM may have ended the process of the repetition too.
     if run.recording.is_none() && interrupt::is_terminated() {

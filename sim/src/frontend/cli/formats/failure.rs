@@ -19,6 +19,15 @@ pub(crate) fn save(run: &mut ExaminedRun<'_>, out: &Path) {
     }
 }
 
+/// Saves the failure of a server before its repetition, which is slow enough for a user to give up. [`save`] completes the folder,
+/// and says if that is not possible.
+pub(crate) fn save_first(run: &mut ExaminedRun<'_>, out: &Path) {
+    let declaration = &run.simulator.system().declaration;
+    if declaration.server.is_some() && !declaration.is_linked {
+        run.save(out);
+    }
+}
+
 /// Gives the result of a run at once, if its report has to wait for further runs.
 pub(crate) fn announce_controls(simulator: &Simulator, scenario: &Scenario, report: &RunReport) {
     if let Some(found) = report.violation.as_ref().filter(|_| has_slow_controls(simulator, scenario, report))

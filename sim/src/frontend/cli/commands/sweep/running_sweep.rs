@@ -5,7 +5,7 @@ use super::live_output::LiveOutput;
 use crate::base::interruption::end_started_runs;
 use crate::engine::run::ProcessUse;
 use crate::frontend::cli::arguments::SweepArguments;
-use crate::frontend::cli::formats::failure::save;
+use crate::frontend::cli::formats::failure::{save, save_first};
 use crate::frontend::cli::formats::marks_output::warn_of_unused;
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::note;
@@ -152,6 +152,7 @@ impl<'a> RunningSweep<'a> {
     ) -> io::Result<()> {
         let mut run =
             ExaminedRun::unrecorded(self.simulator, (&self.batches[position].source, seed), outcome);
+        save_first(&mut run, &self.arguments.outcome.out);
         if let (Some(failure), Outcome::Finished(report)) = (run.failure(), &run.outcome) {
             self.live().announce(failure, &run.outcome);
             let process_use = if failures.has_new_cause(&run) {
