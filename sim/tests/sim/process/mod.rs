@@ -10,6 +10,7 @@ mod conformance;
 mod harm;
 mod known_causes;
 mod limits;
+mod little_tested;
 mod opaque_messages_and_stacks;
 mod odd_text;
 mod other_systems;

@@ -87,7 +87,7 @@ pub(super) fn invalid(mistake: &str, input: &str, line: &str) -> Violation {
 
 /// A further line for the detail of a violation.
 pub fn quote(label: &str, line: &str) -> String {
-    format!("\n  {:8}{}", format!("{label}:"), printable(line, QUOTED_MAX))
+    format!("\n  {:7} {}", format!("{label}:"), printable(line, QUOTED_MAX))
 }
 
 /// The same for an input or an output.

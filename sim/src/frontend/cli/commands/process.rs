@@ -56,32 +56,29 @@ pub(crate) fn process(
 }
 
 fn check(arguments: &SystemArguments, command: &str, output: &mut Output) -> Result<Exit, Error> {
-    let results = match arguments.start_command(command) {
-        Ok(system) => conformance::check(&system),
-        Err(Error::Process(error)) => vec![("hello, reset", CheckResult::Failed(error.detail))],
-        Err(error) => return Err(error),
+    let (mut results, mut written) = (Vec::new(), Ok(()));
+    let mut report = |name: &'static str, result: CheckResult| {
+        if written.is_ok() {
+            written = output.line(result_line(name, &result)).and_then(|()| output.flush());
+        }
+        results.push(result);
     };
+    match arguments.start_command(command) {
+        Ok(system) => conformance::check_each(&system, &mut report),
+        Err(Error::Process(error)) => report("hello, reset", CheckResult::Failed(error.detail)),
+        Err(error) => return Err(error),
+    }
+    written?;
     let (guide, success) = match SystemFile::is_named_by(command) {
         true => ("docs/programs.md is the guide", "The system works without faults"),
         false => ("docs/process-protocol.md has an example of each line", "The program speaks the protocol"),
     };
-    let indented = |text: &str| text.replace('\n', "\n       ");
-    for (name, result) in &results {
-        output.line(match result {
-            CheckResult::Passed => format!("{GOOD}ok{GOOD:#}       {name}"),
-            CheckResult::Warning(text) => format!("{UNSURE}warning{UNSURE:#}  {name}: {}", indented(text)),
-            CheckResult::Failed(text) => {
-                format!("{BAD}FAILED{BAD:#}   {name}: {}", indented(text))
-            }
-            CheckResult::Skipped(text) => format!("{FAINT}skipped  {name} ({text}){FAINT:#}"),
-        })?;
-    }
-    let failed = results.iter().filter(|(_, result)| matches!(result, CheckResult::Failed(_))).count();
+    let failed = results.iter().filter(|result| matches!(result, CheckResult::Failed(_))).count();
     if 0 < failed {
         output.line(format_args!("\n{} failed; {guide}", counted(failed as u64, "check")))?;
         return Ok(Exit::Failed);
     }
-    if results.iter().any(|(_, result)| matches!(result, CheckResult::Warning(_))) {
+    if results.iter().any(|result| matches!(result, CheckResult::Warning(_))) {
         output
             .line("\nWhile there are warnings, a sweep may miss a bug, or report a legal design as one.")?;
     }
@@ -92,6 +89,16 @@ fn check(arguments: &SystemArguments, command: &str, output: &mut Output) -> Res
     };
     output.line(format_args!("\n{success}. Next: {}{option} sweep --seeds 1 --swarm-seeds 1", program()))?;
     Ok(Exit::Ok)
+}
+
+fn result_line(name: &str, result: &CheckResult) -> String {
+    let indented = |text: &str| text.replace('\n', "\n       ");
+    match result {
+        CheckResult::Passed => format!("{GOOD}ok{GOOD:#}       {name}"),
+        CheckResult::Warning(text) => format!("{UNSURE}warning{UNSURE:#}  {name}: {}", indented(text)),
+        CheckResult::Failed(text) => format!("{BAD}FAILED{BAD:#}   {name}: {}", indented(text)),
+        CheckResult::Skipped(text) => format!("{FAINT}skipped  {name} ({text}){FAINT:#}"),
+    }
 }
 
 /// The system of `--system`, if `command` runs that. Checks first that it is deterministic, if failures are searched for. A

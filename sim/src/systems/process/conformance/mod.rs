@@ -10,6 +10,7 @@ mod rules;
 mod spelling;
 mod short_runs;
 mod first_run;
+mod transcribed_run;
 mod cluster;
 mod step;
 
@@ -55,9 +56,20 @@ impl CheckResult {
 
 /// Makes all checks, and returns their names and results. `hello` and `reset` were checked when the system started.
 pub fn check(system: &ProcessSystem) -> Vec<(&'static str, CheckResult)> {
-    if let Some(file) = &system.file {
-        return first_run::check(system, file);
+    let mut results = Vec::new();
+    check_each(system, &mut |name, result| results.push((name, result)));
+    results
+}
+
+/// The same, but tells `report` each result. Those of a system file come one by one, because each may take a while.
+pub(crate) fn check_each(system: &ProcessSystem, report: &mut dyn FnMut(&'static str, CheckResult)) {
+    match &system.file {
+        Some(file) => first_run::check(system, file, report),
+        None => check_protocol(system).into_iter().for_each(|(name, result)| report(name, result)),
     }
+}
+
+fn check_protocol(system: &ProcessSystem) -> Vec<(&'static str, CheckResult)> {
     let mut results =
         Results(vec![("hello", spelling::of_hello(&system.hello)), ("reset", CheckResult::Passed)]);
     let mut of_outputs = Results(Vec::new());
