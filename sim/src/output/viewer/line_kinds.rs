@@ -41,8 +41,10 @@ pub(super) fn kind_of_event(event: &TraceEvent) -> Kind {
         TraceEvent::Print(_) | TraceEvent::ClientPrint { .. } => Kind::Print,
         TraceEvent::Operation(_) | TraceEvent::Asked(_) | TraceEvent::ClientPacket { .. } => Kind::Client,
         TraceEvent::Statement { client: Some(_), .. } => Kind::Statement,
-        TraceEvent::Statement { .. } | TraceEvent::Note(_) | TraceEvent::Mark(_) | TraceEvent::Firing(_) => {
-            Kind::Message
-        }
+        TraceEvent::Packet(_)
+        | TraceEvent::Statement { .. }
+        | TraceEvent::Note(_)
+        | TraceEvent::Mark(_)
+        | TraceEvent::Firing(_) => Kind::Message,
     }
 }

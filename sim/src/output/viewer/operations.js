@@ -1,12 +1,19 @@
 // The operations of clients, their requests and replies, and the orders that do not give their answers.
 
-function operationText(operation) {
+function commandText(operation) {
+  const member = run.cycle?.find((member) => run.operations[member.operation] === operation);
+  return member ? `${member.label}: ${operation.command}` : operation.command;
+}
+
+// Empty in a recorded history, whose commands include the answer.
+function outcomeText(operation) {
   const ends = { ok: operation.answer, fail: "failed", info: "unknown" };
-  const end = operation.outcome === null || state.present < operation.until ? "…" : ends[operation.outcome];
-  const member = run.cycle?.find((member) => run.operations[member.operation] === operation),
-    command = member ? `${member.label}: ${operation.command}` : operation.command;
-  // The commands of a recorded history include the answer.
-  return end === null ? command : `${command} ⇨ ${end}`;
+  return operation.outcome === null || state.present < operation.until ? "…" : (ends[operation.outcome] ?? "");
+}
+
+function operationText(operation) {
+  const outcome = outcomeText(operation);
+  return outcome === "" ? commandText(operation) : `${commandText(operation)} ⇨ ${outcome}`;
 }
 
 function operationColour(operation) {

@@ -224,7 +224,8 @@ impl PageData {
             wrong: involved.first().copied(),
             orders: orders.filter_map(|order| order.renamed(position)).map(Order::from).collect(),
             cycle,
-            why: explanation.map(|explanation| Why::new(explanation, path_of_data(report, recording))),
+            why: explanation
+                .map(|explanation| Why::new(explanation, path_of_data(report, recording), recording)),
             processes: None,
             sources: Vec::new(),
         }

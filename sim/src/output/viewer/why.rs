@@ -1,5 +1,6 @@
 //! The explanation of a failure as data of the page.
 
+use crate::engine::trace::{EventLine, Note, Recording, RecordingExt, TraceEvent};
 use crate::output::explanation::{Explanation, LEAD, PathItem, ShownStep};
 use seaworthy_history::FailedOrder;
 use serde::Serialize;
@@ -25,6 +26,12 @@ struct WhyStep {
     message: Option<String>,
     line: usize,
     lines: Vec<usize>,
+    /// `"stall"` or `"other"`, for a note of a server.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    note: Option<&'static str>,
+    /// What the client of a server prints or states, as the lane of that client has it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    client_text: Option<String>,
 }
 
 /// A [`FailedOrder`], by the positions of its operations on the page.
@@ -40,19 +47,16 @@ impl Why {
     pub(super) fn new(
         Explanation { statement, mut notes, steps, .. }: Explanation,
         path: Vec<PathItem>,
+        recording: &Recording,
     ) -> Self {
         let lead = Vec::from_iter(
             notes.extract_if(.., |note| note.starts_with(LEAD)).map(|note| note[LEAD.len()..].to_owned()),
         );
-        let step = |ShownStep { at, number, node, is_fact, text, message, line, lines, .. }| WhyStep {
-            at: at.0,
-            number,
-            node: node.map(|node| node.get()),
-            is_fact,
-            text,
-            message,
-            line,
-            lines,
+        let step = |ShownStep { at, number, node, is_fact, text, message, line, lines, .. }| {
+            let own = lines.first().filter(|_| recording.is_of_server()).map(|line| recording.line(*line));
+            let (note, client_text) = (own.and_then(kind_of_note), own.and_then(text_at_client));
+            let node = node.map(|node| node.get());
+            WhyStep { at: at.0, number, node, is_fact, text, message, line, lines, note, client_text }
         };
         Self {
             lead,
@@ -60,6 +64,25 @@ impl Why {
             notes: statement.into_iter().chain(notes).collect(),
             steps: steps.into_iter().map(step).collect(),
         }
+    }
+}
+
+fn kind_of_note(line: EventLine) -> Option<&'static str> {
+    match line.event? {
+        TraceEvent::Note(Note::StallBegins { .. }) => Some("stall"),
+        TraceEvent::Note(_) => Some("other"),
+        _ => None,
+    }
+}
+
+fn text_at_client(line: EventLine) -> Option<String> {
+    let node = line.node?;
+    match line.event? {
+        TraceEvent::ClientPrint { client, text } => Some(format!("{client} (at {node}) prints: {text}")),
+        TraceEvent::Statement { client: Some(client), key, value } => {
+            Some(format!("c{client} (at {node}) states: {key} is {value}"))
+        }
+        _ => None,
     }
 }
 

@@ -1,6 +1,6 @@
 // The content of the sequence diagram of a server's failure: a row for each hop of the data and each step of the report.
 
-/* global clientName, firstAt, operationText */
+/* global clientName, commandText, firstAt, operationText, outcomeText */
 /** @typedef {import("./shared").Run} Run */
 /** @typedef {import("./shared").Row} Row */
 
@@ -82,14 +82,14 @@ function rowsOfHop(run, hop, text = run.lines[hop.line][4]) {
     case "packet": {
       // The arrow of an answer stands for its packet.
       if (!isNodeLane(hop.to)) return [];
-      const content = /\d+ bytes.*/.exec(text)?.[0] ?? hop.text;
-      return [{ ...row, shape: "packet", from: hop.from, lane: hop.to, text: `${hop.from} → ${hop.to}, ${content}` }];
+      return [{ ...row, shape: "packet", from: hop.from, lane: hop.to, text: `${hop.from} → ${hop.to}, ${hop.text}` }];
     }
     case "write": {
       const lane = diskOf(hop.node),
         write = { ...row, shape: "write", from: hop.node, lane, label: "write" };
       if (hop.is_value) write.text += `, for ${value}`;
       if (hop.end === "lost") write.text += " (never synced)";
+      if (hop.end === "spared") write.text += " (not synced, but a power loss spared it)";
       if (hop.end !== "synced" || hop.until === null) return [write];
       const sync = lineAtNode(run, hop.until, hop.node, ["sync"]);
       return [
@@ -114,7 +114,7 @@ function rowsOfHop(run, hop, text = run.lines[hop.line][4]) {
 function rowOfAnswer(run, { at, line, text }, client, isWrong) {
   const operation = run.operations.find((operation) => operation.end === line);
   const whole = operation ? `${client} ${operationText(operation)}` : text;
-  const label = whole.split(" ⇨ ").at(-1) ?? "";
+  const label = operation ? outcomeText(operation) : "";
   const row = { at, line, lane: client, label, rank: Infinity };
   // An operation can also fail a check by having no answer.
   if (!isWrong || operation?.outcome !== "ok") return { ...row, shape: "answer", text: whole };
@@ -136,21 +136,21 @@ function rowOfStep(run, step, client) {
   if (step.lines.length === 0) return { ...row, shape: "band", lane: null };
   const operation = run.operations.find((operation) => operation.line === line || operation.end === line);
   if (operation) {
-    const lane = clientName(operation.client);
+    const lane = clientName(operation.client),
+      command = commandText(operation);
     if (operation.line === line)
-      return { ...row, shape: "start", lane, text: `${lane} asks ${operationText(operation).split(" ⇨ ")[0]}` };
+      return { ...row, shape: "start", lane, command, text: `${lane} asks ${command}` };
     return rowOfAnswer(run, step, lane, operation === run.operations[run.wrong ?? -1]);
   }
   const shape = step.is_fact ? "fact" : kind;
   if (client !== undefined && node !== null) {
     const from = clientName(client);
     if (run.calls.some((call) => call.line === line)) return { ...row, shape: "request", from, lane: node };
-    return { ...row, shape, lane: from, text: text.replace(/^(\S+) client (\w+): \((.*?)\)/, "$3 (at $1) $2:") };
+    return { ...row, shape, lane: from, text: step.client_text ?? text };
   }
   if (node === null) return { ...row, shape: "band", lane: null };
   // The notes that explain a failure tell of stalls, and of other changes of the order of threads.
-  if (text.startsWith(`${node} logs: `))
-    return { ...row, shape: "note", lane: node, label: text.includes(" stalls for ") ? "stalls" : "", rank: STALL };
+  if (step.note) return { ...row, shape: "note", lane: node, label: step.note === "stall" ? "stalls" : "", rank: STALL };
   const absence = run.absences.find((absence) => absence.line === line);
   const label = absence ? (absence.paused ? "paused" : "down") : (LABELS.get(kind) ?? "");
   return { ...row, shape, label, lane: ["write", "sync", "disk", "loss"].includes(kind) ? diskOf(node) : node };
@@ -192,7 +192,7 @@ function joinRequest(joined, request, rows) {
     if (needsArrow) joined.push(request);
     return;
   }
-  const command = start.text.slice(`${from} asks `.length);
+  const { command } = start;
   start.text = `${from} asks ${lane}: ${command}`;
   if (needsArrow) Object.assign(start, { from, lane, label: command });
 }

@@ -27,6 +27,10 @@ export interface Step {
   message: string | null;
   line: number;
   lines: number[];
+  /** Only for a note of a server. */
+  note?: "stall" | "other";
+  /** Only for what a client prints or states: its text on the lane of that client. */
+  client_text?: string;
   /** Only in a recorded history: the end of the operation, and its times as the file has them. */
   until?: number;
   times?: string;
@@ -34,7 +38,7 @@ export interface Step {
 
 export type Hop = { at: number; line: number; value: string; text: string } & (
   | { kind: "packet"; from: string; to: string }
-  | { kind: "write"; node: string; file: string; until: number | null; end: "synced" | "lost" | null; is_value: boolean }
+  | { kind: "write"; node: string; file: string; until: number | null; end: "synced" | "spared" | "lost" | null; is_value: boolean }
   | { kind: "loss"; node: string; file: string }
   | { kind: "answer"; node: string | null; client: string; is_wrong: boolean }
 );
@@ -76,6 +80,8 @@ export interface Row {
   /** A few words at its mark or arrow. */
   label: string;
   text: string;
+  /** That of an operation that starts. */
+  command?: string;
   /** The value of the path that it is about. */
   value?: string;
   /** If not all rows fit, those of the lowest rank are left out. Those of an infinite rank always stay. */
@@ -100,6 +106,8 @@ declare global {
   function seconds(at: number): string;
   function select(line: number | null): void;
   function clientName(client: number): string;
+  function commandText(operation: Operation): string;
+  function outcomeText(operation: Operation): string;
   function operationText(operation: Operation): string;
   function isNodeLane(lane: string): boolean;
   function lengthText(nanoseconds: number): string;
