@@ -3,11 +3,14 @@
 
 mod store;
 mod server;
+mod diary;
 mod puppet;
 mod reports;
 mod excuses;
 mod recovery;
 mod sentences;
+mod records;
+mod claims;
 
 use crate::amount::{plain_or_gate, short_or_full};
 use crate::test_directory::TestDirectory;

@@ -10,7 +10,9 @@
 //! | `cut FILE`, `remove FILE`, `rename FILE NAME` | does that |
 //! | `tell NODE [TEXT]` | sends such a text, and leaves the further steps to that node |
 //! | `reply [ANSWER]` | answers `nil`, a number or `unknown`, or else acknowledges |
+//! | `panic` | ends the run |
 
+use super::diary;
 use super::server::Server;
 use seaworthy_sim::host::{Call, FileKind, HostEvent, HostId, HostStart, ROOT};
 use seaworthy_sim::prelude::*;
@@ -144,7 +146,7 @@ impl Puppet {
                     let (file, offset) = self.open(name, effects);
                     let data = format!("<{text}>").into_bytes();
                     self.files.insert(name.into(), (file, offset + data.len() as u64));
-                    effects.call(Call::Write { file, offset, data });
+                    diary::write(file, offset, data, effects);
                 }
                 ["sync", name] => {
                     let file = if name == "/" { ROOT } else { self.files[name].0 };
@@ -175,6 +177,7 @@ impl Puppet {
                     let data = answer.first().unwrap_or(&"ok").as_bytes().to_vec();
                     effects.call(Call::Send { stream: self.stream, data });
                 }
+                ["panic"] => effects.call(Call::Panic { text: "it gives up".into() }),
                 _ => panic!("{step}"),
             }
         }

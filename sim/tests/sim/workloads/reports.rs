@@ -84,11 +84,11 @@ fn a_log_without_a_read_back_is_not_judged_for_losses() {
 }
 
 #[test]
-fn no_sync_is_blamed_if_the_disk_has_kept_the_update() {
+fn neither_a_sync_nor_the_restart_is_blamed_if_the_disk_has_kept_the_update() {
     let actions = r#"{"type": "write", "key": "b", "value": 7000001}, {"type": "delete", "key": "b"}"#;
     let text = report("forgets deletes", &format!("{actions}, {CRASH}, {READ}"));
     let lead = text.split("Property:").next().unwrap();
-    assert!(lead.contains("after it had started again") && !lead.contains("sync"), "{text}");
+    assert!(lead.is_empty(), "{text}");
 }
 
 #[test]

@@ -12,6 +12,7 @@ use seaworthy_sim::report::RunReport;
 use seaworthy_sim::run::Recording;
 use seaworthy_sim::workloads::{Workload, Workloads};
 use std::collections::BTreeSet;
+use std::ops::Range;
 
 /// An update that shows that values can be seen in files and in the packets between nodes.
 const VISIBLE: &str = "n1 write a 7000009: append log, sync log, sync /, tell 2, tell 1, reply";
@@ -20,6 +21,9 @@ const UNSYNCED: &str = "n1 write b 7000001: append log, reply";
 const MISSING: &str = "n1 read b: reply nil";
 const CRASH: &str = "crash 1";
 const RESTART: &str = "restart 1";
+
+/// These give each result of a power loss.
+pub(super) const SEEDS: Range<u64> = 0..12;
 
 #[rustfmt::skip]
 pub(super) const SCRIPTS: &[(&str, &[&str])] = &[
@@ -40,6 +44,9 @@ pub(super) const SCRIPTS: &[(&str, &[&str])] = &[
     ("a lost disk", &[SYNCED, "wipe 1", MISSING]),
     ("a start cuts off the log", &["at a restart: cut log", SYNCED, "kill 1", RESTART, MISSING]),
     ("a start after a power loss cuts off the log", &["at a restart: cut log", SYNCED, "n1 write a 7000002: append log, reply", CRASH, RESTART, MISSING]),
+    ("a read of what is not synced", &["n1 write b 7000001: append log, reply unknown", "n1 read b: reply 7000001", CRASH, RESTART, MISSING]),
+    ("a read of an addition that is not synced", &["n1 add c 3: append log, reply unknown", "n1 read_counter c: reply 3", CRASH, RESTART, "n1 read_counter c: reply 0"]),
+    ("a read of what a power loss has kept", &[VISIBLE, "n1 write b 7000001: append log, reply unknown", CRASH, RESTART, "n1 read b: reply 7000001", "wipe 1", MISSING]),
     ("a start cuts off what a power loss has kept", &["at a restart: cut log", VISIBLE, UNSYNCED, CRASH, RESTART, "n1 read b: reply nil"]),
     ("a second start cuts off what a power loss has kept", &[VISIBLE, UNSYNCED, CRASH, RESTART, "n1 read b: reply 7000001", "kill 1", RESTART, "n1 read b: cut log, reply nil"]),
     ("a removal without a sync", &[SYNCED, "n1 delete b: remove log, reply", CRASH, RESTART, "n1 read b: reply 7000001"]),
@@ -47,29 +54,34 @@ pub(super) const SCRIPTS: &[(&str, &[&str])] = &[
     ("the file has it", &[SYNCED, MISSING]),
     ("the file has it without a sync", &[UNSYNCED, MISSING]),
     ("a packet has brought it", &["n1 write b 7000001: append log, tell 2, tell 1, reply", "n2 read b: reply nil"]),
+    ("a packet has brought it to an earlier process", &["n1 write b 7000001: append log, tell 2, tell 1, reply", "kill 2", "restart 2", "n2 read b: reply nil"]),
     ("it reaches a third node", &["n1 write b 7000001: append log, tell 3, tell 1, reply", "n2 read b: reply nil"]),
     ("it reaches no other node", &[VISIBLE, SYNCED, "n2 read b: reply nil"]),
     ("the same node returns it later", &[VISIBLE, SYNCED, "n2 read b: reply nil", "n2 read b: tell 1 x, tell 2 7000001, reply 7000001"]),
     ("only another node returns it later", &[VISIBLE, SYNCED, "n2 read b: reply nil", "n1 read b: reply 7000001"]),
+    ("a start cuts off an update without a long value", &["at a restart: cut log", "n1 write b 5: append log, sync log, sync /, reply", "kill 1", RESTART, MISSING]),
+    ("a checkpoint replaces such an update", &["n1 write b 5: append log, sync log, reply, append checkpoint, cut log", "kill 1", RESTART, MISSING]),
+    ("the same bytes are written again", &[SYNCED, "n1 delete b: cut log, reply", "n1 read a: append log 7000001, reply nil", "n1 read b: reply 7000001"]),
+    ("two writes have one value", &[VISIBLE, "n1 write c 7000001: append log, tell 2, tell 1, reply", "n1 write b 7000001: reply", "n2 read b: reply nil"]),
     ("nothing but a restart", &[SYNCED, "n1 delete b: reply", "kill 1", RESTART, "n1 read b: reply 7000001"]),
+    ("a start fails after a kill", &["at a restart: panic", SYNCED, "kill 1", RESTART]),
+    ("a start fails after a failed sync", &["at a restart: panic", SYNCED, "fail_sync 1", "n1 write a 7000002: append log, sync log, reply", "kill 1", RESTART]),
+    ("a start fails after a power loss", &["at a restart: panic", VISIBLE, UNSYNCED, CRASH, RESTART]),
+    ("a panic long after a start", &[SYNCED, "kill 1", RESTART, "n1 read b: reply 7000001", "n1 read b: panic"]),
     ("a key with digits", &["n1 write user1000001 7654321: append log user1000001=7654321, reply", CRASH, RESTART, "n1 read user1000001: reply nil"]),
     ("a key that contains its value", &[VISIBLE, "n1 write k7000001 7000001: append log k7000001=7000001, tell 2 k7000001, tell 1 x, reply", "n2 read k7000001: reply nil"]),
 ];
 
-/// The runs of a script that end with a violation.
-pub(super) fn failing_runs(script: &'static [&'static str]) -> Vec<(RunReport, Recording)> {
+/// The scenario of a script, which the server of this test follows from now on.
+pub(super) fn stage(script: &'static [&'static str]) -> serde_json::Value {
     SCRIPT.set(script);
     let design = ServerDesign::new().posix_names().survives_lost_disk();
     DESIGN.set(design.workload(Workload::register()).workload(Workload::counter()));
     let (millisecond, timeline) = (serde_json::json!({"constant": "1ms"}), timeline(script));
-    let scenario = serde_json::json!({
-        "name": "x", "claim": "It holds.", "duration": "30s", "cluster": {"nodes": 3}, "timeline": timeline,
+    serde_json::json!({
+        "name": "x", "claim": "It holds.", "duration": "3s", "cluster": {"nodes": 3}, "timeline": timeline,
         "network": {"latency": millisecond, "client_latency": millisecond}, "disk": {"sync": millisecond},
-    });
-    let runs = (0..12).map(|seed| run_recorded(&scenario, seed));
-    let runs = runs.filter(|(report, _)| report.violation.is_some()).collect();
-    SCRIPT.take();
-    runs
+    })
 }
 
 /// The released `Simulator` takes no scenario with the faults of a server.
@@ -90,11 +102,13 @@ pub(super) fn what_happened(report: &RunReport, recording: &Recording) -> Option
 fn each_way_to_lose_an_update_has_its_sentences() {
     let mut table = String::new();
     for (name, script) in SCRIPTS {
-        let row = |(report, recording): &(RunReport, Recording)| {
-            let rule = report.violation.as_ref().unwrap().rule();
-            format!("  {rule}: {}\n", what_happened(report, recording).unwrap_or("(nothing)".into()))
+        let scenario = stage(script);
+        let row = |seed| {
+            let (report, recording) = run_recorded(&scenario, seed);
+            let rule = report.violation.as_ref()?.rule();
+            Some(format!("  {rule}: {}\n", what_happened(&report, &recording).unwrap_or("(nothing)".into())))
         };
-        let rows = BTreeSet::from_iter(failing_runs(script).iter().map(row));
+        let rows = BTreeSet::from_iter(SEEDS.filter_map(row));
         table += &format!("{name}\n{}", String::from_iter(rows));
     }
     insta::assert_snapshot!(table);

@@ -1,5 +1,6 @@
 //! The server around the store, its clients and its operator. Node 1 syncs each request to a journal before it answers.
 
+use super::diary;
 use super::puppet::{Puppet, SCRIPT};
 use super::store::{Asked, Reply, Store};
 use seaworthy_sim::ServerDesign;
@@ -70,6 +71,7 @@ impl Replica for Server {
 
     fn boot(boot: &Boot<'_>, _: Instant, (): &(), effects: &mut Effects<Self>) -> Self {
         let host = boot.host().expect("it is a server");
+        diary::note_start(host, effects);
         if let puppet @ Some(_) = Puppet::boot(host, effects) {
             return Self { puppet, ..Self::default() };
         }
@@ -123,6 +125,7 @@ impl Replica for Server {
     }
 
     fn on_host_events(&mut self, now: Instant, events: Vec<HostEvent>, effects: &mut Effects<Self>) {
+        events.iter().for_each(|event| diary::note_event(event, effects));
         if let Some(puppet) = &mut self.puppet {
             return events.into_iter().for_each(|event| puppet.handle(event, effects));
         }
@@ -239,7 +242,7 @@ impl Server {
         } else if self.behaviour == "unsynced checkpoint" {
             self.checkpoint = Some(data.clone());
         }
-        effects.call(Call::Write { file, offset, data });
+        diary::write(file, offset, data, effects);
         let holds = self.behaviour != "false at a node" || offset < 2_000;
         effects.call(Call::Assert { name: "the journal is short".into(), holds, text: String::new() });
         match self.behaviour {
@@ -252,7 +255,7 @@ impl Server {
         self.next_file += 1;
         let (file, name) = (self.next_file, format!("copy{}", self.next_file));
         effects.call(Call::Create { directory: ROOT, name, file, kind: FileKind::File, mode: 0o600 });
-        effects.call(Call::Write { file, offset: 0, data });
+        diary::write(file, 0, data, effects);
     }
 
     fn answer(&mut self, stream: u64, effects: &mut Effects<Self>) {

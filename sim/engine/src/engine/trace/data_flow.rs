@@ -34,15 +34,3 @@ impl DataFlow {
         }
     }
 }
-
-/// The numbers in a text that are long enough to be unique in a run, each with its offset.
-pub fn long_numbers(text: &[u8]) -> Vec<(usize, u64)> {
-    let (mut found, mut offset) = (Vec::new(), 0);
-    for digits in text.split(|byte| !byte.is_ascii_digit()) {
-        if (6..=18).contains(&digits.len()) && digits[0] != b'0' {
-            found.push((offset, digits.iter().fold(0, |sum, digit| sum * 10 + u64::from(digit - b'0'))));
-        }
-        offset += digits.len() + 1;
-    }
-    found
-}

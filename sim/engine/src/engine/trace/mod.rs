@@ -14,6 +14,7 @@ mod recorded_run;
 mod omission;
 mod details;
 mod data_flow;
+pub mod long_values;
 mod written_log;
 pub mod own_words;
 pub mod shortened;
@@ -23,7 +24,7 @@ pub mod waiting_messages;
 pub mod arrows;
 pub mod cut_links;
 
-pub use data_flow::{DataFlow, FileCopy, long_numbers};
+pub use data_flow::{DataFlow, FileCopy};
 pub use details::{Detail, MessageLabel, NodeSoFar, PlacedDetail};
 pub use events::{Ending, FileCall, HostFaultEvent, Loss, Note, Stall, SyncTarget, TraceEvent};
 pub use line::{EventLine, TraceLine};
@@ -212,8 +213,13 @@ impl Trace {
     pub(crate) fn add_event<T: Display>(&mut self, what: T, event: fn(T) -> TraceEvent) {
         if self.lines.is_some() {
             self.add_remark(&what);
-            *self.events.last_mut().expect("the record has a line") = Some(Box::new(event(what)));
+            self.set_event(event(what));
         }
+    }
+
+    /// The same without a remark, in a recorded trace.
+    pub(crate) fn set_event(&mut self, event: TraceEvent) {
+        *self.events.last_mut().expect("the record has a line") = Some(Box::new(event));
     }
 
     /// Adds the text of a message to the last line, which has its kind already.

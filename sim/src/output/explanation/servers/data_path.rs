@@ -3,7 +3,7 @@
 use super::operations::Operation;
 use super::trail::{CopyLife, Trail};
 use crate::base::shared_sort::SharedSort;
-use crate::engine::trace::TraceLine;
+use crate::engine::trace::{EventLine, TraceEvent};
 use crate::interface::host::HostId;
 use serde::Serialize;
 
@@ -49,7 +49,7 @@ enum Part {
 
 /// The items in the order of the run, and the lines of the trace that show the packets, writes, syncs and losses.
 pub(super) fn data_path(
-    trace: &[TraceLine],
+    trace: &[EventLine],
     trails: &[Trail],
     operations: &[Operation],
 ) -> (Vec<PathItem>, Vec<usize>) {
@@ -79,12 +79,13 @@ pub(super) fn data_path(
             let sending = earlier.find(|it| (it.from, it.to, it.has_arrived) == (hop.from, hop.to, false));
             let (from, to, sent) =
                 (hop.from.to_string(), hop.to.to_string(), trace[sending.unwrap_or(hop).line].at.0);
-            add(
-                hop.line,
-                &trail.name,
-                format!("a packet with {}", trail.name),
-                Part::Packet { from, to, sent },
-            );
+            let text = match trace[hop.line].event {
+                Some(TraceEvent::Packet(content) | TraceEvent::ClientPacket { content, .. }) => {
+                    content.clone()
+                }
+                _ => format!("a packet with {}", trail.name),
+            };
+            add(hop.line, &trail.name, text, Part::Packet { from, to, sent });
         }
         for node in trail.nodes() {
             let (first, loss) = (trail.at(node).next(), trail.loss_at(node));
@@ -99,7 +100,7 @@ pub(super) fn data_path(
                     copy.written,
                     &trail.name,
                     format!("writes to {file}"),
-                    Part::Write { node, file, until, end, is_value: trail.is_value },
+                    Part::Write { node, file, until, end, is_value: trail.value.is_some() },
                 );
             }
             if let Some((copy, gone)) = loss.and_then(|copy| Some((copy, copy.gone?))) {
@@ -120,7 +121,8 @@ pub(super) fn data_path(
     (items, lines)
 }
 
-/// The line at which a copy was synced, or else destroyed.
+/// The line at which a copy was synced, or else spared by a power loss, or else destroyed.
 fn end_of_risk(copy: &CopyLife) -> Option<(usize, &'static str)> {
-    copy.synced.map(|line| (line, "synced")).or(copy.gone.map(|line| (line, "lost")))
+    let ends = [(copy.synced, "synced"), (copy.spared, "spared"), (copy.gone, "lost")];
+    ends.into_iter().find_map(|(line, end)| Some((line?, end)))
 }

@@ -4,16 +4,23 @@ use super::super::summary::rounded;
 use super::exit_loops::ExitLoop;
 use super::lead::Lead;
 use super::lines::{ending, file_call, is_lossy_crash, losses, time};
+use crate::base::history::{Completion, HistoryEvent};
 use crate::base::property::Property;
 use crate::base::time::Span;
 use crate::engine::report::FoundViolation;
-use crate::engine::trace::{EventLine, Record, TraceEvent};
+use crate::engine::trace::{EventLine, HostFaultEvent, Record, Recording, TraceEvent};
 use seaworthy_core::types::NodeId;
+use std::collections::BTreeMap;
 
 /// The most losses that are named.
 const NAMED_MAX: usize = 2;
 
-pub(super) fn lead(found: &FoundViolation, trace: &[EventLine], loops: &[ExitLoop]) -> Option<Lead<'static>> {
+pub(super) fn lead(
+    found: &FoundViolation,
+    recording: &Recording,
+    trace: &[EventLine],
+    loops: &[ExitLoop],
+) -> Option<Lead<'static>> {
     let is_cause = |node: NodeId| match found.property {
         Property::NoPanic => found.node == Some(node),
         property => property == Property::Liveness,
@@ -27,39 +34,86 @@ pub(super) fn lead(found: &FoundViolation, trace: &[EventLine], loops: &[ExitLoo
     let is_start = |line: &usize| matches!(trace[*line].record, Some(Record::Booted { .. }));
     let mut starts = (0..trace.len()).rev().filter(own).filter(is_start);
     let (start, earlier) = (starts.next()?, starts.next()?);
-    let before = || (earlier..start).rev().filter(own);
-    let damage = before().find_map(|line| match trace[line].event? {
-        TraceEvent::Damage(damage) => Some((line, damage)),
+    let before = Vec::from_iter((earlier..start).rev().filter(own));
+    let mut lead = Lead::default();
+    let mut faults = faults_of_files(trace, &before);
+    // An end that has harmed no file explains nothing about a node that has worked since.
+    if faults.is_empty() && !has_served(recording, trace, node, start) {
+        faults.extend(last_call(trace, &before, node, &mut lead.lines));
+    }
+    faults.first()?;
+    lead.sentences.push(match failed_at - trace[start].at {
+        Span::ZERO => format!("{node} failed as it started again."),
+        time => format!("{node} failed {} after it had started again.", rounded(time)),
+    });
+    for (position, (line, what)) in faults.into_iter().enumerate() {
+        let when = if position == 0 { "Before that start, at" } else { "At" };
+        lead.sentences.push(format!("{when} {}, {what}.", time(&trace[line])));
+        lead.lines.push(line);
+    }
+    Some(lead)
+}
+
+/// What has harmed the files of a node at these lines, which are in reverse order. Each clause comes with its line.
+fn faults_of_files(trace: &[EventLine], lines: &[usize]) -> Vec<(usize, String)> {
+    let events = || lines.iter().filter_map(|line| Some((*line, trace[*line].event?)));
+    let damage = events().find_map(|(line, event)| match event {
+        TraceEvent::Damage(damage) => Some((line, format!("its disk was damaged ({damage})"))),
         _ => None,
     });
-    let (fault, what, lines) = if let Some((line, damage)) = damage {
-        (line, format!("its disk was damaged ({damage})"), Vec::new())
-    } else if let Some(crash) = before().find(|line| is_lossy_crash(trace, *line)) {
-        let lost = Vec::from_iter(losses(trace, crash).map(|(_, loss)| loss.to_string()));
-        let more = if NAMED_MAX < lost.len() { ", and more" } else { "" };
-        let named = lost[..lost.len().min(NAMED_MAX)].join("; ");
-        (crash, format!("a power loss undid what it had not synced: {named}{more}"), Vec::new())
-    } else {
-        let (end, ending) = before().find_map(|line| Some((line, ending(&trace[line], node)?)))?;
-        let (call, last) =
-            before().filter(|line| *line < end).find_map(|line| match trace[line].event? {
-                TraceEvent::Synced(target) => Some((line, format!("the sync of {target} ends"))),
-                _ => Some((line, file_call(&trace[line])?.to_string())),
-            })?;
-        // A crash point says where in a call the process has ended.
-        let point = before().find_map(|line| match trace[line].record? {
-            Record::DiskFailed { failure, .. } => Some(failure.to_string()),
-            _ => None,
+    let failed_sync = events().rev().find_map(|(line, event)| match event {
+        TraceEvent::Fault(HostFaultEvent::SyncFails(target)) => {
+            Some((line, format!("its sync of {target} failed")))
+        }
+        _ => None,
+    });
+    // Damage comes with a power loss.
+    let power_loss =
+        lines.iter().find(|line| damage.is_none() && is_lossy_crash(trace, **line)).map(|crash| {
+            let lost = Vec::from_iter(losses(trace, *crash).map(|(_, loss)| loss.to_string()));
+            let more = if NAMED_MAX < lost.len() { ", and more" } else { "" };
+            let named = lost[..lost.len().min(NAMED_MAX)].join("; ");
+            (*crash, format!("a power loss undid what it had not synced: {named}{more}"))
         });
-        let how = point.unwrap_or_else(|| ending.to_string());
-        (end, format!("its process ended ({how}). Its last call on a file: {last}"), vec![call])
-    };
-    let sentences = vec![
-        match failed_at - trace[start].at {
-            Span::ZERO => format!("{node} failed as it started again."),
-            time => format!("{node} failed {} after it had started again.", rounded(time)),
-        },
-        format!("Before that start, at {}, {what}.", time(&trace[fault])),
-    ];
-    Some(Lead { sentences, lines: [lines, vec![fault]].concat(), ..Lead::default() })
+    [failed_sync, power_loss, damage].into_iter().flatten().collect()
+}
+
+/// The end of the process at these lines, which are in reverse order, with its last call on a file. That call is added to `shown`.
+fn last_call(
+    trace: &[EventLine],
+    lines: &[usize],
+    node: NodeId,
+    shown: &mut Vec<usize>,
+) -> Option<(usize, String)> {
+    let (end, ending) = lines.iter().find_map(|line| Some((*line, ending(&trace[*line], node)?)))?;
+    let (call, last) =
+        lines.iter().filter(|line| **line < end).find_map(|line| match trace[*line].event? {
+            TraceEvent::Synced(target) => Some((*line, format!("the sync of {target} ends"))),
+            _ => Some((*line, file_call(&trace[*line])?.to_string())),
+        })?;
+    // A crash point says where in a call the process has ended.
+    let point = lines.iter().find_map(|line| match trace[*line].record? {
+        Record::DiskFailed { failure, .. } => Some(failure.to_string()),
+        _ => None,
+    });
+    shown.push(call);
+    let how = point.unwrap_or_else(|| ending.to_string());
+    Some((end, format!("its process ended ({how}). Its last call on a file: {last}")))
+}
+
+/// Whether an operation has succeeded that was last tried at `node`, after the line `start`.
+fn has_served(recording: &Recording, trace: &[EventLine], node: NodeId, start: usize) -> bool {
+    let (mut asks_node, mut history) = (BTreeMap::new(), recording.history.iter());
+    trace.iter().enumerate().any(|(position, line)| match line.event {
+        Some(TraceEvent::Asked(client)) => {
+            asks_node.insert(client.client(), start < position && line.node == Some(node));
+            false
+        }
+        Some(TraceEvent::Operation(client)) => {
+            let has_succeeded =
+                matches!(history.next(), Some(HistoryEvent::Completed { completion: Completion::Ok(_), .. }));
+            asks_node.remove(&Some(client.0)) == Some(true) && has_succeeded
+        }
+        _ => false,
+    })
 }

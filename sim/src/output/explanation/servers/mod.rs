@@ -1,12 +1,14 @@
 //! The lines of the trace that explain the failure of a server.
 //!
 //! The report follows the data. `operations` has those that contradict each other, `trail` finds their values in packets and files,
-//! `lead` says what became of them, and `data_path` lists their way. To that come the faults, the stalls, and from the server's
+//! `lead` and `loss` say what became of them, and `data_path` lists their way. To that come the faults, the stalls, and from the server's
 //! `logs` the rare lines.
 
 mod lines;
 mod operations;
 mod trail;
+mod case;
+mod loss;
 mod lead;
 mod exit_loops;
 mod failed_start;
@@ -85,7 +87,7 @@ pub(crate) fn path_of_data(report: &RunReport, recording: &Recording) -> Vec<Pat
         return Vec::new();
     }
     let (operations, lead) = follow(report, recording, &Subjects::of(report, recording));
-    data_path::data_path(&recording.trace, &lead.unwrap_or_default().trails, &operations).0
+    data_path::data_path(&Vec::from_iter(recording.lines()), &lead.unwrap_or_default().trails, &operations).0
 }
 
 /// Adds the first sentences, the steps and the states to the explanation of a server's run.
@@ -99,11 +101,9 @@ pub(super) fn explain(
     let mut story = Story { trace, chosen: SortedMap::new(), nodes, loops: exit_loops(recording, trace) };
     explanation.notes.extend(story.loops.iter().rev().take(LOOPS_MAX).rev().map(|each| each.note(trace)));
     let (operations, lead) = follow(report, recording, subjects);
-    let of_failed_start = || failed_start::lead(report.violation.as_ref()?, trace, &story.loops);
+    let of_failed_start = || failed_start::lead(report.violation.as_ref()?, recording, trace, &story.loops);
     let mut lead = lead.or_else(of_failed_start).unwrap_or_default();
-    story.add(
-        lead.lines.iter().copied().chain(data_path::data_path(&recording.trace, &lead.trails, &operations).1),
-    );
+    story.add(lead.lines.iter().copied().chain(data_path::data_path(trace, &lead.trails, &operations).1));
     story.add_operations(&operations);
     story.add_disagreement(recording);
     let first = operations.iter().map(|operation| operation.began).min().unwrap_or(0);
@@ -275,8 +275,9 @@ impl Story<'_> {
             _ => None,
         });
         let serving = first_answer.map_or(0, |at| trace.partition_point(|line| line.at < at));
-        let values =
-            Vec::from_iter(lead.trails.iter().filter(|trail| trail.is_value).map(|trail| &trail.name[..]));
+        let values = Vec::from_iter(
+            lead.trails.iter().filter(|trail| trail.value.is_some()).map(|trail| &trail.name[..]),
+        );
         let rare = logs::rare_lines(&recording.trace, &texts, [serving, lines.start], &self.nodes, &values);
         self.add(rare.into_iter().take(if lead.tells_loss { RARE_LINES_MAX / 4 } else { RARE_LINES_MAX }));
         if conflict.is_some() {

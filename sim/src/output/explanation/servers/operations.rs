@@ -2,10 +2,12 @@
 
 use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
 use crate::base::workloads::{Command, CommandExt, CommandKindExt, answer_words, command_words};
-use crate::engine::trace::{DataFlow, Recording, RecordingExt, TraceEvent, long_numbers};
+use crate::engine::trace::long_values::{CommandValues, values_of_answer};
+use crate::engine::trace::{DataFlow, Recording, RecordingExt, TraceEvent};
 use crate::interface::host::HostId;
 use seaworthy_core::kv;
 use seaworthy_core::types::NodeId;
+use std::collections::BTreeSet;
 
 /// An operation of the history.
 pub(super) struct Operation {
@@ -15,12 +17,17 @@ pub(super) struct Operation {
     pub(super) command: String,
     pub(super) answer: Option<String>,
     pub(super) is_update: bool,
-    /// The unique values in its command, and those in its answer.
+    /// Whether its answer is the value of one key, and whether it is a take of a queue.
+    pub(super) reads_register: bool,
+    pub(super) is_take: bool,
+    /// The values that it stores, and those in its answer, as far as they can be followed.
     pub(super) sent: Vec<u64>,
     pub(super) returned: Vec<u64>,
     /// The lines of its beginning and its end.
     pub(super) began: usize,
     pub(super) ended: Option<usize>,
+    /// The first line after its answer has left the node, or else that of its end. Much may happen while an answer travels.
+    pub(super) answer_left: Option<usize>,
     /// The line and the node of its last attempt.
     pub(super) asked: Option<(usize, NodeId)>,
     /// The node that has served it. A client may turn to another node than the one that it was given.
@@ -37,8 +44,11 @@ impl Operation {
 /// The `wanted` operations in that order, as far as the recording has them.
 pub(super) fn operations(recording: &Recording, wanted: &[OperationId]) -> Vec<Operation> {
     let trace = &recording.trace;
-    let values =
-        |text: &str| Vec::from_iter(long_numbers(text.as_bytes()).into_iter().map(|(_, value)| value));
+    let ambiguous = ambiguous_values(recording);
+    let unique = |mut values: Vec<u64>| {
+        values.retain(|value| !ambiguous.contains(value));
+        values
+    };
     // The lines of clients correspond to the events of the history, in the same order.
     let lines = (0..trace.len()).filter(|line| trace[*line].node.is_none() && trace[*line].record.is_none());
     let mut found: Vec<(Operation, &str)> = Vec::new();
@@ -51,10 +61,13 @@ pub(super) fn operations(recording: &Recording, wanted: &[OperationId]) -> Vec<O
                     command: command_words(&command.text),
                     answer: None,
                     is_update: is_update(&command.text),
-                    sent: values(&command.text),
+                    reads_register: reads_register(&command.text),
+                    is_take: matches!(serde_json::from_str(&command.text), Ok(Command::Take { .. })),
+                    sent: unique(CommandValues::of(command).stored),
                     returned: Vec::new(),
                     began: line,
                     ended: None,
+                    answer_left: None,
                     asked: None,
                     node: None,
                 };
@@ -68,11 +81,14 @@ pub(super) fn operations(recording: &Recording, wanted: &[OperationId]) -> Vec<O
                 let is_attempt = |line: &usize| recording.line(*line).event == Some(&attempt);
                 own.asked =
                     (own.began..line).rfind(is_attempt).and_then(|line| Some((line, trace[line].node?)));
-                let sender = last_sender(recording, own, line).filter(|_| !is_of_subscription(command));
-                own.node = sender.or(own.asked.map(|(_, node)| node));
+                let sender = last_sender(recording, own, line);
+                own.node = sender.or(own.asked).map(|(_, node)| node);
+                own.answer_left =
+                    Some(sender.filter(|_| !is_of_subscription(command)).map_or(line, |(sent, _)| sent + 1));
                 own.ended = Some(line);
                 if let Completion::Ok(answer) = completion {
-                    (own.answer, own.returned) = (Some(answer_words(command, answer)), values(answer));
+                    own.answer = Some(answer_words(command, answer));
+                    own.returned = unique(values_of_answer(command, answer));
                 }
             }
             HistoryEvent::Invoked { .. } => {}
@@ -82,12 +98,26 @@ pub(super) fn operations(recording: &Recording, wanted: &[OperationId]) -> Vec<O
     wanted.iter().filter_map(take).collect()
 }
 
-/// The last node that has sent data to the client during the last attempt, which ends at the line `end`.
-fn last_sender(recording: &Recording, operation: &Operation, end: usize) -> Option<NodeId> {
+/// The values whose digits do not tell one update: several operations store them, or they are a key too.
+fn ambiguous_values(recording: &Recording) -> BTreeSet<u64> {
+    let (mut seen, mut ambiguous) = (BTreeSet::new(), BTreeSet::new());
+    for event in &recording.history {
+        let HistoryEvent::Invoked { command, .. } = event else { continue };
+        let CommandValues { stored, keys } = CommandValues::of(command);
+        ambiguous.extend(stored.into_iter().filter(|value| !seen.insert(*value)));
+        ambiguous.extend(keys.iter().filter_map(|key| key.parse::<u64>().ok()));
+    }
+    ambiguous
+}
+
+/// The line and the node of the last data that was sent to the client during the last attempt, which ends at the line `end`.
+fn last_sender(recording: &Recording, operation: &Operation, end: usize) -> Option<(usize, NodeId)> {
     let (began, _) = operation.asked?;
     let client = HostId::of_client(operation.client.0);
     let senders = recording.flows(end).filter_map(|(line, flow)| match *flow {
-        DataFlow::Packet { from, to, has_arrived: false, .. } if began < line && to == client => from.node(),
+        DataFlow::Packet { from, to, has_arrived: false, .. } if began <= line && to == client => {
+            Some((line, from.node()?))
+        }
         _ => None,
     });
     senders.last()
@@ -96,6 +126,11 @@ fn last_sender(recording: &Recording, operation: &Operation, end: usize) -> Opti
 /// Its entries may have arrived long before the operation.
 fn is_of_subscription(command: &str) -> bool {
     matches!(serde_json::from_str(command), Ok(Command::Subscribe { .. } | Command::Receive { .. }))
+}
+
+fn reads_register(command: &str) -> bool {
+    matches!(serde_json::from_str(command), Ok(Command::Read { .. }))
+        || matches!(kv::Command::parse(command), Ok(kv::Command::Get { .. }))
 }
 
 /// False for a command of an unknown application.

@@ -1,16 +1,18 @@
 //! The packets and the copies in files by which one update can be followed through a run.
 
+use super::lines::is_power_loss;
 use super::operations::Operation;
 use crate::base::sorted_map::{SortedMap, SortedSet};
 use crate::engine::trace::{DataFlow, FileCopy, Recording, RecordingExt};
 use crate::interface::host::HostId;
 use seaworthy_core::types::NodeId;
+use std::ops::RangeInclusive;
 
 /// All of it is before the wrong answer. A time is the position of a line in the trace.
 pub(super) struct Trail<'a> {
     /// The value, or else the command.
     pub(super) name: String,
-    pub(super) is_value: bool,
+    pub(super) value: Option<u64>,
     pub(super) packets: Vec<Hop>,
     /// In the order of their writes.
     pub(super) copies: Vec<CopyLife<'a>>,
@@ -31,11 +33,21 @@ pub(super) struct CopyLife<'a> {
     pub(super) path: &'a str,
     pub(super) last_path: &'a str,
     pub(super) written: usize,
+    /// When a sync has put it on the disk.
     pub(super) synced: Option<usize>,
+    /// When a power loss has spared it, although no sync had covered it.
+    pub(super) spared: Option<usize>,
     /// Since when it cannot be read.
     pub(super) gone: Option<usize>,
     /// When a power loss has undone its removal.
     pub(super) back: Option<usize>,
+}
+
+impl CopyLife<'_> {
+    /// Since when it is known to be on the disk.
+    pub(super) fn on_disk(&self) -> Option<usize> {
+        self.synced.or(self.spared)
+    }
 }
 
 impl<'a> Trail<'a> {
@@ -48,7 +60,7 @@ impl<'a> Trail<'a> {
             _ => None,
         });
         let copies = lives(recording, end, &|_, _, copy| copy.value == Some(value));
-        Self { name: value.to_string(), is_value: true, packets: hops.collect(), copies }
+        Self { name: value.to_string(), value: Some(value), packets: hops.collect(), copies }
     }
 
     /// For an operation without such a value, which `node` has `answered` at a line: what the node has written during an update,
@@ -73,12 +85,12 @@ impl<'a> Trail<'a> {
             let synced = copies.iter().filter(|copy| copy.synced.is_some() && first < Some(copy.written));
             let with_syncs = SortedSet::from_iter(synced.map(|copy| copy.last_path));
             let is_pending =
-                |copy: &CopyLife| [copy.synced, copy.gone].iter().flatten().all(|line| answered < *line);
+                |copy: &CopyLife| [copy.on_disk(), copy.gone].iter().flatten().all(|line| answered < *line);
             copies.retain(|copy| {
                 is_pending(copy) && (with_syncs.is_empty() || with_syncs.contains(&copy.last_path))
             });
         }
-        Self { name: operation.command.clone(), is_value: false, packets: Vec::new(), copies }
+        Self { name: operation.command.clone(), value: None, packets: Vec::new(), copies }
     }
 
     pub(super) fn at(&self, node: NodeId) -> impl DoubleEndedIterator<Item = &CopyLife<'a>> + Clone {
@@ -103,6 +115,18 @@ impl<'a> Trail<'a> {
     }
 }
 
+/// Whether `node` has written anything at these lines that it can still read at the line `end`.
+pub(super) fn keeps_writes(
+    recording: &Recording,
+    node: NodeId,
+    lines: RangeInclusive<usize>,
+    end: usize,
+) -> bool {
+    lives(recording, end, &|line, at, _| at == node && lines.contains(&line))
+        .iter()
+        .any(|copy| copy.gone.is_none())
+}
+
 /// The lives of the copies that are wanted when they first appear.
 fn lives<'a>(
     recording: &'a Recording,
@@ -112,19 +136,31 @@ fn lives<'a>(
     let mut lives = SortedMap::new();
     for (line, flow) in recording.flows(end) {
         let DataFlow::File { node, path, copies } = flow else { continue };
+        let loses_power = is_power_loss(&recording.line(line));
         for copy in copies {
             if copy.is_readable && is_wanted(line, *node, copy) {
-                let (synced, gone, back) = (None, None, None);
-                let life = CopyLife { node: *node, path, last_path: path, written: line, synced, gone, back };
+                let (synced, spared, gone, back) = (None, None, None, None);
+                let life = CopyLife {
+                    node: *node,
+                    path,
+                    last_path: path,
+                    written: line,
+                    synced,
+                    spared,
+                    gone,
+                    back,
+                };
                 lives.get_or_insert_with(copy.id, || life);
             }
             let Some(life) = lives.get_mut(&copy.id) else { continue };
             life.last_path = path;
-            life.synced = life.synced.or(copy.is_synced.then_some(line));
+            if copy.is_synced && life.on_disk().is_none() {
+                *if loses_power { &mut life.spared } else { &mut life.synced } = Some(line);
+            }
             if !copy.is_readable {
                 life.gone.get_or_insert(line);
             } else if life.gone.take().is_some() {
-                life.back = Some(line);
+                life.back = loses_power.then_some(line);
             }
         }
     }

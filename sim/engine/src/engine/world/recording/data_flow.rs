@@ -113,7 +113,7 @@ impl<R: Replica> Observers<R> {
         let Some(mut event) = history.last().cloned() else { return };
         match &mut event {
             HistoryEvent::Invoked { command, .. } => {
-                followed.known.add_those_of(&command.text);
+                followed.known.add_those_of(command);
                 command.text = command_words(&command.text);
             }
             HistoryEvent::Completed { operation, completion: Completion::Ok(answer), .. } => {

@@ -1,34 +1,63 @@
 //! Finds the values of clients among the bytes of a server.
 
-use crate::engine::trace::long_numbers;
-use std::collections::BTreeSet;
+use crate::base::history::CommandText;
+use crate::engine::trace::long_values::CommandValues;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-/// The long numbers in the commands so far.
+/// The fewest digits of a value.
+const DIGITS_MIN: usize = 6;
+
+/// The long values in the commands so far.
 #[derive(Debug, Default)]
 pub(super) struct KnownValues {
     values: BTreeSet<u64>,
     /// Their numbers of digits.
     lengths: BTreeSet<usize>,
+    /// The keys that have enough digits to be taken for a value, by the first of these digits and then by their place.
+    keys: BTreeMap<[u8; DIGITS_MIN], BTreeSet<(usize, String)>>,
 }
 
 impl KnownValues {
-    pub(super) fn add_those_of(&mut self, command: &str) {
-        for (_, value) in long_numbers(command.as_bytes()) {
+    pub(super) fn add_those_of(&mut self, command: &CommandText) {
+        let CommandValues { stored, keys } = CommandValues::of(command);
+        for value in stored {
             self.values.insert(value);
             self.lengths.insert(value.ilog10() as usize + 1);
         }
+        for key in keys {
+            let mut parts = key.as_bytes().array_windows().enumerate();
+            if let Some((place, digits)) = parts.find(|(_, part)| part.iter().all(u8::is_ascii_digit)) {
+                self.keys.entry(*digits).or_default().insert((place, key.clone()));
+            }
+        }
     }
 
-    /// The values in `data` with their places: as digits, or as 32 bits in either byte order.
+    /// The end of the longest key whose first digits end at `end`.
+    fn end_of_key(&self, data: &[u8], end: usize) -> Option<usize> {
+        let ends = self.keys.get(data[..end].last_chunk()?)?.iter().filter_map(|(place, key)| {
+            let start = end.checked_sub(place + DIGITS_MIN)?;
+            data[start..].starts_with(key.as_bytes()).then_some(start + key.len())
+        });
+        ends.max()
+    }
+
+    /// The values in `data` with their places: as digits that are no part of a key, or as 32 bits in either byte order.
     pub(super) fn find(&self, data: &[u8]) -> Vec<(Range<usize>, u64)> {
         let (Some(&min), Some(&max)) = (self.values.first(), self.values.last()) else { return Vec::new() };
         let is_known = |value: &u64| (min..=max).contains(value) && self.values.contains(value);
-        let (mut found, mut digits) = (Vec::new(), 0);
+        let (mut found, mut digits, mut end_of_key) = (Vec::new(), 0, 0);
         for (end, byte) in (1..).zip(data) {
+            if end <= end_of_key {
+                continue;
+            }
             // In a binary format, the byte beside a value may happen to be a digit.
             digits = if byte.is_ascii_digit() { digits + 1 } else { 0 };
-            if 6 <= digits {
+            if DIGITS_MIN <= digits {
+                if let Some(last) = self.end_of_key(data, end) {
+                    (digits, end_of_key) = (0, last);
+                    continue;
+                }
                 for length in self.lengths.range(..=digits).filter(|length| digits <= **length + 2) {
                     let text = &data[end - length..end];
                     let value = text.iter().fold(0, |sum, digit| sum * 10 + u64::from(digit - b'0'));
@@ -52,15 +81,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_value_is_found_as_digits_and_as_an_integer() {
+    fn a_value_is_found_as_digits_and_as_an_integer_but_not_in_a_key() {
         let mut known = KnownValues::default();
-        known.add_those_of(r#"{"from":7,"to":"2343821_4096","wait_ms":300}"#);
+        let text = r#"{"type":"cas","key":"k2343821","from":7,"to":"2343821_4096"}"#.into();
+        known.add_those_of(&CommandText { key: "k2343821".into(), text });
         let (little, big) = (2_343_821_u32.to_le_bytes(), 2_343_821_u32.to_be_bytes());
         for (data, place) in [
             (&b"SET a 2343821\r\n"[..], Some(6..13)),
             (b"823438212", Some(1..8)),
             (&[&[0xC2][..], &little].concat(), Some(1..5)),
             (&[&[0; 4][..], &big].concat(), Some(4..8)),
+            (b"GET k2343821", None),
+            (b"k23438212343821", Some(8..15)),
             (b"1700000002343821", None),
             (b"2343822 300 7 4096", None),
         ] {

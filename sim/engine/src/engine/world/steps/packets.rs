@@ -203,6 +203,7 @@ impl<R: Replica> World<'_, R> {
             if self.options.record {
                 let text = self.packet_text(packet);
                 self.observers.trace.add_message_text(&text);
+                self.observers.trace.set_event(TraceEvent::Packet(text));
             }
         } else if let Some(node) = from.node().or(to.node()) {
             let is_to_client = from.node().is_some();

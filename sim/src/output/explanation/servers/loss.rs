@@ -1,0 +1,192 @@
+//! The sentences about an update that was destroyed: how safe it was when a client learned of it, and what destroyed it.
+
+use super::case::{Case, Missed};
+use super::lines::{ending, file_call, is_lossy_crash, losses};
+use super::trail::{CopyLife, Trail, keeps_writes};
+use crate::checking::list_nodes;
+use crate::engine::trace::{Ending, FileCall, HostFaultEvent, Loss, Record, SyncTarget, TraceEvent};
+use seaworthy_core::types::NodeId;
+
+/// The sentences, and further lines of the trace that they mention.
+#[derive(Default)]
+pub(super) struct ToldLoss {
+    pub(super) sentences: Vec<String>,
+    pub(super) lines: Vec<usize>,
+}
+
+impl Case<'_> {
+    /// How the node with the wrong answer, or else each node, has lost the update. `None` unless the recording shows that.
+    pub(super) fn loss(&self, missed: &Missed) -> Option<ToldLoss> {
+        let (trail, mut told) = (&missed.trail, ToldLoss::default());
+        // The server may have written the value in a form that cannot be seen.
+        let others = match trail.value.is_some() && missed.proof.is_update {
+            true => {
+                Trail::of_writes(self.recording, missed.proof, missed.node, missed.line, self.line).copies
+            }
+            false => Vec::new(),
+        };
+        if trail.copies.is_empty() {
+            return self.loss_from_memory(missed).filter(|_| !trail.packets.is_empty() && others.is_empty());
+        }
+        let lost = Vec::from_iter(trail.nodes().into_iter().filter_map(|node| trail.loss_at(node)));
+        let at = |node: NodeId| lost.iter().find(|copy| copy.node == node);
+        let is_cause = at(self.node).is_some() || lost.len() == trail.nodes().len();
+        let copy = at(missed.node).or(at(self.node)).or(lost.last()).filter(|_| is_cause)?;
+        let is_hidden_copy = |other: &CopyLife| {
+            other.on_disk().is_some_and(|at| at < missed.line)
+                && trail.copies.iter().all(|seen| seen.path != other.path)
+        };
+        let gone = copy.gone.expect("it is lost");
+        // Bytes without a value may be obsolete when the server discards them, unless it has nothing newer.
+        let may_have_moved = trail.value.is_none()
+            && file_call(&self.trace[gone]).is_some()
+            && keeps_writes(self.recording, copy.node, missed.line..=gone, self.line);
+        if others.iter().any(is_hidden_copy) || may_have_moved {
+            return None;
+        }
+        let destruction = self.destruction(trail, copy, gone, &mut told.lines)?;
+        told.sentences.push(self.acknowledgement(missed, copy, &mut told.lines));
+        let reached = trail.value.and_then(|value| self.nodes_reached(value, usize::MAX));
+        if reached.is_some_and(|nodes| nodes.iter().all(|node| *node == copy.node)) {
+            told.sentences.push("It never reached another node.".to_owned());
+        }
+        told.sentences.push(destruction);
+        let others = Vec::from_iter(lost.iter().map(|it| it.node).filter(|node| *node != copy.node));
+        if !others.is_empty() {
+            told.sentences.push(format!("{} lost it too.", list_nodes(others.into_iter())));
+        }
+        Some(told)
+    }
+
+    /// For a value that no file has ever had.
+    fn loss_from_memory(&self, Missed { trail, node, line, .. }: &Missed) -> Option<ToldLoss> {
+        let (ends, how) =
+            (*line..self.line).find_map(|line| Some((line, ending(&self.trace[line], *node)?)))?;
+        let sentences = vec![
+            format!("{node} answered before any node had written {} to a file.", trail.name),
+            format!("At {}, its process ended ({how}).", self.time(ends)),
+        ];
+        Some(ToldLoss { sentences, lines: Vec::new() })
+    }
+
+    /// How safe the update was when a client learned of it.
+    fn acknowledgement(&self, missed: &Missed, lost: &CopyLife, lines: &mut Vec<usize>) -> String {
+        let Missed { trail, proof, node, .. } = missed;
+        let (name, path, answer) = (&trail.name, lost.path, proof.answer_left.unwrap_or(missed.line));
+        let gone = lost.gone.unwrap_or(self.line);
+        let wrote = match (trail.value, proof.is_update) {
+            (Some(_), _) => format!("{} wrote {name} to {path}", lost.node),
+            (None, true) => format!("While it handled `{name}`, {} wrote to {path}", lost.node),
+            (None, false) => format!("Before `{name}`, {} wrote to {path}", lost.node),
+        };
+        let ends = (lost.written..=gone).find_map(|line| Some((line, ending(&self.trace[line], lost.node)?)));
+        let Some((ends, how)) = ends else { return format!("{wrote}.") };
+        let who = if *node == lost.node { String::new() } else { format!("{node} ") };
+        let answered = if proof.is_update || trail.value.is_none() { "answered" } else { "returned it" };
+        let is_safe = |node: &NodeId| trail.at(*node).any(|copy| copy.synced.is_some_and(|at| at < answer));
+        let safe = Vec::from_iter(trail.nodes().into_iter().filter(is_safe));
+        let spared = trail.at(lost.node).filter_map(|copy| copy.spared).find(|line| *line < answer);
+        let failed = self.failed_sync(lost, gone);
+        lines.extend(failed);
+        match (failed.map(|line| (line, self.time(line))), spared) {
+            (Some((failed, at)), _) if failed < answer => {
+                format!("{wrote}. The sync of that file failed at {at}, but {node} {answered} all the same.")
+            }
+            (Some((_, at)), _) => {
+                format!("{wrote}, and {who}{answered}. The sync of that file failed at {at}.")
+            }
+            _ if safe.contains(&lost.node) => {
+                let synced =
+                    trail.at(lost.node).rfind(|copy| copy.synced.is_some()).filter(|_| lost.synced.is_none());
+                let Some((other, gone)) = synced.and_then(|copy| Some((copy.path, copy.gone?))) else {
+                    return format!("{wrote}, and synced it.");
+                };
+                lines.push(gone);
+                let at = self.time(gone);
+                format!("What {} had synced in {other} was gone at {at}. {wrote}, without a sync.", lost.node)
+            }
+            // Later syncs change nothing about such a copy, so the recording does not show whether it has had one.
+            (_, Some(spared)) => {
+                format!("{wrote}, and still had it after the power loss at {}.", self.time(spared))
+            }
+            _ if !safe.is_empty() => {
+                format!(
+                    "{wrote}, but only {} had synced it when {node} {answered}.",
+                    list_nodes(safe.into_iter())
+                )
+            }
+            _ if trail.at(lost.node).all(|copy| answer <= copy.written) => {
+                format!("{wrote} only after {node} had {answered}.")
+            }
+            _ if ends < answer && *node == lost.node => format!(
+                "{wrote}, and its process ended before a sync ({how}). After its restart, {node} {answered}, still before any sync."
+            ),
+            _ => format!("{wrote}, and {who}{answered} before any sync."),
+        }
+    }
+
+    /// The line at which a sync has failed that should have put this copy on the disk.
+    fn failed_sync(&self, copy: &CopyLife, gone: usize) -> Option<usize> {
+        let is_own = |target: &SyncTarget| matches!(target, SyncTarget::Path(path) if path == copy.path || path == copy.last_path);
+        let lines = (copy.written..gone).filter(|line| self.trace[*line].node == Some(copy.node));
+        let mut since_sync = lines.skip_while(
+            |line| !matches!(file_call(&self.trace[*line]), Some(FileCall::Sync(target)) if is_own(target)),
+        );
+        let fails = |line: &usize| matches!(self.trace[*line].event, Some(TraceEvent::Fault(HostFaultEvent::SyncFails(target))) if is_own(target));
+        since_sync.find(fails).filter(|_| copy.on_disk().is_none())
+    }
+
+    /// What happened at the line at which the last copy of a node was `gone`. `None` if that line does not explain it.
+    fn destruction(
+        &self,
+        trail: &Trail,
+        copy: &CopyLife,
+        gone: usize,
+        lines: &mut Vec<usize>,
+    ) -> Option<String> {
+        let (trace, at, node) = (&self.trace[..], self.time(gone), copy.node);
+        Some(match (trace[gone].record, trace[gone].event) {
+            (_, Some(TraceEvent::Damage(damage))) => {
+                format!("Damage to the disk at {at} destroyed it ({damage}).")
+            }
+            (Some(Record::Wiped { .. }), _) | (_, Some(TraceEvent::Fault(HostFaultEvent::DiskLost))) => {
+                format!("{node} lost its disk at {at}.")
+            }
+            (_, Some(TraceEvent::Fault(HostFaultEvent::Removed))) => {
+                format!("At {at}, {node} was removed from the cluster, and its disk was erased.")
+            }
+            (_, Some(TraceEvent::File(call))) => {
+                let crash = (copy.written..gone)
+                    .rfind(|line| trace[*line].node == Some(node) && is_lossy_crash(trace, *line));
+                lines.extend(crash);
+                let after = crash
+                    .map_or(String::new(), |line| format!(", after the power loss at {}", self.time(line)));
+                let what =
+                    if trail.value.is_some() { "the last copy that its files show" } else { "these bytes" };
+                format!("At {at}{after}, {node} itself destroyed {what}: it {call}.")
+            }
+            (_, Some(TraceEvent::Ended(Ending::PowerLoss))) => {
+                let mut undone =
+                    losses(trace, gone).filter(|(_, loss)| takes_file_away(loss, copy.last_path));
+                match undone.next().filter(|_| copy.synced.is_some()) {
+                    Some((line, loss)) => {
+                        lines.push(line);
+                        format!("But it had not synced {loss}, which the power loss at {at} undid.")
+                    }
+                    None => format!("The power loss at {at} destroyed it."),
+                }
+            }
+            _ => return None,
+        })
+    }
+}
+
+/// Whether a loss undoes the name or the size of the file at `path`, or the name of a folder above it.
+fn takes_file_away(loss: &Loss, path: &str) -> bool {
+    match loss {
+        Loss::Name(name) | Loss::Rename { to: name, .. } | Loss::Size { path: name, .. } => {
+            path.strip_prefix(name.as_str()).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+        }
+        Loss::Writes { .. } | Loss::Removal(_) | Loss::More(_) => false,
+    }
+}
