@@ -7,6 +7,8 @@ use crate::output::Ending;
 use crate::process::Exit;
 use crate::protocol::Request;
 use seaworthy_protocol::commands::{Commands, Guarantee};
+use seaworthy_protocol::workloads::{Access, OperationType};
+use serde::Deserialize;
 use serde_json::{Value, json};
 
 /// The exit code with which a command says that its operation has had no effect. It is the number of `ECONNREFUSED`.
@@ -23,10 +25,19 @@ pub(super) struct Attempt {
     sends: u64,
 }
 
+/// What the driver must know of an operation of a workload. It passes the other fields on as they are.
+#[derive(Deserialize)]
+struct Command {
+    #[serde(rename = "type")]
+    operation: OperationType,
+    #[serde(default)]
+    wait_ms: u32,
+    accesses: Option<Vec<Access>>,
+}
+
 /// What gives an operation its meaning.
-#[derive(Clone, Copy, PartialEq, Eq)]
 enum Origin {
-    Workload,
+    Workload(Command),
     /// The `commands` of a linearizable system.
     Register,
     /// The `commands` of another system, whose names mean nothing to the driver.
@@ -36,18 +47,25 @@ enum Origin {
 impl Attempt {
     pub(super) fn new(kernel: &Kernel, request: Request, commands: &Commands, timeout: u64) -> Self {
         let origin = match commands.guarantee {
-            _ if commands.has_workloads => Origin::Workload,
+            _ if commands.has_workloads => Origin::Workload(
+                Command::deserialize(&request.command).expect("the simulator sends valid commands"),
+            ),
             Some(Guarantee::Linearizability) => Origin::Register,
             _ => Origin::User,
         };
-        let wait_ms = request.command["wait_ms"].as_u64().filter(|_| origin == Origin::Workload);
-        let wait_ends = kernel.clock.now() + wait_ms.unwrap_or(0).min(u32::MAX.into()) * 1_000_000;
+        let wait_ms = if let Origin::Workload(command) = &origin { command.wait_ms } else { 0 };
+        let wait_ends = kernel.clock.now() + u64::from(wait_ms) * 1_000_000;
         Self { request, origin, wait_ends, deadline: wait_ends + timeout, sends: kernel.output.sends() }
     }
 
-    /// Whether it is this operation of a workload.
-    pub(super) fn is(&self, kind: &str) -> bool {
-        self.origin == Origin::Workload && self.kind() == kind
+    /// `None` unless the file has workloads.
+    pub(super) fn operation(&self) -> Option<OperationType> {
+        if let Origin::Workload(command) = &self.origin { Some(command.operation) } else { None }
+    }
+
+    /// `None` unless it is a transaction.
+    pub(super) fn accesses(&self) -> Option<&[Access]> {
+        if let Origin::Workload(command) = &self.origin { command.accesses.as_deref() } else { None }
     }
 
     pub(super) fn kind(&self) -> &str {
@@ -59,10 +77,9 @@ impl Attempt {
         let fields = self.request.command.as_object().into_iter().flatten();
         fields.map(|(name, value)| {
             let mut value = value.clone();
-            match name.as_str() {
-                "wait_ms" if self.origin == Origin::Workload => {}
-                "from" if self.is("subscribe") => {}
-                "accesses" if self.is("transaction") => {
+            match (self.operation(), name.as_str()) {
+                (Some(_), "wait_ms") | (Some(OperationType::Subscribe), _) => {}
+                (Some(OperationType::Transaction), _) => {
                     let accesses = value.as_array_mut().into_iter().flatten();
                     accesses.filter_map(|access| access.get_mut("value")).for_each(number_to_text);
                 }
@@ -74,8 +91,9 @@ impl Attempt {
 
     /// The simulator converts and checks the answers of a workload.
     pub(super) fn answer(&self, kernel: &mut Kernel, answer: Value, versions: Option<Value>) {
-        let answer = match (self.origin, self.kind(), answer) {
-            (Origin::Workload | Origin::Register, "cas", answer) => {
+        let answer = match (&self.origin, self.kind(), answer) {
+            (Origin::Workload(Command { operation: OperationType::Cas, .. }), _, answer)
+            | (Origin::Register, "cas", answer) => {
                 let Some(truth) = truth(&answer.as_str().map_or_else(|| answer.to_string(), str::to_owned))
                 else {
                     let mistake = format!("its answer must be true, false, 1 or 0, and is {answer}");
@@ -84,7 +102,7 @@ impl Attempt {
                 truth.into()
             }
             (Origin::Register, "read", Value::String(text)) => register_value(text),
-            (Origin::Register, "read", answer) | (Origin::Workload | Origin::User, _, answer) => answer,
+            (Origin::Register, "read", answer) | (Origin::Workload(_) | Origin::User, _, answer) => answer,
             (Origin::Register, ..) => "ok".into(),
         };
         let mut reply = json!({"answer": answer});
@@ -116,8 +134,13 @@ impl Attempt {
     }
 
     pub(super) fn end_without_answer(&self, kernel: &mut Kernel, is_refused: bool) {
-        let has_no_effect =
-            is_refused || self.kind() == "read" || self.is("read_counter") || self.is("subscribe");
+        let only_reads = match self.operation() {
+            // It may have taken entries from its subscription.
+            Some(OperationType::Receive) => false,
+            Some(operation) => operation.row().only_reads,
+            None => self.kind() == "read",
+        };
+        let has_no_effect = is_refused || only_reads;
         self.reply(kernel, if has_no_effect { json!({"refused": true}) } else { json!({"unknown": true}) });
     }
 

@@ -11,6 +11,7 @@ use crate::kernel::Kernel;
 use crate::output::Ending;
 use crate::protocol::Request;
 use seaworthy_protocol::commands::{Commands, NAME_RULE, is_name};
+use seaworthy_protocol::workloads::OperationType;
 use serde::{Deserialize, Deserializer};
 use serde_json::{Value, json};
 
@@ -92,10 +93,14 @@ impl LineClient {
 
     fn begin(&mut self, kernel: &mut Kernel, request: Request) {
         let attempt = Attempt::new(kernel, request, &self.commands, self.timeout);
-        if attempt.is("receive") && !self.program.as_ref().is_some_and(|program| program.has_subscribed) {
-            return attempt.answer_ended(kernel);
-        } else if attempt.is("confirm") && !self.program.as_ref().is_some_and(|program| program.has_taken) {
-            return attempt.end_without_answer(kernel, true);
+        let (has_subscribed, has_taken) = self
+            .program
+            .as_ref()
+            .map_or((false, false), |program| (program.has_subscribed, program.has_taken));
+        match attempt.operation() {
+            Some(OperationType::Receive) if !has_subscribed => return attempt.answer_ended(kernel),
+            Some(OperationType::Confirm) if !has_taken => return attempt.end_without_answer(kernel, true),
+            _ => {}
         }
         let Request { to, client, sequence, .. } = attempt.request;
         let program = self.program.get_or_insert_with(|| {
@@ -110,8 +115,8 @@ impl LineClient {
             );
             Program { job, stdin, stdout, unread: Vec::new(), has_subscribed: false, has_taken: false }
         });
-        program.has_subscribed |= attempt.is("subscribe");
-        program.has_taken |= attempt.is("take");
+        program.has_subscribed |= attempt.operation() == Some(OperationType::Subscribe);
+        program.has_taken |= attempt.operation() == Some(OperationType::Take);
         let mut line = json!({"id": to, "ip": shell::address(to), "sequence": sequence});
         attempt.fields().for_each(|(name, value)| line[name] = value);
         program.stdin.write(kernel, format!("{line}\n").as_bytes());

@@ -50,9 +50,9 @@ pub(crate) struct Driver {
 /// The user of a host.
 enum User {
     Node(Box<Node>),
-    Operations(Operations),
+    Operations(Box<Operations>),
     LineClient(Box<LineClient>),
-    Operator(Operator),
+    Operator(Box<Operator>),
 }
 
 impl Driver {
@@ -101,9 +101,9 @@ pub(crate) fn start(kernel: &mut Kernel, start: &Start) {
             let watches = watches::Watches::new(&commands, setting("election_timeout_min"), timeout);
             User::Node(Box::new(Node::start(kernel, start, commands, shell, watches)))
         }
-        (OPERATOR, _) => User::Operator(Operator::new(commands, shell, timeout)),
+        (OPERATOR, _) => User::Operator(Box::new(Operator::new(commands, shell, timeout))),
         (_, Some(_)) => User::LineClient(Box::new(LineClient::new(commands, shell, timeout))),
-        (_, None) => User::Operations(Operations::new(commands, shell, timeout)),
+        (_, None) => User::Operations(Box::new(Operations::new(commands, shell, timeout))),
     };
     kernel.driver.user = Some(user);
 }

@@ -8,6 +8,7 @@ use crate::kernel::Kernel;
 use crate::process::Exit;
 use crate::protocol::Request;
 use seaworthy_protocol::commands::Commands;
+use seaworthy_protocol::workloads::{Access, OperationType};
 use serde_json::Value;
 
 /// Lets a shell pass on an unquoted `$VALUE` as one word, with its spaces and wildcards.
@@ -37,7 +38,7 @@ impl Operations {
 
     pub(super) fn perform(&mut self, kernel: &mut Kernel, request: Request) {
         let attempt = Attempt::new(kernel, request, &self.commands, self.timeout);
-        if attempt.is("receive") {
+        if let Some(OperationType::Receive) = attempt.operation() {
             return match &mut self.subscription {
                 Some(subscription) => subscription.receive(kernel, attempt),
                 None => attempt.answer_ended(kernel),
@@ -47,11 +48,11 @@ impl Operations {
             Ok(command) => command,
             Err(mistake) => return attempt.blame(kernel, mistake),
         };
-        let stdout =
-            if attempt.is("subscribe") { DriverPipe::small(kernel) } else { DriverPipe::new(kernel) };
+        let subscribes = attempt.operation() == Some(OperationType::Subscribe);
+        let stdout = if subscribes { DriverPipe::small(kernel) } else { DriverPipe::new(kernel) };
         let stdio = [Stdio::Null, Stdio::Pipe(stdout.clone()), Stdio::Log];
         let job = self.shell.run(kernel, &script, variables, stdio);
-        if !attempt.is("subscribe") {
+        if !subscribes {
             self.running.push(Operation { attempt, job, stdout });
         } else if let Some(mut earlier) = self.subscription.replace(Subscription::new(job, stdout, attempt)) {
             earlier.end(kernel);
@@ -63,17 +64,17 @@ impl Operations {
         let script =
             self.commands.operations.get(attempt.kind()).ok_or("`operations` has no command for it")?;
         let fields = attempt.fields().filter(|(name, _)| *name != "type");
-        let mut variables = Variables::from_iter(fields.map(|(name, value)| match value {
-            Value::Array(accesses) if attempt.is("transaction") => (name.to_uppercase(), lines(&accesses)),
-            other => (name.to_uppercase(), text(&other)),
-        }));
+        let mut variables = match attempt.accesses() {
+            Some(accesses) => Variables::from([("ACCESSES".into(), lines(accesses))]),
+            None => fields.map(|(name, value)| (name.to_uppercase(), text(&value))).collect(),
+        };
         if variables.iter().any(|(name, value)| {
             name.contains(['=', '\0']) || value.contains('\0') || VARIABLE_MAX <= name.len() + value.len()
         }) {
             return Err("a variable cannot hold one of its fields; use a `client`");
         }
         // Otherwise the shell stays as it is, so that a command can loop over `$IPS`, and split an access into its words.
-        let is_plain = attempt.is("transaction")
+        let is_plain = attempt.accesses().is_some()
             || variables.values().all(|value| !value.contains([' ', '\t', '\n', '*', '?', '[', '\\']));
         let Request { to, client, sequence, .. } = attempt.request;
         variables.extend(shell::of_node(to));
@@ -96,7 +97,9 @@ impl Operations {
             let printed = String::from_utf8_lossy(&stdout.take(kernel)).into_owned();
             let text = printed.trim_end_matches(['\r', '\n']);
             match exit {
-                Some(Exit::Code(0)) if attempt.is("transaction") => answer_reads(kernel, attempt, &printed),
+                Some(Exit::Code(0)) if let Some(accesses) = attempt.accesses() => {
+                    answer_reads(kernel, attempt, accesses, &printed)
+                }
                 Some(Exit::Code(0)) => attempt.answer(kernel, text.into(), None),
                 _ => {
                     text.lines().for_each(|line| kernel.output.print(format!("{line}\n").as_bytes()));
@@ -121,18 +124,19 @@ fn text(field: &Value) -> String {
 }
 
 /// Each access of a transaction as a line: `append list1 7` or `read list2`.
-fn lines(accesses: &[Value]) -> String {
-    let line = |access: &Value| {
-        Vec::from_iter(["type", "key", "value"].iter().filter_map(|field| access.get(field)).map(text))
-            .join(" ")
+#[deny(clippy::wildcard_enum_match_arm)]
+fn lines(accesses: &[Access]) -> String {
+    let line = |access: &Access| match access {
+        Access::Read { key } => format!("read {key}"),
+        Access::Append { key, value } => format!("append {key} {value}"),
+        _ => unreachable!("the lint demands an arm for each variant"),
     };
     Vec::from_iter(accesses.iter().map(line)).join("\n")
 }
 
 /// A transaction prints a line for each of its reads.
-fn answer_reads(kernel: &mut Kernel, attempt: &Attempt, printed: &str) {
-    let accesses = attempt.request.command["accesses"].as_array().into_iter().flatten();
-    let reads = accesses.filter(|access| access["type"] == "read").count();
+fn answer_reads(kernel: &mut Kernel, attempt: &Attempt, accesses: &[Access], printed: &str) {
+    let reads = accesses.iter().filter(|access| matches!(access, Access::Read { .. })).count();
     let lines = Vec::from_iter(printed.lines());
     if lines.len() == reads {
         return attempt.answer(kernel, lines.into(), None);

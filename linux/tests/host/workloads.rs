@@ -1,6 +1,7 @@
 //! How the host of a client carries out the operations of workloads.
 
 use crate::simulator::Host;
+use seaworthy_protocol::workloads::OPERATIONS;
 use serde_json::{Value, json};
 
 struct Client {
@@ -188,4 +189,22 @@ fn a_line_of_a_client_carries_assertions() {
         client.host.run.calls_of(&["assert"]),
         [json!({"type": "assert", "name": "sorted", "holds": false, "text": "2 before 1"})]
     );
+}
+
+#[test]
+fn each_operation_of_the_table_reaches_its_command_with_its_fields() {
+    // It reads the output of `subscribe`.
+    for operation in OPERATIONS.iter().filter(|operation| operation.name != "receive") {
+        let value = |field| match field {
+            "key" => json!("7"),
+            "accesses" => json!([{"type": "read", "key": "7"}]),
+            _ => json!(7),
+        };
+        let mut command = Value::from_iter(operation.fields.iter().map(|field| (*field, value(*field))));
+        command["type"] = operation.name.into();
+        let has = |field: &&str| format!("[ ${{{}#read }} = 7 ]; ", field.to_uppercase());
+        let script = String::from_iter(operation.fields.iter().map(has)) + "echo 1";
+        let reply = Client::new(&format!("operations.{} = '{script}'", operation.name)).ask(command.clone());
+        assert!(reply["answer"] == true || reply["answer"].to_string().contains('1'), "{command}: {reply}");
+    }
 }

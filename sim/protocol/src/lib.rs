@@ -5,4 +5,4 @@
 #![forbid(unsafe_code)]
 
 pub mod commands;
-pub mod operations;
+pub mod workloads;

@@ -11,7 +11,7 @@ use crate::base::property::{Need, Property, PropertyExt, Unchecked};
 use crate::base::server_design::DeclaredServer;
 use crate::base::service::CalmServices;
 use crate::base::time::Span;
-use crate::base::workloads::{Kind, Workload, WorkloadExt};
+use crate::base::workloads::{Kind, KindExt, Workload, WorkloadExt};
 use seaworthy_core::membership::Membership;
 
 /// The least time for which a server may lag at the end. Shrinking must not make a loss out of a delay.

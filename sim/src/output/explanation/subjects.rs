@@ -5,7 +5,7 @@
 
 use crate::base::history::{HistoryEvent, OperationId};
 use crate::base::property::Property;
-use crate::base::workloads::Kind;
+use crate::base::workloads::{Kind, KindExt};
 use crate::engine::report::RunReport;
 use crate::engine::trace::{Recording, RecordingExt};
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};

@@ -5,7 +5,7 @@ use super::missed_expectation::{Control, misses_alike};
 use super::{Failure, Premise};
 use crate::base::history::HistoryEvent;
 use crate::base::time::Time;
-use crate::base::workloads::Kind;
+use crate::base::workloads::{Kind, KindExt};
 use crate::engine::report::{RunReport, RunReportExt, Verdict};
 use crate::engine::trace::Recording;
 use crate::scenarios::model::Scenario;

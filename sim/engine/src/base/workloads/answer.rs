@@ -1,11 +1,13 @@
 //! The answers to the operations of workloads, and their JSON.
 
-use super::command::{Access, Command};
+use super::command::Command;
 use super::values::{self, checked_value};
 use crate::base::short_text::printable;
 use crate::base::workloads::CommandExt;
 use seaworthy_history::Value;
 use seaworthy_history::workloads as checked;
+use seaworthy_protocol::workloads::values::{from_json, to_json};
+use seaworthy_protocol::workloads::{Access, AnswerKind};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 
@@ -63,26 +65,26 @@ impl Entry {
 impl Answer {
     /// Reads the answer to a command. Any number may be a text, and null may be an empty one.
     pub(crate) fn read(command: &Command, json: &Json) -> Result<Self, String> {
-        let (answer, right) = match command {
-            Command::Read { .. } | Command::Take { .. } => {
-                (optional(json, values::from_json).map(Self::Value), "a value, or null")
-            }
-            Command::Cas { .. } => (truth(json).map(Self::Swapped), "true or false"),
-            Command::ReadCounter { .. } => {
+        let (answer, right) = match command.operation().map_or(AnswerKind::Done, |row| row.answer) {
+            AnswerKind::Value => (optional(json, from_json).map(Self::Value), "a value, or null"),
+            AnswerKind::Swapped => (truth(json).map(Self::Swapped), "true or false"),
+            AnswerKind::Sum => {
                 (optional(json, integer).map(|sum| Self::Sum(sum.unwrap_or(0))), "a whole number, or null")
             }
-            Command::Transaction { accesses } => {
-                (lists(json, accesses).map(Self::Lists), "an array with one list for each read")
+            AnswerKind::Lists => {
+                (lists(json, command).map(Self::Lists), "an array with one list for each read")
             }
-            Command::Append { .. } => (
+            AnswerKind::Position => (
                 integer(json).map(|position| Self::Position(Some(position))),
                 "a position, which is a whole number from 0",
             ),
-            Command::Tombstone { .. } => (optional(json, integer).map(Self::Position), "a position, or null"),
-            Command::Subscribe { .. } | Command::Receive { .. } => {
+            AnswerKind::OptionalPosition => {
+                (optional(json, integer).map(Self::Position), "a position, or null")
+            }
+            AnswerKind::Entries => {
                 (entries(json).map(Self::Entries), r#"such as {"entries":[{"position":7,"value":"x"}]}"#)
             }
-            _ => return Ok(Self::Done),
+            AnswerKind::Done => return Ok(Self::Done),
         };
         let wrong = || printable(&json.to_string(), 100);
         answer
@@ -91,14 +93,14 @@ impl Answer {
 
     /// The form in histories, which [`Answer::read`] reads.
     pub(crate) fn to_json(&self) -> Json {
-        let value = |value: &Option<String>| json!(value.as_deref().map(values::to_json));
+        let value = |value: &Option<String>| json!(value.as_deref().map(to_json));
         match self {
             Self::Done => "ok".into(),
             Self::Value(text) => value(text),
             Self::Swapped(is_swapped) => json!(is_swapped),
             Self::Sum(sum) => json!(sum),
             Self::Lists(lists) => {
-                lists.iter().map(|list| Json::from_iter(list.iter().map(|it| values::to_json(it)))).collect()
+                lists.iter().map(|list| Json::from_iter(list.iter().map(|it| to_json(it)))).collect()
             }
             Self::Position(position) => json!(position),
             Self::Entries(Entries { entries, trimmed, has_ended, from }) => {
@@ -157,26 +159,27 @@ fn optional<T>(json: &Json, read: fn(&Json) -> Option<T>) -> Option<Option<T>> {
 }
 
 fn integer<T: std::str::FromStr>(json: &Json) -> Option<T> {
-    values::from_json(json)?.trim().parse().ok()
+    from_json(json)?.trim().parse().ok()
 }
 
 fn truth(json: &Json) -> Option<bool> {
-    match values::from_json(json).as_deref() {
+    match from_json(json).as_deref() {
         Some("true" | "1") => Some(true),
         Some("false" | "0") => Some(false),
         _ => json.as_bool(),
     }
 }
 
-fn lists(json: &Json, accesses: &[Access]) -> Option<Vec<Vec<String>>> {
+fn lists(json: &Json, command: &Command) -> Option<Vec<Vec<String>>> {
+    let Command::Transaction { accesses } = command else { return None };
     let reads = accesses.iter().filter(|access| matches!(access, Access::Read { .. })).count();
     if reads == 0 {
         return Some(Vec::new());
     }
     let list = |json: &Json| match json.as_array() {
-        Some(values) => values.iter().map(values::from_json).collect(),
+        Some(values) => values.iter().map(from_json).collect(),
         None => {
-            let text = optional(json, values::from_json)?.unwrap_or_default();
+            let text = optional(json, from_json)?.unwrap_or_default();
             Some(text.split([' ', ',']).filter(|value| !value.is_empty()).map(str::to_owned).collect())
         }
     };
@@ -184,9 +187,8 @@ fn lists(json: &Json, accesses: &[Access]) -> Option<Vec<Vec<String>>> {
 }
 
 fn entries(json: &Json) -> Option<Entries> {
-    let entry = |json: &Json| {
-        Some(Entry::new(integer(&json["position"])?, optional(&json["value"], values::from_json)?))
-    };
+    let entry =
+        |json: &Json| Some(Entry::new(integer(&json["position"])?, optional(&json["value"], from_json)?));
     let is_known = |name: &String| ["entries", "trimmed", "ended", "from"].contains(&name.as_str());
     json.as_object().filter(|fields| fields.keys().all(is_known))?;
     Some(Entries {

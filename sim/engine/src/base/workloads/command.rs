@@ -1,9 +1,11 @@
 //! The operations of all workloads. Their JSON is that of scenarios and of the protocol of servers.
 
-use super::values::{self, checked_value, optional_text, text};
+use super::values::{self, checked_value};
 use seaworthy_history::Value;
 use seaworthy_history::models::ListAccess;
 use seaworthy_history::workloads as checked;
+use seaworthy_protocol::workloads::values::{optional_text, text};
+use seaworthy_protocol::workloads::{Access, Kind, Operation, OperationType};
 use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
@@ -77,22 +79,6 @@ pub enum Command {
     Settle {},
 }
 
-/// A part of a transaction.
-#[allow(missing_docs)]
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(tag = "type", rename_all = "snake_case", deny_unknown_fields)]
-#[non_exhaustive]
-pub enum Access {
-    /// Returns the whole list, which is empty at first.
-    Read { key: String },
-    /// Adds a value to the end of the list.
-    Append {
-        key: String,
-        #[serde(with = "text")]
-        value: String,
-    },
-}
-
 /// Where a subscription begins. A server's client gets only a [`Start::Position`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -110,6 +96,28 @@ fn usual_wait() -> u32 {
 }
 
 impl Command {
+    /// Its row of the table; `None` for the command that only histories have.
+    pub(crate) fn operation(&self) -> Option<&'static Operation> {
+        let of_table = match self {
+            Self::Read { .. } => OperationType::Read,
+            Self::Write { .. } => OperationType::Write,
+            Self::Delete { .. } => OperationType::Delete,
+            Self::Cas { .. } => OperationType::Cas,
+            Self::Add { .. } => OperationType::Add,
+            Self::ReadCounter { .. } => OperationType::ReadCounter,
+            Self::Transaction { .. } => OperationType::Transaction,
+            Self::Append { .. } => OperationType::Append,
+            Self::Tombstone { .. } => OperationType::Tombstone,
+            Self::Subscribe { .. } => OperationType::Subscribe,
+            Self::Receive { .. } => OperationType::Receive,
+            Self::Put { .. } => OperationType::Put,
+            Self::Take { .. } => OperationType::Take,
+            Self::Confirm { .. } => OperationType::Confirm,
+            Self::Settle {} => return None,
+        };
+        Some(of_table.row())
+    }
+
     /// Empty unless it is about a single key.
     pub(crate) fn key(&self) -> &str {
         match self {
@@ -130,6 +138,7 @@ impl Command {
     }
 
     /// The form that the checkers take.
+    #[deny(clippy::wildcard_enum_match_arm)]
     pub(crate) fn checked(&self) -> checked::Command {
         use checked::Command as Checked;
         let name = |key: &String| Value::Text(key.as_str().into());
@@ -147,6 +156,7 @@ impl Command {
                 Checked::Transaction(Vec::from_iter(accesses.iter().map(|it| match it {
                     Access::Read { key } => ListAccess::Read(name(key)),
                     Access::Append { key, value } => ListAccess::Append(name(key), checked_value(value)),
+                    _ => unreachable!("the lint demands an arm for each variant"),
                 })))
             }
             Self::Append { value, .. } => Checked::Append { value: checked_value(value) },
@@ -181,33 +191,19 @@ pub impl Command {
 
     /// Its `type`.
     fn name(&self) -> &'static str {
-        match self {
-            Self::Read { .. } => "read",
-            Self::Write { .. } => "write",
-            Self::Delete { .. } => "delete",
-            Self::Cas { .. } => "cas",
-            Self::Add { .. } => "add",
-            Self::ReadCounter { .. } => "read_counter",
-            Self::Transaction { .. } => "transaction",
-            Self::Append { .. } => "append",
-            Self::Tombstone { .. } => "tombstone",
-            Self::Subscribe { .. } => "subscribe",
-            Self::Receive { .. } => "receive",
-            Self::Put { .. } => "put",
-            Self::Take { .. } => "take",
-            Self::Confirm { .. } => "confirm",
-            Self::Settle {} => "settle",
-        }
+        self.operation().map_or("settle", |operation| operation.name)
+    }
+
+    /// Its workload.
+    fn kind(&self) -> Option<Kind> {
+        self.operation().map(|operation| operation.workload)
     }
 
     /// Whether it changes no data.
     fn is_read(&self) -> bool {
         match self {
             Self::Transaction { accesses } => accesses.iter().all(|it| matches!(it, Access::Read { .. })),
-            Self::Read { .. } | Self::ReadCounter { .. } | Self::Subscribe { .. } | Self::Receive { .. } => {
-                true
-            }
-            _ => false,
+            _ => self.operation().is_some_and(|operation| operation.only_reads),
         }
     }
 
@@ -224,7 +220,7 @@ pub impl Command {
             Self::Transaction { accesses } => {
                 Vec::from_iter(accesses.iter_mut().filter_map(|access| match access {
                     Access::Append { value, .. } => Some(value),
-                    Access::Read { .. } => None,
+                    _ => None,
                 }))
             }
             _ => Vec::new(),
@@ -263,7 +259,39 @@ impl<'de> Deserialize<'de> for Start {
 
 #[cfg(test)]
 mod tests {
+    use super::super::{Answer, KindExt};
     use super::*;
+    use seaworthy_protocol::workloads::{AnswerKind, OPERATIONS};
+    use serde_json::json;
+
+    #[test]
+    fn each_operation_of_the_table_reaches_the_checker_of_its_workload_with_its_answer() {
+        for operation in OPERATIONS {
+            let value = |field| match field {
+                "key" => json!("a"),
+                "accesses" => {
+                    json!([{"type": "read", "key": "a"}, {"type": "append", "key": "a", "value": 1}])
+                }
+                _ => json!(1),
+            };
+            let mut json =
+                serde_json::Value::from_iter(operation.fields.iter().map(|field| (*field, value(*field))));
+            json["type"] = operation.name.into();
+            let command = Command::deserialize(&json).unwrap();
+            assert_eq!((command.name(), json!(command)), (operation.name, json));
+            assert_eq!(command.checked().workload(), Some(operation.workload.checked()));
+            let answer = match operation.answer {
+                AnswerKind::Done => json!("ok"),
+                AnswerKind::Swapped => json!(true),
+                AnswerKind::Lists => json!([[1]]),
+                AnswerKind::Entries => json!({"entries": []}),
+                AnswerKind::Value | AnswerKind::Sum | AnswerKind::Position | AnswerKind::OptionalPosition => {
+                    json!(1)
+                }
+            };
+            assert_eq!(Answer::read(&command, &answer).unwrap().to_json(), answer);
+        }
+    }
 
     #[test]
     fn a_command_is_read_as_it_is_written() {

@@ -2,12 +2,11 @@
 
 use super::command::{Command, Start};
 use crate::base::property::Property;
-use crate::base::serialized_name::serialized_name;
 use crate::base::time::Span;
 use crate::base::workloads::CommandExt;
-use schemars::JsonSchema;
 use seaworthy_history::workloads::{self as checked, Promises};
-use serde::{Deserialize, Serialize};
+use seaworthy_protocol::workloads::Kind;
+use serde::Deserialize;
 use std::num::NonZeroU64;
 
 /// The time after which a queue delivers a message again at the latest, unless it declares another.
@@ -16,32 +15,10 @@ const USUAL_REDELIVERY: Span = Span::seconds(60);
 /// The longest such time that a queue can declare, in microseconds: an hour.
 const REDELIVERY_MAX: u64 = 3_600_000_000;
 
-/// A kind of operations with its checker.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "snake_case")]
-#[schemars(rename = "WorkloadName")]
-pub enum Kind {
-    /// Keys whose values are read, written, deleted and compared.
-    Register,
-    /// Numbers to which clients add.
-    Counter,
-    /// Appends to several lists and reads of them, at once.
-    Transactions,
-    /// One sequence of entries, to which clients append and subscribe.
-    Log,
-    /// Messages that are put, taken and confirmed.
-    Queue,
-}
-
-impl Kind {
-    pub(crate) const ALL: [Self; 5] =
-        [Self::Register, Self::Counter, Self::Transactions, Self::Log, Self::Queue];
-
-    pub fn name(self) -> String {
-        serialized_name(&self)
-    }
-
-    pub(crate) fn property(self) -> Property {
+#[doc(hidden)]
+#[easy_ext::ext(KindExt)]
+pub impl Kind {
+    fn property(self) -> Property {
         match self {
             Self::Register => Property::REGISTER,
             Self::Counter => Property::COUNTER,
@@ -52,11 +29,11 @@ impl Kind {
     }
 
     /// The workload that a property judges.
-    pub fn of(property: Property) -> Option<Self> {
+    fn of(property: Property) -> Option<Kind> {
         Self::ALL.into_iter().find(|kind| kind.property() == property)
     }
 
-    pub(crate) fn checked(self) -> checked::Workload {
+    fn checked(self) -> checked::Workload {
         match self {
             Self::Register => checked::Workload::Register,
             Self::Counter => checked::Workload::Counter,
@@ -65,20 +42,15 @@ impl Kind {
             Self::Queue => checked::Workload::Queue,
         }
     }
+}
 
-    /// The names of its options, and the operations that a server may lack.
-    fn choices(self) -> (&'static [&'static str], &'static [&'static str]) {
-        match self {
-            Self::Register => (&["without", "stale_reads"], &["delete", "cas"]),
-            Self::Counter => (&["stale_reads"], &[]),
-            Self::Transactions => (&["isolation"], &[]),
-            Self::Log => {
-                (&["tombstones", "trims", "starts_ahead", "repeated_deliveries", "repeated_appends"], &[])
-            }
-            Self::Queue => {
-                (&["without", "redelivers", "redelivers_within", "repeated_deliveries"], &["confirm"])
-            }
-        }
+fn option_names(kind: Kind) -> &'static [&'static str] {
+    match kind {
+        Kind::Register => &["without", "stale_reads"],
+        Kind::Counter => &["stale_reads"],
+        Kind::Transactions => &["isolation"],
+        Kind::Log => &["tombstones", "trims", "starts_ahead", "repeated_deliveries", "repeated_appends"],
+        Kind::Queue => &["without", "redelivers", "redelivers_within", "repeated_deliveries"],
     }
 }
 
@@ -217,7 +189,8 @@ impl Workload {
 
     /// Refuses an option of another workload.
     pub(crate) fn validate(&self) -> Result<(), String> {
-        let (options, name, (allowed, optional)) = (&self.options, self.kind.name(), self.kind.choices());
+        let (options, name, allowed) = (&self.options, self.kind.name(), option_names(self.kind));
+        let optional = Vec::from_iter(self.kind.operations().filter(|it| it.is_optional).map(|it| it.name));
         let given = [
             ("without", !options.without.is_empty()),
             ("stale_reads", options.stale_reads),
@@ -262,15 +235,8 @@ pub impl Workload {
 
     /// The `type` of each of its operations.
     fn operations(&self) -> Vec<&'static str> {
-        let all: &[&str] = match self.kind {
-            Kind::Register => &["read", "write", "delete", "cas"],
-            Kind::Counter => &["add", "read_counter"],
-            Kind::Transactions => &["transaction"],
-            Kind::Log if self.options.tombstones => &["append", "tombstone", "subscribe", "receive"],
-            Kind::Log => &["append", "subscribe", "receive"],
-            Kind::Queue => &["put", "take", "confirm"],
-        };
-        all.iter().copied().filter(|name| !self.lacks(name)).collect()
+        let has = |name: &&str| !self.lacks(name) && (*name != "tombstone" || self.options.tombstones);
+        self.kind.operations().map(|operation| operation.name).filter(has).collect()
     }
 
     /// Whether a client may give this command.
@@ -307,13 +273,4 @@ pub fn promises(workloads: &[Workload]) -> Promises {
         }
     }
     promises
-}
-
-#[doc(hidden)]
-#[easy_ext::ext(CommandKindExt)]
-pub impl Command {
-    fn kind(&self) -> Option<Kind> {
-        let workload = self.checked().workload();
-        Kind::ALL.into_iter().find(|kind| Some(kind.checked()) == workload)
-    }
 }

@@ -8,10 +8,11 @@ mod values;
 mod words;
 
 pub use answer::{Answer, Entries, Entry};
-pub use command::{Access, Command, CommandExt, Start};
+pub use command::{Command, CommandExt, Start};
 #[cfg(feature = "process")]
 pub(crate) use declared::Options;
-pub use declared::{CommandKindExt, Kind, Workload, WorkloadExt, promises};
+pub use declared::{KindExt, Workload, WorkloadExt, promises};
+pub use seaworthy_protocol::workloads::{Access, Kind};
 pub use values::without_size;
 pub(crate) use values::{SIZE_MAX, with_size};
 pub use words::{answer_words, command_words};

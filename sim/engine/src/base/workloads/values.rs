@@ -2,8 +2,7 @@
 
 use crate::base::short_text::printable;
 use seaworthy_history::Value;
-use serde::de::Error;
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use seaworthy_protocol::workloads::values::number;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 /// The most bytes of a value.
@@ -48,58 +47,8 @@ pub(super) fn shorten(value: &mut String) {
     }
 }
 
-/// Only the plain spelling of a number is that number.
-pub(super) fn number(text: &str) -> Option<i64> {
-    text.parse().ok().filter(|number: &i64| number.to_string() == text)
-}
-
 pub(super) fn checked_value(text: &str) -> Value {
     number(text).map_or_else(|| Value::Text(text.into()), Value::Integer)
-}
-
-pub(super) fn to_json(text: &str) -> serde_json::Value {
-    number(text).map_or_else(|| text.into(), Into::into)
-}
-
-/// `None` unless it is a whole number, or a text that is not empty.
-pub(super) fn from_json(json: &serde_json::Value) -> Option<String> {
-    let number = || json.as_number().filter(|number| !number.is_f64()).map(ToString::to_string);
-    json.as_str().filter(|text| !text.is_empty()).map(str::to_owned).or_else(number)
-}
-
-/// A value in JSON.
-pub(super) mod text {
-    use super::*;
-
-    pub(in super::super) fn serialize<S: Serializer>(text: &str, serializer: S) -> Result<S::Ok, S::Error> {
-        to_json(text).serialize(serializer)
-    }
-
-    pub(in super::super) fn deserialize<'de, D: Deserializer<'de>>(
-        deserializer: D,
-    ) -> Result<String, D::Error> {
-        from_json(&Deserialize::deserialize(deserializer)?)
-            .ok_or_else(|| D::Error::custom("a value is a whole number or a text that is not empty"))
-    }
-}
-
-/// The same, or null.
-pub(super) mod optional_text {
-    use super::*;
-
-    pub(in super::super) fn serialize<S: Serializer>(
-        text: &Option<String>,
-        serializer: S,
-    ) -> Result<S::Ok, S::Error> {
-        text.as_deref().map(to_json).serialize(serializer)
-    }
-
-    pub(in super::super) fn deserialize<'de, D: Deserializer<'de>>(
-        deserializer: D,
-    ) -> Result<Option<String>, D::Error> {
-        let json = Option::<serde_json::Value>::deserialize(deserializer)?;
-        json.map(|json| text::deserialize(json).map_err(D::Error::custom)).transpose()
-    }
 }
 
 #[cfg(test)]

@@ -5,7 +5,7 @@ use crate::base::history::{ClientId, HistoryEvent, OperationId};
 use crate::base::property::{Property, PropertyRule, Violation};
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Span;
-use crate::base::workloads::{Carrier, Command, Kind, promises};
+use crate::base::workloads::{Carrier, Command, Kind, KindExt, promises};
 use crate::checking::ApplicationChecker;
 use crate::checking::linearizability::Contradiction;
 use seaworthy_core::Application;

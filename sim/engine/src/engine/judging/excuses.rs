@@ -7,7 +7,7 @@ use crate::base::property::reported::rule_in;
 use crate::base::property::{Definition, Property, PropertyExt, PropertyRule, TABLE, rule};
 use crate::base::service::Attendance;
 use crate::base::time::Time;
-use crate::base::workloads::Kind;
+use crate::base::workloads::{Kind, KindExt};
 use crate::checking::Checkers;
 use crate::engine::host::position;
 use crate::engine::report::NotJudged;

@@ -4,7 +4,7 @@
 use super::FoundViolation;
 use crate::base::fault::FaultKind;
 use crate::base::property::Property;
-use crate::base::workloads::Kind;
+use crate::base::workloads::{Kind, KindExt};
 use crate::engine::report::FoundViolationExt;
 
 /// The faults of a disk, the gravest first: each with its sentence, and the words of its cause.

@@ -20,8 +20,10 @@ impl CommandValues {
         };
         let keys = match &known {
             Command::Transaction { accesses } => {
+                #[deny(clippy::wildcard_enum_match_arm)]
                 let key = |access: &Access| match access {
                     Access::Read { key } | Access::Append { key, .. } => key.clone(),
+                    _ => unreachable!("the lint demands an arm for each variant"),
                 };
                 accesses.iter().map(key).collect()
             }

@@ -6,7 +6,7 @@ use crate::base::interruption::RunDeadline;
 use crate::base::property::Property;
 use crate::base::shared_sort::tree_of;
 use crate::base::time::Time;
-use crate::base::workloads::Kind;
+use crate::base::workloads::{Kind, KindExt};
 use crate::engine::judging::until_panic;
 use crate::engine::report::{Cutoff, FoundViolation, InternalReached, RunReport};
 use crate::engine::trace::{InternalRecording, Recording};

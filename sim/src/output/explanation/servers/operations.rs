@@ -1,7 +1,7 @@
 //! The operations that contradict each other, with their lines in the trace of a server.
 
 use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
-use crate::base::workloads::{Command, CommandExt, CommandKindExt, answer_words, command_words};
+use crate::base::workloads::{Command, CommandExt, answer_words, command_words};
 use crate::engine::trace::long_values::{CommandValues, values_of_answer};
 use crate::engine::trace::{DataFlow, Recording, RecordingExt, TraceEvent};
 use crate::interface::host::HostId;

@@ -10,7 +10,7 @@ use super::workloads::{declared, operation_named, with_commands};
 use crate::base::fault::FAULT_KINDS;
 use crate::systems::process::hello::check_unchecked;
 use seaworthy_protocol::commands::{Commands, Guarantee, NAME_RULE, STALL, is_name};
-use seaworthy_protocol::operations::Operation;
+use seaworthy_protocol::workloads::Operation;
 use std::ops::Range;
 
 /// The longest value that a command gets. Linux limits a variable to 128 KiB.
@@ -114,7 +114,8 @@ impl Rules<'_> {
         let misspelled = operations.keys().filter(|name| operation_named(name).is_none());
         let meant = Vec::from_iter(misspelled.filter_map(|name| closest(name, &all)));
         for operation @ Operation { name, workload, is_optional, .. } in with_commands() {
-            let Some(options) = declared.get(*workload) else { continue };
+            let workload = workload.name();
+            let Some(options) = declared.get(&workload) else { continue };
             let is_needed = !is_optional || *name == "tombstone" && options["tombstones"] == true;
             if is_needed && !operations.contains_key(*name) && !meant.contains(name) {
                 let message = format!("the workload `{workload}` needs a command for `{name}`");
@@ -129,9 +130,9 @@ impl Rules<'_> {
         let (declared, all) = (declared(&self.keys.workloads, self.commands), operation_names());
         for name in self.commands.operations.keys() {
             let unknown = format!("there is no operation `{name}`");
-            let (message, help) = match operation_named(name) {
-                Some(operation) if declared.contains_key(operation.workload) => continue,
-                Some(Operation { workload, .. }) => (
+            let (message, help) = match operation_named(name).map(|operation| operation.workload.name()) {
+                Some(workload) if declared.contains_key(&workload) => continue,
+                Some(workload) => (
                     format!("`{name}` belongs to the workload `{workload}`, which the file does not name"),
                     format!("add `{workload}` to `workloads`, or remove `{name}`"),
                 ),
@@ -182,7 +183,7 @@ impl Rules<'_> {
                 format!("describe it, as in: {}", as_table(name))
             }
             None if let Some(operation) = operation_named(name) => {
-                format!("name its workload, as in: workloads = [{:?}]", operation.workload)
+                format!("name its workload, as in: workloads = [{:?}]", operation.workload.name())
             }
             None => format!("the operations of a linearizable system are: {}", built_in.join(", ")),
         };

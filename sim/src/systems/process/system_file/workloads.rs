@@ -2,7 +2,7 @@
 
 use schemars::{Schema, SchemaGenerator, json_schema};
 use seaworthy_protocol::commands::Commands;
-use seaworthy_protocol::operations::{OPERATIONS, Operation};
+use seaworthy_protocol::workloads::{Kind, OPERATIONS, Operation};
 use serde_json::{Map, Value, json};
 
 /// Those that `operations` can name. `receive` has no command, because it takes the lines of `subscribe`.
@@ -19,7 +19,7 @@ pub(super) fn declared(workloads: &Value, commands: &Commands) -> Map<String, Va
     let mut declared =
         crate::systems::process::workloads::by_name(workloads).expect("the schema has checked it");
     for operation in OPERATIONS.iter().filter(|it| it.is_optional && !commands.operations.is_empty()) {
-        let Some(Value::Object(options)) = declared.get_mut(operation.workload) else { continue };
+        let Some(Value::Object(options)) = declared.get_mut(&operation.workload.name()) else { continue };
         match (operation.name, commands.operations.contains_key(operation.name)) {
             ("tombstone", true) => drop(options.entry("tombstones").or_insert(true.into())),
             ("tombstone", false) | (_, true) => {}
@@ -36,61 +36,47 @@ pub(super) fn declared(workloads: &Value, commands: &Commands) -> Map<String, Va
 
 /// The schema of the key: a list of names, or a table from names to options.
 pub(super) fn schema(_: &mut SchemaGenerator) -> Schema {
-    let flag = |description: &str| json!({"description": description, "type": "boolean"});
-    let without = |description: &str, workload: &str| {
-        let optional = Vec::from_iter(of(workload).filter(|it| it.is_optional).map(|it| it.name));
-        json!({"description": description, "type": "array", "items": {"type": "string", "enum": optional}})
-    };
-    let options = [
-        (
-            "register",
-            json!({
-                "without": without("The operations that the server lacks.", "register"),
-                "stale_reads": flag("A read may show an earlier value."),
-            }),
-        ),
-        ("counter", json!({"stale_reads": flag("A read may show an earlier sum.")})),
-        (
-            "transactions",
-            json!({
-                "isolation": {"type": "string", "enum": ["strict_serializable", "serializable", "snapshot_isolation"]},
-            }),
-        ),
-        (
-            "log",
-            json!({
-                "tombstones": flag("The server has the operation tombstone."),
-                "trims": flag("The server may drop old entries."),
-                "starts_ahead": flag("A subscription may begin beyond the end."),
-                "repeated_deliveries": flag("A subscriber may get an entry again."),
-                "repeated_appends": flag("One append may be stored twice."),
-            }),
-        ),
-        (
-            "queue",
-            json!({
-                "without": without("Without confirm, a take removes the message.", "queue"),
-                "redelivers": flag("A message that is not confirmed comes again by itself."),
-                "redelivers_within": {
-                    "description": "The longest time after which a message that is not confirmed comes again. The default is 60s.",
-                    "type": "string", "format": "time",
-                },
-                "repeated_deliveries": flag("A message may come again after its confirm."),
-            }),
-        ),
-    ];
-    let names = Vec::from_iter(options.iter().map(|(name, _)| *name));
-    let tables = Value::from_iter(options.into_iter().map(|(name, options)| {
-        let description =
-            format!("Its operations: {}.", Vec::from_iter(of(name).map(|it| it.name)).join(", "));
-        (name, json!({"description": description, "type": "object", "properties": options}))
+    let tables = Value::from_iter(Kind::ALL.map(|kind| {
+        let operations = Vec::from_iter(kind.operations().map(|operation| operation.name));
+        let description = format!("Its operations: {}.", operations.join(", "));
+        (kind.name(), json!({"description": description, "type": "object", "properties": options(kind)}))
     }));
     json_schema!({
         "type": ["array", "object"], "minItems": 1, "minProperties": 1,
-        "items": {"type": "string", "enum": names}, "properties": tables,
+        "items": {"type": "string", "enum": Kind::ALL}, "properties": tables,
     })
 }
 
-fn of(workload: &str) -> impl Iterator<Item = &'static Operation> {
-    OPERATIONS.iter().filter(move |operation| operation.workload == workload)
+fn options(kind: Kind) -> Value {
+    let flag = |description: &str| json!({"description": description, "type": "boolean"});
+    let without = |description: &str| {
+        let optional = Vec::from_iter(kind.operations().filter(|it| it.is_optional).map(|it| it.name));
+        json!({"description": description, "type": "array", "items": {"type": "string", "enum": optional}})
+    };
+    match kind {
+        Kind::Register => json!({
+            "without": without("The operations that the server lacks."),
+            "stale_reads": flag("A read may show an earlier value."),
+        }),
+        Kind::Counter => json!({"stale_reads": flag("A read may show an earlier sum.")}),
+        Kind::Transactions => json!({
+            "isolation": {"type": "string", "enum": ["strict_serializable", "serializable", "snapshot_isolation"]},
+        }),
+        Kind::Log => json!({
+            "tombstones": flag("The server has the operation tombstone."),
+            "trims": flag("The server may drop old entries."),
+            "starts_ahead": flag("A subscription may begin beyond the end."),
+            "repeated_deliveries": flag("A subscriber may get an entry again."),
+            "repeated_appends": flag("One append may be stored twice."),
+        }),
+        Kind::Queue => json!({
+            "without": without("Without confirm, a take removes the message."),
+            "redelivers": flag("A message that is not confirmed comes again by itself."),
+            "redelivers_within": {
+                "description": "The longest time after which a message that is not confirmed comes again. The default is 60s.",
+                "type": "string", "format": "time",
+            },
+            "repeated_deliveries": flag("A message may come again after its confirm."),
+        }),
+    }
 }

@@ -4,7 +4,7 @@ use crate::base::history::Completion;
 use crate::base::shared_sort::SharedSort;
 use crate::base::short_text::first_items;
 use crate::base::sorted_map::SortedMap;
-use crate::base::workloads::{Access, Answer, Command, CommandKindExt, Kind};
+use crate::base::workloads::{Access, Answer, Command, CommandExt, Kind};
 use std::cmp::Reverse;
 
 /// The most keys that are updated again, for each way in which their last update has ended.
@@ -129,9 +129,11 @@ fn keys_of(command: &Command) -> (Vec<&str>, Vec<&str>) {
         Command::Transaction { accesses } => {
             let (mut read, mut updated) = (Vec::new(), Vec::new());
             for access in accesses {
+                #[deny(clippy::wildcard_enum_match_arm)]
                 match access {
                     Access::Read { key } => read.push(key.as_str()),
                     Access::Append { key, .. } => updated.push(key.as_str()),
+                    _ => unreachable!("the lint demands an arm for each variant"),
                 }
             }
             (read, updated)

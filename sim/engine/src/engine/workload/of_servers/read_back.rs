@@ -8,7 +8,7 @@ use super::copies::Copies;
 use crate::base::history::{ClientId, Completion};
 use crate::base::sorted_map::{SortedMap, SortedSet};
 use crate::base::time::{Span, Time};
-use crate::base::workloads::{Access, Answer, Command, CommandExt, CommandKindExt, Kind, Start};
+use crate::base::workloads::{Access, Answer, Command, CommandExt, Kind, Start};
 use seaworthy_core::types::NodeId;
 use std::collections::VecDeque;
 
@@ -287,7 +287,7 @@ impl LastReads {
             (Command::Transaction { accesses }, _) => {
                 self.updated.extend(accesses.iter().filter_map(|access| match access {
                     Access::Append { key, .. } => Some((Kind::Transactions, key.clone())),
-                    Access::Read { .. } => None,
+                    _ => None,
                 }));
             }
             (_, kind) => self.updated.extend(kind.map(|kind| (kind, command.key().to_owned()))),

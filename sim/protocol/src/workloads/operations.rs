@@ -1,0 +1,123 @@
+//! The table of the operations of all workloads.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// A kind of operations with its checker.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+#[schemars(rename = "WorkloadName")]
+pub enum Kind {
+    /// Keys whose values are read, written, deleted and compared.
+    Register,
+    /// Numbers to which clients add.
+    Counter,
+    /// Appends to several lists and reads of them, at once.
+    Transactions,
+    /// One sequence of entries, to which clients append and subscribe.
+    Log,
+    /// Messages that are put, taken and confirmed.
+    Queue,
+}
+
+/// A row of the table.
+#[derive(Debug)]
+pub struct Operation {
+    /// The `type` of its commands.
+    pub name: &'static str,
+    /// The workload to which it belongs.
+    pub workload: Kind,
+    /// Whether a server may lack it.
+    pub is_optional: bool,
+    /// The fields of its commands, besides `type`.
+    pub fields: &'static [&'static str],
+    /// What a server answers.
+    pub answer: AnswerKind,
+    /// Whether none of its commands changes data.
+    pub only_reads: bool,
+}
+
+/// What an operation is answered with.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum AnswerKind {
+    /// Anything: only its arrival counts.
+    Done,
+    /// A value, or none.
+    Value,
+    /// Whether a compare-and-set has found its value.
+    Swapped,
+    /// The value of a counter.
+    Sum,
+    /// A list for each read of a transaction.
+    Lists,
+    /// The position of a new entry in the log.
+    Position,
+    /// The same, or none if no entry was made.
+    OptionalPosition,
+    /// The next entries of a subscription.
+    Entries,
+}
+
+macro_rules! operations {
+    ($($variant:ident { $($field:ident),* } = $name:literal, $workload:ident, $need:ident, $answer:ident, $effect:ident;)*) => {
+        /// The `type` of a command.
+        #[allow(missing_docs)]
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+        pub enum OperationType {
+            $(#[serde(rename = $name)] $variant,)*
+        }
+
+        /// All operations, in the order of their workloads.
+        pub static OPERATIONS: &[Operation] = &[$(Operation {
+            name: $name,
+            workload: Kind::$workload,
+            is_optional: operations!(@$need),
+            fields: &[$(stringify!($field)),*],
+            answer: AnswerKind::$answer,
+            only_reads: operations!(@$effect),
+        }),*];
+    };
+    (@optional) => { true };
+    (@required) => { false };
+    (@reads) => { true };
+    (@updates) => { false };
+}
+
+operations! {
+    Read { key }                = "read",         Register,     required, Value,            reads;
+    Write { key, value }        = "write",        Register,     required, Done,             updates;
+    Delete { key }              = "delete",       Register,     optional, Done,             updates;
+    Cas { key, from, to }       = "cas",          Register,     optional, Swapped,          updates;
+    Add { key, value }          = "add",          Counter,      required, Done,             updates;
+    ReadCounter { key }         = "read_counter", Counter,      required, Sum,              reads;
+    Transaction { accesses }    = "transaction",  Transactions, required, Lists,            updates;
+    Append { key, value }       = "append",       Log,          required, Position,         updates;
+    Tombstone { key }           = "tombstone",    Log,          optional, OptionalPosition, updates;
+    Subscribe { from, wait_ms } = "subscribe",    Log,          required, Entries,          reads;
+    Receive { wait_ms }         = "receive",      Log,          required, Entries,          reads;
+    Put { value }               = "put",          Queue,        required, Done,             updates;
+    Take { wait_ms }            = "take",         Queue,        required, Value,            updates;
+    Confirm { value }           = "confirm",      Queue,        optional, Done,             updates;
+}
+
+impl OperationType {
+    /// Its row of the table.
+    pub fn row(self) -> &'static Operation {
+        &OPERATIONS[self as usize]
+    }
+}
+
+impl Kind {
+    /// All workloads.
+    pub const ALL: [Self; 5] = [Self::Register, Self::Counter, Self::Transactions, Self::Log, Self::Queue];
+
+    /// The name in declarations and scenarios.
+    pub fn name(self) -> String {
+        serde_json::json!(self).as_str().expect("a variant without fields is its name").to_owned()
+    }
+
+    /// Its rows of the table.
+    pub fn operations(self) -> impl Iterator<Item = &'static Operation> {
+        OPERATIONS.iter().filter(move |operation| operation.workload == self)
+    }
+}
