@@ -1,14 +1,15 @@
 //! The host's conversation with the simulator: `hello`, `start`, and then one output and one input for each step.
 
-use crate::driver::{self, Driver};
+use crate::driver::{self, Driver, MemberChange};
 use crate::io;
 use crate::kernel::Kernel;
 use crate::outcome::Stop;
 use crate::output::Ending;
-use crate::protocol::{Event, Input, InputKind, Start};
+use crate::protocol::{Input, InputKind, Start};
 use crate::real::{confinement, heap, turns, vdso};
 use rustix::io::Errno;
 use seaworthy_protocol::commands::STALL;
+use seaworthy_protocol::host::{HostEvent, HostIdExt};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::process::ExitCode;
@@ -162,20 +163,34 @@ impl Kernel {
         self.connection.send();
     }
 
-    fn on_event(&mut self, event: Event) {
+    #[deny(clippy::wildcard_enum_match_arm)]
+    fn on_event(&mut self, event: HostEvent) {
         match event {
-            Event::Terminate => driver::on_terminate(self),
-            Event::Operate { command, to } => driver::on_operate(self, command, to),
-            Event::Reseed { seed } => self.reseed(seed),
-            Event::ChangeMembers(change) => driver::on_change_members(self, change),
-            Event::AfterFaults { to } => driver::on_after_faults(self, to),
-            Event::LateTimers => self.holds_timers = true,
-            Event::WallClock { offset } => {
+            HostEvent::Terminate => driver::on_terminate(self),
+            HostEvent::Operate { command, to } => driver::on_operate(self, command, to.number()),
+            HostEvent::Reseed { seed } => self.reseed(seed),
+            HostEvent::ChangeMembers { id, step, node, to, members } => {
+                let change = MemberChange { id, step, node: node.number(), to: to.number(), members };
+                driver::on_change_members(self, change);
+            }
+            HostEvent::AfterFaults { to } => driver::on_after_faults(self, to.number()),
+            HostEvent::LateTimers => self.holds_timers = true,
+            HostEvent::WallClock { offset } => {
                 self.clock.set_wall_offset(offset);
                 // Each call that waits for a time of the wall clock computes its deadline again.
                 self.scheduler.wake_all();
             }
-            event => io::on_event(self, event),
+            HostEvent::Accepted { .. }
+            | HostEvent::Connected { .. }
+            | HostEvent::Received { .. }
+            | HostEvent::Ended { .. }
+            | HostEvent::Failed { .. }
+            | HostEvent::Writable { .. }
+            | HostEvent::Datagram { .. }
+            | HostEvent::DatagramRefused { .. }
+            | HostEvent::Synced { .. }
+            | HostEvent::Disk { .. } => io::on_event(self, event),
+            _ => unreachable!("the lint demands an arm for each variant"),
         }
     }
 }

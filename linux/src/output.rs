@@ -1,6 +1,6 @@
 //! The output of a step, while it is collected.
 
-use crate::protocol::{Call, HostStart};
+use seaworthy_protocol::host::{Call, HostStart};
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, VecDeque};
@@ -55,7 +55,7 @@ impl Output {
         }
     }
 
-    pub(crate) fn call(&mut self, call: &Call<'_>) {
+    pub(crate) fn call(&mut self, call: &Call) {
         self.sends += u64::from(matches!(call, Call::Send { .. } | Call::Datagram { .. }));
         self.push("calls", call);
     }

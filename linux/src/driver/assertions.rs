@@ -2,8 +2,8 @@
 
 use crate::kernel::Kernel;
 use crate::output::Ending;
-use crate::protocol::Call;
 use seaworthy_protocol::commands::{NAME_RULE, is_name};
+use seaworthy_protocol::host::Call;
 use serde::Deserialize;
 
 /// The bytes of a text that reach the report.
@@ -29,8 +29,8 @@ impl Assertion {
     pub(super) fn state(&self, kernel: &mut Kernel) {
         let Self { name, holds, text } = self;
         if kernel.driver.stated.insert((name.clone(), *holds)) {
-            let text = Some(&text[..text.floor_char_boundary(TEXT_MAX)]).filter(|text| !text.is_empty());
-            kernel.output.call(&Call::Assert { name, holds: *holds, text });
+            let text = text[..text.floor_char_boundary(TEXT_MAX)].to_owned();
+            kernel.output.call(&Call::Assert { name: name.clone(), holds: *holds, text });
         }
     }
 }

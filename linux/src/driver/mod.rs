@@ -16,6 +16,7 @@ mod operator;
 
 pub(crate) use assertions::on_statement;
 pub(crate) use forbidden_lines::{on_file_write, on_print};
+pub(crate) use operator::MemberChange;
 
 use crate::clock::SECOND;
 use crate::io;
@@ -23,7 +24,7 @@ use crate::kernel::Kernel;
 use crate::machine::{Machine, OPERATOR};
 use crate::output::Ending;
 use crate::process::{Exit, Pid};
-use crate::protocol::{MemberChange, Request, Start};
+use crate::protocol::{Request, Start};
 use forbidden_lines::ForbiddenLines;
 use launch::Launch;
 use line_client::LineClient;

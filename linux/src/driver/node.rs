@@ -7,7 +7,8 @@ use crate::kernel::Kernel;
 use crate::output::Ending;
 use crate::process::Exit;
 use crate::protocol::Start;
-use seaworthy_protocol::commands::{Commands, FINISHED};
+use seaworthy_protocol::commands::Commands;
+use seaworthy_protocol::process_end::FINISHED;
 use serde_json::json;
 
 /// A failure waits so many nanoseconds at most for the end of its node, which a shell or a parent may pass on.

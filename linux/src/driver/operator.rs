@@ -6,8 +6,8 @@ use crate::io::Stdio;
 use crate::kernel::Kernel;
 use crate::output::Ending;
 use crate::process::Exit;
-use crate::protocol::{Call, MemberChange};
 use seaworthy_protocol::commands::Commands;
+use seaworthy_protocol::host::{Call, HostId, MemberStep, MemberStepExt, host_with_number};
 
 /// The time between two attempts at `after_faults`. A node has just been started again, and may not listen yet.
 const PAUSE: u64 = SECOND / 4;
@@ -19,6 +19,17 @@ pub(super) struct Operator {
     running: Vec<Task>,
     /// The nodes for which `after_faults` has failed, each with the time of the next attempt.
     repetitions: Vec<(u64, u64)>,
+}
+
+/// One step of a join or a removal.
+pub(crate) struct MemberChange {
+    pub(crate) id: u64,
+    pub(crate) step: MemberStep,
+    pub(crate) node: u64,
+    /// The member to ask.
+    pub(crate) to: u64,
+    /// Without `node`.
+    pub(crate) members: Vec<HostId>,
 }
 
 struct Task {
@@ -70,20 +81,22 @@ impl Operator {
     }
 
     pub(super) fn change_members(&mut self, kernel: &mut Kernel, change: MemberChange) {
-        let MemberChange { id, ref step, node, to, ref members } = change;
+        let MemberChange { id, step, node, to, ref members } = change;
         // Another attempt has done the earlier step. One that still runs could undo this step.
         self.running.retain(|task| {
-            let is_earlier = matches!(&task.purpose, Purpose::Change(other, _) if (&other.step, other.node) != (step, node));
+            let is_earlier = matches!(&task.purpose, Purpose::Change(other, _) if (other.step, other.node) != (step, node));
             if is_earlier {
                 task.job.signal(kernel, libc::SIGKILL);
             }
             !is_earlier
         });
         let commands = self.commands.members.as_ref().expect("`hello` has declared them");
-        let script = match step.as_str() {
-            "add" => commands.add.as_ref(),
-            "promote" => commands.promote.as_ref(),
-            _ => Some(&commands.remove),
+        #[deny(clippy::wildcard_enum_match_arm)]
+        let script = match step {
+            MemberStep::Add => commands.add.as_ref(),
+            MemberStep::Promote => commands.promote.as_ref(),
+            MemberStep::Remove => Some(&commands.remove),
+            _ => unreachable!("the lint demands an arm for each variant"),
         };
         let Some(script) = script else {
             return kernel.output.call(&Call::MembersChanged { id, done: true });
@@ -93,7 +106,7 @@ impl Operator {
         variables
             .extend(shell::of_node(node).into_iter().map(|(name, value)| (format!("NODE_{name}"), value)));
         let job = self.shell.run(kernel, script, variables, [Stdio::Null, Stdio::Log, Stdio::Log]);
-        let what = format!("`{step}` of n{node} at n{to}");
+        let what = format!("`{}` of n{node} at n{to}", step.name());
         self.running.push(Task {
             what,
             job,
@@ -123,7 +136,9 @@ impl Operator {
             }
             let done = matches!(exit, Some(Exit::Code(0)));
             match *purpose {
-                Purpose::Command(ref command) => kernel.output.call(&Call::Operated { command, done }),
+                Purpose::Command(ref command) => {
+                    kernel.output.call(&Call::Operated { command: command.clone(), done })
+                }
                 Purpose::Change(MemberChange { id, .. }, _) => {
                     // A process that is left could repeat this step after a later one.
                     job.signal(kernel, libc::SIGKILL);
@@ -131,7 +146,7 @@ impl Operator {
                 }
                 Purpose::AfterFaults { node } if done => {
                     kernel.output.print(format!("{what} has succeeded\n").as_bytes());
-                    kernel.output.call(&Call::AfterFaultsDone { node });
+                    kernel.output.call(&Call::AfterFaultsDone { node: host_with_number(node) });
                 }
                 Purpose::AfterFaults { node } => self.repetitions.push((node, now + PAUSE)),
             }

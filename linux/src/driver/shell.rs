@@ -8,6 +8,7 @@ use crate::output::Ending;
 use crate::process::{Command, Exit, Pid};
 use crate::protocol::Start;
 use seaworthy_protocol::commands::Commands;
+use seaworthy_protocol::host::{HostId, HostIdExt};
 use std::collections::BTreeMap;
 
 const SHELL: &str = "/bin/sh";
@@ -131,7 +132,8 @@ pub(super) fn of_node(id: u64) -> Variables {
     variables([("ID", id.to_string()), ("IP", address(id))])
 }
 
-pub(super) fn of_members(members: &[u64]) -> Variables {
+pub(super) fn of_members(members: &[HostId]) -> Variables {
+    let members = &Vec::from_iter(members.iter().map(|member| member.number()));
     variables([("MEMBER_IDS", list(members, |id| id.to_string())), ("MEMBER_IPS", list(members, address))])
 }
 

@@ -29,7 +29,7 @@ use crate::machine::OPERATOR;
 use crate::outcome::{Errno, Result, Stop};
 use crate::output::Ending;
 use crate::process::Pid;
-use crate::protocol::{Event, Start};
+use crate::protocol::Start;
 use crate::scheduler::Channel;
 use descriptors::Table;
 use files::disk;
@@ -42,6 +42,7 @@ use files::volume::Volume;
 use files::watches::Watches;
 use pseudo_files::{DATA, NAMELESS_DEVICE};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+use seaworthy_protocol::host::HostEvent;
 use sockets::socket::Network;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -115,10 +116,10 @@ pub(crate) fn start(kernel: &mut Kernel, start: &Start) -> Result<()> {
 }
 
 /// Takes an event of the disk or the network.
-pub(crate) fn on_event(kernel: &mut Kernel, event: Event) {
+pub(crate) fn on_event(kernel: &mut Kernel, event: HostEvent) {
     match event {
-        Event::Synced { id, failed } => syncs::on_synced(kernel, id, failed),
-        Event::Disk { is_full } => kernel.io.fixed().data.volume.is_full.set(is_full),
+        HostEvent::Synced { id, failed } => syncs::on_synced(kernel, id, failed),
+        HostEvent::Disk { is_full } => kernel.io.fixed().data.volume.is_full.set(is_full),
         event => sockets::events::on_event(kernel, event),
     }
 }

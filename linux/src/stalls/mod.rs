@@ -12,10 +12,11 @@ use crate::machine::OPERATOR;
 use crate::memory::{Address, CodePage};
 use crate::outcome::Wait;
 use crate::process::Pid;
-use crate::protocol::{Event, Input, Start};
+use crate::protocol::{Input, Start};
 use crate::real::cpu::{Fault, Trap};
 use firing::Firing;
 use seaworthy_protocol::commands::STALL;
+use seaworthy_protocol::host::HostEvent;
 use sites::Sites;
 use std::collections::{BTreeMap, VecDeque};
 
@@ -89,8 +90,10 @@ impl Stalls {
         // Threads that poll for a stalled one make many steps. If these asked, each stall would cause further ones, and removing
         // it would change the numbers of all later questions.
         self.asks = self.is_on && (!input.events.is_empty() || self.ends.iter().all(|end| *end <= previous));
-        self.is_networked |=
-            input.events.iter().any(|event| matches!(event, Event::Received { .. } | Event::Datagram { .. }));
+        self.is_networked |= input
+            .events
+            .iter()
+            .any(|event| matches!(event, HostEvent::Received { .. } | HostEvent::Datagram { .. }));
         self.questions += u64::from(self.asks);
         self.early_questions_left = self.early_questions_left.saturating_sub(1);
         if self.asks && has_stall(&input.fires) {

@@ -16,9 +16,6 @@ pub const HELLO_VARIABLE: &str = "SEAWORTHY_HOST_HELLO";
 /// With this variable, each system call is a line of the log.
 pub const TRACE_VARIABLE: &str = "SEAWORTHY_TRACE_CALLS";
 
-/// The mark of a program that tests itself, and has exited with 0. A sweep says if no run has got that far.
-pub const FINISHED: &str = "the program has finished";
-
 /// The fault point at which a host stalls threads. `unsupported_faults` can name it.
 pub const STALL: &str = "stall";
 

@@ -1,8 +1,13 @@
 //! What the simulator and the host of Linux programs say to each other.
 //!
 //! Users reach a part of it through `seaworthy-sim`. All else may change with each version.
+//!
+//! The released enums are not exhaustive, so a `match` in another crate needs a wildcard. One that must handle each variant denies
+//! `clippy::wildcard_enum_match_arm`, which fails if the wildcard stands for any variant.
 
 #![forbid(unsafe_code)]
 
-pub mod commands;
+pub mod process_end;
+pub mod host;
 pub mod workloads;
+pub mod commands;

@@ -9,7 +9,7 @@ use crate::driver;
 use crate::io::errors::require;
 use crate::kernel::Kernel;
 use crate::outcome::{Errno, Result, unsupported};
-use crate::protocol::{Call, FileKind};
+use seaworthy_protocol::host::{Call, FileKind};
 use std::ops::Range;
 use std::rc::Rc;
 
@@ -93,16 +93,16 @@ pub(super) fn report_creation(
     file: u64,
 ) -> Result<()> {
     let (kind, mode) = stored_mode(inode);
-    kernel.output.call(&Call::Create { directory, name: as_text(name)?, file, kind, mode });
+    kernel.output.call(&Call::Create { directory, name: as_text(name)?.into(), file, kind, mode });
     inode.stored.set(Some(file));
     if let Body::Link(target) = &inode.body {
-        kernel.output.call(&Call::Write { file, offset: 0, data: target });
+        kernel.output.call(&Call::Write { file, offset: 0, data: target.to_vec() });
     }
     Ok(())
 }
 
 pub(super) fn report_link(kernel: &mut Kernel, directory: u64, name: &[u8], file: u64) -> Result<()> {
-    kernel.output.call(&Call::Link { directory, name: as_text(name)?, file });
+    kernel.output.call(&Call::Link { directory, name: as_text(name)?.into(), file });
     Ok(())
 }
 
@@ -158,7 +158,7 @@ pub(in crate::io) fn remove(kernel: &mut Kernel, place: &Place, wants_directory:
     let inode = place.existing()?;
     check_removal(place, &inode, wants_directory)?;
     if let Some(directory) = place.directory.stored.get() {
-        kernel.output.call(&Call::Remove { directory, name: as_text(&place.name)? });
+        kernel.output.call(&Call::Remove { directory, name: as_text(&place.name)?.into() });
     }
     place.directory.detach(&place.name);
     place.directory.touch(kernel);
@@ -192,7 +192,12 @@ pub(in crate::io) fn rename(kernel: &mut Kernel, from: &Place, to: &Place, may_r
     }
     if let (Some(directory), Some(to_directory)) = (from.directory.stored.get(), to.directory.stored.get()) {
         let (name, to_name) = (as_text(&from.name)?, as_text(&to.name)?);
-        kernel.output.call(&Call::Rename { directory, name, to_directory, to_name });
+        kernel.output.call(&Call::Rename {
+            directory,
+            name: name.into(),
+            to_directory,
+            to_name: to_name.into(),
+        });
     }
     from.directory.detach(&from.name);
     to.directory.attach(&to.name, &inode);
@@ -249,7 +254,11 @@ pub(in crate::io) fn write(kernel: &mut Kernel, inode: &Inode, offset: u64, data
     if let Some(file) = inode.stored.get() {
         for part in changed {
             known_size = known_size.max(offset + part.end as u64);
-            kernel.output.call(&Call::Write { file, offset: offset + part.start as u64, data: &data[part] });
+            kernel.output.call(&Call::Write {
+                file,
+                offset: offset + part.start as u64,
+                data: data[part].to_vec(),
+            });
         }
         if known_size < content.size() {
             kernel.output.call(&Call::Resize { file, size: content.size() });
@@ -269,7 +278,7 @@ pub(super) fn report_bytes(
 ) -> Result<()> {
     for offset in bytes.clone().step_by(PART_SIZE) {
         let data = content.read(offset, PART_SIZE.min((bytes.end - offset) as usize))?;
-        kernel.output.call(&Call::Write { file, offset, data: &data });
+        kernel.output.call(&Call::Write { file, offset, data });
     }
     Ok(())
 }

@@ -7,7 +7,7 @@ use super::volume::{DISK_DEVICE, Volume, VolumeKind};
 use crate::io::pipe::Pipe;
 use crate::kernel::Kernel;
 use crate::outcome::Result;
-use crate::protocol::{Call, FileKind, HostStart, StoredFile};
+use seaworthy_protocol::host::{Call, FileKind, HostStart, StoredFile};
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
@@ -38,16 +38,20 @@ pub(in crate::io) fn load(kernel: &mut Kernel, host: &HostStart) -> Result<Rc<In
     Ok(inodes.remove(&TOP).expect("the simulator lists the top directory"))
 }
 
+#[deny(clippy::wildcard_enum_match_arm)]
 fn load_file(kernel: &mut Kernel, volume: &Rc<Volume>, stored: &StoredFile) -> Result<Inode> {
-    let (kind, body) = match (stored.kind, stored.mode & libc::S_IFMT) {
-        (FileKind::Directory, _) => (libc::S_IFDIR, Body::Directory(Directory::default())),
-        (FileKind::Symlink, _) => (
+    let (kind, body) = match stored.kind {
+        FileKind::Directory => (libc::S_IFDIR, Body::Directory(Directory::default())),
+        FileKind::Symlink => (
             libc::S_IFLNK,
             Body::Link(stored.extents.iter().flat_map(|extent| extent.data.clone()).collect()),
         ),
-        (FileKind::File, libc::S_IFIFO) => (libc::S_IFIFO, Body::Pipe(Pipe::new(kernel))),
-        (FileKind::File, libc::S_IFSOCK) => (libc::S_IFSOCK, Body::Other),
-        (FileKind::File, _) => (libc::S_IFREG, Body::empty_file(volume)),
+        FileKind::File => match stored.mode & libc::S_IFMT {
+            libc::S_IFIFO => (libc::S_IFIFO, Body::Pipe(Pipe::new(kernel))),
+            libc::S_IFSOCK => (libc::S_IFSOCK, Body::Other),
+            _ => (libc::S_IFREG, Body::empty_file(volume)),
+        },
+        _ => unreachable!("the lint demands an arm for each variant"),
     };
     if let Body::File(content) = &body {
         let mut content = content.borrow_mut();

@@ -3,8 +3,8 @@
 use super::mappings::report_mapped_writes;
 use crate::kernel::Kernel;
 use crate::outcome::{Errno, Outcome, Wait};
-use crate::protocol::Call;
 use crate::scheduler::Channel;
+use seaworthy_protocol::host::Call;
 use std::collections::BTreeMap;
 
 /// What must become durable. A file is the simulator's number.

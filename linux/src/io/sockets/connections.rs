@@ -8,7 +8,7 @@ use crate::io::errors::require;
 use crate::io::wait_queue::{ANY_CHANGE, READABLE};
 use crate::kernel::Kernel;
 use crate::outcome::{Errno, Result};
-use crate::protocol::Call;
+use seaworthy_protocol::host::{Call, host_with_number};
 use std::net::SocketAddr;
 use std::rc::Rc;
 
@@ -135,7 +135,12 @@ impl Socket {
         if let Some(host) = host {
             let stream = 2 * kernel.io.network.streams_opened + 1;
             kernel.io.network.streams_opened += 1;
-            kernel.output.call(&Call::Connect { stream, to: host, port: to.port(), from_port: from.port() });
+            kernel.output.call(&Call::Connect {
+                stream,
+                to: host_with_number(host),
+                port: to.port(),
+                from_port: from.port(),
+            });
             self.attach_stream(kernel, stream);
         } else if let Some(listener) = listener_at(kernel, from, to) {
             join(self, &listener.add_to_backlog(kernel, SocketAddress::Internet(to)));

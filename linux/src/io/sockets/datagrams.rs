@@ -12,7 +12,7 @@ use crate::io::files::mappings::report_mapped_writes;
 use crate::io::wait_queue::WRITABLE;
 use crate::kernel::Kernel;
 use crate::outcome::{Errno, Result, unsupported};
-use crate::protocol::Call;
+use seaworthy_protocol::host::{Call, host_with_number};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::rc::{Rc, Weak};
 
@@ -166,10 +166,10 @@ impl Socket {
         } else if let Ok(host) = host_at(kernel, to.ip()) {
             report_mapped_writes(kernel)?;
             kernel.output.call(&Call::Datagram {
-                to: host,
+                to: host_with_number(host),
                 port: to.port(),
                 from_port: from.port(),
-                data: &bytes,
+                data: bytes,
             });
         }
         Ok(())

@@ -8,46 +8,48 @@ use super::socket::{Socket, State};
 use crate::io::wait_queue::{ANY_CHANGE, WRITABLE};
 use crate::kernel::Kernel;
 use crate::outcome::Errno;
-use crate::protocol::{Call, Event, StreamError};
+use seaworthy_protocol::host::{Call, HostEvent, HostId, HostIdExt, StreamError};
 use std::net::SocketAddr;
 
-pub(in crate::io) fn on_event(kernel: &mut Kernel, event: Event) {
+pub(in crate::io) fn on_event(kernel: &mut Kernel, event: HostEvent) {
     let own_ip = own_ip(kernel);
-    let at = |host: u64, port: u16| SocketAddr::from((address_of(host), port));
+    let at = |host: HostId, port: u16| SocketAddr::from((address_of(host.number()), port));
     match event {
-        Event::Accepted { stream, port, from, from_port } => {
+        HostEvent::Accepted { stream, port, from, from_port } => {
             on_accepted(kernel, stream, at(from, from_port), port)
         }
-        Event::Connected { stream } => on_stream(kernel, stream, |socket, kernel| {
+        HostEvent::Connected { stream } => on_stream(kernel, stream, |socket, kernel| {
             socket.state.set(State::Connected);
             socket.queue.wake(kernel, ANY_CHANGE);
         }),
-        Event::Received { stream, data } => {
+        HostEvent::Received { stream, data } => {
             on_stream(kernel, stream, |socket, kernel| socket.deliver(kernel, data, Envelope::default()));
         }
-        Event::Writable { stream, bytes } => on_stream(kernel, stream, |socket, kernel| {
+        HostEvent::Writable { stream, bytes } => on_stream(kernel, stream, |socket, kernel| {
             let was_full = socket.room(kernel) == 0;
             socket.unconfirmed.update(|unconfirmed| unconfirmed - bytes as usize);
             if was_full {
                 socket.queue.wake(kernel, WRITABLE);
             }
         }),
-        Event::Ended { stream } => on_stream(kernel, stream, Socket::on_ended),
-        Event::Failed { stream, error } => {
+        HostEvent::Ended { stream } => on_stream(kernel, stream, Socket::on_ended),
+        HostEvent::Failed { stream, error } => {
+            #[deny(clippy::wildcard_enum_match_arm)]
             let error = match error {
                 StreamError::Refused => Errno::CONNREFUSED,
                 StreamError::Reset => Errno::CONNRESET,
                 StreamError::TimedOut => Errno::TIMEDOUT,
+                _ => unreachable!("the lint demands an arm for each variant"),
             };
             on_stream(kernel, stream, |socket, kernel| socket.fail(kernel, error));
         }
-        Event::Datagram { port, from, from_port, data } => {
+        HostEvent::Datagram { port, from, from_port, data } => {
             let is_taken = deliver_udp(kernel, at(from, from_port), (own_ip, port).into(), data);
             if !is_taken && kernel.io.network.faults.refused_datagram {
                 kernel.output.call(&Call::RefuseDatagram { to: from, port: from_port, from_port: port });
             }
         }
-        Event::DatagramRefused { port, to, to_port } => {
+        HostEvent::DatagramRefused { port, to, to_port } => {
             on_refused(kernel, (own_ip, port).into(), at(to, to_port))
         }
         other => unreachable!("{other:?} is no event of the network"),

@@ -7,7 +7,7 @@ use crate::io::wait_queue::{ANY_CHANGE, READABLE, WaitQueue};
 use crate::kernel::Kernel;
 use crate::outcome::{Errno, Result};
 use crate::process::Pid;
-use crate::protocol::HostStart;
+use seaworthy_protocol::host::HostStart;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, VecDeque};
 use std::net::{IpAddr, SocketAddr};
@@ -125,7 +125,7 @@ impl Network {
     }
 
     pub(in crate::io) fn new(host: &HostStart, now: u64) -> Self {
-        let has_fault = |name: &str| host.faults.iter().any(|fault| fault == name);
+        let has_fault = |name: &str| host.faults.contains(&name);
         // The options of those connections are not known. SO_REUSEADDR on the new socket is enough.
         let earlier_use = PortUse {
             ip: std::net::Ipv4Addr::UNSPECIFIED.into(),

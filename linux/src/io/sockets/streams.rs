@@ -10,7 +10,7 @@ use crate::io::files::mappings::report_mapped_writes;
 use crate::io::wait_queue::{ANY_CHANGE, WRITABLE};
 use crate::kernel::Kernel;
 use crate::outcome::{Errno, Result};
-use crate::protocol::Call;
+use seaworthy_protocol::host::Call;
 
 /// The most bytes of one send with the fault `short_write`.
 const SHORT_WRITE: usize = 32 << 10;
@@ -123,7 +123,7 @@ impl Socket {
             // What the peer hears may depend on them.
             report_mapped_writes(kernel)?;
             self.unconfirmed.update(|unconfirmed| unconfirmed + bytes.len());
-            kernel.output.call(&Call::Send { stream, data: &bytes });
+            kernel.output.call(&Call::Send { stream, data: bytes });
         } else if let Some(peer) = self.local_peer() {
             peer.deliver(kernel, bytes, Envelope { sender: kernel.pid(), ..std::mem::take(envelope) });
         } else {

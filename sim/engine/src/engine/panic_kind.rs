@@ -69,15 +69,16 @@ pub(crate) fn common_words(message: &str, place: Option<&str>) -> String {
     place.map_or_else(|| pattern.clone(), |place| format!("{pattern} ({place})"))
 }
 
-impl ProcessEnd {
+#[easy_ext::ext(ProcessEndExt)]
+pub(crate) impl ProcessEnd {
     /// An exit, of which only its text is known.
-    pub(crate) fn of_exit(text: String) -> Self {
+    fn of_exit(text: String) -> ProcessEnd {
         let place = common_words(text.lines().next().unwrap_or_default(), None);
         Self { kind: EndKind::Exit, text, place, met_full_disk: None }
     }
 
     /// A panic, of which only its message and its stack are known.
-    pub(crate) fn of_panic(text: String) -> Self {
+    fn of_panic(text: String) -> ProcessEnd {
         let (line, place) = (text.lines().next().unwrap_or_default(), place_of_panic(&text));
         let message =
             place.as_ref().and_then(|place| line.strip_suffix(&format!(" ({place})"))).unwrap_or(line);

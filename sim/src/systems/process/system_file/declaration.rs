@@ -2,7 +2,8 @@
 
 use super::keys::Keys;
 use super::workloads;
-use seaworthy_protocol::commands::{Commands, FINISHED, Property, Role, STALL};
+use seaworthy_protocol::commands::{Commands, Property, Role, STALL};
+use seaworthy_protocol::process_end::FINISHED;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 

@@ -1,5 +1,5 @@
 use super::*;
-use seaworthy_protocol::commands::FINISHED;
+use seaworthy_protocol::process_end::FINISHED;
 use serde_json::json;
 
 const REDIS: &str = r#"

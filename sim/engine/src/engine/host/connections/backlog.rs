@@ -55,7 +55,7 @@ mod tests {
     #[test]
     fn streams_are_read_in_every_order_but_each_keeps_its_own() {
         let data = |stream, byte| HostEvent::Received { stream, data: vec![byte] };
-        let accepted = HostEvent::Accepted { stream: 2, port: 1, from: HostId(1), from_port: 1 };
+        let accepted = HostEvent::Accepted { stream: 2, port: 1, from: HostId::of_client(1), from_port: 1 };
         let mut orders = BTreeSet::new();
         for seed in 0..2_000 {
             let mut random = Randomness::seeded(seed);

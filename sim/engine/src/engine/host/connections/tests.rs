@@ -1,9 +1,10 @@
 use super::*;
 use crate::engine::event_queue::Queue;
+use crate::interface::host::{LingeringPort, LingeringPortExt, host_with_number};
 use proptest::prelude::*;
 
-const CLIENT: HostId = HostId(1);
-const SERVER: HostId = HostId(2);
+const CLIENT: HostId = host_with_number(1);
+const SERVER: HostId = host_with_number(2);
 
 /// The streams at the two ends of the first connection.
 const OPENED: u64 = 1;
@@ -218,10 +219,7 @@ fn only_the_end_that_closes_first_keeps_its_port_and_a_power_loss_frees_it() {
     let ports =
         |pair: &Pair, host, later| pair.streams.lingering_ports(pair.now + Span::seconds(later), host);
     let mut pair = closed(&[HostFault::TimeWait]);
-    assert_eq!(
-        ports(&pair, SERVER, 0),
-        [crate::interface::host::LingeringPort { port: 80, left: 59_000_000 }]
-    );
+    assert_eq!(ports(&pair, SERVER, 0), [LingeringPort::new(80, 59_000_000)]);
     assert_eq!([ports(&pair, CLIENT, 0), ports(&pair, SERVER, 59), ports(&closed(&[]), SERVER, 0)], [[]; 3]);
     pair.streams.lose_power(SERVER);
     assert_eq!(ports(&pair, SERVER, 0), []);

@@ -4,7 +4,7 @@ use super::packet::EndId;
 use super::{Output, State, Streams};
 use crate::base::host_fault::HostFault;
 use crate::base::time::{Span, Time};
-use crate::interface::host::{HostId, LingeringPort};
+use crate::interface::host::{HostId, LingeringPort, LingeringPortExt};
 use std::collections::BTreeMap;
 
 /// Linux's `TCP_TIMEWAIT_LEN`.
@@ -29,6 +29,6 @@ impl Streams {
             let until = ports.entry(end.port).or_insert(now);
             *until = end.lingers_until.max(*until);
         }
-        ports.into_iter().map(|(port, until)| LingeringPort { port, left: (until - now).0 / 1_000 }).collect()
+        ports.into_iter().map(|(port, until)| LingeringPort::new(port, (until - now).0 / 1_000)).collect()
     }
 }

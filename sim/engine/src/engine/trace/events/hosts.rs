@@ -3,7 +3,7 @@
 use super::SyncTarget;
 use crate::base::time::Span;
 use crate::base::version::Version;
-use crate::interface::host::{HostId, MemberStep};
+use crate::interface::host::{HostId, MemberStep, MemberStepExt};
 use std::fmt;
 
 /// How the process of a server has ended.

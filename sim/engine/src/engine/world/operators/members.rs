@@ -9,7 +9,7 @@ use crate::engine::host::{Host, Standing, position};
 use crate::engine::trace::{Ending, HostFaultEvent};
 use crate::engine::world::Phase;
 use crate::engine::world::recording::data_flow::Scope;
-use crate::interface::host::{HostEvent, HostId, MemberStep};
+use crate::interface::host::{HostEvent, HostId, MemberStep, MemberStepExt};
 use crate::interface::replica::Replica;
 use seaworthy_core::types::NodeId;
 use std::collections::VecDeque;
@@ -229,6 +229,7 @@ impl<R: Replica> World<'_, R> {
         Ok(())
     }
 
+    #[deny(clippy::wildcard_enum_match_arm)]
     fn end_step(&mut self, step: MemberStep, node: NodeId) -> Result<(), Stop> {
         let members = &mut self.servers().members;
         match step {
@@ -249,6 +250,7 @@ impl<R: Replica> World<'_, R> {
                 }
                 self.erase(node, HostFaultEvent::Removed);
             }
+            _ => unreachable!("the lint demands an arm for each variant"),
         }
         let nodes = self.servers().members.nodes.clone();
         self.clients.set_nodes(nodes);

@@ -19,6 +19,7 @@ use crate::engine::host::limits::ServerLimits;
 use crate::engine::host::position;
 use crate::engine::judging::Judge;
 use crate::engine::network::Owner;
+use crate::engine::panic_kind::ProcessEndExt;
 use crate::engine::report::Cutoff;
 use crate::engine::trace::{HostFaultEvent, TraceEvent, logged_text};
 use crate::engine::world::Phase;
@@ -254,6 +255,7 @@ impl<R: Replica> World<'_, R> {
             if !matches!(call, Call::Print { .. } | Call::Fingerprint { .. }) {
                 self.count_data(host, &call)?;
             }
+            #[deny(clippy::wildcard_enum_match_arm)]
             let flow = match call {
                 Call::Print { line } => {
                     self.note_print(host, at, &line);
@@ -304,7 +306,20 @@ impl<R: Replica> World<'_, R> {
                 | Call::Sync { .. }
                 | Call::SyncData { .. }
                 | Call::Install => self.file_call(host, call, calls.peek())?,
-                _ => self.socket_call(host, call).map(|()| Flow::GoesOn)?,
+                Call::Listen { .. }
+                | Call::StopListening { .. }
+                | Call::Connect { .. }
+                | Call::Send { .. }
+                | Call::Consume { .. }
+                | Call::Shutdown { .. }
+                | Call::Close { .. }
+                | Call::Reset { .. }
+                | Call::SetTimeouts { .. }
+                | Call::SetProbes { .. }
+                | Call::Datagram { .. }
+                | Call::RefuseDatagram { .. } => self.socket_call(host, call).map(|()| Flow::GoesOn)?,
+                Call::InternalError { .. } => unreachable!("`Effects::call` does not list it"),
+                _ => unreachable!("the lint demands an arm for each variant"),
             };
             if flow == Flow::ProcessEnded {
                 return Ok(flow);

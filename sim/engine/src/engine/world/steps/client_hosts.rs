@@ -9,7 +9,7 @@ use crate::engine::agenda::ServerEvent;
 use crate::engine::event::Event;
 use crate::engine::host::{PendingRequest, Timer, position};
 use crate::engine::trace::TraceEvent;
-use crate::interface::host::{Call, HostEvent, HostId};
+use crate::interface::host::{Call, HostEvent, HostId, HostIdExt};
 use crate::interface::replica::{Effects, Input, Replica};
 use seaworthy_core::Application;
 use seaworthy_core::state_machine::{Operation, Request};
@@ -68,7 +68,8 @@ impl<R: Replica> World<'_, R> {
         }
         let (inbox, timer, requests) = (Vec::new(), Timer::default(), SortedMap::new());
         self.servers().clients.insert(host, ClientHost { replica: None, inbox, timer, peer, requests });
-        let seed = self.random.word(Stream::ClientLink(host.client().expect("it is no node"))) ^ host.0 << 32;
+        let seed =
+            self.random.word(Stream::ClientLink(host.client().expect("it is no node"))) ^ host.number() << 32;
         self.run_client(host, |world, now| {
             let replica = world.start_program(host, seed, world.version_of_clients(), now);
             world.client_host(host).replica = Some(replica);
@@ -118,7 +119,7 @@ impl<R: Replica> World<'_, R> {
         let (now, peer, points) = (self.now, self.client_host(host).peer, &mut self.effects.fault_points);
         // No fault point fires here, and no question counts for a node.
         let has_ended = std::mem::replace(&mut points.ended, true);
-        points.node = NodeId::new(HostId::OPERATOR.0);
+        points.node = NodeId::new(HostId::OPERATOR.number());
         run(self, Instant(now.0));
         (self.effects.fault_points.ended, self.effects.fault_points.node) = (has_ended, peer);
         // Its notes are about single operations, and must not hide those of the nodes.

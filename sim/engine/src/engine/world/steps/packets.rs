@@ -12,7 +12,7 @@ use crate::engine::host::connections::{Alarm, Output};
 use crate::engine::host::position;
 use crate::engine::network::LossCause;
 use crate::engine::trace::{Record, TraceEvent};
-use crate::interface::host::{Call, HostEvent, HostId, SEND_BUFFER};
+use crate::interface::host::{Call, HostEvent, HostId, HostIdExt, SEND_BUFFER};
 use crate::interface::replica::Replica;
 
 /// The data in one packet of TCP on Ethernet. Linux splits no smaller write.
@@ -24,7 +24,7 @@ const SHOWN_BYTES: usize = 256;
 impl<R: Replica> World<'_, R> {
     pub(super) fn socket_call(&mut self, host: HostId, mut call: Call) -> Result<(), Stop> {
         if let Call::Connect { to, .. } | Call::Datagram { to, .. } | Call::RefuseDatagram { to, .. } = call
-            && (to == host || to.0 == 0)
+            && (to == host || to.number() == 0)
         {
             return Err(mistake(host, "`to` must be another host; loopback stays inside the program".into()));
         }

@@ -14,7 +14,7 @@ use crate::engine::host::{Standing, position};
 use crate::engine::judging::Judge;
 use crate::engine::trace::Record;
 use crate::engine::world::setup::config;
-use crate::interface::host::{HostId, HostStart, ROOT, WINDOW};
+use crate::interface::host::{HostId, HostIdExt, HostStart, ROOT, WINDOW, blank_start};
 use crate::interface::replica::{Boot, Replica};
 use crate::scenarios::model::ClusterExt;
 use seaworthy_core::role::Role;
@@ -83,7 +83,7 @@ impl<R: Replica> World<'_, R> {
 
     /// Boots the program of a node or a client, whose clock reads `local`. Its effects are left to the caller.
     pub(super) fn start_program(&mut self, id: HostId, seed: u64, version: Version, local: Instant) -> R {
-        let config = config(&self.scenario, &self.declaration.capabilities, NodeId::new(id.0), seed);
+        let config = config(&self.scenario, &self.declaration.capabilities, NodeId::new(id.number()), seed);
         let start = if Self::MAY_BE_SERVER { self.host_start(id) } else { None };
         let boot = Boot {
             config: &config,
@@ -121,29 +121,24 @@ impl<R: Replica> World<'_, R> {
         let (disk, blank) = (host.map(|host| &host.disk), ServerFiles::new(false, &[]));
         let files = disk.and_then(|disk| disk.files.as_ref()).unwrap_or(&blank);
         let listed = files.list();
-        Some(HostStart {
-            id,
-            is_blank: listed.iter().all(|stored| stored.file == ROOT),
-            keeps_log: self.options.record,
-            disk_size: design.disk_size,
-            max_data: limits.data.bytes,
-            max_log: limits.log.bytes,
-            is_full: disk.is_some_and(|disk| disk.faults.is_full),
-            window: WINDOW,
-            next_file: files.next_file(),
-            files: listed,
-            faults: faults.map(|fault| fault.kind().name()).collect(),
-            wall_offset: host.map_or(0, |host| host.wall_offset),
-            lingering: streams.lingering_ports(self.now, id),
-            nodes: self.hosts.iter().map(|host| host.id.into()).collect(),
-            members: members
-                .nodes
-                .iter()
-                .filter(|_| design.changes_members)
-                .map(|node| HostId::from(*node))
-                .collect(),
-            joins: id.node().is_some_and(|node| members.joiners.contains(&node)),
-        })
+        let mut start = blank_start();
+        start.id = id;
+        start.is_blank = listed.iter().all(|stored| stored.file == ROOT);
+        start.keeps_log = self.options.record;
+        start.disk_size = design.disk_size;
+        (start.max_data, start.max_log) = (limits.data.bytes, limits.log.bytes);
+        start.is_full = disk.is_some_and(|disk| disk.faults.is_full);
+        start.window = WINDOW;
+        (start.next_file, start.files) = (files.next_file(), listed);
+        start.faults = faults.map(|fault| fault.kind().name()).collect();
+        start.wall_offset = host.map_or(0, |host| host.wall_offset);
+        start.lingering = streams.lingering_ports(self.now, id);
+        start.nodes = self.hosts.iter().map(|host| host.id.into()).collect();
+        if design.changes_members {
+            start.members = members.nodes.iter().map(|node| HostId::from(*node)).collect();
+        }
+        start.joins = id.node().is_some_and(|node| members.joiners.contains(&node));
+        Some(start)
     }
 
     /// Starts a node that is down, unless it was shut down permanently. One that is still stopping starts when it has ended.

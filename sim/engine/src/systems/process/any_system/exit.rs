@@ -2,6 +2,7 @@
 
 use super::fatal_panic::fatal_panic;
 use crate::base::short_text::{printable, without_colors};
+use crate::engine::panic_kind::ProcessEndExt;
 use crate::engine::panic_kind::common_words;
 use crate::engine::panic_place::EARLIER_LINES;
 use crate::interface::host::Call;

@@ -1,6 +1,6 @@
 //! The bytes of a file, as sparse sectors.
 
-use crate::interface::host::Extent;
+use crate::interface::host::{Extent, ExtentExt};
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::rc::Rc;
@@ -72,7 +72,7 @@ impl Content {
             let bytes = &bytes[..(self.size - offset).min(SECTOR) as usize];
             match extents.last_mut().filter(|last| last.offset + last.data.len() as u64 == offset) {
                 Some(last) => last.data.extend_from_slice(bytes),
-                None => extents.push(Extent { offset, data: bytes.to_vec() }),
+                None => extents.push(Extent::new(offset, bytes.to_vec())),
             }
         }
         extents

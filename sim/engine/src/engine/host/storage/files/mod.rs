@@ -17,7 +17,7 @@ pub(crate) use power_loss::Losses;
 use crate::base::host_fault::HostFault;
 use crate::base::shared_sort::tree_of;
 use crate::base::time::Time;
-use crate::interface::host::{Call, FileKind, ROOT, StoredFile};
+use crate::interface::host::{Call, FileKind, ROOT, StoredFile, StoredFileExt};
 use content::{Content, SECTOR, Sector};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Range;
@@ -206,7 +206,9 @@ impl ServerFiles {
         let stored = |file: u64| {
             let Inode { kind, mode, cached: Version { content, entries }, .. } = &self.inodes[&file];
             let (kind, mode, size) = (*kind, *mode, content.size);
-            StoredFile { file, kind, mode, size, extents: content.extents(), entries: entries.clone() }
+            let mut stored = StoredFile::empty(file, kind, mode);
+            (stored.size, stored.extents, stored.entries) = (size, content.extents(), entries.clone());
+            stored
         };
         self.named_files().into_iter().map(stored).collect()
     }

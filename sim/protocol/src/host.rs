@@ -3,7 +3,7 @@
 
 use super::process_end::ProcessReport;
 use seaworthy_core::types::NodeId;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 use std::collections::BTreeMap;
 use std::fmt;
 
@@ -19,7 +19,7 @@ pub const SEND_BUFFER: usize = 32 << 10;
 /// The host of a node, of a client, or of the operator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(transparent)]
-pub struct HostId(pub(crate) u64);
+pub struct HostId(u64);
 
 impl HostId {
     /// The host from which operator commands come.
@@ -41,6 +41,21 @@ impl HostId {
     }
 }
 
+/// The host with this number in the protocol of servers.
+pub const fn host_with_number(number: u64) -> HostId {
+    HostId(number)
+}
+
+#[doc(hidden)]
+#[easy_ext::ext(HostIdExt)]
+pub impl HostId {
+    /// That in the protocol of servers.
+    #[inline]
+    fn number(self) -> u64 {
+        self.0
+    }
+}
+
 impl From<NodeId> for HostId {
     fn from(node: NodeId) -> Self {
         Self(node.get())
@@ -58,7 +73,8 @@ impl fmt::Display for HostId {
 }
 
 /// What a program finds when it starts. It keeps its own copy of the files, and answers reads from that.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(default = "blank_start")]
 #[non_exhaustive]
 pub struct HostStart {
     /// The host.
@@ -84,7 +100,7 @@ pub struct HostStart {
     /// All files and directories that have a name, from [`ROOT`] on.
     pub files: Vec<StoredFile>,
     /// The names of the scenario's `host_faults`, from revision 2 on.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "leaked_names")]
     pub faults: Vec<&'static str>,
     /// See [`HostEvent::WallClock`].
     #[serde(skip_serializing_if = "is_zero")]
@@ -103,12 +119,39 @@ pub struct HostStart {
     pub joins: bool,
 }
 
+/// A start whose fields are all empty or zero. Other crates cannot construct one.
+pub fn blank_start() -> HostStart {
+    HostStart {
+        id: HostId(0),
+        is_blank: false,
+        keeps_log: false,
+        disk_size: 0,
+        max_data: 0,
+        max_log: 0,
+        is_full: false,
+        window: 0,
+        next_file: 0,
+        files: Vec::new(),
+        faults: Vec::new(),
+        wall_offset: 0,
+        lingering: Vec::new(),
+        nodes: Vec::new(),
+        members: Vec::new(),
+        joins: false,
+    }
+}
+
+/// A process reads only one start.
+fn leaked_names<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<&'static str>, D::Error> {
+    Ok(Vec::<String>::deserialize(deserializer)?.into_iter().map(|name| &*name.leak()).collect())
+}
+
 fn is_zero(number: &i64) -> bool {
     *number == 0
 }
 
 /// A port that only a socket with `SO_REUSEADDR` can bind.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct LingeringPort {
     /// The port.
@@ -117,8 +160,16 @@ pub struct LingeringPort {
     pub left: u64,
 }
 
+#[doc(hidden)]
+#[easy_ext::ext(LingeringPortExt)]
+pub impl LingeringPort {
+    fn new(port: u16, left: u64) -> Self {
+        LingeringPort { port, left }
+    }
+}
+
 /// A file, a directory or a symbolic link.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct StoredFile {
     /// Its number.
@@ -128,17 +179,26 @@ pub struct StoredFile {
     /// Its permissions.
     pub mode: u32,
     /// Its length in bytes.
+    #[serde(default)]
     pub size: u64,
     /// Its bytes, ascending. All others are zeros.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub extents: Vec<Extent>,
     /// The names in a directory.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub entries: BTreeMap<String, u64>,
 }
 
+#[doc(hidden)]
+#[easy_ext::ext(StoredFileExt)]
+pub impl StoredFile {
+    fn empty(file: u64, kind: FileKind, mode: u32) -> StoredFile {
+        StoredFile { file, kind, mode, size: 0, extents: Vec::new(), entries: BTreeMap::new() }
+    }
+}
+
 /// Consecutive bytes of a file.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Extent {
     /// The position of the first one.
@@ -146,6 +206,14 @@ pub struct Extent {
     /// The bytes.
     #[serde(with = "base64_text")]
     pub data: Vec<u8>,
+}
+
+#[doc(hidden)]
+#[easy_ext::ext(ExtentExt)]
+pub impl Extent {
+    fn new(offset: u64, data: Vec<u8>) -> Self {
+        Extent { offset, data }
+    }
 }
 
 /// What a name stands for.
@@ -164,7 +232,7 @@ pub enum FileKind {
 
 /// What a program does on its host. A call that names a stream which has failed does nothing.
 #[allow(missing_docs)]
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Call {
@@ -270,7 +338,7 @@ pub enum Call {
     Assert {
         name: String,
         holds: bool,
-        #[serde(default)]
+        #[serde(default, skip_serializing_if = "String::is_empty")]
         text: String,
     },
     /// The result of the [`HostEvent::ChangeMembers`] with this `id`.
@@ -286,7 +354,7 @@ pub enum Call {
 
 /// What happens to a program on its host.
 #[allow(missing_docs)]
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum HostEvent {
@@ -315,7 +383,11 @@ pub enum HostEvent {
         data: Vec<u8>,
     },
     /// A [`Call::Sync`] has ended. If it has failed, its writes can still be read, but never become durable.
-    Synced { id: u64, failed: bool },
+    Synced {
+        id: u64,
+        #[serde(default)]
+        failed: bool,
+    },
     /// While the disk is full, the program must fail each call that needs more space.
     Disk { is_full: bool },
     /// The signal SIGTERM.
@@ -340,7 +412,7 @@ pub enum HostEvent {
 }
 
 /// A part of a change of the members. Each must be safe to repeat.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum MemberStep {
@@ -352,14 +424,20 @@ pub enum MemberStep {
     Remove,
 }
 
-impl MemberStep {
-    pub(crate) fn name(self) -> String {
-        crate::base::serialized_name::serialized_name(&self)
+#[doc(hidden)]
+#[easy_ext::ext(MemberStepExt)]
+pub impl MemberStep {
+    fn name(self) -> &'static str {
+        match self {
+            MemberStep::Add => "add",
+            MemberStep::Promote => "promote",
+            MemberStep::Remove => "remove",
+        }
     }
 }
 
 /// Why a stream is gone.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum StreamError {

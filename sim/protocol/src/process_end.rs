@@ -10,24 +10,29 @@ pub enum ProcessReport {
     End(ProcessEnd),
     /// One process has failed, and the others go on.
     ChildEnd(ProcessEnd),
-    /// Nothing can wake a program that tests itself. Each thread has its stack.
-    Deadlock { stacks: Vec<String> },
+    /// Nothing can wake a program that tests itself.
+    Deadlock {
+        /// That of each thread.
+        stacks: Vec<String>,
+    },
 }
 
 /// The end of a process that no fault has killed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ProcessEnd {
-    pub(crate) kind: EndKind,
+    /// How it has ended.
+    pub kind: EndKind,
     /// The cause in a line, and below it a stack or the last lines of the log.
-    pub(crate) text: String,
+    pub text: String,
     /// What ends with the same cause have in common, in a line.
-    pub(crate) place: String,
+    pub place: String,
     /// Whether a call of its host has met a full disk; `None` if the kernel does not say.
-    pub(crate) met_full_disk: Option<bool>,
+    pub met_full_disk: Option<bool>,
 }
 
+/// How far an end was the choice of the program.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum EndKind {
+pub enum EndKind {
     /// The program has chosen to end.
     Exit,
     /// It has given up: by a panic, an abort, a failed assertion, or an exception that it has not caught.
