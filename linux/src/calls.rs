@@ -369,13 +369,13 @@ table! {
 pub(crate) const INSTRUCTION_LENGTH: u64 = 2;
 
 /// A system call, as a thread's registers give it.
-pub(crate) struct Call {
+pub(crate) struct SystemCall {
     pub(crate) number: u64,
     known: Option<Sysno>,
     values: [u64; 6],
 }
 
-impl Call {
+impl SystemCall {
     pub(crate) fn of(registers: &Registers) -> Self {
         let Registers { rax, rdi, rsi, rdx, r10, r8, r9, .. } = *registers;
         Self { number: rax, known: Sysno::new(rax as u32 as usize), values: [rdi, rsi, rdx, r10, r8, r9] }

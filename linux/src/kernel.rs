@@ -9,7 +9,7 @@ use crate::instructions::Processor;
 use crate::io::Io;
 use crate::machine::Machine;
 use crate::memory::Memory;
-use crate::outcome::{Attempt, Errno, OnSignal, Stop};
+use crate::outcome::{Errno, OnSignal, PendingCall, Stop};
 use crate::output::{Ending, Output};
 use crate::process::failures::Failures;
 use crate::process::{Pid, Process, Table, Thread};
@@ -239,14 +239,14 @@ impl Kernel {
     fn begin_call(&mut self) {
         let began = self.clock.spend(TRAP_TIME);
         let thread = self.thread_mut();
-        thread.call = Some(Attempt { began, is_first: true, progress: 0 });
+        thread.call = Some(PendingCall { began, is_first: true, progress: 0 });
         thread.cpu_time += TRAP_TIME;
         self.scheduler.offer_switch();
     }
 
     fn attempt_call(&mut self) {
         let (tid, registers) = (self.tid(), self.thread().context.registers);
-        let call = calls::Call::of(&registers);
+        let call = calls::SystemCall::of(&registers);
         let description = self.describe_call(&call);
         let result = match call.perform(self) {
             Ok(value) => Some(value),
@@ -326,11 +326,11 @@ impl Kernel {
     }
 
     /// The current system call.
-    pub(crate) fn attempt(&self) -> Attempt {
+    pub(crate) fn attempt(&self) -> PendingCall {
         self.thread().call.expect("the thread is in a call")
     }
 
-    pub(crate) fn attempt_mut(&mut self) -> &mut Attempt {
+    pub(crate) fn attempt_mut(&mut self) -> &mut PendingCall {
         self.thread_mut().call.as_mut().expect("the thread is in a call")
     }
 }

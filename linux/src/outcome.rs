@@ -86,7 +86,7 @@ impl From<Wait> for Stop {
 
 /// A system call that has not returned yet.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Attempt {
+pub(crate) struct PendingCall {
     /// The time of the first attempt, from which a timeout counts.
     pub(crate) began: u64,
     pub(crate) is_first: bool,

@@ -3,7 +3,7 @@
 //! With `SEAWORTHY_TRACE_CALLS=1`, it goes into the log of a recorded run. With a folder as the value, each start of a
 //! host writes a file there.
 
-use crate::calls::{self, Call};
+use crate::calls::{self, SystemCall};
 use crate::kernel::Kernel;
 use crate::process::Pid;
 use crate::protocol::Start;
@@ -41,7 +41,7 @@ impl Trace {
 
 impl Kernel {
     /// The call with its arguments, if calls are traced. It must be taken before the call changes the memory.
-    pub(crate) fn describe_call(&self, call: &Call) -> Option<String> {
+    pub(crate) fn describe_call(&self, call: &SystemCall) -> Option<String> {
         if let Trace::Off = self.trace {
             return None;
         }

@@ -37,7 +37,7 @@ impl Kernel {
     }
 
     pub(super) fn note_stack(&mut self) {
-        let (tid, call) = (self.tid(), calls::Call::of(&self.thread().context.registers).name());
+        let (tid, call) = (self.tid(), calls::SystemCall::of(&self.thread().context.registers).name());
         let program = String::from_utf8_lossy(&self.process().program);
         let text =
             format!("thread {tid} of {program} waits in `{call}`: {}\n{}", self.source_place(), self.stack());

@@ -14,7 +14,7 @@ pub(crate) use table::Table;
 
 use crate::kernel::Kernel;
 use crate::memory::{Address, SpaceId};
-use crate::outcome::{Attempt, Errno, Result};
+use crate::outcome::{Errno, PendingCall, Result};
 use crate::real::cpu::Context;
 use crate::signals::{self, ProcessSignals, ThreadSignals};
 use crate::stalls::Stall;
@@ -69,7 +69,7 @@ pub(crate) struct Thread {
     pub(crate) context: Context,
     /// What must happen in its own address space before it runs.
     pub(crate) preparation: Option<Preparation>,
-    pub(crate) call: Option<Attempt>,
+    pub(crate) call: Option<PendingCall>,
     pub(crate) signals: ThreadSignals,
     /// It ends with a zero.
     pub(crate) name: [u8; 16],
