@@ -105,7 +105,16 @@ impl Shell {
         matches!(exit, Exit::Code(code) if NOT_RUN.contains(&code)).then(|| {
             let path =
                 self.declared.get("PATH").map_or_else(|| PATH.to_owned(), |path| expand(path, &self.given));
-            let cause = kernel.output.last_lines().lines().last().unwrap_or_default().to_owned();
+            let (printed, started) =
+                (kernel.output.last_lines(), kernel.failures.script_with_crlf.as_deref());
+            // `env` adds a line of advice to its complaint.
+            let mut last = printed.lines().rev().take(2);
+            if let Some((cause, script)) =
+                last.find_map(|line| Some((line, script_with_crlf(line, started)?)))
+            {
+                return format!("{cause} ({script} has the line ends of Windows, CRLF; save it with LF)");
+            }
+            let cause = printed.lines().last().unwrap_or_default();
             format!("{cause} (PATH is {path}; `variables` can change it)")
         })
     }
@@ -125,6 +134,13 @@ impl Job {
     pub(super) fn signal(&self, kernel: &mut Kernel, signal: i32) {
         kernel.signal_job(self.pid, signal);
     }
+}
+
+/// The script whose carriage returns explain the complaint of a shell or of `env`. `started` is the last one that has one after `#!`.
+fn script_with_crlf<'a>(complaint: &str, started: Option<&'a str>) -> Option<&'a str> {
+    let shows_return = ["\r", "\\r"].iter().any(|form| complaint.contains(form));
+    let is_named = |path: &&str| path.rsplit('/').next().is_some_and(|name| complaint.contains(name));
+    started.filter(|path| shows_return || is_named(path)).or(shows_return.then_some("the script"))
 }
 
 /// The variables that name a node.

@@ -101,6 +101,9 @@ pub(super) fn open(
             return Ok(Box::new(Program { path, executable, interpreter, arguments, environment }));
         };
         let words = interpreter_words(line);
+        if words.last().is_some_and(|word| word.ends_with(b"\r")) {
+            kernel.failures.script_with_crlf = Some(String::from_utf8_lossy(&script).into_owned());
+        }
         let interpreter = words.first().ok_or(Errno::NOEXEC)?.clone();
         file = io::open_program(kernel, pid, libc::AT_FDCWD, &interpreter)?;
         arguments.splice(..1, words.into_iter().chain([std::mem::replace(&mut script, interpreter)]));

@@ -15,6 +15,8 @@ pub(crate) struct Failures {
     pub(crate) job: Pid,
     /// Each with its time.
     pub(crate) unreported: Vec<(u64, Failure)>,
+    /// The path of the last script of any job whose line with `#!` has a carriage return, so that its interpreter is not found.
+    pub(crate) script_with_crlf: Option<String>,
 }
 
 /// The last writes of a process to stdout and stderr, wherever these lead. Each has its time.

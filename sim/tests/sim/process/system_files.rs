@@ -81,6 +81,21 @@ fn a_probable_mistake_is_a_warning_and_the_file_runs() {
 }
 
 #[test]
+fn a_script_with_crlf_is_named_as_the_cause_and_a_system_file_with_it_runs() {
+    for (start, first_line) in
+        [("./script", "#!/bin/sh"), ("./script", "#!/usr/bin/env python3"), ("sh -e script", "")]
+    {
+        let directory = system(&format!("start = '{start}'"));
+        fs::write(directory.path("script"), format!("{first_line}\r\ntrue\r\n")).unwrap();
+        directory.shell("chmod +x script").expect(0, "");
+        let result = run(&directory, "", "").expect(1, "script has the line ends of Windows, CRLF");
+        assert!(!result.stdout.contains("PATH"), "{}", result.stdout);
+    }
+    run(&system("start = \'\'\'\r\ntrue\r\n\r\necho done.\r\n\'\'\'\r\n"), "", "")
+        .expect(0, "prints: done.\n");
+}
+
+#[test]
 fn a_scenario_without_a_size_gets_the_nearest_one_of_the_system() {
     for (sizes, cluster, last) in [("[1]", "", 1), ("[1, 4]", r#", "cluster": {}"#, 4), ("[1, 3]", "", 3)] {
         let directory = system(&format!("cluster_sizes = {sizes}\nstart = 'echo $IDS.'"));
