@@ -120,7 +120,10 @@ fn a_message_that_does_not_come_again_is_told_from_its_take() {
         || Sweep::<Server>::generator("servers").inject("never redelivers").seeds(0..200).assert_holds();
     let panic = std::panic::catch_unwind(sweep).unwrap_err();
     let text = Vec::from_iter(panic.downcast_ref::<String>().unwrap().split_whitespace()).join(" ");
-    assert!(text.contains("and did not confirm it. It never came again"), "{text}");
+    assert!(
+        text.contains("and did not confirm it. It did not come again while the read-back waited"),
+        "{text}"
+    );
     assert!(!text.contains("answered without it"), "{text}");
 }
 
@@ -139,4 +142,27 @@ fn a_loss_that_a_take_without_an_answer_excuses_is_counted() {
         format!("{:?}", simulator.run_recorded(&scenario, 0).0).contains("UnknownTake")
     };
     assert!(is_excused(&["swallows"]) && !is_excused(&[]));
+}
+
+#[test]
+fn an_answer_that_no_node_has_given_is_blamed_on_the_client() {
+    // The next request kills the node.
+    let (kill, restart) = (r#"{"kill_at": {"node": 1, "point": "after_append"}}"#, r#"{"restart": [1]}"#);
+    for (actions, operation) in [
+        ([WRITE, kill, READ].join(","), "read b"),
+        ([kill, READ, WRITE, restart, READ].join(","), "write b 7000001"),
+    ] {
+        for text in reports("hides errors", &actions) {
+            assert!(
+                text.starts_with(&format!(
+                    "What happened: No node has answered `{operation}`: c1 received nothing"
+                )),
+                "{text}"
+            );
+            assert!(
+                text.contains(r#"The client printed "connection refused", and reported a success"#),
+                "{text}"
+            );
+        }
+    }
 }

@@ -53,7 +53,7 @@ impl Replica for Server {
         "false at a node", "false at a client", "never promotes", "exits until promoted", "never reads", "swallows",
         "unsynced checkpoint", "scrambles", "proxy forgets", "blank replica",
         "keeps two values", "reconciles late", "standby", "read-only replica", "stays away", "stays read-only", "returns late",
-        "returns late and blank", "locks stay", "locks expire", "swallows once", "swallows and forgets",
+        "returns late and blank", "locks stay", "locks expire", "swallows once", "swallows and forgets", "hides errors",
     ];
 
     type Application = Workloads;
@@ -280,10 +280,17 @@ impl Server {
                 asked.answers + u32::from(!part.entries.is_empty()),
             );
         }
+        if matches!(reply, Reply::Refused) && self.behaviour == "hides errors" {
+            effects.call(Call::Print { line: "connection refused".into() });
+        }
         effects.reply(
             token,
             match reply {
                 Reply::Answer(answer) => Ok(Outcome::Answer(answer)),
+                Reply::Refused if self.behaviour == "hides errors" => {
+                    let is_read = matches!(asked.command, Some(Command::Read { .. }));
+                    Ok(Outcome::Answer(if is_read { Answer::Value(None) } else { Answer::Done }))
+                }
                 Reply::Refused => Err(Refusal::Busy),
                 Reply::Silence => Err(Refusal::Unknown { leader: None }),
             },

@@ -10,6 +10,7 @@ mod trail;
 mod case;
 mod loss;
 mod lead;
+mod hidden_errors;
 mod exit_loops;
 mod failed_start;
 mod data_path;
@@ -74,9 +75,12 @@ fn follow<'a>(
     recording: &'a Recording,
     subjects: &Subjects,
 ) -> (Vec<Operation>, Option<Lead<'a>>) {
-    let operations =
+    let mut operations =
         operations(recording, &subjects.operations[..subjects.operations.len().min(OPERATIONS_MAX)]);
-    let lead = report.violation.as_ref().and_then(|found| lead::lead(found, recording, &operations));
+    let lead = report.violation.as_ref().and_then(|found| {
+        hidden_errors::lead(found, recording, &mut operations)
+            .or_else(|| lead::lead(found, recording, &operations))
+    });
     (operations, lead)
 }
 

@@ -1,0 +1,88 @@
+//! Answers that no node has given. A client that hides its errors reports one, and the server would get the blame for it.
+
+use super::lead::Lead;
+use super::lines::ends_process;
+use super::operations::Operation;
+use crate::base::short_text::printable;
+use crate::base::workloads::Kind;
+use crate::engine::report::FoundViolation;
+use crate::engine::trace::{EventLine, Note, Record, Recording, RecordingExt, TraceEvent};
+use std::ops::Range;
+
+/// The most lines of a client that are quoted, and the most characters of each.
+const LINES_MAX: usize = 2;
+const LENGTH_MAX: usize = 200;
+
+/// Tells of the first of the `operations` whose client has received nothing during it. None of these keeps its node.
+pub(super) fn lead(
+    found: &FoundViolation,
+    recording: &Recording,
+    operations: &mut [Operation],
+) -> Option<Lead<'static>> {
+    let trace = Vec::from_iter(recording.lines());
+    // Otherwise the clients get their answers in a way that the trace does not show.
+    trace.iter().find(|line| brings_data(line))?;
+    // A subscriber or a consumer may have got its entries before the operation.
+    let may_be_ahead = matches!(Kind::of(found.property), Some(Kind::Log | Kind::Queue));
+    let mut first = None;
+    for operation in operations {
+        let during = operation.began..operation.ended.unwrap_or(0);
+        let is_ahead =
+            may_be_ahead && (!operation.is_update || operation.is_take && !operation.returned.is_empty());
+        if operation.answer.is_some() && !is_ahead && is_silent(&trace, operation, during.clone()) {
+            first = first.or_else(|| tell(&trace, operation, during));
+            operation.node = None;
+        }
+    }
+    first
+}
+
+fn brings_data(line: &EventLine) -> bool {
+    matches!(
+        line.event,
+        Some(TraceEvent::ClientPacket { is_to_client: true, kind: "Data" | "Datagram", loss: None, .. })
+    )
+}
+
+fn is_of(operation: &Operation, line: &EventLine) -> bool {
+    line.event.is_some_and(|event| event.client() == Some(operation.client.0))
+}
+
+fn is_silent(trace: &[EventLine], operation: &Operation, during: Range<usize>) -> bool {
+    // A trace that has reached its limit of lines says so in a note.
+    let may_be_data = |line: &EventLine| {
+        is_of(operation, line) && brings_data(line)
+            || matches!(line.event, Some(TraceEvent::Note(Note::Other(_))))
+    };
+    operation.asked.is_some() && !trace[during].iter().any(may_be_data)
+}
+
+fn tell(trace: &[EventLine], operation: &Operation, during: Range<usize>) -> Option<Lead<'static>> {
+    let ((asked, node), client) = (operation.asked?, operation.client.0);
+    let starts =
+        |line: &EventLine| matches!(line.record, Some(Record::Booted { node: at, .. }) if at == node);
+    let end = trace[..asked].iter().rposition(|line| ends_process(line, node));
+    let was_down = end.is_some_and(|end| !trace[end..during.end].iter().any(starts));
+    let prints = during.rev().filter_map(|line| match trace[line].event? {
+        TraceEvent::ClientPrint { text, .. } if is_of(operation, &trace[line]) && !text.is_empty() => {
+            Some((line, text))
+        }
+        _ => None,
+    });
+    let prints = Vec::from_iter(prints.take(LINES_MAX));
+    let quoted =
+        Vec::from_iter(prints.iter().rev().map(|(_, text)| format!("\"{}\"", printable(text, LENGTH_MAX))));
+    let mut sentences = vec![format!(
+        "No node has answered `{}`: c{client} received nothing during it{}.",
+        operation.command,
+        if was_down { format!(", and {node} was down") } else { String::new() }
+    )];
+    sentences.push(match quoted.is_empty() {
+        true => "The client reported a success nevertheless.".into(),
+        false => {
+            format!("The client printed {}, and reported a success nevertheless.", quoted.join(", then "))
+        }
+    });
+    sentences.push("If it hides its errors, as a pipe in a command does, the server is not at fault.".into());
+    Some(Lead { sentences, lines: prints.iter().map(|(line, _)| *line).collect(), ..Lead::default() })
+}
