@@ -1,5 +1,8 @@
 //! The verdicts about files: however an answer is written, and however long the file is.
 
+#[path = "layouts/amount.rs"]
+mod amount;
+
 use seaworthy_history::formats::Events;
 use seaworthy_history::report::{CheckOptions, ReportedVerdict, StandardModel, check_events};
 
@@ -298,7 +301,7 @@ fn a_long_file_has_the_same_verdict_while_it_is_read() {
 
 #[test]
 fn a_write_that_stands_much_too_late_in_a_long_file_is_no_violation() {
-    for place in (2_900..=3_000).step_by(10) {
+    for place in (2_900..=3_000).step_by(amount::plain_or_gate(100, 10)) {
         let mut history = long_history();
         history[600..place].rotate_left(1);
         assert_eq!(verdict(&history.concat(), 500), "NeedsWholeHistory: 3000");

@@ -4,7 +4,7 @@
 #[path = "../amount.rs"]
 mod amount;
 
-use amount::short_or_full;
+use amount::{plain_or_gate, short_or_full};
 use seaworthy_sim::injected_bug_search;
 use seaworthy_sim::report::VERSION;
 use seaworthy_sim::run::{run, run_recorded};
@@ -19,11 +19,14 @@ use std::sync::atomic::AtomicBool;
 
 const SEEDS: Range<u64> = 0..24;
 
-/// The outcomes of the swarm and of all bundled scenarios.
+/// The outcomes of the swarm and of the bundled scenarios.
 fn outcomes(jobs: usize, verify_determinism: bool) -> Vec<(usize, u64, Outcome)> {
     let sources = bundled_sources(&Default::default()).expect("bundled scenarios are valid");
-    let mut batches: Vec<Batch> =
-        sources.into_iter().map(|source| Batch { source, seeds: (0..1).into() }).collect();
+    let mut batches: Vec<Batch> = sources
+        .into_iter()
+        .step_by(plain_or_gate(5, 1))
+        .map(|source| Batch { source, seeds: (0..1).into() })
+        .collect();
     batches.push(Batch { source: Source::SWARM, seeds: (0..short_or_full(6, SEEDS.end)).into() });
     let jobs = NonZeroUsize::new(jobs).expect("there is at least one thread");
     let options =

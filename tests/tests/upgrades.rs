@@ -3,7 +3,7 @@
 #[path = "../amount.rs"]
 mod amount;
 
-use amount::short_or_full;
+use amount::{plain_or_gate, short_or_full};
 use seaworthy_sim::prelude::*;
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -165,11 +165,12 @@ fn a_compatible_version_passes() {
 
 #[test]
 fn each_mistake_of_the_new_version_is_found_and_needs_both_versions() {
-    for (bug, finding) in [
+    let mistakes = [
         ("stored_format", "started as the new version, from a disk that the old version had used"),
         ("message", "failed as the old version, on a message that n1 had sent as the new version"),
         ("meaning", "VIOLATION linearizability"),
-    ] {
+    ];
+    for (bug, finding) in mistakes.into_iter().take(plain_or_gate(1, mistakes.len())) {
         let report = report_of(Sweep::random().inject(bug));
         assert!(report.contains(finding), "{report}");
         assert_eq!(

@@ -1,6 +1,7 @@
 //! After any crash recovery succeeds. The recovered state is that after some prefix of the records, which contains all
 //! durable ones.
 
+use super::amount::plain_or_gate;
 use super::journal_run::{IDENTITY, JOURNAL_CONFIG, JournalRun, Step, formatted, founding, recover};
 use super::simulated_disk::{Choices, Disk};
 use proptest::prelude::*;
@@ -72,7 +73,7 @@ fn small_scripts() -> Vec<Vec<Step>> {
 
 #[test]
 fn after_every_crash_of_every_small_script_all_durable_records_are_there() {
-    for script in small_scripts() {
+    for script in small_scripts().into_iter().step_by(plain_or_gate(5, 1)) {
         crash_everywhere(NoBugs, &script).expect("the invariant holds");
     }
 }
@@ -122,7 +123,7 @@ const LONG: [Step; 13] = [
 
 #[test]
 fn a_second_crash_during_recovery_changes_nothing() {
-    for operations in 0.. {
+    for operations in (0..).step_by(plain_or_gate(5, 1)) {
         let (mut disk, journal) = formatted(NoBugs);
         let mut run = JournalRun::new(journal, founding(), operations);
         let interrupted = run.execute(&mut disk, &LONG);

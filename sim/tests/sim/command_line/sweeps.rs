@@ -1,6 +1,6 @@
 //! `seaworthy sweep`: which runs it makes, and its summary.
 
-use crate::amount::short_or_full;
+use crate::amount::{plain_or_gate, short_or_full};
 use crate::test_directory::{TestDirectory, json};
 use serde_json::Value;
 use std::fs;
@@ -11,10 +11,10 @@ use std::process::{Command, Stdio};
 #[test]
 fn the_output_of_a_sweep_does_not_depend_on_the_number_of_threads() {
     let directory = TestDirectory::new();
+    let (seeds, runs) = plain_or_gate((1, 108), (4, 391));
     let sweep = |jobs: u32| {
-        let arguments =
-            "sweep calm.json failing.json --seeds 0..6 --swarm-seeds 0..4 --max-failures 4 --format json";
-        let result = directory.run(&format!("{arguments} --coverage --jobs {jobs}"));
+        let arguments = "sweep calm.json failing.json --seeds 0..6 --max-failures 4 --format json --coverage";
+        let result = directory.run(&format!("{arguments} --swarm-seeds 0..{seeds} --jobs {jobs}"));
         assert_eq!(result.code, 1, "{}", result.stderr);
         let mut summary = json(&result.stdout);
         for field in ["wall_seconds", "steps_per_second", "virtual_per_wall"] {
@@ -26,7 +26,7 @@ fn the_output_of_a_sweep_does_not_depend_on_the_number_of_threads() {
     assert_eq!(sweep(4), one);
     let summary = json(&one);
     assert_eq!(summary["expectations"], 4);
-    assert_eq!([&summary["runs"], &summary["coverage"]["runs"]], [391; 2]);
+    assert_eq!([&summary["runs"], &summary["coverage"]["runs"]], [runs; 2]);
     assert_eq!(summary["failures"][0]["seed"], 0);
     let artifact = summary["failures"][3]["artifact"].as_str().unwrap();
     assert!(directory.path(artifact).join("result.json").is_file());
