@@ -108,7 +108,7 @@ pub(crate) fn exported_paths(text: &str) -> Vec<Names> {
     paths.map(|(path, _)| path).collect()
 }
 
-fn is_in_name(character: char) -> bool {
+pub(crate) fn is_in_name(character: char) -> bool {
     character.is_alphanumeric() || character == '_'
 }
 
@@ -154,7 +154,7 @@ fn take_paths(text: &mut &str, mut path: Names) -> Vec<(Names, String)> {
 }
 
 /// The source with the lines of comments and of items under `#[cfg(test)]` left empty.
-fn without_comments_and_tests(text: &str) -> String {
+pub(crate) fn without_comments_and_tests(text: &str) -> String {
     let mut in_test = false;
     let mut code = String::new();
     for line in text.lines() {

@@ -1,6 +1,6 @@
 //! The order of the folders of `sim/engine/src` and `sim/src`, which `ARCHITECTURE.md` shows.
 
-use super::imports::{Imports, Modules, exported_paths};
+use super::imports::{Imports, Modules};
 use super::{code, read, relative, sources};
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -90,24 +90,4 @@ fn no_layer_below_the_frontend_assumes_our_raft() {
         .filter(|path| !path.contains("/frontend/") && !path.contains("/released/"))
         .collect();
     assert_eq!(found, [&["sim/src/main.rs"][..], &allowed].concat());
-}
-
-/// The engine makes public whatever `seaworthy-sim` needs, so a whole module of it would give users more than they may rely on.
-#[test]
-fn items_of_the_engine_are_exported_one_by_one() {
-    let mut found = Vec::new();
-    for (file, text) in sources(&["sim/src"]) {
-        for path in exported_paths(&text) {
-            let names =
-                path.iter().map(String::as_str).filter(|name| !["seaworthy_engine", "*"].contains(name));
-            let module = Vec::from_iter(names).join("/");
-            let is_in = |root| {
-                [".rs", "/mod.rs"].iter().any(|end| read(format!("{root}/{module}{end}").as_ref()).is_some())
-            };
-            if is_in("sim/engine/src") && (path[0] == "seaworthy_engine" || !is_in("sim/src")) {
-                found.push(format!("{}: {module}", relative(&file)));
-            }
-        }
-    }
-    assert_eq!(found, [] as [&str; 0]);
 }

@@ -3,6 +3,7 @@
 mod imports;
 mod import_cycles;
 mod layers;
+mod exports;
 
 use import_cycles::shortest_circle;
 use imports::Modules;
