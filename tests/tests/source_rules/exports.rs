@@ -10,12 +10,17 @@ fn whole_modules(text: &str, read: ReadSource) -> Vec<String> {
     let whole_module = |path: Vec<String>| {
         let names = path.iter().map(String::as_str).filter(|name| !["seaworthy_engine", "*"].contains(name));
         let module = Vec::from_iter(names).join("/");
-        let is_in = |root| {
+        let has = |root: &str, module: &str| {
             [".rs", "/mod.rs"].iter().any(|end| read(format!("{root}/{module}{end}").as_ref()).is_some())
         };
-        let is_of_engine = module.is_empty() || is_in("sim/engine/src");
-        let names_engine = path[0] == "seaworthy_engine";
-        (is_of_engine && (names_engine || !module.is_empty() && !is_in("sim/src"))).then_some(module)
+        // The engine's `interface` has the modules of the protocol too.
+        let is_of_engine = has("sim/engine/src", &module)
+            || module.strip_prefix("interface/").is_some_and(|rest| has("sim/protocol/src", rest));
+        let is_whole = match path[0].as_str() {
+            "seaworthy_engine" => is_of_engine || module.is_empty(),
+            _ => is_of_engine && !has("sim/src", &module),
+        };
+        is_whole.then_some(module)
     };
     exported_paths(text).into_iter().filter_map(whole_module).collect()
 }
@@ -29,7 +34,12 @@ fn items_of_the_engine_are_exported_one_by_one() {
 
 #[test]
 fn an_export_of_a_whole_module_of_the_engine_is_found() {
-    let files = ["sim/engine/src/base/time.rs", "sim/engine/src/systems/mod.rs", "sim/src/systems/mod.rs"];
+    let files = [
+        "sim/engine/src/base/time.rs",
+        "sim/engine/src/systems/mod.rs",
+        "sim/src/systems/mod.rs",
+        "sim/protocol/src/host.rs",
+    ];
     let read = |path: &Path| files.contains(&path.to_str()?).then(String::new);
     let found = |text| whole_modules(text, &read);
     assert_eq!(found("pub use crate::base::time;"), ["base/time"]);
@@ -37,6 +47,7 @@ fn an_export_of_a_whole_module_of_the_engine_is_found() {
     assert_eq!(found("pub use crate::base::time::{self as clock, Time};"), ["base/time"]);
     assert_eq!(found("pub use seaworthy_engine::systems;"), ["systems"]);
     assert_eq!(found("pub use seaworthy_engine::*;"), [""]);
+    assert_eq!(found("pub use crate::interface::host::*;"), ["interface/host"]);
     for allowed in
         ["pub use crate::base::time::Time;", "pub use crate::systems;", "pub(crate) use crate::base::time;"]
     {
@@ -90,7 +101,9 @@ fn public_members(text: &str) -> Vec<[String; 2]> {
 fn exported_types_of_the_engine_have_only_the_intended_members() {
     let paths = sources(&["sim/src"]).into_iter().flat_map(|(_, text)| exported_paths(&text));
     let exported: BTreeSet<String> = paths.filter_map(|mut path| path.pop()).collect();
-    let members = sources(&["sim/engine/src"]).into_iter().flat_map(|(_, text)| public_members(&text));
+    let members = sources(&["sim/engine/src", "sim/protocol/src"])
+        .into_iter()
+        .flat_map(|(_, text)| public_members(&text));
     let members: BTreeSet<String> =
         members.filter(|[owner, _]| exported.contains(owner)).map(|names| names.join("::")).collect();
     insta::assert_snapshot!("members", Vec::from_iter(members).join("\n"));
