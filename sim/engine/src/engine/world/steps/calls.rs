@@ -273,27 +273,8 @@ impl<R: Replica> World<'_, R> {
                 Call::Assert { name, holds, text } => {
                     self.assert(host, name, (!holds).then_some(&text)).map(|()| Flow::GoesOn)?
                 }
-                Call::MembersChanged { id, done } if host == HostId::OPERATOR => {
-                    self.on_attempt_result(id, done).map(|()| Flow::GoesOn)?
-                }
-                Call::Operated { command, done }
-                    if self.declaration.operator_commands().contains(&command) =>
-                {
-                    self.counts.operator_commands.get_or_default(command).count(done);
-                    Flow::GoesOn
-                }
-                Call::Operated { .. } => {
-                    return Err(mistake(host, "`operated` must name a declared command".into()));
-                }
-                Call::MembersChanged { .. } => {
-                    return Err(mistake(host, "only the operator changes the members".into()));
-                }
-                Call::AfterFaultsDone { node } if host == HostId::OPERATOR => {
-                    self.on_command_after_faults_done(node);
-                    Flow::GoesOn
-                }
-                Call::AfterFaultsDone { .. } => {
-                    return Err(mistake(host, "only the operator has the command `after_faults`".into()));
+                Call::MembersChanged { .. } | Call::Operated { .. } | Call::AfterFaultsDone { .. } => {
+                    self.on_result_of_operator(host, call).map(|()| Flow::GoesOn)?
                 }
                 Call::Unsupported { text } => return Err(self.unsupported(host, &text)),
                 Call::Create { .. }
@@ -326,6 +307,28 @@ impl<R: Replica> World<'_, R> {
             }
         }
         Ok(Flow::GoesOn)
+    }
+
+    fn on_result_of_operator(&mut self, host: HostId, call: Call) -> Result<(), Stop> {
+        match call {
+            Call::Operated { command, done } if self.declaration.operator_commands().contains(&command) => {
+                self.counts.operator_commands.get_or_default(command).count(done);
+            }
+            Call::Operated { .. } => {
+                return Err(mistake(host, "`operated` must name a declared command".into()));
+            }
+            Call::MembersChanged { id, done } if host == HostId::OPERATOR => {
+                self.on_attempt_result(id, done)?
+            }
+            Call::AfterFaultsDone { node } if host == HostId::OPERATOR => {
+                self.on_command_after_faults_done(node)
+            }
+            Call::MembersChanged { .. } => {
+                return Err(mistake(host, "only the operator changes the members".into()));
+            }
+            _ => return Err(mistake(host, "only the operator has the command `after_faults`".into())),
+        }
+        Ok(())
     }
 
     fn on_report(&mut self, host: HostId, report: ProcessReport) -> Result<Flow, Stop> {
