@@ -11,6 +11,7 @@
 use crate::model::{Effect, Model};
 use crate::operation::{Operation, Outcome};
 use crate::part::selected_operations::{Role, Selection};
+use crate::sentence::{Sentence, sentence};
 use rustc_hash::FxHashSet;
 
 /// The operations of a prefix, by what they mean for its last one. All lists are sorted by call.
@@ -116,22 +117,29 @@ impl Shortage {
     }
 
     /// Why the last operation is impossible.
-    pub(super) fn reason(&self, name: impl Fn(usize) -> String) -> String {
+    pub(super) fn reason(&self) -> Sentence {
+        let name = Sentence::operation;
         let (needed, available) = (self.blocking.len(), self.enabling.len());
         let blocking = name(self.blocking[needed - 1]);
         let mut reason = match self.enabling.last().map(|index| name(*index)) {
-            None => format!("it conflicts with {blocking}, and nothing between them makes it possible"),
-            Some(enabling) => format!(
-                "it needs an operation like {enabling} for each of {needed} like {blocking}, but at most \
-                 {available} can lie between them"
+            None => sentence!("it conflicts with {}, and nothing between them makes it possible", blocking),
+            Some(enabling) => sentence!(
+                "it needs an operation like {} for each of {} like {}, but at most \
+                 {} can lie between them",
+                enabling,
+                needed,
+                blocking,
+                available
             ),
         };
         if self.ignores_unknown {
-            reason += ", except operations with an unknown outcome, which do not suffice \
-                       for this and the earlier answers";
+            reason.push(
+                ", except operations with an unknown outcome, which do not suffice \
+                       for this and the earlier answers",
+            );
         }
         if BLOCKING_SHOWN_MAX < needed {
-            reason += " (only the latest are shown)";
+            reason.push(" (only the latest are shown)");
         }
         reason
     }

@@ -15,6 +15,7 @@ use crate::model::Model;
 use crate::operation::{Operation, Outcome};
 use crate::part::selected_operations::{Role, Selection};
 use crate::search::Found;
+use crate::sentence::{Sentence, sentence};
 use counting::Shortage;
 use shortest_prefix::UnderWay;
 
@@ -120,48 +121,66 @@ impl Explanation {
         history: &[Operation<C, A>],
         name: impl Fn(&Operation<C, A>) -> String,
     ) -> String {
-        let name = |index: usize| name(&history[index]);
+        self.sentence(history).text(&|index| name(&history[index]))
+    }
+
+    /// Whether no operation of the history leads to the impossible answer, as for a value that was never written.
+    pub fn has_no_origin(&self) -> bool {
+        self.shortage.is_none() && self.contradicting.is_empty()
+    }
+
+    /// The reason, which names operations by their indices.
+    pub(crate) fn sentence<C, A>(&self, history: &[Operation<C, A>]) -> Sentence {
+        let name = Sentence::operation;
         let names = |indices: &[usize]| match indices.split_last() {
-            None => String::new(),
+            None => Sentence::default(),
             Some((index, [])) => name(*index),
             Some(_) if NAMES_MAX < indices.len() => {
-                format!("{} and {} other operations", name(indices[0]), indices.len() - 1)
+                sentence!("{} and {} other operations", name(indices[0]), indices.len() - 1)
             }
             Some((index, rest)) => {
-                let rest: Vec<String> = rest.iter().map(|index| name(*index)).collect();
-                format!("{} and {}", rest.join(", "), name(*index))
+                let first = name(rest[0]);
+                let rest =
+                    rest[1..].iter().fold(first, |list, index| sentence!("{}, {}", list, name(*index)));
+                sentence!("{} and {}", rest, name(*index))
             }
         };
         let ends_before = |indices: &[usize], later: usize| {
             let mut operations = indices.iter().map(|index| &history[*index]);
             operations.all(|one| !matches!(one.outcome, Outcome::Unknown) && one.end < history[later].call)
         };
-        let answer = format!("{} is impossible", name(self.last));
+        let answer = sentence!("{} is impossible", name(self.last));
         if let Some(shortage) = &self.shortage {
-            return format!("{answer}: {}", shortage.reason(name));
+            return sentence!("{}: {}", answer, shortage.reason());
         }
         let Some(first) = self.contradicting.first() else {
-            return format!("{answer}: no operation that began before its end leads to this answer");
+            return sentence!("{}: no operation that began before its end leads to this answer", answer);
         };
         let others = names(&self.contradicting);
         if self.depends_on_positions(history) {
             let is_higher = history[self.last].position < history[*first].position;
             if self.contradicting.len() == 1 && is_higher && ends_before(&self.contradicting, self.last) {
-                return format!("{answer}: {others} ended before it began, but has a higher revision");
+                return sentence!("{}: {} ended before it began, but has a higher revision", answer, others);
             }
-            return format!(
-                "{answer}: no order that follows the revisions gives this answer and those of {others}"
+            return sentence!(
+                "{}: no order that follows the revisions gives this answer and those of {}",
+                answer,
+                others
             );
         }
         if !ends_before(&self.contradicting, self.last) {
-            return format!("{answer}: no order of the operations gives this answer and those of {others}");
+            return sentence!(
+                "{}: no order of the operations gives this answer and those of {}",
+                answer,
+                others
+            );
         }
         let events = if !self.origin.is_empty() && ends_before(&self.origin, *first) {
-            format!("{} came first, then {others}", names(&self.origin))
+            sentence!("{} came first, then {}", names(&self.origin), others)
         } else {
-            format!("{others} ended before it began")
+            sentence!("{} ended before it began", others)
         };
-        format!("{answer}: {events}, and nothing since then leads to this answer")
+        sentence!("{}: {}, and nothing since then leads to this answer", answer, events)
     }
 
     /// Whether the [positions](Operation::position) of the operations that contradict each other demand an order that their

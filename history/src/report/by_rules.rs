@@ -5,7 +5,7 @@ use super::{Counterexample, Report, ReportedVerdict, SHOWN_MAX, ShownOperation};
 use crate::formats::History;
 use crate::models::ListAccess;
 use crate::workloads::{Anomaly, Answer, Checker, Command, Rule, Workload};
-use crate::{Budget, Operation, Outcome};
+use crate::{Budget, CycleStep, Operation, Outcome};
 use std::collections::BTreeSet;
 
 /// The result for a history.
@@ -18,6 +18,8 @@ pub(super) struct Judgement {
 #[derive(Default)]
 pub(super) struct Findings {
     pub(super) rule: Option<Rule>,
+    /// See [`FileReport::cycle`](super::FileReport::cycle).
+    pub(super) cycle: Vec<CycleStep>,
     /// The number of the judged operations that ended with `ok`.
     pub(super) answered: usize,
     /// Why a pass may say little, each as a clause.
@@ -65,7 +67,7 @@ impl<C, A> Recording<'_, C, A> {
         let verdict = match checker.finish() {
             Err(anomaly) => {
                 findings.rule = Some(anomaly.rule);
-                ReportedVerdict::NotLinearizable(self.counterexample(&anomaly, &indices))
+                ReportedVerdict::NotLinearizable(self.counterexample(&anomaly, &indices, &mut findings.cycle))
             }
             Ok(()) => {
                 match rules.workloads.iter().filter(|workload| checker.is_undecided(**workload)).count() {
@@ -139,8 +141,13 @@ impl<C, A> Recording<'_, C, A> {
         }
     }
 
-    /// `indices` has the index of each operation of the checker.
-    fn counterexample(&self, anomaly: &Anomaly, indices: &[usize]) -> Counterexample {
+    /// `indices` has the index of each operation of the checker. `cycle` gets the steps of a cycle.
+    fn counterexample(
+        &self,
+        anomaly: &Anomaly,
+        indices: &[usize],
+        cycle: &mut Vec<CycleStep>,
+    ) -> Counterexample {
         let operation = |number: usize| &self.history.operations[indices[number]];
         let command = |number: usize| (self.command)(&operation(number).command);
         let known_end = |number: &usize| match operation(*number) {
@@ -175,8 +182,14 @@ impl<C, A> Recording<'_, C, A> {
                 is_involved: involved.binary_search(&number).is_ok(),
             }
         };
+        let name = |number: usize| self.history.operation_name(indices[number]);
+        let placed = |step: CycleStep| CycleStep {
+            operation: numbers.partition_point(|other| *other < step.operation),
+            ..step
+        };
+        cycle.extend(anomaly.cycle(&name).into_iter().map(placed));
         Counterexample {
-            reason: anomaly.sentence(&|number| self.history.operation_name(indices[number])),
+            reason: anomaly.sentence(&name),
             started,
             operations: numbers.iter().map(shown).collect(),
             wrong: numbers.binary_search(&anomaly.operations[0]).ok(),

@@ -206,7 +206,7 @@ impl<'a> ReadChecker<'a> {
             facts.extend(next.map(|(_, label): (_, u32)| format!("ended before T{label} began")));
             reason += &format!("\nT{} {}.", place + 1, facts.join(", and "));
         }
-        Contradiction { operations, reason, has_labels: true }
+        Contradiction { operations, reason, has_labels: true, cycle: Vec::new() }
     }
 }
 

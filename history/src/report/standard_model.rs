@@ -8,7 +8,7 @@ use crate::formats::{
     Data, Event, EventKind, EventSource, Events, Format, Function, ReadError, Static, read_history_in_batches,
 };
 use crate::models::{Counter, Hash, Keyed, Lock, Queue, Register, Set, SharedLists, Transactions};
-use crate::{Budget, Value};
+use crate::{Budget, CycleStep, Value};
 use std::collections::BTreeSet;
 use std::io::Read;
 
@@ -185,7 +185,7 @@ pub fn check_events<R: Read>(
     let CheckOptions { initial, budget, in_memory_max } = options;
     let initial = initial.unwrap_or_else(|| usual_initial(events));
     let reading = Reading { budget, in_memory_max, kept_max: usize::MAX, detail: Detail::Counterexample };
-    check_workload(events, Workload::Standard(model), initial, reading)
+    check_workload(events, Workload::Standard(model), initial, reading, &mut Vec::new())
 }
 
 /// See [`CheckOptions::initial`].
@@ -211,6 +211,7 @@ pub(super) fn check_workload(
     workload: Workload,
     initial: Value,
     reading: Reading,
+    cycle: &mut Vec<CycleStep>,
 ) -> Result<Report, ReadError> {
     let model = match workload {
         Workload::Standard(StandardModel::Register) => {
@@ -245,5 +246,11 @@ pub(super) fn check_workload(
         let report = Report::new(&history, ReportedVerdict::NeedsWholeHistory);
         return Ok(Report { operations: removed + report.operations, ..report });
     }
-    Ok(report_whole(&Keyed(model.0.made_for(&history.operations)), &history, reading.budget, reading.detail)?)
+    Ok(report_whole(
+        &Keyed(model.0.made_for(&history.operations)),
+        &history,
+        reading.budget,
+        reading.detail,
+        cycle,
+    )?)
 }

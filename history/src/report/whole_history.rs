@@ -10,7 +10,7 @@ use crate::formats::History;
 use crate::models::{CounterCommand, Keyed, KeyedCommand};
 use crate::part::selected_operations::Selection;
 use crate::safe_text::shortened;
-use crate::{Budget, Explanation, InvalidHistory, Model, Operation, Outcome, Verdict, check};
+use crate::{Budget, CycleStep, Explanation, InvalidHistory, Model, Operation, Outcome, Verdict, check};
 
 type AnyHistory = History<KeyedCommand<Command>, Answer>;
 type AnyOperation = Operation<KeyedCommand<Command>, Answer>;
@@ -26,14 +26,16 @@ const FEW_READS_SHARE: u64 = 8;
 const COUNTER_UNKNOWN_MAX: usize = 32;
 const COUNTER_SHARE: u64 = 100;
 
+/// `cycle` gets the steps of a cycle of transactions, by their positions in the counterexample.
 pub(super) fn report_whole(
     model: &Keyed<AnyModel>,
     history: &AnyHistory,
     mut budget: Budget,
     detail: Detail,
+    cycle: &mut Vec<CycleStep>,
 ) -> Result<Report, InvalidHistory> {
     if matches!(model.0, AnyModel::Transactions(_)) {
-        return report_transactions(model, history, budget, detail);
+        return report_transactions(model, history, budget, detail, cycle);
     }
     let mut unknown = history.operations.iter().filter(|operation| {
         operation.outcome == Outcome::Unknown
@@ -48,7 +50,8 @@ pub(super) fn report_whole(
     let verdict = check(model, &history.operations, budget)?;
     if matches!(verdict, Verdict::NotLinearizable(_))
         && detail == Detail::Counterexample
-        && let Some(found) = earliest_contradiction(model, history, &|part| model.0.contradiction(part))?
+        && let Some(found) =
+            earliest_contradiction(model, history, &|part| model.0.contradiction(part), cycle)?
     {
         return Ok(Report::new(history, ReportedVerdict::NotLinearizable(found)));
     }
@@ -61,9 +64,10 @@ fn report_transactions(
     history: &AnyHistory,
     budget: Budget,
     detail: Detail,
+    cycle: &mut Vec<CycleStep>,
 ) -> Result<Report, InvalidHistory> {
     let violated = |found| Ok(Report::new(history, ReportedVerdict::NotLinearizable(found)));
-    if let Some(found) = earliest_contradiction(model, history, &|part| model.0.contradiction(part))? {
+    if let Some(found) = earliest_contradiction(model, history, &|part| model.0.contradiction(part), cycle)? {
         return violated(found);
     }
     let all = &history.operations;
@@ -77,7 +81,7 @@ fn report_transactions(
     let find = |part: &[&AnyOperation]| {
         among_few_reads(model, part, budget.attempt(1, part.len()).min(budget.steps / FEW_READS_SHARE))
     };
-    if needs_reads && let Some(mut found) = earliest_contradiction(model, history, &find)? {
+    if needs_reads && let Some(mut found) = earliest_contradiction(model, history, &find, cycle)? {
         abridge(&mut found);
         return violated(found);
     }
@@ -112,6 +116,7 @@ fn earliest_contradiction(
     model: &Keyed<AnyModel>,
     history: &AnyHistory,
     find: &dyn Fn(&[&AnyOperation]) -> Option<Contradiction>,
+    cycle: &mut Vec<CycleStep>,
 ) -> Result<Option<Counterexample>, InvalidHistory> {
     let all = &history.operations;
     let parts = Parts::new(model, all)?;
@@ -128,10 +133,15 @@ fn earliest_contradiction(
         let explanation =
             Explanation::of_known(selection, found.operations.iter().map(|index| *index as usize).collect());
         let started = all.iter().filter(|operation| operation.call <= explanation.prefix_end).count();
-        Counterexample {
-            reason: reason(model, history, &found),
-            ..counterexample(model, history, all, &explanation, started)
-        }
+        let shown = counterexample(model, history, all, &explanation, started);
+        cycle.extend(found.cycle.iter().filter_map(|step| {
+            let member = &all[found.operations[step.operation] as usize];
+            let key = (member.call, &history.process_name(member.process));
+            let operation =
+                shown.operations.iter().position(|it| it.is_involved && (it.start, &it.process) == key)?;
+            Some(CycleStep { operation, ..step.clone() })
+        }));
+        Counterexample { reason: reason(model, history, &found), ..shown }
     }))
 }
 

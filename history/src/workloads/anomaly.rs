@@ -1,11 +1,10 @@
 //! The evidence that a history breaks a rule.
 
 use super::rule::Rule;
+use crate::sentence::Sentence;
+use crate::{CycleStep, Value};
 use indexmap::IndexSet;
 use rustc_hash::FxBuildHasher;
-
-/// Encloses the number of an operation in a sentence. Keys and values cannot contain it, since they are shown with escapes.
-const MARK: char = '\0';
 
 /// Operations that break a rule.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -15,15 +14,21 @@ pub struct Anomaly {
     pub rule: Rule,
     /// The numbers of the operations that show it. The first one has the wrong answer.
     pub operations: Vec<usize>,
-    /// The sentence, with a [`placeholder`] for the name of each operation.
-    text: String,
+    /// The value that the wrong answer lacks, or has too often, if the anomaly is about a single one. Nil for a missed delete.
+    pub value: Option<Value>,
+    /// For an anomaly that a search has found: see [`Explanation::has_no_origin`](crate::Explanation::has_no_origin).
+    pub has_no_origin: bool,
+    text: Sentence,
+    /// For a cycle, why each of the first operations comes before the next.
+    pub(super) reasons: Vec<Sentence>,
 }
 
 impl Anomaly {
     /// Its operations are those that the text names, in this order.
-    pub(super) fn new(rule: Rule, text: String) -> Self {
-        let named = text.split(MARK).skip(1).step_by(2).map(number).collect();
-        Self { rule, operations: Vec::new(), text }.with_operations(named)
+    pub(super) fn new(rule: Rule, text: Sentence) -> Self {
+        let named = text.operations().collect();
+        Self { rule, operations: Vec::new(), value: None, has_no_origin: false, text, reasons: Vec::new() }
+            .with_operations(named)
     }
 
     /// Puts these operations before the ones that it has.
@@ -35,19 +40,15 @@ impl Anomaly {
     /// The facts that contradict each other, on one line. It may have several sentences, and has no full stop at its end.
     /// `name` returns the words for the operation with a number, such as "operation 12 of client 3".
     pub fn sentence(&self, name: &dyn Fn(usize) -> String) -> String {
-        let piece = |(place, piece): (usize, &str)| match place % 2 {
-            0 => piece.to_owned(),
-            _ => name(number(piece)),
-        };
-        self.text.split(MARK).enumerate().map(piece).collect()
+        self.text.text(name)
     }
-}
 
-/// Stands for the name of an operation in the text of an anomaly.
-pub(super) fn placeholder(operation: usize) -> String {
-    format!("{MARK}{operation}{MARK}")
-}
-
-fn number(digits: &str) -> usize {
-    digits.parse().expect("only placeholders have marks")
+    /// The steps of its cycle of transactions, by the numbers of their operations; empty if it is no cycle. Of a long cycle, the
+    /// last step stands for all further ones. `name` is as for [`sentence`](Self::sentence).
+    pub fn cycle(&self, name: &dyn Fn(usize) -> String) -> Vec<CycleStep> {
+        let steps = (1..).zip(self.operations.iter().zip(&self.reasons));
+        steps
+            .map(|(label, (&operation, reason))| CycleStep { label, operation, reason: reason.text(name) })
+            .collect()
+    }
 }

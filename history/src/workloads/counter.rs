@@ -8,6 +8,7 @@ use super::operation::{Answer, Command};
 use super::record::{Ending, Record, last_before};
 use super::rule::Rule;
 use crate::models::{self, CounterCommand};
+use crate::sentence::{Sentence, sentence};
 use rustc_hash::FxHashSet;
 
 #[derive(Debug, Default)]
@@ -95,7 +96,7 @@ impl Object for Counter {
         let read = self.doubt?.last_read;
         record.report(Rule::CounterLost, || {
             let miss = self.miss_text(record, read, record.call(read));
-            format!("{miss}. No later read has the whole sum, so an addition is lost")
+            sentence!("{}. No later read has the whole sum, so an addition is lost", miss)
         });
         None
     }
@@ -188,7 +189,7 @@ impl Counter {
             self.is_wrong = true;
             record.report(Rule::CounterLost, || {
                 let miss = self.miss_text(record, read, record.settled_before(read));
-                format!("{miss}. The system has had its time to settle, so an addition is lost")
+                sentence!("{}. The system has had its time to settle, so an addition is lost", miss)
             });
         }
         let is_behind = is_below(self, record.call(read));
@@ -201,7 +202,12 @@ impl Counter {
             Some(Doubt { first_read, .. }) if record.end(first_read) < record.call(read) => {
                 record.report(Rule::CounterStale, || {
                     let miss = self.miss_text(record, first_read, record.call(first_read));
-                    format!("{miss}. The answer was stale, since {} returned {sum}", record.name(read))
+                    sentence!(
+                        "{}. The update is not lost everywhere, since {} returned {}",
+                        miss,
+                        record.name(read),
+                        sum
+                    )
                 });
             }
             _ => {}
@@ -221,14 +227,17 @@ impl Counter {
             };
             let cause = match (0..record.len()).rfind(is_suspect) {
                 Some(other) if record.is_refused(other) => {
-                    format!("The difference is that of {}, which was refused", record.name(other))
+                    sentence!("The difference is that of {}, which was refused", record.name(other))
                 }
-                Some(other) => format!("An addition was applied twice, perhaps {}", record.name(other)),
-                None => "An addition was applied twice, or although it was refused".to_owned(),
+                Some(other) => sentence!("An addition was applied twice, perhaps {}", record.name(other)),
+                None => sentence!("An addition was applied twice, or although it was refused"),
             };
-            format!(
-                "{} returned {sum}, but all additions that can have taken effect give only {ceiling}. {cause}",
-                record.name(read)
+            sentence!(
+                "{} returned {}, but all additions that can have taken effect give only {}. {}",
+                record.name(read),
+                sum,
+                ceiling,
+                cause
             )
         });
     }
@@ -237,17 +246,19 @@ impl Counter {
         last_before(&self.floors, time, |floor| floor.time).copied().unwrap_or_default()
     }
 
-    fn miss_text(&self, record: &Record, read: usize, since: u64) -> String {
+    fn miss_text(&self, record: &Record, read: usize, since: u64) -> Sentence {
         let Floor { sum: least, base, addition, .. } = self.floor(since);
-        let returned = |read| format!("{} returned {}", record.name(read), sum(record, read).unwrap_or(0));
+        let returned = |read| sentence!("{} returned {}", record.name(read), sum(record, read).unwrap_or(0));
         let additions =
-            addition.map(|last| format!("the acknowledged additions up to {}", record.name(last)));
+            addition.map(|last| sentence!("the acknowledged additions up to {}", record.name(last)));
         let known = match (base.map(returned), additions) {
-            (Some(base), Some(additions)) => format!("{base}, and {additions} raised that to {least}"),
+            (Some(base), Some(additions)) => {
+                sentence!("{}, and {} raised that to {}", base, additions, least)
+            }
             (Some(base), None) => base,
-            (None, additions) => format!("{} gave {least}", additions.unwrap_or_default()),
+            (None, additions) => sentence!("{} gave {}", additions.unwrap_or_default(), least),
         };
-        format!("{}, although {known} before it began", returned(read))
+        sentence!("{}, although {} before it began", returned(read), known)
     }
 }
 

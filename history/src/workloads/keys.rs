@@ -159,11 +159,12 @@ impl<O: Object> Key<O> {
             Verdict::NotLinearizable(violation) => violation,
         };
         let explanation = violation.explain(&model, &history);
-        let text =
-            explanation.reason(&history, |operation| record.name_with_answer(operation.process as usize));
+        let name = |index: usize| record.name_with_answer(history[index].process as usize);
+        let mut anomaly = Anomaly::new(O::ORDER, explanation.sentence(&history).with_names(name));
+        anomaly.has_no_origin = explanation.has_no_origin();
         let involved = [&explanation.last].into_iter().chain(&explanation.operations);
         let involved = involved.map(|index| history[*index].process as usize).collect();
-        Ok(Some(Anomaly::new(O::ORDER, text).with_operations(involved)))
+        Ok(Some(anomaly.with_operations(involved)))
     }
 }
 

@@ -8,6 +8,7 @@ use super::operation::{Answer, Command, shown};
 use super::record::{Ending, Record, last_before, remove_operation};
 use super::rule::Rule;
 use crate::Value;
+use crate::sentence::{Sentence, sentence};
 use rustc_hash::FxHashMap;
 use std::collections::BTreeMap;
 
@@ -199,12 +200,12 @@ impl Log {
 
     /// A subscription gets the entry at a position.
     fn advance(&mut self, record: &Record, delivery: usize, subscription: &mut Subscription, position: u64) {
-        let got = || format!("{} got position {position}", record.name(delivery));
+        let got = || sentence!("{} got position {}", record.name(delivery), position);
         if let Some((last, other)) = subscription.last.filter(|(last, _)| position <= *last) {
             if !record.promises.repeated_log_deliveries {
                 record.report(Rule::LogRepeated, || match other == delivery {
-                    true => format!("{} after position {last}", got()),
-                    false => format!("{} after {} had got position {last}", got(), record.name(other)),
+                    true => sentence!("{} after position {}", got(), last),
+                    false => sentence!("{} after {} had got position {}", got(), record.name(other), last),
                 });
             }
             if subscription.from <= position {
@@ -213,12 +214,15 @@ impl Log {
         }
         let Some(from) = subscription.next().filter(|_| subscription.from <= position) else {
             return record.report(Rule::LogEarlyStart, || match subscription.subscribe == delivery {
-                true => format!("{}, but it asked for entries from position {} on", got(), subscription.from),
+                true => {
+                    sentence!("{}, but it asked for entries from position {} on", got(), subscription.from)
+                }
                 false => {
                     let subscribe = record.name(subscription.subscribe);
-                    format!(
-                        "{}, but {subscribe} asked for entries from position {} on",
+                    sentence!(
+                        "{}, but {} asked for entries from position {} on",
                         got(),
+                        subscribe,
                         subscription.from
                     )
                 }
@@ -244,17 +248,26 @@ impl Log {
         after: u64,
     ) {
         let (name, entry) = (|| record.name(delivery), || self.entry_text(record, missing));
+        let value = &self.entries[&missing].value;
         if is_start {
-            record.report(Rule::LogLateStart, || {
-                format!(
-                    "{} began a subscription from position {from} with position {after}, but {}",
+            record.report_about(Rule::LogLateStart, value, || {
+                sentence!(
+                    "{} began a subscription from position {} with position {}, but {}",
                     name(),
+                    from,
+                    after,
                     entry()
                 )
             });
         } else {
-            record.report(Rule::LogSkipped, || {
-                format!("{} skipped from position {} to position {after}, but {}", name(), from - 1, entry())
+            record.report_about(Rule::LogSkipped, value, || {
+                sentence!(
+                    "{} skipped from position {} to position {}, but {}",
+                    name(),
+                    from - 1,
+                    after,
+                    entry()
+                )
             });
         }
     }
@@ -278,14 +291,18 @@ impl Log {
         });
         let shows = || witness_text(record, witness, position, value);
         if is_replaced {
-            record.report(Rule::LogLost, || {
+            record.report_about(Rule::LogLost, &entry.value, || {
                 let known = self.entry_text(record, position);
-                format!("{}, but {known}. The position was given away again, so that entry is lost", shows())
+                sentence!(
+                    "{}, but {}. The position was given away again, so that entry is lost",
+                    shows(),
+                    known
+                )
             });
         } else {
             let other = entry.last_delivery.or(entry.acknowledged).unwrap_or(entry.witness);
             record.report(Rule::LogDiverged, || {
-                format!("{}, but {}", shows(), witness_text(record, other, position, &entry.value))
+                sentence!("{}, but {}", shows(), witness_text(record, other, position, &entry.value))
             });
         }
     }
@@ -301,14 +318,18 @@ impl Log {
             (_, [.., earlier, later])
                 if appends.len() < positions.len() && !record.promises.repeated_appends =>
             {
-                record.report(Rule::LogAppliedTwice, || {
+                record.report_about(Rule::LogAppliedTwice, value, || {
                     let origin = match &appends[..] {
-                        [append] => format!("only {} appended that", record.name(*append)),
+                        [append] => sentence!("only {} appended that", record.name(*append)),
                         _ => {
-                            format!("{} appends cannot make {} such entries", appends.len(), positions.len())
+                            sentence!(
+                                "{} appends cannot make {} such entries",
+                                appends.len(),
+                                positions.len()
+                            )
                         }
                     };
-                    format!("{}, and {}, but {origin}", shows(later), shows(earlier))
+                    sentence!("{}, and {}, but {}", shows(later), shows(earlier), origin)
                 });
             }
             _ => {}
@@ -326,8 +347,8 @@ impl Log {
         self.disorder = record.anomaly(Rule::LogOrder, || {
             let text =
                 |witness, position| witness_text(record, witness, position, &self.entries[&position].value);
-            let began = if witness == append { "it".to_owned() } else { record.name(append) };
-            format!("{}, although {} before {began} began", text(witness, position), text(other, higher))
+            let began = if witness == append { sentence!("it") } else { record.name(append) };
+            sentence!("{}, although {} before {} began", text(witness, position), text(other, higher), began)
         });
     }
 
@@ -336,10 +357,11 @@ impl Log {
             && first < lowest
             && !record.promises.log_trims
         {
-            record.report(Rule::LogLost, || {
-                format!(
-                    "{} was told that the log is trimmed below position {lowest}, but {}. The log does not declare `trims`",
+            record.report_about(Rule::LogLost, &self.entries[&first].value, || {
+                sentence!(
+                    "{} was told that the log is trimmed below position {}, but {}. The log does not declare `trims`",
                     record.name(delivery),
+                    lowest,
                     self.entry_text(record, first)
                 )
             });
@@ -358,24 +380,28 @@ impl Log {
         };
         let silence = || {
             let (name, known) = (record.name(receive), self.entry_text(record, position));
-            format!(
-                "{name} got nothing from position {next} on, although {known}, and the system has had its time to settle"
+            sentence!(
+                "{} got nothing from position {} on, although {}, and the system has had its time to settle",
+                name,
+                next,
+                known
             )
         };
         match entry.last_delivery.filter(|other| record.call(subscription.subscribe) < record.end(*other)) {
-            Some(other) => record.report(Rule::LogStalled, || {
-                format!(
+            Some(other) => record.report_about(Rule::LogStalled, &entry.value, || {
+                sentence!(
                     "{}. The subscription has stalled, since {} got that entry",
                     silence(),
                     record.name(other)
                 )
             }),
-            None => record.report(Rule::LogLost, || format!("{}. The entry is lost", silence())),
+            None => record
+                .report_about(Rule::LogLost, &entry.value, || sentence!("{}. The entry is lost", silence())),
         }
     }
 
     /// How an entry is known, as a clause.
-    fn entry_text(&self, record: &Record, position: u64) -> String {
+    fn entry_text(&self, record: &Record, position: u64) -> Sentence {
         let entry = &self.entries[&position];
         witness_text(record, entry.acknowledged.unwrap_or(entry.witness), position, &entry.value)
     }
@@ -400,22 +426,22 @@ fn highest_before(record: &Record, highest: &[(u64, usize)], time: u64) -> Optio
     last_before(highest, time, |(_, witness)| record.end(*witness)).copied()
 }
 
-fn witness_text(record: &Record, witness: usize, position: u64, value: &Value) -> String {
+fn witness_text(record: &Record, witness: usize, position: u64, value: &Value) -> Sentence {
     let name = record.name(witness);
     match (appended(record, witness), value) {
-        (Some(_), _) => format!("{name} was acknowledged with position {position}"),
-        (None, Value::Nil) => format!("{name} got a tombstone at position {position}"),
-        (None, value) => format!("{name} got {} at position {position}", shown(value)),
+        (Some(_), _) => sentence!("{} was acknowledged with position {}", name, position),
+        (None, Value::Nil) => sentence!("{} got a tombstone at position {}", name, position),
+        (None, value) => sentence!("{} got {} at position {}", name, shown(value), position),
     }
 }
 
 fn report_phantom(record: &Record, delivery: usize, position: u64, value: &Value, refused: Option<usize>) {
     record.report(Rule::LogPhantom, || {
         let why = match refused {
-            Some(append) if record.is_refused(append) => format!("{} was refused", record.name(append)),
-            Some(append) => format!("{} answered that it made no entry", record.name(append)),
-            None => "no operation had appended that".to_owned(),
+            Some(append) if record.is_refused(append) => sentence!("{} was refused", record.name(append)),
+            Some(append) => sentence!("{} answered that it made no entry", record.name(append)),
+            None => sentence!("no operation had appended that"),
         };
-        format!("{}, but {why}", witness_text(record, delivery, position, value))
+        sentence!("{}, but {}", witness_text(record, delivery, position, value), why)
     });
 }

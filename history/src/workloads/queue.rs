@@ -5,6 +5,7 @@
 use super::operation::{Answer, Command, shown};
 use super::record::{Ending, Record, last_before, remove_operation};
 use super::rule::Rule;
+use crate::sentence::sentence;
 use crate::{Outcome, Value};
 use indexmap::IndexMap;
 use rustc_hash::{FxBuildHasher, FxHashMap};
@@ -217,8 +218,8 @@ impl Queue {
             let put = last_before(&message.acknowledged, settled, |put| record.end(*put)).expect("it is due");
             let unconfirmed = message.takes.last().filter(|_| redelivers(record));
             let fate = match unconfirmed {
-                Some(take) => format!("{} got it, but did not confirm it", record.name(*take)),
-                None => "no take got it".to_owned(),
+                Some(take) => sentence!("{} got it, but did not confirm it", record.name(*take)),
+                None => sentence!("no take got it"),
             };
             let harm = match (copies, swallowed) {
                 (1, _) if unconfirmed.is_some() => "The message was not delivered again".to_owned(),
@@ -226,10 +227,12 @@ impl Queue {
                 (_, 0) => format!("{copies} messages are lost"),
                 _ => format!("{copies} messages are missing, and takes without an answer explain only {swallowed}"),
             };
-            format!(
-                "{} found no message after the system had its time to settle, although {} was acknowledged, and {fate}. {harm}",
+            sentence!(
+                "{} found no message after the system had its time to settle, although {} was acknowledged, and {}. {}",
                 record.name(take),
-                record.name(*put)
+                record.name(*put),
+                fate,
+                harm
             )
         });
     }
@@ -252,11 +255,11 @@ impl Message {
         else {
             return;
         };
-        let got = || format!("{} got {}", record.name(take), shown(value));
+        let got = || sentence!("{} got {}", record.name(take), shown(value));
         if self.puts.is_empty() {
             record.report(Rule::QueuePhantom, || match self.refused {
-                Some(put) => format!("{}, but {} was refused", got(), record.name(put)),
-                None => format!("{}, but no operation had put that", got()),
+                Some(put) => sentence!("{}, but {} was refused", got(), record.name(put)),
+                None => sentence!("{}, but no operation had put that", got()),
             });
         } else if !record.promises.repeated_queue_deliveries {
             record.report(Rule::QueueRepeated, || {
@@ -264,11 +267,19 @@ impl Message {
                 let verb = if record.promises.takes_remove { "got it too" } else { "had removed it before" };
                 match &self.puts[..] {
                     [put] => {
-                        format!("{}, although {removal} {verb}, and only {} put it", got(), record.name(*put))
+                        sentence!(
+                            "{}, although {} {}, and only {} put it",
+                            got(),
+                            removal,
+                            verb,
+                            record.name(*put)
+                        )
                     }
-                    puts => format!(
-                        "{}, although {removal} {verb}, and all its {} copies are used",
+                    puts => sentence!(
+                        "{}, although {} {}, and all its {} copies are used",
                         got(),
+                        removal,
+                        verb,
                         puts.len()
                     ),
                 }

@@ -1,10 +1,11 @@
 //! What the checkers of all workloads share: the operations, the promises, and the first anomaly.
 
-use super::anomaly::{Anomaly, placeholder};
+use super::anomaly::Anomaly;
 use super::operation::{Answer, Command};
 use super::promises::Promises;
 use super::rule::Rule;
-use crate::{Budget, Operation, Outcome};
+use crate::sentence::{Sentence, sentence};
+use crate::{Budget, Operation, Outcome, Value};
 use std::sync::OnceLock;
 
 /// The default budget of a search.
@@ -122,14 +123,16 @@ impl Record {
     }
 
     /// An operation in the text of an anomaly.
-    pub(super) fn name(&self, operation: usize) -> String {
-        format!("`{}` ({})", self.command(operation), placeholder(operation))
+    pub(super) fn name(&self, operation: usize) -> Sentence {
+        sentence!("`{}` ({})", self.command(operation), Sentence::operation(operation))
     }
 
     /// The same with its answer, if that says more than "ok".
-    pub(super) fn name_with_answer(&self, operation: usize) -> String {
+    pub(super) fn name_with_answer(&self, operation: usize) -> Sentence {
         match self.answer(operation).filter(|answer| **answer != Answer::Done) {
-            Some(answer) => format!("`{} → {answer}` ({})", self.command(operation), placeholder(operation)),
+            Some(answer) => {
+                sentence!("`{} → {}` ({})", self.command(operation), answer, Sentence::operation(operation))
+            }
             None => self.name(operation),
         }
     }
@@ -148,12 +151,28 @@ impl Record {
     }
 
     /// An anomaly that is not yet reported; `None` if it is not wanted.
-    pub(super) fn anomaly(&self, rule: Rule, text: impl FnOnce() -> String) -> Option<Anomaly> {
+    pub(super) fn anomaly(&self, rule: Rule, text: impl FnOnce() -> Sentence) -> Option<Anomaly> {
         self.is_wanted(rule).then(|| Anomaly::new(rule, text()))
     }
 
-    pub(super) fn report(&self, rule: Rule, text: impl FnOnce() -> String) {
+    pub(super) fn report(&self, rule: Rule, text: impl FnOnce() -> Sentence) {
         self.report_anomaly(self.anomaly(rule, text));
+    }
+
+    /// The same for an anomaly about one [value](Anomaly::value).
+    pub(super) fn anomaly_about(
+        &self,
+        rule: Rule,
+        value: &Value,
+        text: impl FnOnce() -> Sentence,
+    ) -> Option<Anomaly> {
+        let mut anomaly = self.anomaly(rule, text)?;
+        anomaly.value = Some(value.clone());
+        Some(anomaly)
+    }
+
+    pub(super) fn report_about(&self, rule: Rule, value: &Value, text: impl FnOnce() -> Sentence) {
+        self.report_anomaly(self.anomaly_about(rule, value, text));
     }
 
     pub(super) fn report_anomaly(&self, anomaly: Option<Anomaly>) {

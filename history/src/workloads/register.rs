@@ -9,6 +9,7 @@ use super::operation::{Answer, Command, shown};
 use super::record::{Ending, Record, last_before, remove_operation};
 use super::rule::Rule;
 use crate::models::{self, RegisterAnswer, RegisterCommand};
+use crate::sentence::{Sentence, sentence};
 use crate::{Outcome, Value};
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -51,6 +52,12 @@ struct Effect {
     update: usize,
     /// The operation whose end showed that: the update itself, or a read.
     witness: usize,
+}
+
+impl Effect {
+    fn value(self, record: &Record) -> &Value {
+        written(record, self.update).expect("an update writes a value")
+    }
 }
 
 /// Reads have missed an update.
@@ -112,9 +119,12 @@ impl Object for Register {
         if let Some(other) = shown_by.filter(|other| record.call(last_read) < record.end(*other)) {
             report_stale(record, last_read, missed, other);
         } else if is_hidden {
-            return record.anomaly(Self::ORDER, || {
+            return record.anomaly_about(Self::ORDER, missed.value(record), || {
                 let miss = miss_text(record, first_read, missed);
-                format!("{miss}. A later update hides whether the answer was stale or the update was lost")
+                sentence!(
+                    "{}. A later update hides whether the answer was stale or the update was lost",
+                    miss
+                )
             });
         } else {
             report_loss(record, last_read, missed, "No later read shows the update");
@@ -272,7 +282,7 @@ impl Register {
         if let Some(other) = self.settled_read.replace(read).filter(differs) {
             self.has_lost = true;
             record.report(Rule::RegisterDiverged, || {
-                format!(
+                sentence!(
                     "{}, but {}. The system has had its time to settle, so its copies differ",
                     seen_text(record, read),
                     seen_text(record, other)
@@ -306,14 +316,14 @@ impl Register {
         record.report(Rule::RegisterPhantom, || {
             let elsewhere = || (0..record.len()).find(|other| written(record, *other) == Some(value));
             let why = match self.origins[value].refused {
-                Some(update) if record.is_refused(update) => format!("{} was refused", record.name(update)),
-                Some(update) => format!("{} answered that it did not swap", record.name(update)),
+                Some(update) if record.is_refused(update) => sentence!("{} was refused", record.name(update)),
+                Some(update) => sentence!("{} answered that it did not swap", record.name(update)),
                 None => match elsewhere() {
-                    Some(update) => format!("{} wrote that to another key", record.name(update)),
-                    None => "no operation had written that".to_owned(),
+                    Some(update) => sentence!("{} wrote that to another key", record.name(update)),
+                    None => sentence!("no operation had written that"),
                 },
             };
-            format!("{} returned {}, but {why}", record.name(read), shown(value))
+            sentence!("{} returned {}, but {}", record.name(read), shown(value), why)
         });
     }
 
@@ -408,28 +418,28 @@ fn without_useless_updates(mut history: Vec<Searched<models::Register>>) -> Vec<
 }
 
 /// What an operation has seen, as a clause.
-fn seen_text(record: &Record, operation: usize) -> String {
+fn seen_text(record: &Record, operation: usize) -> Sentence {
     let seen = match record.answer(operation) {
-        Some(Answer::Value(Value::Nil)) => "found no value".to_owned(),
-        Some(Answer::Value(value)) => format!("returned {}", shown(value)),
-        Some(Answer::Swapped(true)) => "swapped".to_owned(),
-        _ => "did not swap".to_owned(),
+        Some(Answer::Value(Value::Nil)) => sentence!("found no value"),
+        Some(Answer::Value(value)) => sentence!("returned {}", shown(value)),
+        Some(Answer::Swapped(true)) => sentence!("swapped"),
+        _ => sentence!("did not swap"),
     };
-    format!("{} {seen}", record.name(operation))
+    sentence!("{} {}", record.name(operation), seen)
 }
 
-fn miss_text(record: &Record, read: usize, Effect { update, witness }: Effect) -> String {
+fn miss_text(record: &Record, read: usize, Effect { update, witness }: Effect) -> Sentence {
     let known = match witness == update {
-        true => format!("{} was acknowledged", record.name(update)),
-        false => format!("{} had shown {}", record.name(witness), record.name(update)),
+        true => sentence!("{} was acknowledged", record.name(update)),
+        false => sentence!("{} had shown {}", record.name(witness), record.name(update)),
     };
-    format!("{}, although {known} before it began", seen_text(record, read))
+    sentence!("{}, although {} before it began", seen_text(record, read), known)
 }
 
 fn report_stale(record: &Record, read: usize, missed: Effect, other: usize) {
-    record.report(Rule::RegisterStale, || {
-        format!(
-            "{}. The answer was stale, since {}",
+    record.report_about(Rule::RegisterStale, missed.value(record), || {
+        sentence!(
+            "{}. The update is not lost everywhere, since {}",
             miss_text(record, read, missed),
             seen_text(record, other)
         )
@@ -441,5 +451,7 @@ fn report_loss(record: &Record, read: usize, missed: Effect, proof: &str) {
         Some(Value::Nil) => (Rule::RegisterResurrected, "the value came back after its delete"),
         _ => (Rule::RegisterLost, "the write is lost"),
     };
-    record.report(rule, || format!("{}. {proof}, so {harm}", miss_text(record, read, missed)));
+    record.report_about(rule, missed.value(record), || {
+        sentence!("{}. {}, so {}", miss_text(record, read, missed), proof, harm)
+    });
 }

@@ -1,7 +1,7 @@
 //! Finds a short cycle of transactions of which each must come before the next one (Adya 1999).
 
 use super::Contradiction;
-use crate::OperationView;
+use crate::{CycleStep, OperationView};
 use rustc_hash::FxHashMap;
 use std::collections::VecDeque;
 
@@ -162,6 +162,7 @@ fn explained<R: Reason>(cycle: &Cycle<R>, last: u32) -> Contradiction {
     };
     let part = if cycle[0].0 == last { " in" } else { ", and shows" };
     let mut reason = format!("it is T1{part} a cycle of {} transactions.", cycle.len());
+    let mut reasons = Vec::new();
     for (place, (member, edge)) in cycle.iter().enumerate() {
         let (before, after) = (label(*member), label(cycle[(place + 1) % cycle.len()].0));
         let why = match edge {
@@ -169,6 +170,12 @@ fn explained<R: Reason>(cycle: &Cycle<R>, last: u32) -> Contradiction {
             None => format!("{before} ended before {after} began"),
         };
         reason += &format!("\n{before} must come before {after}: {why}.");
+        reasons.push(why);
     }
-    Contradiction { operations, reason, has_labels: true }
+    let step = |((member, _), reason): (&(u32, Option<R>), String)| {
+        let operation = operations.iter().position(|known| known == member).expect("each member has a label");
+        CycleStep { label: operation + 1, operation, reason }
+    };
+    let cycle = cycle.iter().zip(reasons).map(step).collect();
+    Contradiction { operations, reason, has_labels: true, cycle }
 }

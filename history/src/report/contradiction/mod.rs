@@ -12,8 +12,8 @@ pub(super) use lists::among_lists;
 pub(super) use registers::among_registers;
 pub(super) use totals::{in_counter, in_set};
 
-use crate::Value;
 use crate::safe_text::shortened;
+use crate::{CycleStep, Value};
 
 /// The most transactions that are shown for a violation without a cycle.
 pub(super) const INVOLVED_MAX: usize = 10;
@@ -26,11 +26,13 @@ pub(super) struct Contradiction {
     pub(super) reason: String,
     /// Whether the reason calls the operations T1, T2 and so on.
     pub(super) has_labels: bool,
+    /// The steps of a cycle, by positions in `operations`.
+    pub(super) cycle: Vec<CycleStep>,
 }
 
 impl Contradiction {
     pub(super) fn new(operations: impl Into<Vec<u32>>, reason: String) -> Self {
-        Self { operations: operations.into(), reason, has_labels: false }
+        Self { operations: operations.into(), reason, has_labels: false, cycle: Vec::new() }
     }
 }
 

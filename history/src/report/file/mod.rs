@@ -16,7 +16,7 @@ use crate::formats::{
 };
 use crate::safe_text::shell_quoted;
 use crate::workloads::Rule;
-use crate::{Budget, Value};
+use crate::{Budget, CycleStep, Value};
 use choice::Choice;
 use dependence::{Dependence, Trials};
 use extent::Extent;
@@ -115,6 +115,8 @@ pub struct FileReport {
     /// For each of the operations of the counterexample: its start and its end in the file, if they were found. Empty without
     /// [`FileOptions::quotes_operations`], for more than [`KEPT_MAX`] operations, and if the file cannot be read again.
     pub quotations: Vec<Vec<Quotation>>,
+    /// The steps of the cycle of transactions that the counterexample tells, by positions in its operations. Empty if it tells none.
+    pub cycle: Vec<CycleStep>,
     /// For joined files: the last events that are cut off, in place of [`Report::cut_off`].
     pub cut_offs: Vec<Place>,
     extent: Extent,
@@ -240,6 +242,7 @@ fn judge(
         workload,
         mut report,
         origins,
+        cycle,
         observed: Observed { answered, has_latin_1, names, .. },
         ..
     } = pass;
@@ -271,6 +274,7 @@ fn judge(
         warnings,
         places,
         quotations,
+        cycle,
         cut_offs: origins.map(|origins| origins.cut_offs).unwrap_or_default(),
         extent,
     })

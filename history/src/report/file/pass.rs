@@ -2,7 +2,6 @@
 
 use super::survey::{Survey, Surveyed};
 use super::{FileError, FileOptions, KEPT_MAX, Open, RECHECKED_MAX};
-use crate::Value;
 use crate::formats::{Format, Function, Observed, Origins, ReadOptions, Role, ValueMeaning, means_no_value};
 use crate::report::by_rules::{Findings, Judgement};
 use crate::report::long_history::Reading;
@@ -11,6 +10,7 @@ use crate::report::standard_model::{check_workload, usual_initial};
 use crate::report::unknown_initial::check_with_unknown_initial;
 use crate::report::{CheckOptions, Detail, Report, ReportedVerdict, StandardModel, Workload};
 use crate::workloads;
+use crate::{CycleStep, Value};
 
 /// The reading that gives a history its verdict.
 pub(super) struct Settled {
@@ -109,6 +109,8 @@ pub(super) struct Pass {
     pub(super) origins: Option<Origins>,
     /// `None` unless it is judged by rules.
     pub(super) findings: Option<Findings>,
+    /// See [`FileReport::cycle`](super::FileReport::cycle).
+    pub(super) cycle: Vec<CycleStep>,
 }
 
 impl Pass {
@@ -124,7 +126,7 @@ impl Pass {
         };
         let has_commands = events.find(|event| Some(event.function == Function::Command)) == Some(true);
         let initial = options.initial.clone().unwrap_or_else(|| usual_initial(&events));
-        let (mut survey, mut findings) = (Survey::default(), None);
+        let (mut survey, mut findings, mut cycle) = (Survey::default(), None, Vec::new());
         let commands = options.commands.filter(|_| has_commands && options.workload.is_none());
         let (workload, report) = match (&options.rules, commands) {
             (Some(rules), _) => {
@@ -134,7 +136,8 @@ impl Pass {
                 }
                 let judgement =
                     judge_events(&mut Surveyed(&mut events, &mut survey), workload, rules, options.budget);
-                let report = judgement.map(|Judgement { report, findings: found }| {
+                let report = judgement.map(|Judgement { report, findings: mut found }| {
+                    cycle = std::mem::take(&mut found.cycle);
                     findings = Some(found);
                     report
                 });
@@ -150,7 +153,7 @@ impl Pass {
                     Workload::Standard(StandardModel::Register) if options.is_initial_unknown => {
                         check_with_unknown_initial(events, reading)
                     }
-                    _ => check_workload(events, workload, initial.clone(), reading),
+                    _ => check_workload(events, workload, initial.clone(), reading, &mut cycle),
                 };
                 (Some(workload), report)
             }
@@ -167,7 +170,19 @@ impl Pass {
         }
         let times = events.comparable_times();
         let (format, observed, uses_times) = (events.format(), events.observed(), events.uses_times());
-        Ok(Self { format, workload, report, observed, survey, initial, uses_times, times, origins, findings })
+        Ok(Self {
+            format,
+            workload,
+            report,
+            observed,
+            survey,
+            initial,
+            uses_times,
+            times,
+            origins,
+            findings,
+            cycle,
+        })
     }
 
     /// `None` if that is not decided.

@@ -2,6 +2,7 @@
 
 use super::Lists;
 use super::graph::{Edge, Kind};
+use crate::sentence::{Sentence, sentence};
 use crate::workloads::anomaly::Anomaly;
 use crate::workloads::operation::shown;
 use crate::workloads::record::Record;
@@ -19,25 +20,30 @@ pub(super) fn anomaly(record: &Record, lists: &Lists, rule: Rule, mut cycle: Vec
     let members: Vec<usize> = cycle.iter().map(|edge| edge.from as usize).collect();
     let named = &members[..members.len().min(TOLD_MAX + 1)];
     let label = |transaction: usize| match named.iter().position(|member| *member == transaction) {
-        Some(place) => format!("T{}", place + 1),
+        Some(place) => sentence!("T{}", place + 1),
         None => record.name(transaction),
     };
-    let mut text = format!(
+    let mut text = sentence!(
         "{}: each of {} transactions must come before the next, in a cycle",
         title(rule),
         cycle.len()
     );
     for member in named {
-        text += &format!(". {} is {}", label(*member), record.name(*member));
+        text.push(sentence!(". {} is {}", label(*member), record.name(*member)));
     }
-    for edge in cycle.iter().take(TOLD_MAX) {
+    let mut reasons = Vec::from_iter(cycle.iter().take(TOLD_MAX).map(|edge| reason(lists, edge, &label)));
+    for (edge, reason) in cycle.iter().zip(&reasons) {
         let (before, after) = (label(edge.from as usize), label(edge.to as usize));
-        text += &format!(". {before} comes before {after}, since {}", reason(lists, edge, &label));
+        text.push(sentence!(". {} comes before {}, since {}", before, after, *reason));
     }
     if TOLD_MAX < cycle.len() {
-        text += &format!(". {} more steps lead back to T1", cycle.len() - TOLD_MAX);
+        let rest = sentence!("{} more steps lead back to T1", cycle.len() - TOLD_MAX);
+        text.push(sentence!(". {}", rest));
+        reasons.push(rest);
     }
-    Anomaly::new(rule, text).with_operations(members)
+    let mut anomaly = Anomaly::new(rule, text).with_operations(members);
+    anomaly.reasons = reasons;
+    anomaly
 }
 
 fn title(rule: Rule) -> &'static str {
@@ -52,7 +58,7 @@ fn title(rule: Rule) -> &'static str {
     }
 }
 
-fn reason(lists: &Lists, edge: &Edge, label: &dyn Fn(usize) -> String) -> String {
+fn reason(lists: &Lists, edge: &Edge, label: &dyn Fn(usize) -> Sentence) -> Sentence {
     let (before, after) = (label(edge.from as usize), label(edge.to as usize));
     let list = &lists[edge.list as usize];
     let (name, value) = (list.name(), |element: u32| shown(list.value(element as usize)));
@@ -60,20 +66,39 @@ fn reason(lists: &Lists, edge: &Edge, label: &dyn Fn(usize) -> String) -> String
         list.elements[element as usize].position.map(|position| label(list.order[position].reader))
     };
     match edge.kind {
-        Kind::Time | Kind::Link => format!("{before} ended before {after} began"),
-        Kind::Read => format!("{after} read {name} with {before}'s {}", value(edge.earlier)),
-        Kind::Miss => format!("{before} read {name} without {after}'s {}", value(edge.later)),
+        Kind::Time | Kind::Link => sentence!("{} ended before {} began", before, after),
+        Kind::Read => sentence!("{} read {} with {}'s {}", after, name, before, value(edge.earlier)),
+        Kind::Miss => sentence!("{} read {} without {}'s {}", before, name, after, value(edge.later)),
         Kind::Write | Kind::AssumedWrite => {
             let (earlier, later) = (value(edge.earlier), value(edge.later));
             match (reader(edge.earlier), reader(edge.later)) {
                 (_, Some(reader)) => {
-                    format!("{reader} read {name} with {before}'s {earlier} before {after}'s {later}")
+                    sentence!(
+                        "{} read {} with {}'s {} before {}'s {}",
+                        reader,
+                        name,
+                        before,
+                        earlier,
+                        after,
+                        later
+                    )
                 }
                 (Some(reader), None) => {
-                    format!("{reader} read {name} with {before}'s {earlier} and without {after}'s {later}")
+                    sentence!(
+                        "{} read {} with {}'s {} and without {}'s {}",
+                        reader,
+                        name,
+                        before,
+                        earlier,
+                        after,
+                        later
+                    )
                 }
-                (None, None) => format!(
-                    "they appended {earlier} and {later} to {name}, and the opposite order leads to a cycle too"
+                (None, None) => sentence!(
+                    "they appended {} and {} to {}, and the opposite order leads to a cycle too",
+                    earlier,
+                    later,
+                    name
                 ),
             }
         }

@@ -2,6 +2,7 @@
 
 use super::{appends, is_strict};
 use crate::Value;
+use crate::sentence::{Sentence, sentence};
 use crate::workloads::anomaly::Anomaly;
 use crate::workloads::operation::shown;
 use crate::workloads::record::{Record, remove_operation};
@@ -174,28 +175,36 @@ impl List {
     fn judge_copies(&self, record: &Record, reader: usize, number: usize) {
         let Element { writers, copies, aborted, .. } = &self.elements[number];
         let read = |reader| {
-            format!("{} read {} with {}", record.name(reader), self.name(), shown(self.value(number)))
+            sentence!("{} read {} with {}", record.name(reader), self.name(), shown(self.value(number)))
         };
         match (&writers[..], aborted) {
             ([], Some(writer)) => record.report(Rule::TransactionsAbortedRead, || {
-                format!("aborted read (G1a): {}, but {} was aborted", read(reader), record.name(*writer))
+                sentence!("aborted read (G1a): {}, but {} was aborted", read(reader), record.name(*writer))
             }),
             ([], None) => record.report(Rule::TransactionsPhantom, || {
-                format!("{}, but no transaction had appended that to it", read(reader))
+                sentence!("{}, but no transaction had appended that to it", read(reader))
             }),
-            _ if writers.len() < *copies => record.report(Rule::TransactionsAppliedTwice, || {
-                let last = self.order.iter().rfind(|placed| placed.element == number).expect("it has copies");
-                match &writers[..] {
-                    [writer] => {
-                        format!("{} twice, but only {} appended it", read(last.reader), record.name(*writer))
+            _ if writers.len() < *copies => {
+                record.report_about(Rule::TransactionsAppliedTwice, self.value(number), || {
+                    let last =
+                        self.order.iter().rfind(|placed| placed.element == number).expect("it has copies");
+                    match &writers[..] {
+                        [writer] => {
+                            sentence!(
+                                "{} twice, but only {} appended it",
+                                read(last.reader),
+                                record.name(*writer)
+                            )
+                        }
+                        _ => sentence!(
+                            "{} {} times, but it was appended {} times",
+                            read(last.reader),
+                            copies,
+                            writers.len()
+                        ),
                     }
-                    _ => format!(
-                        "{} {copies} times, but it was appended {} times",
-                        read(last.reader),
-                        writers.len()
-                    ),
-                }
-            }),
+                })
+            }
             _ => {}
         }
     }
@@ -215,9 +224,14 @@ impl List {
                 None => "at its start".to_owned(),
             };
             let (name, other_name) = (record.name(reader), record.name(other.reader));
-            format!(
-                "{name} read {} with {value} {place}, but {other_name} read {other_value} there",
-                self.name()
+            sentence!(
+                "{} read {} with {} {}, but {} read {} there",
+                name,
+                self.name(),
+                value,
+                place,
+                other_name,
+                other_value
             )
         });
         Some(anomaly?.with_operations(vec![reader, other.reader, writer, other_writer]))
@@ -230,11 +244,14 @@ impl List {
         (!self.elements[earlier].is_within(position)).then_some(())?;
         record.anomaly(Rule::TransactionsInternal, || {
             let (value, earlier) = (shown(value), shown(earlier));
-            format!(
-                "{} read {} with {value} and no {earlier} before it, but {} appended {earlier} first",
+            sentence!(
+                "{} read {} with {} and no {} before it, but {} appended {} first",
                 record.name(reader),
                 self.name(),
-                record.name(writer)
+                value,
+                earlier,
+                record.name(writer),
+                earlier
             )
         })
     }
@@ -244,7 +261,7 @@ impl List {
         let (writer, value) = self.written_at(length.checked_sub(1)?)?;
         let later = self.appends_of(record, writer).skip_while(|other| *other != value).nth(1)?;
         record.anomaly(Rule::TransactionsIntermediateRead, || {
-            format!(
+            sentence!(
                 "intermediate read (G1b): {} read {} up to {}, but {} appended that and then {} at once",
                 record.name(reader),
                 self.name(),
@@ -296,28 +313,34 @@ impl List {
             }
         }
         let Doubt { element, first_reader, .. } = answered?;
-        record.anomaly(Rule::TransactionsStale, || {
+        record.anomaly_about(Rule::TransactionsStale, self.value(element), || {
             let miss = self.miss_text(record, first_reader, element);
-            format!("{miss}. The answer was stale, since {} read that element", record.name(reader))
+            sentence!(
+                "{}. The update is not lost everywhere, since {} read that element",
+                miss,
+                record.name(reader)
+            )
         })
     }
 
     fn report_loss(&self, record: &Record, reader: usize, element: usize, proof: &str) {
         if !self.elements[element].writers.is_empty() {
-            record.report(Rule::TransactionsLost, || {
-                format!("{}. {proof}, so the append is lost", self.miss_text(record, reader, element))
+            record.report_about(Rule::TransactionsLost, self.value(element), || {
+                sentence!("{}. {}, so the append is lost", self.miss_text(record, reader, element), proof)
             });
         }
     }
 
-    fn miss_text(&self, record: &Record, reader: usize, number: usize) -> String {
+    fn miss_text(&self, record: &Record, reader: usize, number: usize) -> Sentence {
         let element = &self.elements[number];
         let known = match element.acknowledged.filter(|writer| record.end(*writer) < record.call(reader)) {
-            Some(writer) => format!("{} was acknowledged", record.name(writer)),
-            None => format!("{} had read that", record.name(element.first_reader.expect("it had a witness"))),
+            Some(writer) => sentence!("{} was acknowledged", record.name(writer)),
+            None => {
+                sentence!("{} had read that", record.name(element.first_reader.expect("it had a witness")))
+            }
         };
         let (name, value) = (record.name(reader), shown(self.value(number)));
-        format!("{name} read {} without {value}, although {known} before it began", self.name())
+        sentence!("{} read {} without {}, although {} before it began", name, self.name(), value, known)
     }
 }
 

@@ -19,6 +19,7 @@ use super::record::{Ending, Record, has_grown};
 use super::rule::Rule;
 use crate::Value;
 use crate::models::ListAccess;
+use crate::sentence::sentence;
 use dependencies::Dependencies;
 use indexmap::IndexMap;
 use list::{List, ReadResult};
@@ -186,7 +187,7 @@ impl<'a> View<'a> {
     ) -> Option<&'a [Value]> {
         let report = |rule, why: &dyn Fn() -> String| {
             let (name, read) = (|| record.name(transaction), || shown_list(elements));
-            record.report(rule, || format!("{} read {} as {}{}", name(), list.name(), read(), why()));
+            record.report(rule, || sentence!("{} read {} as {}{}", name(), list.name(), read(), why()));
             None
         };
         let internal = Rule::TransactionsInternal;
