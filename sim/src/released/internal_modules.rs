@@ -118,7 +118,8 @@ pub mod event_queue {
 pub mod workload {}
 
 pub mod world {
-    pub use crate::engine::world::{Options, Stop, World};
+    pub use crate::engine::world::frozen::Stop;
+    pub use crate::engine::world::{Options, World};
 }
 
 pub mod bug_catalogue {

@@ -6,10 +6,12 @@
 mod table;
 mod names;
 pub mod rule;
+mod evidence;
 mod violation;
 pub mod reported;
 pub mod broken_rules;
 
+pub use evidence::{DiskFault, Evidence};
 pub use rule::PropertyRule;
 pub(crate) use table::Need;
 pub use table::Property;

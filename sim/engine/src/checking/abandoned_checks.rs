@@ -8,7 +8,7 @@ use super::{Checkers, Visibility};
 use crate::base::capabilities::{Capabilities, Shows};
 use crate::base::declaration::Declaration;
 use crate::base::observation::Fact;
-use crate::base::property::rule::Evidence;
+use crate::base::property::rule::Trusted;
 use crate::base::property::{Property, PropertyRule, TABLE, Violation};
 use std::mem::take;
 
@@ -30,7 +30,7 @@ impl Checkers {
                 take(&mut self.exactly_once),
             )
         });
-        if evidence == Evidence::Answers {
+        if evidence == Trusted::Answers {
             remaining.ignore_applied_entries();
             // A node that shows only answers may be catching up for any time.
             if let Some(checkers) = &mut self.progress.while_faults_last {

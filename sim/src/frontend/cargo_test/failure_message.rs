@@ -30,7 +30,7 @@ pub(super) fn failure_message(
     let notice = CrashNotice::new();
     notice.set(source.name(), seed);
     if let Some(failure) = Failure::of(source.name(), source.argument(), seed, &outcome) {
-        announce(&failure.notice());
+        announce(&failure.notice(outcome.evidence()));
     }
     let mut run = ExaminedRun::new(simulator, (source, seed), outcome, Some(WHOLE_HISTORY));
     run.save(out);

@@ -33,11 +33,13 @@ pub(crate) use replay_comparison::compare;
 pub use replay_comparison::{Comparison, Difference, ReplayOutcome, compare_traces};
 
 use crate::base::program::{program, test_command};
+use crate::base::property::Evidence;
 use crate::base::property::Property;
 use crate::base::safe_text::path_argument;
 pub use crate::base::safe_text::shell_quoted;
 use crate::engine::report::{
-    Fingerprint, FoundViolation, FoundViolationExt, RunRecord, RunReport, VERSION, headline, run_identity,
+    Fingerprint, FoundViolation, FoundViolationExt, RunRecord, RunReport, RunReportExt, VERSION, headline,
+    run_identity,
 };
 use crate::engine::trace::{Recording, RecordingExt};
 use crate::output::explanation::explain;
@@ -248,6 +250,7 @@ fn contents(
 ) -> io::Result<Vec<(&'static str, Vec<u8>)>> {
     let program = test_command(report.seed).unwrap_or_else(|| program().to_owned());
     let result = ResultRecord { version: VERSION.to_owned(), program, run: RunRecord::new(report, None) };
+    let result = SavedResult { result, evidence: report.evidence() };
     let mut files = Vec::new();
     if let Some(recording) = recording {
         let (trace, omitted) = (&recording.trace, &recording.internal().omitted);
@@ -264,6 +267,14 @@ fn contents(
         (RESULT, file_text(&serde_json::to_string_pretty(&result)?)),
     ]);
     Ok(files)
+}
+
+/// The content of `result.json`. The released record has no field for the evidence.
+#[derive(Serialize)]
+struct SavedResult<'a> {
+    #[serde(flatten)]
+    result: ResultRecord,
+    evidence: &'a Evidence,
 }
 
 fn file_text(text: &str) -> Vec<u8> {

@@ -7,13 +7,15 @@ use super::selection::Rank::{self, Cause, Context, Fact};
 use super::selection::Selection;
 use super::steps::{Effect, Input, Step, Steps, match_index};
 use super::subjects::Subjects;
+use crate::base::history::ClientId;
 use crate::base::history::OperationId;
 use crate::base::observation::{Promise, RequestKind, View};
 use crate::base::property::Property;
 use crate::base::shared_sort::SharedSort;
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Span;
-use crate::engine::report::RunReport;
+use crate::base::time::Time;
+use crate::engine::report::{RunReport, RunReportExt};
 use crate::engine::trace::Write;
 use crate::interface::replica::MessageKind;
 use seaworthy_core::role::Role;
@@ -32,9 +34,11 @@ pub(super) fn select<'a>(report: &RunReport, run: &'a Steps<'a>, subjects: &'a S
         Some(Property::NODE_AVAILABILITY | Property::CATCH_UP) => {
             selection.lack_of_progress(subjects.nodes.first().copied());
         }
-        Some(Property::REQUESTS_ANSWERED) => {
-            report.violation.iter().for_each(|found| selection.neglected_request(found.node, &found.detail))
-        }
+        Some(Property::REQUESTS_ANSWERED) => report
+            .violation
+            .iter()
+            .zip(report.evidence().request)
+            .for_each(|(found, request)| selection.neglected_request(found.node, request)),
         Some(Property::FACTS_AGREE) => selection.disagreement(),
         None | Some(Property::Liveness) => {
             selection.lack_of_progress(subjects.nodes.first().copied().filter(|_| subjects.nodes.len() <= 2));
@@ -63,16 +67,11 @@ pub(super) fn select<'a>(report: &RunReport, run: &'a Steps<'a>, subjects: &'a S
 }
 
 impl Selection<'_> {
-    /// The arrivals of the request that `detail` names, and the election before them.
-    fn neglected_request(&mut self, node: Option<NodeId>, detail: &str) {
+    /// The arrivals of the request of a client, or only that at a time, and the election before them.
+    fn neglected_request(&mut self, node: Option<NodeId>, (client, at): (ClientId, Option<Time>)) {
         let is_named = |step: &Step| {
             let Input::Request(Some((caller, _))) = step.input else { return false };
-            let (client, at) = (caller.client.0, Span(step.at.0));
-            let names = [
-                format!("client {client} that arrived at {at};"),
-                format!("same request of client {client} "),
-            ];
-            step.node == node && names.iter().any(|name| detail.contains(name))
+            step.node == node && caller.client == client && at.is_none_or(|at| at == step.at)
         };
         for arrival in self.last_in(0..self.run.steps.len(), Fact, 3, is_named) {
             self.last_in(0..arrival, Cause, 2, |step| step.becomes(Role::Leader).is_some());

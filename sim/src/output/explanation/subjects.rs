@@ -1,13 +1,13 @@
 //! The nodes, entries, requests, operations and values that a failure is about.
 //!
-//! They are read from its text, which uses the notation of the trace. So a custom property or the message of a panic
-//! is explained like a built-in property if it uses the notation too.
+//! The operations of a wrong answer are in its evidence. The rest is read from the notation of the trace in its text, such as
+//! `n1@3`. So a custom property or the message of a panic is explained like a built-in property if it uses the notation too.
 
 use crate::base::history::{HistoryEvent, OperationId};
 use crate::base::property::Property;
 use crate::base::workloads::{Kind, KindExt};
-use crate::engine::report::RunReport;
-use crate::engine::trace::{Recording, RecordingExt};
+use crate::engine::report::{RunReport, RunReportExt};
+use crate::engine::trace::Recording;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
 
 /// The most subjects of one kind that are read from a text.
@@ -45,10 +45,8 @@ impl Subjects {
         }
         // Commands and answers may contain anything, such as a key `n1`.
         let mut operations = named.operations;
-        if let Some(contradiction) = &recording.internal().contradiction {
-            operations = vec![contradiction.wrong];
-            operations
-                .extend(contradiction.operations.iter().rev().filter(|other| **other != contradiction.wrong));
+        if let Some((wrong, others)) = report.evidence().operations.split_first() {
+            operations = [wrong].into_iter().chain(others.iter().rev()).copied().collect();
         } else if operations.is_empty()
             && let Some(HistoryEvent::Completed { operation, .. }) = recording.history.last()
         {

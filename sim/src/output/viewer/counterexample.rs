@@ -6,15 +6,13 @@ use super::page_data::{Line, Operation, PageData, Source};
 use crate::base::shared_sort::SharedSort;
 use crate::engine::report::{Fingerprint, SCHEMA_VERSION, VERSION, Verdict};
 use crate::output::artifact::HistoryKind;
+use seaworthy_history::CycleStep;
 use seaworthy_history::formats::{Place, Quotation};
-use seaworthy_history::report::{Counterexample, ShownOperation, shortened};
+use seaworthy_history::report::{Counterexample, ShownOperation};
 use std::collections::BTreeMap;
 
 /// The time between two events on the page. Only the order of events is shown, since the unit of their times is not known.
 const EVENT: u64 = 1_000_000;
-
-/// The most characters of an operation in the reason of a counterexample.
-const NAMED_MAX: usize = 100;
 
 /// A history that breaks a rule.
 pub(crate) struct BrokenHistory<'a> {
@@ -22,8 +20,9 @@ pub(crate) struct BrokenHistory<'a> {
     pub(crate) name: &'a str,
     pub(crate) rule: &'a str,
     pub(crate) counterexample: &'a Counterexample,
-    /// These have an item for each operation of the counterexample, or are empty.
-    pub(crate) places: &'a [Place],
+    /// See [`FileReport::cycle`](seaworthy_history::report::FileReport::cycle).
+    pub(crate) cycle: &'a [CycleStep],
+    /// It has an item for each operation of the counterexample, or is empty.
     pub(crate) quotations: &'a [Vec<Quotation>],
 }
 
@@ -35,24 +34,6 @@ impl BrokenHistory<'_> {
     fn source(&self, operation: usize, is_end: bool) -> Option<Source> {
         let Quotation { place, text, time, .. } = self.quotations.get(operation)?.get(usize::from(is_end))?;
         Some(Source { place: place_name(place), time: time.clone(), text: text.clone() })
-    }
-
-    /// The operation whose name begins this part of the reason, if only one has that name.
-    fn named(&self, text: &str) -> Option<usize> {
-        // A rule names an operation as in `` `read x` (line 7, process 3) ``, a model by its text and its process.
-        let place_text = text.split_once("` (").map_or("", |(_, rest)| rest);
-        let is_named = |(index, ShownOperation { process, text: own, .. }): &(usize, &ShownOperation)| {
-            let is_at = |place| place_text.starts_with(&format!("{}, process {process})", place_name(place)));
-            let rest = text.strip_prefix(&format!("{} of process {process}", shortened(own, NAMED_MAX)));
-            self.places.get(*index).is_some_and(is_at)
-                || rest.is_some_and(|rest| rest.starts_with(['.', ' ']))
-        };
-        let involved =
-            self.counterexample.operations.iter().enumerate().filter(|(_, shown)| shown.is_involved);
-        match Vec::from_iter(involved.filter(is_named))[..] {
-            [(index, _)] => Some(index),
-            _ => None,
-        }
     }
 }
 
@@ -127,7 +108,7 @@ impl PageData {
             operations,
             wrong: counterexample.wrong.and_then(position),
             orders: orders.map(Into::into).collect(),
-            cycle: cycle(&counterexample.reason, &|_, text| history.named(text).and_then(position)),
+            cycle: cycle(history.cycle, &position),
             why: None,
             processes: Some(processes),
             sources: events.iter().map(|(_, is_end, index)| history.source(*index, *is_end)).collect(),

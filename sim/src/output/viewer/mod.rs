@@ -76,8 +76,8 @@ pub(crate) fn data(
 
 /// The page of a recorded history that is not linearizable. `name` is that of its file.
 pub fn counterexample_page(name: &str, counterexample: &Counterexample) -> String {
-    let (rule, places, quotations) = ("linearizability", &[], &[]);
-    history_page(&BrokenHistory { name, rule, counterexample, places, quotations })
+    let (rule, cycle, quotations) = ("linearizability", &[], &[]);
+    history_page(&BrokenHistory { name, rule, counterexample, cycle, quotations })
 }
 
 pub(crate) fn history_page(history: &BrokenHistory<'_>) -> String {

@@ -10,7 +10,7 @@ use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::base::workloads::{answer_words, command_words};
 use crate::engine::report::{
-    CircumstancesExt, Fingerprint, RunReport, SCHEMA_VERSION, VERSION, Verdict, headline,
+    Fingerprint, RunReport, RunReportExt, SCHEMA_VERSION, VERSION, Verdict, headline,
 };
 use crate::engine::trace::arrows::{Arrow, arrows};
 use crate::engine::trace::cut_links::{CutPeriod, cut_periods};
@@ -185,14 +185,8 @@ impl PageData {
         let involved = explanation.iter().flat_map(|explanation| &explanation.operations);
         let involved: Vec<usize> = involved.copied().filter_map(position).collect();
         involved.iter().for_each(|position| operations[*position].is_involved = true);
-        let orders =
-            recording.internal().contradiction.iter().flat_map(|contradiction| &contradiction.orders);
-        // The operations of such a violation begin with the members of its cycle.
-        let member = |label: usize, _: &str| {
-            position(*recording.internal().contradiction.as_ref()?.operations.get(label.checked_sub(1)?)?)
-        };
-        let cycle =
-            report.violation.as_ref().map(|found| cycle(found.without_rule(), &member)).unwrap_or_default();
+        let orders = report.evidence().orders.iter();
+        let cycle = cycle(&report.evidence().cycle, &|number| position(OperationId(number as u64)));
         Self {
             schema_version: SCHEMA_VERSION,
             version: VERSION,

@@ -1,10 +1,10 @@
 //! Groups the failures of a sweep by their cause, so that a bug which many runs hit is reported once.
 
-use super::{Failure, FailureCause, Summary};
-use crate::base::property::Property;
+use super::{Failure, FailureCause, Outcome, Summary};
+use crate::base::property::{Evidence, Property};
 use crate::base::shared_sort::SharedSort;
 use crate::engine::panic_place::{cause_of_panic, message_pattern, place_of_panic};
-use crate::engine::report::{CircumstancesExt, FoundViolation, FoundViolationExt};
+use crate::engine::report::{FoundViolation, FoundViolationExt, RunReportExt};
 use serde::Serialize;
 
 /// The failures that have the same cause.
@@ -53,22 +53,21 @@ impl Failure {
     }
 
     /// A line that names the run and what it has broken, before its report: `staged seed 7 fails: vote_once.granted`.
-    pub(crate) fn notice(&self) -> String {
+    pub(crate) fn notice(&self, evidence: &Evidence) -> String {
         let rule = self.cause.violation().and_then(FoundViolation::broken_rule);
         let name = rule.map_or_else(|| self.short_name(), |rule| rule.name.to_owned());
-        let after = self.cause.violation().and_then(FoundViolation::circumstances);
-        let after = after.map_or_else(String::new, |words| format!(" {words}"));
+        let after = evidence.circumstances().map_or_else(String::new, |words| format!(" {words}"));
         format!("{} seed {} fails: {name}{after}", self.argument, self.seed)
     }
 
     /// What failures with the same cause have in common: what shrinking keeps of a violation and the circumstances of a wrong
     /// answer, the place of a panic, or the missed expectation with its scenario.
-    pub(crate) fn cause_name(&self) -> String {
+    pub(crate) fn cause_name(&self, evidence: &Evidence) -> String {
         let (name, detail) = (self.short_name(), self.cause.detail());
         match &self.cause {
-            FailureCause::Violation(found) => found
-                .circumstances()
-                .map_or_else(|| found.cause(), |words| format!("{} {words}", found.cause())),
+            FailureCause::Violation(found) => {
+                Vec::from_iter([found.cause(evidence)].into_iter().chain(evidence.circumstances())).join(" ")
+            }
             FailureCause::NotDeterministic(_) => name,
             FailureCause::Panic(_) => format!("{name}: {}", cause_of_panic(detail)),
             FailureCause::Expectation(_) => {
@@ -79,7 +78,20 @@ impl Failure {
     }
 }
 
+impl Outcome {
+    pub(crate) fn evidence(&self) -> &Evidence {
+        if let Self::Finished(report) = self { report.evidence() } else { Evidence::NONE }
+    }
+}
+
 impl Summary {
+    pub(super) fn evidence_of(&self, failure: &Failure) -> &Evidence {
+        self.evidence
+            .get(&failure.run_key())
+            .filter(|_| failure.cause.violation().is_some())
+            .unwrap_or(Evidence::NONE)
+    }
+
     /// The number of steps after which a run failed; `None` if it did not end, or an older version made its shard.
     pub(crate) fn steps_of(&self, failure: &Failure) -> Option<u64> {
         match &failure.cause {
@@ -95,8 +107,9 @@ impl Summary {
 
     /// The causes of the failures, in the order of their smallest runs. Runs of equal size keep their order.
     pub(crate) fn causes(&self) -> Vec<CauseGroup> {
-        let keyed =
-            |(position, failure): (usize, &Failure)| (failure.cause_name(), self.size_of(failure), position);
+        let keyed = |(position, failure): (usize, &Failure)| {
+            (failure.cause_name(self.evidence_of(failure)), self.size_of(failure), position)
+        };
         let mut sorted: Vec<(String, u64, usize)> = self.failures.iter().enumerate().map(keyed).collect();
         sorted.sort_shared();
         let group = |runs: &[(String, u64, usize)]| {
@@ -104,7 +117,7 @@ impl Summary {
             let rule = smallest.cause.violation().and_then(|found| Some(found.broken_rule()?.name));
             let (place, detail) = (smallest.place(), smallest.cause.detail());
             let property = smallest.cause.violation().map(|found| found.property);
-            let after = smallest.cause.violation().and_then(|found| found.circumstances());
+            let after = self.evidence_of(smallest).circumstances();
             CauseGroup {
                 name: match &place {
                     _ if rule.is_some() && property != Some(Property::NoPanic)
@@ -136,9 +149,9 @@ impl Summary {
 
 #[cfg(test)]
 mod tests {
-    use super::super::{Batch, Outcome, Panic, Source};
+    use super::super::{Batch, Panic, Source};
     use super::*;
-    use crate::engine::report::{RunReport, Verdict};
+    use crate::engine::report::{ReachedExt, RunReport, Verdict};
     use crate::scenarios::Scenario;
     use seaworthy_engine::testing::sample;
 
@@ -146,6 +159,15 @@ mod tests {
         let mut report = sample(step, Verdict::Violation);
         let found = report.violation.as_mut().unwrap();
         (found.property, found.step, found.detail) = (property, step, detail.to_owned());
+        Outcome::Finished(report)
+    }
+
+    fn disagreement(step: u64, kind: &str) -> Outcome {
+        let Outcome::Finished(mut report) = violation(Property::FACTS_AGREE, step, "they differ") else {
+            unreachable!()
+        };
+        let evidence = Evidence { kind_of_fact: Some(kind.into()), ..Evidence::default() };
+        report.reached.internal_mut().evidence = Some(Box::new(evidence));
         Outcome::Finished(report)
     }
 
@@ -178,9 +200,9 @@ mod tests {
             violation(Property::Monotonicity, 63, "n1 [monotonicity.vote]"),
             violation(Property::Monotonicity, 64, "n1 [monotonicity.term]"),
             violation(Property::Monotonicity, 65, "n2 [monotonicity.vote]"),
-            violation(Property::FACTS_AGREE, 66, "n1 stated that entry 1 is a, but"),
-            violation(Property::FACTS_AGREE, 67, "n1 stated that the leader of term 1 is n1, but"),
-            violation(Property::FACTS_AGREE, 68, "n2 stated that entry 20 is b, but"),
+            disagreement(66, "entry #"),
+            disagreement(67, "the leader of term #"),
+            disagreement(68, "entry #"),
         ];
         let source = Source::fixed("x.json", Scenario::named("x", "It holds."));
         let mut summary = Summary::of(&[Batch { source, seeds: (0..30).into() }]);

@@ -46,6 +46,7 @@ pub fn merge(results: &[(String, ShardResult)]) -> Result<(&Plan, Summary), Vec<
         whole.interrupted |= summary.interrupted;
         whole.stopped_undecided |= summary.stopped_undecided;
         whole.unsupported_by_run.extend(summary.unsupported_by_run.clone());
+        whole.evidence.extend(summary.evidence.clone());
         whole.explanations.extend(summary.explanations.clone());
         whole.steps_of_missed_expectations.extend(&summary.steps_of_missed_expectations);
         whole.undecided.extend_from_slice(&summary.undecided);

@@ -3,7 +3,7 @@
 use super::checks::Checks;
 use super::{Batch, Outcome, Shard, runs};
 use crate::base::program::program;
-use crate::base::property::Property;
+use crate::base::property::{Evidence, Property};
 use crate::base::safe_text::path_argument;
 use crate::base::shared_sort::tree_of;
 use crate::engine::report::{
@@ -64,6 +64,9 @@ pub struct Summary {
     /// The steps of the runs that missed an expectation, by their fingerprints.
     #[serde(skip)]
     pub(super) steps_of_missed_expectations: BTreeMap<u64, u64>,
+    /// That of the violations that have any, by the arguments and seeds of their runs.
+    #[serde(skip)]
+    pub(super) evidence: BTreeMap<(String, u64), Evidence>,
     /// The explanation of the smallest run of each cause, by its argument and seed.
     #[serde(skip)]
     pub(super) explanations: BTreeMap<(String, u64), String>,
@@ -221,6 +224,7 @@ impl Summary {
             skipped_scenarios: BTreeMap::new(),
             stopped_undecided: false,
             unsupported_by_run: BTreeMap::new(),
+            evidence: BTreeMap::new(),
             explanations: BTreeMap::new(),
             steps_of_missed_expectations: BTreeMap::new(),
             checks: None,
@@ -258,6 +262,10 @@ impl Summary {
         }
         if let Some(report) = report.filter(|report| report.verdict == Verdict::Expectation) {
             self.steps_of_missed_expectations.insert(report.fingerprint, report.steps);
+        }
+        let violated = report.filter(|report| report.verdict == Verdict::Violation);
+        if let Some(evidence) = violated.and_then(|report| report.reached.internal().evidence.as_deref()) {
+            self.evidence.insert((self.scenarios[position].argument.clone(), seed), evidence.clone());
         }
         let fingerprint = report.map(|report| Fingerprint(report.fingerprint));
         self.scenarios[position].fingerprints.push(fingerprint);

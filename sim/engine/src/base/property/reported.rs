@@ -26,6 +26,21 @@ impl From<super::Violation> for Violation {
     }
 }
 
+impl From<Violation> for super::Violation {
+    /// For a violation that a user has made. It has no evidence.
+    #[cold]
+    fn from(Violation { property, node, detail }: Violation) -> Self {
+        let (rule, detail) = (rule_in(property, &detail), without_rule(property, &detail).to_owned());
+        Self { rule, node, ..Self::new(property, detail) }
+    }
+}
+
+/// The detail of a reported violation without the name of its rule.
+pub(crate) fn without_rule(property: Property, detail: &str) -> &str {
+    let rule = rule_in(property, detail).filter(|rule| !rule.is_whole_property());
+    rule.and_then(|rule| detail.strip_suffix(&format!(" [{}]", rule.name))).unwrap_or(detail)
+}
+
 /// The rule that the detail of a reported violation names.
 pub(crate) fn rule_in(property: Property, detail: &str) -> Option<&'static PropertyRule> {
     let name = detail.strip_suffix(']').and_then(|text| text.rsplit_once(" [")).map(|(_, name)| name);

@@ -5,7 +5,7 @@
 use super::Property::{self, *};
 use super::TABLE;
 use crate::base::nearest_name::nearest;
-use Evidence::{Answers, AppliedEntries};
+use Trusted::{Answers, AppliedEntries};
 use seaworthy_history::workloads::Rule;
 use std::sync::LazyLock;
 
@@ -22,14 +22,14 @@ pub struct PropertyRule {
     /// The part of a [`Design`](crate::base::design::Design) with which a correct system may behave differently.
     pub declaration: Option<&'static str>,
     /// If other checkers rely on it: what they can still trust of a node after a violation.
-    pub(crate) leaves: Option<Evidence>,
+    pub(crate) leaves: Option<Trusted>,
     /// Whether a run cannot go on after a violation, because a node has no next step. Then it cannot be switched off.
     pub is_essential: bool,
 }
 
 /// What checkers can judge a node by, without its terms, votes and logs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Evidence {
+pub(crate) enum Trusted {
     AppliedEntries,
     Answers,
 }
@@ -47,8 +47,8 @@ impl PropertyRule {
         Self { declaration: Some(declaration), ..self }
     }
 
-    const fn leaves(self, evidence: Evidence) -> Self {
-        Self { leaves: Some(evidence), ..self }
+    const fn leaves(self, trusted: Trusted) -> Self {
+        Self { leaves: Some(trusted), ..self }
     }
 
     const fn essential(self) -> Self {

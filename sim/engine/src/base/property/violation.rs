@@ -1,9 +1,9 @@
 //! A violation inside the simulator. It becomes [the public one](super::reported::Violation) when it ends a run.
 
-use super::{Property, PropertyRule};
+use super::{DiskFault, Evidence, Property, PropertyRule};
 use seaworthy_core::types::NodeId;
 
-/// The evidence that a property does not hold.
+/// A property does not hold.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Violation {
     pub property: Property,
@@ -15,12 +15,25 @@ pub struct Violation {
     pub detail: String,
     /// The declaration with which the same events would be no violation of this rule.
     pub(crate) declaration: Option<&'static str>,
+    /// It is boxed, because each check returns the room for a violation.
+    pub(crate) evidence: Option<Box<Evidence>>,
 }
 
 impl Violation {
     /// A violation that is not that of a single node, of a property with one condition.
     pub(crate) fn new(property: Property, detail: String) -> Self {
-        Self { property, rule: None, node: None, detail, declaration: None }
+        Self { property, rule: None, node: None, detail, declaration: None, evidence: None }
+    }
+
+    pub(crate) fn with_evidence(self, evidence: Evidence) -> Self {
+        Self { evidence: Some(Box::new(evidence)), ..self }
+    }
+
+    /// Adds a fault that came before it, to its evidence and to its text.
+    pub(crate) fn add_disk_fault(&mut self, fault: DiskFault) {
+        self.evidence.get_or_insert_default().disk_fault = Some(fault);
+        let stop = if self.detail.ends_with('.') { "" } else { "." };
+        self.detail += &format!("{stop} {}", fault.words().0);
     }
 
     /// Keeps the declaration of its rule only if that would allow these events.
@@ -44,6 +57,7 @@ impl PropertyRule {
             node: node.into(),
             detail,
             declaration: self.declaration,
+            evidence: None,
         }
     }
 }

@@ -2,7 +2,6 @@
 
 use crate::base::history::{HistoryEvent, OperationId};
 use crate::base::property::{Property, Violation};
-use crate::checking::linearizability::Contradiction;
 use seaworthy_core::Application;
 use seaworthy_core::types::{Bytes, LogIndex};
 use seaworthy_history::{Effect, Model};
@@ -34,11 +33,6 @@ pub trait ApplicationChecker<A: Application> {
     /// The run is over, regularly or with a violation of this property. An error is the cause of that violation, and replaces it.
     fn on_end(&mut self, _: Option<Property>) -> Result<(), Violation> {
         Ok(())
-    }
-
-    /// The operations for which a search has found no order.
-    fn contradiction(&self) -> Option<&Contradiction> {
-        None
     }
 
     /// Whether messages of a queue are missing, which takes without an answer may have swallowed.

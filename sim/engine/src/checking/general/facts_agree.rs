@@ -1,6 +1,6 @@
 //! Facts agree: all nodes state the same value for a key, for the whole run.
 
-use crate::base::property::{Property, Violation};
+use crate::base::property::{Evidence, Property, Violation};
 use crate::base::short_text::printable;
 use crate::base::time::Time;
 use crate::checking::violation;
@@ -105,15 +105,15 @@ impl Disagreement {
             earlier.author(),
             earlier.text(&self.key)
         );
-        violation(Property::FACTS_AGREE, later.node, detail)
+        let evidence = Evidence { kind_of_fact: Some(kind_of_fact(&self.key)), ..Evidence::default() };
+        violation(Property::FACTS_AGREE, later.node, detail).with_evidence(evidence)
     }
 }
 
-/// What the keys of one kind have in common, from the text of a [violation](Disagreement::violation): `the leader of term #`.
-/// Numbers, quoted words and single letters tell the facts of a kind apart.
-pub(crate) fn kind_of_fact(detail: &str) -> String {
-    let statement = detail.split_once(" stated that ").map_or("", |(_, statement)| statement);
-    let key = statement.split(" is ").next().unwrap_or_default();
+/// What the keys of one kind have in common: `the leader of term #`. Numbers, quoted words and single letters tell the facts of a
+/// kind apart.
+pub(crate) fn kind_of_fact(key: &str) -> String {
+    let key = printable(key, LENGTH_MAX);
     let is_fixed =
         |word: &str| 1 < word.len() && !word.contains(|c: char| c.is_ascii_digit() || "\"'`".contains(c));
     let mut words = Vec::from_iter(key.split(' ').map(|word| if is_fixed(word) { word } else { "#" }));
@@ -132,6 +132,7 @@ mod tests {
             ("applyCh index 12", "applyCh index #"),
             (r#"the owner of "my lock" in epoch 3"#, "the owner of # in epoch #"),
             ("version 4 of b", "version # of #"),
+            ("who is leader in term 7", "who is leader in term #"),
             ("the founder", "the founder"),
         ] {
             let said = |value: &str| Statement {
@@ -142,7 +143,7 @@ mod tests {
                 value: value.into(),
             };
             let violation = Disagreement::new(key.into(), [said("this is 1"), said("this is 2")]).violation();
-            assert_eq!(kind_of_fact(&violation.detail), kind);
+            assert_eq!(violation.evidence.unwrap().kind_of_fact.unwrap(), kind);
         }
     }
 }

@@ -9,7 +9,7 @@ use super::stale_read_mode::StaleReads;
 use crate::base::history::{Completion, HistoryEvent};
 use crate::base::property::{Property, Violation};
 use crate::checking::ApplicationChecker;
-use crate::checking::linearizability::{Checker, Contradiction};
+use crate::checking::linearizability::Checker;
 use seaworthy_core::kv::{Answer, Store};
 use seaworthy_core::types::Bytes;
 
@@ -32,9 +32,10 @@ impl LinearizableStore {
 
 impl ApplicationChecker<Store> for LinearizableStore {
     fn on_client(&mut self, event: &HistoryEvent) -> Result<(), Violation> {
-        self.checker
-            .observe(event)
-            .map_err(|found| Violation::new(Property::Linearizability, found.explanation))?;
+        self.checker.observe(event).map_err(|found| Violation {
+            evidence: self.checker.evidence.take(),
+            ..Violation::new(Property::Linearizability, found.explanation)
+        })?;
         if let HistoryEvent::Completed { operation, completion: Completion::Ok(answer), .. } = event {
             let is_stale = self.stale_reads.has(*operation);
             self.answers.stale |= is_stale;
@@ -49,10 +50,6 @@ impl ApplicationChecker<Store> for LinearizableStore {
 
     fn on_retired(&mut self, key: &Bytes) {
         self.checker.retire(key);
-    }
-
-    fn contradiction(&self) -> Option<&Contradiction> {
-        self.checker.contradiction.as_ref()
     }
 
     fn is_undecided(&self) -> bool {

@@ -6,7 +6,7 @@ use crate::base::property::{Property, Violation};
 use crate::base::short_text::short_debug;
 use crate::base::sorted_map::SortedMap;
 use crate::checking::ApplicationChecker;
-use crate::checking::linearizability::{Contradiction, client_number, process_number};
+use crate::checking::linearizability::{client_number, evidence_of, process_number};
 use seaworthy_core::Application;
 use seaworthy_core::raft::ReadMode;
 use seaworthy_history::{Budget, Model, OnlineChecker, OpenOperation, Outcome};
@@ -23,7 +23,6 @@ pub(crate) struct LinearizableBySearch<M: Model> {
     /// Each with its command, while no answer has been telling.
     open: SortedMap<OperationId, (OpenOperation, Option<M::Command>)>,
     stale_reads: SortedMap<OperationId, M::Command>,
-    contradiction: Option<Contradiction>,
     answers: SeenAnswers,
 }
 
@@ -36,7 +35,6 @@ impl<M: Model + Clone> LinearizableBySearch<M> {
             events: 0,
             open: SortedMap::new(),
             stale_reads: SortedMap::new(),
-            contradiction: None,
             answers: SeenAnswers::default(),
         }
     }
@@ -57,7 +55,8 @@ impl<M: Model + Clone> LinearizableBySearch<M> {
         }
         self.checker.end(open, outcome, self.events);
         self.checker.check().map_err(|found| {
-            let wrong = self.contradiction.insert(Contradiction::of(&found)).wrong;
+            let evidence = evidence_of(&found);
+            let wrong = evidence.operations[0];
             let reason = found.explanation.reason(&found.history, |other| {
                 format!(
                     "{} of client {}",
@@ -67,7 +66,7 @@ impl<M: Model + Clone> LinearizableBySearch<M> {
             });
             let detail =
                 format!("no order of the operations gives the result of operation {}\n{reason}", wrong.0);
-            Violation::new(Property::Linearizability, detail)
+            Violation::new(Property::Linearizability, detail).with_evidence(evidence)
         })
     }
 }
@@ -102,10 +101,6 @@ where
 
     fn was_fed(&self, property: Property) -> bool {
         self.answers.feed(property)
-    }
-
-    fn contradiction(&self) -> Option<&Contradiction> {
-        self.contradiction.as_ref()
     }
 
     fn is_undecided(&self) -> bool {

@@ -2,13 +2,13 @@
 
 use crate::base::declaration::Declaration;
 use crate::base::history::{ClientId, HistoryEvent, OperationId};
-use crate::base::property::{Property, PropertyRule, Violation};
+use crate::base::property::{Evidence, Property, PropertyRule, Violation};
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Span;
 use crate::base::workloads::{Carrier, Command, Kind, KindExt, promises};
 use crate::checking::ApplicationChecker;
-use crate::checking::linearizability::Contradiction;
 use seaworthy_core::Application;
+use seaworthy_history::Value;
 use seaworthy_history::workloads::{Anomaly, Checker, Rule};
 
 pub(crate) struct WorkloadChecker<A: Application> {
@@ -20,7 +20,6 @@ pub(crate) struct WorkloadChecker<A: Application> {
     /// By operation. The checker numbers operations as the run does.
     clients: Vec<ClientId>,
     open: SortedMap<OperationId, Command>,
-    contradiction: Option<Contradiction>,
 }
 
 /// The checker for the promises of a server, without the rules that are `off`.
@@ -38,22 +37,23 @@ impl<A: Application> WorkloadChecker<A> {
         let checker = checker_without(declaration, |rule| declaration.unchecked.excuses(rule));
         let (patience, redelivers) =
             (declaration.read_back_patience(within), promises(declaration.workloads()).redelivers);
-        Self {
-            carrier,
-            checker,
-            patience,
-            redelivers,
-            clients: Vec::new(),
-            open: SortedMap::new(),
-            contradiction: None,
-        }
+        Self { carrier, checker, patience, redelivers, clients: Vec::new(), open: SortedMap::new() }
     }
 
-    fn violation(&mut self, anomaly: &Anomaly) -> Violation {
-        let operations = Vec::from_iter(anomaly.operations.iter().map(|number| OperationId(*number as u64)));
-        let wrong = operations.first().copied();
-        self.contradiction = wrong.map(|wrong| Contradiction { wrong, operations, orders: Vec::new() });
+    fn violation(&self, anomaly: &Anomaly) -> Violation {
         let name = |number: usize| format!("operation {number} of client {}", self.clients[number].0);
+        let evidence = Evidence {
+            operations: anomaly.operations.iter().map(|number| OperationId(*number as u64)).collect(),
+            cycle: anomaly.cycle(&name),
+            anomaly: Some(anomaly.rule),
+            value: anomaly.value.as_ref().and_then(|value| match value {
+                Value::Integer(number) => Some(number.to_string()),
+                Value::Text(text) => Some(String::from(&**text)),
+                Value::Nil => None,
+            }),
+            never_written: anomaly.has_no_origin,
+            ..Evidence::default()
+        };
         let mut detail = anomaly.sentence(&name);
         if anomaly.rule == Rule::QueueLost {
             detail += &format!(". The read-back has waited {}", self.patience);
@@ -61,7 +61,7 @@ impl<A: Application> WorkloadChecker<A> {
                 detail += ". If the queue redelivers later than that, declare `redelivers_within`";
             }
         }
-        row_of(anomaly.rule).violation(None, detail)
+        row_of(anomaly.rule).violation(None, detail).with_evidence(evidence)
     }
 }
 
@@ -103,10 +103,6 @@ impl<A: Application> ApplicationChecker<A> for WorkloadChecker<A> {
 
     fn on_expired(&mut self, operation: OperationId) {
         self.checker.expire(operation.0 as usize);
-    }
-
-    fn contradiction(&self) -> Option<&Contradiction> {
-        self.contradiction.as_ref()
     }
 
     fn may_have_swallowed(&self) -> bool {

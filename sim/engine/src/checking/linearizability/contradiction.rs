@@ -1,31 +1,24 @@
 //! The operations of a run that have no order, by their numbers in the run.
 
 use crate::base::history::{ClientId, OperationId};
-use seaworthy_history::{FailedOrder, OnlineViolation};
+use crate::base::property::Evidence;
+use seaworthy_history::OnlineViolation;
 
-/// Operations whose answers contradict each other.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Contradiction {
-    /// The first operation whose answer is impossible.
-    pub wrong: OperationId,
-    /// The operations that have no order, `wrong` among them.
-    pub operations: Vec<OperationId>,
-    pub orders: Vec<FailedOrder<OperationId>>,
-}
-
-impl Contradiction {
-    /// The operations must have been given to the checker with a [`process_number`].
-    pub(crate) fn of<C, A>(OnlineViolation { history, explanation }: &OnlineViolation<C, A>) -> Self {
-        let id = |index: usize| OperationId(history[index].process >> u32::BITS);
-        Self {
-            wrong: id(explanation.last),
-            operations: explanation.operations.iter().copied().map(id).collect(),
-            orders: explanation
-                .orders
-                .iter()
-                .filter_map(|order| order.renamed(|index| Some(id(index))))
-                .collect(),
-        }
+/// The operations must have been given to the checker with a [`process_number`].
+pub(crate) fn evidence_of<C, A>(
+    OnlineViolation { history, explanation }: &OnlineViolation<C, A>,
+) -> Evidence {
+    let id = |index: usize| OperationId(history[index].process >> u32::BITS);
+    let others = explanation.operations.iter().copied().filter(|index| *index != explanation.last);
+    Evidence {
+        operations: [explanation.last].into_iter().chain(others).map(id).collect(),
+        orders: explanation
+            .orders
+            .iter()
+            .filter_map(|order| order.renamed(|index| Some(id(index))))
+            .collect(),
+        never_written: explanation.has_no_origin(),
+        ..Evidence::default()
     }
 }
 

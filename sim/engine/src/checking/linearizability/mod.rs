@@ -21,9 +21,10 @@ mod application_model;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use contradiction::{Contradiction, client_number, process_number};
+pub(crate) use contradiction::{client_number, evidence_of, process_number};
 
 use crate::base::history::{ClientId, HistoryEvent, OperationId};
+use crate::base::property::Evidence;
 use crate::base::sorted_map::{SortedMap, SortedSet};
 use listings::{Listing, Range};
 use seaworthy_core::kv::{Answer, Command};
@@ -81,7 +82,7 @@ pub struct Checker {
     /// The keys that are not checked any more. A listing may contain them.
     retired: BTreeSet<Bytes>,
     /// Set when a search finds no order.
-    pub(crate) contradiction: Option<Contradiction>,
+    pub(crate) evidence: Option<Box<Evidence>>,
 }
 
 /// Checks a whole history with the default budget.
@@ -111,7 +112,7 @@ impl Checker {
             listings: SortedMap::new(),
             keys: BTreeSet::new(),
             retired: BTreeSet::new(),
-            contradiction: None,
+            evidence: None,
         }
     }
 
@@ -215,7 +216,7 @@ impl Checker {
         self.events += 1;
         self.checker.end(open, outcome, self.events);
         self.checker.check().map_err(|violation| {
-            self.contradiction = Some(Contradiction::of(&violation));
+            self.evidence = Some(Box::new(evidence_of(&violation)));
             NotLinearizable::new(operation, self.events, &violation)
         })
     }
@@ -230,7 +231,7 @@ impl NotLinearizable {
         // The answer to a correct write can be what rules out the last order for an earlier read.
         let (number, ended) = match (&ended.outcome, &history[explanation.last]) {
             (Outcome::Ok(_), wrong) if wrong.outcome.answer().is_some() => {
-                (Contradiction::of(violation).wrong.0, wrong)
+                (evidence_of(violation).operations[0].0, wrong)
             }
             _ => (operation.0, ended),
         };

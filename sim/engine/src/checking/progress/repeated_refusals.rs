@@ -2,7 +2,7 @@
 
 use super::ClientRequest;
 use crate::base::history::ClientId;
-use crate::base::property::{Violation, rule};
+use crate::base::property::{Evidence, Violation, rule};
 use crate::base::time::{Span, Time};
 
 /// The number of refusals, each at least an election timeout after the one before, that is a violation.
@@ -70,6 +70,7 @@ impl Refusals {
             client.0,
             at - series.first.at,
         );
-        Err(rule::REFUSALS_END.violation(node, detail))
+        let evidence = Evidence { request: Some((client, None)), ..Evidence::default() };
+        Err(rule::REFUSALS_END.violation(node, detail).with_evidence(evidence))
     }
 }

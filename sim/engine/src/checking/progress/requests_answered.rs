@@ -16,7 +16,7 @@ use crate::base::excuse::{Attempts, Excuse};
 use crate::base::health::{Health, LastFault, Mishap};
 use crate::base::node_sets::{Nodes, only};
 use crate::base::observation::{Fact, View};
-use crate::base::property::{Violation, rule};
+use crate::base::property::{Evidence, Violation, rule};
 use crate::base::time::{Span, Time};
 use crate::checking::observed::observed_cluster::position;
 use seaworthy_core::membership::Membership;
@@ -286,7 +286,9 @@ impl RequestsAnswered {
                     request.at - Time::ZERO,
                     at - self.changed_at,
                 );
-                return Err(rule::REPLY_IS_SENT.violation(request.node, detail));
+                let evidence =
+                    Evidence { request: Some((request.client, Some(request.at))), ..Evidence::default() };
+                return Err(rule::REPLY_IS_SENT.violation(request.node, detail).with_evidence(evidence));
             }
             unchanged => unchanged,
         };

@@ -63,11 +63,12 @@ impl<R: Replica> Judge<R> {
         statement: Statement,
     ) -> Result<(), (Violation, Box<Disagreement>)> {
         let Err(disagreement) = self.facts.count(key, statement) else { return Ok(()) };
-        let violation = disagreement.violation();
-        if unchecked.has_custom(&kind_of_fact(&violation.detail)) {
-            Ok(())
-        } else {
-            Err((violation, disagreement))
+        // Releases up to 0.1.4 end the name of a kind before its first "is", and tests may have switched it off by that name.
+        let (key, short) =
+            (disagreement.key.as_str(), disagreement.key.split(" is ").next().unwrap_or_default());
+        if [key, short].into_iter().any(|key| unchecked.has_custom(&kind_of_fact(key))) {
+            return Ok(());
         }
+        Err((disagreement.violation(), disagreement))
     }
 }

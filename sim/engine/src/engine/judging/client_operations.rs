@@ -4,7 +4,6 @@ use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
 use crate::base::property::{Property, Unchecked, Violation};
 use crate::base::sorted_map::SortedMap;
 use crate::checking::ApplicationChecker;
-use crate::checking::linearizability::Contradiction;
 use seaworthy_core::Application;
 use seaworthy_core::state_machine::{Operation, Request};
 use seaworthy_core::types::{Bytes, LogIndex, SessionId};
@@ -120,11 +119,6 @@ impl<A: Application> ClientOperations<A> {
 
     pub(super) fn is_undecided(&self) -> bool {
         self.checkers.iter().any(|checker| checker.is_undecided())
-    }
-
-    /// The operations that no order explains, after a violation of linearizability.
-    pub(crate) fn contradiction(&self) -> Option<&Contradiction> {
-        self.checkers.iter().find_map(|checker| checker.contradiction())
     }
 
     pub(super) fn executed_up_to(&self, applied: LogIndex) -> &[A::Command] {

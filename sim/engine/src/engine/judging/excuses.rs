@@ -3,7 +3,6 @@
 use super::{Judge, Situation, Stop};
 use crate::base::capabilities::Shows;
 use crate::base::excuse::Excuse;
-use crate::base::property::reported::rule_in;
 use crate::base::property::{Definition, Property, PropertyExt, PropertyRule, TABLE, rule};
 use crate::base::service::Attendance;
 use crate::base::time::Time;
@@ -58,9 +57,7 @@ impl<R: Replica> Judge<R> {
         results.extend(ending.custom());
         results.extend(self.judged_assertions(run));
         let (property, rule) = match stop {
-            Stop::Violation(found) => {
-                (found.property.name(), rule_in(found.property, &found.detail).map_or("", |rule| rule.name))
-            }
+            Stop::Violation(found) => (found.property.name(), found.rule.map_or("", |rule| rule.name)),
             _ => ("", ""),
         };
         let passed = results.into_iter().filter(|(name, _)| *name != property && *name != rule);

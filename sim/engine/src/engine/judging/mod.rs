@@ -25,13 +25,14 @@ pub(crate) use excuses::LastRequests;
 pub(crate) use exits::Exit;
 pub use setup::patience;
 pub(crate) use situation::Situation;
-pub use verdict::Stop;
+pub(crate) use verdict::Stop;
+pub use verdict::frozen;
 pub(crate) use verdict::until_panic;
 
 use crate::base::declaration::Declaration;
 use crate::base::history::{ClientId, Completion, HistoryEvent};
 use crate::base::observation::Fact;
-use crate::base::property::{PropertyRule, Violation};
+use crate::base::property::Violation;
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::checking::{Checkers, FactsAgree, Observation, Visibility};
@@ -79,8 +80,6 @@ pub(crate) struct Judge<R: Replica> {
     /// Whether the properties of the end were checked.
     has_checked_end: bool,
     pub(crate) text: TextForm<R::Application>,
-    /// The declaration that would allow the last violation of a checker, and the rule of that violation.
-    advice: Option<(&'static PropertyRule, &'static str)>,
     /// By node.
     timeouts: Vec<RepeatedTimeouts>,
     grading: Grading,
@@ -118,7 +117,6 @@ impl<R: Replica> Judge<R> {
             cannot_recover: false,
             has_checked_end: false,
             text: specification.text.clone(),
-            advice: None,
             timeouts: vec![RepeatedTimeouts::default(); nodes],
             grading: Grading::new(scenario),
             calm_since: None,
@@ -135,9 +133,7 @@ impl<R: Replica> Judge<R> {
     #[inline(always)]
     pub(crate) fn observe(&mut self, observation: Observation<'_>) -> Result<(), Stop> {
         match &mut self.checkers {
-            Some(checkers) => {
-                checkers.check(observation).map_err(|violation| self.note_advice(violation).into())
-            }
+            Some(checkers) => checkers.check(observation).map_err(Stop::from),
             None => Ok(()),
         }
     }

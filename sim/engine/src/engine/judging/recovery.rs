@@ -44,7 +44,7 @@ impl<R: Replica> Judge<R> {
                 let is_calm = run.declaration.server.is_some() && run.scenario.enabled_faults().is_empty();
                 let when = if is_calm { "the end of a run without faults" } else { "the last fault" };
                 let detail = format!("{within} after {when}: {}", violation.detail);
-                self.note_advice(Violation { detail, ..violation })
+                Violation { detail, ..violation }
             })
     }
 

@@ -2,42 +2,74 @@
 
 use super::{Judge, Situation};
 use crate::base::catch_panic::catch_panic;
-use crate::base::design::DeclaredDesign;
 use crate::base::observation::Fact;
-use crate::base::property::{Property, Violation, reported};
+use crate::base::property::{Property, Violation};
 use crate::checking::Observation;
-use crate::engine::report::{Cutoff, FoundViolation, FoundViolationExt, Verdict};
+use crate::engine::report::{Cutoff, Verdict};
 use crate::interface::custom_property::When;
 use crate::interface::replica::Replica;
 use crate::scenarios::model::Scenario;
 
 /// Why a run ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Stop {
-    /// It reached its regular end.
+pub(crate) enum Stop {
     Ended,
-    /// A property does not hold.
-    Violation(reported::Violation),
-    /// An expectation of the scenario was not met: which one.
+    Violation(Box<Violation>),
     Missed(String),
-    /// It reached a limit.
     Cutoff(Cutoff),
-}
-
-impl From<reported::Violation> for Stop {
-    fn from(violation: reported::Violation) -> Self {
-        Self::Violation(violation)
-    }
 }
 
 impl From<Violation> for Stop {
     #[cold]
     fn from(violation: Violation) -> Self {
-        Self::Violation(violation.into())
+        Self::Violation(Box::new(violation))
+    }
+}
+
+pub mod frozen {
+    use super::Cutoff;
+    use crate::base::property::reported;
+
+    /// Why a run ended.
+    #[derive(Clone, Debug, PartialEq, Eq)]
+    pub enum Stop {
+        /// It reached its regular end.
+        Ended,
+        /// A property does not hold.
+        Violation(reported::Violation),
+        /// An expectation of the scenario was not met: which one.
+        Missed(String),
+        /// It reached a limit.
+        Cutoff(Cutoff),
+    }
+
+    impl From<reported::Violation> for Stop {
+        fn from(violation: reported::Violation) -> Self {
+            Self::Violation(violation)
+        }
     }
 }
 
 impl Stop {
+    /// The released form, in which a violation has only its text.
+    pub(crate) fn frozen(self) -> frozen::Stop {
+        match self {
+            Self::Ended => frozen::Stop::Ended,
+            Self::Violation(violation) => frozen::Stop::Violation((*violation).into()),
+            Self::Missed(what) => frozen::Stop::Missed(what),
+            Self::Cutoff(cutoff) => frozen::Stop::Cutoff(cutoff),
+        }
+    }
+
+    pub(crate) fn of_frozen(stop: frozen::Stop) -> Self {
+        match stop {
+            frozen::Stop::Ended => Self::Ended,
+            frozen::Stop::Violation(violation) => Violation::from(violation).into(),
+            frozen::Stop::Missed(what) => Self::Missed(what),
+            frozen::Stop::Cutoff(cutoff) => Self::Cutoff(cutoff),
+        }
+    }
+
     /// The verdict of a run of `scenario` that has ended for this reason.
     pub(crate) fn verdict(&self, scenario: &Scenario) -> Verdict {
         match self {
@@ -71,23 +103,6 @@ impl<R: Replica> Judge<R> {
         Ok(self.check_custom(run, When::AtEnd)?)
     }
 
-    /// Keeps what the reported form of a violation has no field for.
-    #[cold]
-    pub(super) fn note_advice(&mut self, violation: Violation) -> Violation {
-        self.advice = violation.rule.zip(violation.declaration);
-        violation
-    }
-
-    /// The declaration that the design lacks, and with which this would be no violation.
-    pub(crate) fn missing_declaration(
-        &self,
-        found: &FoundViolation,
-        design: &DeclaredDesign,
-    ) -> Option<&'static str> {
-        let (rule, declaration) = self.advice?;
-        (found.broken_rule() == Some(rule) && !design.has(declaration)).then_some(declaration)
-    }
-
     /// How a run ends in which nothing has failed.
     pub(crate) fn regular_end(&self) -> Stop {
         if self.operations.is_undecided() { Stop::Cutoff(Cutoff::Linearizability) } else { Stop::Ended }
@@ -99,7 +114,7 @@ impl<R: Replica> Judge<R> {
     }
 
     /// The violation to report: a mistake of the application that explains this one, or else itself.
-    pub(crate) fn cause_of(&mut self, violation: reported::Violation) -> Stop {
+    pub(crate) fn cause_of(&mut self, violation: Violation) -> Stop {
         self.operations.on_end(Some(violation.property)).map_or_else(Stop::from, |()| violation.into())
     }
 }

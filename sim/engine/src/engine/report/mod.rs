@@ -2,7 +2,7 @@
 
 mod json;
 mod reached;
-mod circumstances;
+mod old_evidence;
 mod not_judged;
 pub mod excused_ends;
 mod activity;
@@ -12,16 +12,15 @@ mod text;
 mod tests;
 
 use crate::base::fault::frozen::FaultKind;
-use crate::base::property::reported::{Violation, rule_in};
-use crate::base::property::{Property, PropertyExt, PropertyRule};
+use crate::base::property::reported::{Violation, rule_in, without_rule};
+use crate::base::property::{Evidence, Property, PropertyExt, PropertyRule};
 use crate::base::time::{Span, Time};
-use crate::checking::kind_of_fact;
 use crate::engine::panic_place::{cause_of_panic, place_of_panic};
 pub use activity::Activity;
-pub use circumstances::CircumstancesExt;
 pub use json::check_schema_version;
 pub use json::{Fingerprint, RunRecord, SCHEMA_VERSION, VERSION};
 pub use not_judged::{Gap, NotJudged};
+pub use old_evidence::evidence_in_old_text;
 pub use reached::{InternalReached, Reached, ReachedExt};
 use seaworthy_core::types::NodeId;
 use serde::{Deserialize, Serialize};
@@ -156,7 +155,12 @@ pub impl RunReport {
 
     /// The [cause](FoundViolation::cause) of its violation, if any.
     fn cause(&self) -> Option<String> {
-        self.violation.as_ref().map(FoundViolation::cause)
+        self.violation.as_ref().map(|found| found.cause(self.evidence()))
+    }
+
+    /// What its violation rests on.
+    fn evidence(&self) -> &Evidence {
+        self.reached.internal.evidence.as_deref().unwrap_or(Evidence::NONE)
     }
 }
 
@@ -213,16 +217,22 @@ pub impl FoundViolation {
 
     /// What violations with the same cause have in common: the rule or the property, the place of a panic, and the kind of a
     /// fact. One bug often breaks a rule in many different words, so these do not count.
-    fn cause(&self) -> String {
+    fn cause(&self, evidence: &Evidence) -> String {
         match self.property {
             Property::NoPanic => format!("{}: {}", self.property, cause_of_panic(self.without_rule())),
-            Property::FACTS_AGREE => format!("{}: {}", self.property, kind_of_fact(&self.detail)),
+            Property::FACTS_AGREE => {
+                format!("{}: {}", self.property, evidence.kind_of_fact.as_deref().unwrap_or_default())
+            }
             _ => self.broken_rule().map_or_else(|| self.property.to_string(), |rule| rule.name.to_owned()),
         }
     }
 
     fn broken_rule(&self) -> Option<&'static PropertyRule> {
         rule_in(self.property, &self.detail)
+    }
+
+    fn without_rule(&self) -> &str {
+        without_rule(self.property, &self.detail)
     }
 }
 

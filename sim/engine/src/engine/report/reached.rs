@@ -3,6 +3,7 @@
 use super::excused_ends::ExcusedEnds;
 use super::{Activity, Cutoff, Gap, NotJudged};
 use crate::base::fault::FaultKind;
+use crate::base::property::Evidence;
 use crate::base::service::Attendance;
 use crate::base::shared_sort::tree_of;
 use crate::scenarios::Unused;
@@ -53,6 +54,9 @@ pub struct InternalReached {
     /// Empty for a sweep.
     #[serde(skip)]
     pub attendance: Attendance,
+    /// What the violation of a run rests on. `None` for a sweep.
+    #[serde(skip)]
+    pub evidence: Option<Box<Evidence>>,
     /// The parts of the scenario that had no effect in a run. Empty for a sweep.
     #[serde(skip)]
     pub unused: Unused,

@@ -5,7 +5,6 @@ use crate::base::history::RecordedEvent;
 use crate::base::playground::IS_PLAYGROUND;
 use crate::base::time::Time;
 use crate::base::version::Version;
-use crate::checking::linearizability::Contradiction;
 use crate::engine::network::Owner;
 use crate::interface::replica::Firing;
 use crate::scenarios::model::{Action, Expectation};
@@ -51,8 +50,6 @@ pub struct InternalRecording {
     pub is_shrunk: bool,
     /// The declaration with which its violation would be none.
     pub missing_declaration: Option<&'static str>,
-    /// The operations for which a search has found no order.
-    pub contradiction: Option<Contradiction>,
     /// The records of the trace, of a run that keeps nothing else.
     pub records: Vec<(Time, Record)>,
     pub omitted: Omitted,

@@ -1,6 +1,7 @@
 //! Interactive runs: actions are chosen while the simulation runs, not by a timeline.
 
-use super::{Stop, World};
+use super::World;
+use super::frozen::Stop;
 use crate::base::history::{ClientId, Completion};
 use crate::base::time::Time;
 use crate::engine::network::Owner;
@@ -26,7 +27,7 @@ impl<R: Replica> World<'_, R> {
         assert!(self.now <= at, "actions cannot be applied in the past");
         assert!(at <= self.next_event_at(), "earlier events are handled first");
         self.set_time(at);
-        self.apply_action(Owner::Timeline, &Action::of_frozen(action))
+        self.apply_action(Owner::Timeline, &Action::of_frozen(action)).map_err(|stop| self.release(stop))
     }
 
     /// The number of operations that clients have not completed, including those that wait for their client.

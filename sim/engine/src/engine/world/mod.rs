@@ -18,7 +18,7 @@ mod interactive;
 #[cfg(test)]
 mod tests;
 
-pub use crate::engine::judging::Stop;
+pub use crate::engine::judging::frozen;
 
 use crate::base::declaration::Declaration;
 use crate::base::fault::FaultKind;
@@ -31,7 +31,7 @@ use crate::engine::call_watcher::CallWatcher;
 use crate::engine::counts::Counts;
 use crate::engine::event::Event;
 use crate::engine::host::{Host, Standing, position};
-use crate::engine::judging::{Judge, Situation};
+use crate::engine::judging::{Judge, Situation, Stop};
 use crate::engine::nemesis::Nemeses;
 use crate::engine::network::Network;
 use crate::engine::report::Cutoff;
@@ -111,6 +111,8 @@ pub struct World<'a, R: Replica> {
     /// The highest index that any node has applied. Only kept for a system with a blocking sync.
     highest_applied: LogIndex,
     phase: Phase,
+    /// The last stop that was returned in its released form, which has lost its evidence.
+    last_stop: Option<Stop>,
     /// Whether a signal, or the end of its sweep, has ended the run.
     is_interrupted: bool,
     counts: Counts,
@@ -197,7 +199,17 @@ impl<'a, R: Replica> World<'a, R> {
     ///
     /// # Errors
     /// When the run has ended. Do not call it again then.
-    pub fn step(&mut self) -> Result<(), Stop> {
+    pub fn step(&mut self) -> Result<(), frozen::Stop> {
+        self.advance().map_err(|stop| self.release(stop))
+    }
+
+    /// The form of a stop for users, who pass it back to [`World::into_report`].
+    #[cold]
+    fn release(&mut self, stop: Stop) -> frozen::Stop {
+        self.last_stop.insert(stop).clone().frozen()
+    }
+
+    fn advance(&mut self) -> Result<(), Stop> {
         match self.next_event() {
             Err(Stop::Ended) if self.phase == Phase::Healed && self.scenario.liveness.check => {
                 self.end_or_go_on()
@@ -421,6 +433,7 @@ pub impl<'a, R: Replica> World<'a, R> {
             answered_last_write: None,
             highest_applied: LogIndex::ZERO,
             phase: Phase::Faults,
+            last_stop: None,
             is_interrupted: false,
             counts: Counts::default(),
             ending_pauses: Vec::new(),

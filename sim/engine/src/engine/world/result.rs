@@ -1,9 +1,9 @@
 //! Runs a world to its end, and makes its report.
 
-use super::{Stop, World};
+use super::{Stop, World, frozen};
 use crate::base::internal_error;
 use crate::base::interruption::RunDeadline;
-use crate::base::property::Property;
+use crate::base::property::{DiskFault, Property};
 use crate::base::shared_sort::tree_of;
 use crate::base::time::Time;
 use crate::base::workloads::{Kind, KindExt};
@@ -33,7 +33,7 @@ impl<R: Replica> World<'_, R> {
         let deadline = RunDeadline::from_now();
         let stop = until_panic(|| {
             loop {
-                if let Err(stop) = self.step() {
+                if let Err(stop) = self.advance() {
                     break stop;
                 }
                 if deadline.ends_run() {
@@ -45,11 +45,16 @@ impl<R: Replica> World<'_, R> {
                 }
             }
         });
-        self.into_report(stop)
+        self.finish(stop)
     }
 
     /// Makes the report of a run that ended with `stop`.
-    pub fn into_report(mut self, stop: Stop) -> (RunReport, Recording) {
+    pub fn into_report(mut self, stop: frozen::Stop) -> (RunReport, Recording) {
+        let own = self.last_stop.take().filter(|own| own.clone().frozen() == stop);
+        self.finish(own.unwrap_or_else(|| Stop::of_frozen(stop)))
+    }
+
+    fn finish(mut self, stop: Stop) -> (RunReport, Recording) {
         if let Some(text) = &self.effects.internal_error {
             internal_error::fail(text);
         }
@@ -57,7 +62,7 @@ impl<R: Replica> World<'_, R> {
         self.observe_marks_and_firings();
         let stop = until_panic(|| match stop {
             Stop::Ended => self.end().err().unwrap_or_else(|| self.observers.judge.regular_end()),
-            Stop::Violation(violation) => self.observers.judge.cause_of(violation),
+            Stop::Violation(violation) => self.observers.judge.cause_of(*violation),
             // After Ctrl-C, the reads that would decide a doubt are missing.
             Stop::Cutoff(_) if !self.is_interrupted && !self.declaration.workloads().is_empty() => {
                 self.observers.judge.doubt().unwrap_or(stop)
@@ -71,17 +76,24 @@ impl<R: Replica> World<'_, R> {
         let (judge, run) = self.judge();
         let not_judged = judge.not_judged(&run, &stop, last_requests);
         let verdict = stop.verdict(&self.scenario);
-        let (violation, missed, cutoff) = match stop {
+        let (mut violation, missed, cutoff) = match stop {
             Stop::Ended => (None, None, None),
-            Stop::Violation(violation) => (Some(violation), None, None),
+            Stop::Violation(violation) => (Some(*violation), None, None),
             Stop::Missed(what) => (None, Some(what), None),
             Stop::Cutoff(cutoff) => (None, None, Some(cutoff)),
         };
         let (at, step) = (self.now, self.observers.steps);
-        let mut found = violation.map(|violation| FoundViolation::new(violation, at, step));
-        if let Some(found) = found.as_mut().filter(|_| self.servers.is_some()) {
-            found.name_disk_fault(&|kind| self.counts.faults.contains_key(kind));
+        if let Some(violation) =
+            violation.as_mut().filter(|it| self.servers.is_some() && is_wrong_answer(it.property))
+            && let Some(fault) = DiskFault::gravest(&|kind| self.counts.faults.contains_key(kind))
+        {
+            violation.add_disk_fault(fault);
         }
+        let evidence = violation.as_mut().and_then(|violation| violation.evidence.take());
+        let missing_declaration =
+            violation.as_ref().and_then(|violation| violation.rule.and(violation.declaration));
+        let missing_declaration = missing_declaration.filter(|name| !self.declaration.design.has(name));
+        let found = violation.map(|violation| FoundViolation::new(violation.into(), at, step));
         let enabled = self.scenario.enabled_faults();
         let unsupported = self.servers.as_mut().and_then(|servers| servers.unsupported.take());
         let cutoff_detail =
@@ -93,6 +105,7 @@ impl<R: Replica> World<'_, R> {
             unsupported,
             not_judged,
             added_faults,
+            evidence,
             activity,
             attendance,
             ..reached.internal
@@ -115,11 +128,11 @@ impl<R: Replica> World<'_, R> {
             enabled_faults: tree_of(enabled.iter().filter_map(|kind| kind.frozen())),
             reached,
         };
-        let recording = self.into_recording(&report);
+        let recording = self.into_recording(missing_declaration);
         (report, recording)
     }
 
-    fn into_recording(mut self, report: &RunReport) -> Recording {
+    fn into_recording(mut self, missing_declaration: Option<&'static str>) -> Recording {
         let judge = &self.observers.judge;
         let internal = InternalRecording {
             events: std::mem::take(&mut self.observers.trace.events),
@@ -137,19 +150,7 @@ impl<R: Replica> World<'_, R> {
             with_one_version: Vec::new(),
             needed_faults: Vec::new(),
             details: self.observers.details.unwrap_or_default(),
-            missing_declaration: report
-                .violation
-                .as_ref()
-                .and_then(|found| judge.missing_declaration(found, &self.declaration.design)),
-            contradiction: judge
-                .operations
-                .contradiction()
-                .filter(|_| {
-                    report
-                        .violated()
-                        .is_some_and(|it| it == Property::Linearizability || Kind::of(it).is_some())
-                })
-                .cloned(),
+            missing_declaration,
         };
         Recording {
             trace: self.observers.trace.into_lines(),
@@ -176,4 +177,8 @@ impl<R: Replica> World<'_, R> {
         let (judge, run) = self.judge();
         judge.check_expectation(&run, position)
     }
+}
+
+fn is_wrong_answer(property: Property) -> bool {
+    property == Property::Linearizability || Kind::of(property).is_some()
 }

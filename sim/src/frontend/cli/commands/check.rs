@@ -232,12 +232,12 @@ fn write_page(arguments: &CheckArguments, history: &CheckedHistory) -> Result<()
         stderr_line!("there is no violation to show: {} was not written", path.display());
         return Ok(());
     };
-    let FileReport { rule, places, quotations, .. } = &history.result;
+    let FileReport { rule, cycle, quotations, .. } = &history.result;
     let page = viewer::history_page(&viewer::BrokenHistory {
         name: &history.file,
         rule: rule.map_or("linearizability", Rule::name),
         counterexample,
-        places,
+        cycle,
         quotations,
     });
     OutputKind::Page.write(path, &page)?;

@@ -9,8 +9,9 @@ use super::operations::Operation;
 use super::trail::{CopyLife, Trail};
 use crate::base::property::Property;
 use crate::checking::list_nodes;
-use crate::engine::report::FoundViolation;
+use crate::engine::report::{RunReport, RunReportExt};
 use crate::engine::trace::Recording;
+use crate::engine::trace::long_values::long_value;
 use seaworthy_history::workloads::Rule;
 
 /// The sentences, and what they rest on.
@@ -54,16 +55,20 @@ impl Mistake {
 
 /// The first of `operations` is the wrong one. `None` if no node has answered it.
 pub(super) fn lead<'a>(
-    found: &FoundViolation,
+    report: &RunReport,
     recording: &'a Recording,
     operations: &[Operation],
 ) -> Option<Lead<'a>> {
     let (wrong, others) = operations.split_first()?;
     let (case, mut lead) = (Case::new(recording, wrong)?, Lead::default());
-    let rule = Rule::ALL.iter().copied().find(|rule| rule.name() == found.rule());
-    let mistake = Mistake::of(found.property, rule, wrong);
+    let (evidence, rule) = (report.evidence(), report.evidence().anomaly);
+    let mistake = Mistake::of(report.violated()?, rule, wrong);
     let of_others = others.iter().flat_map(|other| other.sent.iter().chain(&other.returned)).copied();
-    let (shown, absent): (Vec<_>, Vec<_>) = of_others.partition(|value| wrong.returned.contains(value));
+    // A transaction or a part of a log has other values besides the one that the checker names.
+    let is_meant =
+        |value: &u64| evidence.value.as_deref().is_none_or(|meant| long_value(meant) == Some(*value));
+    let (shown, absent): (Vec<_>, Vec<_>) =
+        of_others.filter(is_meant).partition(|value| wrong.returned.contains(value));
     let mut missed = case.missed_updates(&absent, others);
     let loss = missed.iter().enumerate().find_map(|(position, missed)| Some((position, case.loss(missed)?)));
     let lacks_update = matches!(mistake, Mistake::Lacks { .. }) && !missed.is_empty();

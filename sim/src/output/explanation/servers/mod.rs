@@ -77,10 +77,9 @@ fn follow<'a>(
 ) -> (Vec<Operation>, Option<Lead<'a>>) {
     let mut operations =
         operations(recording, &subjects.operations[..subjects.operations.len().min(OPERATIONS_MAX)]);
-    let lead = report.violation.as_ref().and_then(|found| {
-        hidden_errors::lead(found, recording, &mut operations)
-            .or_else(|| lead::lead(found, recording, &operations))
-    });
+    let of_client =
+        report.violation.as_ref().and_then(|found| hidden_errors::lead(found, recording, &mut operations));
+    let lead = of_client.or_else(|| lead::lead(report, recording, &operations));
     (operations, lead)
 }
 

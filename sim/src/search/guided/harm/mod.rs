@@ -176,7 +176,7 @@ impl<'a> HarmSearch<'a> {
     /// The first violation in a run of `scenario` with all checks, if it breaks the rule that is followed.
     pub(crate) fn same_rule_in(&self, scenario: &Scenario, seed: u64) -> Option<FoundViolation> {
         let report = self.simulator.simulate(&Scenario { expect: Vec::new(), ..scenario.clone() }, seed);
-        report.violation.filter(|found| found.cause() == self.broken.cause())
+        report.violation.filter(|found| found.broken_rule() == self.broken.broken_rule())
     }
 
     fn first_lead(&self) -> Lead {

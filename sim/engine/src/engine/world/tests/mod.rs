@@ -349,7 +349,7 @@ fn only_an_expected_violation_gives_the_verdict_ok() {
         let violation = Violation { property, node: None, detail: "so it is".into() };
         let mut random = Randomness::seeded(1);
         let world = World::<ToyReplica>::of(Cow::Borrowed(scenario), &mut random, UNCHECKED);
-        world.into_report(Stop::Violation(violation)).0
+        world.into_report(frozen::Stop::Violation(violation)).0
     };
     let expecting = scenario(r#""expect": [{"that": {"violated": "log_matching"}}]"#);
     let found = end(&expecting, Property::LogMatching);

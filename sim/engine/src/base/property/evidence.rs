@@ -1,0 +1,100 @@
+//! What a violation rests on, as data. Its text, its cause, its report and its page are made from this, and the text is never read back.
+
+use crate::base::fault::FaultKind;
+use crate::base::history::{ClientId, OperationId};
+use crate::base::time::Time;
+use seaworthy_history::workloads::Rule;
+use seaworthy_history::{CycleStep, FailedOrder};
+use serde::{Deserialize, Serialize};
+
+/// A field is empty unless the violation has such a part. Files have what tells causes apart.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Evidence {
+    /// The operations whose answers contradict each other. The first one has the wrong answer.
+    #[serde(skip)]
+    pub operations: Vec<OperationId>,
+    /// The orders of these that come closest.
+    #[serde(skip)]
+    pub orders: Vec<FailedOrder<OperationId>>,
+    /// The steps of a cycle of transactions, by the numbers of their operations in the run.
+    #[serde(skip)]
+    pub cycle: Vec<CycleStep>,
+    /// The rule of a workload that the answer breaks.
+    #[serde(skip)]
+    pub anomaly: Option<Rule>,
+    /// The value that the answer lacks, or has too often.
+    #[serde(skip)]
+    pub value: Option<String>,
+    /// The client whose request a node has neglected, and the arrival of that request if it has arrived only once.
+    #[serde(skip)]
+    pub request: Option<(ClientId, Option<Time>)>,
+    /// Whether no operation leads to the wrong answer.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub never_written: bool,
+    /// The gravest fault of a server's disk before a wrong answer.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub disk_fault: Option<DiskFault>,
+    /// The key of two facts that differ, with `#` for what varies: `the leader of term #`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub kind_of_fact: Option<String>,
+}
+
+/// The gravest comes first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum DiskFault {
+    Damage,
+    LostDisk,
+    FailedSync,
+    FullDisk,
+    PowerLoss,
+}
+
+impl Evidence {
+    /// The evidence of a failure that has none.
+    pub const NONE: &Self = &Self {
+        operations: Vec::new(),
+        orders: Vec::new(),
+        cycle: Vec::new(),
+        anomaly: None,
+        value: None,
+        request: None,
+        never_written: false,
+        disk_fault: None,
+        kind_of_fact: None,
+    };
+
+    /// What tells wrong answers of one rule apart, so that a frequent bug hides no rare one. Such as `after a failed sync`.
+    pub fn circumstances(&self) -> Option<String> {
+        let value = self.never_written.then_some("with a value that was never written");
+        let words = Vec::from_iter(value.into_iter().chain(self.disk_fault.map(|fault| fault.words().1)));
+        (!words.is_empty()).then(|| words.join(", "))
+    }
+}
+
+impl DiskFault {
+    /// The gravest one that `has_happened`.
+    pub(crate) fn gravest(has_happened: &dyn Fn(&FaultKind) -> bool) -> Option<Self> {
+        let kinds = [
+            (FaultKind::CorruptDisk, Self::Damage),
+            (FaultKind::Wipe, Self::LostDisk),
+            (FaultKind::FailSync, Self::FailedSync),
+            (FaultKind::FillDisk, Self::FullDisk),
+            (FaultKind::LostWrites, Self::PowerLoss),
+            (FaultKind::LostName, Self::PowerLoss),
+        ];
+        kinds.into_iter().find(|(kind, _)| has_happened(kind)).map(|(_, fault)| fault)
+    }
+
+    /// A sentence for the text of a violation, and the words for its cause.
+    pub(crate) fn words(self) -> (&'static str, &'static str) {
+        match self {
+            Self::Damage => ("A disk had been damaged.", "after damage to a disk"),
+            Self::LostDisk => ("A disk had been lost.", "after the loss of a disk"),
+            Self::FailedSync => ("A sync had failed.", "after a failed sync"),
+            Self::FullDisk => ("A disk had been full.", "after a full disk"),
+            Self::PowerLoss => ("A power loss had undone unsynced changes.", "after a power loss"),
+        }
+    }
+}

@@ -1,0 +1,65 @@
+//! The evidence in the text of a violation that a release up to 0.1.4 has written. Its shards have no key for it. The words here are
+//! those of these releases, and never change.
+
+use super::{FoundViolation, FoundViolationExt};
+use crate::base::property::{DiskFault, Evidence, Property};
+use crate::base::workloads::{Kind, KindExt};
+use crate::checking::kind_of_fact;
+
+const DISK_FAULTS: [(&str, DiskFault); 5] = [
+    ("A disk had been damaged.", DiskFault::Damage),
+    ("A disk had been lost.", DiskFault::LostDisk),
+    ("A sync had failed.", DiskFault::FailedSync),
+    ("A disk had been full.", DiskFault::FullDisk),
+    ("A power loss had undone unsynced changes.", DiskFault::PowerLoss),
+];
+
+/// What tells its cause from others.
+pub fn evidence_in_old_text(found: &FoundViolation) -> Evidence {
+    let (text, mut evidence) = (found.without_rule(), Evidence::default());
+    if found.property == Property::FACTS_AGREE {
+        let statement = text.split_once(" stated that ").map_or("", |(_, statement)| statement);
+        evidence.kind_of_fact = statement.split(" is ").next().map(kind_of_fact);
+    } else if found.property == Property::Linearizability || Kind::of(found.property).is_some() {
+        evidence.never_written = text.contains("no operation that began before its end leads to this answer");
+        evidence.disk_fault =
+            DISK_FAULTS.iter().find(|(sentence, _)| text.ends_with(sentence)).map(|(_, fault)| *fault);
+    }
+    evidence
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::time::Time;
+
+    #[test]
+    fn an_old_text_gives_the_cause_that_its_release_has_given() {
+        let unexplained = "read x is impossible: no operation that began before its end leads to this answer. A disk had been lost.";
+        for (property, detail, cause, circumstances) in [
+            (
+                Property::REGISTER,
+                "It is lost. A sync had failed. [register.lost]",
+                "register.lost",
+                "after a failed sync",
+            ),
+            (Property::REGISTER, "It is lost [register.lost]", "register.lost", ""),
+            (
+                Property::Linearizability,
+                unexplained,
+                "linearizability",
+                "with a value that was never written, after the loss of a disk",
+            ),
+            (Property::FACTS_AGREE, "n1 stated that entry 1 is a, but", "facts_agree: entry #", ""),
+            (Property::VoteOnce, "A sync had failed.", "vote_once", ""),
+        ] {
+            let found =
+                FoundViolation { property, at: Time::ZERO, step: 0, node: None, detail: detail.into() };
+            let evidence = evidence_in_old_text(&found);
+            assert_eq!(
+                [found.cause(&evidence), evidence.circumstances().unwrap_or_default()],
+                [cause, circumstances]
+            );
+        }
+    }
+}
