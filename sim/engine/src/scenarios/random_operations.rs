@@ -205,10 +205,10 @@ impl RandomOperations {
         let value = self.number(dice).to_string();
         match workload.kind {
             Kind::Register => Command::Write { key: self.fresh_key(Kind::Register, &value), value },
-            Kind::Counter => Command::Add { key: format!("counter{value}"), value: 1 },
-            Kind::Transactions => {
-                Command::Transaction { accesses: vec![Access::Append { key: format!("list{value}"), value }] }
-            }
+            Kind::Counter => Command::Add { key: self.key_for("counter", &value), value: 1 },
+            Kind::Transactions => Command::Transaction {
+                accesses: vec![Access::Append { key: self.key_for("list", &value), value }],
+            },
             Kind::Log => Command::Append { key: self.fresh_key(Kind::Log, &value), value },
             Kind::Queue => Command::Put { value },
         }
@@ -260,10 +260,17 @@ impl RandomOperations {
 
     /// A key for this value alone.
     fn fresh_key(&mut self, kind: Kind, value: &str) -> String {
-        let key = format!("{}k{}", prefix(kind), without_size(value).map_or(value, |(number, _)| number));
+        let key = self.key_for(&format!("{}k", prefix(kind)), value);
         self.fresh.get_or_default(kind).push(key.clone());
         self.latest.insert(key.clone(), value.to_owned());
         key
+    }
+
+    /// A key that no other value gets.
+    fn key_for(&self, word: &str, value: &str) -> String {
+        let digits = without_size(value).map_or(value, |(number, _)| number).bytes();
+        let shift = if self.settings.letter_keys { b'a' - b'0' } else { 0 };
+        word.chars().chain(digits.map(|digit| char::from(digit + shift))).collect()
     }
 
     fn shared_key(&self, kind: Kind, dice: &mut Dice<'_>) -> String {

@@ -13,7 +13,6 @@ use crate::base::observation::{Promise, RequestKind, View};
 use crate::base::property::Property;
 use crate::base::shared_sort::SharedSort;
 use crate::base::sorted_map::SortedMap;
-use crate::base::time::Span;
 use crate::base::time::Time;
 use crate::engine::report::{RunReport, RunReportExt};
 use crate::engine::trace::Write;

@@ -8,6 +8,7 @@ use super::server::DESIGN;
 use crate::amount::{plain_or_gate, short_or_full};
 use seaworthy_sim::ServerDesign;
 use seaworthy_sim::explanation::Explanation;
+use seaworthy_sim::workloads::Workload;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
@@ -341,14 +342,14 @@ fn check_run(
 }
 
 /// Busy clients, and a power loss or a kill of some node every now and then.
-fn stormy(behaviour: &str) -> Value {
+fn stormy(behaviour: &str, letter_keys: bool) -> Value {
     let (millisecond, every) =
         (json!({"constant": "1ms"}), json!({"uniform": {"min": "200ms", "max": "900ms"}}));
     let nemesis =
         ["crash", "kill"].map(|fault| json!({"fault": fault, "every": every, "for": {"constant": "50ms"}}));
     json!({
         "name": "x", "claim": "It holds.", "duration": "3s", "cluster": {"nodes": 2}, "injected": [behaviour], "nemesis": nemesis,
-        "workload": {"clients": 3, "think_time": {"constant": "30ms"}}, "operations": {"fresh_keys": 0.3}, "read_back": true,
+        "workload": {"clients": 3, "think_time": {"constant": "30ms"}}, "operations": {"fresh_keys": 0.3, "letter_keys": letter_keys}, "read_back": true,
         "liveness": {"within": "60s"}, "network": {"latency": millisecond, "client_latency": millisecond},
     })
 }
@@ -365,8 +366,9 @@ fn each_claim_of_a_report_is_true() {
     for (rule, workload, behaviour) in super::mistakes() {
         DESIGN.set(ServerDesign::new().workload(workload));
         let seeds = 0..short_or_full(plain_or_gate(1, 4), 30);
-        let errors =
-            seeds.filter_map(|seed| check_run(&stormy(behaviour), seed, &mut matched, |text| text).err());
+        let errors = seeds.filter_map(|seed| {
+            check_run(&stormy(behaviour, seed % 2 == 1), seed, &mut matched, |text| text).err()
+        });
         false_claims.extend(errors.map(|error| format!("{behaviour}, for {rule}, {error}")));
     }
     assert!(false_claims.is_empty(), "{}", false_claims.join("\n"));
@@ -392,5 +394,16 @@ fn a_false_claim_is_noticed() {
             SEEDS.into_iter().any(|seed| check_run(&scenario, seed, &mut BTreeSet::new(), falsify).is_err()),
             "{name}"
         );
+    }
+}
+
+#[test]
+fn a_new_key_has_the_digits_of_its_value_only_in_a_scenario_without_letter_keys() {
+    DESIGN.set(ServerDesign::new().workload(Workload::register()));
+    for letter_keys in [false, true] {
+        let (_, recording) = run_recorded(&stormy("no sync", letter_keys), 0);
+        let writes = recording.trace.iter().filter_map(|line| fields("c{} asks write k{} {}", &line.text));
+        let has_digits = BTreeSet::from_iter(writes.map(|fields| fields[1] == fields[2]));
+        assert_eq!(has_digits, BTreeSet::from([!letter_keys]));
     }
 }

@@ -18,6 +18,10 @@ pub struct Operations {
     /// The probability that an operation on a register or a log uses a key that is written only once, or that transactions
     /// use new lists.
     pub fresh_keys: Ppm,
+    /// Whether a key that is written only once is named with letters. Otherwise it has the digits of its value, so that a search for
+    /// the value also finds the key.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub letter_keys: bool,
     /// The most bytes of a value in a register, a log or a queue. 0: all values are numbers.
     pub value_size: u64,
     /// Whether clients only put messages into a queue, and leave them to the read-back. Then no fault interrupts a take, which
@@ -28,7 +32,14 @@ pub struct Operations {
 
 impl Default for Operations {
     fn default() -> Self {
-        Self { workloads: Vec::new(), keys: 3, fresh_keys: Ppm::ZERO, value_size: 0, only_puts: false }
+        Self {
+            workloads: Vec::new(),
+            keys: 3,
+            fresh_keys: Ppm::ZERO,
+            value_size: 0,
+            only_puts: false,
+            letter_keys: false,
+        }
     }
 }
 

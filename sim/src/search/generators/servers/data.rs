@@ -38,6 +38,7 @@ impl Script<'_> {
         self.scenario.operations = Operations {
             only_puts: has_queue && !promises.redelivers && self.seed % 2 == 1,
             workloads,
+            letter_keys: true,
             keys: self.draw.any_of(&[1, 2, 3, 3, 6]),
             fresh_keys: Ppm::new(self.draw.of(&[(0, 3), (400_000, 2), (900_000, 1)])),
             value_size: if has_large_values { size.min(server.max_value_size) } else { 0 },
