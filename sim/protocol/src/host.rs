@@ -294,6 +294,8 @@ pub enum Call {
         #[serde(with = "base64_text")]
         data: Vec<u8>,
     },
+    /// The next [`Call::Write`] has only a part of a call of the program for `length` bytes. It changes only the trace.
+    PartOfWrite { length: u64 },
     /// Cuts a file, or appends zeros.
     Resize { file: u64, size: u64 },
     /// Changes the permissions.

@@ -254,6 +254,10 @@ pub(in crate::io) fn write(kernel: &mut Kernel, inode: &Inode, offset: u64, data
     if let Some(file) = inode.stored.get() {
         for part in changed {
             known_size = known_size.max(offset + part.end as u64);
+            // Blocks of zeros stay holes.
+            if part.len() < data.len() {
+                kernel.output.call(&Call::PartOfWrite { length: data.len() as u64 });
+            }
             kernel.output.call(&Call::Write {
                 file,
                 offset: offset + part.start as u64,

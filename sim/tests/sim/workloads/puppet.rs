@@ -10,6 +10,7 @@
 //! | `cut FILE`, `remove FILE`, `rename FILE NAME` | does that |
 //! | `tell NODE [TEXT]` | sends such a text, and leaves the further steps to that node |
 //! | `reply [ANSWER]` | answers `nil`, a number or `unknown`, or else acknowledges |
+//! | `part LENGTH` | says that its next write is a part of a longer call |
 //! | `panic` | ends the run |
 
 use super::diary;
@@ -177,6 +178,7 @@ impl Puppet {
                     let data = answer.first().unwrap_or(&"ok").as_bytes().to_vec();
                     effects.call(Call::Send { stream: self.stream, data });
                 }
+                ["part", length] => effects.call(Call::PartOfWrite { length: length.parse().unwrap() }),
                 ["panic"] => effects.call(Call::Panic { text: "it gives up".into() }),
                 _ => panic!("{step}"),
             }

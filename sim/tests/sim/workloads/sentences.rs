@@ -113,3 +113,16 @@ fn each_way_to_lose_an_update_has_its_sentences() {
     }
     insta::assert_snapshot!(table);
 }
+
+#[test]
+fn the_line_of_a_part_of_a_write_has_the_length_of_its_call() {
+    let (_, recording) = run_recorded(
+        &stage(&["n1 write b 7000001: append log, part 262144, append log, append log, reply"]),
+        0,
+    );
+    let writes = recording.trace.iter().filter_map(|line| line.text.strip_prefix("n1 files: writes "));
+    assert_eq!(
+        Vec::from_iter(writes),
+        ["9 bytes at 0 of /log", "9 of the 262144 bytes of a call, at 9 of /log", "9 bytes at 18 of /log"]
+    );
+}

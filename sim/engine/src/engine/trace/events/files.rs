@@ -15,10 +15,12 @@ pub enum FileCall {
         to: String,
     },
     Remove(String),
+    /// The program's call was for `whole_length` bytes. That is more if it is interrupted, or if its blocks of zeros stay holes.
     Write {
         path: String,
         offset: u64,
-        length: usize,
+        length: u64,
+        whole_length: u64,
     },
     Resize {
         path: String,
@@ -53,7 +55,12 @@ impl fmt::Display for FileCall {
             Self::Link { path, to } => write!(f, "links {path} to {to}"),
             Self::Rename { path, to } => write!(f, "renames {path} to {to}"),
             Self::Remove(path) => write!(f, "removes {path}"),
-            Self::Write { path, offset, length } => write!(f, "writes {length} bytes at {offset} of {path}"),
+            Self::Write { path, offset, length, whole_length } if length < whole_length => {
+                write!(f, "writes {length} of the {whole_length} bytes of a call, at {offset} of {path}")
+            }
+            Self::Write { path, offset, length, .. } => {
+                write!(f, "writes {length} bytes at {offset} of {path}")
+            }
             Self::Resize { path, size } => write!(f, "sets the size of {path} to {size}"),
             Self::SetMode { path, mode } => write!(f, "sets the mode of {path} to {mode:o}"),
             Self::Sync(target) => write!(f, "begins to sync {target}"),

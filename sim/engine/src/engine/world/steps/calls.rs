@@ -222,6 +222,7 @@ impl<R: Replica> World<'_, R> {
                 call,
                 Call::Print { .. }
                     | Call::Fingerprint { .. }
+                    | Call::PartOfWrite { .. }
                     | Call::Assert { .. }
                     | Call::Report(ProcessReport::ChildEnd(_) | ProcessReport::Deadlock { .. })
             )
@@ -249,10 +250,10 @@ impl<R: Replica> World<'_, R> {
         if !effects.writes.is_empty() || !effects.sends.is_empty() {
             return Err(mistake(host, "a server has calls, and neither writes nor messages".into()));
         }
-        let mut calls = calls.into_iter().peekable();
+        let (mut calls, mut whole_length) = (calls.into_iter().peekable(), None);
         while let Some(call) = calls.next() {
             // Only a recorded run has all lines of the log.
-            if !matches!(call, Call::Print { .. } | Call::Fingerprint { .. }) {
+            if !matches!(call, Call::Print { .. } | Call::Fingerprint { .. } | Call::PartOfWrite { .. }) {
                 self.count_data(host, &call)?;
             }
             #[deny(clippy::wildcard_enum_match_arm)]
@@ -263,6 +264,10 @@ impl<R: Replica> World<'_, R> {
                 }
                 Call::Fingerprint { hash } => {
                     self.observers.trace.note_bytes(&hash.to_le_bytes());
+                    Flow::GoesOn
+                }
+                Call::PartOfWrite { length } => {
+                    whole_length = Some(length);
                     Flow::GoesOn
                 }
                 Call::Exit { text } => self.on_report(host, ProcessReport::End(ProcessEnd::of_exit(text)))?,
@@ -286,7 +291,7 @@ impl<R: Replica> World<'_, R> {
                 | Call::SetMode { .. }
                 | Call::Sync { .. }
                 | Call::SyncData { .. }
-                | Call::Install => self.file_call(host, call, calls.peek())?,
+                | Call::Install => self.file_call(host, call, whole_length.take(), calls.peek())?,
                 Call::Listen { .. }
                 | Call::StopListening { .. }
                 | Call::Connect { .. }

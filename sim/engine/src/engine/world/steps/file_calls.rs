@@ -21,8 +21,15 @@ use crate::scenarios::model::{CrashPoint, FileFault};
 const HUNG: Time = Time(u64::MAX);
 
 impl<R: Replica> World<'_, R> {
-    /// The files of a client's host live in its program alone, because that is never stopped.
-    pub(super) fn file_call(&mut self, host: HostId, call: Call, next: Option<&Call>) -> Result<Flow, Stop> {
+    /// The files of a client's host live in its program alone, because that is never stopped. `whole_length` is that of a
+    /// [`Call::PartOfWrite`] before the call.
+    pub(super) fn file_call(
+        &mut self,
+        host: HostId,
+        call: Call,
+        mut whole_length: Option<u64>,
+        next: Option<&Call>,
+    ) -> Result<Flow, Stop> {
         let (mut call, bytes) = match call {
             Call::SyncData { file, id, offset, length } => {
                 let end = if length == 0 { u64::MAX } else { offset.saturating_add(length) };
@@ -46,11 +53,12 @@ impl<R: Replica> World<'_, R> {
             self.observers.trace.note_bytes(data);
             let faults = self.hosts[node].disk.faults;
             if faults.waits_for(CrashPoint::MidAppend) || faults.waits_for(CrashPoint::MidSegment) {
+                whole_length.get_or_insert(data.len() as u64);
                 data.truncate(interrupted_length(*offset, data.len()));
             }
         }
         if !grows_further(&call, next, self.files(node)) {
-            self.note_host(id, |world| TraceEvent::File(with_paths(&call, world.files(node))));
+            self.note_host(id, |world| TraceEvent::File(with_paths(&call, whole_length, world.files(node))));
         }
         if let Call::Sync { file, id: number } = call {
             let last_change = self.files(node).begin_sync(file).map_err(|text| mistake(host, text))?;
@@ -192,7 +200,7 @@ fn grows_further(call: &Call, next: Option<&Call>, files: &ServerFiles) -> bool 
 }
 
 /// A call as the trace has it, before it is carried out.
-fn with_paths(call: &Call, files: &ServerFiles) -> FileCall {
+fn with_paths(call: &Call, whole_length: Option<u64>, files: &ServerFiles) -> FileCall {
     let path = |file: &u64| printable_path(&files.path(*file));
     let path_in = |directory: &u64, name: &str| printable_path(&files.path_in(*directory, name));
     match call {
@@ -205,7 +213,13 @@ fn with_paths(call: &Call, files: &ServerFiles) -> FileCall {
         }
         Call::Remove { directory, name } => FileCall::Remove(path_in(directory, name)),
         Call::Write { file, offset, data } => {
-            FileCall::Write { path: path(file), offset: *offset, length: data.len() }
+            let length = data.len() as u64;
+            FileCall::Write {
+                path: path(file),
+                offset: *offset,
+                length,
+                whole_length: whole_length.unwrap_or(length),
+            }
         }
         Call::Resize { file, size } => FileCall::Resize { path: path(file), size: *size },
         Call::SetMode { file, mode } => FileCall::SetMode { path: path(file), mode: *mode },
