@@ -96,6 +96,12 @@ impl Simulator {
         self.simulate_with(scenario, Randomness::seeded(seed), seed, Options::default()).0
     }
 
+    /// The same with [`Settings::hides_refusals`].
+    pub(crate) fn simulate_hiding_refusals(&self, scenario: &Scenario, seed: u64) -> RunReport {
+        let settings = Settings { hides_refusals: true, ..self.settings(Options::default()) };
+        self.run_with_settings(scenario, Randomness::seeded(seed), seed, settings).0
+    }
+
     /// The same run, which can be recorded with [`ProcessUse::KeptOutputs`] if it fails.
     #[cfg(feature = "system-cli")]
     pub(crate) fn run_keeping_outputs(&self, scenario: &Scenario, seed: u64) -> RunReport {

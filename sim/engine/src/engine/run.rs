@@ -25,6 +25,9 @@ pub struct Settings<'a> {
     pub watcher: Option<&'a dyn CallWatcher>,
     pub limit: Option<RecordingLimit>,
     pub process_use: ProcessUse,
+    /// Whether the refusals of datagrams travel as usual, but no program hears of them. Each takes random numbers of the network, so
+    /// a run without them differs even for a program that never notices one.
+    pub hides_refusals: bool,
 }
 
 /// Where a system in another process gets the outputs of a run. Other systems ignore it.
@@ -51,6 +54,7 @@ impl<'a> Settings<'a> {
             watcher: None,
             limit: None,
             process_use: ProcessUse::NewToRecord,
+            hides_refusals: false,
         }
     }
 }
@@ -68,13 +72,16 @@ pub fn run_world<R: Replica>(
     specification: &Specification<R::Application>,
     scenario: &Scenario,
     random: &mut Randomness,
-    Settings { options, visibility, declaration, keeps_records, watcher, limit, .. }: Settings<'_>,
+    Settings { options, visibility, declaration, keeps_records, watcher, limit, hides_refusals, .. }: Settings<'_>,
 ) -> (RunReport, Recording) {
     let scenario = declaration.design.in_force(scenario);
     let mut world =
         World::<R>::with_declaration(declaration.clone(), context, specification, scenario, random, options);
     if keeps_records {
         world.keep_records();
+    }
+    if hides_refusals {
+        world.hide_refusals();
     }
     world.watcher = watcher;
     world.limit_recording(limit);

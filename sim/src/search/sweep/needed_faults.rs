@@ -12,12 +12,22 @@ use crate::simulator::Simulator;
 const SHIFTING: [FaultKind; 4] =
     [FaultKind::ClockDrift, FaultKind::SplitRead, FaultKind::ShortWrite, FaultKind::RefusedDatagram];
 
-/// The faults of hosts and clocks that have happened in a run with a violation.
+/// The faults of hosts and clocks that a program can have met in a run with a violation.
 pub(super) fn suspects(failed: &RunReport) -> Vec<FaultKind> {
+    let has_happened = |kind: FaultKind| failed.faults.contains_key(kind.name());
+    // A sync that has covered less shows only if a power loss has undone the rest.
+    let has_shown = |kind| match kind {
+        FaultKind::SyncWithoutNames => {
+            has_happened(FaultKind::LostName) || has_happened(FaultKind::LostWrites)
+        }
+        FaultKind::RangeSync => has_happened(FaultKind::LostWrites),
+        _ => true,
+    };
     let is_suspect = |kind: &FaultKind| {
         failed.violation.is_some()
             && kind.first_revision().is_some()
-            && failed.faults.contains_key(kind.name())
+            && has_happened(*kind)
+            && has_shown(*kind)
     };
     FAULT_KINDS.iter().copied().filter(is_suspect).collect()
 }
@@ -25,8 +35,7 @@ pub(super) fn suspects(failed: &RunReport) -> Vec<FaultKind> {
 /// Looks for the fewest such faults without which a failing run passes, and returns a note for each.
 pub(super) fn needed_faults(simulator: &Simulator, scenario: &Scenario, failed: &RunReport) -> Vec<String> {
     let mut needed = suspects(failed);
-    let run =
-        |kinds: &[FaultKind], seed| catch_panic(|| simulator.simulate(&without(scenario, kinds), seed)).ok();
+    let run = |kinds: &[FaultKind], seed| catch_panic(|| run_without(simulator, scenario, kinds, seed)).ok();
     let passes = |kinds: &[FaultKind]| {
         !kinds.is_empty()
             && run(kinds, failed.seed)
@@ -51,14 +60,18 @@ pub(super) fn needed_faults(simulator: &Simulator, scenario: &Scenario, failed: 
     needed.into_iter().map(|kind| note(kind, is_confirmed)).collect()
 }
 
-fn without(scenario: &Scenario, kinds: &[FaultKind]) -> Scenario {
+/// A run in which no program meets these faults. If none has met them anyway, it must stay the same run.
+fn run_without(simulator: &Simulator, scenario: &Scenario, kinds: &[FaultKind], seed: u64) -> RunReport {
     let mut kinder = scenario.clone();
-    kinder.host_faults.retain(|fault| !kinds.contains(&fault.kind()));
+    kinder.host_faults.retain(|fault| *fault == HostFault::RefusedDatagram || !kinds.contains(&fault.kind()));
     kinder.timeline.retain(|event| event.action.fault_kind().is_none_or(|kind| !kinds.contains(&kind)));
     if kinds.contains(&FaultKind::ClockDrift) {
         kinder.clocks.iter_mut().for_each(|clock| clock.drift_ppm = 0);
     }
-    kinder
+    match kinds.contains(&FaultKind::RefusedDatagram) {
+        true => simulator.simulate_hiding_refusals(&kinder, seed),
+        false => simulator.simulate(&kinder, seed),
+    }
 }
 
 /// A failure may go away without a fault that it does not need. So the note has a doubt, unless a second seed has confirmed it.

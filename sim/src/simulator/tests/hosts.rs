@@ -84,6 +84,17 @@ fn a_host_with_power_refuses_a_datagram_for_its_dead_process() {
 }
 
 #[test]
+fn a_run_that_hides_the_refusals_of_datagrams_has_the_same_packets() {
+    let simulator = System::<ToyServer>::new().simulator();
+    let text = r#"{"name": "x", "claim": "A test.", "duration": "1s", "injected": ["short-backlog"], "workload": {},
+        "liveness": {"check": false}, "host_faults": ["refused_datagram"], "timeline": [{"at": "50ms", "do": {"kill": [1]}}]}"#;
+    let (scenario, _) = simulator.system().parse_scenario("x.json", text).unwrap();
+    let (told, hidden) = (simulator.simulate(&scenario, 0), simulator.simulate_hiding_refusals(&scenario, 0));
+    assert!(told.faults.contains_key("refused_datagram") && hidden.steps < told.steps);
+    assert_eq!((told.messages, told.operations), (hidden.messages, hidden.operations));
+}
+
+#[test]
 fn after_a_pause_the_seed_decides_whether_the_timers_come_first() {
     let firsts = |faults: &str| {
         let first = |seed| {

@@ -52,6 +52,8 @@ pub(crate) struct Servers<R: Replica> {
     pub(crate) unsupported: Option<String>,
     /// The random numbers of the run's own seed, while the world has those of its shared start.
     pub(crate) own_random: Option<Randomness>,
+    /// See [`Settings::hides_refusals`](crate::engine::run::Settings::hides_refusals).
+    pub(crate) hides_refusals: bool,
 }
 
 /// The hosts, if the system is a server. A Raft is none.
@@ -73,6 +75,7 @@ impl<R: Replica> ServersIfAny<R> {
                 clogged: Vec::new(),
                 unsupported: None,
                 own_random: None,
+                hides_refusals: false,
             })
         }))
     }

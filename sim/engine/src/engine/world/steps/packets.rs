@@ -72,6 +72,11 @@ impl<R: Replica> World<'_, R> {
         Some(data.split_off(SEGMENT * self.random.between(Stream::Swarm, 1, cuts as u64) as usize))
     }
 
+    /// Does nothing unless the system is a server.
+    pub(crate) fn hide_refusals(&mut self) {
+        self.servers.as_mut().into_iter().for_each(|servers| servers.hides_refusals = true);
+    }
+
     fn refuse_datagram(&mut self, from: (HostId, u16), to: (HostId, u16)) -> Result<(), Stop> {
         if !self.has_host_fault(HostFault::RefusedDatagram) {
             return Ok(());
@@ -176,6 +181,7 @@ impl<R: Replica> World<'_, R> {
                 self.tell(to, HostEvent::Datagram { port, from, from_port, data });
                 return Ok(());
             }
+            Payload::Refusal if self.servers().hides_refusals => return Ok(()),
             Payload::Refusal => {
                 self.tell(to, HostEvent::DatagramRefused { port, to: from, to_port: from_port });
                 return Ok(());
