@@ -150,7 +150,8 @@ function rowOfStep(run, step, client) {
   }
   if (node === null) return { ...row, shape: "band", lane: null };
   // The notes that explain a failure tell of stalls, and of other changes of the order of threads.
-  if (step.note) return { ...row, shape: "note", lane: node, label: step.note === "stall" ? "stalls" : "", rank: STALL };
+  if (step.note)
+    return { ...row, shape: "note", lane: node, label: step.note === "stall" ? "stalls" : "", rank: STALL };
   const absence = run.absences.find((absence) => absence.line === line);
   const label = absence ? (absence.paused ? "paused" : "down") : (LABELS.get(kind) ?? "");
   return { ...row, shape, label, lane: ["write", "sync", "disk", "loss"].includes(kind) ? diskOf(node) : node };

@@ -38,7 +38,14 @@ export interface Step {
 
 export type Hop = { at: number; line: number; value: string; text: string } & (
   | { kind: "packet"; from: string; to: string }
-  | { kind: "write"; node: string; file: string; until: number | null; end: "synced" | "spared" | "lost" | null; is_value: boolean }
+  | {
+      kind: "write";
+      node: string;
+      file: string;
+      until: number | null;
+      end: "synced" | "spared" | "lost" | null;
+      is_value: boolean;
+    }
   | { kind: "loss"; node: string; file: string }
   | { kind: "answer"; node: string | null; client: string; is_wrong: boolean }
 );
