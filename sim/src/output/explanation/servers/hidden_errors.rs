@@ -4,7 +4,7 @@ use super::lead::Lead;
 use super::lines::ends_process;
 use super::operations::Operation;
 use crate::base::short_text::printable;
-use crate::base::workloads::Kind;
+use crate::base::workloads::{Kind, KindExt};
 use crate::engine::report::FoundViolation;
 use crate::engine::trace::{EventLine, Note, Record, Recording, RecordingExt, TraceEvent};
 use std::ops::Range;
