@@ -1,17 +1,14 @@
-//! The host's conversation with the simulator: `hello`, `start`, and then one output and one input for each step.
+//! The start of a host: it answers `hello`, and at `start` it joins a kernel and a driver.
 
-use crate::driver::{self, Driver, MemberChange};
+use crate::connection::Connection;
+use crate::driver::{Driver, Launch};
 use crate::io;
 use crate::kernel::Kernel;
 use crate::outcome::Stop;
 use crate::output::Ending;
 use crate::protocol::{Input, InputKind, Start};
 use crate::real::{confinement, heap, turns, vdso};
-use rustix::io::Errno;
-use seaworthy_protocol::commands::STALL;
-use seaworthy_protocol::host::{HostEvent, HostIdExt};
-use serde::Deserialize;
-use serde_json::{Value, json};
+use serde_json::json;
 use std::process::ExitCode;
 
 /// Runs the host until the simulator closes its input. It refuses a process with threads, or with another allocator.
@@ -22,8 +19,8 @@ pub fn main() -> ExitCode {
         return fail(&error);
     }
     confinement::leave_low_addresses();
-    let driver = match Driver::from_arguments(std::env::args_os().skip(1).collect()) {
-        Ok(driver) => driver,
+    let launch = match Launch::of(std::env::args_os().skip(1).collect()) {
+        Ok(launch) => launch,
         Err(error) => return fail(&error),
     };
     // Before `hello`, so that a machine which cannot run programs fails at once and not in each run.
@@ -43,13 +40,15 @@ pub fn main() -> ExitCode {
         connection.receive();
         match connection.parse::<Input>().kind {
             InputKind::Start => break connection.parse(),
-            InputKind::Hello => connection.send_value(&driver.hello()),
+            InputKind::Hello => connection.send_value(&launch.hello),
             InputKind::Request | InputKind::Copy | InputKind::Other => connection.send_value(&json!({})),
         }
     };
-    let mut kernel = Box::new(Kernel::new(&start, driver, clock, connection));
+    let driver: &Driver = Box::leak(Box::default());
+    let (machine, allows_stalls) = (launch.machine(&start), launch.commands.allows_stalls());
+    let mut kernel = Box::new(Kernel::new(&start, machine, allows_stalls, driver, clock, connection));
     match io::start(&mut kernel, &start) {
-        Ok(()) => driver::start(&mut kernel, &start),
+        Ok(()) => driver.start(&mut kernel, &start, launch.commands),
         Err(Stop::Unsupported(text)) => kernel.output.end(Ending::Unsupported(text)),
         Err(stop) => kernel.output.end(Ending::Unsupported(format!("the host cannot start: {stop:?}"))),
     }
@@ -60,137 +59,4 @@ pub fn main() -> ExitCode {
 fn fail(error: &str) -> ExitCode {
     eprintln!("error: {error}");
     ExitCode::from(2)
-}
-
-/// The pipes to the simulator. If one closes, the host ends.
-#[derive(Default)]
-pub(crate) struct Connection {
-    /// It begins with the current line.
-    received: Vec<u8>,
-    line_length: usize,
-    unsent: Vec<u8>,
-}
-
-impl Connection {
-    fn receive(&mut self) {
-        let [input, _] = turns::standard_streams();
-        self.received.drain(..self.line_length);
-        let mut searched = 0;
-        loop {
-            if let Some(position) = memchr::memchr(b'\n', &self.received[searched..]) {
-                self.line_length = searched + position + 1;
-                return;
-            }
-            searched = self.received.len();
-            self.received.reserve(64 << 10);
-            match rustix::io::read(input, rustix::buffer::spare_capacity(&mut self.received)) {
-                Ok(1..) | Err(Errno::INTR) => {}
-                _ => turns::quit(),
-            }
-        }
-    }
-
-    fn parse<'a, T: Deserialize<'a>>(&'a self) -> T {
-        serde_json::from_slice(&self.received[..self.line_length]).expect("the simulator sends valid inputs")
-    }
-
-    /// After a large step, they would be most of what a copy needs.
-    pub(crate) fn free_buffers(&mut self) {
-        self.received.drain(..std::mem::take(&mut self.line_length));
-        self.received.shrink_to_fit();
-        self.unsent.shrink_to_fit();
-    }
-
-    pub(crate) fn send_value(&mut self, value: &Value) {
-        self.unsent = format!("{value}\n").into_bytes();
-        self.send();
-    }
-
-    fn send(&mut self) {
-        let [_, output] = turns::standard_streams();
-        let mut sent = 0;
-        while sent < self.unsent.len() {
-            match rustix::io::write(output, &self.unsent[sent..]) {
-                Ok(count) => sent += count,
-                Err(Errno::INTR) => {}
-                Err(_) => turns::quit(),
-            }
-        }
-        self.unsent.clear();
-    }
-}
-
-impl Kernel {
-    /// The next step begins at `deadline` at the latest.
-    pub(crate) fn end_step(&mut self, deadline: Option<u64>) {
-        io::before_output(self);
-        if self.stalls.asks() {
-            self.output.push("asked", &STALL);
-        }
-        let deadline = deadline.map(|time| time.max(self.step_began + 1).div_ceil(1_000));
-        self.send_output(deadline.filter(|_| !self.output.has_ended()));
-        self.scheduler.release_current();
-        self.awaits_input = true;
-    }
-
-    /// Begins the next step, or a copy.
-    pub(crate) fn take_input(&mut self) {
-        self.connection.receive();
-        while self.output.has_ended() {
-            self.connection.send_value(&json!({"deadline": null}));
-            self.connection.receive();
-        }
-        let input: Input = self.connection.parse();
-        if input.kind == InputKind::Copy {
-            return self.on_copy(self.connection.parse());
-        }
-        self.awaits_input = false;
-        self.stalls.begin_step(self.step_began, &input);
-        self.step_began = input.now * 1_000;
-        self.clock.advance_to(self.step_began);
-        self.holds_timers = false;
-        if input.kind == InputKind::Request {
-            driver::on_request(self, self.connection.parse());
-        }
-        for event in input.events {
-            self.on_event(event);
-        }
-    }
-
-    fn send_output(&mut self, deadline: Option<u64>) {
-        self.trace.flush();
-        self.output.finish(deadline, self.memory.fingerprint.0, &mut self.connection.unsent);
-        self.connection.send();
-    }
-
-    #[deny(clippy::wildcard_enum_match_arm)]
-    fn on_event(&mut self, event: HostEvent) {
-        match event {
-            HostEvent::Terminate => driver::on_terminate(self),
-            HostEvent::Operate { command, to } => driver::on_operate(self, command, to.number()),
-            HostEvent::Reseed { seed } => self.reseed(seed),
-            HostEvent::ChangeMembers { id, step, node, to, members } => {
-                let change = MemberChange { id, step, node: node.number(), to: to.number(), members };
-                driver::on_change_members(self, change);
-            }
-            HostEvent::AfterFaults { to } => driver::on_after_faults(self, to.number()),
-            HostEvent::LateTimers => self.holds_timers = true,
-            HostEvent::WallClock { offset } => {
-                self.clock.set_wall_offset(offset);
-                // Each call that waits for a time of the wall clock computes its deadline again.
-                self.scheduler.wake_all();
-            }
-            HostEvent::Accepted { .. }
-            | HostEvent::Connected { .. }
-            | HostEvent::Received { .. }
-            | HostEvent::Ended { .. }
-            | HostEvent::Failed { .. }
-            | HostEvent::Writable { .. }
-            | HostEvent::Datagram { .. }
-            | HostEvent::DatagramRefused { .. }
-            | HostEvent::Synced { .. }
-            | HostEvent::Disk { .. } => io::on_event(self, event),
-            _ => unreachable!("the lint demands an arm for each variant"),
-        }
-    }
 }

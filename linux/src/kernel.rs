@@ -1,10 +1,10 @@
 //! The state of a host, and the loop that runs its threads.
 
 use crate::clock::Clock;
+use crate::connection::Connection;
 use crate::copies::PendingCopy;
-use crate::driver::{self, Driver};
 use crate::futex::Futexes;
-use crate::host::Connection;
+use crate::hooks::Hooks;
 use crate::instructions::Processor;
 use crate::io::Io;
 use crate::machine::Machine;
@@ -12,7 +12,7 @@ use crate::memory::Memory;
 use crate::outcome::{Errno, OnSignal, PendingCall, Stop};
 use crate::output::{Ending, Output};
 use crate::process::failures::Failures;
-use crate::process::{Pid, Process, Table, Thread};
+use crate::process::{Exit, Pid, Process, Table, Thread};
 use crate::protocol::Start;
 use crate::random::Random;
 use crate::real::copying::Side;
@@ -50,13 +50,15 @@ pub(crate) struct Kernel {
     pub(crate) processes: Table<Process>,
     pub(crate) threads: Table<Thread>,
     pub(crate) last_pid: Pid,
+    /// How the first process of each job has ended, until its owner asks.
+    pub(crate) job_exits: BTreeMap<Pid, Exit>,
     pub(crate) memory: Memory,
     pub(crate) futexes: Futexes,
     pub(crate) processor: Processor,
     pub(crate) spin_search: SpinSearch,
     pub(crate) stalls: Stalls,
     pub(crate) io: Io,
-    pub(crate) driver: Driver,
+    pub(crate) hooks: &'static dyn Hooks,
     pub(crate) output: Output,
     pub(crate) trace: Trace,
     pub(crate) connection: Connection,
@@ -77,12 +79,12 @@ pub(crate) struct Kernel {
 impl Kernel {
     pub(crate) fn new(
         start: &Start,
-        driver: Driver,
+        machine: Machine,
+        allows_stalls: bool,
+        hooks: &'static dyn Hooks,
         clock: &'static ClockPage,
         connection: Connection,
     ) -> Self {
-        let mut machine = Machine::new(start);
-        driver.configure(&mut machine);
         Self {
             machine,
             clock: Clock::new(clock, start),
@@ -91,13 +93,14 @@ impl Kernel {
             processes: Table::new(),
             threads: Table::new(),
             last_pid: process::FIRST_PID - 1,
+            job_exits: BTreeMap::new(),
             memory: Memory::new(),
             futexes: Futexes::default(),
             processor: Processor::default(),
             spin_search: SpinSearch::default(),
-            stalls: Stalls::new(start, driver.allows_stalls()),
+            stalls: Stalls::new(start, allows_stalls),
             io: Io::default(),
-            driver,
+            hooks,
             output: Output::new(&start.host),
             trace: Trace::new(start),
             connection,
@@ -158,16 +161,16 @@ impl Kernel {
     fn choose_thread(&mut self) {
         loop {
             if self.is_step_over() {
-                driver::advance(self);
+                self.hooks.advance(self);
                 return self.end_step(Some(self.clock.now()));
             }
             self.ring_alarms();
             if self.scheduler.choose() {
                 return;
             }
-            let of_driver = driver::advance(self);
+            let of_hooks = self.hooks.advance(self);
             if self.scheduler.is_idle() {
-                let deadline = self.scheduler.next_alarm().into_iter().chain(of_driver).min();
+                let deadline = self.scheduler.next_alarm().into_iter().chain(of_hooks).min();
                 let is_overdue = deadline.is_some_and(|time| time <= self.clock.now());
                 let slack = if is_overdue { 1 } else { TIMER_SLACK };
                 // A deadline that the protocol's numbers cannot hold is none.

@@ -9,6 +9,9 @@
 cfg_if::cfg_if! {
     if #[cfg(all(target_os = "linux", target_arch = "x86_64"))] {
         mod host;
+        mod driver;
+        mod hooks;
+        mod connection;
         mod copies;
         mod kernel;
         mod calls;
@@ -29,7 +32,6 @@ cfg_if::cfg_if! {
         mod stack;
         mod code;
         mod io;
-        mod driver;
         mod protocol;
         mod output;
         mod trace;

@@ -3,7 +3,7 @@
 use seaworthy_protocol::host::{Call, HostStart};
 use serde::Serialize;
 use serde_json::{Value, json};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 /// How many printed lines explain an exit.
 const LAST_LINES: usize = 30;
@@ -37,6 +37,8 @@ pub(crate) struct Output {
     /// The bytes in `lists`.
     size: usize,
     sends: u64,
+    /// The names of assertions, with the results that the simulator knows.
+    results: BTreeSet<(String, bool)>,
 }
 
 impl Output {
@@ -52,6 +54,7 @@ impl Output {
             last_lines: VecDeque::new(),
             size: 0,
             sends: 0,
+            results: BTreeSet::new(),
         }
     }
 
@@ -63,6 +66,11 @@ impl Output {
     /// How often this host has sent data to another one.
     pub(crate) fn sends(&self) -> u64 {
         self.sends
+    }
+
+    /// Notes the result of an assertion. Returns whether no output has had it.
+    pub(crate) fn note_result(&mut self, name: &str, holds: bool) -> bool {
+        self.results.insert((name.to_owned(), holds))
     }
 
     pub(crate) fn reply(&mut self, reply: Value) {

@@ -28,7 +28,7 @@ impl Assertion {
     /// The simulator hears of each result once. A false assertion that is switched off may repeat without end.
     pub(super) fn state(&self, kernel: &mut Kernel) {
         let Self { name, holds, text } = self;
-        if kernel.driver.stated.insert((name.clone(), *holds)) {
+        if kernel.output.note_result(name, *holds) {
             let text = text[..text.floor_char_boundary(TEXT_MAX)].to_owned();
             kernel.output.call(&Call::Assert { name: name.clone(), holds: *holds, text });
         }
@@ -36,7 +36,7 @@ impl Assertion {
 }
 
 /// Takes a line of `/proc/seaworthy`. One without a line break is no mistake if it is not valid: a kill may have cut it.
-pub(crate) fn on_statement(kernel: &mut Kernel, line: &[u8]) {
+pub(super) fn on_statement(kernel: &mut Kernel, line: &[u8]) {
     let text = String::from_utf8_lossy(line.trim_ascii());
     match parse(&text) {
         Ok(Statement::Always(assertion)) => assertion.state(kernel),

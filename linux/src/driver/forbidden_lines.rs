@@ -36,6 +36,33 @@ impl ForbiddenLines {
         Self { patterns: patterns.collect(), log_files, ..Self::default() }
     }
 
+    pub(super) fn on_print(&mut self, kernel: &mut Kernel, stream: u64, bytes: &[u8]) {
+        if !self.patterns.is_empty() {
+            self.add(stream, String::new(), bytes).iter().for_each(|result| result.state(kernel));
+        }
+    }
+
+    pub(super) fn on_file_write(
+        &mut self,
+        kernel: &mut Kernel,
+        file: u64,
+        path: &dyn Fn() -> Vec<u8>,
+        bytes: &[u8],
+    ) {
+        let path = (!self.patterns.is_empty()).then(path);
+        if let Some(path) = path.filter(|path| self.log_files.iter().any(|pattern| matches(pattern, path))) {
+            let label = format!("{}: ", String::from_utf8_lossy(&path));
+            self.add(file, label, bytes).iter().for_each(|result| result.state(kernel));
+        }
+    }
+
+    /// For the end of a step, because the node may crash before it ends its lines.
+    pub(super) fn check_open_lines(&mut self, kernel: &mut Kernel) {
+        for line in self.open_lines.values_mut().filter(|line| !line.is_checked) {
+            line.check(&self.patterns).iter().for_each(|result| result.state(kernel));
+        }
+    }
+
     fn add(&mut self, source: u64, label: String, bytes: &[u8]) -> Vec<Assertion> {
         let mut line = OpenLine { label, ..self.open_lines.remove(&source).unwrap_or_default() };
         let mut results = Vec::new();
@@ -67,31 +94,6 @@ impl OpenLine {
         let found = patterns.iter().filter(|(_, pattern)| matches(pattern, &self.bytes));
         found.map(|(name, _)| Assertion { name: name.clone(), holds: false, text: text() }).collect()
     }
-}
-
-/// A program has written to stdout or stderr. `stream` tells them apart.
-pub(crate) fn on_print(kernel: &mut Kernel, stream: u64, bytes: &[u8]) {
-    let lines = &mut kernel.driver.forbidden_lines;
-    if !lines.patterns.is_empty() {
-        lines.add(stream, String::new(), bytes).iter().for_each(|result| result.state(kernel));
-    }
-}
-
-pub(crate) fn on_file_write(kernel: &mut Kernel, file: u64, path: impl FnOnce() -> Vec<u8>, bytes: &[u8]) {
-    let lines = &mut kernel.driver.forbidden_lines;
-    let path = (!lines.patterns.is_empty()).then(path);
-    if let Some(path) = path.filter(|path| lines.log_files.iter().any(|pattern| matches(pattern, path))) {
-        let label = format!("{}: ", String::from_utf8_lossy(&path));
-        lines.add(file, label, bytes).iter().for_each(|result| result.state(kernel));
-    }
-}
-
-/// For the end of a step, because the node may crash before it ends its lines.
-pub(super) fn check_open_lines(kernel: &mut Kernel) {
-    let ForbiddenLines { patterns, open_lines, .. } = &mut kernel.driver.forbidden_lines;
-    let unchecked = open_lines.values_mut().filter(|line| !line.is_checked);
-    let results = Vec::from_iter(unchecked.flat_map(|line| line.check(patterns)));
-    results.iter().for_each(|result| result.state(kernel));
 }
 
 /// Whether the whole text fits the pattern, in which `*` stands for any bytes.

@@ -1,20 +1,22 @@
 //! The two ways in which the host's program is started: to answer `hello`, or as one start of a host.
 
+use crate::machine::Machine;
+use crate::protocol::Start;
 use seaworthy_protocol::commands::{COMMANDS_VARIABLE, Commands, HELLO_VARIABLE, TRACE_VARIABLE};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use std::env;
 use std::ffi::OsString;
 
-pub(super) struct Launch {
+pub(crate) struct Launch {
     /// `null` in the process of a start.
-    pub(super) hello: Value,
-    pub(super) commands: Commands,
+    pub(crate) hello: Value,
+    pub(crate) commands: Commands,
 }
 
 impl Launch {
     /// The arguments only show in the list of processes.
-    pub(super) fn of(arguments: Vec<OsString>) -> Result<Self, String> {
+    pub(crate) fn of(arguments: Vec<OsString>) -> Result<Self, String> {
         let commands = read_variable(COMMANDS_VARIABLE)?.ok_or(
             "the host needs the commands of a system file; `seaworthy --system FILE.toml` starts it",
         )?;
@@ -23,6 +25,13 @@ impl Launch {
             server.insert("command".into(), host_command(&arguments).into());
         }
         Ok(Self { hello, commands })
+    }
+
+    pub(crate) fn machine(&self, start: &Start) -> Machine {
+        let (mut machine, Commands { processors, root, .. }) = (Machine::new(start), &self.commands);
+        machine.processors = processors.unwrap_or(machine.processors);
+        machine.root = root.clone().unwrap_or_else(|| "/".into());
+        machine
     }
 }
 

@@ -123,7 +123,7 @@ impl Shell {
 impl Job {
     /// How its shell has ended; `None` while that runs.
     pub(super) fn exit(&mut self, kernel: &mut Kernel) -> Option<Exit> {
-        self.exit = self.exit.or_else(|| kernel.driver.exits.remove(&self.pid));
+        self.exit = self.exit.or_else(|| kernel.job_exits.remove(&self.pid));
         self.exit
     }
 

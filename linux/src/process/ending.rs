@@ -2,12 +2,12 @@
 
 use super::{Exit, INIT, Pid, Process, Thread};
 use crate::clock::Usage;
+use crate::io;
 use crate::kernel::Kernel;
 use crate::memory::Address;
 use crate::outcome::{Errno, Outcome, Result, Wait};
 use crate::scheduler::Channel;
 use crate::signals::SignalInfo;
-use crate::{driver, io};
 use bytemuck::Zeroable;
 use libc::{WCONTINUED, WEXITED, WNOHANG, WNOWAIT, WSTOPPED};
 
@@ -46,7 +46,7 @@ impl Kernel {
         }
         self.send_signal(parent, None, SignalInfo::from_child(exit_signal, pid, exit));
         if pid == job {
-            driver::on_exit(self, pid, exit);
+            self.job_exits.insert(pid, exit);
         }
     }
 

@@ -4,6 +4,7 @@ mod imports;
 mod import_cycles;
 mod layers;
 mod exports;
+mod floors;
 
 use import_cycles::shortest_circle;
 use imports::Modules;

@@ -1,6 +1,5 @@
 //! The devices of `/dev`, the log, and `/proc/seaworthy`.
 
-use crate::driver;
 use crate::io::buffers::Buffers;
 use crate::io::description::Endpoint;
 use crate::io::files::inode::Device;
@@ -48,7 +47,7 @@ impl Endpoint for OpenDevice {
                 while buffers.left() > 0 {
                     let bytes = buffers.take(kernel, PART_SIZE)?;
                     kernel.output.print(&bytes);
-                    driver::on_print(kernel, self.id, &bytes);
+                    kernel.hooks.on_print(kernel, self.id, &bytes);
                 }
             }
             Device::Statements => {
@@ -56,7 +55,7 @@ impl Endpoint for OpenDevice {
                     for piece in buffers.take(kernel, PART_SIZE)?.split_inclusive(|byte| *byte == b'\n') {
                         self.open_line.borrow_mut().extend_from_slice(piece);
                         if piece.ends_with(b"\n") {
-                            driver::on_statement(kernel, &self.open_line.take());
+                            kernel.hooks.on_statement(kernel, &self.open_line.take());
                         }
                     }
                 }
@@ -75,7 +74,7 @@ impl Endpoint for OpenDevice {
 
     fn close(&self, kernel: &mut Kernel) {
         if self.device == Device::Statements {
-            driver::on_statement(kernel, &self.open_line.take());
+            kernel.hooks.on_statement(kernel, &self.open_line.take());
         }
     }
 }

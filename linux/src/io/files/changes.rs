@@ -5,7 +5,6 @@ use super::inode::{Body, Inode, Times};
 use super::paths::Place;
 use super::volume::Volume;
 use super::watches::{new_cookie, notify, notify_directory, notify_self};
-use crate::driver;
 use crate::io::errors::require;
 use crate::kernel::Kernel;
 use crate::outcome::{Errno, Result, unsupported};
@@ -269,7 +268,7 @@ pub(in crate::io) fn write(kernel: &mut Kernel, inode: &Inode, offset: u64, data
         }
     }
     note_change(kernel, inode);
-    driver::on_file_write(kernel, inode.id(), || inode.path(), data);
+    kernel.hooks.on_file_write(kernel, inode.id(), &|| inode.path(), data);
     Ok(data.len())
 }
 

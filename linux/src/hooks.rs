@@ -1,0 +1,26 @@
+//! How the kernel reaches the floor above it, which decides what runs on the host.
+
+use crate::kernel::Kernel;
+use crate::protocol::Request;
+use seaworthy_protocol::host::HostEvent;
+
+/// The last three hooks run within a system call. They may only note what has happened, or tell the simulator.
+pub(crate) trait Hooks {
+    /// No thread can run, or the step is over. Returns the time at which it must be called again.
+    fn advance(&self, kernel: &mut Kernel) -> Option<u64>;
+
+    /// An operation for the host of a client.
+    fn on_request(&self, kernel: &mut Kernel, request: Request);
+
+    /// An event that asks to stop the node, or to run a command of the operator.
+    fn on_order(&self, kernel: &mut Kernel, order: HostEvent);
+
+    /// A program has written to stdout or stderr. `stream` tells them apart.
+    fn on_print(&self, kernel: &mut Kernel, stream: u64, bytes: &[u8]);
+
+    /// A program has written to the file with this id.
+    fn on_file_write(&self, kernel: &mut Kernel, file: u64, path: &dyn Fn() -> Vec<u8>, bytes: &[u8]);
+
+    /// A program has written a line to `/proc/seaworthy`, or has closed that file within a line.
+    fn on_statement(&self, kernel: &mut Kernel, line: &[u8]);
+}
