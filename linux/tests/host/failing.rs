@@ -17,8 +17,13 @@ fn a_crash_shows_its_signal_and_its_functions() {
 #[test]
 fn a_stack_goes_on_through_a_handler() {
     let log = run(&hazard("crash_with_handler"), 1).log.join("\n");
-    let places =
-        ["killed by SIGABRT", "at abort_in_handler", "in the handler", "at write_through", "at main"];
+    let places = [
+        "killed by SIGABRT",
+        "at abort_in_handler",
+        "in the handler of a signal",
+        "at write_through",
+        "at main",
+    ];
     let places = places.map(|text| log.find(text));
     assert!(places[0].is_some() && places.is_sorted(), "{log}");
 }

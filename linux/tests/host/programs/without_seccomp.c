@@ -15,5 +15,5 @@ int main(int count, char **arguments) {
   };
   if (count < 2 || prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0)) return 1;
   if (prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &(struct sock_fprog){4, rules})) return 1;
-  return execv(arguments[1], arguments + 1);
+  return execvp(arguments[1], arguments + 1);
 }
