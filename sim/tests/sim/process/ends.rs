@@ -20,6 +20,9 @@ const NIL_POINTER: &str =
 const PANIC: &str = r"printf 'thread \047main\047 panicked at src/log.rs:3:5:\nno sync\n' >&2";
 const EXCEPTION: &str = r"printf 'Traceback (most recent call last):\n  File \042a.py\042, line 1, in <module>\nOSError: no\n' >&2";
 
+/// Runs a server that meets a fault, and then ends by this command.
+type RunWithEnd<'a> = &'a dyn Fn(&str) -> CommandResult;
+
 /// A folder with the program `ends`.
 struct Server(TestDirectory);
 
@@ -74,7 +77,7 @@ fn a_fault_excuses_an_exit_and_a_panic_but_no_crash() {
         let script = format!("[ -e /data/file ] || {{ seq 999 >/data/file; sync; exit 0; }}; {end}");
         server.run_file(&format!("start = {}", json!(script)), DAMAGE, "")
     };
-    let faults: [(&str, &dyn Fn(&str) -> _); 4] = [
+    let faults: [(&str, RunWithEnd<'_>); 4] = [
         ("after a full disk", &|end| server.run(&format!("{MEET_FULL_DISK}; {end}"), FULL_DISK, "")),
         ("after a failed sync", &|end| server.run(&format!("sleep 2; sync /data || {end}"), FAILED_SYNC, "")),
         ("after SIGTERM", &|end| {

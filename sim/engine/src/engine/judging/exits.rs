@@ -50,19 +50,25 @@ enum Explanation {
 
 fn explain<R: Replica>(run: &Situation<'_, R>, host: &Host<R>, end: &ProcessEnd) -> Explanation {
     let (process, faults) = (&host.process, &host.disk.faults);
-    let is_recent = |time: Option<Span>| time.is_some_and(|time| time <= REACTION_TIME);
-    let was_full = faults.is_full || is_recent(process.fault_times.since_freed_space(run.now));
+    let recent = |time: Option<Span>| time.filter(|time| *time <= REACTION_TIME);
+    let since_sync = recent(process.fault_times.since_failed_sync(run.now));
+    let since_full =
+        faults.is_full.then_some(Span::ZERO).or(recent(process.fault_times.since_freed_space(run.now)));
+    let since_met = since_full.filter(|_| end.met_full_disk != Some(false));
     // Damage lasts, and a server may read the damaged block at any time.
     let explains_any_end = faults.is_damaged || run.declaration.unchecked.names(rule::EXIT_FOLLOWS_FAULT);
     Explanation::Fault(match process.disk_fault {
         _ if process.is_stopping => EndExcuse::Stop,
         None if faults.is_damaged => EndExcuse::DamagedDisk,
         None => return Explanation::None,
-        Some(_) if is_recent(process.fault_times.since_failed_sync(run.now)) => EndExcuse::FailedSync,
-        Some(_) if was_full && end.met_full_disk != Some(false) => EndExcuse::FullDisk,
+        // Of two faults, the later one is named.
+        Some(_) if since_met.is_some_and(|full| since_sync.is_none_or(|sync| full < sync)) => {
+            EndExcuse::FullDisk
+        }
+        Some(_) if since_sync.is_some() => EndExcuse::FailedSync,
         Some(DiskFailure::Sync) if explains_any_end => EndExcuse::FailedSync,
         Some(_) if explains_any_end => EndExcuse::FullDisk,
-        Some(_) if was_full => {
+        Some(_) if since_full.is_some() => {
             return Explanation::Unrelated("although no call had met its full disk".into());
         }
         Some(_) => {
