@@ -86,17 +86,45 @@ fn copies_that_may_lag_agree_in_the_end() {
 }
 
 #[test]
-fn a_take_without_an_answer_excuses_no_message_that_was_put_long_after_it() {
-    let (put, take) = (|value: u32| json!({"type": "put", "value": value}), || json!({"type": "take"}));
-    // The first take swallows the first message. Two more show that nothing is held up.
-    let early =
-        [invoke("1s", 1, put(1)), invoke("2s", 1, take()), invoke("3s", 1, take()), invoke("6s", 1, take())];
-    let timeline = [&early[..], &[invoke("7s", 1, put(2))], &restart(8)].concat();
-    run(Workload::queue(), "swallows once", &timeline, Sweep::assert_holds);
-    // Here the first take finds nothing to swallow, and the restart loses a message.
-    let timeline = [&[invoke("1s", 1, take())], &timeline[1..]].concat();
-    run(Workload::queue(), "swallows and forgets", &timeline, violates("queue.lost", "`put 2`"));
-    // A paused node may still have the take.
-    let held_up = [&timeline[..2], &[json!({"at": "2.5s", "do": {"pause": 3}})], &timeline[2..]].concat();
-    run(Workload::queue(), "swallows and forgets", &held_up, Sweep::assert_holds);
+fn an_optional_update_that_has_worked_must_work_again() {
+    let delete = [invoke("2s", 1, json!({"type": "delete", "key": "a"}))];
+    restarted("deletes stop", &delete, violates("liveness.old_keys", "a `delete` of the old key a"));
+    restarted("deletes stop", &[], Sweep::assert_holds);
+}
+
+fn put(at: &str, value: u32) -> Value {
+    invoke(at, 1, json!({"type": "put", "value": value}))
+}
+
+#[test]
+fn a_take_without_an_answer_excuses_only_a_message_that_it_can_have_got() {
+    // The second request is the take without an answer. Each restart loses the newest message, if there is one.
+    let lost_after = |middle: &[Value], last_put: u32, then: &dyn Fn(Sweep<Server>)| {
+        let take = |at: &str| invoke(at, 1, json!({"type": "take"}));
+        let later = [take("5s"), take(&format!("{}s", last_put - 1)), put(&format!("{last_put}s"), 2)];
+        let timeline = [&[take("1s"), take("2s")], middle, &later, &restart(last_put + 1)].concat();
+        let fields =
+            format!(r#""duration": "80s", "read_back": true, "timeline": {}"#, Value::from(timeline));
+        written(ServerDesign::new().workload(Workload::queue()), "swallows and forgets", &fields, then);
+    };
+    let is_lost = |sweep| violates("queue.lost", "`put 2`")(sweep);
+    lost_after(&[], 20, &Sweep::assert_holds);
+    lost_after(&[], 70, &is_lost);
+    lost_after(&[json!({"at": "3s", "do": {"pause": 3}})], 70, &Sweep::assert_holds);
+    let kill_all =
+        [json!({"at": "3s", "do": {"kill": "all"}}), json!({"at": "4s", "do": {"restart": "all"}})];
+    lost_after(&kill_all, 20, &is_lost);
+    lost_after(&restart(3), 20, &Sweep::assert_holds);
+}
+
+#[test]
+fn a_message_that_comes_again_and_again_does_not_hide_the_others() {
+    let queue = || Workload::queue().redelivers().repeated_deliveries();
+    run(
+        queue(),
+        "repeats its head",
+        &[put("1s", 1), put("2s", 2)],
+        violates("queue.lost", "but 1 again and again"),
+    );
+    run(queue(), "repeats its head", &[put("1s", 1)], Sweep::assert_holds);
 }

@@ -53,7 +53,7 @@ impl Replica for Server {
         "false at a node", "false at a client", "never promotes", "exits until promoted", "never reads", "swallows",
         "unsynced checkpoint", "scrambles", "proxy forgets", "blank replica",
         "keeps two values", "reconciles late", "standby", "read-only replica", "stays away", "stays read-only", "returns late",
-        "returns late and blank", "locks stay", "locks expire", "swallows once", "swallows and forgets", "hides errors",
+        "returns late and blank", "locks stay", "locks expire", "swallows and forgets", "hides errors", "deletes stop", "repeats its head",
     ];
 
     type Application = Workloads;

@@ -87,6 +87,7 @@ impl Store {
         match (self.behaviour, command) {
             ("locks stay", Command::Write { key, .. }) => is_locked(key),
             ("locks expire", Command::Write { key, .. }) => is_locked(key) && is_early,
+            ("deletes stop", Command::Delete { .. }) => self.restart.is_some(),
             _ if asked.node != 2 => false,
             ("standby", _) => true,
             ("read-only replica", _) => is_update,
@@ -126,7 +127,7 @@ impl Store {
                 self.queue.pop();
                 return Reply::Silence;
             }
-            Command::Take { .. } if self.behaviour.starts_with("swallows ") && self.requests == 2 => {
+            Command::Take { .. } if self.behaviour == "swallows and forgets" && self.requests == 2 => {
                 self.queue.pop();
                 return Reply::Silence;
             }
@@ -182,7 +183,11 @@ impl Store {
             }
             Command::Take { .. } => Answer::Value(self.take(asked)),
             Command::Confirm { value } => {
-                if !self.now_and_then("delivers again") {
+                if self.behaviour == "repeats its head" {
+                    // Once per second, so that the read-back has few steps.
+                    self.queue[0].1 = asked.at + 1_000;
+                    self.queue.truncate(1);
+                } else if !self.now_and_then("delivers again") {
                     self.queue.retain(|(other, _)| other != value);
                 }
                 Answer::Done

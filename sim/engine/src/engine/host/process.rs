@@ -8,6 +8,7 @@ use std::ops::Range;
 /// What ends with the process of a node.
 #[derive(Debug, Default)]
 pub(crate) struct Process {
+    pub(crate) started_at: Time,
     /// The events that it has not got yet.
     pub(crate) inbox: Vec<HostEvent>,
     /// Whether they have waited during a pause.

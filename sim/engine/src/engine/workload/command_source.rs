@@ -1,6 +1,7 @@
 //! The trait by which clients get the commands of an application.
 
 use crate::base::history::{ClientId, Completion, OperationId};
+use crate::base::property::Violation;
 use crate::base::randomness::Randomness;
 use crate::base::service::{Service, Tries};
 use crate::base::time::{Span, Time};
@@ -48,8 +49,8 @@ pub trait CommandSource<A: Application> {
         ReadBack::Done
     }
 
-    /// Describes the read that no node has answered during the read-back. A second call returns `None`.
-    fn take_unanswered(&mut self) -> Option<String> {
+    /// Why the read-back was given up. A second call returns `None`.
+    fn take_standstill(&mut self) -> Option<Violation> {
         None
     }
 
@@ -73,7 +74,7 @@ pub trait CommandSource<A: Application> {
         &mut self,
         (client, number): (ClientId, u64),
         service: Service,
-        _old_key: Option<&str>,
+        _: Option<&OldKey>,
         random: &mut Randomness,
     ) -> A::Command {
         self.next(
@@ -85,7 +86,7 @@ pub trait CommandSource<A: Application> {
     }
 
     /// The keys to update again at the end.
-    fn old_keys(&self) -> Vec<(Kind, String)> {
+    fn old_keys(&self) -> Vec<OldKey> {
         Vec::new()
     }
 
@@ -104,8 +105,8 @@ pub trait CommandSource<A: Application> {
         false
     }
 
-    /// Returns those that no longer can. A request `is_held_up` by a fault now, or by a stall of the given length at any time.
-    fn expire_takes(&mut self, _now: Time, _is_held_up: bool, _stall: Span) -> Vec<OperationId> {
+    /// Returns those that no longer can.
+    fn expire_takes(&mut self, _: Time, _: HoldUps) -> Vec<OperationId> {
         Vec::new()
     }
 
@@ -113,6 +114,24 @@ pub trait CommandSource<A: Application> {
     fn tries(&self) -> BTreeMap<String, Tries> {
         BTreeMap::new()
     }
+}
+
+/// An update of a key that has had one before.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct OldKey {
+    pub(crate) kind: Kind,
+    pub(crate) key: String,
+    /// The `type` of one of the workload's optional operations; `None` for its usual update.
+    pub(crate) operation: Option<&'static str>,
+}
+
+/// What may keep a request waiting.
+#[derive(Clone, Copy)]
+pub struct HoldUps {
+    /// Whether a fault can hold a request up at the moment.
+    pub(crate) is_any: bool,
+    /// When the oldest process of a node has started.
+    pub(crate) oldest_process: Time,
 }
 
 /// The kind of command that a client needs.

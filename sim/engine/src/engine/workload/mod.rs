@@ -16,7 +16,7 @@ mod of_servers;
 mod roll_call;
 
 pub(crate) use application_commands::{ApplicationCommands, Generate, mostly_small};
-pub(crate) use command_source::{CommandSource, Wanted};
+pub(crate) use command_source::{CommandSource, HoldUps, Wanted};
 pub(crate) use of_servers::WorkloadCommands;
 pub(crate) use store_commands::StoreCommands;
 

@@ -3,6 +3,7 @@
 //! The probes and the read-back are content with any node that answers, and update only new keys. A stage without a call takes no
 //! step, so a run in which every node has answered ends as it would without this module.
 
+use super::command_source::OldKey;
 use crate::base::declaration::Declaration;
 use crate::base::history::ClientId;
 use crate::base::node_sets::{Nodes, members, only};
@@ -11,7 +12,6 @@ use crate::base::service::{Attendance, Service};
 use crate::base::short_text::{listed, printable};
 use crate::base::sorted_map::{SortedMap, SortedSet};
 use crate::base::time::{Span, Time};
-use crate::base::workloads::Kind;
 use crate::scenarios::Scenario;
 use seaworthy_core::types::NodeId;
 use std::collections::VecDeque;
@@ -84,7 +84,7 @@ pub(super) enum Purpose {
     /// It is repeated at the same node.
     SilentNode,
     /// It is repeated at the next node.
-    OldKey(String),
+    OldKey(OldKey),
 }
 
 pub(super) enum Next {
@@ -150,7 +150,7 @@ impl RollCall {
         now: Time,
         (nodes, excused): (&[NodeId], Nodes),
         services: &[Service],
-        old_keys: &[(Kind, String)],
+        old_keys: &[OldKey],
     ) -> Option<Stage> {
         self.is_cut_short |= !self.waiting.is_empty() || !self.current.is_empty();
         self.waiting.clear();
@@ -194,9 +194,9 @@ impl RollCall {
         }
     }
 
-    fn plan_last_updates(&mut self, services: &[Service], old_keys: &[(Kind, String)]) {
-        for ((kind, key), node) in old_keys.iter().zip(self.nodes.iter().cycle()) {
-            let service = Service { workload: Some(*kind), is_update: true };
+    fn plan_last_updates(&mut self, services: &[Service], old_keys: &[OldKey]) {
+        for (key, node) in old_keys.iter().zip(self.nodes.iter().cycle()) {
+            let service = Service { workload: Some(key.kind), is_update: true };
             if self.checks_old_keys {
                 self.waiting.push_back(Call::new(*node, service, Purpose::OldKey(key.clone())));
             }
@@ -253,9 +253,10 @@ impl RollCall {
         }
         let calls = std::mem::take(&mut self.given_up);
         let (Call { node, service, purpose, .. }, patience) = (calls.first()?, self.patience);
-        if let Purpose::OldKey(key) = purpose {
+        if let Purpose::OldKey(OldKey { key, operation, .. }) = purpose {
+            let operation = operation.map_or_else(|| service.to_string(), str::to_owned);
             let detail = format!(
-                "after the last fault, no node has answered a `{service}` of the old key {} for {patience}, although updates of new keys \
+                "after the last fault, no node has answered a `{operation}` of the old key {} for {patience}, although updates of new keys \
                  were answered",
                 printable(key, KEY_MAX)
             );

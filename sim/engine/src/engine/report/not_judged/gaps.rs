@@ -33,6 +33,8 @@ pub struct Gap {
 enum Missing {
     AllAnswers,
     SomeAnswers,
+    /// A rule such as `queue.lost`.
+    Losses,
     /// A custom property or an assertion.
     OwnCheck,
     Recovery,
@@ -89,6 +91,7 @@ impl NotJudged {
                 let is_in_each_run = self.excuses[name].keys().all(|excuse| is_of_clients(*excuse));
                 Some(if is_in_each_run { Missing::AllAnswers } else { Missing::SomeAnswers })
             }
+            (None, Excuse::UnknownTake | Excuse::NoReadBack) => Some(Missing::Losses),
             // The user has chosen that.
             (_, Excuse::SwitchedOff | Excuse::Settings | Excuse::NeedsLiveness) => None,
             (Some(Property::Liveness | Property::CONVERGENCE), _) => Some(Missing::Recovery),
@@ -108,6 +111,7 @@ fn gap(missing: Missing, excuse: Excuse, names: &[String]) -> Gap {
     let what = match missing {
         Missing::AllAnswers => "no answer was checked".to_owned(),
         Missing::SomeAnswers => format!("no answer was checked for {list}"),
+        Missing::Losses => format!("a loss may have gone unnoticed, since {list} {verb} never judged"),
         Missing::OwnCheck => format!("{list} {verb} never checked"),
         Missing::Recovery => "recovery from the faults was not checked".to_owned(),
         Missing::Exits => "exits of the server were not checked".to_owned(),
@@ -172,6 +176,10 @@ mod tests {
             "no client got an answer in 2 of 3 runs: ",
         );
         starts(&[&[("liveness", NoQuorum)]], "recovery from the faults was not checked: no working quorum. ");
+        starts(
+            &[&[("queue.lost", UnknownTake)]],
+            "a loss may have gone unnoticed, since queue.lost was never judged: ",
+        );
         assert_eq!(text(&[&[("queue", NoAnswer)], &[]]), "");
         assert_eq!(text(&[&[("liveness", Settings)]]), "liveness (ruled out by the scenario's settings)");
     }

@@ -3,8 +3,8 @@
 use crate::base::history::OperationId;
 use crate::base::service::{Attendance, Tries};
 use crate::base::short_text::printable;
-use crate::base::time::{Span, Time};
-use crate::engine::workload::Clients;
+use crate::base::time::Time;
+use crate::engine::workload::{Clients, HoldUps};
 use seaworthy_core::Application;
 use std::collections::BTreeMap;
 
@@ -33,8 +33,8 @@ impl<A: Application> Clients<A> {
     }
 
     /// Returns those that no longer can.
-    pub(crate) fn expire_takes(&mut self, now: Time, is_held_up: bool, stall: Span) -> Vec<OperationId> {
-        self.shared.commands.expire_takes(now, is_held_up, stall)
+    pub(crate) fn expire_takes(&mut self, now: Time, hold_ups: HoldUps) -> Vec<OperationId> {
+        self.shared.commands.expire_takes(now, hold_ups)
     }
 
     /// The operations that were sent and answered, by their type.

@@ -3,7 +3,7 @@
 
 use super::{Client, Task};
 use crate::base::node_sets::Nodes;
-use crate::base::property::{Violation, rule};
+use crate::base::property::Violation;
 use crate::base::service::Service;
 use crate::base::time::Time;
 use crate::base::workloads::Kind;
@@ -73,9 +73,7 @@ impl<A: Application> Clients<A> {
 
     /// The request of the read-back or the roll call that was given up. A second call returns `None`.
     pub(crate) fn take_standstill(&mut self) -> Option<Violation> {
-        let of_read_back = self.shared.commands.take_unanswered();
-        (of_read_back.map(|text| rule::OPERATIONS_END.violation(None, text)))
-            .or_else(|| self.shared.roll_call.as_mut()?.take_standstill())
+        self.shared.commands.take_standstill().or_else(|| self.shared.roll_call.as_mut()?.take_standstill())
     }
 
     /// The workloads with an acknowledged update whose loss no read would have shown.
@@ -133,7 +131,7 @@ impl<A: Application> Client<A> {
         let Shared { roll_call, commands, .. } = &mut *context.shared;
         match roll_call.as_mut().map_or(Next::Done, |roll_call| roll_call.next(context.now, self.id)) {
             Next::Call(call) => {
-                let key = if let Purpose::OldKey(key) = &call.purpose { Some(key.as_str()) } else { None };
+                let key = if let Purpose::OldKey(key) = &call.purpose { Some(key) } else { None };
                 let command = commands.request((self.id, self.begun), call.service, key, context.random);
                 return Some(Task { stay: true, is_call: true, ..Task::at(call.node, command) });
             }

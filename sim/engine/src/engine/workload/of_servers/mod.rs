@@ -5,11 +5,12 @@ mod read_back;
 mod copies;
 mod old_keys;
 mod lost_takes;
+mod drain;
 
-use super::command_source::{Choices, CommandSource, ReadBack, Sending, Wanted};
+use super::command_source::{Choices, CommandSource, HoldUps, OldKey, ReadBack, Sending, Wanted};
 use crate::base::declaration::Declaration;
 use crate::base::history::{ClientId, Completion, OperationId};
-use crate::base::property::PropertyRule;
+use crate::base::property::{PropertyRule, Violation};
 use crate::base::randomness::{Randomness, Stream};
 use crate::base::service::{Service, Tries};
 use crate::base::shared_sort::tree_of;
@@ -80,8 +81,7 @@ impl<A: Application> WorkloadCommands<A> {
             Kind::Log | Kind::Queue => false,
         };
         let copies = Copies::new(lagging.iter().copied().filter(is_compared).collect());
-        let patience =
-            scenario.liveness.check.then(|| declaration.read_back_patience(scenario.liveness.within));
+        let patience = declaration.read_back_patience(scenario.liveness.within);
         let state = State {
             declared: declared.to_vec(),
             operations: match scenario.shared_start {
@@ -93,9 +93,9 @@ impl<A: Application> WorkloadCommands<A> {
             open: SortedMap::new(),
             subscriptions: Subscriptions::default(),
             taken: SortedMap::new(),
-            last_reads: LastReads::new(patience, lagging, copies),
+            last_reads: LastReads::new(scenario.liveness.check.then_some(patience), lagging, copies),
             old_keys: OldKeys::default(),
-            lost_takes: LostTakes::default(),
+            lost_takes: LostTakes::new(patience),
             requests: 0,
             tries: SortedMap::new(),
         };
@@ -174,8 +174,8 @@ impl<A: Application> CommandSource<A> for WorkloadCommands<A> {
         }
     }
 
-    fn take_unanswered(&mut self) -> Option<String> {
-        self.state.last_reads.unanswered.take()
+    fn take_standstill(&mut self) -> Option<Violation> {
+        self.state.last_reads.standstill.take()
     }
 
     fn unread_kinds(&self) -> Vec<Kind> {
@@ -207,14 +207,17 @@ impl<A: Application> CommandSource<A> for WorkloadCommands<A> {
         &mut self,
         _: (ClientId, u64),
         service: Service,
-        old_key: Option<&str>,
+        old_key: Option<&OldKey>,
         _: &mut Randomness,
     ) -> A::Command {
         (self.carrier.pack_command)(self.state.request(service, old_key))
     }
 
-    fn old_keys(&self) -> Vec<(Kind, String)> {
-        self.state.old_keys.to_update()
+    fn old_keys(&self) -> Vec<OldKey> {
+        // An operation that has never been answered is a mistake of the client, which a warning names.
+        self.state
+            .old_keys
+            .to_update(&|name| self.state.tries.get(&name).is_some_and(|tries| 0 < tries.succeeded))
     }
 
     fn words(&self, command: &A::Command) -> Option<String> {
@@ -229,8 +232,8 @@ impl<A: Application> CommandSource<A> for WorkloadCommands<A> {
         !self.state.lost_takes.is_empty()
     }
 
-    fn expire_takes(&mut self, now: Time, is_held_up: bool, stall: Span) -> Vec<OperationId> {
-        let takes = self.state.lost_takes.expire(now, is_held_up, stall);
+    fn expire_takes(&mut self, now: Time, hold_ups: HoldUps) -> Vec<OperationId> {
+        let takes = self.state.lost_takes.expire(now, hold_ups);
         takes.iter().for_each(|take| self.state.checker.expire(*take));
         takes.into_iter().map(|take| OperationId(take as u64)).collect()
     }
@@ -272,11 +275,15 @@ impl State {
     }
 
     /// It draws no random number. No drawn key has a number that begins with 0.
-    fn request(&mut self, service: Service, old_key: Option<&str>) -> Command {
+    fn request(&mut self, service: Service, old_key: Option<&OldKey>) -> Command {
         self.requests += 1;
         let (number, value) = (self.requests, (FIRST_REQUEST + self.requests).to_string());
-        let key = |word: &str| old_key.map_or_else(|| format!("{word}0{number}"), str::to_owned);
+        let key = |word: &str| old_key.map_or_else(|| format!("{word}0{number}"), |old| old.key.clone());
+        let operation = old_key.and_then(|old| old.operation);
         match (service.workload.expect("it is that of a workload"), service.is_update) {
+            _ if operation == Some("delete") => Command::Delete { key: key("k") },
+            _ if operation == Some("cas") => Command::Cas { key: key("k"), from: None, to: value },
+            _ if operation == Some("tombstone") => Command::Tombstone { key: key("ek") },
             (Kind::Register, false) => Command::Read { key: key("k") },
             (Kind::Register, true) => Command::Write { key: key("k"), value },
             (Kind::Counter, false) => Command::ReadCounter { key: key("counter") },
@@ -347,8 +354,8 @@ impl State {
         let is_behind = self.checker.is_behind(number);
         self.last_reads.ended(client, command, &completion, is_behind);
         self.old_keys.ended(number, command, &completion, is_behind);
-        if let (Command::Take { wait_ms }, Some(node)) = (command, node) {
-            self.lost_takes.ended(number, (client, node), Span::millis((*wait_ms).into()), &completion);
+        if let (Command::Take { .. }, Some(node)) = (command, node) {
+            self.lost_takes.ended(number, (client, node), &completion);
         }
         // A client that holds nothing sends no `receive` or `confirm`.
         if node.is_some()

@@ -5,10 +5,15 @@ use crate::base::shared_sort::SharedSort;
 use crate::base::short_text::first_items;
 use crate::base::sorted_map::SortedMap;
 use crate::base::workloads::{Access, Answer, Command, CommandExt, Kind};
+use crate::engine::workload::command_source::OldKey;
 use std::cmp::Reverse;
 
 /// The most keys that are updated again, for each way in which their last update has ended.
 const KEYS_PER_ENDING: usize = 8;
+
+/// The updates of a key that a server may lack.
+const OPTIONAL: [(Kind, &str); 3] =
+    [(Kind::Register, "cas"), (Kind::Register, "delete"), (Kind::Log, "tombstone")];
 
 /// About the most characters of the missing updates in a violation.
 const UPDATES_WIDTH: usize = 120;
@@ -87,16 +92,24 @@ impl OldKeys {
         }
     }
 
-    /// Some of the keys that may have had an update.
-    pub(super) fn to_update(&self) -> Vec<(Kind, String)> {
+    /// Some of the keys that may have had an update. The first of a workload also gets each optional operation that `has_worked`.
+    pub(super) fn to_update(&self, has_worked: &dyn Fn(&'static str) -> bool) -> Vec<OldKey> {
         let names = Vec::from_iter(self.keys.keys());
         let mut order = Vec::from_iter(self.keys.values().map(|key| key.last_update).zip(0..names.len()));
         order.sort_shared();
         let groups = order.chunk_by(|(one, _), (other, _)| one.0 == other.0);
-        groups
-            .flat_map(|group| group.iter().take(KEYS_PER_ENDING))
-            .map(|(_, place)| names[*place].clone())
-            .collect()
+        let chosen =
+            groups.flat_map(|group| group.iter().take(KEYS_PER_ENDING)).map(|(_, place)| names[*place]);
+        let mut updates = Vec::from_iter(chosen.map(|(kind, key)| OldKey {
+            kind: *kind,
+            key: key.clone(),
+            operation: None,
+        }));
+        for (kind, name) in OPTIONAL.into_iter().filter(|(_, name)| has_worked(name)) {
+            let first = updates.iter().find(|update| update.kind == kind).cloned();
+            updates.extend(first.map(|first| OldKey { operation: Some(name), ..first }));
+        }
+        updates
     }
 
     /// A sentence about the keys whose last read has missed an update; `None` without any.

@@ -5,11 +5,15 @@
 
 use super::ReadBack;
 use super::copies::Copies;
+use super::drain::Drain;
 use crate::base::history::{ClientId, Completion};
+use crate::base::property::{PropertyRule, Violation, rule};
+use crate::base::short_text::printable;
 use crate::base::sorted_map::{SortedMap, SortedSet};
 use crate::base::time::{Span, Time};
 use crate::base::workloads::{Access, Answer, Command, CommandExt, Kind, Start};
 use seaworthy_core::types::NodeId;
+use seaworthy_history::workloads::Rule;
 use std::collections::VecDeque;
 
 /// For how long a missing update is looked for, unless the server may lag. This only tells "stale" from "lost".
@@ -24,6 +28,9 @@ const FAILURES_MAX: u32 = 4;
 /// How long a subscriber or a consumer waits for the next entry.
 const WAIT_MS: u32 = 500;
 
+/// The most characters of a message in a violation.
+const MESSAGE_MAX: usize = 40;
+
 /// Above all values that are drawn.
 const FIRST_NUDGE: u64 = 20_000_000;
 
@@ -36,8 +43,9 @@ pub(super) struct LastReads {
     updated: SortedSet<(Kind, String)>,
     /// Those that no last read has shown completely; `None` before the read-back.
     unread: Option<SortedSet<(Kind, String)>>,
-    /// Says what no node has answered in time.
-    pub(super) unanswered: Option<String>,
+    /// Why it was given up.
+    pub(super) standstill: Option<Violation>,
+    drain: Drain,
     began: Time,
     nodes: Vec<NodeId>,
     waiting: VecDeque<Task>,
@@ -121,7 +129,8 @@ impl LastReads {
             copies,
             updated: SortedSet::new(),
             unread: None,
-            unanswered: None,
+            standstill: None,
+            drain: Drain::default(),
             began: Time::ZERO,
             nodes: Vec::new(),
             waiting: VecDeque::new(),
@@ -158,13 +167,8 @@ impl LastReads {
         };
         task.stuck_since = task.is_stuck.then(|| task.stuck_since.unwrap_or(now));
         task.insists_since = task.insists.then(|| task.insists_since.unwrap_or(now));
-        if let Some((patience, since)) = self.patience.zip(task.insists_since)
-            && since + patience <= now
-        {
-            let command = task.command(false).checked();
-            self.unanswered = Some(format!(
-                "no node has answered `{command}` for {patience}, in the read-back after the last fault"
-            ));
+        if let standstill @ Some(_) = self.standstill_of(now, &mut task) {
+            self.standstill = standstill;
             self.waiting.clear();
             self.current.clear();
             return ReadBack::Done;
@@ -198,6 +202,25 @@ impl LastReads {
         };
         self.current.insert(client, task);
         next
+    }
+
+    /// The violation, if a task has had its time without getting any further.
+    fn standstill_of(&mut self, now: Time, task: &mut Task) -> Option<Violation> {
+        let patience = self.patience?;
+        if task.insists_since.is_some_and(|since| since + patience <= now) {
+            let command = task.command(false).checked();
+            let detail = format!(
+                "no node has answered `{command}` for {patience}, in the read-back after the last fault"
+            );
+            return Some(rule::OPERATIONS_END.violation(None, detail));
+        }
+        let message = self.drain.blocking_message(now, patience).filter(|_| task.kind == Kind::Queue)?;
+        let detail = format!(
+            "for {patience} after the last fault, takes have got no new message, but {} again and again. Acknowledged messages were \
+             never delivered",
+            printable(message, MESSAGE_MAX)
+        );
+        PropertyRule::named(Rule::QueueLost.name()).ok().map(|rule| rule.violation(None, detail))
     }
 
     /// Once all tasks are done, the last client reads a key again whose copies have differed.
@@ -245,6 +268,9 @@ impl LastReads {
             other => matches!(other, Completion::Ok(_)),
         };
         let is_complete = matches!(completion, Completion::Ok(_)) && !is_behind;
+        if let (Kind::Queue, Completion::Ok(Answer::Value(Some(message)))) = (task.kind, completion) {
+            self.drain.note_delivery(message, is_behind);
+        }
         if let (Completion::Ok(answer), true) = (completion, is_complete) {
             self.copies.note(task.kind, &task.key, task.node, answer);
         }

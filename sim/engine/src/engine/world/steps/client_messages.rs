@@ -8,7 +8,7 @@ use crate::base::observation::Fact;
 use crate::engine::event::Event;
 use crate::engine::host::{PendingRequest, position};
 use crate::engine::trace::{Detail, Record};
-use crate::engine::workload::ClientEffect;
+use crate::engine::workload::{ClientEffect, HoldUps};
 use crate::engine::world::Phase;
 use crate::interface::replica::{Replica, ReplyOf};
 use seaworthy_core::state_machine::Outcome;
@@ -73,14 +73,16 @@ impl<R: Replica> World<'_, R> {
     #[cold]
     fn expire_takes(&mut self) {
         let (now, soon) = (self.now, self.now + self.scenario.cluster.heartbeat_interval);
-        let is_held_up = self.are_requests_held_up()
+        let is_any = self.are_requests_held_up()
             || self.hosts.iter().any(|host| host.process.syncs.iter().any(|sync| soon < sync.due))
             || self.servers.as_ref().is_some_and(|servers| {
                 !servers.clogged.is_empty()
                     || !servers.client_cuts.is_empty()
                     || servers.streams.are_held_up(soon)
             });
-        for take in self.clients.expire_takes(now, is_held_up, self.scenario.cluster.election_timeout_max) {
+        let running = self.hosts.iter().filter(|host| host.replica.is_some());
+        let oldest_process = running.map(|host| host.process.started_at).min().unwrap_or(now);
+        for take in self.clients.expire_takes(now, HoldUps { is_any, oldest_process }) {
             self.observers.judge.operations.on_expired(take);
         }
     }

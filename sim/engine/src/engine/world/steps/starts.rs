@@ -48,7 +48,7 @@ impl<R: Replica> World<'_, R> {
         }
         // Every start gets another seed, also when the recorded draws have run out and all are 0.
         let seed = drawn ^ (host.id.get() << 32 | u64::from(host.incarnation));
-        host.has_power = true;
+        (host.has_power, host.process.started_at) = (true, self.now);
         host.process.disk_fault = host.disk.faults.is_full.then_some(DiskFailure::Full);
         host.process.fault_times = FaultTimes::default();
         self.log.clear();

@@ -1,0 +1,34 @@
+//! Notices a queue that delivers one message again and again in the read-back. No take finds it empty, so the checker of the history
+//! would never miss the other messages.
+
+use crate::base::sorted_map::SortedMap;
+use crate::base::time::{Span, Time};
+
+/// Fewer deliveries of a message may follow from confirms that have failed.
+const DELIVERIES_MAX: u32 = 5;
+
+#[derive(Default)]
+pub(super) struct Drain {
+    deliveries: SortedMap<String, u32>,
+    /// When a message has last come for the first time; `None` if that was just now.
+    news_at: Option<Time>,
+    /// The message that has come too often since, while others were due.
+    repeated: Option<String>,
+}
+
+impl Drain {
+    pub(super) fn note_delivery(&mut self, message: &str, are_others_due: bool) {
+        let count = self.deliveries.get_or_default(message.to_owned());
+        *count += 1;
+        if *count == 1 {
+            self.news_at = None;
+        }
+        self.repeated = (DELIVERIES_MAX < *count && are_others_due).then(|| message.to_owned());
+    }
+
+    /// The message that has kept all others back for so long. Call it after each delivery.
+    pub(super) fn blocking_message(&mut self, now: Time, patience: Span) -> Option<&str> {
+        let since = *self.news_at.get_or_insert(now);
+        self.repeated.as_deref().filter(|_| since + patience <= now)
+    }
+}
