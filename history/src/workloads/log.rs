@@ -173,6 +173,7 @@ impl Log {
             entry.acknowledged = Some(witness);
             raise(&mut self.highest_acknowledged, position, witness);
             self.judge_order(record, witness, position, witness);
+            self.judge_append_after_trim(record, witness, position, value);
         } else {
             entry.last_delivery = Some(witness);
         }
@@ -350,6 +351,24 @@ impl Log {
             let began = if witness == append { sentence!("it") } else { record.name(append) };
             sentence!("{}, although {} before {} began", text(witness, position), text(other, higher), began)
         });
+    }
+
+    /// A log that trims drops its oldest entries. It cannot have dropped one that is appended later.
+    fn judge_append_after_trim(&self, record: &Record, append: usize, position: u64, value: &Value) {
+        let is_earlier = |(lowest, delivery): &(u64, usize)| {
+            position < *lowest && record.end(*delivery) < record.call(append)
+        };
+        if let Some((lowest, delivery)) = self.trimmed.filter(is_earlier) {
+            record.report_about(Rule::LogLost, value, || {
+                sentence!(
+                    "{} got position {}, although {} was told before that the log is trimmed below position {}",
+                    record.name(append),
+                    position,
+                    record.name(delivery),
+                    lowest
+                )
+            });
+        }
     }
 
     fn judge_trim(&self, record: &Record) {

@@ -106,6 +106,9 @@ fn a_log_that_trims_must_say_so() {
         |promises| promises.log_trims = true,
         &[
             ("1 append 7 = @1; 1 append 8 = @2; 2 subscribe = from:0 trimmed:2", "log.lost", "ok"),
+            ("1 append 7 = @1; 2 subscribe = from:0 trimmed:64; 1 append 8 = @2", "log.lost", "log.lost"),
+            ("1 append 7 = @1; 2 subscribe = from:0 trimmed:2; 1 append 8 = @2", "log.lost", "ok"),
+            ("1 append 7 ...; 2 subscribe = from:0 trimmed:2; 1 = @1", "log.lost", "ok"),
             (
                 "1 append 7 = @1; 1 append 8 = @2; 2 subscribe = from:0 2:8",
                 "log.late_start",
