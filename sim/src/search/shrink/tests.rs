@@ -1,10 +1,10 @@
 //! What the shrinker asks of a system. These tests watch the runs of our Raft, and change some of them.
 
 use super::{Options, ShrunkScenario, shrink};
-use crate::base::property::Property;
+use crate::base::property::{Evidence, Property};
 use crate::base::randomness::Stream;
 use crate::base::time::Span;
-use crate::engine::report::RunReport;
+use crate::engine::report::{ReachedExt, RunReport};
 use crate::scenarios::{Scenario, parse};
 use crate::simulator::Simulator;
 use std::collections::BTreeSet;
@@ -98,8 +98,9 @@ fn the_kind_of_a_fact_stays() {
     let change = |scenario: &Scenario, report: &mut RunReport| {
         if let Some(found) = &mut report.violation {
             let key = if scenario.cluster.nodes < 5 { "the leader of term" } else { "entry" };
-            found.detail = format!("n1 stated that {key} {} is a, but", found.step);
             found.property = Property::FACTS_AGREE;
+            let evidence = Evidence { kind_of_fact: Some(format!("{key} #")), ..Evidence::default() };
+            report.reached.internal_mut().evidence = Some(Box::new(evidence));
         }
     };
     let fields = format!(r#"{CRASHES}, "cluster": {{"nodes": 5}}"#);
