@@ -4,6 +4,7 @@ use super::checks::Checks;
 use super::{Source, Summary};
 use crate::engine::report::{Reached, ReachedExt, RunReport};
 use crate::scenarios::{Diagnostics, SystemDescription, Unused, bundled, warnings_about};
+#[cfg(feature = "system-cli")]
 use crate::search::generators::Generator;
 
 impl Summary {
@@ -24,6 +25,7 @@ impl Summary {
     }
 
     /// The faults that a server supports, and that none of its random scenarios has had. The author of a written one knows its faults.
+    #[cfg(feature = "system-cli")]
     pub(crate) fn never_generated(&self) -> impl Iterator<Item = &str> {
         let is_random = self.scenarios.iter().any(|figures| Generator::named(&figures.argument).is_some());
         let activity =
