@@ -47,7 +47,7 @@ pub fn main() -> ExitCode {
     let driver: &Driver = Box::leak(Box::default());
     let (machine, allows_stalls) = (launch.machine(&start), launch.commands.allows_stalls());
     let mut kernel = Box::new(Kernel::new(&start, machine, allows_stalls, driver, clock, connection));
-    match io::start(&mut kernel, &start) {
+    match io::locate_inputs(&mut kernel, &launch.commands).and_then(|()| io::start(&mut kernel, &start)) {
         Ok(()) => driver.start(&mut kernel, &start, launch.commands),
         Err(Stop::Unsupported(text)) => kernel.output.end(Ending::Unsupported(text)),
         Err(stop) => kernel.output.end(Ending::Unsupported(format!("the host cannot start: {stop:?}"))),

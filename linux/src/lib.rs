@@ -32,6 +32,7 @@ cfg_if::cfg_if! {
         mod stack;
         mod code;
         mod io;
+        mod shown_folder;
         mod protocol;
         mod output;
         mod trace;

@@ -1,9 +1,11 @@
 //! The output of a step, while it is collected.
 
+use crate::shown_folder::append_with_real_paths;
 use seaworthy_protocol::host::{Call, HostStart};
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::path::PathBuf;
 
 /// How many printed lines explain an exit.
 const LAST_LINES: usize = 30;
@@ -11,6 +13,8 @@ const LAST_LINES: usize = 30;
 const LONGEST_LINE: usize = 16 << 10;
 /// What a line counts at least against the limit of the log.
 const LEAST_LINE_COST: usize = 100;
+/// The fields whose text only people read. It is no part of the fingerprint, so it can have paths that they can open.
+const FOR_PEOPLE: [&str; 7] = ["log", "notes", "failures", "deadlock", "exit", "error", "unsupported"];
 
 /// Why a host stops.
 #[derive(Debug)]
@@ -25,6 +29,8 @@ pub(crate) enum Ending {
 
 #[derive(Debug)]
 pub(crate) struct Output {
+    /// That of the system file.
+    pub(crate) real_folder: PathBuf,
     /// The items of each field that is a list, as JSON with a comma before each.
     lists: BTreeMap<&'static str, Vec<u8>>,
     fields: BTreeMap<String, Value>,
@@ -44,6 +50,7 @@ pub(crate) struct Output {
 impl Output {
     pub(crate) fn new(host: &HostStart) -> Self {
         Self {
+            real_folder: PathBuf::new(),
             lists: BTreeMap::new(),
             fields: BTreeMap::new(),
             ending: None,
@@ -147,11 +154,11 @@ impl Output {
     }
 
     /// Adds to a list that only a recorded run has.
-    pub(crate) fn record(&mut self, field: &'static str, text: &str) {
+    pub(crate) fn record(&mut self, field: &'static str, item: &(impl Serialize + ?Sized)) {
         if self.keeps_log {
             // The size decides when a step ends, which must not depend on whether the run is recorded.
             let size = self.size;
-            self.push(field, &text);
+            self.push(field, &item);
             self.size = size;
         }
     }
@@ -182,17 +189,23 @@ impl Output {
         line.extend_from_slice(b",\"hash\":");
         // The protocol's numbers are below 2^53.
         append(line, &(hash >> 11));
+        let append_value = |line: &mut Vec<u8>, field: &str, json: &[u8]| match FOR_PEOPLE.contains(&field) {
+            true => append_with_real_paths(line, json, &self.real_folder),
+            false => line.extend_from_slice(json),
+        };
         for (field, list) in self.lists.iter_mut().filter(|(_, list)| !list.is_empty()) {
-            for part in [b",\"", field.as_bytes(), b"\":[", &list[1..], b"]"] {
+            for part in [b",\"", field.as_bytes(), b"\":["] {
                 line.extend_from_slice(part);
             }
+            append_value(line, field, &list[1..]);
+            line.push(b']');
             list.clear();
         }
         while let Some((field, value)) = self.fields.pop_first() {
             line.push(b',');
             append(line, &field);
             line.push(b':');
-            append(line, &value);
+            append_value(line, &field, value.to_string().as_bytes());
         }
         line.extend_from_slice(b"}\n");
         self.size = 0;

@@ -18,10 +18,8 @@ pub(crate) use launch::Launch;
 
 use crate::clock::SECOND;
 use crate::hooks::Hooks;
-use crate::io;
 use crate::kernel::Kernel;
 use crate::machine::OPERATOR;
-use crate::output::Ending;
 use crate::protocol::{Request, Start};
 use forbidden_lines::ForbiddenLines;
 use line_client::LineClient;
@@ -50,14 +48,6 @@ enum User {
 
 impl Driver {
     pub(crate) fn start(&self, kernel: &mut Kernel, start: &Start, commands: Commands) {
-        kernel.output.record("inputs", &commands.path);
-        if io::show_folder(kernel, &commands.folder).is_err() {
-            let text = format!(
-                "the folder {} of the system file; /data is the disk of a host",
-                commands.folder.display()
-            );
-            return kernel.output.end(Ending::Unsupported(text));
-        }
         let shell = Shell::new(kernel, start, &commands);
         let setting = |name: &str| start.settings[name].as_u64().unwrap_or(0) * 1_000;
         let of_client = commands.client_timeout.map(|microseconds| microseconds * 1_000);
@@ -93,9 +83,6 @@ impl Hooks for Driver {
             User::LineClient(client) => client.advance(kernel),
             User::Operator(operator) => operator.advance(kernel),
         });
-        for path in io::take_inputs(kernel) {
-            kernel.output.record("inputs", &path.to_string_lossy());
-        }
         deadline.flatten()
     }
 

@@ -38,7 +38,7 @@ pub(super) struct Job {
 
 impl Shell {
     pub(super) fn new(kernel: &Kernel, start: &Start, commands: &Commands) -> Self {
-        let folder = commands.folder.to_string_lossy().into_owned();
+        let folder = crate::shown_folder::path_of(&commands.folder, &kernel.machine.root);
         let mut given = variables([
             ("PATH", PATH.to_owned()),
             ("PWD", folder.clone()),

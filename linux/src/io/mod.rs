@@ -26,7 +26,7 @@ pub(crate) use sockets::address::address_of;
 
 use crate::kernel::Kernel;
 use crate::machine::OPERATOR;
-use crate::outcome::{Errno, Result, Stop};
+use crate::outcome::{Result, Stop};
 use crate::output::Ending;
 use crate::process::Pid;
 use crate::protocol::Start;
@@ -34,18 +34,20 @@ use crate::scheduler::Channel;
 use descriptors::Table;
 use files::disk;
 use files::inode::{Body, Directory, Inode};
-use files::inputs::InputRecord;
 use files::locks::Locks;
 use files::mappings::{Mappings, report_mapped_writes};
+use files::real_files::RealFiles;
+use files::real_tmp::Wanted;
 use files::syncs::{self, Syncs};
 use files::volume::Volume;
 use files::watches::Watches;
 use pseudo_files::{DATA, NAMELESS_DEVICE};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+use seaworthy_protocol::commands::Commands;
 use seaworthy_protocol::host::HostEvent;
+use seaworthy_protocol::inputs::Lookup;
 use sockets::socket::Network;
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
 #[derive(Default)]
@@ -56,7 +58,8 @@ pub(crate) struct Io {
     last_description: u64,
     /// The most bytes of data in the files of one volume.
     max_data: u64,
-    inputs: InputRecord,
+    real_files: RealFiles,
+    wanted_in_tmp: Wanted,
     mappings: Mappings,
     syncs: Syncs,
     locks: Locks,
@@ -140,6 +143,7 @@ pub(crate) fn is_reachable(kernel: &Kernel) -> bool {
 
 /// A step ends. What mappings have written so far survives a kill.
 pub(crate) fn before_output(kernel: &mut Kernel) {
+    report_lookups(kernel);
     let result = report_mapped_writes(kernel);
     end_if_unsupported(kernel, result);
 }
@@ -162,20 +166,19 @@ pub(crate) fn finish_install(kernel: &mut Kernel) {
     end_if_unsupported(kernel, result);
 }
 
-/// Makes a real folder visible at its own absolute path, whatever the root is. Fails for a folder below `/data`.
-pub(crate) fn show_folder(kernel: &mut Kernel, real: &Path) -> Result<()> {
-    errors::require(!real.starts_with(DATA.path), Errno::EXIST)?;
-    kernel.io.inputs.own_folder = real.to_owned();
-    // The real /tmp shows through already, and must stay writable.
-    let is_visible =
-        kernel.machine.root == Path::new("/") && !["/run", "/dev"].iter().any(|own| real.starts_with(own));
-    if !is_visible && real.parent().is_some() {
-        pseudo_files::show_folder(kernel, &kernel.io.root(), real);
-    }
+/// Says where the real files are. It comes before [`start`].
+pub(crate) fn locate_inputs(kernel: &mut Kernel, commands: &Commands) -> Result<()> {
+    (kernel.io.real_files, kernel.io.wanted_in_tmp) = (RealFiles::new(commands)?, Wanted::of(commands));
+    kernel.output.real_folder.clone_from(&commands.folder);
     Ok(())
 }
 
-/// The real files that programs have opened, and the real folders that they have listed, since the last call.
-pub(crate) fn take_inputs(kernel: &mut Kernel) -> Vec<PathBuf> {
-    std::mem::take(&mut kernel.io.inputs.unreported)
+/// Adds to the output of a recorded run what the host has asked the real machine in this step.
+fn report_lookups(kernel: &mut Kernel) {
+    for lookup in std::mem::take(&mut kernel.io.real_files.unreported) {
+        if let Lookup::SystemFile(path) | Lookup::Listing(path) | Lookup::Content(path) = &lookup {
+            kernel.output.record("inputs", &kernel.io.real_files.absolute(path.as_ref()));
+        }
+        kernel.output.record("lookups", &lookup);
+    }
 }

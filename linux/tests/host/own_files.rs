@@ -56,12 +56,12 @@ fn a_disk_that_is_full_refuses_only_new_blocks() {
 
 #[test]
 fn real_files_cannot_be_changed_and_show_nothing_that_varies() {
-    let folder = tempfile::tempdir().expect("a folder can be made");
+    let folder = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).expect("a folder can be made");
     let real = |name: &str| folder.path().join(name);
     let command = format!(
-        "set +e; exec 2>/dev/null; cd '{}'; ls -f; stat -c '%i %Y %u' a b
+        "set +e; exec 2>/dev/null; cd $OLDPWD/{}; ls -f; stat -c '%i %Y %u' a b
          echo x > a; echo x > c; rm b; mv a d; chmod 0 a; touch a; mkdir e; cat a b",
-        folder.path().display()
+        folder.path().file_name().expect("it has a name").display()
     );
     let logs = [["a", "b"], ["b", "a"]].map(|names| {
         for name in names {
@@ -75,31 +75,6 @@ fn real_files_cannot_be_changed_and_show_nothing_that_varies() {
     assert!(logs[0][4].contains(" 1577836800 "), "{logs:?}");
     assert_eq!(logs[0][6..], ["a", "b"]);
     assert_eq!(folder.path().read_dir().expect("the folder is there").count(), 2);
-}
-
-#[test]
-fn a_leftover_in_the_real_tmp_that_is_in_the_way_is_named() {
-    for parent in ["/tmp", "/var/tmp"] {
-        let file = tempfile::NamedTempFile::new_in(parent).expect("a file can be made");
-        let folder = tempfile::tempdir_in(parent).expect("a folder can be made");
-        let (file, folder) = (file.path().display(), folder.path().display());
-        for (path, command) in [
-            (&file, "cat $P; echo 1 >$P"),
-            (&file, "test -e $P; mkdir $P"),
-            (&folder, "test -e $P; touch $P"),
-            (&folder, "test -d $P || mkdir $P; echo 1 >$P/pid"),
-        ] {
-            let last = run(&format!("P={path}; {command}"), 1).last;
-            let cause = format!("{path}, which exists on the real machine");
-            assert!(
-                last["unsupported"].as_str().is_some_and(|text| text.contains(&cause)),
-                "{command}: {last}"
-            );
-        }
-        for before in ["true", "rm -f $P"] {
-            assert_eq!(run(&format!("P={file}; {before}; echo 1 >$P; cat $P"), 1).log, ["1"], "{before}");
-        }
-    }
 }
 
 #[test]

@@ -37,6 +37,9 @@ pub struct Commands {
     /// The real path of the file.
     #[schemars(skip)]
     pub path: String,
+    /// The file with the [`PackedInputs`](crate::inputs::PackedInputs) that take the place of all real files.
+    #[schemars(skip)]
+    pub packed_inputs: Option<PathBuf>,
     /// Whether the file has `workloads`.
     #[schemars(skip)]
     pub has_workloads: bool,

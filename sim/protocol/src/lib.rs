@@ -11,3 +11,4 @@ pub mod process_end;
 pub mod host;
 pub mod workloads;
 pub mod commands;
+pub mod inputs;

@@ -125,12 +125,15 @@ pub(in crate::io) fn link(kernel: &mut Kernel, inode: &Rc<Inode>, place: &Place)
 }
 
 /// Checks that a name may go, if it must be that of a directory or must not.
-fn check_removal(place: &Place, inode: &Inode, wants_directory: bool) -> Result<()> {
-    check_directory(place)?;
+fn check_removal(place: &Place, inode: &Rc<Inode>, wants_directory: bool) -> Result<()> {
+    let is_of_real_tmp = super::real_tmp::entry_with(inode).is_some();
+    if !is_of_real_tmp {
+        check_directory(place)?;
+    }
     match &inode.body {
         Body::Directory(_) if !wants_directory => Err(Errno::ISDIR.into()),
         Body::Directory(directory) => {
-            require(directory.source.is_none(), Errno::BUSY)?;
+            require(directory.source.is_none() || is_of_real_tmp, Errno::BUSY)?;
             require(directory.entries.borrow().is_empty(), Errno::NOTEMPTY)
         }
         _ => require(!wants_directory, Errno::NOTDIR),

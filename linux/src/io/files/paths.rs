@@ -1,7 +1,8 @@
 //! Finds the file that a path names.
 
 use super::inode::{Body, Inode, Name};
-use super::inputs::refuse_leftover;
+use super::own_folder::on_real_path;
+use super::real_tmp::refuse_leftover;
 use crate::io::errors::require;
 use crate::kernel::Kernel;
 use crate::outcome::{Errno, Result};
@@ -103,7 +104,10 @@ fn step(
         b".." => Some(directory.parent()),
         // A new file in /tmp does not collide with what the real machine happens to have there.
         _ if lookup.creates && directory.volume.is_writable() => entries.borrow().get(name).cloned(),
-        _ => child(kernel, &directory, name),
+        _ => {
+            let found = child(kernel, &directory, name);
+            on_real_path(kernel, &directory, name, found.as_ref()).or(found)
+        }
     };
     match inode.as_ref().filter(|_| lookup.follows_link).map(|inode| &inode.body) {
         Some(Body::Link(target)) => {

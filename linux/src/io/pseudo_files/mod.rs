@@ -9,10 +9,11 @@ mod sys;
 
 use super::files::inode::{Body, Device, Directory, Inode};
 use super::files::inputs::RealFolder;
+use super::files::own_folder;
+use super::files::real_tmp::RealTmp;
 use super::files::volume::{Volume, VolumeKind};
 use crate::kernel::Kernel;
 use mounts::{DEV, INPUTS, PROC, RUN, SHARED_MEMORY, SYS, TMP, VAR_TMP};
-use std::path::Path;
 use std::rc::Rc;
 use tree::{add, add_link, directory_for};
 
@@ -34,9 +35,8 @@ pub(super) fn build(kernel: &mut Kernel, data: &Rc<Inode>, seed: u64) -> Rc<Inod
     root.attach(&DATA.path.as_bytes()[1..], data);
     let dev = mount(kernel, DEV.path, Volume::new(VolumeKind::Inputs, DEV.device, 0), 0o755, empty());
     add_devices(kernel, &dev);
-    // Users keep programs in the real /tmp. What else is there does not show in a listing.
     for place in [TMP, VAR_TMP] {
-        let real = RealFolder::new(real_root.join(&place.path[1..]), &inputs).unlisted();
+        let real = RealTmp::new(RealFolder::new(real_root.join(&place.path[1..]), &inputs));
         mount(kernel, place.path, Volume::scratch(place.device), 0o1777, Body::directory_of(real));
     }
     for place in [RUN, SHARED_MEMORY] {
@@ -50,6 +50,7 @@ pub(super) fn build(kernel: &mut Kernel, data: &Rc<Inode>, seed: u64) -> Rc<Inod
     let sys = mount(kernel, SYS.path, Volume::new(VolumeKind::Sys, SYS.device, 0), 0o555, empty());
     sys::add_files(kernel, &sys);
     etc::add_files(kernel, &root);
+    own_folder::show(kernel, &root);
     root
 }
 
@@ -69,12 +70,4 @@ fn add_devices(kernel: &mut Kernel, dev: &Rc<Inode>) {
     for (name, target) in [("fd", ""), ("stdin", "/0"), ("stdout", "/1"), ("stderr", "/2")] {
         add_link(kernel, dev, name, &format!("/proc/self/fd{target}"));
     }
-}
-
-/// Makes a real folder visible at its own absolute path.
-pub(super) fn show_folder(kernel: &mut Kernel, root: &Rc<Inode>, real: &Path) {
-    let (directory, name) = directory_for(kernel, root, real.as_os_str().as_encoded_bytes());
-    let body = Body::directory_of(RealFolder::new(real.to_owned(), &root.volume));
-    directory
-        .attach(name, &Rc::new(Inode::below(&directory, &root.volume, name, libc::S_IFDIR | 0o755, body)));
 }

@@ -282,6 +282,7 @@ impl ProcessSystem {
         let (mut report, mut recording) = self.kind.run(connection, scenario, random, settings);
         let mut connection = connection.borrow_mut();
         recording.internal_mut().inputs = std::mem::take(&mut connection.inputs);
+        recording.internal_mut().lookups = std::mem::take(&mut connection.lookups);
         // After a surplus line, each output was taken for that of a later input: no other verdict can be trusted.
         if let Err(violation) = connection.finish() {
             let found = FoundViolation::new(violation.into(), Time::ZERO + report.virtual_time, report.steps);

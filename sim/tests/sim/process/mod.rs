@@ -7,6 +7,7 @@ mod declarations;
 mod ends;
 mod facts_and_properties;
 mod conformance;
+mod folders;
 mod harm;
 mod known_causes;
 mod limits;

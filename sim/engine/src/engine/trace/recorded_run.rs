@@ -9,6 +9,7 @@ use crate::engine::network::Owner;
 use crate::interface::replica::Firing;
 use crate::scenarios::model::{Action, Expectation};
 use seaworthy_core::types::NodeId;
+use seaworthy_protocol::inputs::Lookup;
 use std::collections::BTreeSet;
 
 /// All events of a run. Empty unless recording was requested.
@@ -55,6 +56,8 @@ pub struct InternalRecording {
     pub omitted: Omitted,
     /// The paths of the real files and folders that the hosts have read.
     pub inputs: BTreeSet<String>,
+    /// All that the hosts of each system file have asked about real files.
+    pub lookups: BTreeSet<(Version, Lookup)>,
     /// The most file operations that one `file_fault` has counted. It is known without a recording, too.
     pub file_operations: u32,
 }

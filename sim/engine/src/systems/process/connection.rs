@@ -15,6 +15,7 @@ use crate::base::version::Version;
 use crate::engine::breakpoint;
 use crate::interface::host::HostId;
 use seaworthy_core::types::NodeId;
+use seaworthy_protocol::inputs::Lookup;
 use std::collections::BTreeSet;
 use std::mem;
 use std::sync::Arc;
@@ -69,6 +70,7 @@ pub struct Connection {
     pub stderr: Vec<String>,
     /// What the hosts have read of the real machine.
     pub inputs: BTreeSet<String>,
+    pub lookups: BTreeSet<(Version, Lookup)>,
     placement: Placement,
     has_failed_in_batch: bool,
     /// A mistake that an SDK has reported of itself. It has stopped the run like a violation.
@@ -130,6 +132,7 @@ impl Connection {
             reports_votes: [false; 2],
             stderr: Vec::new(),
             inputs: BTreeSet::new(),
+            lookups: BTreeSet::new(),
             placement: if hello.server.is_some() { Placement::ProcessPerStart } else { placement },
             has_failed_in_batch: false,
             internal_error: None,

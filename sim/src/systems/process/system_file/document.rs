@@ -27,8 +27,6 @@ impl<'a> Document<'a> {
         let host = &mut keys.host;
         host.path = path.to_string_lossy().into_owned();
         host.folder = path.parent().unwrap_or(path).to_owned();
-        host.root = host.root.take().map(|root| host.folder.join(root));
-        host.root = host.root.take().map(|root| root.canonicalize().unwrap_or(root));
         host.has_workloads = !keys.workloads.is_null();
         if host.has_clients() && !host.has_workloads {
             host.guarantee.get_or_insert(Guarantee::Linearizability);

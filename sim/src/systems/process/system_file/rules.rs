@@ -238,7 +238,8 @@ impl Rules<'_> {
                 );
             }
         }
-        if let Some(root) = self.commands.root.as_ref().filter(|root| !root.is_dir()) {
+        let root = self.commands.root.as_ref().map(|root| self.commands.folder.join(root));
+        if let Some(root) = root.filter(|root| self.commands.packed_inputs.is_none() && !root.is_dir()) {
             let help = "name the folder of an unpacked image, relative to this file";
             self.add(self.key("root"), format!("{} is no folder", root.display()), help);
         }

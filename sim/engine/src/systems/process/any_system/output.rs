@@ -11,6 +11,7 @@ use crate::systems::process::json_commands::Versions;
 use crate::systems::process::line::{error_or_invalid, invalid, parse_fast};
 use crate::systems::process::own_properties::Unmet;
 use crate::systems::process::shared_fields::{Number, or_default};
+use seaworthy_protocol::inputs::Lookup;
 use serde::de::Error;
 use serde::{Deserialize, Deserializer};
 use serde_json::value::RawValue;
@@ -54,6 +55,8 @@ pub struct NodeOutput {
     pub(super) log: Vec<String>,
     #[serde(default, deserialize_with = "or_default")]
     pub(super) inputs: Vec<String>,
+    #[serde(default, deserialize_with = "or_default")]
+    pub(super) lookups: Vec<Lookup>,
     exit: Option<ExitJson>,
     #[serde(default, deserialize_with = "or_default")]
     is_setup_error: bool,

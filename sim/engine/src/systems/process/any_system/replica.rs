@@ -4,6 +4,7 @@ use super::output::{Message, NodeOutput, Record, Reply};
 use crate::base::capabilities::{Capabilities, Shows};
 use crate::base::observation::View;
 use crate::base::property::{Property, Violation};
+use crate::base::version::Version;
 use crate::interface::host::{Call, HostEvent, HostId};
 use crate::interface::replica::guarantees::{ClientCommand, CommandAndAnswer, Guarantees};
 use crate::interface::replica::{Boot, Effects, Input, InputOf, MessageFacts, Replica, ReplyOf};
@@ -33,6 +34,7 @@ pub struct AnyReplica {
     connection: Rc<RefCell<Connection>>,
     hello: Arc<Hello>,
     id: NodeId,
+    version: Version,
     annotator: Annotator,
     deadline: Instant,
     leads: bool,
@@ -90,6 +92,7 @@ impl Replica for AnyReplica {
             hello: connection.borrow_mut().choose_program(boot.config.id, boot.version),
             connection: Rc::clone(connection),
             id: boot.config.id,
+            version: boot.version,
             annotator: Annotator::default(),
             deadline: Instant::NEVER,
             leads: false,
@@ -257,6 +260,8 @@ impl AnyReplica {
         self.versions = output.versions.or(self.versions.take());
         if self.hello.server.is_some() {
             self.connection.borrow_mut().inputs.extend(output.inputs);
+            let lookups = output.lookups.into_iter().map(|lookup| (self.version, lookup));
+            self.connection.borrow_mut().lookups.extend(lookups);
             effects.calls.extend(output.log.into_iter().map(|line| Call::Print { line }));
             effects.calls.extend(output.hash.map(|hash| Call::Fingerprint { hash: hash.0 }));
             effects.calls.extend(output.calls);

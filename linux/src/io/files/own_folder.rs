@@ -1,0 +1,88 @@
+//! The folder of the system file and those above it, at [their fixed paths](crate::shown_folder).
+
+use super::inode::{Body, Directory, Inode, Name, Source};
+use super::inputs::RealFolder;
+use crate::kernel::Kernel;
+use crate::shown_folder::{self, LEVELS, STEP, TOP, is_tmp};
+use std::cell::OnceCell;
+use std::ffi::OsStr;
+use std::os::unix::ffi::OsStrExt;
+use std::path::{Path, PathBuf};
+use std::rc::Rc;
+
+struct Level {
+    /// 0 for the folder itself, 1 for its parent, and so on.
+    height: usize,
+    /// `None` at the root and above it, whose entries are those of the host's root.
+    real: Option<RealFolder>,
+    /// No listing has it.
+    below: OnceCell<Rc<Inode>>,
+}
+
+pub(in crate::io) fn show(kernel: &Kernel, root: &Rc<Inode>) {
+    let name = &TOP.as_bytes()[1..];
+    root.attach(name, &level(kernel, root, name, LEVELS));
+}
+
+fn level(kernel: &Kernel, above: &Rc<Inode>, name: &[u8], height: usize) -> Rc<Inode> {
+    let path = if height == 0 { ".".into() } else { PathBuf::from_iter(vec![".."; height]) };
+    let real = kernel.io.real_files.absolute(&path).parent().map(|_| RealFolder::new(path, &above.volume));
+    let body = Body::directory_of(Level { height, real, below: OnceCell::new() });
+    Rc::new(Inode::below(above, &above.volume, name, libc::S_IFDIR | 0o755, body))
+}
+
+impl Source for Level {
+    fn find(&self, kernel: &mut Kernel, directory: &Rc<Inode>, name: &[u8]) -> Option<Rc<Inode>> {
+        if 0 < self.height && name == STEP.as_bytes() {
+            return Some(Rc::clone(
+                self.below.get_or_init(|| level(kernel, directory, name, self.height - 1)),
+            ));
+        }
+        let Some(real) = &self.real else {
+            super::paths::child(kernel, &kernel.io.root(), name)?;
+            let link = Body::Link([b"/", name].concat());
+            return Some(Rc::new(Inode::below(
+                directory,
+                &directory.volume,
+                name,
+                libc::S_IFLNK | 0o777,
+                link,
+            )));
+        };
+        real.find(kernel, directory, name)
+    }
+
+    fn names(&self, kernel: &mut Kernel) -> Vec<Name> {
+        match &self.real {
+            Some(real) if is_tmp(&kernel.io.real_files.absolute(&real.path)) => Vec::new(),
+            Some(real) => real.names(kernel),
+            None => RealFolder::new(kernel.machine.root.clone(), &kernel.io.root().volume).names(kernel),
+        }
+    }
+}
+
+/// Commands may name the folder by its real path, even if an image or a folder of the host covers that. This is what `name` then
+/// stands for, in place of `found`. No listing has it, so other runs do not depend on the real path.
+pub(super) fn on_real_path(
+    kernel: &Kernel,
+    directory: &Rc<Inode>,
+    name: &[u8],
+    found: Option<&Rc<Inode>>,
+) -> Option<Rc<Inode>> {
+    let folder = &kernel.io.real_files.folder;
+    let is_covered = || {
+        kernel.machine.root != Path::new("/") || ["/run", "/dev"].iter().any(|own| folder.starts_with(own))
+    };
+    if !folder.iter().any(|part| part.as_bytes() == name) || !is_covered() || folder.starts_with("/data") {
+        return None;
+    }
+    let path = Path::new(OsStr::from_bytes(&directory.path())).join(OsStr::from_bytes(name));
+    let (mode, body) = if path == *folder && found.is_none_or(|found| !found.volume.is_writable()) {
+        (libc::S_IFLNK | 0o777, Body::Link(shown_folder::path_of(folder, &kernel.machine.root).into()))
+    } else if folder.starts_with(&path) && found.is_none_or(|found| !found.is_directory()) {
+        (libc::S_IFDIR | 0o755, Body::Directory(Directory::default()))
+    } else {
+        return None;
+    };
+    Some(Rc::new(Inode::below(directory, &kernel.io.root().volume, name, mode, body)))
+}

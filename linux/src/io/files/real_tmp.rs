@@ -1,0 +1,145 @@
+//! What shows of the real `/tmp` and `/var/tmp`. Users keep programs there, but a server that has run natively also leaves its
+//! data, locks and process ids there. An entry shows, by its name only, if it has a program or is [`Wanted`].
+
+use super::inode::{Inode, Name, Source};
+use super::inputs::RealFolder;
+use super::volume::VolumeKind;
+use crate::kernel::Kernel;
+use crate::outcome::{Result, unsupported};
+use crate::shown_folder::is_tmp;
+use seaworthy_protocol::commands::Commands;
+use seaworthy_protocol::inputs::names_in;
+use std::cell::RefCell;
+use std::collections::{BTreeSet, VecDeque};
+use std::ffi::OsStr;
+use std::io::Read;
+use std::os::unix::ffi::OsStrExt;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+use std::rc::Rc;
+
+/// The extensions of programs that need no right to be executed.
+const PROGRAMS: &str = "awk bash beam cjs class dll egg exs jar java js lua mjs php pl pm py pyc pyz rb sh so tcl ts war wasm whl";
+/// Those of files with settings.
+const SETTINGS: &str = "cfg cnf conf config crt env ini json key pem properties sql toml xml yaml yml";
+/// A folder with more entries is not searched to its end, and shows.
+const SEARCHED_MAX: usize = 20_000;
+
+/// The entries that show whatever they hold: those with the system file, with settings that it names, or with the target of a real link.
+#[derive(Default)]
+pub(in crate::io) struct Wanted(BTreeSet<PathBuf>);
+
+pub(in crate::io) struct RealTmp {
+    folder: RealFolder,
+    /// The entries in which no program was found.
+    hidden: RefCell<BTreeSet<PathBuf>>,
+}
+
+impl Wanted {
+    pub(in crate::io) fn of(commands: &Commands) -> Self {
+        let mut wanted = Self::default();
+        wanted.add(&commands.folder);
+        wanted.add_settings(&serde_json::json!(commands));
+        wanted
+    }
+
+    pub(super) fn add(&mut self, path: &Path) {
+        self.0.extend(path.ancestors().find(|path| path.parent().is_some_and(is_tmp)).map(Path::to_owned));
+    }
+
+    fn add_settings(&mut self, keys: &serde_json::Value) {
+        let values = keys.as_object().into_iter().flat_map(|table| table.values());
+        values.chain(keys.as_array().into_iter().flatten()).for_each(|value| self.add_settings(value));
+        let is_separator = |next: char| next.is_whitespace() || "\"'`=:;,@<>()|&".contains(next);
+        let words = keys.as_str().unwrap_or_default().split(is_separator).map(Path::new);
+        words.filter(|word| has_extension(word, SETTINGS)).for_each(|word| self.add(word));
+    }
+}
+
+impl RealTmp {
+    pub(in crate::io) fn new(folder: RealFolder) -> Self {
+        Self { folder, hidden: RefCell::default() }
+    }
+
+    fn shows(&self, kernel: &mut Kernel, path: PathBuf) -> bool {
+        if let Some(is_packed) = kernel.io.real_files.is_packed(&path) {
+            return is_packed;
+        }
+        let is_own = !is_tmp(&self.folder.path) || self.folder.path == kernel.io.real_files.folder;
+        if is_own || kernel.io.wanted_in_tmp.0.contains(&path) {
+            return true;
+        } else if self.hidden.borrow().contains(&path) || !path.exists() {
+            return false;
+        } else if has_program(&path) {
+            return true;
+        }
+        let note = format!(
+            "the real {} is hidden; if it is an input, move it beside the system file",
+            path.display()
+        );
+        kernel.output.record("notes", &note);
+        self.hidden.borrow_mut().insert(path);
+        false
+    }
+}
+
+impl Source for RealTmp {
+    fn find(&self, kernel: &mut Kernel, directory: &Rc<Inode>, name: &[u8]) -> Option<Rc<Inode>> {
+        let path = self.folder.path.join(OsStr::from_bytes(name));
+        self.shows(kernel, path).then(|| self.folder.find(kernel, directory, name))?
+    }
+
+    fn names(&self, _: &mut Kernel) -> Vec<Name> {
+        Vec::new()
+    }
+}
+
+fn has_program(top: &Path) -> bool {
+    let mut waiting = VecDeque::from([top.to_owned()]);
+    for _ in 0..SEARCHED_MAX {
+        let Some(path) = waiting.pop_front() else { return false };
+        let Ok(real) = path.metadata() else { continue };
+        if real.is_dir() {
+            waiting.extend(names_in(&path).iter().map(|name| path.join(name)));
+        } else if real.is_file()
+            && (real.mode() & 0o111 != 0 || has_extension(&path, PROGRAMS) || begins_as_program(&path))
+        {
+            return true;
+        }
+    }
+    true
+}
+
+fn has_extension(path: &Path, extensions: &str) -> bool {
+    path.extension().is_some_and(|found| extensions.split(' ').any(|extension| found == extension))
+}
+
+fn begins_as_program(path: &Path) -> bool {
+    let mut start = [0; 4];
+    std::fs::File::open(path).and_then(|mut file| file.read_exact(&mut start)).is_ok()
+        && matches!(&start, b"\x7fELF" | [b'#', b'!', ..])
+}
+
+/// The entry of the real `/tmp` to which a file belongs. It may be a leftover with a program, so a host can remove its files from view.
+pub(super) fn entry_with(inode: &Rc<Inode>) -> Option<Rc<Inode>> {
+    let ancestors = std::iter::successors(Some(Rc::clone(inode)), |inode| inode.place.borrow().0.clone());
+    let mut inputs = ancestors.take_while(|inode| inode.volume.kind == VolumeKind::Inputs);
+    inputs.find(|inode| inode.parent().volume.is_writable())
+}
+
+/// Ends the run if a program creates a file in or over `inode`, and that is a leftover which shows. The error of a read-only file
+/// would look like the program's own failure. A folder with inputs is no leftover.
+pub(super) fn refuse_leftover(kernel: &Kernel, inode: &Rc<Inode>) -> Result<()> {
+    let Some(top) = entry_with(inode) else { return Ok(()) };
+    let (path, files) = (top.path(), &kernel.io.real_files);
+    let real = kernel.machine.root.join(OsStr::from_bytes(&path[1..]));
+    if files.folder.starts_with(OsStr::from_bytes(&path))
+        || top.is_directory() && files.has_opened_below(&real)
+    {
+        return Ok(());
+    }
+    Err(unsupported(format!(
+        "a write to {}, which exists on the real machine: remove it there, or use a path in /run",
+        files.absolute(&real).display()
+    )))
+}

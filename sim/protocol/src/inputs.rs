@@ -1,0 +1,110 @@
+//! All that a host of Linux programs learns from the files of the real machine.
+//!
+//! A relative path begins at the folder of the system file, so it stays the same when that folder moves.
+
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::ffi::OsString;
+use std::fs::{File, Metadata};
+use std::io::Read;
+use std::path::{Component, Path, PathBuf};
+use std::time::UNIX_EPOCH;
+
+/// The simulator saves failures there, which must not change the runs after them.
+const UNLISTED: &str = "seaworthy.out";
+
+/// An item of the field `lookups` of an output.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Lookup {
+    /// The absolute path of the system file.
+    SystemFile(String),
+    /// The host has asked for the [`Entry`] at this path.
+    Entry(String),
+    /// It has listed this folder.
+    Listing(String),
+    /// It has tried to open this file.
+    Content(String),
+}
+
+/// What a program can learn about a real path without opening it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Entry {
+    /// Also a device, a pipe or a socket.
+    Missing,
+    /// A folder.
+    Folder,
+    /// A symbolic link, with its target.
+    Link(PathBuf),
+    /// A regular file.
+    File {
+        /// Its permissions, without the right of others to write.
+        mode: u32,
+        /// In bytes.
+        size: u64,
+        /// Of a Python source whose cached bytecode records it, in seconds since 1970. With any other time, Python would compile each
+        /// module at each start.
+        time: Option<u32>,
+    },
+}
+
+/// The answers to the lookups of a packed run, by their paths.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub struct PackedInputs {
+    /// For [`Lookup::Entry`].
+    pub entries: BTreeMap<String, Entry>,
+    /// For [`Lookup::Listing`].
+    pub listings: BTreeMap<String, Vec<String>>,
+    /// For [`Lookup::Content`]: the number that names the file with the bytes; `None` if the user had no right to read them.
+    pub contents: BTreeMap<String, Option<usize>>,
+}
+
+impl Entry {
+    /// Asks the real machine.
+    pub fn at(path: &Path) -> Self {
+        match path.symlink_metadata() {
+            Ok(real) if real.is_dir() => Self::Folder,
+            Ok(real) if real.is_symlink() => path.read_link().map_or(Self::Missing, Self::Link),
+            Ok(real) if real.is_file() => {
+                #[cfg(unix)]
+                let mode = std::os::unix::fs::MetadataExt::mode(&real) & 0o755;
+                #[cfg(not(unix))]
+                let mode = 0o755;
+                Self::File { mode, size: real.len(), time: time_in_bytecode(path, &real) }
+            }
+            _ => Self::Missing,
+        }
+    }
+}
+
+/// The sorted names in a real folder.
+pub fn names_in(folder: &Path) -> Vec<OsString> {
+    let entries = folder.read_dir().into_iter().flatten().flatten();
+    let mut names = Vec::from_iter(entries.map(|entry| entry.file_name()).filter(|name| name != UNLISTED));
+    names.sort();
+    names
+}
+
+/// The absolute form of a path. `folder` has no links, so each `..` at the start of the path removes one of its names.
+pub fn real_path(folder: &Path, path: &Path) -> PathBuf {
+    let (mut real, mut parts) = (folder.to_owned(), path.components().peekable());
+    parts.next_if_eq(&Component::CurDir);
+    while parts.next_if_eq(&Component::ParentDir).is_some() {
+        real.pop();
+    }
+    real.extend(parts);
+    real
+}
+
+fn time_in_bytecode(path: &Path, real: &Metadata) -> Option<u32> {
+    let stem = path.file_name()?.to_str()?.strip_suffix(".py")?;
+    let time = real.modified().ok()?.duration_since(UNIX_EPOCH).ok()?.as_secs() as u32;
+    let cache = path.with_file_name("__pycache__");
+    let records_time = |minor: u32| {
+        let mut header = [0; 12];
+        let file = File::open(cache.join(format!("{stem}.cpython-3{minor}.pyc")));
+        file.and_then(|mut file| file.read_exact(&mut header)).is_ok() && header[8..] == time.to_le_bytes()
+    };
+    (cache.is_dir() && (8..20).any(records_time)).then_some(time)
+}
