@@ -8,6 +8,7 @@ use crate::base::time::{Span, Time};
 use crate::base::workloads::Kind;
 use seaworthy_core::Application;
 use seaworthy_core::types::{Bytes, NodeId};
+use seaworthy_protocol::workloads::OperationType;
 use std::collections::BTreeMap;
 
 /// Draws the commands of one run.
@@ -121,8 +122,8 @@ pub trait CommandSource<A: Application> {
 pub struct OldKey {
     pub(crate) kind: Kind,
     pub(crate) key: String,
-    /// The `type` of one of the workload's optional operations; `None` for its usual update.
-    pub(crate) operation: Option<&'static str>,
+    /// One of the workload's optional operations; `None` for its usual update.
+    pub(crate) operation: Option<OperationType>,
 }
 
 /// What may keep a request waiting.

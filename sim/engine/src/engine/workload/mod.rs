@@ -14,6 +14,7 @@ mod generator;
 mod application_commands;
 mod of_servers;
 mod roll_call;
+mod retries;
 
 pub(crate) use application_commands::{ApplicationCommands, Generate, mostly_small};
 pub(crate) use command_source::{CommandSource, HoldUps, Wanted};
@@ -317,7 +318,7 @@ impl<A: Application> Shared<A> {
 
     /// The node after `node`, and the first after the last one.
     fn next_node(&self, node: NodeId) -> NodeId {
-        self.nodes.iter().copied().find(|next| node < *next).unwrap_or(self.nodes[0])
+        retries::next_node(&self.nodes, node)
     }
 }
 

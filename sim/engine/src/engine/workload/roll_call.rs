@@ -4,6 +4,7 @@
 //! step, so a run in which every node has answered ends as it would without this module.
 
 use super::command_source::OldKey;
+use super::retries::{Backoff, next_node};
 use crate::base::declaration::Declaration;
 use crate::base::history::ClientId;
 use crate::base::node_sets::{Nodes, members, only};
@@ -16,8 +17,8 @@ use crate::scenarios::Scenario;
 use seaworthy_core::types::NodeId;
 use std::collections::VecDeque;
 
-/// The first pause before a call is repeated, and the longest.
-const PAUSES: (Span, Span) = (Span::millis(50), Span::seconds(2));
+/// The pauses before a call is repeated.
+const BACKOFF: Backoff = Backoff::up_to(Span::seconds(2));
 
 /// The most characters of a key in a violation.
 const KEY_MAX: usize = 60;
@@ -74,7 +75,7 @@ pub(super) struct Call {
     began: Time,
     /// `None` unless a pause is due.
     pause: Option<Span>,
-    next_pause: Span,
+    backoff: Backoff,
 }
 
 #[derive(Clone, PartialEq, Eq)]
@@ -236,11 +237,9 @@ impl RollCall {
             self.lost |= if call.purpose == Purpose::SilentNode { only(call.node) } else { 0 };
             self.given_up.push(call);
         } else {
-            call.pause = Some(call.next_pause);
-            call.next_pause = Span(2 * call.next_pause.0).min(PAUSES.1);
+            call.pause = Some(call.backoff.next_pause());
             if call.purpose != Purpose::SilentNode {
-                call.node =
-                    self.nodes.iter().copied().find(|next| call.node < *next).unwrap_or(self.nodes[0]);
+                call.node = next_node(&self.nodes, call.node);
             }
             self.current.insert(client, call);
         }
@@ -254,7 +253,7 @@ impl RollCall {
         let calls = std::mem::take(&mut self.given_up);
         let (Call { node, service, purpose, .. }, patience) = (calls.first()?, self.patience);
         if let Purpose::OldKey(OldKey { key, operation, .. }) = purpose {
-            let operation = operation.map_or_else(|| service.to_string(), str::to_owned);
+            let operation = operation.map_or_else(|| service.to_string(), |it| it.row().name.to_owned());
             let detail = format!(
                 "after the last fault, no node has answered a `{operation}` of the old key {} for {patience}, although updates of new keys \
                  were answered",
@@ -296,6 +295,6 @@ impl RollCall {
 
 impl Call {
     fn new(node: NodeId, service: Service, purpose: Purpose) -> Self {
-        Self { node, service, purpose, began: Time::ZERO, pause: None, next_pause: PAUSES.0 }
+        Self { node, service, purpose, began: Time::ZERO, pause: None, backoff: BACKOFF }
     }
 }

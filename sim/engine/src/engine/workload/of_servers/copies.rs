@@ -2,13 +2,12 @@
 //!
 //! After two concurrent writes, either value is a right answer, so no single read shows that two copies differ for good.
 
+use super::BACKOFF;
 use crate::base::sorted_map::{SortedMap, SortedSet};
 use crate::base::time::{Span, Time};
 use crate::base::workloads::{Answer, Kind};
+use crate::engine::workload::retries::Backoff;
 use seaworthy_core::types::NodeId;
-
-/// The first pause before a key is read again, and the longest.
-const PAUSES: (Span, Span) = (Span::millis(50), Span::seconds(5));
 
 pub(super) struct Copies {
     /// The workloads whose copies are compared.
@@ -16,8 +15,8 @@ pub(super) struct Copies {
     answers: SortedMap<(Kind, String), SortedMap<NodeId, Answer>>,
     /// When the first difference was found.
     since: Option<Time>,
-    /// The key of the last round, and the pause before it.
-    last_round: Option<((Kind, String), Span)>,
+    /// The key of the last round, and the pauses before its next ones.
+    last_round: Option<((Kind, String), Backoff)>,
 }
 
 /// One key is read again at these nodes.
@@ -53,11 +52,8 @@ impl Copies {
         };
         let name = self.answers.iter().find(|(_, answers)| differ(answers))?.0.clone();
         let nodes = self.answers.remove(&name)?.keys().copied().collect();
-        let pause = match self.last_round.take() {
-            Some((last, pause)) if last == name => Span(2 * pause.0).min(PAUSES.1),
-            _ => PAUSES.0,
-        };
-        self.last_round = Some((name.clone(), pause));
+        let same_key = self.last_round.take().filter(|(last, _)| *last == name);
+        let pause = self.last_round.insert(same_key.unwrap_or((name.clone(), BACKOFF))).1.next_pause();
         let has_time = now < *self.since.get_or_insert(now) + patience;
         Some(Round { kind: name.0, key: name.1, nodes, pause: has_time.then_some(pause) })
     }

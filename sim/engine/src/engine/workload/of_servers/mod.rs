@@ -8,6 +8,7 @@ mod lost_takes;
 mod drain;
 
 use super::command_source::{Choices, CommandSource, HoldUps, OldKey, ReadBack, Sending, Wanted};
+use super::retries::Backoff;
 use crate::base::declaration::Declaration;
 use crate::base::history::{ClientId, Completion, OperationId};
 use crate::base::property::{PropertyRule, Violation};
@@ -28,8 +29,12 @@ use read_back::LastReads;
 use seaworthy_core::Application;
 use seaworthy_core::types::NodeId;
 use seaworthy_history::workloads::{Checker, Rule};
+use seaworthy_protocol::workloads::OperationType;
 use std::collections::BTreeMap;
 use subscriptions::Subscriptions;
+
+/// The pauses before a read of the read-back is repeated.
+const BACKOFF: Backoff = Backoff::up_to(Span::seconds(5));
 
 /// Above all values that are drawn, and those of the read-back.
 const FIRST_REQUEST: u64 = 30_000_000;
@@ -217,7 +222,7 @@ impl<A: Application> CommandSource<A> for WorkloadCommands<A> {
         // An operation that has never been answered is a mistake of the client, which a warning names.
         self.state
             .old_keys
-            .to_update(&|name| self.state.tries.get(&name).is_some_and(|tries| 0 < tries.succeeded))
+            .to_update(&|it| self.state.tries.get(&it.row().name).is_some_and(|tries| 0 < tries.succeeded))
     }
 
     fn words(&self, command: &A::Command) -> Option<String> {
@@ -281,9 +286,11 @@ impl State {
         let key = |word: &str| old_key.map_or_else(|| format!("{word}0{number}"), |old| old.key.clone());
         let operation = old_key.and_then(|old| old.operation);
         match (service.workload.expect("it is that of a workload"), service.is_update) {
-            _ if operation == Some("delete") => Command::Delete { key: key("k") },
-            _ if operation == Some("cas") => Command::Cas { key: key("k"), from: None, to: value },
-            _ if operation == Some("tombstone") => Command::Tombstone { key: key("ek") },
+            _ if operation == Some(OperationType::Delete) => Command::Delete { key: key("k") },
+            _ if operation == Some(OperationType::Cas) => {
+                Command::Cas { key: key("k"), from: None, to: value }
+            }
+            _ if operation == Some(OperationType::Tombstone) => Command::Tombstone { key: key("ek") },
             (Kind::Register, false) => Command::Read { key: key("k") },
             (Kind::Register, true) => Command::Write { key: key("k"), value },
             (Kind::Counter, false) => Command::ReadCounter { key: key("counter") },

@@ -6,14 +6,14 @@ use crate::base::short_text::first_items;
 use crate::base::sorted_map::SortedMap;
 use crate::base::workloads::{Access, Answer, Command, CommandExt, Kind};
 use crate::engine::workload::command_source::OldKey;
+use seaworthy_protocol::workloads::OperationType;
 use std::cmp::Reverse;
 
 /// The most keys that are updated again, for each way in which their last update has ended.
 const KEYS_PER_ENDING: usize = 8;
 
 /// The updates of a key that a server may lack.
-const OPTIONAL: [(Kind, &str); 3] =
-    [(Kind::Register, "cas"), (Kind::Register, "delete"), (Kind::Log, "tombstone")];
+const OPTIONAL: [OperationType; 3] = [OperationType::Cas, OperationType::Delete, OperationType::Tombstone];
 
 /// About the most characters of the missing updates in a violation.
 const UPDATES_WIDTH: usize = 120;
@@ -93,7 +93,7 @@ impl OldKeys {
     }
 
     /// Some of the keys that may have had an update. The first of a workload also gets each optional operation that `has_worked`.
-    pub(super) fn to_update(&self, has_worked: &dyn Fn(&'static str) -> bool) -> Vec<OldKey> {
+    pub(super) fn to_update(&self, has_worked: &dyn Fn(OperationType) -> bool) -> Vec<OldKey> {
         let names = Vec::from_iter(self.keys.keys());
         let mut order = Vec::from_iter(self.keys.values().map(|key| key.last_update).zip(0..names.len()));
         order.sort_shared();
@@ -105,9 +105,9 @@ impl OldKeys {
             key: key.clone(),
             operation: None,
         }));
-        for (kind, name) in OPTIONAL.into_iter().filter(|(_, name)| has_worked(name)) {
-            let first = updates.iter().find(|update| update.kind == kind).cloned();
-            updates.extend(first.map(|first| OldKey { operation: Some(name), ..first }));
+        for operation in OPTIONAL.into_iter().filter(|it| has_worked(*it)) {
+            let first = updates.iter().find(|update| update.kind == operation.row().workload).cloned();
+            updates.extend(first.map(|first| OldKey { operation: Some(operation), ..first }));
         }
         updates
     }

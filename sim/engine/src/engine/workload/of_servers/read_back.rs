@@ -3,24 +3,22 @@
 //! A read that misses something is repeated. If the server may lag, that goes on for as long as a cluster has to recover. Then
 //! [`Command::Settle`] tells the checker that one more such answer is a loss.
 
-use super::ReadBack;
 use super::copies::Copies;
 use super::drain::Drain;
+use super::{BACKOFF, ReadBack};
 use crate::base::history::{ClientId, Completion};
 use crate::base::property::{PropertyRule, Violation, rule};
 use crate::base::short_text::printable;
 use crate::base::sorted_map::{SortedMap, SortedSet};
 use crate::base::time::{Span, Time};
 use crate::base::workloads::{Access, Answer, Command, CommandExt, Kind, Start};
+use crate::engine::workload::retries::{Backoff, next_node};
 use seaworthy_core::types::NodeId;
 use seaworthy_history::workloads::Rule;
 use std::collections::VecDeque;
 
 /// For how long a missing update is looked for, unless the server may lag. This only tells "stale" from "lost".
 const SHORT_PATIENCE: Span = Span::seconds(2);
-
-/// The first pause before a read is repeated, and the longest.
-const PAUSES: (Span, Span) = (Span::millis(50), Span::seconds(5));
 
 /// After so many operations in a row without an answer, a task is left to the other nodes. The last one for a key goes on.
 const FAILURES_MAX: u32 = 4;
@@ -80,15 +78,14 @@ struct Task {
     insists_since: Option<Time>,
     /// `None` unless a pause is due.
     pause: Option<Span>,
-    next_pause: Span,
+    backoff: Backoff,
 }
 
 impl Task {
     fn new(kind: Kind, key: &str, node: NodeId) -> Self {
-        let (key, next_pause) = (key.to_owned(), PAUSES.0);
         Self {
             kind,
-            key,
+            key: key.to_owned(),
             node,
             is_compared: false,
             has_subscribed: false,
@@ -101,7 +98,7 @@ impl Task {
             insists: false,
             insists_since: None,
             pause: None,
-            next_pause,
+            backoff: BACKOFF,
         }
     }
 
@@ -286,11 +283,10 @@ impl LastReads {
         // A new subscription needs its own time, but a queue has had its time even if a node does not answer.
         task.is_stuck = if has_failed { task.is_stuck && task.kind != Kind::Log } else { !has_news };
         if has_failed || !has_news {
-            task.pause = Some(task.next_pause);
-            task.next_pause = Span(2 * task.next_pause.0).min(PAUSES.1);
+            task.pause = Some(task.backoff.next_pause());
         }
         if task.insists || task.kind == Kind::Queue && !has_news {
-            task.node = self.nodes.iter().copied().find(|next| task.node < *next).unwrap_or(self.nodes[0]);
+            task.node = next_node(&self.nodes, task.node);
         }
         self.current.insert(client, task);
     }

@@ -1,0 +1,31 @@
+//! Where and when a request is repeated.
+
+use crate::base::time::Span;
+use seaworthy_core::types::NodeId;
+
+const FIRST_PAUSE: Span = Span::millis(50);
+
+/// Pauses of which each is twice as long as the one before, up to a limit.
+#[derive(Clone, Copy)]
+pub(super) struct Backoff {
+    next: Span,
+    longest: Span,
+}
+
+impl Backoff {
+    pub(super) const fn up_to(longest: Span) -> Self {
+        Self { next: FIRST_PAUSE, longest }
+    }
+
+    pub(super) fn next_pause(&mut self) -> Span {
+        let pause = self.next;
+        self.next = Span(2 * pause.0).min(self.longest);
+        pause
+    }
+}
+
+/// Of these ascending nodes the one after `node`, or else the first.
+#[inline]
+pub(super) fn next_node(nodes: &[NodeId], node: NodeId) -> NodeId {
+    nodes.iter().copied().find(|next| node < *next).unwrap_or(nodes[0])
+}
