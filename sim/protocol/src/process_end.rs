@@ -26,6 +26,8 @@ pub struct ProcessEnd {
     pub text: String,
     /// What ends with the same cause have in common, in a line.
     pub place: String,
+    /// The file and the line at which it has ended, if they are known.
+    pub source_line: Option<String>,
     /// Whether a call of its host has met a full disk; `None` if the kernel does not say.
     pub met_full_disk: Option<bool>,
 }

@@ -21,7 +21,7 @@ impl fmt::Display for Panic {
     }
 }
 
-const UNKNOWN_LOCATION: &str = "unknown location";
+pub(crate) const UNKNOWN_LOCATION: &str = "unknown location";
 
 thread_local! {
     static CATCHING: Cell<bool> = const { Cell::new(false) };

@@ -6,6 +6,7 @@
 mod table;
 mod names;
 pub mod rule;
+mod subjects;
 mod evidence;
 mod violation;
 pub mod reported;
@@ -13,6 +14,8 @@ pub mod broken_rules;
 
 pub use evidence::{DiskFault, Evidence};
 pub use rule::PropertyRule;
+pub(crate) use subjects::About;
+pub use subjects::{Quoted, Sentence, Subject, Subjects};
 pub(crate) use table::Need;
 pub use table::Property;
 pub use table::{Definition, TABLE};
@@ -139,7 +142,7 @@ impl Unchecked {
         &self,
         rule: &'static PropertyRule,
         node: NodeId,
-        detail: String,
+        detail: impl Into<Sentence>,
     ) -> Result<(), Violation> {
         self.filter_violation(rule.violation(node, detail))
     }

@@ -54,7 +54,7 @@ pub use what_checkers_see::{VISIBILITIES, Visibility};
 use crate::base::capabilities::{Capabilities, CapabilitiesExt};
 use crate::base::declaration::Declaration;
 use crate::base::observation::{Fact, SnapshotFact};
-use crate::base::property::{Property, PropertyRule, Violation, reported, rule};
+use crate::base::property::{Property, PropertyRule, Sentence, Violation, reported, rule};
 use crate::base::quorums::Quorum;
 use general::crash_consistency::CrashConsistency;
 use general::exactly_once::ExactlyOnce;
@@ -370,17 +370,17 @@ impl Checkers {
     /// What the cluster still lacks to have converged, as text for a report: a leader, answers to clients, or a replica
     /// that has caught up. `None` once [`Checkers::has_converged`], which is cheaper.
     pub fn missing_for_convergence(&self) -> Option<String> {
-        self.unmet_liveness_rule().map(|(_, text)| text)
+        self.unmet_liveness_rule().map(|(_, sentence)| sentence.text)
     }
 
     /// The same text, with its rule.
-    pub(crate) fn unmet_liveness_rule(&self) -> Option<(&'static PropertyRule, String)> {
+    pub(crate) fn unmet_liveness_rule(&self) -> Option<(&'static PropertyRule, Sentence)> {
         let missing = self.liveness.missing(self.visible_cluster(), &self.observed.unchecked);
-        let missing = missing.map(|missing| (missing.rule(), missing.to_string()));
+        let missing = missing.map(|missing| (missing.rule(), missing.sentence()));
         missing.or_else(|| Some((rule::MEMBERS_CATCH_UP, self.lagging_node_without_raft_state()?)))
     }
 
-    fn lagging_node_without_raft_state(&self) -> Option<String> {
+    fn lagging_node_without_raft_state(&self) -> Option<Sentence> {
         let is_checked = !self.observed.unchecked.names(rule::MEMBERS_CATCH_UP);
         self.without_raft_state.as_ref().filter(|_| is_checked)?.missing_for_convergence()
     }
@@ -419,6 +419,6 @@ impl Checkers {
 }
 
 #[cold]
-fn violation(property: Property, node: NodeId, detail: String) -> Violation {
+fn violation(property: Property, node: NodeId, detail: Sentence) -> Violation {
     Violation { node: Some(node), ..Violation::new(property, detail) }
 }

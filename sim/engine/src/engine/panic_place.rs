@@ -18,20 +18,19 @@ const ASSERTIONS: &str = "panic panicf panicln fatal fatalf fail assert assertf 
 /// In the text of an exit, the words between its cause and what the process has printed before.
 pub(crate) const EARLIER_LINES: &str = "its lines before that:";
 
-/// `raft.py:12`: the place at the end of the message, or else in the innermost frame of the system's own code.
-pub fn place_of_panic(text: &str) -> Option<String> {
+/// The place of a panic in the text of a released violation, which has no field for it.
+pub fn place_in_violation(text: &str) -> Option<String> {
     // The log before an exit names places that have nothing to do with it.
-    let stack = text.split("\n  input: ").next()?.split(EARLIER_LINES).next()?;
+    place_of_panic(text.split("\n  input: ").next()?.split(EARLIER_LINES).next()?)
+}
+
+/// `raft.py:12`: the place at the end of the message, or else in the innermost frame of the system's own code.
+pub(crate) fn place_of_panic(stack: &str) -> Option<String> {
     let ends = [stack, stack.lines().next()?].map(|text| text.strip_suffix(')')?.rsplit_once(" ("));
     let is_place = |place: &&str| place_in(place).is_some() && place.ends_with(|c: char| c.is_ascii_digit());
     let [of_rust, of_first_line] = ends.map(|end| end.map(|(_, place)| place).filter(is_place));
     let stated = of_rust.filter(|place| place.contains(".rs:")).or(of_first_line);
     stated.map(str::to_owned).or_else(|| place_in_stack(&Vec::from_iter(stack.lines().skip(1))))
-}
-
-/// What the panics of one cause have in common: their place, or else [their message](message_pattern).
-pub fn cause_of_panic(text: &str) -> String {
-    place_of_panic(text).unwrap_or_else(|| message_pattern(text))
 }
 
 /// The first line with `#` for each number; if that is only a word such as `AssertionError`, also the first line of its stack.
@@ -131,7 +130,7 @@ mod tests {
             ("exit code 1: no disk\n    its lines before that:\n    flags.go:93: starting", ""),
             ("no answer from example.org:80\n  input:  {\"file\":\"a.py:1\"}", ""),
         ] {
-            assert_eq!(place_of_panic(text).unwrap_or_default(), place, "{text}");
+            assert_eq!(place_in_violation(text).unwrap_or_default(), place, "{text}");
         }
     }
 }

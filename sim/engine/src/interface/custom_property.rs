@@ -4,7 +4,7 @@ pub use super::faults::{ActiveFault, Faults};
 
 use crate::base::node_role::NodeRole;
 use crate::base::observation::View;
-use crate::base::property::{Property, Violation};
+use crate::base::property::{Property, Sentence, Violation};
 use crate::base::time::Time;
 use seaworthy_core::Application;
 use seaworthy_core::types::NodeId;
@@ -185,7 +185,7 @@ impl<A: Application> CustomCheckers<A> {
                 return true;
             }
             let Some(detail) = check(cluster) else { return when != When::Eventually };
-            first.get_or_insert(Violation::new(*property, detail));
+            first.get_or_insert(Violation::new(*property, Sentence::quoted(detail)));
             true
         });
         first.map_or(Ok(()), Err)

@@ -3,7 +3,7 @@
 use super::crash_notice::CrashNotice;
 use crate::base::property::{PropertyExt, Unchecked};
 use crate::base::safe_text::{path_argument, shell_quoted};
-use crate::engine::report::{FoundViolation, FoundViolationExt, Verdict, headline, run_identity};
+use crate::engine::report::{RunReportExt, Verdict, headline, run_identity};
 use crate::engine::trace::{Recording, RecordingExt, RecordingLimit};
 use crate::output::artifact::long_runs::WHOLE_HISTORY;
 use crate::output::explanation::explain;
@@ -30,7 +30,7 @@ pub(super) fn failure_message(
     let notice = CrashNotice::new();
     notice.set(source.name(), seed);
     if let Some(failure) = Failure::of(source.name(), source.argument(), seed, &outcome) {
-        announce(&failure.notice(outcome.evidence()));
+        announce(&failure.notice(&outcome.evidence()));
     }
     let mut run = ExaminedRun::new(simulator, (source, seed), outcome, Some(WHOLE_HISTORY));
     run.save(out);
@@ -47,7 +47,7 @@ pub(super) fn failure_message(
             .and_then(|folder| save_shrunk(simulator, (&source.scenario(seed), seed), recording, folder));
         let whole = || Some(explanation(Some(source), run.explained()?, recording));
         lines.extend(shrunk.or_else(whole).unwrap_or_default());
-        let breaks_rule = report.violation.as_ref().is_some_and(FoundViolation::can_be_followed);
+        let breaks_rule = report.evidence().can_be_followed();
         lines.extend(violated.filter(|_| breaks_rule).map(|folder| harm_line(simulator.system(), folder)));
     }
     lines.extend(run.advice());

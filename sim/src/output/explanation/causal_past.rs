@@ -3,10 +3,9 @@
 //! An event happened before another one if it came earlier at the same node or client, or sent the message that arrived
 //! there (Lamport 1978).
 
-use super::subjects::Subjects;
 use crate::base::history::ClientId;
 use crate::base::sorted_map::SortedMap;
-use crate::engine::report::{FoundViolation, RunReport};
+use crate::engine::report::{FoundViolation, RunReport, RunReportExt};
 use crate::engine::trace::arrows::sending_lines;
 use crate::engine::trace::{Record, Recording, RecordingExt, TraceEvent, TraceLine};
 use seaworthy_core::types::NodeId;
@@ -14,7 +13,7 @@ use seaworthy_core::types::NodeId;
 /// Number of events in the causal past of the violation: received messages, timeouts, requests, instructions, crashes
 /// and restarts. A model checker calls this the depth.
 pub fn causal_depth(report: &RunReport, recording: &Recording) -> u64 {
-    let past = CausalPast::of(report.violation.as_ref(), recording);
+    let past = CausalPast::of(report.violation.as_ref(), &report.evidence().subjects.nodes, recording);
     let counts = |line: &TraceLine| match line.record {
         Some(
             Record::Delivered { .. }
@@ -41,9 +40,9 @@ pub(super) struct CausalPast {
 
 impl CausalPast {
     /// The past of all events at the nodes that a violation is about.
-    pub(super) fn of(found: Option<&FoundViolation>, recording: &Recording) -> Self {
+    pub(super) fn of(found: Option<&FoundViolation>, nodes: &[NodeId], recording: &Recording) -> Self {
         let trace = &recording.trace;
-        let mut nodes = found.map_or(Vec::new(), |found| Subjects::new(found.node, &found.detail).nodes);
+        let mut nodes = nodes.to_vec();
         if nodes.is_empty() {
             nodes.extend(trace.iter().filter_map(|line| line.node));
         }

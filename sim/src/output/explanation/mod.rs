@@ -42,13 +42,13 @@ use crate::base::history::OperationId;
 use crate::base::property::Property;
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
-use crate::engine::report::RunReport;
+use crate::engine::report::{RunReport, RunReportExt};
 use crate::engine::trace::{Recording, RecordingExt};
 use seaworthy_core::types::NodeId;
 use selection::Rank;
 use std::time::Duration;
 use steps::Steps;
-use subjects::Subjects;
+pub(super) use subjects::subjects_of;
 
 /// The most lines that the steps of an explanation take, unless the facts alone need more.
 const STEP_LINES_MAX: usize = 32;
@@ -112,15 +112,20 @@ impl Explanation {
             None => format!("Property: {}", statement_for(property, !recording.internal().has_own_words)),
         };
         let statement = report.violated().map(labeled).or_else(|| summary::missed(report, recording));
-        let harm_or_rule =
-            |found| property_text::harm_or_rule(found, recording.internal().missing_declaration);
-        let mut notes = Vec::from_iter(report.violation.as_ref().and_then(harm_or_rule));
+        let harm_or_rule = |property| {
+            property_text::harm_or_rule(
+                property,
+                report.evidence().rule,
+                recording.internal().missing_declaration,
+            )
+        };
+        let mut notes = Vec::from_iter(report.violated().and_then(harm_or_rule));
         // The cluster has no part in these.
         if matches!(report.violated(), Some(Property::DeterministicApplication | Property::CompleteEncoding))
         {
             return Self { statement, notes, ..Self::default() };
         }
-        let subjects = Subjects::of(report, recording);
+        let subjects = subjects_of(report, recording);
         notes.extend(versions::notes(report, recording));
         if recording.is_of_server() {
             notes.extend(servers::client_errors::note(report, recording));

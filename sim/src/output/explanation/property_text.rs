@@ -1,7 +1,6 @@
 //! The definitions of the properties as sentences.
 
 use crate::base::property::{Property, PropertyExt, PropertyRule};
-use crate::engine::report::{FoundViolation, FoundViolationExt};
 
 /// The definition of `property` as a sentence, with its source.
 pub fn statement(property: Property) -> String {
@@ -19,11 +18,16 @@ pub(crate) fn statement_for(property: Property, is_raft: bool) -> String {
 
 /// Says whether a violation is a harm or a broken rule. `None` for a custom property, whose author knows that.
 /// With the `declaration`, the same events would be no violation.
-pub(super) fn harm_or_rule(found: &FoundViolation, declaration: Option<&str>) -> Option<String> {
-    found.property.definition()?;
-    match found.broken_rule() {
-        Some(rule) if !found.is_harm() => Some(format!("Broken rule: {}", rule_text(rule, declaration))),
-        _ => found.is_harm().then(|| {
+pub(super) fn harm_or_rule(
+    property: Property,
+    broken: Option<&PropertyRule>,
+    declaration: Option<&str>,
+) -> Option<String> {
+    property.definition()?;
+    let is_harm = PropertyRule::is_harm(property, broken);
+    match broken {
+        Some(rule) if !is_harm => Some(format!("Broken rule: {}", rule_text(rule, declaration))),
+        _ => is_harm.then(|| {
             let advice =
                 declaration.map(|name| format!(" If the system has its own `{name}`, declare them."));
             format!("This violation can affect the users of the system.{}", advice.unwrap_or_default())

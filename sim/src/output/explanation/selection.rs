@@ -136,7 +136,7 @@ impl<'a> Selection<'a> {
         let ends: SortedMap<_, _> =
             essential.filter_map(|(step, _)| Some((steps[*step].node?, steps[*step].line))).collect();
         let past = if ends.is_empty() {
-            CausalPast::of(None, self.run.recording)
+            CausalPast::of(None, &[], self.run.recording)
         } else {
             CausalPast::up_to(ends.clone(), false, self.run.recording)
         };

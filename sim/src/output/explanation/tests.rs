@@ -2,6 +2,7 @@ use super::causal_past::CausalPast;
 use super::steps::{Effect, Fate};
 use super::*;
 use crate::base::history::{Completion, HistoryEvent};
+use crate::base::property::{Quoted, Subjects};
 use crate::base::work_counter::work_of;
 use crate::engine::report::{FoundViolation, MessageCounts};
 use crate::engine::trace::{Detail, Note, RecordingExt, TraceEvent, TraceLine};
@@ -62,7 +63,7 @@ fn a_late_answer_is_explained_by_the_requests_of_its_operation() {
     let text = r#"{"name": "late", "claim": "It holds.", "duration": "3s", "workload": {},
         "expect": [{"that": {"answered_within": "20ms"}}]}"#;
     let (report, recording) = run_recorded(&parse("late.json", text).expect("it is valid"), 0);
-    let operation = Subjects::of(&report, &recording).operations[0].0;
+    let operation = subjects_of(&report, &recording).operations[0].0;
     let text = explain(&report, &recording).join("\n");
     assert!(
         text.contains(&format!("#{operation} asks")) && text.contains(&format!("#{operation} (NotLeader")),
@@ -191,7 +192,7 @@ fn a_line_of_text_at_a_node_is_shown_with_its_step() {
 fn events_without_a_message_to_a_node_are_not_in_its_causal_past() {
     let calm = crate::scenarios::Scenario::named("calm", "Nothing happens.");
     let (report, recording) = run_recorded(&calm, 1);
-    let all = CausalPast::of(None, &recording);
+    let all = CausalPast::of(None, &[], &recording);
     assert!(all.inside.iter().all(|inside| *inside), "without a violation, every line is included");
     let first = recording.trace.iter().position(|line| line.is_role_change()).unwrap();
     let line = &recording.trace[first];
@@ -200,7 +201,7 @@ fn events_without_a_message_to_a_node_are_not_in_its_causal_past() {
     let found = FoundViolation { property, at, step, node: line.node, detail };
     let mut beginning = recording.clone();
     beginning.trace.truncate(first + 1);
-    let past = CausalPast::of(Some(&found), &beginning);
+    let past = CausalPast::of(Some(&found), line.node.as_slice(), &beginning);
     let others = |number: &usize| recording.trace[*number].node != line.node;
     assert!(
         (0..=first).filter(others).all(|number| !past.inside[number]),
@@ -231,7 +232,7 @@ fn subjects_are_read_from_the_notation() {
         operations: vec![OperationId(9)],
         values: vec!["a=5#7".into(), "b?#8".into()],
     };
-    assert_eq!(Subjects::new(Some(NodeId::new(12)), text), expected);
+    assert_eq!(Subjects::of(&[&NodeId::new(12), &Quoted(text)]), expected);
 }
 
 #[test]

@@ -96,6 +96,7 @@ impl PageData {
             lines,
             bands: Vec::new(),
             logs: Vec::new(),
+            named_indexes: Vec::new(),
             progress: Vec::new(),
             states: Vec::new(),
             has_own_words: false,

@@ -28,7 +28,7 @@ function logAt(node, line) {
 function logColumns(logs, room) {
   const last = Math.max(...logs.map((log) => log.last));
   const first = Math.max(1, Math.min(...logs.map((log) => log.snapshot[0])) - 3);
-  const named = [...run.headline.matchAll(/\b(\d+)@\d/g)].map((match) => Number(match[1]));
+  const named = run.named_indexes ?? [];
   const anchors = [...named, ...logs.flatMap((log) => [log.snapshot[0], log.applied, log.commit, log.last])].filter(
     (index) => index > 0,
   );

@@ -61,10 +61,10 @@ function drawArrow(c, { x1, y1, x2, y2 }, colour, outcome, dash = outcome === "a
 // The numbers of a message, such as `prev 7@2 +1`. The colour of the arrow shows the most common kinds.
 function captionArrow(c, arrow, { x1, y1, x2, y2 }) {
   if (arrow[OUTCOME] !== "arrived") return;
-  // The line reads `n1@3 → n2 AppendEntries prev 7@2 +1`.
-  const [kind, ...numbers] = run.lines[arrow[LINE]][TEXT].split(" ").slice(3);
+  const kind = arrow[MESSAGE_KIND];
+  const line = run.lines[arrow[LINE]][TEXT];
   const isCommon = ["AppendEntries", "AppendReply", "RequestVote", "VoteReply"].includes(kind);
-  const text = (isCommon ? numbers : [kind, ...numbers]).join(" ");
+  const text = line.slice(line.indexOf(` ${kind}`) + 1 + (isCommon ? kind.length : 0)).trim();
   const colour = messageInk(kind) === ink.vote ? ink.vote : ink.append;
   [0.5, 0.68, 0.32, 0.8, 0.2].some((share) => {
     const x = x1 + (x2 - x1) * share;

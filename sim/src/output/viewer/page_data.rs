@@ -16,7 +16,7 @@ use crate::engine::trace::arrows::{Arrow, arrows};
 use crate::engine::trace::cut_links::{CutPeriod, cut_periods};
 use crate::engine::trace::{EventLine, Record, Recording, RecordingExt, TraceEvent, TraceLine};
 use crate::output::artifact::{HistoryKind, HistoryRecord};
-use crate::output::explanation::{Explanation, omission, path_of_data};
+use crate::output::explanation::{Explanation, omission, path_of_data, subjects_of};
 use crate::scenarios::Scenario;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
@@ -46,6 +46,9 @@ pub(super) struct PageData {
     pub(super) lines: Vec<Line>,
     pub(super) bands: Vec<Band>,
     pub(super) logs: Vec<LogChange>,
+    /// The indexes of the entries that the failure is about. Left out if there are none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) named_indexes: Vec<u64>,
     pub(super) progress: Vec<Progress>,
     /// Left out if the system describes no states.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -205,6 +208,7 @@ impl PageData {
             lines,
             bands,
             logs: log_changes(recording),
+            named_indexes: subjects_of(report, recording).entries.iter().map(|entry| entry.index.0).collect(),
             progress: progress(recording),
             states: state_changes(recording),
             has_own_words: recording.internal().has_own_words,

@@ -3,9 +3,12 @@
 use super::{Failure, FailureCause, Outcome, Summary};
 use crate::base::property::{Evidence, Property};
 use crate::base::shared_sort::SharedSort;
-use crate::engine::panic_place::{cause_of_panic, message_pattern, place_of_panic};
-use crate::engine::report::{FoundViolation, FoundViolationExt, RunReportExt};
+use crate::engine::panic_place::{message_pattern, place_in_violation};
+use crate::engine::report::{
+    FoundViolationExt, ReachedExt, RunReport, evidence_in_old_panic, evidence_in_old_text, evidence_of_panic,
+};
 use serde::Serialize;
+use std::borrow::Cow;
 
 /// The failures that have the same cause.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -39,10 +42,10 @@ impl CauseGroup {
 }
 
 impl Failure {
-    /// The file and the line of a panic.
+    /// The file and the line of a panic, for the JSON of this released type, which has no evidence.
     pub(super) fn place(&self) -> Option<String> {
         match &self.cause {
-            FailureCause::Panic(text) => place_of_panic(text),
+            FailureCause::Panic(text) => place_in_violation(text),
             other => other.violation()?.place(),
         }
     }
@@ -54,8 +57,7 @@ impl Failure {
 
     /// A line that names the run and what it has broken, before its report: `staged seed 7 fails: vote_once.granted`.
     pub(crate) fn notice(&self, evidence: &Evidence) -> String {
-        let rule = self.cause.violation().and_then(FoundViolation::broken_rule);
-        let name = rule.map_or_else(|| self.short_name(), |rule| rule.name.to_owned());
+        let name = evidence.rule.map_or_else(|| self.short_name(), |rule| rule.name.to_owned());
         let after = evidence.circumstances().map_or_else(String::new, |words| format!(" {words}"));
         format!("{} seed {} fails: {name}{after}", self.argument, self.seed)
     }
@@ -69,7 +71,7 @@ impl Failure {
                 Vec::from_iter([found.cause(evidence)].into_iter().chain(evidence.circumstances())).join(" ")
             }
             FailureCause::NotDeterministic(_) => name,
-            FailureCause::Panic(_) => format!("{name}: {}", cause_of_panic(detail)),
+            FailureCause::Panic(_) => format!("{name}: {}", evidence.cause_of_panic()),
             FailureCause::Expectation(_) => {
                 let expected = detail.split_once("; ").map_or(detail, |(expected, _)| expected);
                 format!("{}: {expected}", self.argument)
@@ -79,17 +81,32 @@ impl Failure {
 }
 
 impl Outcome {
-    pub(crate) fn evidence(&self) -> &Evidence {
-        if let Self::Finished(report) = self { report.evidence() } else { Evidence::NONE }
+    pub(crate) fn evidence(&self) -> Cow<'_, Evidence> {
+        match self {
+            // A user may have made the report.
+            Self::Finished(RunReport { violation: Some(found), reached, .. }) => {
+                match &reached.internal().evidence {
+                    Some(evidence) => Cow::Borrowed(evidence),
+                    None => Cow::Owned(evidence_in_old_text(found)),
+                }
+            }
+            Self::Panicked(panic) => Cow::Owned(evidence_of_panic(panic)),
+            _ => Cow::Borrowed(Evidence::NONE),
+        }
     }
 }
 
 impl Summary {
-    pub(super) fn evidence_of(&self, failure: &Failure) -> &Evidence {
-        self.evidence
-            .get(&failure.run_key())
-            .filter(|_| failure.cause.violation().is_some())
-            .unwrap_or(Evidence::NONE)
+    /// A summary of a user or of an old shard has only the texts of its failures.
+    pub(super) fn evidence_of(&self, failure: &Failure) -> Cow<'_, Evidence> {
+        match (&failure.cause, self.evidence.get(&failure.run_key())) {
+            (FailureCause::Expectation(_) | FailureCause::NotDeterministic(_), _) => {
+                Cow::Borrowed(Evidence::NONE)
+            }
+            (_, Some(evidence)) => Cow::Borrowed(evidence),
+            (FailureCause::Violation(found), None) => Cow::Owned(evidence_in_old_text(found)),
+            (FailureCause::Panic(text), None) => Cow::Owned(evidence_in_old_panic(text)),
+        }
     }
 
     /// The number of steps after which a run failed; `None` if it did not end, or an older version made its shard.
@@ -108,16 +125,17 @@ impl Summary {
     /// The causes of the failures, in the order of their smallest runs. Runs of equal size keep their order.
     pub(crate) fn causes(&self) -> Vec<CauseGroup> {
         let keyed = |(position, failure): (usize, &Failure)| {
-            (failure.cause_name(self.evidence_of(failure)), self.size_of(failure), position)
+            (failure.cause_name(&self.evidence_of(failure)), self.size_of(failure), position)
         };
         let mut sorted: Vec<(String, u64, usize)> = self.failures.iter().enumerate().map(keyed).collect();
         sorted.sort_shared();
         let group = |runs: &[(String, u64, usize)]| {
             let smallest = &self.failures[runs[0].2];
-            let rule = smallest.cause.violation().and_then(|found| Some(found.broken_rule()?.name));
-            let (place, detail) = (smallest.place(), smallest.cause.detail());
+            let evidence = self.evidence_of(smallest);
+            let rule = evidence.rule.map(|rule| rule.name);
+            let (place, detail) = (evidence.place.clone(), smallest.cause.detail());
             let property = smallest.cause.violation().map(|found| found.property);
-            let after = self.evidence_of(smallest).circumstances();
+            let after = evidence.circumstances();
             CauseGroup {
                 name: match &place {
                     _ if rule.is_some() && property != Some(Property::NoPanic)
@@ -151,7 +169,7 @@ impl Summary {
 mod tests {
     use super::super::{Batch, Panic, Source};
     use super::*;
-    use crate::engine::report::{ReachedExt, RunReport, Verdict};
+    use crate::engine::report::Verdict;
     use crate::scenarios::Scenario;
     use seaworthy_engine::testing::sample;
 

@@ -32,9 +32,10 @@ impl Summary {
     /// The checks that apply to the system, by their names. Of older shards, only those that a run has violated or not judged.
     pub(crate) fn check_results(&self) -> Vec<CheckResult<'_>> {
         let mut violated = BTreeMap::<&str, u64>::new();
-        for name in
-            self.failures.iter().filter_map(|failure| failure.cause.violation()).flat_map(violated_names)
-        {
+        let names = self.failures.iter().filter_map(|failure| {
+            Some(violated_names(failure.cause.violation()?, &self.evidence_of(failure)))
+        });
+        for name in names.flatten() {
             *violated.entry(name).or_default() += 1;
         }
         let not_judged = &self.reached.internal().not_judged;

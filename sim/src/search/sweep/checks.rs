@@ -3,9 +3,9 @@
 use crate::base::capabilities::{CapabilitiesExt, Shows};
 use crate::base::declaration::Declaration;
 use crate::base::program::program;
-use crate::base::property::{PropertyExt, PropertyRule, rule};
+use crate::base::property::{Evidence, PropertyExt, PropertyRule, rule};
 use crate::base::workloads::promises;
-use crate::engine::report::{FoundViolation, FoundViolationExt, ReachedExt, RunReport, Verdict};
+use crate::engine::report::{FoundViolation, ReachedExt, RunReport, RunReportExt, Verdict};
 use crate::scenarios::SystemDescription;
 use seaworthy_history::workloads::Rule;
 use serde::{Deserialize, Serialize};
@@ -39,7 +39,7 @@ impl Checks {
     pub(super) fn count(&mut self, report: &RunReport) {
         let expected = report.violation.iter().filter(|_| report.verdict != Verdict::Violation);
         for name in expected
-            .flat_map(violated_names)
+            .flat_map(|found| violated_names(found, report.evidence()))
             .chain(report.reached.internal().not_judged.passed.iter().copied())
         {
             *self.expected_violations.entry(name.to_owned()).or_default() += 1;
@@ -60,8 +60,11 @@ impl Checks {
 }
 
 /// The name of the property, and that of the rule if it has another one.
-pub(super) fn violated_names(found: &FoundViolation) -> impl Iterator<Item = &'static str> + use<> {
-    let rule = found.broken_rule().filter(|rule| !rule.is_whole_property());
+pub(super) fn violated_names(
+    found: &FoundViolation,
+    evidence: &Evidence,
+) -> impl Iterator<Item = &'static str> + use<> {
+    let rule = evidence.rule.filter(|rule| !rule.is_whole_property());
     [found.property.name()].into_iter().chain(rule.map(|rule| rule.name))
 }
 

@@ -18,12 +18,12 @@ impl<'a> FailuresByCause<'a> {
     /// Whether a run has failed, and no earlier one with the same cause.
     pub(crate) fn has_new_cause(&self, run: &ExaminedRun<'_>) -> bool {
         run.failure()
-            .is_some_and(|failure| !self.causes.contains(&failure.cause_name(run.outcome.evidence())))
+            .is_some_and(|failure| !self.causes.contains(&failure.cause_name(&run.outcome.evidence())))
     }
 
     /// Keeps a run of the batch at `position` if it has failed. Only the first of a cause keeps its recording.
     pub(crate) fn add(&mut self, position: usize, mut run: ExaminedRun<'a>) {
-        let Some(cause) = run.failure().map(|failure| failure.cause_name(run.outcome.evidence())) else {
+        let Some(cause) = run.failure().map(|failure| failure.cause_name(&run.outcome.evidence())) else {
             return;
         };
         if !self.causes.insert(cause) {
@@ -47,6 +47,8 @@ impl<'a> FailuresByCause<'a> {
             let (position, run) = &mut self.runs[place];
             let Some(recorded) = record(run) else { break };
             summary.change_verdict(*position, &run.outcome, &recorded.outcome);
+            let evidence = recorded.outcome.evidence().into_owned();
+            summary.evidence.extend(recorded.failure().map(|failure| (failure.run_key(), evidence)));
             **run = recorded;
             assert!(self.can_explain(place), "a repetition has a recording or another outcome");
         }

@@ -5,7 +5,7 @@ use super::checks::Checks;
 use super::summary::UNDECIDED_KEPT;
 use super::{Plan, Shard, Summary, Tally};
 use crate::base::property::Evidence;
-use crate::engine::report::{Cutoff, Fingerprint, ReachedExt, check_schema_version, evidence_in_old_text};
+use crate::engine::report::{Cutoff, Fingerprint, ReachedExt, check_schema_version};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::time::Duration;
@@ -50,7 +50,11 @@ impl ShardResult {
             runs_by_scenario: runs.collect(),
             steps_of_missed_expectations: missed.collect(),
             causes: summary.causes(),
-            evidence: summary.failures.iter().map(|failure| summary.evidence_of(failure).clone()).collect(),
+            evidence: summary
+                .failures
+                .iter()
+                .map(|failure| summary.evidence_of(failure).into_owned())
+                .collect(),
             checks: summary.checks.clone(),
             summary,
             plan,
@@ -79,15 +83,10 @@ impl ShardResult {
         let missed = Option::<Vec<(Fingerprint, u64)>>::deserialize(&json["steps_of_missed_expectations"]);
         let missed = missed.map_err(damaged)?.unwrap_or_default();
         summary.steps_of_missed_expectations.extend(missed.into_iter().map(|(run, steps)| (run.0, steps)));
-        let mut stored =
-            Option::<Vec<Evidence>>::deserialize(&json["evidence"]).map_err(damaged)?.map(Vec::into_iter);
-        for failure in &summary.failures {
-            let evidence = match &mut stored {
-                Some(stored) => stored.next().unwrap_or_default(),
-                None => failure.cause.violation().map(evidence_in_old_text).unwrap_or_default(),
-            };
-            summary.evidence.insert(failure.run_key(), evidence);
-        }
+        let stored = Option::<Vec<Evidence>>::deserialize(&json["evidence"]).map_err(damaged)?;
+        summary
+            .evidence
+            .extend(summary.failures.iter().map(|failure| failure.run_key()).zip(stored.unwrap_or_default()));
         let explained = json["causes"].as_array().into_iter().flatten().filter_map(|cause| {
             let smallest = summary.failures.get(usize::deserialize(&cause["failures"][0]).ok()?)?;
             Some((smallest.run_key(), cause["explanation"].as_str()?.to_owned()))

@@ -263,9 +263,9 @@ impl Summary {
         if let Some(report) = report.filter(|report| report.verdict == Verdict::Expectation) {
             self.steps_of_missed_expectations.insert(report.fingerprint, report.steps);
         }
-        let violated = report.filter(|report| report.verdict == Verdict::Violation);
-        if let Some(evidence) = violated.and_then(|report| report.reached.internal().evidence.as_deref()) {
-            self.evidence.insert((self.scenarios[position].argument.clone(), seed), evidence.clone());
+        if report.is_none_or(|report| report.verdict == Verdict::Violation) {
+            self.evidence
+                .insert((self.scenarios[position].argument.clone(), seed), outcome.evidence().into_owned());
         }
         let fingerprint = report.map(|report| Fingerprint(report.fingerprint));
         self.scenarios[position].fingerprints.push(fingerprint);

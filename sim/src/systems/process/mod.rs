@@ -25,7 +25,7 @@ use crate::base::property::{Property, Violation};
 use crate::base::randomness::Randomness;
 use crate::base::time::Time;
 use crate::base::version::Version;
-use crate::engine::report::{FoundViolation, ReachedExt, RunReport, RunReportExt, Verdict};
+use crate::engine::report::{FoundViolation, ReachedExt, RunReport, RunReportExt, Verdict, with_evidence};
 use crate::engine::run::{ProcessUse, Settings};
 use crate::engine::trace::{Recording, RecordingExt};
 use crate::interface::replica::InjectedBug;
@@ -285,7 +285,9 @@ impl ProcessSystem {
         recording.internal_mut().lookups = std::mem::take(&mut connection.lookups);
         // After a surplus line, each output was taken for that of a later input: no other verdict can be trusted.
         if let Err(violation) = connection.finish() {
-            let found = FoundViolation::new(violation.into(), Time::ZERO + report.virtual_time, report.steps);
+            let (violation, evidence) = with_evidence(violation);
+            report.reached.internal_mut().evidence = Some(evidence);
+            let found = FoundViolation::new(violation, Time::ZERO + report.virtual_time, report.steps);
             let verdict =
                 if scenario.expects_violation_of(found.property) { Verdict::Ok } else { Verdict::Violation };
             report = RunReport { verdict, violation: Some(found), missed: None, cutoff: None, ..report };

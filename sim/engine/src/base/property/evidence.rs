@@ -1,5 +1,6 @@
 //! What a violation rests on, as data. Its text, its cause, its report and its page are made from this, and the text is never read back.
 
+use super::{PropertyRule, Subjects};
 use crate::base::fault::FaultKind;
 use crate::base::history::{ClientId, OperationId};
 use crate::base::time::Time;
@@ -11,6 +12,17 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Evidence {
+    /// `None` if the property has no rules, or none of them is meant.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rule: Option<&'static PropertyRule>,
+    #[serde(skip)]
+    pub subjects: Subjects,
+    /// The file and the line of a panic.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub place: Option<String>,
+    /// The message of a panic without a place, with `#` for each number.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub kind_of_panic: Option<String>,
     /// The operations whose answers contradict each other. The first one has the wrong answer.
     #[serde(skip)]
     pub operations: Vec<OperationId>,
@@ -54,6 +66,10 @@ pub enum DiskFault {
 impl Evidence {
     /// The evidence of a failure that has none.
     pub const NONE: &Self = &Self {
+        rule: None,
+        subjects: Subjects::NONE,
+        place: None,
+        kind_of_panic: None,
         operations: Vec::new(),
         orders: Vec::new(),
         cycle: Vec::new(),
@@ -64,6 +80,16 @@ impl Evidence {
         disk_fault: None,
         kind_of_fact: None,
     };
+
+    /// Whether a rule is broken after which a run can go on, so that the command `harm` takes it.
+    pub fn can_be_followed(&self) -> bool {
+        self.rule.is_some_and(PropertyRule::can_be_followed)
+    }
+
+    /// What the panics of one cause have in common.
+    pub fn cause_of_panic(&self) -> &str {
+        self.place.as_deref().or(self.kind_of_panic.as_deref()).unwrap_or_default()
+    }
 
     /// What tells wrong answers of one rule apart, so that a frequent bug hides no rare one. Such as `after a failed sync`.
     pub fn circumstances(&self) -> Option<String> {

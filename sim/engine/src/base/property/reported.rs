@@ -1,7 +1,7 @@
 //! A violation as users and files have it. The released structs have no field for the rule, so the detail ends with its name
 //! in brackets, as the message of a linter does.
 
-use super::{Property, PropertyRule};
+use super::{Property, PropertyRule, Sentence};
 use seaworthy_core::types::NodeId;
 
 /// The violation of a property, as a checker reports it.
@@ -27,11 +27,11 @@ impl From<super::Violation> for Violation {
 }
 
 impl From<Violation> for super::Violation {
-    /// For a violation that a user has made. It has no evidence.
+    /// For a violation that a user has made.
     #[cold]
     fn from(Violation { property, node, detail }: Violation) -> Self {
         let (rule, detail) = (rule_in(property, &detail), without_rule(property, &detail).to_owned());
-        Self { rule, node, ..Self::new(property, detail) }
+        Self { rule, node, ..Self::new(property, Sentence::quoted(detail)) }
     }
 }
 

@@ -7,6 +7,7 @@ use super::TABLE;
 use crate::base::nearest_name::nearest;
 use Trusted::{Answers, AppliedEntries};
 use seaworthy_history::workloads::Rule;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::sync::LazyLock;
 
 /// A row of the table.
@@ -93,6 +94,26 @@ impl PropertyRule {
 
     pub fn is_whole_property(&self) -> bool {
         !self.name.contains('.')
+    }
+
+    /// Whether the violation of a property shows a harm, if it has broken this rule or an unknown one.
+    pub fn is_harm(property: Property, broken: Option<&Self>) -> bool {
+        match broken {
+            Some(rule) => rule.risk.is_none(),
+            None => Self::all_of(property).all(|rule| rule.risk.is_none()),
+        }
+    }
+}
+
+impl Serialize for PropertyRule {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(self.name)
+    }
+}
+
+impl<'de> Deserialize<'de> for &'static PropertyRule {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        PropertyRule::named(&String::deserialize(deserializer)?).map_err(serde::de::Error::custom)
     }
 }
 

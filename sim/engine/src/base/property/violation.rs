@@ -1,6 +1,6 @@
 //! A violation inside the simulator. It becomes [the public one](super::reported::Violation) when it ends a run.
 
-use super::{DiskFault, Evidence, Property, PropertyRule};
+use super::{DiskFault, Evidence, Property, PropertyRule, Sentence};
 use seaworthy_core::types::NodeId;
 
 /// A property does not hold.
@@ -16,22 +16,33 @@ pub struct Violation {
     /// The declaration with which the same events would be no violation of this rule.
     pub(crate) declaration: Option<&'static str>,
     /// It is boxed, because each check returns the room for a violation.
-    pub(crate) evidence: Option<Box<Evidence>>,
+    pub(crate) evidence: Box<Evidence>,
 }
 
 impl Violation {
     /// A violation that is not that of a single node, of a property with one condition.
-    pub(crate) fn new(property: Property, detail: String) -> Self {
-        Self { property, rule: None, node: None, detail, declaration: None, evidence: None }
+    #[cold]
+    pub(crate) fn new(property: Property, detail: impl Into<Sentence>) -> Self {
+        let Sentence { text: detail, subjects } = detail.into();
+        let evidence = Box::new(Evidence { subjects: *subjects, ..Evidence::default() });
+        Self { property, rule: None, node: None, detail, declaration: None, evidence }
     }
 
-    pub(crate) fn with_evidence(self, evidence: Evidence) -> Self {
-        Self { evidence: Some(Box::new(evidence)), ..self }
+    /// It keeps its subjects.
+    pub(crate) fn with_evidence(mut self, evidence: Evidence) -> Self {
+        *self.evidence = Evidence { subjects: std::mem::take(&mut self.evidence.subjects), ..evidence };
+        self
+    }
+
+    /// Adds the file and the line of a panic.
+    pub(crate) fn at_place(mut self, place: Option<String>) -> Self {
+        self.evidence.place = place;
+        self
     }
 
     /// Adds a fault that came before it, to its evidence and to its text.
     pub(crate) fn add_disk_fault(&mut self, fault: DiskFault) {
-        self.evidence.get_or_insert_default().disk_fault = Some(fault);
+        self.evidence.disk_fault = Some(fault);
         let stop = if self.detail.ends_with('.') { "" } else { "." };
         self.detail += &format!("{stop} {}", fault.words().0);
     }
@@ -50,14 +61,16 @@ impl Violation {
 impl PropertyRule {
     /// A violation of this rule.
     #[cold]
-    pub(crate) fn violation(&'static self, node: impl Into<Option<NodeId>>, detail: String) -> Violation {
+    pub(crate) fn violation(
+        &'static self,
+        node: impl Into<Option<NodeId>>,
+        detail: impl Into<Sentence>,
+    ) -> Violation {
         Violation {
-            property: self.property,
             rule: Some(self),
             node: node.into(),
-            detail,
             declaration: self.declaration,
-            evidence: None,
+            ..Violation::new(self.property, detail)
         }
     }
 }

@@ -5,7 +5,7 @@
 //! `no_lost_updates`. Before the deadline neither is a violation, because the update may wait in a message or on a disk.
 
 use super::{ConvergentHistory, Update};
-use crate::base::property::{Property, Unchecked, Violation};
+use crate::base::property::{About, Property, Quoted, Sentence, Unchecked, Violation};
 use crate::base::short_text::printable;
 use crate::base::time::Time;
 use seaworthy_core::Application;
@@ -59,16 +59,24 @@ impl<A: Application> ConvergentHistory<A> {
             Missing::Everywhere(Update { answered, first_holder, .. }) => {
                 let crashed = replicas.last_crashed_with(answered.pair());
                 let cause = match (crashed, first_holder) {
-                    (None, Some(node)) => format!("; {node} had it then, and has dropped it without a crash"),
+                    (None, Some(node)) => {
+                        format!("; {node} had it then, and has dropped it without a crash").about(&[&node])
+                    }
                     _ => crash_text(crashed),
                 };
                 let update = answered.describe(&self.text);
                 let node = crashed.map(|(node, _)| node).or(*first_holder);
-                (node, format!("{update} was acknowledged, but no node has it{cause}"))
+                (
+                    node,
+                    format!("{update} was acknowledged, but no node has it{cause}").about(&[&update, &cause]),
+                )
             }
             Missing::At { update, lacks, has } => {
                 let update = update.answered.describe(&self.text);
-                (Some(lacks), format!("{lacks} still lacks {update}, which {has} has"))
+                (
+                    Some(lacks),
+                    format!("{lacks} still lacks {update}, which {has} has").about(&[&update, &has]),
+                )
             }
             Missing::EqualValues(nodes) => (Some(nodes[1]), difference(replicas, nodes)),
         };
@@ -116,15 +124,21 @@ pub(crate) fn unequal<A: Application>(replicas: &dyn Replicas<A>, nodes: &[NodeI
 pub(crate) fn difference<A: Application>(
     replicas: &dyn Replicas<A>,
     nodes @ [one, other]: [NodeId; 2],
-) -> String {
+) -> Sentence {
     let [first, second] = around_difference(nodes.map(|node| replicas.value_text(node)));
-    format!("{one} has the value {first}, but {other} has {second}")
+    format!("{one} has the value {first}, but {other} has {second}").about(&[
+        &one,
+        &Quoted(&first),
+        &other,
+        &Quoted(&second),
+    ])
 }
 
 /// The end of a sentence about a lost update.
-pub(super) fn crash_text(crashed: Option<(NodeId, Time)>) -> String {
-    crashed
-        .map_or(String::new(), |(node, at)| format!("; {node} had it when it crashed at {}", at - Time::ZERO))
+pub(super) fn crash_text(crashed: Option<(NodeId, Time)>) -> Sentence {
+    crashed.map_or_else(Sentence::default, |(node, at)| {
+        format!("; {node} had it when it crashed at {}", at - Time::ZERO).about(&[&node])
+    })
 }
 
 /// The parts of two texts in which they first differ.

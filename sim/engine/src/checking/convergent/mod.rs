@@ -11,7 +11,7 @@ pub(crate) use session_guarantees::SessionGuarantees;
 
 use crate::base::excuse::Excuse;
 use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
-use crate::base::property::{Property, Violation};
+use crate::base::property::{About, Property, Quoted, Sentence, Violation};
 use crate::base::shared_sort::SharedSort;
 use crate::base::short_text::printable;
 use seaworthy_core::Application;
@@ -128,7 +128,8 @@ impl<A: Application> ConvergentHistory<A> {
             let crash = convergence::crash_text(replicas.last_crashed_with(earlier.pair()));
             let (earlier, id) = (earlier.describe(&self.text), printable(&id, QUOTED_MAX));
             let detail =
-                format!("{earlier} was acknowledged, and is lost: {later} has got the same id, {id}{crash}");
+                format!("{earlier} was acknowledged, and is lost: {later} has got the same id, {id}{crash}")
+                    .about(&[&earlier, &later, &Quoted(&id), &crash]);
             return Err(Violation {
                 node: first_holder,
                 ..Violation::new(Property::NO_LOST_UPDATES, detail)
@@ -147,9 +148,13 @@ impl<A: Application> Answered<A> {
     }
 
     /// `operation 5 (c2: {"Add":3} → true)`. Explanations find the operation by its number.
-    fn describe(&self, text: &Text<A>) -> String {
+    fn describe(&self, text: &Text<A>) -> Sentence {
         let [command, answer] = [(text.command)(&self.command), (text.answer)(&self.answer)]
             .map(|text| printable(&text, QUOTED_MAX));
-        format!("operation {} (c{}: {command} → {answer})", self.operation.0, self.client.0)
+        format!("operation {} (c{}: {command} → {answer})", self.operation.0, self.client.0).about(&[
+            &self.operation,
+            &Quoted(&command),
+            &Quoted(&answer),
+        ])
     }
 }

@@ -4,7 +4,7 @@
 //! A client has one operation at a time, so that the order of its answers is that of its operations.
 
 use super::{Answered, Text, Update};
-use crate::base::property::{Property, Violation};
+use crate::base::property::{About, Property, Violation};
 use seaworthy_core::Application;
 use std::collections::VecDeque;
 
@@ -54,7 +54,8 @@ impl<A: Application> SessionGuarantees<A> {
             };
             if let Some(update) = own.find(is_lacked) {
                 let [read, update] = [&read, update].map(|answered| answered.describe(text));
-                let detail = format!("{read} lacks {update}, an earlier update of the same client");
+                let detail = format!("{read} lacks {update}, an earlier update of the same client")
+                    .about(&[&read, &update]);
                 return Err(Violation::new(Property::READ_YOUR_WRITES, detail));
             }
         }
@@ -95,6 +96,7 @@ fn check_monotonic<A: Application>(
         return Ok(true);
     }
     let [read, update] = [read, &update.answered].map(|answered| answered.describe(text));
-    let detail = format!("{read} lacks {update}, which the same client had read in operation {}", earlier.0);
+    let detail = format!("{read} lacks {update}, which the same client had read in operation {}", earlier.0)
+        .about(&[&read, &update, &earlier]);
     Err(Violation::new(Property::MONOTONIC_READS, detail))
 }

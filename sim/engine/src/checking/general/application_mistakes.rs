@@ -6,7 +6,7 @@
 //! other orders.
 
 use crate::base::history::{HistoryEvent, OperationId};
-use crate::base::property::{Property, Violation};
+use crate::base::property::{About, Property, Quoted, Violation};
 use crate::base::short_text::short_debug;
 use crate::checking::ApplicationChecker;
 use seaworthy_core::Application;
@@ -76,7 +76,8 @@ impl<A: Application> Execution<A> {
             let detail = format!(
                 "`read` answers {} in the initial state, but not in a later one",
                 short_debug(&command)
-            );
+            )
+            .about(&[&Quoted(&short_debug(&command))]);
             Violation::new(Property::DeterministicApplication, detail)
         })?;
         Ok(Self { command, answer, state: None })
@@ -95,7 +96,8 @@ impl<A: Application> Execution<A> {
         } else {
             return Ok(());
         };
-        let detail = format!("{} ran twice in the same state, and {finding}", short_debug(&self.command));
+        let detail = format!("{} ran twice in the same state, and {finding}", short_debug(&self.command))
+            .about(&[&Quoted(&short_debug(&self.command))]);
         Err(Violation::new(Property::DeterministicApplication, detail))
     }
 }
@@ -167,7 +169,8 @@ fn check_snapshot<A: Application + PartialEq>(state: &A, command: &A::Command) -
         }
         Err(error) => format!("cannot be restored ({error}); {ATTRIBUTES}"),
     };
-    let detail = format!("a snapshot after {} {finding}", short_debug(command));
+    let detail = format!("a snapshot after {} {finding}", short_debug(command))
+        .about(&[&Quoted(&short_debug(command))]);
     Err(Violation::new(Property::CompleteEncoding, detail))
 }
 
@@ -175,6 +178,7 @@ fn check_decodes<T: Encoding + Debug>(value: &T) -> Result<(), Violation> {
     if T::decode(&value.to_bytes()).is_ok_and(|(_, rest)| rest.is_empty()) {
         return Ok(());
     }
-    let detail = format!("{} cannot be decoded from its own bytes; {ATTRIBUTES}", short_debug(value));
+    let detail = format!("{} cannot be decoded from its own bytes; {ATTRIBUTES}", short_debug(value))
+        .about(&[&Quoted(&short_debug(value))]);
     Err(Violation::new(Property::CompleteEncoding, detail))
 }

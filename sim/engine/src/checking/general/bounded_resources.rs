@@ -14,7 +14,7 @@
 //! less than what the facts show, from the node's writes, its messages and the requests that it has not answered.
 
 use crate::base::observation::View;
-use crate::base::property::{PropertyRule, Unchecked, Violation, rule};
+use crate::base::property::{About, PropertyRule, Sentence, Unchecked, Violation, rule};
 use crate::checking::observed::inflight_messages::InflightMessages;
 use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::{ObservedCluster, ObservedNode};
@@ -87,7 +87,7 @@ pub(crate) fn on_send(
     let count = last.0 - previous.0;
     let detail = format!(
         "{me} sent {count} entries after index {previous} in one message: {bytes} bytes, but the limit is {limit}"
-    );
+    ).about(&[&me, &previous]);
     Err(rule::MESSAGE_SIZE.violation(from, detail))
 }
 
@@ -110,8 +110,9 @@ pub(crate) fn on_step(
 ) -> Result<(), Violation> {
     let node = observed.node(view.node);
     let usage = &view.usage;
-    let failure = |rule: &'static PropertyRule, detail: String| {
-        let detail = format!("{} {detail}", NodeAtTerm(view.node, view.term));
+    let failure = |rule: &'static PropertyRule, detail: Sentence| {
+        let detail = format!("{} {detail}", NodeAtTerm(view.node, view.term))
+            .about(&[&NodeAtTerm(view.node, view.term), &detail]);
         observed.unchecked.report(rule, view.node, detail)
     };
     check_waiting(limits, view, failure)?;
@@ -123,7 +124,7 @@ pub(crate) fn on_step(
         } else {
             format!("reports {reported} {what}, but has at least {held}")
         };
-        failure(rule::TRUE_USAGE, detail)?;
+        failure(rule::TRUE_USAGE, detail.into())?;
     }
     let (before, now) = (node.last_view.uncommitted_bytes, usage.uncommitted_bytes.unwrap_or(0));
     let limit = match before {
@@ -134,7 +135,7 @@ pub(crate) fn on_step(
     if before < now && limit < now && !changes && !observed.becomes_leader(view) {
         failure(
             rule::UNCOMMITTED_BYTES,
-            format!("went from {before} to {now} uncommitted bytes, but the limit is {limit}"),
+            format!("went from {before} to {now} uncommitted bytes, but the limit is {limit}").into(),
         )?;
     }
     view.snapshot.map_or(Ok(()), |snapshot| check_log(node, limits, outside, view, snapshot, failure))
@@ -164,7 +165,7 @@ pub(crate) fn check_reported(limits: &Limits, view: &View, unchecked: &Unchecked
 fn check_waiting(
     limits: &Limits,
     view: &View,
-    failure: impl Fn(&'static PropertyRule, String) -> Result<(), Violation>,
+    failure: impl Fn(&'static PropertyRule, Sentence) -> Result<(), Violation>,
 ) -> Result<(), Violation> {
     within(view.usage.inflight_messages, limits.inflight_messages, "messages in flight to one follower")
         .or_else(|detail| failure(rule::INFLIGHT_MESSAGES, detail))?;
@@ -173,9 +174,9 @@ fn check_waiting(
 }
 
 #[inline]
-fn within(held: Option<usize>, limit: usize, what: &str) -> Result<(), String> {
+fn within(held: Option<usize>, limit: usize, what: &str) -> Result<(), Sentence> {
     held.filter(|held| limit < *held)
-        .map_or(Ok(()), |held| Err(format!("has {held} {what}, but the limit is {limit}")))
+        .map_or(Ok(()), |held| Err(format!("has {held} {what}, but the limit is {limit}").into()))
 }
 
 /// The first figure in a node's reported usage that is less than what the facts show: the reported number, the least
@@ -222,7 +223,7 @@ fn check_log(
     outside: &Outside<'_>,
     view: &View,
     snapshot: EntryId,
-    failure: impl Fn(&'static PropertyRule, String) -> Result<(), Violation>,
+    failure: impl Fn(&'static PropertyRule, Sentence) -> Result<(), Violation>,
 ) -> Result<(), Violation> {
     let (covered, applied) = (snapshot.index, view.applied);
     let may_wait = outside.works || node.snapshot != Some(snapshot) || node.snapshot != node.disk_snapshot;
@@ -235,7 +236,8 @@ fn check_log(
             format!(
                 "has applied up to index {applied}, but its last snapshot ends at {snapshot}, \
              and one is due every {interval} entries"
-            ),
+            )
+            .about(&[&applied, &snapshot]),
         )?;
     }
     let held = view.usage.log_entries.map_or(view.last.index.0 - covered.0, |held| held as u64);
@@ -248,7 +250,7 @@ fn check_log(
                 "keeps {held} log entries, but the limit is {kept}: those after its snapshot up to {snapshot}, \
              and {} before",
                 limits.trailing_entries
-            ),
+            ).about(&[&snapshot]),
         )?;
     }
     let Some(limit) = limits.snapshot_bytes.map(NonZeroU64::get) else { return Ok(()) };
@@ -259,7 +261,8 @@ fn check_log(
             format!(
                 "has applied {since} bytes since its last snapshot, which ends at {snapshot}, \
              but one is due every {limit} bytes"
-            ),
+            )
+            .about(&[&snapshot]),
         )?;
     }
     if outside.long_log_base.is_some() {
@@ -271,6 +274,6 @@ fn check_log(
         rule::LOG_SIZE,
         format!(
             "keeps {trailing} bytes of entries that its snapshot up to {snapshot} covers, but the limit is {limit}"
-        ),
+        ).about(&[&snapshot]),
     )
 }

@@ -7,7 +7,7 @@
 //! be in one of the remaining states, or still in the last one reported.
 
 use crate::base::observation::HardStateFact;
-use crate::base::property::{Violation, rule};
+use crate::base::property::{About, Subject, Subjects, Violation, rule};
 use crate::base::sorted_map::SortedSet;
 use crate::checking::observed::hash_chain::Gap;
 use crate::checking::observed::observed_cluster::{ObservedCluster, ObservedNode, position};
@@ -89,11 +89,13 @@ impl CrashConsistency {
             Some(next) if next == state => Ok(()),
             Some(next) => {
                 let detail =
-                    format!("the disk of {node} now holds {state}, but its next write leads to {next}");
+                    format!("the disk of {node} now holds {state}, but its next write leads to {next}")
+                        .about(&[&state, &next]);
                 Err(rule::WRITES_IN_ORDER.violation(node, detail))
             }
             None => {
-                let detail = format!("the disk of {node} now holds {state}, but {node} has written nothing");
+                let detail = format!("the disk of {node} now holds {state}, but {node} has written nothing")
+                    .about(&[&state]);
                 Err(rule::WRITES_IN_ORDER.violation(node, detail))
             }
         }
@@ -117,7 +119,8 @@ impl CrashConsistency {
             let detail = format!(
                 "{node} started with {found}, but its disk had held {known}, \
                  and none of its {in_flight} writes in flight leads to that"
-            );
+            )
+            .about(&[&found, &known]);
             observed.unchecked.report(rule::RESTART_KEEPS_WRITES, node, detail)?;
         }
         queue.clear();
@@ -131,7 +134,7 @@ impl CrashConsistency {
 
 /// The violation for a write that does not continue the log on the disk.
 pub(crate) fn gap(node: NodeId, gap: Gap) -> Violation {
-    rule::DISK_WITHOUT_GAP.violation(node, format!("the disk of {node} {gap}"))
+    rule::DISK_WITHOUT_GAP.violation(node, format!("the disk of {node} {gap}").about(&[&gap]))
 }
 
 impl DiskState {
@@ -143,6 +146,12 @@ impl DiskState {
             last: node.disk_log.last(),
             hash: node.disk_log.tip().hash,
         }
+    }
+}
+
+impl Subject for DiskState {
+    fn add_to(&self, subjects: &mut Subjects) {
+        subjects.add(&[&self.hard_state.vote, &self.snapshot, &self.last]);
     }
 }
 

@@ -4,7 +4,7 @@
 //! Requests of one session must run in the order of their numbers. So the index of the latest request of each session
 //! is enough to find a repetition: any lower number that runs later has run before, or was given up by its client.
 
-use crate::base::property::{Property, Violation};
+use crate::base::property::{About, Property, Sentence, Violation};
 use crate::base::sorted_map::SortedMap;
 use crate::checking::observed::node_and_membership_text::entry_text;
 use crate::checking::observed::per_index::PerIndex;
@@ -61,24 +61,27 @@ impl ExactlyOnce {
         let requests = self.sessions.get_or_default(session);
         let position = requests.partition_point(|(other, _)| *other < sequence);
         let before = position.checked_sub(1).map(|before| requests[before]);
-        let failure = |what: String| {
+        let failure = |what: Sentence| {
             let detail = format!(
                 "{node} ran request {sequence} of session {session} at {}, but {what}",
                 entry_text(id)
-            );
+            )
+            .about(&[&(session, sequence), &id, &what]);
             Err(violation(Property::ExactlyOnce, node, detail))
         };
         match requests.get(position) {
             Some((other, first)) if *other == sequence && *first != id.index => {
-                return failure(format!("it had already run at index {first}"));
+                return failure(format!("it had already run at index {first}").about(&[&first]));
             }
             Some((other, first)) if *other != sequence && *first < id.index => {
-                return failure(format!("the later request {other} had already run at index {first}"));
+                return failure(
+                    format!("the later request {other} had already run at index {first}").about(&[&first]),
+                );
             }
             _ => {}
         }
         if let Some((other, later)) = before.filter(|(_, index)| id.index < *index) {
-            return failure(format!("the earlier request {other} ran at index {later}"));
+            return failure(format!("the earlier request {other} ran at index {later}").about(&[&later]));
         }
         if requests.get(position).is_none_or(|(other, _)| *other != sequence) {
             requests.insert(position, (sequence, id.index));

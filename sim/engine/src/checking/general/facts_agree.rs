@@ -1,6 +1,6 @@
 //! Facts agree: all nodes state the same value for a key, for the whole run.
 
-use crate::base::property::{Evidence, Property, Violation};
+use crate::base::property::{About, Evidence, Property, Quoted, Violation};
 use crate::base::short_text::printable;
 use crate::base::time::Time;
 use crate::checking::violation;
@@ -104,7 +104,8 @@ impl Disagreement {
             earlier.at.since_start(),
             earlier.author(),
             earlier.text(&self.key)
-        );
+        )
+        .about(&[&Quoted(&later.text(&self.key)), &earlier.node, &Quoted(&earlier.text(&self.key))]);
         let evidence = Evidence { kind_of_fact: Some(kind_of_fact(&self.key)), ..Evidence::default() };
         violation(Property::FACTS_AGREE, later.node, detail).with_evidence(evidence)
     }
@@ -143,7 +144,7 @@ mod tests {
                 value: value.into(),
             };
             let violation = Disagreement::new(key.into(), [said("this is 1"), said("this is 2")]).violation();
-            assert_eq!(violation.evidence.unwrap().kind_of_fact.unwrap(), kind);
+            assert_eq!(violation.evidence.kind_of_fact.unwrap(), kind);
         }
     }
 }

@@ -7,7 +7,7 @@
 use super::application_checker::SeenAnswers;
 use super::stale_read_mode::StaleReads;
 use crate::base::history::{Completion, HistoryEvent};
-use crate::base::property::{Property, Violation};
+use crate::base::property::{About, Property, Violation};
 use crate::checking::ApplicationChecker;
 use crate::checking::linearizability::Checker;
 use seaworthy_core::kv::{Answer, Store};
@@ -32,9 +32,10 @@ impl LinearizableStore {
 
 impl ApplicationChecker<Store> for LinearizableStore {
     fn on_client(&mut self, event: &HistoryEvent) -> Result<(), Violation> {
-        self.checker.observe(event).map_err(|found| Violation {
-            evidence: self.checker.evidence.take(),
-            ..Violation::new(Property::Linearizability, found.explanation)
+        self.checker.observe(event).map_err(|found| {
+            let detail = found.explanation.about(&[&found.operation]);
+            let evidence = self.checker.evidence.take().unwrap_or_default();
+            Violation::new(Property::Linearizability, detail).with_evidence(*evidence)
         })?;
         if let HistoryEvent::Completed { operation, completion: Completion::Ok(answer), .. } = event {
             let is_stale = self.stale_reads.has(*operation);

@@ -13,7 +13,7 @@
 
 use super::application_checker::SeenAnswers;
 use crate::base::history::{Completion, HistoryEvent, OperationId};
-use crate::base::property::{Property, Violation};
+use crate::base::property::{About, Property, Sentence, Violation};
 use crate::base::short_text::short_debug;
 use crate::base::sorted_map::SortedMap;
 use crate::checking::ApplicationChecker;
@@ -82,13 +82,14 @@ impl<M: Model> LinearizableInAppliedOrder<M> {
     }
 
     /// The index of the state that an answer shows, or why the answer is wrong.
-    fn place(&mut self, open: &OpenOperation<M>, answer: &M::Answer) -> Result<LogIndex, String> {
+    fn place(&mut self, open: &OpenOperation<M>, answer: &M::Answer) -> Result<LogIndex, Sentence> {
         let (model, states) = self.part(&open.command);
         let Some(mode) = open.mode else {
             return match &open.executed {
                 Some((index, right)) if model.fits(answer, right) => Ok(*index),
                 Some((index, right)) => {
-                    Err(format!("it ran at index {index}, where the right answer is {}", short_debug(right)))
+                    Err(format!("it ran at index {index}, where the right answer is {}", short_debug(right))
+                        .into())
                 }
                 None => Err("no node has applied it".into()),
             };
@@ -106,13 +107,14 @@ impl<M: Model> LinearizableInAppliedOrder<M> {
         states.range(oldest..).find(fits).map(|(index, _)| *index).ok_or_else(|| {
             let right = short_debug(&model.step(&states[oldest].1, &open.command).0);
             let state = match index {
-                LogIndex::ZERO => "the initial state".to_owned(),
+                LogIndex::ZERO => "the initial state".into(),
                 _ => format!(
                     "operation {} had seen the state at index {index} before it began; that state",
                     by.0
-                ),
+                )
+                .about(&[&by]),
             };
-            format!("{state} gives {right}, and no later one gives this answer")
+            format!("{state} gives {right}, and no later one gives this answer").about(&[&state])
         })
     }
 }
@@ -146,9 +148,9 @@ where
                     }
                     return Ok(());
                 }
-                Err(why) => format!("answered {}, but {why}", short_debug(answer)),
+                Err(why) => format!("answered {}, but {why}", short_debug(answer)).about(&[&why]),
             },
-            (Completion::Failed, Some((index, _))) => format!("was refused, but ran at index {index}"),
+            (Completion::Failed, Some((index, _))) => format!("was refused, but ran at index {index}").into(),
             (Completion::Failed, None) if open.mode.is_none() => {
                 self.refused.push(operation);
                 return Ok(());
@@ -158,7 +160,11 @@ where
         let property =
             if open.mode == Some(ReadMode::Stale) { Property::StaleReads } else { Property::Linearizability };
         let (number, command) = (operation.0, short_debug(&open.command));
-        Err(Violation::new(property, format!("operation {number} of client {client}: {command} {finding}")))
+        Err(Violation::new(
+            property,
+            format!("operation {number} of client {client}: {command} {finding}")
+                .about(&[&operation, &finding]),
+        ))
     }
 
     fn on_executed(
@@ -180,7 +186,8 @@ where
             open.executed = Some((index, answer));
         } else if self.refused.contains(&operation) {
             let (number, command) = (operation.0, short_debug(&command));
-            let detail = format!("operation {number}: {command} was refused, but ran at index {index}");
+            let detail = format!("operation {number}: {command} was refused, but ran at index {index}")
+                .about(&[&operation]);
             return Err(Violation::new(Property::Linearizability, detail));
         }
         Ok(())

@@ -4,7 +4,7 @@
 //! others must have the same one, also after a restart, when they apply the entries behind their snapshot again.
 
 use crate::base::observation::View;
-use crate::base::property::{Property, Violation};
+use crate::base::property::{About, Property, Violation};
 use crate::checking::observed::node_and_membership_text::{NodeAtTerm, entry_text};
 use crate::checking::observed::observed_cluster::ObservedCluster;
 use crate::checking::observed::per_index::PerIndex;
@@ -52,7 +52,7 @@ impl ReplicasAgree {
                 let detail = format!(
                     "{node} is in state {hash:016x} after it applied {}, but {first} was in state {other:016x}",
                     entry_text(id)
-                );
+                ).about(&[&id, &first]);
                 Err(violation(Property::ReplicasAgree, node, detail))
             }
         }
@@ -73,15 +73,16 @@ impl ReplicasAgree {
             None => Ok(()),
             Some((other, first)) => {
                 let me = if view.term.0 == 0 {
-                    view.node.to_string()
+                    view.node.to_string().into()
                 } else {
-                    NodeAtTerm(view.node, view.term).to_string()
+                    NodeAtTerm(view.node, view.term).to_string().about(&[&(view.node, view.term)])
                 };
                 let (hash, applied) = (view.state_hash, view.applied);
                 let detail = format!(
                     "{me} is in state {hash:016x} at applied index {applied}, \
                      but {first} was in state {other:016x} there"
-                );
+                )
+                .about(&[&me, &applied, &first]);
                 Err(violation(Property::ReplicasAgree, view.node, detail))
             }
         }

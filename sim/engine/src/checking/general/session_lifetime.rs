@@ -8,7 +8,7 @@
 //! The same table judges what clients are told. A client knows its session only once that is open, and no session opens twice.
 //! So one that is open now has not ended before.
 
-use crate::base::property::{Property, Violation, rule};
+use crate::base::property::{About, Property, Violation, rule};
 use crate::base::sorted_map::{SortedMap, SortedSet};
 use crate::checking::observed::per_index::PerIndex;
 use crate::checking::violation;
@@ -92,7 +92,8 @@ impl SessionLifetime {
             Decision::Repeats => "although it or a later request of the session had run",
             Decision::IsRefused => "although the session is not open: it has expired, or never existed",
         };
-        let detail = format!("{node} {did} request {sequence} of session {session} at {id}, {why}");
+        let detail = format!("{node} {did} request {sequence} of session {session} at {id}, {why}")
+            .about(&[&(session, sequence), &id]);
         let rule = if decision == Decision::IsRefused { rule::SESSION_ENDS } else { rule::SESSION_LASTS };
         Err(rule.violation(node, detail))
     }
@@ -108,11 +109,11 @@ impl SessionLifetime {
         let detail = if has_ended {
             format!(
                 "{node} told a client that session {id} has ended, but it is open, and was last used at index {last_use}"
-            )
+            ).about(&[&last_use])
         } else if *latest <= Some(sequence) {
             format!(
                 "{node} told a client that request {sequence} of session {id} is superseded, but no later one has run"
-            )
+            ).about(&[&(id, sequence)])
         } else {
             return Ok(());
         };

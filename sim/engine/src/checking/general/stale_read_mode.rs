@@ -6,7 +6,7 @@
 //! of every state. Nor must a client's stale reads be in order: one may return an older value than the one before.
 
 use crate::base::history::{Completion, HistoryEvent, OperationId};
-use crate::base::property::{Property, Violation};
+use crate::base::property::{About, Property, Violation};
 use crate::base::sorted_map::SortedMap;
 use crate::checking::linearizability::Checker;
 use seaworthy_core::kv::Command;
@@ -41,7 +41,8 @@ impl StaleReads {
                             "operation {} of client {}: the stale read {command} answered {answer}, \
                              but the key was never in a state that gives this answer",
                             operation.0, client.0
-                        );
+                        )
+                        .about(&[&operation]);
                         Err(Violation::new(Property::StaleReads, detail))
                     }
                     _ => Ok(()),

@@ -7,7 +7,7 @@ use crate::base::capabilities::Shows;
 use crate::base::node_role::NodeRoles;
 use crate::base::node_sets::{Nodes, only};
 use crate::base::observation::{Fact, View};
-use crate::base::property::{Unchecked, Violation, rule};
+use crate::base::property::{About, Sentence, Unchecked, Violation, rule};
 use crate::base::sorted_map::SortedMap;
 use crate::checking::observed::observed_cluster::ObservedCluster;
 use crate::checking::observed::per_index::PerIndex;
@@ -125,20 +125,23 @@ impl WithoutRaftState {
     }
 
     /// Names a running member that is behind another one, or behind what was acknowledged; `None` if there is none.
-    pub(crate) fn missing_for_convergence(&self) -> Option<String> {
+    pub(crate) fn missing_for_convergence(&self) -> Option<Sentence> {
         let (ahead, (last, members)) = self.running.iter().max_by_key(|(_, (applied, _))| *applied)?;
         if *last < self.acknowledged {
-            return Some(format!(
-                "index {} was acknowledged, but no running node has applied it",
-                self.acknowledged
-            ));
+            return Some(
+                format!("index {} was acknowledged, but no running node has applied it", self.acknowledged)
+                    .about(&[&self.acknowledged]),
+            );
         }
         let mut running = self
             .running
             .iter()
             .filter(|(node, _)| members.contains(**node) && self.lost_disks & only(**node) == 0);
         let (behind, (applied, _)) = running.find(|(_, (applied, _))| applied < last)?;
-        Some(format!("{behind} has applied up to index {applied}, but {ahead} up to index {last}"))
+        Some(
+            format!("{behind} has applied up to index {applied}, but {ahead} up to index {last}")
+                .about(&[&behind, &applied, &ahead, &last]),
+        )
     }
 
     fn on_applied(
@@ -154,11 +157,14 @@ impl WithoutRaftState {
         if first == request {
             return Ok(());
         }
+        let named = [request, first].into_iter().flatten().find(|(session, _)| *session != SessionId::ZERO);
         let [request, first] = [request, first].map(describe);
         let detail =
-            format!("{node} applied {request} at index {index}, but {first_node} had applied {first} there");
+            format!("{node} applied {request} at index {index}, but {first_node} had applied {first} there")
+                .about(&[&named, &index, &first_node]);
         Err(if index <= self.acknowledged {
-            let detail = format!("{detail}, and clients have answers up to index {}", self.acknowledged);
+            let detail = format!("{detail}, and clients have answers up to index {}", self.acknowledged)
+                .about(&[&detail, &self.acknowledged]);
             rule::ANSWERED_IS_KEPT.violation(node, detail)
         } else {
             rule::SAME_APPLIED.violation(node, detail)
@@ -172,7 +178,8 @@ impl WithoutRaftState {
             return Ok(self.entries.get(index).copied());
         }
         let detail =
-            format!("{node} has applied index {index}, but no node has reported index {next} as applied");
+            format!("{node} has applied index {index}, but no node has reported index {next} as applied")
+                .about(&[&index, &next]);
         Err(rule::APPLIED_IN_ORDER.violation(node, detail))
     }
 
@@ -195,7 +202,8 @@ impl WithoutRaftState {
                 "{} was acknowledged to its client, but no node had reported it as applied. \
                  A system without a log declares `Shows::Answers`",
                 describe(Some(request))
-            );
+            )
+            .about(&[&request]);
             return Err(rule::ANSWER_AFTER_COMMIT.violation(None, detail));
         };
         self.acknowledged = self.acknowledged.max(index);

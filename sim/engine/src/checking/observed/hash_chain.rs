@@ -3,6 +3,7 @@
 
 use super::per_index::PerIndex;
 use crate::base::observation::{EntryFact, LogFacts};
+use crate::base::property::{Subject, Subjects};
 use seaworthy_core::types::{EntryId, LogIndex, Term};
 use std::fmt;
 
@@ -56,6 +57,13 @@ pub(crate) struct Gap {
     pub(crate) after: EntryId,
     /// The entry that does not continue it.
     pub(crate) next: EntryId,
+}
+
+impl Subject for Gap {
+    fn add_to(&self, subjects: &mut Subjects) {
+        let Self { base, after, next } = self;
+        subjects.add(&[next, if base.index < next.index { after } else { base }]);
+    }
 }
 
 impl fmt::Display for Gap {

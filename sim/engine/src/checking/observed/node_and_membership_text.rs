@@ -1,6 +1,7 @@
 //! Text forms of nodes and configurations in the details of violations.
 
 use super::observed_cluster::ObservedCluster;
+use crate::base::property::{About, Sentence, Subject, Subjects};
 use seaworthy_core::membership::Membership;
 use seaworthy_core::quorum::JointMajority;
 use seaworthy_core::types::{EntryId, NodeId, Term};
@@ -18,6 +19,18 @@ pub struct MembershipText<'a>(pub &'a Membership);
 /// `7@2`, and `index 7` in a system without terms.
 pub(crate) fn entry_text(id: EntryId) -> String {
     if id.term == Term::ZERO { format!("index {}", id.index) } else { id.to_string() }
+}
+
+impl Subject for NodeAtTerm {
+    fn add_to(&self, subjects: &mut Subjects) {
+        (self.0, self.1).add_to(subjects);
+    }
+}
+
+impl Subject for Voters<'_> {
+    fn add_to(&self, subjects: &mut Subjects) {
+        self.0.add_to(subjects);
+    }
 }
 
 impl fmt::Display for NodeAtTerm {
@@ -55,8 +68,14 @@ pub(crate) fn list_voters(
     observed: &ObservedCluster,
     voters: &JointMajority,
     pick: impl Fn(NodeId) -> bool,
-) -> String {
-    list_nodes(observed.nodes().map(|node| node.id).filter(|node| voters.contains(*node) && pick(*node)))
+) -> Sentence {
+    name_nodes(observed.nodes().map(|node| node.id).filter(|node| voters.contains(*node) && pick(*node)))
+}
+
+/// [`list_nodes`] as a part of a violation.
+pub(crate) fn name_nodes(nodes: impl Iterator<Item = NodeId>) -> Sentence {
+    let nodes = Vec::from_iter(nodes);
+    list_nodes(nodes.iter().copied()).about(&[&nodes.as_slice()])
 }
 
 /// `n1, n3`, or `none`.

@@ -4,27 +4,32 @@ use super::node_and_membership_text::NodeAtTerm;
 use super::observed_cluster::{ObservedCluster, ObservedNode};
 use crate::base::health::{HostGrade, LinkGrade};
 use crate::base::node_sets::{is_quorum, only};
+use crate::base::property::{About, Sentence};
 use crate::base::quorums::Quorum;
 
 /// A clause to append to the detail of a violation; empty if there is no such leader.
-pub(crate) fn remark(observed: &ObservedCluster) -> String {
+pub(crate) fn remark(observed: &ObservedCluster) -> Sentence {
     let mut leaders = observed.nodes().filter(|node| node.leads());
     let remark = leaders.find_map(|leader| {
         let me = NodeAtTerm(leader.id, leader.last_view.term);
-        reason(observed, leader)
-            .map(|reason| format!("; {me} still leads, and should have stepped down: {reason}"))
+        reason(observed, leader).map(|reason| {
+            format!("; {me} still leads, and should have stepped down: {reason}").about(&[&me, &reason])
+        })
     });
     remark.unwrap_or_default()
 }
 
-fn reason(observed: &ObservedCluster, leader: &ObservedNode) -> Option<String> {
+fn reason(observed: &ObservedCluster, leader: &ObservedNode) -> Option<Sentence> {
     let health = &observed.environment.health;
     if health.host(leader.id) == HostGrade::Stopped {
         return None;
     }
     let (index, committed) = observed.committed_log.configurations.latest();
     if !committed.voters.contains(leader.id) && index <= leader.last_view.commit {
-        return Some(format!("it has committed the configuration at index {index}, in which it has no vote"));
+        return Some(
+            format!("it has committed the configuration at index {index}, in which it has no vote")
+                .about(&[&index]),
+        );
     }
     let answers = |node| {
         health.host(node) != HostGrade::Stopped && health.between(leader.id, node) != LinkGrade::Blocked
@@ -42,5 +47,8 @@ fn reason(observed: &ObservedCluster, leader: &ObservedNode) -> Option<String> {
     let later = heard
         .iter()
         .find(|node| leader.membership.contains(node.id) && leader.last_view.term < node.last_view.term)?;
-    Some(format!("it reaches {}, which is in a later term", NodeAtTerm(later.id, later.last_view.term)))
+    Some(
+        format!("it reaches {}, which is in a later term", NodeAtTerm(later.id, later.last_view.term))
+            .about(&[&NodeAtTerm(later.id, later.last_view.term)]),
+    )
 }

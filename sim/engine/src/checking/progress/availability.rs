@@ -25,9 +25,10 @@ use crate::base::excuse::{Attempts, Excuse};
 use crate::base::health::{HostGrade, LastFault, LinkGrade};
 use crate::base::node_sets::{Nodes, is_quorum, members, those_of};
 use crate::base::observation::RequestKind;
-use crate::base::property::{Property, Violation};
+use crate::base::property::{About, Property, Violation};
 use crate::base::quorums::Quorum;
 use crate::base::time::{Span, Time};
+use crate::checking::observed::node_and_membership_text::name_nodes;
 use crate::checking::observed::observed_cluster::{ObservedCluster, ObservedNode, position};
 use crate::checking::observed::obsolete_leader;
 use seaworthy_core::membership::Membership;
@@ -168,16 +169,15 @@ impl Availability {
             progress.answered_at = now;
             return Ok(());
         };
-        let working: Vec<String> = working.iter().map(NodeId::to_string).collect();
+        let (working, remark) = (name_nodes(working.iter().copied()), obsolete_leader::remark(observed));
         let kind = if matches!(asks, RequestKind::Read(_)) { "read" } else { "write" };
         let detail = format!(
-            "{} work and reach each other, and no fault has begun or ended for {}, but no node has answered a {kind} \
-             for {}{}",
-            working.join(", "),
+            "{working} work and reach each other, and no fault has begun or ended for {}, but no node has answered a {kind} \
+             for {}{remark}",
             now - unchanged_since,
             now - progress.answered_at,
-            obsolete_leader::remark(observed),
-        );
+        )
+        .about(&[&working, &remark]);
         Err(Violation::new(Property::Availability, detail))
     }
 }

@@ -19,7 +19,7 @@ use super::ProgressSettings;
 use crate::base::excuse::{Attempts, Excuse};
 use crate::base::health::LastFault;
 use crate::base::observation::View;
-use crate::base::property::{Violation, rule};
+use crate::base::property::{About, Violation, rule};
 use crate::base::time::Time;
 use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::{ObservedCluster, ObservedNode, position};
@@ -181,7 +181,7 @@ impl CatchUp {
                     at - first_at,
                     view.last,
                     NodeAtTerm(watch.leader, watch.term),
-                );
+                ).about(&[&view.last, &NodeAtTerm(watch.leader, watch.term)]);
                 return Err(rule::NO_SNAPSHOT_LOOP.violation(node.id, detail));
             }
         }
@@ -224,7 +224,7 @@ impl CatchUp {
                 node.last_view.last,
                 at - *since,
                 NodeAtTerm(view.node, view.term),
-            );
+            ).about(&[&node.last_view.last, &NodeAtTerm(view.node, view.term), offered_after]);
             return Err(rule::SEARCH_ENDS.violation(node.id, detail));
         }
         let detail = format!(
@@ -235,7 +235,7 @@ impl CatchUp {
             node.last_view.last,
             NodeAtTerm(view.node, view.term),
             view.commit,
-        );
+        ).about(&[lacks, &node.last_view.last, &NodeAtTerm(view.node, view.term), &view.commit]);
         Err(rule::NO_STANDSTILL.violation(node.id, detail))
     }
 }

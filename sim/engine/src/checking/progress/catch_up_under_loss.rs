@@ -9,7 +9,7 @@ use super::ProgressSettings;
 use crate::base::excuse::Attempts;
 use crate::base::health::{HostGrade, LinkGrade};
 use crate::base::observation::View;
-use crate::base::property::{Violation, rule};
+use crate::base::property::{About, Violation, rule};
 use crate::base::time::Time;
 use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::{ObservedCluster, ObservedNode, position};
@@ -139,7 +139,7 @@ impl CatchUpUnderLoss {
             at - since,
             NodeAtTerm(view.node, view.term),
             view.commit,
-        );
+        ).about(&[&node.last_view.last, &NodeAtTerm(view.node, view.term), &view.commit]);
         Err(rule::CATCHES_UP_UNDER_LOSS.violation(node.id, detail))
     }
 }

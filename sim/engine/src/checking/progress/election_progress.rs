@@ -18,10 +18,10 @@ use crate::base::excuse::{Attempts, Excuse};
 use crate::base::health::{Health, LastFault, LinkGrade};
 use crate::base::node_sets::{Nodes, is_quorum, members, only, those_of};
 use crate::base::observation::View;
-use crate::base::property::{Property, Violation};
+use crate::base::property::{About, Property, Violation};
 use crate::base::quorums::Quorum;
 use crate::base::time::{Span, Time};
-use crate::checking::observed::node_and_membership_text::{Voters, list_nodes};
+use crate::checking::observed::node_and_membership_text::{Voters, name_nodes};
 use crate::checking::observed::observed_cluster::{ObservedCluster, ObservedNode, position};
 use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
@@ -113,14 +113,14 @@ impl ElectionProgress {
         let removal =
             if node.membership.voters.contains(candidate) { "" } else { ", whose removal is not committed," };
         let committed = &observed.committed_log.configurations.latest().1.voters;
+        let majority = name_nodes(members(voters).filter(|voter| committed.contains(*voter)));
         let detail = format!(
-            "{} are a majority of the committed configuration ({}) and reach each other, and {candidate}{removal} could \
+"{majority} are a majority of the committed configuration ({}) and reach each other, and {candidate}{removal} could \
              win with its log up to {}; but they have had no leader for {}",
-            list_nodes(members(voters).filter(|voter| committed.contains(*voter))),
             Voters(committed),
             node.last_view.last,
             at - since,
-        );
+        ).about(&[&majority, &committed, &candidate, &node.last_view.last]);
         Err(Violation::new(Property::ELECTION_PROGRESS, detail))
     }
 

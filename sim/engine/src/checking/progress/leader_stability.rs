@@ -10,7 +10,7 @@
 use crate::base::excuse::{Attempts, Excuse};
 use crate::base::health::LastFault;
 use crate::base::observation::View;
-use crate::base::property::{Violation, rule};
+use crate::base::property::{About, Violation, rule};
 use crate::base::time::{Span, Time};
 use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::ObservedCluster;
@@ -78,12 +78,12 @@ fn check(observed: &ObservedCluster, view: &View, at: Time, settling: Span) -> R
     }
     let (me, former) = (NodeAtTerm(view.node, view.term), NodeAtTerm(leader, term));
     let what = if stepped_down {
-        format!("{former} lost its leadership")
+        format!("{former} lost its leadership").about(&[&former])
     } else {
-        format!("{me} replaced {former}")
+        format!("{me} replaced {former}").about(&[&me, &former])
     };
     let detail = format!(
         "{what}, although no fault, no operator and no change of the membership has disturbed any node for {calm_for}"
-    );
+    ).about(&[&what]);
     Err(rule::LEADER_IS_STABLE.violation(view.node, detail))
 }

@@ -8,12 +8,11 @@
 //! Only running members of the latest committed configuration must converge. Nodes that are down after the last fault
 //! stay down. Nodes that were removed, were never added, or lost their disk as voters are ignored.
 
-use crate::base::property::{PropertyRule, Unchecked, Violation, rule};
+use crate::base::property::{About, PropertyRule, Sentence, Unchecked, Violation, rule};
 use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::{ObservedCluster, ObservedNode};
 use crate::checking::observed::obsolete_leader;
 use seaworthy_core::types::{EntryId, LogIndex, Term};
-use std::fmt;
 
 /// The state of the run that decides whether the cluster has converged.
 #[derive(Clone, Debug, Default)]
@@ -55,7 +54,9 @@ impl Liveness {
     ) -> Result<(), Violation> {
         match self.missing(observed, unchecked) {
             Some(missing) if self.healed => {
-                let detail = format!("all faults were over, but at the end of the run {missing}");
+                let lack = missing.sentence();
+                let detail =
+                    format!("all faults were over, but at the end of the run {lack}").about(&[&lack]);
                 Err(missing.rule().violation(missing.node(), detail))
             }
             _ => Ok(()),
@@ -113,27 +114,26 @@ impl Missing<'_> {
             Self::Leader { .. } | Self::Answers { .. } => None,
         }
     }
-}
 
-impl fmt::Display for Missing<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+    pub(crate) fn sentence(&self) -> Sentence {
         match self {
             Self::Leader { highest, observed } => {
                 let remark = obsolete_leader::remark(observed);
-                write!(f, "no running member is leader in term {highest}, the highest{remark}")
+                format!("no running member is leader in term {highest}, the highest{remark}")
+                    .about(&[&remark])
             }
-            Self::Answers { open: 1 } => f.write_str("1 operation has no answer"),
-            Self::Answers { open } => write!(f, "{open} operations have no answer"),
+            Self::Answers { open: 1 } => "1 operation has no answer".into(),
+            Self::Answers { open } => format!("{open} operations have no answer").into(),
             Self::CaughtUpReplica { node, last } => {
                 let seen = &node.last_view;
                 let (commit, applied): (LogIndex, LogIndex) = (seen.commit, seen.applied);
                 let me = NodeAtTerm(node.id, seen.term);
-                write!(
-                    f,
+                format!(
                     "the log of {me} ends at {}, is committed up to {commit} and applied up to {applied}, \
                      but the leader's log ends at {last}",
                     seen.last
                 )
+                .about(&[&me, &seen.last, last])
             }
         }
     }

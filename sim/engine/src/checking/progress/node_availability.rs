@@ -18,7 +18,7 @@ use crate::base::excuse::{Attempts, Excuse};
 use crate::base::health::{Health, LastFault};
 use crate::base::node_sets::{Nodes, is_quorum, members, only, those_of};
 use crate::base::observation::{Fact, RequestKind, View};
-use crate::base::property::{Property, Violation};
+use crate::base::property::{About, Property, Violation};
 use crate::base::quorums::{Quorum, Quorums};
 use crate::base::time::{Span, Time};
 use crate::checking::observed::observed_cluster::position;
@@ -159,7 +159,7 @@ impl NodeAvailability {
             "{id} has been asked for reads for {}, and has answered none; but it is a member, it has applied the log, \
              {cluster}, and no message is lost or late",
             at - first_at
-        );
+        ).about(&[&leader]);
         Err(violation(Property::NODE_AVAILABILITY, id, detail))
     }
 

@@ -8,7 +8,7 @@
 //! queue of outgoing messages explains.
 
 use crate::base::observation::{CarriedEntries, View};
-use crate::base::property::{Violation, rule};
+use crate::base::property::{About, Sentence, Violation, rule};
 use crate::base::time::{Span, Time};
 use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::{ObservedCluster, ObservedNode, position};
@@ -93,18 +93,23 @@ impl AppendsInTerm {
         let (last, end) = (LogIndex(previous.0 + u64::from(count)), left.leadership.end);
         let reliable_since = left.at.max(observed.environment.health.last_fault_of_host(from).until);
         let is_late = self.queue_time.is_some_and(|time| reliable_since + time < now);
-        let failure = |rule, what: String| {
+        let failure = |rule, what: Sentence| {
             let me = NodeAtTerm(from, observed.node(from).last_view.term);
             let detail =
-                format!("{me} sent {to} {what}; it had left that term at least {} before", now - left.at);
+                format!("{me} sent {to} {what}; it had left that term at least {} before", now - left.at)
+                    .about(&[&me, &to, &what]);
             observed.unchecked.report(rule, from, detail)
         };
         if 0 < count && term == left.leadership.term && end < last {
-            let leader = format!("the leader of term {term}, in which its log ended at index {end}");
-            failure(rule::NO_LATER_ENTRIES, format!("entries up to index {last} as {leader}"))?;
+            let leader =
+                format!("the leader of term {term}, in which its log ended at index {end}").about(&[&end]);
+            failure(
+                rule::NO_LATER_ENTRIES,
+                format!("entries up to index {last} as {leader}").about(&[&last, &leader]),
+            )?;
         }
         if is_late {
-            failure(rule::NO_LATE_MESSAGES, format!("a message as the leader of term {term}"))?;
+            failure(rule::NO_LATE_MESSAGES, format!("a message as the leader of term {term}").into())?;
         }
         Ok(())
     }

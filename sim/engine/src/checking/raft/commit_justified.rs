@@ -6,7 +6,7 @@
 //! Followers that commit later are compared with that log in `state_machine_safety`.
 
 use crate::base::observation::View;
-use crate::base::property::{Violation, rule};
+use crate::base::property::{About, Violation, rule};
 use crate::base::quorums::Quorum;
 use crate::checking::observed::node_and_membership_text::{NodeAtTerm, Voters, list_voters};
 use crate::checking::observed::observed_cluster::ObservedCluster;
@@ -22,7 +22,8 @@ pub(crate) fn on_commit(observed: &ObservedCluster, view: &View, term: Term) -> 
     if link.term != term {
         failure(
             rule::COMMIT_OWN_TERM,
-            format!("{me} committed {entry}, an entry of an earlier term, by counting its replicas"),
+            format!("{me} committed {entry}, an entry of an earlier term, by counting its replicas")
+                .about(&[&me, &entry]),
         )?;
     }
     if let Some(range) = observed.committed_log.last_range()
@@ -31,7 +32,8 @@ pub(crate) fn on_commit(observed: &ObservedCluster, view: &View, term: Term) -> 
         let (later, last) = (NodeAtTerm(range.leader, range.term), observed.committed_log.last());
         failure(
             rule::COMMIT_LATEST_TERM,
-            format!("{me} committed {entry}, but {later} of a later term had already committed {last}"),
+            format!("{me} committed {entry}, but {later} of a later term had already committed {last}")
+                .about(&[&me, &entry, &later, &last]),
         )?;
     }
     Ok(())
@@ -58,7 +60,8 @@ pub(crate) fn check_quorum(observed: &ObservedCluster, view: &View, term: Term) 
     let (holders, all) = (list_voters(observed, voters, holds), Voters(voters));
     let detail = format!(
         "{me} committed {entry}, but the nodes that have it on disk ({holders}) are no quorum of {all}"
-    );
+    )
+    .about(&[&me, &entry, &holders, &all]);
     Err(rule::COMMIT_ON_QUORUM
         .violation(view.node, detail)
         .allowed_if_declared(observed.could_declare_commit_quorum(voters, holds))

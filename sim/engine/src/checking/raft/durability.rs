@@ -8,7 +8,7 @@
 //!   votes and acknowledgements. To take part again it must first be a member without a vote. Until then its lost
 //!   entries still count towards the quorum in the first rule: it cannot help to replace them.
 
-use crate::base::property::{Violation, rule};
+use crate::base::property::{About, Violation, rule};
 use crate::base::quorums::Quorum;
 use crate::checking::general::exactly_once::{ExactlyOnce, Execution};
 use crate::checking::observed::node_and_membership_text::{NodeAtTerm, list_voters};
@@ -51,7 +51,8 @@ pub(crate) fn on_loss(
     let detail = format!(
         "the disk of {node} lost {lost}, which was committed, \
          and the nodes that still have it on disk ({holders}) are no quorum"
-    );
+    )
+    .about(&[&node, &lost, &holders]);
     let is_other_quorum = observed.could_declare_commit_quorum(voters, holds);
     Err(rule::COMMITTED_IS_KEPT.violation(node, detail).allowed_if_declared(is_other_quorum))
 }
@@ -70,7 +71,8 @@ pub(crate) fn on_vote_or_acknowledge(
         "{} lost its disk and so its earlier votes and acknowledgements, \
          but still takes part as a voter of the configuration of {to}",
         NodeAtTerm(from, term)
-    );
+    )
+    .about(&[&NodeAtTerm(from, term), &to]);
     Err(rule::LOST_DISK_ABSTAINS.violation(from, detail))
 }
 
@@ -86,11 +88,13 @@ pub(crate) fn on_acknowledged(
         Execution::AtIndex(index) if index <= end => return Ok(()),
         Execution::AtIndex(index) => {
             format!("it is at index {index}, and the log is committed only up to index {end}")
+                .about(&[&index, &end])
         }
         Execution::Forgotten => return Ok(()),
         Execution::Never => "no node had applied it".into(),
     };
     let detail =
-        format!("request {sequence} of session {session} was acknowledged to its client, but {state}");
+        format!("request {sequence} of session {session} was acknowledged to its client, but {state}")
+            .about(&[&(session, sequence), &state]);
     Err(rule::ANSWER_AFTER_COMMIT.violation(None, detail))
 }

@@ -5,7 +5,7 @@
 //! term: it could create two different entries with the same index and term.
 
 use crate::base::observation::View;
-use crate::base::property::{Violation, rule};
+use crate::base::property::{About, Violation, rule};
 use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::ObservedCluster;
 
@@ -18,19 +18,17 @@ pub(crate) fn on_election(observed: &ObservedCluster, view: &View) -> Result<(),
     let detail = match observed.leaders.of(view.term) {
         None => return Ok(()),
         Some(leader) if leader == view.node && has_crashed_in_sync => return Ok(()),
-        Some(leader) if leader == view.node => {
-            format!(
-                "{me} became leader a second time: \
+        Some(leader) if leader == view.node => format!(
+            "{me} became leader a second time: \
                  it had been elected in term {} before, and stepped down or restarted since",
-                view.term
-            )
-        }
-        Some(leader) => {
-            format!(
-                "{me} became leader, but {leader} was elected leader of term {} at an earlier step",
-                view.term
-            )
-        }
+            view.term
+        )
+        .about(&[&me]),
+        Some(leader) => format!(
+            "{me} became leader, but {leader} was elected leader of term {} at an earlier step",
+            view.term
+        )
+        .about(&[&me, &leader]),
     };
     let rule =
         if observed.leaders.of(view.term) == Some(view.node) { rule::ELECTED_ONCE } else { rule::ONE_LEADER };

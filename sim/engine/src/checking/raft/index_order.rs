@@ -7,7 +7,7 @@
 //! This runs before most other checkers, which rely on it: every index in a view exists in the recorded log.
 
 use crate::base::observation::View;
-use crate::base::property::{Violation, rule};
+use crate::base::property::{About, Sentence, Violation, rule};
 use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::ObservedCluster;
 use seaworthy_core::types::{EntryId, NodeId};
@@ -18,7 +18,8 @@ pub(crate) fn on_applied(observed: &ObservedCluster, node: NodeId, id: EntryId) 
     if id.index == applied.next() {
         return Ok(());
     }
-    let detail = format!("{node} applied {id}, but the last index that it had applied was {applied}");
+    let detail =
+        format!("{node} applied {id}, but the last index that it had applied was {applied}").about(&[&id]);
     Err(rule::APPLIED_IN_ORDER.violation(node, detail))
 }
 
@@ -26,15 +27,17 @@ pub(crate) fn on_applied(observed: &ObservedCluster, node: NodeId, id: EntryId) 
 pub(crate) fn on_step(observed: &ObservedCluster, view: &View) -> Result<(), Violation> {
     let node = observed.node(view.node);
     let (commit, applied, last) = (view.commit, view.applied, view.last);
-    let failure = |rule, detail: String| {
-        let detail = format!("{} {detail}", NodeAtTerm(view.node, view.term));
+    let failure = |rule, detail: Sentence| {
+        let detail = format!("{} {detail}", NodeAtTerm(view.node, view.term))
+            .about(&[&NodeAtTerm(view.node, view.term), &detail]);
         observed.unchecked.report(rule, view.node, detail)
     };
     if last != node.log.last() {
         let is_prefix = node.log.id(last.index) == Some(last);
         failure(
             if is_prefix { rule::TRUNCATION_IS_WRITTEN } else { rule::LOG_IS_WRITTEN },
-            format!("reports a log that ends at {last}, but its writes end at {}", node.log.last()),
+            format!("reports a log that ends at {last}, but its writes end at {}", node.log.last())
+                .about(&[&last, &node.log.last()]),
         )?;
     }
     if applied != node.state.applied {
@@ -43,7 +46,8 @@ pub(crate) fn on_step(observed: &ObservedCluster, view: &View) -> Result<(), Vio
             format!(
                 "reports applied index {applied}, but the last entry that it applied was at index {}",
                 node.state.applied
-            ),
+            )
+            .about(&[&applied, &node.state.applied]),
         )?;
     }
     if let Some(snapshot) =
@@ -51,31 +55,37 @@ pub(crate) fn on_step(observed: &ObservedCluster, view: &View) -> Result<(), Vio
     {
         failure(
             rule::INDICES_ASCEND,
-            format!("has applied up to {applied}, but reports a snapshot up to {snapshot}"),
+            format!("has applied up to {applied}, but reports a snapshot up to {snapshot}")
+                .about(&[&snapshot]),
         )?;
     }
     if applied > commit && applied > node.state.skipped_to {
         failure(
             rule::INDICES_ASCEND,
-            format!("has applied up to {applied}, but committed only up to {commit}"),
+            format!("has applied up to {applied}, but committed only up to {commit}").into(),
         )?;
     }
     let commit = commit.max(applied);
     if commit > last.index {
-        failure(rule::INDICES_ASCEND, format!("has committed up to {commit}, but its log ends at {last}"))?;
+        failure(
+            rule::INDICES_ASCEND,
+            format!("has committed up to {commit}, but its log ends at {last}").about(&[&last]),
+        )?;
     }
     for follower in &view.followers {
         let (peer, matched, next) = (follower.node, follower.matched, follower.next);
         if matched >= next {
             failure(
                 rule::MATCH_BELOW_NEXT,
-                format!("has match index {matched} for {peer}, but next index {next}"),
+                format!("has match index {matched} for {peer}, but next index {next}")
+                    .about(&[&matched, &peer, &next]),
             )?;
         }
         if matched > last.index {
             failure(
                 rule::MATCH_WITHIN_LOG,
-                format!("has match index {matched} for {peer}, but its own log ends at {last}"),
+                format!("has match index {matched} for {peer}, but its own log ends at {last}")
+                    .about(&[&matched, &peer, &last]),
             )?;
         }
     }

@@ -4,7 +4,7 @@
 //! entries, so one comparison is enough.
 
 use crate::base::observation::View;
-use crate::base::property::{Violation, rule};
+use crate::base::property::{About, Violation, rule};
 use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::ObservedCluster;
 use seaworthy_core::role::Role;
@@ -27,6 +27,7 @@ pub(crate) fn on_step(observed: &ObservedCluster, view: &View) -> Result<(), Vio
         NodeAtTerm(view.node, view.term),
         before.last,
         view.last
-    );
+    )
+    .about(&[&NodeAtTerm(view.node, view.term), &before.last, &view.last]);
     Err(rule::LEADER_APPENDS_ONLY.violation(view.node, detail))
 }

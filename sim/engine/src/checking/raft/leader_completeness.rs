@@ -7,7 +7,7 @@
 //! Entries committed in term T or later are not required: an old leader may not have received them yet.
 
 use crate::base::observation::View;
-use crate::base::property::{Violation, rule};
+use crate::base::property::{About, Violation, rule};
 use crate::checking::observed::hash_chain::HashChain;
 use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::ObservedCluster;
@@ -23,7 +23,8 @@ pub(crate) fn on_election(observed: &ObservedCluster, view: &View) -> Result<(),
             let detail = format!(
                 "{me} became leader without {entry}, which {} had committed",
                 committer(observed, entry)
-            );
+            )
+            .about(&[&me, &entry, &committer(observed, entry)]);
             Err(rule::COMPLETE_LEADER.violation(view.node, detail))
         }
     }
@@ -50,7 +51,8 @@ fn check_log(
         Some(entry) if !observed.is_initial_term(term) => {
             let (last, by) = (log.last(), committer(observed, entry));
             let detail =
-                format!("the {place} of {node} ends at {last}, but lacks {entry}, which {by} had committed");
+                format!("the {place} of {node} ends at {last}, but lacks {entry}, which {by} had committed")
+                    .about(&[&last, &entry, &by]);
             Err(rule::COMPLETE_LOG.violation(node, detail))
         }
         _ => Ok(()),
@@ -66,7 +68,8 @@ pub(crate) fn on_commit(observed: &ObservedCluster, view: &View, term: Term) -> 
         if node.leads() && node.last_view.term > term && !node.log.holds(view.commit, hash) {
             let (me, leader) = (NodeAtTerm(view.node, term), NodeAtTerm(node.id, node.last_view.term));
             let detail =
-                format!("{me} committed {last}, but {leader}, which is already elected, does not have it");
+                format!("{me} committed {last}, but {leader}, which is already elected, does not have it")
+                    .about(&[&me, &last, &leader]);
             observed.unchecked.report(rule::COMPLETE_LEADER, node.id, detail)?;
         }
         for (log, place, exists) in [(&node.log, "log", node.up), (&node.disk_log, "disk", true)] {
@@ -76,7 +79,7 @@ pub(crate) fn on_commit(observed: &ObservedCluster, view: &View, term: Term) -> 
                 let (holder, end) = (node.id, log.last());
                 let detail = format!(
                     "{me} committed {last}, but the {place} of {holder}, which ends at {end}, does not have it"
-                );
+                ).about(&[&me, &last, &end]);
                 observed.unchecked.report(rule::COMPLETE_LOG, node.id, detail)?;
             }
         }

@@ -5,7 +5,7 @@
 //! too: the checker cannot know which have arrived, so it never reports a correct leader.
 
 use crate::base::observation::View;
-use crate::base::property::{Violation, rule};
+use crate::base::property::{About, Violation, rule};
 use crate::base::quorums::Quorum;
 use crate::checking::observed::node_and_membership_text::{NodeAtTerm, Voters, list_voters};
 use crate::checking::observed::observed_cluster::ObservedCluster;
@@ -31,7 +31,8 @@ pub(crate) fn on_election(observed: &ObservedCluster, view: &View) -> Result<(),
     let (granted, all) = (list_voters(observed, voters, granted), Voters(voters));
     let me = NodeAtTerm(view.node, view.term);
     let detail =
-        format!("{me} became leader, but the nodes that voted for it ({granted}) are no quorum of {all}");
+        format!("{me} became leader, but the nodes that voted for it ({granted}) are no quorum of {all}")
+            .about(&[&me, &granted, &all]);
     let violation = rule::VOTES_OF_QUORUM.violation(view.node, detail);
     Err(violation.allowed_if_declared(is_other_quorum).or_allowed_by("blocking_sync", is_alone))
 }
@@ -42,7 +43,8 @@ pub(crate) fn on_lead(observed: &ObservedCluster, sender: NodeId, term: Term) ->
         return Ok(());
     }
     let detail =
-        format!("{} sent a message as leader, but was not elected in that term", NodeAtTerm(sender, term));
+        format!("{} sent a message as leader, but was not elected in that term", NodeAtTerm(sender, term))
+            .about(&[&NodeAtTerm(sender, term)]);
     Err(rule::SENT_AS_LEADER.violation(sender, detail))
 }
 

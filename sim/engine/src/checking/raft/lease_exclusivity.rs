@@ -5,7 +5,7 @@
 //! not. A lease is measured by the leader's own clock, so a clock that drifts too far or is set breaks this property.
 
 use crate::base::observation::{RequestKind, View};
-use crate::base::property::{Violation, rule};
+use crate::base::property::{About, Violation, rule};
 use crate::base::time::{Span, Time};
 use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::ObservedCluster;
@@ -20,7 +20,8 @@ pub(crate) fn on_election(observed: &ObservedCluster, view: &View, at: Time) -> 
         if holds && node.leads() && node.id != view.node && node.last_view.term < view.term {
             let (me, leader) = (NodeAtTerm(view.node, view.term), NodeAtTerm(node.id, node.last_view.term));
             let left = Span(node.last_view.lease_until.map_or(0, |until| until.0 - at.0));
-            let detail = format!("{me} became leader, but {leader} still had a lease for another {left}");
+            let detail = format!("{me} became leader, but {leader} still had a lease for another {left}")
+                .about(&[&me, &leader]);
             return Err(rule::LEASE_BARS_ELECTION.violation(node.id, detail));
         }
     }
@@ -35,7 +36,8 @@ pub(crate) fn on_step(observed: &ObservedCluster, view: &View, at: Time) -> Resu
     match observed.leaders.latest() {
         Some((term, leader)) if extended.is_some() && view.term < term => {
             let (me, later) = (NodeAtTerm(view.node, view.term), NodeAtTerm(leader, term));
-            let detail = format!("{me} extended its lease, but {later} was already elected");
+            let detail =
+                format!("{me} extended its lease, but {later} was already elected").about(&[&me, &later]);
             Err(rule::LEASE_ENDS.violation(view.node, detail))
         }
         _ => Ok(()),
@@ -56,6 +58,7 @@ pub(crate) fn on_answer(requests: &OpenRequests, view: &View, at: Time) -> Resul
     let detail = format!(
         "{} answered a read from its lease, but had no valid lease",
         NodeAtTerm(view.node, view.term)
-    );
+    )
+    .about(&[&NodeAtTerm(view.node, view.term)]);
     Err(rule::READ_NEEDS_LEASE.violation(view.node, detail))
 }

@@ -7,7 +7,7 @@
 //! terms in a log never decrease.
 
 use crate::base::observation::View;
-use crate::base::property::{Violation, rule};
+use crate::base::property::{About, Violation, rule};
 use crate::checking::observed::hash_chain::Gap;
 use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::ObservedCluster;
@@ -51,7 +51,8 @@ impl LogMatching {
         let log = &node.log;
         if log.tip().term > view.term {
             let me = NodeAtTerm(view.node, view.term);
-            let detail = format!("{me} has {} in its log, an entry of a later term than its own", log.last());
+            let detail = format!("{me} has {} in its log, an entry of a later term than its own", log.last())
+                .about(&[&me, &log.last()]);
             observed.unchecked.report(rule::NO_LATER_TERM, view.node, detail)?;
         }
         let Some(first) = node.appended_from else { return Ok(()) };
@@ -74,7 +75,8 @@ impl LogMatching {
             let id = EntryId { term: link.term, index };
             if link.term < previous {
                 let detail =
-                    format!("{node} has {id} in its log, but the entry before it is of term {previous}");
+                    format!("{node} has {id} in its log, but the entry before it is of term {previous}")
+                        .about(&[&id]);
                 observed.unchecked.report(rule::TERMS_ASCEND, node, detail)?;
             }
             previous = link.term;
@@ -85,7 +87,8 @@ impl LogMatching {
                     let detail = format!(
                         "{node} has {id} in its log, but {holder} had {id} with other content, \
                          or after other entries"
-                    );
+                    )
+                    .about(&[&id, &holder]);
                     observed.unchecked.report(rule::SAME_PREFIX, node, detail)?;
                 }
                 None if creates(link.term) => self.insert(id, link.hash, node),
@@ -93,7 +96,8 @@ impl LogMatching {
                     let detail = format!(
                         "{node} created {id}, which was in no other log, but is not leader of term {}",
                         link.term
-                    );
+                    )
+                    .about(&[&id]);
                     observed.unchecked.report(rule::CREATED_BY_LEADER, node, detail)?;
                     self.insert(id, link.hash, node);
                 }
@@ -143,5 +147,5 @@ impl LogMatching {
 
 /// The violation for an append that does not continue the node's log.
 pub(crate) fn gap(node: NodeId, gap: Gap) -> Violation {
-    rule::LOG_WITHOUT_GAP.violation(node, format!("{node} {gap}"))
+    rule::LOG_WITHOUT_GAP.violation(node, format!("{node} {gap}").about(&[&gap]))
 }

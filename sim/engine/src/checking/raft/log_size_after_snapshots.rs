@@ -2,7 +2,7 @@
 //! another one, and how much of the log each one leaves.
 
 use crate::base::observation::{LogFacts, SnapshotFact, View};
-use crate::base::property::{Violation, rule};
+use crate::base::property::{About, Violation, rule};
 use crate::base::sorted_map::{SortedMap, SortedSet};
 use crate::checking::general::bounded_resources::Limits;
 use crate::checking::observed::node_and_membership_text::NodeAtTerm;
@@ -73,7 +73,8 @@ impl LogCompaction {
         }
         let me = NodeAtTerm(node, leader.last_view.term);
         let detail =
-            format!("{me} keeps {kept} entries ({bytes} bytes) that its snapshot up to index {last} covers");
+            format!("{me} keeps {kept} entries ({bytes} bytes) that its snapshot up to index {last} covers")
+                .about(&[&me, &last]);
         Err(rule::LOG_SIZE.violation(node, detail))
     }
 

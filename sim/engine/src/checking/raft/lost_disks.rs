@@ -2,7 +2,7 @@
 //! a mistake costs the cluster a node until an operator replaces it (Protocol-Aware Recovery, FAST'18).
 
 use crate::base::observation::View;
-use crate::base::property::{Violation, rule};
+use crate::base::property::{About, Violation, rule};
 use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::ObservedCluster;
 
@@ -14,6 +14,7 @@ pub(crate) fn on_step(observed: &ObservedCluster, view: &View) -> Result<(), Vio
         return Ok(());
     };
     let (me, peer) = (NodeAtTerm(view.node, view.term), follower.node);
-    let detail = format!("{me} has given up {peer}, as if that had lost its disk, but it never did");
+    let detail = format!("{me} has given up {peer}, as if that had lost its disk, but it never did")
+        .about(&[&me, &peer]);
     Err(rule::ONLY_LOST_IS_GIVEN_UP.violation(view.node, detail))
 }

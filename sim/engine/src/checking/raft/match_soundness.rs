@@ -2,7 +2,7 @@
 //! disk. The leader commits by these indices, so a match index that is too high loses committed entries.
 
 use crate::base::observation::View;
-use crate::base::property::{Violation, rule};
+use crate::base::property::{About, Violation, rule};
 use crate::checking::observed::hash_chain::Link;
 use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::ObservedCluster;
@@ -30,13 +30,14 @@ pub(crate) fn on_step(observed: &ObservedCluster, view: &View) -> Result<(), Vio
             let me = NodeAtTerm(view.node, view.term);
             let entry = EntryId { term: expected.map_or(Term::ZERO, |link| link.term), index: matched };
             let disk = match node.disk_log.id(matched) {
-                Some(held) if held != entry => format!("has {held} there"),
+                Some(held) if held != entry => format!("has {held} there").about(&[&held]),
                 Some(_) => "has other entries before it".into(),
-                None => format!("ends at {}", node.disk_log.last()),
+                None => format!("ends at {}", node.disk_log.last()).about(&[&node.disk_log.last()]),
             };
             let peer = node.id;
             let detail =
-                format!("{me} believes that {peer} has {entry}, but the log on the disk of {peer} {disk}");
+                format!("{me} believes that {peer} has {entry}, but the log on the disk of {peer} {disk}")
+                    .about(&[&me, &peer, &entry, &disk]);
             return Err(rule::MATCH_IS_DURABLE.violation(view.node, detail));
         }
     }

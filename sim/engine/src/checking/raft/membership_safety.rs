@@ -15,7 +15,7 @@
 
 use crate::base::capabilities::Activation;
 use crate::base::observation::View;
-use crate::base::property::{Violation, rule};
+use crate::base::property::{About, Sentence, Violation, rule};
 use crate::checking::observed::node_and_membership_text::{MembershipText, NodeAtTerm};
 use crate::checking::observed::observed_cluster::{ObservedCluster, ObservedNode};
 use seaworthy_core::role::Role;
@@ -45,7 +45,8 @@ pub(crate) fn on_step(
             "{me} uses {}, but the last configuration in its log, at index {index}, is {}",
             MembershipText(&view.membership),
             MembershipText(latest)
-        );
+        )
+        .about(&[&me, &*view.membership, &index, &latest]);
         wrong_configuration(observed, view, view.applied, detail)?;
     }
     if node.appended_from.is_some_and(|first| first <= index) {
@@ -59,7 +60,7 @@ pub(crate) fn on_step(
             format!(
                 "{me} is still leader, but has committed a configuration at index {index} in which it has no vote: {}",
                 MembershipText(latest)
-            ),
+            ).about(&[&me, &index, &latest]),
         )?;
     }
     Ok(())
@@ -73,16 +74,21 @@ fn check_applied_configuration(observed: &ObservedCluster, view: &View) -> Resul
         on_change(observed, view, Activation::WhenApplied)?;
     }
     let applied = node.configurations.at(view.applied);
-    let detail = |mistake: &str| {
+    let detail = |mistake: Sentence| {
         let (me, applied) = (NodeAtTerm(view.node, view.term), MembershipText(applied));
         format!("{me} {mistake}: the last configuration that it has applied is {applied}")
+            .about(&[&me, &mistake, &applied.0])
     };
     if *view.membership != *applied && !may_lag(node, view) {
-        let detail = detail(&format!("uses {}", MembershipText(&view.membership)));
+        let detail = detail(format!("uses {}", MembershipText(&view.membership)).about(&[&*view.membership]));
         wrong_configuration(observed, view, view.last.index, detail)?;
     }
     if view.role == Role::Leader && !applied.voters.contains(view.node) {
-        observed.unchecked.report(rule::REMOVED_STEPS_DOWN, view.node, detail("is leader without a vote"))?;
+        observed.unchecked.report(
+            rule::REMOVED_STEPS_DOWN,
+            view.node,
+            detail("is leader without a vote".into()),
+        )?;
     }
     Ok(())
 }
@@ -93,7 +99,7 @@ fn wrong_configuration(
     observed: &ObservedCluster,
     view: &View,
     other: LogIndex,
-    detail: String,
+    detail: Sentence,
 ) -> Result<(), Violation> {
     let fits_other = *view.membership == *observed.node(view.node).configurations.at(other);
     let violation = rule::CONFIGURATION_IN_USE.violation(view.node, detail);
@@ -131,7 +137,7 @@ fn on_change(observed: &ObservedCluster, view: &View, activation: Activation) ->
                 "{me} appended a configuration at index {index}, but the {kind} before it, at index {before}, \
              was not committed: the commit index was {}",
                 view.commit
-            ),
+            ).about(&[&me, &index, &before]),
         )?;
     }
     if activation == Activation::WhenAppended && !commits_in_own_term(observed, view) {
@@ -139,7 +145,7 @@ fn on_change(observed: &ObservedCluster, view: &View, activation: Activation) ->
             rule::OWN_COMMIT_FIRST,
             format!(
                 "{me} appended a configuration at index {index}, but has not committed an entry of its own term"
-            ),
+            ).about(&[&me, &index]),
         )?;
     }
     if !previous.voters.overlaps(&latest.voters) {
@@ -149,13 +155,13 @@ fn on_change(observed: &ObservedCluster, view: &View, activation: Activation) ->
                 "{me} changed from {} to {} at index {index}, but a quorum of one need not overlap a quorum of the other",
                 MembershipText(previous),
                 MembershipText(latest)
-            ),
+            ).about(&[&me, &previous, &latest, &index]),
         )?;
     }
     if let Err(error) = latest.validate() {
         failure(
             rule::VALID_CONFIGURATION,
-            format!("{me} appended an invalid configuration at index {index}: {error}"),
+            format!("{me} appended an invalid configuration at index {index}: {error}").about(&[&me, &index]),
         )?;
     }
     Ok(())

@@ -9,7 +9,7 @@
 //! it may name any node as a hint for clients, unless the system declares `names_current_leader`.
 
 use crate::base::observation::{HardStateFact, View};
-use crate::base::property::{Violation, rule};
+use crate::base::property::{About, Sentence, Violation, rule};
 use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::ObservedCluster;
 use seaworthy_core::role::Role;
@@ -20,9 +20,12 @@ use std::fmt::Display;
 pub(crate) fn on_step(observed: &ObservedCluster, view: &View) -> Result<(), Violation> {
     let node = observed.node(view.node);
     let before = &node.last_view;
-    let failure = |rule, detail| observed.unchecked.report(rule, view.node, detail);
+    let failure = |rule, detail: Sentence| observed.unchecked.report(rule, view.node, detail);
     if view.term < before.term {
-        failure(rule::TERM_GROWS, went_back(&format!("term of {}", view.node), before.term, view.term))?;
+        failure(
+            rule::TERM_GROWS,
+            went_back(&format!("term of {}", view.node), before.term, view.term).into(),
+        )?;
     }
     if view.term == before.term {
         if before.vote.is_some() && view.vote != before.vote {
@@ -41,12 +44,15 @@ pub(crate) fn on_step(observed: &ObservedCluster, view: &View) -> Result<(), Vio
     }
     let me = NodeAtTerm(view.node, view.term);
     if view.commit < before.commit {
-        failure(rule::COMMIT_GROWS, went_back(&format!("commit index of {me}"), before.commit, view.commit))?;
+        failure(
+            rule::COMMIT_GROWS,
+            went_back(&format!("commit index of {me}"), before.commit, view.commit).about(&[&me]),
+        )?;
     }
     if view.applied < before.applied {
         failure(
             rule::APPLIED_GROWS,
-            went_back(&format!("applied index of {me}"), before.applied, view.applied),
+            went_back(&format!("applied index of {me}"), before.applied, view.applied).about(&[&me]),
         )?;
     }
     if let Some((newer, older)) = before.snapshot.zip(view.snapshot)
@@ -54,7 +60,10 @@ pub(crate) fn on_step(observed: &ObservedCluster, view: &View) -> Result<(), Vio
         // If the node has written the older one, its disk shows that.
         && node.snapshot != Some(older)
     {
-        failure(rule::SNAPSHOT_IN_USE_GROWS, went_back(&format!("snapshot of {me}"), newer, older))?;
+        failure(
+            rule::SNAPSHOT_IN_USE_GROWS,
+            went_back(&format!("snapshot of {me}"), newer, older).about(&[&me, &newer, &older]),
+        )?;
     }
     if before.role == Role::Leader && before.term == view.term {
         for follower in &view.followers {
@@ -63,7 +72,10 @@ pub(crate) fn on_step(observed: &ObservedCluster, view: &View) -> Result<(), Vio
                 || follower.matched == LogIndex::ZERO && !observed.node(follower.node).has_ever_lost_disk;
             if follower.matched < matched && !starts_over() {
                 let name = format!("match index of {me} for {}", follower.node);
-                failure(rule::MATCH_GROWS, went_back(&name, matched, follower.matched))?;
+                failure(
+                    rule::MATCH_GROWS,
+                    went_back(&name, matched, follower.matched).about(&[&me, &follower.node]),
+                )?;
             }
         }
     }
@@ -94,8 +106,10 @@ pub(crate) fn on_durable_snapshot(
     last: EntryId,
 ) -> Result<(), Violation> {
     match observed.node(node).disk_snapshot {
-        Some(held) if last.index < held.index => Err(rule::SNAPSHOT_GROWS
-            .violation(node, went_back(&format!("durable snapshot of {node}"), held, last))),
+        Some(held) if last.index < held.index => Err(rule::SNAPSHOT_GROWS.violation(
+            node,
+            went_back(&format!("durable snapshot of {node}"), held, last).about(&[&held, &last]),
+        )),
         _ => Ok(()),
     }
 }
@@ -104,8 +118,9 @@ fn went_back(name: &str, from: impl Display, to: impl Display) -> String {
     format!("the {name} went back from {from} to {to}")
 }
 
-fn changed(view: &View, name: &str, from: Option<NodeId>, to: Option<NodeId>) -> String {
+fn changed(view: &View, name: &str, from: Option<NodeId>, to: Option<NodeId>) -> Sentence {
     let text = |node: Option<NodeId>| node.map_or("none".into(), |node| node.to_string());
     let me = NodeAtTerm(view.node, view.term);
     format!("the {name} of {me} changed within the term, from {} to {}", text(from), text(to))
+        .about(&[&me, &from, &to])
 }

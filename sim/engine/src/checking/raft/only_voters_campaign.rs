@@ -6,7 +6,7 @@
 
 use crate::base::node_sets::{Nodes, only};
 use crate::base::observation::View;
-use crate::base::property::{Violation, rule};
+use crate::base::property::{About, Violation, rule};
 use crate::checking::observed::node_and_membership_text::{MembershipText, NodeAtTerm};
 use crate::checking::observed::observed_cluster::ObservedCluster;
 use seaworthy_core::role::Role;
@@ -42,7 +42,8 @@ impl OnlyVotersCampaign {
         let (node, me) = (observed.node(view.node), NodeAtTerm(view.node, view.term));
         let (index, latest) = node.configurations.latest();
         if node.knows_of_its_removal() {
-            let detail = format!("{me} campaigns, but has committed its own removal by index {index}");
+            let detail = format!("{me} campaigns, but has committed its own removal by index {index}")
+                .about(&[&me, &index]);
             return Err(rule::REMOVED_IS_SILENT.violation(node.id, detail));
         }
         let applied = node.last_view.applied;
@@ -56,7 +57,8 @@ impl OnlyVotersCampaign {
             return Ok(());
         }
         let detail =
-            format!("{me} campaigns, but has no vote in its configuration: {}", MembershipText(latest));
+            format!("{me} campaigns, but has no vote in its configuration: {}", MembershipText(latest))
+                .about(&[&me, &latest]);
         Err(rule::ONLY_VOTERS_CAMPAIGN.violation(node.id, detail).allowed_if_declared(is_needed))
     }
 }

@@ -9,7 +9,7 @@
 //! its state became durable together with a later write, which replaced it. And an acknowledgement of nothing relies on
 //! nothing: it only shows that the sender follows, as a refusal does.
 
-use crate::base::property::{Violation, rule};
+use crate::base::property::{About, Violation, rule};
 use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::{ObservedCluster, ObservedNode};
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
@@ -39,7 +39,11 @@ pub(crate) fn on_campaign(
         return Ok(());
     }
     let me = NodeAtTerm(from, term);
-    let detail = format!("{me} asked for votes with a log that ends at {last}, but {}", end(node));
+    let detail = format!("{me} asked for votes with a log that ends at {last}, but {}", end(node)).about(&[
+        &me,
+        &last,
+        &node.disk_log.last(),
+    ]);
     Err(rule::DURABLE_CAMPAIGN_LOG.violation(from, detail))
 }
 
@@ -57,7 +61,8 @@ pub(crate) fn on_vote(
     let me = NodeAtTerm(from, term);
     let candidate = if from == to { "itself".into() } else { to.to_string() };
     let vote = durable.vote.map_or("no vote".into(), |vote| format!("a vote for {vote}"));
-    let detail = format!("{me} voted for {candidate}, but its disk held term {} and {vote}", durable.term);
+    let detail = format!("{me} voted for {candidate}, but its disk held term {} and {vote}", durable.term)
+        .about(&[&me, &to, &durable.vote]);
     Err(rule::DURABLE_VOTE.violation(from, detail).allowed_if_declared(false))
 }
 
@@ -81,7 +86,8 @@ pub(crate) fn on_acknowledge(
             rule::DURABLE_TERM,
             format!(
                 "{me} acknowledged the log up to index {matched} to {to}, but its disk held term {durable}"
-            ),
+            )
+            .about(&[&me, &matched, &to]),
         )?;
     }
     if node.disk_hard_state.term > term {
@@ -93,7 +99,12 @@ pub(crate) fn on_acknowledge(
         }
         return failure(
             rule::DURABLE_ENTRIES,
-            format!("{me} acknowledged the log up to index {matched} to {to}, but {}", end(node)),
+            format!("{me} acknowledged the log up to index {matched} to {to}, but {}", end(node)).about(&[
+                &me,
+                &matched,
+                &to,
+                &node.disk_log.last(),
+            ]),
         );
     };
     let leader = observed.node(to);
@@ -104,7 +115,8 @@ pub(crate) fn on_acknowledge(
             format!(
                 "{me} acknowledged the log up to index {matched} to {to}, but its disk held {held}, \
              which is not in the log of {to}"
-            ),
+            )
+            .about(&[&me, &matched, &to, &held]),
         )?;
     }
     Ok(())

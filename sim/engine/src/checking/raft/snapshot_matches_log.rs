@@ -6,7 +6,7 @@
 //! - A node that starts from it is in the state to which applying the entries would have led.
 
 use crate::base::observation::{SnapshotFact, View};
-use crate::base::property::{Violation, rule};
+use crate::base::property::{About, Violation, rule};
 use crate::checking::general::replicas_agree::ReplicasAgree;
 use crate::checking::observed::hash_chain::Link;
 use crate::checking::observed::node_and_membership_text::{MembershipText, NodeAtTerm};
@@ -55,9 +55,11 @@ pub(crate) fn committed_base(
         let detail = match observed.committed_log.id(last.index) {
             Some(committed) => {
                 format!("{node} starts its log after {last}, but the committed entry there is {committed}")
+                    .about(&[&last, &committed])
             }
             None => {
                 format!("{node} starts its log after {last}, but the log is committed only up to index {end}")
+                    .about(&[&last, &end])
             }
         };
         rule::SNAPSHOT_IS_COMMITTED.violation(node, detail)
@@ -75,7 +77,8 @@ pub(crate) fn on_step(
     // Applied entries are committed, so this also covers "its last entry is committed". A copy was compared with its original.
     if let Some(last) = node.snapshot.filter(|last| last.index > view.applied && !node.snapshot_is_copy) {
         let detail =
-            format!("{me} took a snapshot up to {last}, but has applied only up to {}", view.applied);
+            format!("{me} took a snapshot up to {last}, but has applied only up to {}", view.applied)
+                .about(&[&me, &last]);
         observed.unchecked.report(rule::SNAPSHOT_IS_APPLIED, view.node, detail)?;
     }
     let Some(index) = node.state.restored_from.filter(|index| *index == view.applied) else { return Ok(()) };
@@ -87,7 +90,8 @@ pub(crate) fn on_step(
                 "{me} is in state {:016x} after it installed a snapshot up to index {index}, \
                  but {first} was in state {hash:016x} there",
                 view.state_hash
-            );
+            )
+            .about(&[&me, &index, &first]);
             Err(rule::SNAPSHOT_STATE.violation(view.node, detail))
         }
     }
@@ -116,7 +120,8 @@ fn compare(
                 "the snapshot of {node} up to {last} has {}, but the configuration in force there was {}",
                 MembershipText(snapshot.membership),
                 MembershipText(membership)
-            ),
+            )
+            .about(&[&last, &snapshot.membership, &membership]),
         )?;
     }
     let Some(known) = observed.snapshots.at(last.index) else { return Ok(()) };
@@ -127,7 +132,8 @@ fn compare(
             format!(
                 "{node} has a snapshot up to {last}, but {holder} had one up to {}",
                 known.last(last.index)
-            ),
+            )
+            .about(&[&last, &holder, &known.last(last.index)]),
         )?;
     }
     if known.membership != *snapshot.membership {
@@ -137,13 +143,15 @@ fn compare(
                 "the snapshot of {node} up to {last} has {}, but that of {holder} has {}",
                 MembershipText(snapshot.membership),
                 MembershipText(&known.membership)
-            ),
+            )
+            .about(&[&last, &snapshot.membership, &holder, &known.membership]),
         )?;
     }
     if known.data != snapshot.data {
         failure(
             rule::SNAPSHOTS_ARE_EQUAL,
-            format!("the snapshot of {node} up to {last} contains a different state than that of {holder}"),
+            format!("the snapshot of {node} up to {last} contains a different state than that of {holder}")
+                .about(&[&last, &holder]),
         )?;
     }
     Ok(())

@@ -5,7 +5,7 @@
 //! committed log of the cluster, and only a leader may extend that log.
 
 use crate::base::observation::View;
-use crate::base::property::{Violation, rule};
+use crate::base::property::{About, Violation, rule};
 use crate::checking::observed::hash_chain::Link;
 use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::ObservedCluster;
@@ -38,8 +38,9 @@ impl StateMachineSafety {
                 return Ok(());
             }
             let detail = match log.id(id.index) {
-                Some(held) => format!("{node} applied {id}, but its log holds {held}"),
-                None => format!("{node} applied {id}, but its log ends at {}", log.last()),
+                Some(held) => format!("{node} applied {id}, but its log holds {held}").about(&[&id, &held]),
+                None => format!("{node} applied {id}, but its log ends at {}", log.last())
+                    .about(&[&id, &log.last()]),
             };
             return Err(rule::APPLIED_FROM_LOG.violation(node, detail));
         };
@@ -51,10 +52,14 @@ impl StateMachineSafety {
         let detail = if first.term == link.term {
             format!(
                 "{node} applied {id}, but {first_node} applied {id} with other content, or after other entries"
-            )
+            ).about(&[&id, &first_node])
         } else {
             let other = EntryId { term: first.term, index: id.index };
-            format!("{node} applied {id}, but {first_node} applied {other} at that index")
+            format!("{node} applied {id}, but {first_node} applied {other} at that index").about(&[
+                &id,
+                &first_node,
+                &other,
+            ])
         };
         Err(rule::SAME_APPLIED.violation(node, detail))
     }
@@ -88,18 +93,21 @@ pub(crate) fn on_commit(observed: &ObservedCluster, view: &View) -> Result<(), V
                 "{me} committed {held}, but {} committed it with other content",
                 NodeAtTerm(range.leader, range.term)
             )
+            .about(&[&me, &held, &NodeAtTerm(range.leader, range.term)])
         } else {
             format!("{me} committed {held}, but {} committed {entry}", NodeAtTerm(range.leader, range.term))
+                .about(&[&me, &held, &NodeAtTerm(range.leader, range.term), &entry])
         };
         return Err(rule::SAME_COMMITTED.violation(view.node, detail));
     }
     if view.commit > observed.committed_log.end() && observed.leading_term(view).is_none() {
+        let first = log.id(observed.committed_log.end().next()).expect("a commit index lies within the log");
+        let last = observed.committed_log.last();
         let detail = format!(
-            "{me} is not leader, but committed {} before any leader did: \
-             the last committed entry was {}",
-            log.id(LogIndex(observed.committed_log.end().0 + 1)).expect("a commit index lies within the log"),
-            observed.committed_log.last()
-        );
+            "{me} is not leader, but committed {first} before any leader did: \
+             the last committed entry was {last}"
+        )
+        .about(&[&me, &first, &last]);
         return Err(rule::LEADER_COMMITS_FIRST.violation(view.node, detail));
     }
     Ok(())

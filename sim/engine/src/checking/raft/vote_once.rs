@@ -5,7 +5,7 @@
 //! matters because a restarted node votes by it.
 
 use crate::base::observation::HardStateFact;
-use crate::base::property::{Violation, rule};
+use crate::base::property::{About, Violation, rule};
 use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::ObservedCluster;
 use seaworthy_core::types::{NodeId, Term};
@@ -26,7 +26,8 @@ pub(crate) fn on_grant(
             let detail = format!(
                 "{} granted its vote to {candidate}, but had granted it to {earlier} at an earlier step",
                 NodeAtTerm(voter, term)
-            );
+            )
+            .about(&[&NodeAtTerm(voter, term), &candidate, &earlier]);
             Err(rule::ONE_GRANT.violation(voter, detail).allowed_if_declared(yields))
         }
         _ => Ok(()),
@@ -50,7 +51,8 @@ pub(crate) fn on_durable(
             let detail = format!(
                 "the disk of {} held a vote for {vote}, but now holds {now}",
                 NodeAtTerm(node, held.term)
-            );
+            )
+            .about(&[&NodeAtTerm(node, held.term), &vote, &hard_state.vote]);
             Err(rule::STORED_VOTE.violation(node, detail).allowed_if_declared(yields))
         }
         _ => Ok(()),

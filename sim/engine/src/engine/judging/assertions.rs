@@ -2,7 +2,7 @@
 
 use super::{Judge, Situation};
 use crate::base::excuse::Excuse;
-use crate::base::property::{Property, PropertyExt, Unchecked, Violation};
+use crate::base::property::{About, Property, PropertyExt, Quoted, Unchecked, Violation};
 use crate::base::short_text::printable;
 use crate::checking::{Disagreement, Statement, kind_of_fact};
 use crate::interface::host::HostId;
@@ -25,7 +25,8 @@ impl<R: Replica> Judge<R> {
                 let detail = format!(
                     "{host} finds the assertion false{}{text}",
                     if text.is_empty() { "" } else { ": " }
-                );
+                )
+                .about(&[&Quoted(&text)]);
                 Err(Violation { node: host.node(), ..Violation::new(Property::custom(&name), detail) })
             }
             _ => Ok(()),

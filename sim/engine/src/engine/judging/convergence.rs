@@ -102,7 +102,7 @@ impl<R: Replica> Judge<R> {
     /// Two values that differ, in words; `None` if all are equal, or the system is not a convergent one.
     pub(super) fn difference_of_values(&self, run: &Situation<'_, R>) -> Option<String> {
         let (_, nodes) = self.convergent(run)?;
-        Some(difference(&nodes, unequal(&nodes, &nodes.running())?))
+        Some(difference(&nodes, unequal(&nodes, &nodes.running())?).text)
     }
 
     /// For each running node of a convergent system, a hash that is equal for equal values.

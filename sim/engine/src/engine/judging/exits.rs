@@ -5,11 +5,12 @@
 
 use super::{Judge, Situation};
 use crate::base::excuse::Excuse;
-use crate::base::property::{Property, Violation, rule};
+use crate::base::property::{About, Property, PropertyRule, Quoted, Violation, rule};
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Span;
 use crate::engine::host::storage::DiskFailure;
 use crate::engine::host::{Host, Standing, position};
+use crate::engine::panic_place::place_of_panic;
 use crate::engine::report::excused_ends::{EndExcuse, ExcusedEnds};
 use crate::interface::host::HostId;
 use crate::interface::process_end::{EndKind, ProcessEnd};
@@ -81,6 +82,15 @@ fn is_forbidden_crash<R: Replica>(run: &Situation<'_, R>, end: &ProcessEnd) -> b
     end.kind == EndKind::Crash && !run.declaration.unchecked.names(rule::NO_CRASH_AFTER_FAULT)
 }
 
+fn violation_by(end: &ProcessEnd, rule: Option<&'static PropertyRule>, id: HostId, what: &str) -> Violation {
+    let detail = format!("{what}: {}", end.text).about(&[&Quoted(&end.text)]);
+    let violation = match rule {
+        Some(rule) => rule.violation(None, detail),
+        None => Violation::new(Property::NoPanic, detail),
+    };
+    Violation { node: id.node(), ..violation }.at_place(end.source_line.clone())
+}
+
 impl<R: Replica> Judge<R> {
     /// The program of a host has ended.
     pub(crate) fn on_exit(
@@ -89,11 +99,8 @@ impl<R: Replica> Judge<R> {
         id: HostId,
         end: &ProcessEnd,
     ) -> Result<Exit, Violation> {
-        let ProcessEnd { kind, text, place, .. } = end;
-        let violation = Violation {
-            node: id.node(),
-            ..Violation::new(Property::NoPanic, format!("{id} has ended: {text}"))
-        };
+        let ProcessEnd { kind, place, .. } = end;
+        let violation = violation_by(end, None, id, &format!("{id} has ended"));
         let Some(node) = id.node().filter(|_| *kind != EndKind::SetupError) else { return Err(violation) };
         let (host, unchecked) = (&run.hosts[position(node)], &run.declaration.unchecked);
         // A node that cannot reach the cluster yet, or learns of its removal, may give up. The operator starts it again.
@@ -107,8 +114,8 @@ impl<R: Replica> Judge<R> {
         let is_supervised = supervisor.is_some() && *kind == EndKind::Exit;
         let (exit, reason, excuse) = match (explain(run, host, end), supervisor) {
             (Explanation::Fault(fault), _) if is_forbidden_crash(run, end) => {
-                let detail = format!("{id} has crashed {}: {text}", fault.words());
-                return Err(rule::NO_CRASH_AFTER_FAULT.violation(node, detail));
+                let what = format!("{id} has crashed {}", fault.words());
+                return Err(violation_by(end, Some(rule::NO_CRASH_AFTER_FAULT), id, &what));
             }
             (Explanation::Fault(EndExcuse::Stop), _) => {
                 (Exit::Stopped, (*kind != EndKind::Exit).then_some(EndExcuse::Stop), None)
@@ -129,7 +136,12 @@ impl<R: Replica> Judge<R> {
                 (Exit::Supervised, Some(EndExcuse::Supervised), None)
             }
             (Explanation::Unrelated(why), _) => {
-                return Err(rule::EXIT_FOLLOWS_FAULT.violation(node, format!("{id} has ended {why}: {text}")));
+                return Err(violation_by(
+                    end,
+                    Some(rule::EXIT_FOLLOWS_FAULT),
+                    id,
+                    &format!("{id} has ended {why}"),
+                ));
             }
             (Explanation::None, _) => return Err(violation),
         };
@@ -156,8 +168,12 @@ impl<R: Replica> Judge<R> {
                 Ok(())
             }
             _ if run.declaration.unchecked.names(rule::NO_FAILED_CHILD) => Ok(()),
-            _ => Err(rule::NO_FAILED_CHILD
-                .violation(id.node(), format!("a process of {id} has ended: {}", end.text))),
+            _ => Err(violation_by(
+                end,
+                Some(rule::NO_FAILED_CHILD),
+                id,
+                &format!("a process of {id} has ended"),
+            )),
         }
     }
 
@@ -169,7 +185,9 @@ impl<R: Replica> Judge<R> {
     ) -> Result<(), Violation> {
         let stacks = String::from_iter(stacks.iter().map(|stack| format!("\n  {stack}")));
         let detail = format!("{id} is deadlocked: all its threads wait, and nothing can wake one{stacks}");
-        run.declaration.unchecked.filter(Err(rule::NO_DEADLOCK.violation(id.node(), detail)))
+        run.declaration
+            .unchecked
+            .filter(Err(rule::NO_DEADLOCK.violation(id.node(), detail).at_place(place_of_panic(&stacks))))
     }
 
     pub(crate) fn take_excused_ends(&mut self) -> ExcusedEnds {

@@ -2,7 +2,7 @@
 
 use super::{Judge, Situation};
 use crate::base::capabilities::Feature;
-use crate::base::property::{Property, PropertyRule, Violation, rule};
+use crate::base::property::{Property, PropertyRule, Sentence, Violation, rule};
 use crate::base::quorums::Quorum;
 use crate::checking::Checkers;
 use crate::interface::custom_property::When;
@@ -27,9 +27,9 @@ impl<R: Replica> Judge<R> {
         &mut self,
         run: &Situation<'_, R>,
         open: usize,
-        instruction: Option<String>,
+        instruction: Option<Sentence>,
     ) -> Result<(), Violation> {
-        let liveness = |missing: Option<(&'static PropertyRule, String)>| {
+        let liveness = |missing: Option<(&'static PropertyRule, Sentence)>| {
             let verdict = missing.map_or(Ok(()), |(rule, missing)| Err(rule.violation(None, missing)));
             run.declaration.unchecked.filter(verdict)
         };
@@ -74,11 +74,11 @@ impl<R: Replica> Judge<R> {
     }
 
     /// What the run still waits for, in words; `None` if the cluster has converged.
-    fn missing_for_convergence(&self, open: usize) -> Option<(&'static PropertyRule, String)> {
+    fn missing_for_convergence(&self, open: usize) -> Option<(&'static PropertyRule, Sentence)> {
         self.checkers.as_ref().and_then(Checkers::unmet_liveness_rule).or_else(|| match open {
             0 => None,
             1 => Some((rule::OPERATIONS_END, "one operation is unanswered".into())),
-            open => Some((rule::OPERATIONS_END, format!("{open} operations are unanswered"))),
+            open => Some((rule::OPERATIONS_END, format!("{open} operations are unanswered").into())),
         })
     }
 }

@@ -3,9 +3,9 @@
 use super::{Judge, Situation};
 use crate::base::catch_panic::catch_panic;
 use crate::base::observation::Fact;
-use crate::base::property::{Property, Violation};
+use crate::base::property::Violation;
 use crate::checking::Observation;
-use crate::engine::report::{Cutoff, Verdict};
+use crate::engine::report::{Cutoff, Verdict, violation_by_panic, violation_in_text};
 use crate::interface::custom_property::When;
 use crate::interface::replica::Replica;
 use crate::scenarios::model::Scenario;
@@ -64,7 +64,7 @@ impl Stop {
     pub(crate) fn of_frozen(stop: frozen::Stop) -> Self {
         match stop {
             frozen::Stop::Ended => Self::Ended,
-            frozen::Stop::Violation(violation) => Violation::from(violation).into(),
+            frozen::Stop::Violation(violation) => violation_in_text(violation).into(),
             frozen::Stop::Missed(what) => Self::Missed(what),
             frozen::Stop::Cutoff(cutoff) => Self::Cutoff(cutoff),
         }
@@ -84,7 +84,7 @@ impl Stop {
 
 /// A panic ends a run as a violation, so that it has a trace and can be shrunk.
 pub(crate) fn until_panic(work: impl FnOnce() -> Stop) -> Stop {
-    catch_panic(work).unwrap_or_else(|panic| Violation::new(Property::NoPanic, panic.to_string()).into())
+    catch_panic(work).unwrap_or_else(|panic| violation_by_panic(&panic).into())
 }
 
 impl<R: Replica> Judge<R> {

@@ -2,6 +2,7 @@
 
 mod json;
 mod reached;
+mod evidence;
 mod old_evidence;
 mod not_judged;
 pub mod excused_ends;
@@ -15,12 +16,15 @@ use crate::base::fault::frozen::FaultKind;
 use crate::base::property::reported::{Violation, rule_in, without_rule};
 use crate::base::property::{Evidence, Property, PropertyExt, PropertyRule};
 use crate::base::time::{Span, Time};
-use crate::engine::panic_place::{cause_of_panic, place_of_panic};
+use crate::engine::panic_place::place_in_violation;
 pub use activity::Activity;
+pub(crate) use evidence::violation_by_panic;
+pub use evidence::{evidence_of_panic, with_evidence};
 pub use json::check_schema_version;
 pub use json::{Fingerprint, RunRecord, SCHEMA_VERSION, VERSION};
 pub use not_judged::{Gap, NotJudged};
-pub use old_evidence::evidence_in_old_text;
+pub(crate) use old_evidence::violation_in_text;
+pub use old_evidence::{evidence_in_old_panic, evidence_in_old_text};
 pub use reached::{InternalReached, Reached, ReachedExt};
 use seaworthy_core::types::NodeId;
 use serde::{Deserialize, Serialize};
@@ -195,10 +199,7 @@ impl FoundViolation {
     /// Whether it shows a harm, such as a wrong answer, lost data or a standstill. Otherwise it shows a broken rule of the
     /// protocol, which usually leads to one.
     pub fn is_harm(&self) -> bool {
-        match self.broken_rule() {
-            Some(rule) => rule.risk.is_none(),
-            None => PropertyRule::all_of(self.property).all(|rule| rule.risk.is_none()),
-        }
+        PropertyRule::is_harm(self.property, self.broken_rule())
     }
 }
 
@@ -212,21 +213,22 @@ pub impl FoundViolation {
 
     /// The file and the line of a panic, if its text has them.
     fn place(&self) -> Option<String> {
-        (self.property == Property::NoPanic).then(|| place_of_panic(self.without_rule()))?
+        (self.property == Property::NoPanic).then(|| place_in_violation(self.without_rule()))?
     }
 
     /// What violations with the same cause have in common: the rule or the property, the place of a panic, and the kind of a
     /// fact. One bug often breaks a rule in many different words, so these do not count.
     fn cause(&self, evidence: &Evidence) -> String {
         match self.property {
-            Property::NoPanic => format!("{}: {}", self.property, cause_of_panic(self.without_rule())),
+            Property::NoPanic => format!("{}: {}", self.property, evidence.cause_of_panic()),
             Property::FACTS_AGREE => {
                 format!("{}: {}", self.property, evidence.kind_of_fact.as_deref().unwrap_or_default())
             }
-            _ => self.broken_rule().map_or_else(|| self.property.to_string(), |rule| rule.name.to_owned()),
+            _ => evidence.rule.map_or_else(|| self.property.to_string(), |rule| rule.name.to_owned()),
         }
     }
 
+    /// For a violation without its [`Evidence`]: one of a user, or from a file.
     fn broken_rule(&self) -> Option<&'static PropertyRule> {
         rule_in(self.property, &self.detail)
     }

@@ -1,10 +1,11 @@
-//! The evidence in the text of a violation that a release up to 0.1.4 has written. Its shards have no key for it. The words here are
-//! those of these releases, and never change.
+//! The evidence in the text of a violation that comes without any: one that a user has made, or one in a shard of a release up to
+//! 0.1.4. The words here are those of these releases, and never change.
 
-use super::{FoundViolation, FoundViolationExt};
-use crate::base::property::{DiskFault, Evidence, Property};
+use super::{FoundViolation, FoundViolationExt, with_evidence};
+use crate::base::property::{DiskFault, Evidence, Property, Violation, reported};
 use crate::base::workloads::{Kind, KindExt};
 use crate::checking::kind_of_fact;
+use crate::engine::panic_place::place_in_violation;
 
 const DISK_FAULTS: [(&str, DiskFault); 5] = [
     ("A disk had been damaged.", DiskFault::Damage),
@@ -14,9 +15,25 @@ const DISK_FAULTS: [(&str, DiskFault); 5] = [
     ("A power loss had undone unsynced changes.", DiskFault::PowerLoss),
 ];
 
+/// With its rule, its subjects and the place of a panic.
+pub(crate) fn violation_in_text(violation: reported::Violation) -> Violation {
+    let violation = Violation::from(violation);
+    let place = place_in_violation(&violation.detail).filter(|_| violation.property == Property::NoPanic);
+    violation.at_place(place)
+}
+
+/// For a panic that has left a run without a report.
+pub fn evidence_in_old_panic(text: &str) -> Evidence {
+    general_evidence(Property::NoPanic, text)
+}
+
+fn general_evidence(property: Property, text: &str) -> Evidence {
+    *with_evidence(violation_in_text(reported::Violation { property, node: None, detail: text.to_owned() })).1
+}
+
 /// What tells its cause from others.
 pub fn evidence_in_old_text(found: &FoundViolation) -> Evidence {
-    let (text, mut evidence) = (found.without_rule(), Evidence::default());
+    let (text, mut evidence) = (found.without_rule(), general_evidence(found.property, &found.detail));
     if found.property == Property::FACTS_AGREE {
         let statement = text.split_once(" stated that ").map_or("", |(_, statement)| statement);
         evidence.kind_of_fact = statement.split(" is ").next().map(kind_of_fact);

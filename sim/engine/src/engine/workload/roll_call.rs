@@ -8,7 +8,7 @@ use super::retries::{Backoff, next_node};
 use crate::base::declaration::Declaration;
 use crate::base::history::ClientId;
 use crate::base::node_sets::{Nodes, members, only};
-use crate::base::property::{Violation, rule};
+use crate::base::property::{About, Violation, rule};
 use crate::base::service::{Attendance, Service};
 use crate::base::short_text::{listed, printable};
 use crate::base::sorted_map::{SortedMap, SortedSet};
@@ -268,6 +268,7 @@ impl RollCall {
             listed(members(silent)),
             if silent == only(*node) { "has" } else { "have" },
         );
+        let detail = detail.about(&[&Vec::from_iter(members(silent)).as_slice()]);
         Some(rule::MEMBERS_SERVE.violation(*node, detail))
     }
 

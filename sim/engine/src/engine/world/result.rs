@@ -8,7 +8,7 @@ use crate::base::shared_sort::tree_of;
 use crate::base::time::Time;
 use crate::base::workloads::{Kind, KindExt};
 use crate::engine::judging::until_panic;
-use crate::engine::report::{Cutoff, FoundViolation, InternalReached, RunReport};
+use crate::engine::report::{Cutoff, FoundViolation, InternalReached, RunReport, with_evidence};
 use crate::engine::trace::{InternalRecording, Recording};
 use crate::interface::replica::Replica;
 
@@ -89,11 +89,11 @@ impl<R: Replica> World<'_, R> {
         {
             violation.add_disk_fault(fault);
         }
-        let evidence = violation.as_mut().and_then(|violation| violation.evidence.take());
         let missing_declaration =
             violation.as_ref().and_then(|violation| violation.rule.and(violation.declaration));
         let missing_declaration = missing_declaration.filter(|name| !self.declaration.design.has(name));
-        let found = violation.map(|violation| FoundViolation::new(violation.into(), at, step));
+        let (violation, evidence) = violation.map(with_evidence).unzip();
+        let found = violation.map(|violation| FoundViolation::new(violation, at, step));
         let enabled = self.scenario.enabled_faults();
         let unsupported = self.servers.as_mut().and_then(|servers| servers.unsupported.take());
         let cutoff_detail =

@@ -7,7 +7,7 @@ use super::last_panic::last_panic;
 use super::line::{QUOTED_MAX, invalid, quote, quote_line};
 use super::pipes::{Allowance, NoLine, Pipes};
 use super::stopwatch::{Stopwatch, TimeLimit, Timeout};
-use crate::base::property::{Property, Violation};
+use crate::base::property::{About, Property, Quoted, Violation};
 use crate::base::short_text::printable;
 use crate::engine::breakpoint::NextStep;
 use crate::engine::host::limits::ServerLimits;
@@ -190,8 +190,10 @@ impl Child {
         self.pipes.exchange(inputs, count, &mut Stopwatch::new(limit)).map_err(|cause| {
             self.overrun = self.describe_overrun(&cause, timeout);
             let property = if let NoLine::Closed(_) = cause { Property::NoPanic } else { Property::ProcessProtocol };
+            let has_ended = matches!(cause, NoLine::Closed(Some(_)));
+            let (panic, place) = has_ended.then(|| last_panic(&String::from_utf8_lossy(self.pipes.stderr()))).flatten().unzip();
             let what = match cause {
-                NoLine::Closed(Some(status)) => match last_panic(&String::from_utf8_lossy(self.pipes.stderr())) {
+                NoLine::Closed(Some(status)) => match &panic {
                     Some(panic) => format!("ended ({status}): {panic}"),
                     None => format!("ended ({status})"),
                 },
@@ -204,7 +206,8 @@ impl Child {
                 NoLine::Io(error) => format!("cannot be read: {error}"),
             };
             let inputs = String::from_iter(String::from_utf8_lossy(inputs).lines().map(|line| quote_line("input", line)));
-            Violation::new(property, format!("the process {what}{inputs}"))
+            let detail = format!("the process {what}{inputs}").about(&[&panic.as_deref().map(Quoted), &Quoted(&inputs)]);
+            Violation::new(property, detail).at_place(place.flatten())
         })
     }
 

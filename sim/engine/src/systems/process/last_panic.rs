@@ -33,9 +33,9 @@ pub(super) enum Form {
     Exception,
 }
 
-/// `KeyError: 3 (raft.py:12)`. Each repetition of a run must give the same text, so it has no address, thread or date.
-pub(super) fn last_panic(stderr: &str) -> Option<String> {
-    panics(&Vec::from_iter(stderr.lines())).next().map(|panic| panic.text())
+/// `KeyError: 3 (raft.py:12)`, and its place. Each repetition of a run must give the same text, so it has no address, thread or date.
+pub(super) fn last_panic(stderr: &str) -> Option<(String, Option<String>)> {
+    panics(&Vec::from_iter(stderr.lines())).next().map(|panic| (panic.text(), panic.place))
 }
 
 /// From the last one to the first.
@@ -136,7 +136,7 @@ mod tests {
             ),
             ("process 4711 is done", ""),
         ] {
-            assert_eq!(last_panic(&format!("a line of the log\n{stderr}\n")).unwrap_or_default(), panic);
+            assert_eq!(last_panic(&format!("a line of the log\n{stderr}\n")).unwrap_or_default().0, panic);
         }
     }
 }

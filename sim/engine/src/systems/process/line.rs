@@ -1,8 +1,9 @@
 //! Reads a line that a process has printed, and makes the violation for one that is not valid.
 
 use super::opaque::without_payloads;
-use crate::base::property::{Property, Violation};
+use crate::base::property::{About, Property, Quoted, Violation};
 use crate::base::short_text::printable;
+use crate::engine::panic_place::place_of_panic;
 use memchr::memmem::Finder;
 use serde::de::{DeserializeOwned, IgnoredAny};
 use serde_json::Value;
@@ -34,11 +35,10 @@ pub(super) fn parse_fast<T: DeserializeOwned>(line: &str) -> Result<T, String> {
 pub(super) fn error_or_invalid(mistake: &str, input: &str, line: &str) -> Violation {
     match serde_json::from_str::<Value>(line).unwrap_or_default()["error"].as_str() {
         Some(error) => {
-            let error = message_and_stack(error);
-            Violation::new(
-                Property::NoPanic,
-                format!("the process reported an error: {error}{}", quote_line("input", input)),
-            )
+            let (error, input) = (message_and_stack(error), quote_line("input", input));
+            let detail = format!("the process reported an error: {error}{input}")
+                .about(&[&Quoted(&error), &Quoted(&input)]);
+            Violation::new(Property::NoPanic, detail).at_place(place_of_panic(&error))
         }
         None => invalid(mistake, input, line),
     }
@@ -81,7 +81,8 @@ pub(super) fn invalid(mistake: &str, input: &str, line: &str) -> Violation {
         (printable(mistake, 1_000), quote_line("input", input), quote_line("output", line));
     Violation::new(
         Property::ProcessProtocol,
-        format!("the output of the process is not valid: {mistake}{input}{line}"),
+        format!("the output of the process is not valid: {mistake}{input}{line}")
+            .about(&[&Quoted(&input), &Quoted(&line)]),
     )
 }
 

@@ -40,7 +40,7 @@ pub(crate) fn harm(
     let seed = failure.seed;
     let mut search = HarmSearch::new(simulator, &scenario, seed).map_err(|why| refusal(why, seed))?;
     search.avoided =
-        arguments.avoid.iter().map(|name| avoided_rule(name, &search.broken)).collect::<Result<_, _>>()?;
+        arguments.avoid.iter().map(|name| avoided_rule(name, search.rule)).collect::<Result<_, _>>()?;
     let interrupted = interrupt::watch_and_end_long_runs();
     let is_interrupted = || interrupted.load(Ordering::Relaxed);
     let (started, mut spinner) = (Instant::now(), Spinner::new());
@@ -53,7 +53,7 @@ pub(crate) fn harm(
     spinner.finish();
     let stopped = harm.is_none() && runs < arguments.runs.get();
     let object = HarmObject {
-        rule: search.broken.rule(),
+        rule: search.rule.name,
         broken: &search.broken,
         rules: Vec::new(),
         runs,
@@ -77,17 +77,17 @@ pub(crate) fn harm(
         write_harm(&by_harms, arguments, &shrunk, object, output)?;
         Exit::Failed
     } else {
-        write_none(arguments.format, &object, output)?;
+        write_none(arguments.format, search.rule, &object, output)?;
         Exit::Undecided
     };
     output.flush()?;
     Ok(if is_interrupted() { Exit::Interrupted } else { exit })
 }
 
-fn avoided_rule(name: &str, broken: &FoundViolation) -> Result<&'static str, Error> {
+fn avoided_rule(name: &str, followed: &PropertyRule) -> Result<&'static str, Error> {
     let rule = PropertyRule::named(name).map_err(Error::Input)?;
     let why = match rule.can_be_followed() {
-        true if rule.name != broken.rule() => return Ok(rule.name),
+        true if rule != followed => return Ok(rule.name),
         true => "it is the rule that is followed",
         false => "its violation ends a run; --without looks past a harm",
     };
@@ -114,14 +114,18 @@ fn name(found: &FoundViolation) -> String {
     found.broken_rule().map_or_else(|| found.property.to_string(), |rule| rule.name.to_owned())
 }
 
-fn write_none(format: HumanOrJson, object: &HarmObject<'_>, output: &mut Output) -> std::io::Result<()> {
+fn write_none(
+    format: HumanOrJson,
+    followed: &PropertyRule,
+    object: &HarmObject<'_>,
+    output: &mut Output,
+) -> std::io::Result<()> {
     if format == HumanOrJson::Json {
         return json_output::harm(output, object);
     }
     let (runs, rule) = (counted(object.runs, "run"), object.rule);
     output.line(format_args!("{UNSURE}no harm found{UNSURE:#} in {runs} that go on after {rule}"))?;
-    let risk =
-        object.broken.broken_rule().and_then(|rule| rule.risk).expect("only a rule with a risk is followed");
+    let risk = followed.risk.expect("only a rule with a risk is followed");
     output.line(format_args!("This proves nothing: without this rule, {risk}."))?;
     let more = if object.stopped { "a larger --budget" } else { "more --runs" };
     output.line(format_args!(

@@ -5,9 +5,7 @@ use crate::base::catch_panic::catch_panic;
 use crate::base::interruption::sparing_runs;
 use crate::base::program::program;
 use crate::base::safe_text::path_argument;
-use crate::engine::report::{
-    Fingerprint, FoundViolation, FoundViolationExt, RunReport, RunReportExt, Verdict,
-};
+use crate::engine::report::{Fingerprint, RunReport, RunReportExt, Verdict};
 use crate::engine::trace::{Recording, RecordingExt, RecordingLimit};
 use crate::frontend::cli::arguments::{HumanOrJson, ShrinkArguments, ShrinkLimits};
 use crate::frontend::cli::formats::failure::{announce_controls, print_explanation};
@@ -175,7 +173,7 @@ fn write(
     let commands = if named.is_some() && !is_json { output } else { &mut *stderr };
     next_commands(program(), &file, *seed).into_iter().try_for_each(|line| commands.line(line))?;
     commands.flush()?;
-    if run.report.violation.as_ref().is_some_and(FoundViolation::can_be_followed) {
+    if run.report.evidence().can_be_followed() {
         stderr.line(format_args!("Harm:    {} harm {file} --seed {seed}", program()))?;
     }
     if let Some(line) = run.explained.debug_line(&format!("{} replay {file} --seed {seed}", program())) {

@@ -4,7 +4,7 @@ use crate::base::history::{ClientId, Completion, HistoryEvent, command_name};
 use crate::base::property::rule;
 use crate::base::short_text::printable;
 use crate::base::sorted_map::SortedMap;
-use crate::engine::report::{FoundViolationExt, RunReport};
+use crate::engine::report::{RunReport, RunReportExt};
 use crate::engine::trace::{Recording, RecordingExt, TraceEvent};
 use std::collections::BTreeSet;
 
@@ -14,7 +14,7 @@ const LENGTH_MAX: usize = 200;
 
 /// `None` unless operations have stayed without an answer, and a client has printed something about them.
 pub(in super::super) fn note(report: &RunReport, recording: &Recording) -> Option<String> {
-    report.violation.as_ref().filter(|found| found.broken_rule() == Some(rule::OPERATIONS_END))?;
+    report.evidence().rule.filter(|broken| *broken == rule::OPERATIONS_END)?;
     let (mut waiting, mut answered) = (SortedMap::new(), BTreeSet::new());
     for event in &recording.history {
         match event {

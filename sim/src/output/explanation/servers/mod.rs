@@ -21,7 +21,7 @@ pub(super) mod client_errors;
 pub(crate) use data_path::PathItem;
 
 use super::action_text::action_text;
-use super::subjects::Subjects;
+use super::subjects::{Subjects, subjects_of};
 use super::{Explanation, LEAD, ShownStep};
 use crate::base::history::{Completion, HistoryEvent};
 use crate::base::shared_sort::SharedSort;
@@ -89,7 +89,7 @@ pub(crate) fn path_of_data(report: &RunReport, recording: &Recording) -> Vec<Pat
     if !recording.is_of_server() {
         return Vec::new();
     }
-    let (operations, lead) = follow(report, recording, &Subjects::of(report, recording));
+    let (operations, lead) = follow(report, recording, &subjects_of(report, recording));
     data_path::data_path(&Vec::from_iter(recording.lines()), &lead.unwrap_or_default().trails, &operations).0
 }
 

@@ -44,11 +44,16 @@ pub(super) struct Leads {
 
 impl Lead {
     /// The violation of the given run. No action can be added after the faults have ended, so it may be moved back there.
-    pub(super) fn first(scenario: &Scenario, broken: &FoundViolation, records: &[(Time, Record)]) -> Self {
+    pub(super) fn first(
+        scenario: &Scenario,
+        rule: &'static str,
+        broken: &FoundViolation,
+        records: &[(Time, Record)],
+    ) -> Self {
         let at = broken.at.min(Time::ZERO + scenario.duration);
         let danger = DangerReader::new(records, scenario.cluster.servers()).danger(at, broken.node);
         let start = Start::new(scenario.clone(), danger.clone(), records);
-        Self { rule: broken.rule(), start: Some(Arc::new(start)), danger }
+        Self { rule, start: Some(Arc::new(start)), danger }
     }
 
     /// A scenario whose run is the same until `kept`, or until this lead. `None` if no valid one is drawn.

@@ -11,7 +11,7 @@ mod leads;
 use crate::base::catch_panic::catch_panic;
 use crate::base::property::{Property, PropertyRule};
 use crate::base::time::Span;
-use crate::engine::report::{FoundViolation, FoundViolationExt, Verdict};
+use crate::engine::report::{FoundViolation, RunReportExt, Verdict};
 use crate::engine::trace::RecordingExt;
 use crate::scenarios::Scenario;
 use crate::scenarios::scalar::MAX_SPAN;
@@ -65,6 +65,7 @@ pub(crate) struct HarmSearch<'a> {
     scenario: Scenario,
     seed: u64,
     pub(crate) broken: FoundViolation,
+    pub(crate) rule: &'static PropertyRule,
     /// The rules that another bug breaks. A run counts only until it breaks one of them.
     pub(crate) avoided: Vec<&'static str>,
 }
@@ -93,16 +94,17 @@ impl<'a> HarmSearch<'a> {
     ) -> Result<Self, NoBrokenRule> {
         let mut scenario = Scenario { expect: Vec::new(), seeds: Vec::new(), ..scenario.clone() };
         let report = catch_panic(|| simulator.simulate(&scenario, seed)).map_err(NoBrokenRule::Panics)?;
+        let rule = report.evidence().rule;
         let broken = report.violation.ok_or(NoBrokenRule::Passes(report.verdict))?;
         let own = simulator.system().declaration.design.timeouts.map_or(Span::ZERO, |own| own.election_max);
         let least =
             Span(TIMEOUTS_TO_RECOVER * own.max(scenario.cluster.election_timeout_max).0).min(MAX_SPAN);
         scenario.liveness.within = scenario.liveness.within.max(least);
-        match broken.broken_rule() {
+        match rule {
             Some(rule) if rule.can_be_followed() => {
-                Ok(Self { simulator, scenario, seed, broken, avoided: Vec::new() })
+                Ok(Self { simulator, scenario, seed, broken, rule, avoided: Vec::new() })
             }
-            Some(rule) if !broken.is_harm() => Err(NoBrokenRule::EndsRun(rule)),
+            Some(rule) if rule.risk.is_some() => Err(NoBrokenRule::EndsRun(rule)),
             _ => Err(NoBrokenRule::IsHarm(broken)),
         }
     }
@@ -176,12 +178,12 @@ impl<'a> HarmSearch<'a> {
     /// The first violation in a run of `scenario` with all checks, if it breaks the rule that is followed.
     pub(crate) fn same_rule_in(&self, scenario: &Scenario, seed: u64) -> Option<FoundViolation> {
         let report = self.simulator.simulate(&Scenario { expect: Vec::new(), ..scenario.clone() }, seed);
-        report.violation.filter(|found| found.broken_rule() == self.broken.broken_rule())
+        (report.evidence().rule == Some(self.rule)).then_some(report.violation)?
     }
 
     fn first_lead(&self) -> Lead {
         let (_, recording) = self.simulator.run_with_records(&self.scenario, self.seed, u64::MAX, None);
-        Lead::first(&self.scenario, &self.broken, &recording.internal().records)
+        Lead::first(&self.scenario, self.rule.name, &self.broken, &recording.internal().records)
     }
 
     fn continuation(&self, lead: &Lead, seed: u64, has_harm: bool) -> Option<Scenario> {
@@ -203,7 +205,7 @@ impl<'a> HarmSearch<'a> {
             recording.internal_mut().records.retain(|(at, _)| *at < end);
             notes.retain(|note| note.at < Some(end));
         }
-        if notes.first().is_none_or(|first| first.rule.name != self.broken.rule()) {
+        if notes.first().is_none_or(|first| first.rule.name != self.rule.name) {
             return Outcome::Leads(Vec::new());
         }
         let wanted = report.violation.filter(|harm| avoided.is_none() && !(has_harm && self.is_weak(harm)));
@@ -221,7 +223,9 @@ impl<'a> HarmSearch<'a> {
     fn harm_in(&self, scenario: &Scenario) -> Option<FoundViolation> {
         let by_harms = self.simulator.clone().harms_only();
         let run = |scenario: &Scenario| by_harms.simulate(scenario, self.seed);
-        let harm = run(scenario).violation.filter(FoundViolation::is_harm)?;
+        let report = run(scenario);
+        let rule = report.evidence().rule;
+        let harm = report.violation.filter(|found| PropertyRule::is_harm(found.property, rule))?;
         self.same_rule_in(scenario, self.seed)?;
         let passes_without_bugs =
             || scenario.injected.is_empty() || run(&scenario.without_bugs()).verdict == Verdict::Ok;

@@ -6,7 +6,7 @@ use super::transcribed_run::Run;
 use crate::base::property::Property;
 use crate::base::short_text::listed;
 use crate::base::time::Span;
-use crate::engine::report::{FoundViolationExt, ReachedExt};
+use crate::engine::report::{ReachedExt, RunReportExt};
 use crate::engine::run::Settings;
 use crate::interface::host::HostId;
 use crate::scenarios::Scenario;
@@ -119,8 +119,7 @@ impl FirstRun<'_> {
         }
         match (violation, run.report.cutoff) {
             (Some(found), _) => {
-                let is_phantom =
-                    found.broken_rule().is_some_and(|rule| rule.name == Rule::RegisterPhantom.name());
+                let is_phantom = run.report.evidence().anomaly == Some(Rule::RegisterPhantom);
                 let hint =
                     "\n  A read must give the value alone, as it was written, and nothing if there is none.";
                 CheckResult::Failed(format!(

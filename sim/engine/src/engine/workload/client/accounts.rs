@@ -1,6 +1,7 @@
 //! What the clients of a server know about their operations, for the judge and the report.
 
 use crate::base::history::OperationId;
+use crate::base::property::{About, Sentence};
 use crate::base::service::{Attendance, Tries};
 use crate::base::short_text::printable;
 use crate::base::time::Time;
@@ -13,13 +14,16 @@ const COMMAND_MAX: usize = 80;
 
 impl<A: Application> Clients<A> {
     /// A sentence about the first client that still waits. `text` writes a command as in scenarios.
-    pub(crate) fn waiting_text(&self, text: fn(&A::Command) -> String) -> Option<String> {
+    pub(crate) fn waiting_text(&self, text: fn(&A::Command) -> String) -> Option<Sentence> {
         let client = self.clients.values().find(|client| 0 < client.open())?;
         let open = client.open.as_ref().map(|open| (&open.command, open.target));
         let (command, node) =
             open.or(client.unanswered_probe.as_ref().map(|(command, node)| (command, *node)))?;
         let words = self.shared.commands.words(command).unwrap_or_else(|| text(command));
-        Some(format!("Client {} has last asked {node} for `{}`", client.id.0, printable(&words, COMMAND_MAX)))
+        Some(
+            format!("Client {} has last asked {node} for `{}`", client.id.0, printable(&words, COMMAND_MAX))
+                .about(&[&node]),
+        )
     }
 
     /// A sentence about the updates that were last seen missing.

@@ -7,6 +7,7 @@
 
 use super::MembershipGoal;
 use super::{Stop, World};
+use crate::base::property::{About, Sentence};
 use crate::base::time::{Span, Time};
 use crate::engine::event::Event;
 use crate::engine::host::position;
@@ -17,7 +18,6 @@ use crate::scenarios::model::Action;
 use seaworthy_core::raft::Instruction;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{NodeId, Term};
-use std::fmt;
 
 /// The progress of the recovery check.
 #[derive(Debug)]
@@ -70,9 +70,9 @@ impl RecoveryCheck {
     }
 
     /// The first step that is not done yet, in words; `None` if there is none.
-    pub(crate) fn outstanding(&self) -> Option<String> {
+    pub(crate) fn outstanding(&self) -> Option<Sentence> {
         match &self.pending {
-            Some(pending) => Some(pending.expected.to_string()),
+            Some(pending) => Some(pending.expected.sentence()),
             None if self.remaining.is_empty() => None,
             None => Some("no leader has committed its configuration".into()),
         }
@@ -215,16 +215,18 @@ impl<R: Replica> World<'_, R> {
     }
 }
 
-impl fmt::Display for ExpectedState {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+impl ExpectedState {
+    /// It says that this state is not reached.
+    fn sentence(&self) -> Sentence {
         match self {
             Self::Lead { to, .. } => {
-                write!(f, "the leader was told to transfer leadership to {to}, which is not leader")
+                format!("the leader was told to transfer leadership to {to}, which is not leader")
+                    .about(&[to])
             }
             Self::StepDown { leader, term } => {
-                write!(f, "{leader} was told to step down, and is still leader of term {term}")
+                format!("{leader} was told to step down, and is still leader of term {term}").about(&[leader])
             }
-            Self::Change => f.write_str("the membership is not the one that an operator requested"),
+            Self::Change => Sentence::from("the membership is not the one that an operator requested"),
         }
     }
 }

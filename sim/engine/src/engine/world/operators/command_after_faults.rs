@@ -3,6 +3,7 @@
 //! The operator's host repeats the command until it succeeds. All members get it at once, because one may need another.
 
 use super::{Stop, World};
+use crate::base::property::{About, Sentence};
 use crate::base::time::Time;
 use crate::engine::host::Standing;
 use crate::engine::trace::HostFaultEvent;
@@ -55,8 +56,9 @@ impl<R: Replica> World<'_, R> {
     }
 
     /// What the operator of a server has not completed, in words.
-    pub(crate) fn open_task_of_operator(&self) -> Option<String> {
-        let command = |node| format!("the command `after_faults` has not succeeded for {node}");
+    pub(crate) fn open_task_of_operator(&self) -> Option<Sentence> {
+        let command =
+            |node| format!("the command `after_faults` has not succeeded for {node}").about(&[&node]);
         self.members()?.outstanding().or_else(|| self.node_awaiting_command().map(command))
     }
 }

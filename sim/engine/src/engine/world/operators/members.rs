@@ -2,6 +2,7 @@
 
 use super::{Stop, World};
 use crate::base::fault::FaultKind;
+use crate::base::property::{About, Sentence};
 use crate::base::time::{Span, Time};
 use crate::base::version::Version;
 use crate::engine::agenda::ServerEvent;
@@ -48,10 +49,10 @@ impl Members {
     }
 
     /// The step that is under way, in words.
-    pub(crate) fn outstanding(&self) -> Option<String> {
-        self.steps
-            .front()
-            .map(|(step, node)| format!("the operator has not been able to {} {node}", step.name()))
+    pub(crate) fn outstanding(&self) -> Option<Sentence> {
+        self.steps.front().map(|(step, node)| {
+            format!("the operator has not been able to {} {node}", step.name()).about(&[node])
+        })
     }
 
     pub(crate) fn are_changing(&self) -> bool {

@@ -4,7 +4,7 @@ use super::fatal_panic::fatal_panic;
 use crate::base::short_text::{printable, without_colors};
 use crate::engine::panic_kind::ProcessEndExt;
 use crate::engine::panic_kind::common_words;
-use crate::engine::panic_place::EARLIER_LINES;
+use crate::engine::panic_place::{EARLIER_LINES, place_of_panic};
 use crate::interface::host::Call;
 use crate::interface::process_end::{EndKind, ProcessEnd, ProcessReport};
 use crate::systems::process::line::message_and_stack;
@@ -100,7 +100,8 @@ impl ExitJson {
                 code if ABORT_CODES.contains(&code) => EndKind::Panic,
                 _ => EndKind::Exit,
             };
-            ProcessEnd { kind, ..end }
+            // The log before an exit names places that have nothing to do with it.
+            ProcessEnd { kind, source_line: place_of_panic(last), ..end }
         })
     }
 }
@@ -112,6 +113,10 @@ impl FailureJson {
         let (panic, printed) = (fatal_panic(&writes, self.code), writes.concat());
         let lines = Vec::from_iter(printed.trim_end().lines());
         let last_lines = lines[lines.len().saturating_sub(LAST_LINES)..].join("\n");
+        let source_line = match &panic {
+            Some(panic) if self.kind == FailureKind::Exit => panic.source_line.clone(),
+            _ => place_of_panic(&self.text),
+        };
         let (kind, text, place) = match (self.kind, panic) {
             (FailureKind::Exit, None) => return None,
             (FailureKind::Exit, Some(panic)) => {
@@ -134,7 +139,7 @@ impl FailureJson {
                 (EndKind::Crash, message_and_stack(&self.text), place)
             }
         };
-        Some(ProcessEnd { kind, text, place, met_full_disk: None })
+        Some(ProcessEnd { kind, text, place, source_line, met_full_disk: None })
     }
 
     fn with_stack(&self, last_lines: &str) -> String {

@@ -21,6 +21,7 @@ pub(super) struct FatalPanic {
     /// Its message and its place, and below them its stack.
     pub(super) text: String,
     pub(super) place: String,
+    pub(super) source_line: Option<String>,
     /// Scripts end by an exception where other programs exit with 1.
     pub(super) is_exception: bool,
 }
@@ -30,7 +31,13 @@ pub(super) fn fatal_panic(writes: &[String], code: i64) -> Option<FatalPanic> {
     let lines = Vec::from_iter(printed.lines().filter(|line| !line.trim().is_empty()));
     if let Some(line) = lines.iter().rev().take(2).find(|line| code == ABORTED && is_abort_at_crash(line)) {
         let (text, place) = ((*line).to_owned(), common_words(line, None));
-        return Some(FatalPanic { kind: EndKind::Crash, text, place, is_exception: false });
+        return Some(FatalPanic {
+            kind: EndKind::Crash,
+            text,
+            place,
+            source_line: None,
+            is_exception: false,
+        });
     }
     let mut found = panics(&lines).filter(|panic| panic.form != Form::GoLog);
     let last = found.next()?;
@@ -56,7 +63,7 @@ pub(super) fn fatal_panic(writes: &[String], code: i64) -> Option<FatalPanic> {
     let place = common_words(panic.message, panic.place.as_deref());
     let stack = panic.rest.iter().filter(|line| **line != panic.message);
     let text = stack.fold(panic.text(), |text, line| text + "\n" + line);
-    Some(FatalPanic { kind, text, place, is_exception })
+    Some(FatalPanic { kind, text, place, source_line: panic.place, is_exception })
 }
 
 /// The libraries of C and C++ print one or two lines without a stack.

@@ -1,7 +1,7 @@
 //! Turns the outputs of a process into writes, messages, applied entries and replies.
 
 use super::{ProcessReplica, ProcessWrite};
-use crate::base::property::{Property, Violation, rule};
+use crate::base::property::{About, Property, Violation, rule};
 use crate::base::short_text::debug_up_to;
 use crate::interface::replica::Effects;
 use crate::interface::replica::disk_content::{Entry, HardState, Snapshot, Write};
@@ -70,7 +70,7 @@ impl ProcessReplica {
             facts.to,
             chain_length.get(),
             debug_up_to(received, QUOTED_MAX)
-        );
+        ).about(&[&facts.from, &facts.to]);
         Err(rule::NO_ENDLESS_LOOP.violation(None, detail))
     }
 
@@ -174,7 +174,7 @@ impl ProcessReplica {
             let detail = format!(
                 "{} appended at index {index}, but after its earlier records only the indices {first} to {end} are possible",
                 self.config.id
-            );
+            ).about(&[&self.config.id, &index]);
             effects.violation.get_or_insert(rule::LOG_IS_WRITTEN.violation(None, detail));
             let unfit = if index < first {
                 usize::try_from(first.0 - index.0).unwrap_or(usize::MAX)
@@ -206,7 +206,8 @@ impl ProcessReplica {
             let detail = format!(
                 "{} wrote a snapshot up to {} with data that no node was given",
                 self.config.id, snapshot.last
-            );
+            )
+            .about(&[&self.config.id, &snapshot.last]);
             return Err(rule::SNAPSHOT_IS_INTACT.violation(None, detail));
         }
         if self.node.disk.term(snapshot.last.index) == Some(snapshot.last.term) {
@@ -240,7 +241,7 @@ impl ProcessReplica {
     fn invalid(&self, mistake: &str) -> Violation {
         Violation::new(
             Property::ProcessProtocol,
-            format!("the output of {} is not valid: {mistake}", self.config.id),
+            format!("the output of {} is not valid: {mistake}", self.config.id).about(&[&self.config.id]),
         )
     }
 }

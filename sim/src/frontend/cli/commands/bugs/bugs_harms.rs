@@ -54,7 +54,7 @@ pub(super) fn follow_all(
         if interrupt.load(Ordering::Relaxed) {
             break;
         }
-        let bug = BugHarm { bug: search.bug().name, rule: harm_search.broken.rule(), followed, swept };
+        let bug = BugHarm { bug: search.bug().name, rule: harm_search.rule.name, followed, swept };
         if is_human {
             output.line(format_args!("{} breaks {}", bug.bug, bug.rule))?;
             output.line(format_args!("  harm   {}\n  sweep  {}", text(&bug.followed), text(&bug.swept)))?;

@@ -41,9 +41,9 @@ impl LiveOutput {
 
     /// Prints one line about a failure that the limit of failures cannot leave out, if its cause is new.
     pub(super) fn announce(&mut self, failure: &Failure, outcome: &Outcome) {
-        self.announced.get_or_insert_with(failure.cause_name(outcome.evidence()), || {
+        self.announced.get_or_insert_with(failure.cause_name(&outcome.evidence()), || {
             self.progress.print(&match self.is_explained_later {
-                true => failure.notice(outcome.evidence()),
+                true => failure.notice(&outcome.evidence()),
                 false => format!("{} seed {}: {}", failure.argument, failure.seed, verdict(outcome)),
             });
             failure.clone()

@@ -1,0 +1,27 @@
+//! Splits a violation into its released form, which has only a text, and its evidence.
+
+use crate::base::catch_panic::{Panic, UNKNOWN_LOCATION};
+use crate::base::property::{About, Evidence, Property, PropertyRule, Quoted, Subjects, Violation, reported};
+use crate::engine::panic_place::{message_pattern, place_of_panic};
+
+pub fn with_evidence(mut violation: Violation) -> (reported::Violation, Box<Evidence>) {
+    let (property, mut evidence) = (violation.property, std::mem::take(&mut violation.evidence));
+    evidence.rule =
+        violation.rule.or_else(|| PropertyRule::all_of(property).find(|rule| rule.is_whole_property()));
+    evidence.subjects = Subjects::of(&[&violation.node, &evidence.subjects]);
+    if property == Property::NoPanic && evidence.place.is_none() {
+        evidence.kind_of_panic = Some(message_pattern(&violation.detail));
+    }
+    (violation.into(), evidence)
+}
+
+pub(crate) fn violation_by_panic(panic: &Panic) -> Violation {
+    let Panic { message, location } = panic;
+    let place = if location == UNKNOWN_LOCATION { place_of_panic(message) } else { Some(location.clone()) };
+    Violation::new(Property::NoPanic, panic.to_string().about(&[&Quoted(message)])).at_place(place)
+}
+
+/// For a panic that has left a run without a report.
+pub fn evidence_of_panic(panic: &Panic) -> Evidence {
+    *with_evidence(violation_by_panic(panic)).1
+}
