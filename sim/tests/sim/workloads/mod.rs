@@ -247,8 +247,8 @@ fn an_update_that_no_node_reads_back_is_a_standstill() {
 #[test]
 fn a_take_without_an_answer_excuses_a_loss_unless_the_queue_redelivers() {
     let (design, fields) = (ServerDesign::new, after(r#"{"type": "put", "value": 1}"#));
-    written(design().workload(Workload::queue()), "swallows", &fields, Sweep::assert_holds);
-    written(design().workload(Workload::queue().redelivers()), "swallows", &fields, |sweep| {
+    written(design().workload(Workload::queue()), "swallows at first", &fields, Sweep::assert_holds);
+    written(design().workload(Workload::queue().redelivers()), "swallows at first", &fields, |sweep| {
         assert_eq!(sweep.assert_violates(Property::QUEUE).rule(), "queue.lost");
     });
 }

@@ -128,3 +128,16 @@ fn a_message_that_comes_again_and_again_does_not_hide_the_others() {
     );
     run(queue(), "repeats its head", &[put("1s", 1)], Sweep::assert_holds);
 }
+
+#[test]
+fn takes_may_swallow_messages_only_until_the_server_has_settled() {
+    let queue =
+        |behaviour, then: &dyn Fn(Sweep<Server>)| run(Workload::queue(), behaviour, &[put("1s", 1)], then);
+    for behaviour in ["swallows", "swallows every ninth"] {
+        queue(behaviour, &|sweep| violates("queue.lost", "takes swallow messages without a fault")(sweep));
+    }
+    queue("swallows every ninth", &|sweep| sweep.without_rule("queue.lost").assert_holds());
+    for behaviour in ["swallows at first", "swallows beside a standby"] {
+        queue(behaviour, &Sweep::assert_holds);
+    }
+}

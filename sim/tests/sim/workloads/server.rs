@@ -54,6 +54,7 @@ impl Replica for Server {
         "unsynced checkpoint", "scrambles", "proxy forgets", "blank replica",
         "keeps two values", "reconciles late", "standby", "read-only replica", "stays away", "stays read-only", "returns late",
         "returns late and blank", "locks stay", "locks expire", "swallows and forgets", "hides errors", "deletes stop", "repeats its head",
+        "swallows every ninth", "swallows at first", "swallows beside a standby",
     ];
 
     type Application = Workloads;

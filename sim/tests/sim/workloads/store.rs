@@ -98,6 +98,16 @@ impl Store {
         }
     }
 
+    /// Whether this take removes a message, and has no answer.
+    fn swallows(&self, asked: &Asked) -> bool {
+        self.queue.first().is_some_and(|(message, _)| match self.behaviour {
+            "swallows" => true,
+            "swallows every ninth" => message.parse::<u64>().unwrap() % 9 == 1,
+            "swallows at first" | "swallows beside a standby" => asked.at < LATE,
+            _ => false,
+        })
+    }
+
     pub(super) fn apply(&mut self, asked: &Asked) -> Reply {
         self.requests += 1;
         let Some(command) = &asked.command else {
@@ -123,8 +133,11 @@ impl Store {
             {
                 return Reply::Silence;
             }
-            Command::Take { .. } if self.behaviour == "swallows" && !self.queue.is_empty() => {
-                self.queue.pop();
+            Command::Take { .. } if self.behaviour == "swallows beside a standby" && asked.node == 2 => {
+                return Reply::Silence;
+            }
+            Command::Take { .. } if self.swallows(asked) => {
+                self.queue.remove(0);
                 return Reply::Silence;
             }
             Command::Take { .. } if self.behaviour == "swallows and forgets" && self.requests == 2 => {

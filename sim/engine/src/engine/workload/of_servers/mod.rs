@@ -6,6 +6,7 @@ mod copies;
 mod old_keys;
 mod lost_takes;
 mod drain;
+mod queue_trial;
 
 use super::command_source::{Choices, CommandSource, HoldUps, OldKey, ReadBack, Sending, Wanted};
 use super::retries::Backoff;
@@ -25,6 +26,7 @@ use crate::scenarios::random_operations::{Dice, RandomOperations, WAIT_MS};
 use copies::Copies;
 use lost_takes::LostTakes;
 use old_keys::OldKeys;
+use queue_trial::QueueTrial;
 use read_back::LastReads;
 use seaworthy_core::Application;
 use seaworthy_core::types::NodeId;
@@ -87,6 +89,9 @@ impl<A: Application> WorkloadCommands<A> {
         };
         let copies = Copies::new(lagging.iter().copied().filter(is_compared).collect());
         let patience = declaration.read_back_patience(scenario.liveness.within);
+        let trial = QueueTrial::new(
+            scenario.liveness.check && !PropertyRule::named(Rule::QueueLost.name()).is_ok_and(is_off),
+        );
         let state = State {
             declared: declared.to_vec(),
             operations: match scenario.shared_start {
@@ -98,7 +103,7 @@ impl<A: Application> WorkloadCommands<A> {
             open: SortedMap::new(),
             subscriptions: Subscriptions::default(),
             taken: SortedMap::new(),
-            last_reads: LastReads::new(scenario.liveness.check.then_some(patience), lagging, copies),
+            last_reads: LastReads::new(scenario.liveness.check.then_some(patience), lagging, copies, trial),
             old_keys: OldKeys::default(),
             lost_takes: LostTakes::new(patience),
             requests: 0,
@@ -359,7 +364,7 @@ impl State {
         // The judge reports an anomaly. Here, the check only finds doubts.
         let _ = self.checker.check();
         let is_behind = self.checker.is_behind(number);
-        self.last_reads.ended(client, command, &completion, is_behind);
+        self.last_reads.ended((client, number), command, &completion, &self.checker);
         self.old_keys.ended(number, command, &completion, is_behind);
         if let (Command::Take { .. }, Some(node)) = (command, node) {
             self.lost_takes.ended(number, (client, node), &completion);

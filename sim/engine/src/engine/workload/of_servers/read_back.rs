@@ -5,8 +5,9 @@
 
 use super::copies::Copies;
 use super::drain::Drain;
+use super::queue_trial::QueueTrial;
 use super::{BACKOFF, ReadBack};
-use crate::base::history::{ClientId, Completion};
+use crate::base::history::{ClientId, Completion, OperationId};
 use crate::base::property::{PropertyRule, Violation, rule};
 use crate::base::short_text::printable;
 use crate::base::sorted_map::{SortedMap, SortedSet};
@@ -14,7 +15,7 @@ use crate::base::time::{Span, Time};
 use crate::base::workloads::{Access, Answer, Command, CommandExt, Kind, Start};
 use crate::engine::workload::retries::{Backoff, next_node};
 use seaworthy_core::types::NodeId;
-use seaworthy_history::workloads::Rule;
+use seaworthy_history::workloads::{Checker, Rule};
 use std::collections::VecDeque;
 
 /// For how long a missing update is looked for, unless the server may lag. This only tells "stale" from "lost".
@@ -44,6 +45,7 @@ pub(super) struct LastReads {
     /// Why it was given up.
     pub(super) standstill: Option<Violation>,
     drain: Drain,
+    trial: QueueTrial,
     began: Time,
     nodes: Vec<NodeId>,
     waiting: VecDeque<Task>,
@@ -119,7 +121,12 @@ impl Task {
 }
 
 impl LastReads {
-    pub(super) fn new(patience: Option<Span>, lagging: SortedSet<Kind>, copies: Copies) -> Self {
+    pub(super) fn new(
+        patience: Option<Span>,
+        lagging: SortedSet<Kind>,
+        copies: Copies,
+        trial: QueueTrial,
+    ) -> Self {
         Self {
             patience,
             lagging,
@@ -128,6 +135,7 @@ impl LastReads {
             unread: None,
             standstill: None,
             drain: Drain::default(),
+            trial,
             began: Time::ZERO,
             nodes: Vec::new(),
             waiting: VecDeque::new(),
@@ -172,6 +180,13 @@ impl LastReads {
         }
         let needs_nudge = task.kind == Kind::Log && self.has_broken_connections && !task.has_nudged;
         let next = match (self.patience.filter(|_| self.lagging.contains(&task.kind)), task.stuck_since) {
+            (Some(patience), _)
+                if task.kind == Kind::Queue
+                    && self.trial.needs_settled_server()
+                    && now < self.began + patience =>
+            {
+                ReadBack::WaitUntil(self.began + patience)
+            }
             (None, Some(_)) if self.began + SHORT_PATIENCE <= now => {
                 return self.next(now, client, is_subscribed);
             }
@@ -190,8 +205,11 @@ impl LastReads {
             }
             _ => match task.pause.take() {
                 Some(pause) => ReadBack::WaitUntil(now + pause),
+                None if task.kind == Kind::Queue => {
+                    ReadBack::Ask(self.trial.next_put().unwrap_or_else(|| task.command(false)), task.node)
+                }
                 // The answer of another node would say nothing about the one that has missed an update.
-                None if task.is_compared || task.is_stuck && task.kind != Kind::Queue => {
+                None if task.is_compared || task.is_stuck => {
                     ReadBack::AskOnly(task.command(is_subscribed), task.node)
                 }
                 None => ReadBack::Ask(task.command(is_subscribed), task.node),
@@ -210,6 +228,12 @@ impl LastReads {
                 "no node has answered `{command}` for {patience}, in the read-back after the last fault"
             );
             return Some(rule::OPERATIONS_END.violation(None, detail));
+        }
+        if task.kind == Kind::Queue
+            && task.stuck_since.is_some_and(|since| since + patience <= now)
+            && let violation @ Some(_) = self.trial.violation(patience)
+        {
+            return violation;
         }
         let message = self.drain.blocking_message(now, patience).filter(|_| task.kind == Kind::Queue)?;
         let detail = format!(
@@ -235,21 +259,27 @@ impl LastReads {
         }
     }
 
-    /// Notes how any operation has ended. An answer `is_behind` if it misses something that was acknowledged.
+    /// Notes how any operation has ended, of which the `checker` knows by this number.
     pub(super) fn ended(
         &mut self,
-        client: ClientId,
+        (client, number): (ClientId, usize),
         command: &Command,
         completion: &Completion<Answer>,
-        is_behind: bool,
+        checker: &Checker,
     ) {
+        let (operation, mut is_behind) = (OperationId(number as u64), checker.is_behind(number));
         if matches!(completion, Completion::Ok(_)) && !command.is_read() {
             self.note_update(command);
         }
-        if matches!(command, Command::Confirm { .. } | Command::Append { .. } | Command::Settle {}) {
+        if let Command::Put { value } = command {
+            return self.trial.put_ended(operation, value, completion);
+        } else if matches!(command, Command::Confirm { .. } | Command::Append { .. } | Command::Settle {}) {
             return;
         }
         let Some(mut task) = self.current.remove(&client) else { return };
+        if task.kind == Kind::Queue {
+            is_behind = self.trial.take_ended((task.node, operation), completion, is_behind);
+        }
         let (has_failed, has_news) = match completion {
             Completion::Ok(Answer::Entries(part)) => {
                 (part.has_ended || part.trimmed.is_some(), !part.entries.is_empty())
@@ -267,6 +297,14 @@ impl LastReads {
         let is_complete = matches!(completion, Completion::Ok(_)) && !is_behind;
         if let (Kind::Queue, Completion::Ok(Answer::Value(Some(message)))) = (task.kind, completion) {
             self.drain.note_delivery(message, is_behind);
+        }
+        if is_complete
+            && task.kind == Kind::Queue
+            && !self.is_settled
+            && self.trial.goes_on(checker.may_have_swallowed())
+        {
+            self.current.insert(client, Task::new(Kind::Queue, "", task.node));
+            return;
         }
         if let (Completion::Ok(answer), true) = (completion, is_complete) {
             self.copies.note(task.kind, &task.key, task.node, answer);
