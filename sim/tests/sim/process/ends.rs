@@ -217,3 +217,13 @@ fn sigterm_excuses_no_crash_that_an_sdk_reports() {
         directory.run("--system ./server run x.json").expect(code, "after SIGTERM");
     }
 }
+
+#[test]
+fn the_steps_of_a_report_have_the_log_but_no_frame_of_a_stack() {
+    let Some(server) = Server::new() else { return };
+    for (end, frame) in [("exec ./ends fault", "at main"), (NIL_POINTER, "main.f()"), (EXCEPTION, "a.py")] {
+        let result = server.run(&format!("echo at work; {end}; exit 2"), "", "");
+        let text = result.expect(1, "n1 prints: at work").expect(1, frame).stdout;
+        assert!(!text.lines().any(|line| line.contains("prints:") && line.contains(frame)), "{text}");
+    }
+}

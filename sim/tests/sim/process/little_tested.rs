@@ -147,9 +147,15 @@ fn a_standstill_names_its_operation_and_the_updates_that_were_last_seen_missing(
         &output(&file, &fields, "run x.json", 1),
         &[
             "Client 1 has last asked n1 for `read ",
+            " asks read ",
+            "n1 is asked by c1",
             "has missed an acknowledged update after a power loss. Its last update was `write z 7`",
         ],
     );
+    let write = invoke("0.5s", r#"{"type": "write", "key": "z", "value": 7}"#);
+    let fields = format!(r#""duration": "1s", "read_back": true, "timeline": [{write}]"#);
+    let text = output(&file.replace("[ $CLIENT = 2 ]", "sleep 9"), &fields, "run x.json", 1);
+    has(&text, &["no node has answered `read z`", " asks read z"]);
 }
 
 /// The first run of a process does not know yet whether n2 is a standby, and its repetition does.

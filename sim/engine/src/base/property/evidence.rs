@@ -26,6 +26,9 @@ pub struct Evidence {
     /// The operations whose answers contradict each other. The first one has the wrong answer.
     #[serde(skip)]
     pub operations: Vec<OperationId>,
+    /// In the standstill of a server, the last operation that has had no answer.
+    #[serde(skip)]
+    pub unanswered: Option<OperationId>,
     /// The orders of these that come closest.
     #[serde(skip)]
     pub orders: Vec<FailedOrder<OperationId>>,
@@ -71,6 +74,7 @@ impl Evidence {
         place: None,
         kind_of_panic: None,
         operations: Vec::new(),
+        unanswered: None,
         orders: Vec::new(),
         cycle: Vec::new(),
         anomaly: None,

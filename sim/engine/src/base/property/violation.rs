@@ -1,6 +1,7 @@
 //! A violation inside the simulator. It becomes [the public one](super::reported::Violation) when it ends a run.
 
 use super::{DiskFault, Evidence, Property, PropertyRule, Sentence};
+use crate::base::history::OperationId;
 use seaworthy_core::types::NodeId;
 
 /// A property does not hold.
@@ -31,6 +32,11 @@ impl Violation {
     /// It keeps its subjects.
     pub(crate) fn with_evidence(mut self, evidence: Evidence) -> Self {
         *self.evidence = Evidence { subjects: std::mem::take(&mut self.evidence.subjects), ..evidence };
+        self
+    }
+
+    pub(crate) fn with_unanswered(mut self, operation: Option<OperationId>) -> Self {
+        self.evidence.unanswered = operation;
         self
     }
 

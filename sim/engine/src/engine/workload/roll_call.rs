@@ -6,7 +6,7 @@
 use super::command_source::OldKey;
 use super::retries::{Backoff, next_node};
 use crate::base::declaration::Declaration;
-use crate::base::history::ClientId;
+use crate::base::history::{ClientId, OperationId};
 use crate::base::node_sets::{Nodes, members, only};
 use crate::base::property::{About, Violation, rule};
 use crate::base::service::{Attendance, Service};
@@ -73,6 +73,7 @@ pub(super) struct Call {
     pub(super) service: Service,
     pub(super) purpose: Purpose,
     began: Time,
+    last_operation: Option<OperationId>,
     /// `None` unless a pause is due.
     pause: Option<Span>,
     backoff: Backoff,
@@ -226,8 +227,9 @@ impl RollCall {
     }
 
     /// The call of a client has ended.
-    pub(super) fn ended(&mut self, now: Time, client: ClientId, is_answered: bool) {
+    pub(super) fn ended(&mut self, now: Time, client: ClientId, operation: OperationId, is_answered: bool) {
         let Some(mut call) = self.current.remove(&client) else { return };
+        call.last_operation = Some(operation);
         if is_answered {
             self.deadline = self.deadline.max(now + self.patience);
             self.has_late_reader |= !call.service.is_update;
@@ -251,7 +253,7 @@ impl RollCall {
             return None;
         }
         let calls = std::mem::take(&mut self.given_up);
-        let (Call { node, service, purpose, .. }, patience) = (calls.first()?, self.patience);
+        let (Call { node, service, purpose, last_operation, .. }, patience) = (calls.first()?, self.patience);
         if let Purpose::OldKey(OldKey { key, operation, .. }) = purpose {
             let operation = operation.map_or_else(|| service.to_string(), |it| it.row().name.to_owned());
             let detail = format!(
@@ -259,7 +261,7 @@ impl RollCall {
                  were answered",
                 printable(key, KEY_MAX)
             );
-            return Some(rule::OLD_KEYS_CHANGE.violation(None, detail));
+            return Some(rule::OLD_KEYS_CHANGE.violation(None, detail).with_unanswered(*last_operation));
         }
         let silent =
             calls.iter().filter(|call| call.service == *service).fold(0, |set, call| set | only(call.node));
@@ -269,7 +271,7 @@ impl RollCall {
             if silent == only(*node) { "has" } else { "have" },
         );
         let detail = detail.about(&[&Vec::from_iter(members(silent)).as_slice()]);
-        Some(rule::MEMBERS_SERVE.violation(*node, detail))
+        Some(rule::MEMBERS_SERVE.violation(*node, detail).with_unanswered(*last_operation))
     }
 
     pub(super) fn attendance(&self) -> Attendance {
@@ -296,6 +298,14 @@ impl RollCall {
 
 impl Call {
     fn new(node: NodeId, service: Service, purpose: Purpose) -> Self {
-        Self { node, service, purpose, began: Time::ZERO, pause: None, backoff: BACKOFF }
+        Self {
+            node,
+            service,
+            purpose,
+            began: Time::ZERO,
+            last_operation: None,
+            pause: None,
+            backoff: BACKOFF,
+        }
     }
 }

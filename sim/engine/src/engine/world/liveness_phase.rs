@@ -69,6 +69,8 @@ impl<R: Replica> World<'_, R> {
         if Self::MAY_BE_SERVER && self.servers.is_some() && waits {
             let waiting = self.clients.waiting_text(self.observers.judge.text.command);
             let waiting = waiting.filter(|_| self.clients.await_read_back() || !self.scenario.read_back);
+            let (operation, waiting) = waiting.unzip();
+            standstill.evidence.unanswered = standstill.evidence.unanswered.or(operation);
             standstill.evidence.subjects.add(&[&waiting]);
             for sentence in waiting.map(|it| it.text).into_iter().chain(self.clients.missing_text()) {
                 standstill.detail = format!("{}. {sentence}", standstill.detail);

@@ -81,6 +81,27 @@ pub(super) fn rare_lines(
     ranked.into_iter().map(|(_, line)| usize::MAX - line).filter(is_new).collect()
 }
 
+/// Leaves out the frames of stacks, of which single ones say nothing. A violation quotes the stack that matters as a whole.
+pub(super) fn without_stacks<'a>(texts: &[(usize, &'a str)]) -> Vec<(usize, &'a str)> {
+    let (mut kept, mut last_frame) = (Vec::<(usize, &str)>::new(), None);
+    for &(line, text) in texts {
+        let words = text.trim_start();
+        let is_of_go =
+            words.split(' ').next().is_some_and(|path| path.contains(".go:") && !path.ends_with(':'));
+        let is_frame = is_of_go
+            || ["at ", "File \"", "#0 ", "0: "].iter().any(|start| words.starts_with(start))
+            || last_frame.is_some_and(|last| last + 1 == line);
+        if is_frame && words.len() < text.len() {
+            // Go names the function in a line above its place.
+            kept.pop_if(|(above, _)| is_of_go && *above + 1 == line);
+            last_frame = Some(line);
+        } else {
+            kept.push((line, text));
+        }
+    }
+    kept
+}
+
 /// The last `count` of these lines that differ in more than their numbers.
 pub(super) fn last_different(
     texts: &mut dyn DoubleEndedIterator<Item = &(usize, &str)>,

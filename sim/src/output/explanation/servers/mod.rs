@@ -27,7 +27,7 @@ use crate::base::history::{Completion, HistoryEvent};
 use crate::base::shared_sort::SharedSort;
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
-use crate::engine::report::RunReport;
+use crate::engine::report::{RunReport, RunReportExt};
 use crate::engine::trace::{
     Detail, EventLine, FileCall, Note, Record, Recording, RecordingExt, TraceEvent, TraceLine,
 };
@@ -138,6 +138,7 @@ pub(super) fn explain(
         story.add_changes_of_names(node, first..line);
     }
     story.add_logs(recording, &lead, wrong.map(|(line, _)| first..line));
+    story.add_operations(&operations::operations(recording, report.evidence().unanswered.as_slice()));
     let mut steps = Vec::from_iter(story.chosen.iter().map(|(line, is_fact)| story.step(*line, *is_fact)));
     steps.extend(actions(recording));
     steps.sort_shared_by_key(|step| (step.line, !step.lines.is_empty()));
@@ -273,6 +274,7 @@ impl Story<'_> {
             };
             (!self.is_repetition(position)).then_some((position, text.as_str()))
         }));
+        let texts = logs::without_stacks(&texts);
         let first_answer = recording.history.iter().find_map(|event| match event {
             HistoryEvent::Completed { completion: Completion::Ok(_), at, .. } => Some(*at),
             _ => None,

@@ -77,10 +77,7 @@ pub(super) fn operations(recording: &Recording, wanted: &[OperationId]) -> Vec<O
                 let Some((own, command)) = found.iter_mut().find(|(own, _)| own.id == *operation) else {
                     continue;
                 };
-                let attempt = TraceEvent::Asked(HostId::of_client(own.client.0));
-                let is_attempt = |line: &usize| recording.line(*line).event == Some(&attempt);
-                own.asked =
-                    (own.began..line).rfind(is_attempt).and_then(|line| Some((line, trace[line].node?)));
+                own.asked = last_attempt(recording, own, line);
                 let sender = last_sender(recording, own, line);
                 own.node = sender.or(own.asked).map(|(_, node)| node);
                 own.answer_left =
@@ -94,8 +91,18 @@ pub(super) fn operations(recording: &Recording, wanted: &[OperationId]) -> Vec<O
             HistoryEvent::Invoked { .. } => {}
         }
     }
+    for (open, _) in found.iter_mut().filter(|(own, _)| own.ended.is_none()) {
+        open.asked = last_attempt(recording, open, trace.len());
+    }
     let take = |id: &OperationId| Some(found.swap_remove(found.iter().position(|(own, _)| own.id == *id)?).0);
     wanted.iter().filter_map(take).collect()
+}
+
+/// The line and the node of the last attempt before the line `end`.
+fn last_attempt(recording: &Recording, operation: &Operation, end: usize) -> Option<(usize, NodeId)> {
+    let attempt = TraceEvent::Asked(HostId::of_client(operation.client.0));
+    let line = (operation.began..end).rfind(|line| recording.line(*line).event == Some(&attempt))?;
+    Some((line, recording.trace[line].node?))
 }
 
 /// The values whose digits do not tell one update: several operations store them, or they are a key too.

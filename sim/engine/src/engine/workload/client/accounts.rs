@@ -13,17 +13,17 @@ use std::collections::BTreeMap;
 const COMMAND_MAX: usize = 80;
 
 impl<A: Application> Clients<A> {
-    /// A sentence about the first client that still waits. `text` writes a command as in scenarios.
-    pub(crate) fn waiting_text(&self, text: fn(&A::Command) -> String) -> Option<Sentence> {
+    /// The last operation of the first client that still waits, and a sentence about it. `text` writes a command as in scenarios.
+    pub(crate) fn waiting_text(&self, text: fn(&A::Command) -> String) -> Option<(OperationId, Sentence)> {
         let client = self.clients.values().find(|client| 0 < client.open())?;
-        let open = client.open.as_ref().map(|open| (&open.command, open.target));
-        let (command, node) =
-            open.or(client.unanswered_probe.as_ref().map(|(command, node)| (command, *node)))?;
+        let open = client.open.as_ref().map(|open| (open.operation, &open.command));
+        let node = client.last_asked?;
+        let (operation, command) =
+            open.or(client.unanswered_probe.as_ref().map(|(operation, command)| (*operation, command)))?;
         let words = self.shared.commands.words(command).unwrap_or_else(|| text(command));
-        Some(
-            format!("Client {} has last asked {node} for `{}`", client.id.0, printable(&words, COMMAND_MAX))
-                .about(&[&node]),
-        )
+        let sentence =
+            format!("Client {} has last asked {node} for `{}`", client.id.0, printable(&words, COMMAND_MAX));
+        Some((operation, sentence.about(&[&node])))
     }
 
     /// A sentence about the updates that were last seen missing.

@@ -8,7 +8,7 @@ mod accounts;
 use super::command_source::{Choices, Wanted};
 use super::roll_call::RollCall;
 use super::{ClientEffect, Context, MIN_PAUSE, Shared};
-use crate::base::history::{ClientId, Completion, HistoryEvent};
+use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
 use crate::base::randomness::Stream;
 use crate::base::time::{Span, Time};
 use open_operation::{OpenOperation, Stage};
@@ -41,8 +41,10 @@ pub(super) struct Client<A: Application> {
     late_duplicate: Option<(NodeId, Request<A::Command>, ReadMode)>,
     /// The number of its last operations that have ended without an answer.
     unanswered_probes: u64,
-    /// The last of these, and the node that was asked.
-    unanswered_probe: Option<(A::Command, NodeId)>,
+    /// The last of these.
+    unanswered_probe: Option<(OperationId, A::Command)>,
+    /// The node of its last attempt. Between two attempts, the target of an operation is already the next one.
+    last_asked: Option<NodeId>,
     /// For how long it has waited for nodes that stay down, since the end of the workload.
     time_at_dead_nodes: Span,
     at_dead_node_since: Option<Time>,
@@ -116,6 +118,7 @@ impl<A: Application> Client<A> {
             late_duplicate: None,
             unanswered_probes: 0,
             unanswered_probe: None,
+            last_asked: None,
             time_at_dead_nodes: Span::ZERO,
             at_dead_node_since: None,
             reads_back_until: None,
@@ -403,6 +406,7 @@ impl<A: Application> Client<A> {
             }
         };
         open.waiting = Some(context.shared.next_token);
+        self.last_asked = Some(open.target);
         if self.stopped {
             context.shared.note_for_roll_call(&open.command, open.target, RollCall::on_request);
         }
@@ -456,10 +460,10 @@ impl<A: Application> Client<A> {
         if let Some(probe) = open.probe.filter(|_| !answered) {
             self.probes.push_front(probe);
             self.unanswered_probes += 1;
-            self.unanswered_probe = Some((open.command, open.target));
+            self.unanswered_probe = Some((open.operation, open.command));
         }
         if let Some(roll_call) = &mut context.shared.roll_call {
-            roll_call.ended(context.now, self.id, answered);
+            roll_call.ended(context.now, self.id, open.operation, answered);
         }
         context.effects.push(ClientEffect::History(HistoryEvent::Completed {
             operation: open.operation,

@@ -74,6 +74,7 @@ struct Task {
     /// Whether its last answer has missed something, and has brought nothing new.
     is_stuck: bool,
     stuck_since: Option<Time>,
+    last_operation: Option<OperationId>,
     failures: u32,
     /// Whether its last operation has had no answer, although no other task is left for its key.
     insists: bool,
@@ -96,6 +97,7 @@ impl Task {
             has_nudged: false,
             is_stuck: false,
             stuck_since: None,
+            last_operation: None,
             failures: 0,
             insists: false,
             insists_since: None,
@@ -227,7 +229,7 @@ impl LastReads {
             let detail = format!(
                 "no node has answered `{command}` for {patience}, in the read-back after the last fault"
             );
-            return Some(rule::OPERATIONS_END.violation(None, detail));
+            return Some(rule::OPERATIONS_END.violation(None, detail).with_unanswered(task.last_operation));
         }
         if task.kind == Kind::Queue
             && task.stuck_since.is_some_and(|since| since + patience <= now)
@@ -277,6 +279,7 @@ impl LastReads {
             return;
         }
         let Some(mut task) = self.current.remove(&client) else { return };
+        task.last_operation = Some(operation);
         if task.kind == Kind::Queue {
             is_behind = self.trial.take_ended((task.node, operation), completion, is_behind);
         }
