@@ -227,3 +227,26 @@ fn the_steps_of_a_report_have_the_log_but_no_frame_of_a_stack() {
         assert!(!text.lines().any(|line| line.contains("prints:") && line.contains(frame)), "{text}");
     }
 }
+
+#[test]
+fn only_a_node_that_is_down_for_good_excuses_the_exit_loop_of_another() {
+    let directory = TestDirectory::new();
+    // Node 1 refuses a damaged disk. Node 2 gives up again and again.
+    let run = |fault: &str, end: &str| {
+        let script = format!(
+            "echo mark started >/proc/seaworthy; [ $ID != 2 ] || {{ sleep 2; {end}; }}
+            [ -e /data/file ] || {{ seq 999 >/data/file; sync; }}; seq 999 | cmp -s - /data/file"
+        );
+        let keys =
+            format!("name = 'test'\ncluster_sizes = [3]\nsupervised = true\nstart = {}", json!(script));
+        fs::write(directory.path("seaworthy.toml"), keys).unwrap();
+        let scenario =
+            format!(r#"{{"name": "x", "claim": "It works.", "duration": "30s", "timeline": [{fault}]}}"#);
+        fs::write(directory.path("x.json"), scenario).unwrap();
+        directory.run("run x.json")
+    };
+    let gives_up = "echo no peer; exit 1";
+    run(DAMAGE, gives_up).expect(0, "under a supervisor: exit code #: no peer");
+    run(DAMAGE, &format!("{PANIC}; exit 101")).expect(1, "n2 has ended: exit code 101");
+    run(r#"{"at": "1s", "do": {"kill": 1}}"#, gives_up).expect(1, "keeps starting a node again, and n2");
+}

@@ -34,3 +34,16 @@ fn ctrl_c_does_not_cut_the_report_and_the_page_of_a_shrunk_run() {
     seaworthy.expect(&system, shrink, 130, &["VIOLATION no_panic", "third step"]);
     assert!(seaworthy.read("run.html").contains("third step"));
 }
+
+/// The repetition never reaches the failure, so only the signal can end it.
+#[test]
+fn a_repetition_that_ctrl_c_cuts_short_is_not_compared() {
+    let system = server(
+        r#"case $line in *'"keeps_log":true'*) repeats=1; if mkdir sent 2>/dev/null; then kill -INT $PPID; fi;; esac;
+        if [ $repeats ]; then sleep 0.05; echo '{"deadline":1000}'; else echo '{"error":"lost"}'; fi"#,
+    );
+    for (command, code) in [("sweep calm.json --seeds 1 --jobs 1", 1), ("run calm.json", 130)] {
+        let text = Seaworthy::new().expect(&system, command, code, &["VIOLATION no_panic", "seaworthy.out/"]);
+        assert!(!text.contains("NOT DETERMINISTIC"), "{text}");
+    }
+}

@@ -141,3 +141,21 @@ fn takes_may_swallow_messages_only_until_the_server_has_settled() {
         queue(behaviour, &Sweep::assert_holds);
     }
 }
+
+#[test]
+fn the_operator_starts_one_join_over_but_no_second() {
+    let join = |nodes: &str, then: &dyn Fn(Sweep<Server>)| {
+        let fields = format!(
+            r#""duration": "3s", "cluster": {{"nodes": 2, "spares": 2}}, "workload": {{"clients": 1}},
+            "timeline": [{{"at": "1s", "do": {{"change_membership": {{"add": [{nodes}]}}}}}}]"#
+        );
+        written(
+            ServerDesign::new().workload(Workload::counter()).changes_members(),
+            "spoils first joins",
+            &fields,
+            then,
+        );
+    };
+    join("3", &Sweep::assert_holds);
+    join("3, 4", &|sweep| violates("liveness.operators", "not been able to promote n4")(sweep));
+}

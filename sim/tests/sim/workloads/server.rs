@@ -40,6 +40,8 @@ pub(super) struct Server {
     streams: u64,
     /// At a client: the next position of its subscription, and the number of its answers.
     subscription: (u64, u32),
+    /// At the operator: the nodes that it has removed.
+    removed: Vec<HostId>,
 }
 
 impl Replica for Server {
@@ -54,7 +56,7 @@ impl Replica for Server {
         "unsynced checkpoint", "scrambles", "proxy forgets", "blank replica",
         "keeps two values", "reconciles late", "standby", "read-only replica", "stays away", "stays read-only", "returns late",
         "returns late and blank", "locks stay", "locks expire", "swallows and forgets", "hides errors", "deletes stop", "repeats its head",
-        "swallows every ninth", "swallows at first", "swallows beside a standby",
+        "swallows every ninth", "swallows at first", "swallows beside a standby", "spoils first joins",
     ];
 
     type Application = Workloads;
@@ -136,8 +138,11 @@ impl Replica for Server {
                 HostEvent::Operate { .. } => {
                     self.send(None, Asked { command: None, answers: 0, node: 1, at: 0 }, effects)
                 }
-                HostEvent::ChangeMembers { id, step, .. } => {
-                    let is_stuck = step == MemberStep::Promote && self.behaviour == "never promotes";
+                HostEvent::ChangeMembers { id, step, node, .. } => {
+                    self.removed.extend((step == MemberStep::Remove).then_some(node));
+                    let is_spoiled = self.behaviour == "spoils first joins" && !self.removed.contains(&node);
+                    let is_stuck =
+                        step == MemberStep::Promote && (is_spoiled || self.behaviour == "never promotes");
                     effects.call(Call::MembersChanged { id, done: id.is_multiple_of(3) && !is_stuck });
                 }
                 HostEvent::Connected { stream } => {
