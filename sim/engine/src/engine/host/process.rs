@@ -94,6 +94,9 @@ impl Supervisor {
     /// So many exits in a row are no longer a wait for other nodes.
     const EXITS_OF_LOOP: u32 = 6;
 
+    /// The slowest loop shows within this time.
+    pub(crate) const LOOP_TIME: Span = Span(Self::EXITS_OF_LOOP as u64 * Self::ROW.0);
+
     /// Returns the time of the next start.
     pub(crate) fn on_exit(&mut self, now: Time) -> Time {
         let earlier = if self.is_in_row(now) { self.exits } else { 0 };
@@ -119,8 +122,16 @@ impl Supervisor {
 
     /// Whether it has exited many times in a row, and has not lived clearly longer since.
     pub(crate) fn is_in_loop(&self, now: Time) -> bool {
-        Self::EXITS_OF_LOOP <= self.exits
-            && now <= self.next_start + Span(2 * self.last_life.0) + Self::FIRST_DELAY
+        Self::EXITS_OF_LOOP <= self.exits && self.may_exit_again(now)
+    }
+
+    /// Whether it has exited again and again, but not yet often enough for a loop.
+    pub(crate) fn may_be_in_loop(&self, now: Time) -> bool {
+        (2..Self::EXITS_OF_LOOP).contains(&self.exits) && self.is_in_row(now) && self.may_exit_again(now)
+    }
+
+    fn may_exit_again(&self, now: Time) -> bool {
+        now <= self.next_start + Span(2 * self.last_life.0) + Self::FIRST_DELAY
     }
 }
 

@@ -7,7 +7,8 @@ use super::{Judge, Situation};
 use crate::base::excuse::Excuse;
 use crate::base::property::{About, Property, PropertyRule, Quoted, Violation, rule};
 use crate::base::sorted_map::SortedMap;
-use crate::base::time::Span;
+use crate::base::time::{Span, Time};
+use crate::engine::host::process::Supervisor;
 use crate::engine::host::storage::DiskFailure;
 use crate::engine::host::{Host, Standing, position};
 use crate::engine::panic_place::place_of_panic;
@@ -80,6 +81,11 @@ fn explain<R: Replica>(run: &Situation<'_, R>, host: &Host<R>, end: &ProcessEnd)
 
 fn is_forbidden_crash<R: Replica>(run: &Situation<'_, R>, end: &ProcessEnd) -> bool {
     end.kind == EndKind::Crash && !run.declaration.unchecked.names(rule::NO_CRASH_AFTER_FAULT)
+}
+
+/// A node may go on exiting only if another one, which it may need, is down for good.
+fn is_loop_excused<R: Replica>(run: &Situation<'_, R>) -> bool {
+    run.hosts.iter().any(|host| host.shut_down) || run.declaration.unchecked.names(rule::NO_EXIT_LOOP)
 }
 
 fn violation_by(end: &ProcessEnd, rule: Option<&'static PropertyRule>, id: HostId, what: &str) -> Violation {
@@ -199,12 +205,20 @@ impl<R: Replica> Judge<R> {
         !self.exits.supervised.is_empty() && run.hosts.iter().any(|host| host.supervisor.is_in_row(run.now))
     }
 
-    /// The time to recover is over. A node may go on exiting only if another one, which it may need, is down for good.
+    /// Whether a run should go on after its time to recover, because a node exits too slowly to have shown a loop.
+    pub(crate) fn awaits_exit_loop(run: &Situation<'_, R>) -> bool {
+        let end = Time::ZERO + run.scenario.duration + run.scenario.liveness.within + Supervisor::LOOP_TIME;
+        run.hosts.iter().any(|host| host.supervisor.may_be_in_loop(run.now))
+            && run.now < end
+            && !is_loop_excused(run)
+    }
+
+    /// The time to recover is over.
     pub(super) fn check_exit_loops(&self, run: &Situation<'_, R>) -> Result<(), Violation> {
         let loops = |host: &&Host<R>| host.supervisor.is_in_loop(run.now);
-        let is_excused = run.hosts.iter().any(|host| host.shut_down)
-            || run.declaration.unchecked.names(rule::NO_EXIT_LOOP);
-        let Some(host) = run.hosts.iter().find(loops).filter(|_| !is_excused) else { return Ok(()) };
+        let Some(host) = run.hosts.iter().find(loops).filter(|_| !is_loop_excused(run)) else {
+            return Ok(());
+        };
         let last = self.exits.supervised[&host.id].clone();
         let detail = format!("a supervisor keeps starting a node again, and {}", last.detail);
         Err(Violation { detail, ..last })

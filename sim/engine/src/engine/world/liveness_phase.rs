@@ -7,7 +7,7 @@ use crate::base::node_sets::{Nodes, only};
 use crate::base::property::{Property, Violation, rule};
 use crate::base::time::Span;
 use crate::engine::event::Event;
-use crate::engine::judging::LastRequests;
+use crate::engine::judging::{Judge, LastRequests};
 use crate::interface::replica::Replica;
 use crate::scenarios::model::Liveness;
 
@@ -116,7 +116,13 @@ impl<R: Replica> World<'_, R> {
         let instruction = self.recovery_check.outstanding().or_else(|| self.open_task_of_operator());
         let open = self.clients.open();
         let (judge, run) = self.judge();
-        let Err(violation) = judge.check_recovery(&run, open, instruction) else { return Err(Stop::Ended) };
+        let Err(violation) = judge.check_recovery(&run, open, instruction) else {
+            if !Self::MAY_BE_SERVER || !Judge::awaits_exit_loop(&run) {
+                return Err(Stop::Ended);
+            }
+            self.queue.schedule_last(self.now + Span::seconds(1), Event::LivenessDeadline);
+            return Ok(());
+        };
         if violation.property != Property::Liveness {
             return Err(violation.into());
         }
