@@ -14,7 +14,7 @@ pub(crate) struct Limit {
 
 #[derive(Clone, Copy, Debug)]
 pub struct ServerLimits {
-    /// The resident memory of the processes of a host.
+    /// The memory of the processes of a host, with their files in memory.
     #[cfg_attr(not(feature = "process"), allow(dead_code, reason = "only processes have it"))]
     pub(crate) memory: Limit,
     /// The data in the files of a host, that of one step, and that in all sockets.

@@ -28,5 +28,6 @@ pub mod child;
 pub mod pipes;
 pub mod stopwatch;
 pub mod usage;
+mod memory_use;
 pub mod debugger;
 pub mod kind;

@@ -198,7 +198,7 @@ impl Pipes {
     fn sample(&mut self) -> Result<Usage, NoLine> {
         self.unsampled = Duration::ZERO;
         let usage = Usage::of_group(self.group(), self.allowance.launcher);
-        if self.allowance.memory.is_some_and(|max| max < usage.memory) {
+        if self.allowance.memory.is_some_and(|max| super::memory_use::exceeds(&usage.processes, max)) {
             Err(NoLine::OutOfMemory)
         } else {
             Ok(usage)

@@ -74,7 +74,8 @@ mod tests {
     fn end(real: u64, cpu: u64, is_active: bool, allows_all_cores: bool) -> Option<(u64, Timeout)> {
         let mut stopwatch = Stopwatch::new(TimeLimit { time: Duration::from_secs(1), allows_all_cores });
         (1..10_000).find_map(|number| {
-            let usage = Usage { cpu: Duration::from_millis(7_000 + number * cpu), is_active, memory: 0 };
+            let usage =
+                Usage { cpu: Duration::from_millis(7_000 + number * cpu), is_active, processes: Vec::new() };
             Some((number, stopwatch.add(Duration::from_millis(real), usage)?))
         })
     }

@@ -6,14 +6,14 @@ use std::time::Duration;
 /// The unit of the times in `/proc`.
 const TICK: Duration = Duration::from_millis(10);
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Usage {
     /// Since their starts, with that of the children for which they have waited.
     pub(super) cpu: Duration,
     /// Whether a thread runs, or waits only for a core or a disk.
     pub(super) is_active: bool,
-    /// The resident bytes.
-    pub(super) memory: u64,
+    /// Their ids.
+    pub(super) processes: Vec<u32>,
 }
 
 impl Usage {
@@ -27,7 +27,7 @@ impl Usage {
         let mut members = Vec::from_iter(others.extract_if(.., |process| process.group == group));
         while let Some(member) = members.pop() {
             usage.cpu += member.cpu;
-            usage.memory += resident_bytes(&read(member.id, "status"));
+            usage.processes.push(member.id);
             usage.is_active = usage.is_active || has_active_thread(member.id);
             members.extend(others.extract_if(.., |process| process.parent == member.id));
         }
@@ -57,7 +57,7 @@ impl Status {
 }
 
 /// Empty if the process has ended.
-fn read(process: u32, file: &str) -> String {
+pub(super) fn read(process: u32, file: &str) -> String {
     String::from_utf8_lossy(&fs::read(format!("/proc/{process}/{file}")).unwrap_or_default()).into_owned()
 }
 
@@ -79,11 +79,6 @@ fn fields(stat: &str) -> impl Iterator<Item = &str> {
     stat.rsplit_once(')').map_or("", |(_, rest)| rest).split_ascii_whitespace()
 }
 
-fn resident_bytes(status: &str) -> u64 {
-    let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:")).unwrap_or_default();
-    line.trim_end_matches("kB").trim().parse().unwrap_or(0) << 10
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -93,7 +88,6 @@ mod tests {
         let stat = "7 (a) R (b) S 1 6 5 0 -1 4194304 90 91 92 93 100 20 3 4 20 0 1 0 555 8192 200";
         let status = Status { id: 7, parent: 1, group: 6, cpu: Duration::from_millis(1_270) };
         assert_eq!((fields(stat).next(), Status::parse(7, stat)), (Some("S"), Some(status)));
-        assert_eq!(resident_bytes("Name:\ta\nVmHWM:\t 9 kB\nVmRSS:\t    2048 kB\n"), 2 << 20);
-        assert_eq!((Status::parse(7, ""), resident_bytes("")), (None, 0));
+        assert_eq!(Status::parse(7, ""), None);
     }
 }

@@ -1,0 +1,60 @@
+//! The memory that a group of processes holds, with each page counted once.
+
+use std::fs;
+
+/// Whether these processes hold more than `max` bytes, in their address spaces and in the files in memory that they have open.
+pub(super) fn exceeds(processes: &[u32], max: u64) -> bool {
+    let texts = |file: &str| Vec::from_iter(processes.iter().map(|id| super::usage::read(*id, file)));
+    let sum = |texts: &[String], field: &str| texts.iter().map(|text| bytes_of(text, field)).sum::<u64>();
+    // For the exact figure, Linux walks all pages. This bound costs next to nothing.
+    let resident = sum(&texts("status"), "VmRSS:");
+    if resident + bytes_of(&fs::read_to_string("/proc/meminfo").unwrap_or_default(), "Shmem:") <= max {
+        return false;
+    }
+    let of_files = bytes_of_files_in_memory(processes);
+    if resident + of_files <= max {
+        return false;
+    }
+    // Each process has its share of a page. The mapped pages of files in memory are among those of the files.
+    let shares = texts("smaps_rollup");
+    let (all, mapped) = (sum(&shares, "Pss:"), sum(&shares, "Pss_Shmem:"));
+    // Some sandboxes have no such file.
+    let all = if shares.iter().all(String::is_empty) { resident } else { all };
+    max < all + of_files.saturating_sub(mapped)
+}
+
+#[cfg(not(unix))]
+fn bytes_of_files_in_memory(_: &[u32]) -> u64 {
+    0
+}
+
+#[cfg(unix)]
+fn bytes_of_files_in_memory(processes: &[u32]) -> u64 {
+    use std::os::unix::fs::MetadataExt;
+    let descriptors =
+        processes.iter().flat_map(|id| fs::read_dir(format!("/proc/{id}/fd"))).flatten().flatten();
+    let mut by_inode = std::collections::BTreeMap::new();
+    for path in descriptors.map(|entry| entry.path()) {
+        if path.read_link().is_ok_and(|target| target.as_os_str().as_encoded_bytes().starts_with(b"/memfd:"))
+            && let Ok(file) = path.metadata()
+        {
+            by_inode.insert(file.ino(), file.blocks() * 512);
+        }
+    }
+    by_inode.into_values().sum()
+}
+
+/// The amount on a line such as `VmRSS:  2048 kB`; 0 without that line.
+fn bytes_of(text: &str, field: &str) -> u64 {
+    let line = text.lines().find_map(|line| line.strip_prefix(field)).unwrap_or_default();
+    line.trim_end_matches("kB").trim().parse().unwrap_or(0) << 10
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn an_amount_is_read_from_its_own_line() {
+        let text = "Pss_Shmem:\t 9 kB\nPss:\t    2048 kB\n";
+        assert_eq!(["Pss:", "Shmem:"].map(|field| super::bytes_of(text, field)), [2 << 20, 0]);
+    }
+}
