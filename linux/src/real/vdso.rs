@@ -12,6 +12,9 @@ pub(crate) const ADDRESS: u64 = PROGRAM_END - 0x1_0000;
 const CLOCK_PAGE: u64 = ADDRESS + 4096;
 /// The virtual nanoseconds that a reading takes, so that a loop which polls the clock ends.
 const READING_TIME: u64 = 50;
+/// Each further reading without a system call takes twice as long, so many times. The program has probably computed in between. It
+/// may be measuring how much work fits into some microseconds, as .NET does, and would otherwise raise that work without end.
+const DOUBLINGS: u64 = 5;
 
 /// The time in nanoseconds, which all processes of a host share with the kernel.
 #[repr(C)]
@@ -38,7 +41,8 @@ global_asm!(
     "2: movabs r8, {page}",
     "inc qword ptr [r8 + {readings}]; test qword ptr [r8 + {readings}], 511; jnz 3f",
     "mov eax, {sched_yield}; syscall",
-    "3: add qword ptr [r8], {reading_time}; mov rax, [r8]; add rax, [r8 + r9]",
+    "3: mov rcx, [r8 + {readings}]; dec rcx; mov eax, {doublings}; cmp rcx, rax; cmova ecx, eax",
+    "mov eax, {reading_time}; shl eax, cl; add [r8], rax; mov rax, [r8]; add rax, [r8 + r9]",
     "xor edx, edx; mov ecx, 1000000000; div rcx; ret",
     // clock_gettime. The masks have a bit for each id of a wall clock, and of a monotonic one.
     "20: cmp edi, 7; ja 22f",
@@ -65,6 +69,7 @@ global_asm!(
     wall = const offset_of!(ClockPage, wall_base),
     monotonic = const offset_of!(ClockPage, monotonic_base),
     reading_time = const READING_TIME,
+    doublings = const DOUBLINGS,
     sched_yield = const libc::SYS_sched_yield,
     clock_gettime = const libc::SYS_clock_gettime,
 );
