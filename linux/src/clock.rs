@@ -11,20 +11,20 @@ use libc::{CLOCK_REALTIME, CLOCK_REALTIME_COARSE, CLOCK_TAI};
 use std::sync::atomic::Ordering::Relaxed;
 
 pub(crate) const SECOND: u64 = 1_000_000_000;
-/// The wall clock at the beginning of a run, in July 2030. It is later than the dates of installed files.
-const EPOCH: u64 = 1_911_000_000 * SECOND;
-/// The monotonic clock at the beginning of a run.
-const UPTIME: u64 = 1_000 * SECOND;
 /// The unit of `times`.
 const TICK: u64 = SECOND / 100;
 
 /// The clocks of a host. A program advances them too, whenever it reads one through the vDSO.
-pub(crate) struct Clock(&'static ClockPage);
+pub(crate) struct Clock {
+    page: &'static ClockPage,
+    /// The wall clock at the beginning of the run.
+    date: u64,
+}
 
 impl Clock {
-    pub(crate) fn new(page: &'static ClockPage, start: &Start) -> Self {
-        page.monotonic_base.store(UPTIME, Relaxed);
-        let mut clock = Self(page);
+    pub(crate) fn new(page: &'static ClockPage, start: &Start, date: u64, monotonic_base: u64) -> Self {
+        page.monotonic_base.store(monotonic_base, Relaxed);
+        let mut clock = Self { page, date };
         clock.advance_to(start.now * 1_000);
         clock.set_wall_offset(start.host.wall_offset);
         clock
@@ -32,17 +32,17 @@ impl Clock {
 
     /// The time since the beginning of the run. All deadlines have this scale.
     pub(crate) fn now(&self) -> u64 {
-        self.0.now.load(Relaxed)
+        self.page.now.load(Relaxed)
     }
 
     /// The time since 1970.
     pub(crate) fn wall(&self) -> u64 {
-        self.0.wall_base.load(Relaxed) + self.now()
+        self.page.wall_base.load(Relaxed) + self.now()
     }
 
     /// The time since the machine has started.
     pub(crate) fn uptime(&self) -> u64 {
-        UPTIME + self.now()
+        self.page.monotonic_base.load(Relaxed).wrapping_add(self.now())
     }
 
     /// A wall clock or a monotonic one, by its id.
@@ -58,22 +58,24 @@ impl Clock {
 
     /// When a clock will show `time`, unless it is set before.
     pub(crate) fn deadline_at(&self, clock: i32, time: u64) -> Result<u64> {
-        Ok(time.saturating_sub(self.read(clock)? - self.now()))
+        Ok(time.saturating_add(self.now()).saturating_sub(self.read(clock)?))
     }
 
     /// Lets a trap take some time, and returns the time afterwards.
     pub(crate) fn spend(&mut self, duration: u64) -> u64 {
-        self.0.readings.store(0, Relaxed);
+        self.page.readings.store(0, Relaxed);
         self.advance_to(self.now() + duration);
         self.now()
     }
 
     pub(crate) fn advance_to(&mut self, time: u64) {
-        self.0.now.store(self.now().max(time), Relaxed);
+        self.page.now.store(self.now().max(time), Relaxed);
     }
 
     pub(crate) fn set_wall_offset(&mut self, microseconds: i64) {
-        self.0.wall_base.store(EPOCH.saturating_add_signed(microseconds.saturating_mul(1_000)), Relaxed);
+        self.page
+            .wall_base
+            .store(self.date.saturating_add_signed(microseconds.saturating_mul(1_000)), Relaxed);
     }
 }
 

@@ -1,10 +1,11 @@
-//! Replaces `rdrand`, `rdseed` and `rdpid`, which no processor can trap.
+//! Replaces `rdrand`, `rdseed` and `rdpid`, which no processor can trap, and `cpuid` on a processor that cannot trap that.
 //!
-//! When a file is mapped as code, one byte of each such instruction is changed, so that it becomes invalid. The same
+//! When a file is mapped as code, one byte of each such instruction is changed, so that it traps. The same
 //! bytes also occur inside of other instructions and in tables, where a change would corrupt the program. So each
 //! occurrence is checked by decoding its function.
 
 use crate::code::Code;
+use crate::cpuid_sites;
 use crate::kernel::Kernel;
 use crate::memory::{Address, MappedFile, Mapping, PAGE};
 use crate::outcome::Result;
@@ -21,8 +22,16 @@ const LEAST_OPERAND: u8 = 0xf0;
 /// As the second byte of the opcode, this makes it `ud1`.
 const INVALID: u8 = 0xb9;
 
-/// The offsets of the opcodes in the parts of files that were searched, by inode and offsets of the part.
-pub(crate) type Sites = BTreeMap<(u64, u64, u64), Vec<u64>>;
+/// A byte of a file that is replaced in memory.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Site {
+    offset: u64,
+    old: u8,
+    new: u8,
+}
+
+/// Those in the parts of files that were searched, in order, by inode and offsets of the part.
+pub(crate) type Sites = BTreeMap<(u64, u64, u64), Vec<Site>>;
 
 impl Kernel {
     /// Maps a part of the current program, without these instructions.
@@ -32,16 +41,19 @@ impl Kernel {
         self.memory.map(start, mapping)?;
         let Some(file) = code else { return Ok(()) };
         let part = offset..offset + (end - start);
-        let known = self.processor.random_sites.entry((file.inode, part.start, part.end));
-        for site in known.or_insert_with(|| find_sites(&file, part)).clone() {
-            let address = start + site - offset;
-            // A program may have written another file with the same inode since the search.
-            if self.memory.peek(address).is_ok_and(|bytes: [u8; 2]| bytes == OPCODE) {
-                let page = (address + 1) / PAGE * PAGE;
-                self.memory.protect(page..page + PAGE, libc::PROT_READ | libc::PROT_WRITE)?;
-                self.memory.poke(address + 1, &[INVALID])?;
-                self.memory.protect(page..page + PAGE, protection)?;
+        let known = self.processor.replaced_sites.entry((file.inode, part.start, part.end));
+        let sites = known.or_insert_with(|| find_sites(&file, part, self.processor.traps_cpuid)).clone();
+        for in_page in sites.chunk_by(|one, next| one.offset / PAGE == next.offset / PAGE) {
+            let page = (start + in_page[0].offset - offset) / PAGE * PAGE;
+            self.memory.protect(page..page + PAGE, libc::PROT_READ | libc::PROT_WRITE)?;
+            for site in in_page {
+                let address = page + site.offset % PAGE;
+                // A program may have written another file with the same inode since the search.
+                if self.memory.peek(address).is_ok_and(|byte: u8| byte == site.old) {
+                    self.memory.poke(address, &[site.new])?;
+                }
             }
+            self.memory.protect(page..page + PAGE, protection)?;
         }
         Ok(())
     }
@@ -76,14 +88,26 @@ impl Kernel {
     }
 }
 
-fn find_sites(file: &MappedFile, part: Range<u64>) -> Vec<u64> {
+fn find_sites(file: &MappedFile, part: Range<u64>, traps_cpuid: bool) -> Vec<Site> {
     let Ok(bytes) = FileView::of(file.real.as_fd()) else { return Vec::new() };
     let Some(code) = Code::parse(&bytes) else { return Vec::new() };
     let part = (part.start as usize).min(bytes.len())..(part.end as usize).min(bytes.len());
     let found =
         memchr::memmem::find_iter(&bytes[part.clone()], &OPCODE).map(|position| part.start + position);
     let found = found.filter(|site| bytes.get(site + 2).is_some_and(|operand| LEAST_OPERAND <= *operand));
-    found.filter(|site| is_instruction(&bytes, &code, *site)).map(|site| site as u64).collect()
+    let mut changes = BTreeMap::from_iter(
+        found.filter(|site| is_instruction(&bytes, &code, *site)).map(|site| (site + 1, INVALID)),
+    );
+    if !traps_cpuid {
+        changes.extend(cpuid_sites::in_functions(&bytes, &code, &part));
+        if file.path.ends_with(b"/libjvm.so") {
+            changes.extend(cpuid_sites::in_hotspot(&bytes, &code).into_iter().flatten());
+        }
+    }
+    changes
+        .range(part)
+        .map(|(&offset, &new)| Site { offset: offset as u64, old: bytes[offset], new })
+        .collect()
 }
 
 /// Whether the opcode at an offset of the file belongs to one of the three instructions.

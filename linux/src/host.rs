@@ -18,7 +18,7 @@ pub fn main() -> ExitCode {
     if let Err(error) = heap::share() {
         return fail(&error);
     }
-    confinement::leave_low_addresses();
+    confinement::leave_addresses_of_programs();
     let launch = match Launch::of(std::env::args_os().skip(1).collect()) {
         Ok(launch) => launch,
         Err(error) => return fail(&error),
@@ -47,6 +47,7 @@ pub fn main() -> ExitCode {
     let driver: &Driver = Box::leak(Box::default());
     let (machine, allows_stalls) = (launch.machine(&start), launch.commands.allows_stalls());
     let mut kernel = Box::new(Kernel::new(&start, machine, allows_stalls, driver, clock, connection));
+    kernel.meet_faults_of_start(&start);
     match io::locate_inputs(&mut kernel, &launch.commands).and_then(|()| io::start(&mut kernel, &start)) {
         Ok(()) => driver.start(&mut kernel, &start, launch.commands),
         Err(Stop::Unsupported(text)) => kernel.output.end(Ending::Unsupported(text)),

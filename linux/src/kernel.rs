@@ -1,5 +1,7 @@
 //! The state of a host, and the loop that runs its threads.
 
+use crate::boot::Boot;
+use crate::calls;
 use crate::clock::Clock;
 use crate::connection::Connection;
 use crate::copies::PendingCopy;
@@ -20,10 +22,10 @@ use crate::real::cpu::{self, Trap};
 use crate::real::turns::Handover;
 use crate::real::vdso::ClockPage;
 use crate::scheduler::{Alarm, Scheduler};
+use crate::shown_folder::append_with_real_paths;
 use crate::spin::SpinSearch;
 use crate::stalls::Stalls;
 use crate::trace::Trace;
-use crate::{calls, process};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The virtual nanoseconds that a trap takes, so that a loop which polls ends.
@@ -42,6 +44,7 @@ const LONGEST_MARK: usize = 100;
 /// All state of a host. It lives in the shared heap, and belongs to the real process whose turn it is.
 pub(crate) struct Kernel {
     pub(crate) machine: Machine,
+    pub(crate) boot: Boot,
     pub(crate) clock: Clock,
     /// The programs' random numbers.
     pub(crate) random: Random,
@@ -85,18 +88,20 @@ impl Kernel {
         clock: &'static ClockPage,
         connection: Connection,
     ) -> Self {
+        let boot = Boot::new(start);
         Self {
+            clock: Clock::new(clock, start, machine.date, boot.monotonic_base),
+            processor: Processor::new(machine.processors),
             machine,
-            clock: Clock::new(clock, start),
             random: Random::new(start.seed, PROGRAMS_STREAM),
             scheduler: Scheduler::new(start.seed),
             processes: Table::new(),
             threads: Table::new(),
-            last_pid: process::FIRST_PID - 1,
+            last_pid: boot.last_pid,
+            boot,
             job_exits: BTreeMap::new(),
             memory: Memory::new(),
             futexes: Futexes::default(),
-            processor: Processor::default(),
             spin_search: SpinSearch::default(),
             stalls: Stalls::new(start, allows_stalls),
             io: Io::default(),
@@ -215,7 +220,9 @@ impl Kernel {
             trap = match cpu::run(&mut self.thread_mut().context) {
                 Trap::Tick => self.on_tick(),
                 Trap::Asked => {
-                    eprintln!("seaworthy: at {}", self.place());
+                    let mut place = Vec::new();
+                    append_with_real_paths(&mut place, self.place().as_bytes(), &self.output.real_folder);
+                    eprintln!("seaworthy: at {}", String::from_utf8_lossy(&place));
                     Some(Trap::Asked)
                 }
                 other => Some(other),

@@ -24,9 +24,13 @@ cfg_if::cfg_if! {
         mod clock;
         mod timers;
         mod machine;
+        mod boot;
         mod random;
         mod instructions;
         mod hardware_random;
+        mod cpuid_sites;
+        mod processor_model;
+        mod sanitizers;
         mod spin;
         mod stalls;
         mod stack;

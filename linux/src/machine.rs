@@ -5,6 +5,7 @@ use crate::kernel::Kernel;
 use crate::memory::Address;
 use crate::outcome::{Errno, Outcome};
 use crate::process::Pid;
+use crate::process::attributes::Limit;
 use crate::protocol::Start;
 use std::path::PathBuf;
 
@@ -14,6 +15,11 @@ pub(crate) const USER: u32 = 1000;
 pub(crate) const MEMORY_SIZE: u64 = 4 << 30;
 /// The version of Linux that the machine claims to run.
 pub(crate) const RELEASE: &str = "5.10.0";
+
+/// In July 2030, which is later than the dates of installed files.
+const DATE: u64 = 1_911_000_000 * SECOND;
+/// Some programs close each possible descriptor before they start another, so a high soft limit is slow.
+const DESCRIPTOR_LIMIT: Limit = Limit { soft: 4096, hard: 65_536 };
 
 /// The number of the operator's host. Nodes are below it, and clients above.
 pub(crate) const OPERATOR: u64 = 100;
@@ -35,11 +41,22 @@ pub(crate) struct Machine {
     pub(crate) processors: u32,
     /// The real folder that programs see as `/`.
     pub(crate) root: PathBuf,
+    /// The wall clock at the beginning of a run.
+    pub(crate) date: u64,
+    /// That with which each command starts.
+    pub(crate) descriptor_limit: Limit,
 }
 
 impl Machine {
     pub(crate) fn new(start: &Start) -> Self {
-        Self { host: start.node, nodes: start.nodes.clone(), processors: 2, root: "/".into() }
+        Self {
+            host: start.node,
+            nodes: start.nodes.clone(),
+            processors: 2,
+            root: "/".into(),
+            date: DATE,
+            descriptor_limit: DESCRIPTOR_LIMIT,
+        }
     }
 
     pub(crate) fn name(&self) -> String {

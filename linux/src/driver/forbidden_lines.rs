@@ -42,16 +42,13 @@ impl ForbiddenLines {
         }
     }
 
-    pub(super) fn on_file_write(
-        &mut self,
-        kernel: &mut Kernel,
-        file: u64,
-        path: &dyn Fn() -> Vec<u8>,
-        bytes: &[u8],
-    ) {
-        let path = (!self.patterns.is_empty()).then(path);
-        if let Some(path) = path.filter(|path| self.log_files.iter().any(|pattern| matches(pattern, path))) {
-            let label = format!("{}: ", String::from_utf8_lossy(&path));
+    pub(super) fn is_log_file(&self, path: &[u8]) -> bool {
+        self.log_files.iter().any(|pattern| matches(pattern, path))
+    }
+
+    pub(super) fn on_log_write(&mut self, kernel: &mut Kernel, file: u64, path: &[u8], bytes: &[u8]) {
+        if !self.patterns.is_empty() {
+            let label = format!("{}: ", String::from_utf8_lossy(path));
             self.add(file, label, bytes).iter().for_each(|result| result.state(kernel));
         }
     }

@@ -1,6 +1,7 @@
 //! The two ways in which the host's program is started: to answer `hello`, or as one start of a host.
 
 use crate::machine::Machine;
+use crate::process::attributes::Limit;
 use crate::protocol::Start;
 use seaworthy_protocol::commands::{COMMANDS_VARIABLE, Commands, HELLO_VARIABLE, TRACE_VARIABLE};
 use serde::de::DeserializeOwned;
@@ -28,9 +29,13 @@ impl Launch {
     }
 
     pub(crate) fn machine(&self, start: &Start) -> Machine {
-        let (mut machine, Commands { processors, root, .. }) = (Machine::new(start), &self.commands);
+        let (mut machine, Commands { processors, root, date, max_descriptors, .. }) =
+            (Machine::new(start), &self.commands);
         machine.processors = processors.unwrap_or(machine.processors);
         machine.root = root.clone().unwrap_or_else(|| "/".into());
+        machine.date = date.map_or(machine.date, |microseconds| microseconds * 1_000);
+        machine.descriptor_limit =
+            max_descriptors.map_or(machine.descriptor_limit, |most| Limit { soft: most, hard: most });
         machine
     }
 }

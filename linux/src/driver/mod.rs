@@ -8,6 +8,7 @@ mod node;
 mod watches;
 mod assertions;
 mod forbidden_lines;
+mod certificates;
 mod answer;
 mod operations;
 mod subscription;
@@ -113,10 +114,15 @@ impl Hooks for Driver {
 
     fn on_print(&self, kernel: &mut Kernel, stream: u64, bytes: &[u8]) {
         self.forbidden_lines.borrow_mut().on_print(kernel, stream, bytes);
+        certificates::on_logged(kernel, bytes);
     }
 
     fn on_file_write(&self, kernel: &mut Kernel, file: u64, path: &dyn Fn() -> Vec<u8>, bytes: &[u8]) {
-        self.forbidden_lines.borrow_mut().on_file_write(kernel, file, path, bytes);
+        let (path, mut forbidden_lines) = (path(), self.forbidden_lines.borrow_mut());
+        if forbidden_lines.is_log_file(&path) {
+            forbidden_lines.on_log_write(kernel, file, &path, bytes);
+            certificates::on_logged(kernel, bytes);
+        }
     }
 
     fn on_statement(&self, kernel: &mut Kernel, line: &[u8]) {

@@ -46,6 +46,8 @@ impl Shell {
             ("USER", "user".to_owned()),
             ("HOSTNAME", kernel.machine.name()),
             ("TZ", "UTC0".to_owned()),
+            // AddressSanitizer looks for leaks by tracing its own process, which a host cannot do.
+            ("LSAN_OPTIONS", "detect_leaks=0".to_owned()),
             ("IDS", list(&start.nodes, |id| id.to_string())),
             ("IPS", list(&start.nodes, address)),
             ("BUGS", start.bugs.join(" ")),

@@ -165,13 +165,13 @@ pub(super) fn unlock(kernel: &mut Kernel, inode: &Inode, owner: Owner, bytes: st
 
 /// A file in no directory. `label` makes the text of its link in `/proc` from its number.
 pub(super) fn nameless_inode(
-    kernel: &Kernel,
+    kernel: &mut Kernel,
     mode: u32,
     body: Body,
     label: impl FnOnce(u64) -> String,
 ) -> Rc<Inode> {
-    let inode = new_inode(kernel, &kernel.io.fixed().nameless, mode, body);
+    let inode = new_inode(kernel, &Rc::clone(&kernel.io.fixed().nameless), mode, body);
     inode.names.set(1);
-    inode.place.replace((None, label(inode.number).into_bytes()));
+    inode.place.replace((None, label(inode.shown_number).into_bytes()));
     inode
 }

@@ -19,6 +19,7 @@ pub(crate) mod sockets;
 pub(crate) mod calls;
 mod pseudo_files;
 mod processes;
+pub(crate) mod leftovers;
 
 pub(crate) use descriptors::{exec, exit, fork};
 pub(crate) use processes::{DriverPipe, Stdio, file_to_map, open_program, spawn};
@@ -33,7 +34,7 @@ use crate::protocol::Start;
 use crate::scheduler::Channel;
 use descriptors::Table;
 use files::disk;
-use files::inode::{Body, Directory, Inode};
+use files::inode::Inode;
 use files::locks::Locks;
 use files::mappings::{Mappings, report_mapped_writes};
 use files::real_files::RealFiles;
@@ -41,7 +42,7 @@ use files::real_tmp::Wanted;
 use files::syncs::{self, Syncs};
 use files::volume::Volume;
 use files::watches::Watches;
-use pseudo_files::{DATA, NAMELESS_DEVICE};
+use pseudo_files::{DATA, NAMELESS_DEVICE, SEGMENTS_DEVICE};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use seaworthy_protocol::commands::Commands;
 use seaworthy_protocol::host::HostEvent;
@@ -76,6 +77,8 @@ struct Fixed {
     first_file: u64,
     /// The volume of pipes, sockets and memfds.
     nameless: Rc<Volume>,
+    /// A directory without a path, which has a file for each segment of System V.
+    segments: Rc<Inode>,
     /// Woken whenever a lock on a file is given up.
     unlocked: Channel,
 }
@@ -100,22 +103,17 @@ pub(crate) fn start(kernel: &mut Kernel, start: &Start) -> Result<()> {
     let data = if kernel.machine.host < OPERATOR {
         disk::load(kernel, &start.host)?
     } else {
-        let volume = Volume::scratch(DATA.device);
-        Rc::new(Inode::new(
-            &volume,
-            volume.take_number(),
-            libc::S_IFDIR | 0o755,
-            Body::Directory(Directory::default()),
-        ))
+        Inode::top_of(&Volume::scratch(DATA.device))
     };
     kernel.io.fixed = Some(Fixed {
-        root: pseudo_files::build(kernel, &data, start.seed),
+        root: pseudo_files::build(kernel, &data, kernel.boot.seed),
         data,
         first_file: start.host.next_file,
         nameless: Volume::scratch(NAMELESS_DEVICE),
+        segments: Inode::top_of(&Volume::scratch(SEGMENTS_DEVICE)),
         unlocked: kernel.scheduler.new_channel(),
     });
-    Ok(())
+    leftovers::load(kernel, &start.host)
 }
 
 /// Takes an event of the disk or the network.

@@ -126,10 +126,10 @@ pub(super) fn write(
         description.offset.set(offset + count);
     }
     on_written(kernel, count)?;
-    let scope = inode.stored.get().and_then(|file| match flags & libc::O_SYNC {
+    let scope = inode.on_disk().and_then(|file| match flags & libc::O_SYNC {
         libc::O_SYNC => Some(Scope::File(file)),
         libc::O_DSYNC => Some(Scope::Data { file, offset, length: count }),
         _ => None,
     });
-    syncs::begin(kernel, scope, count)
+    syncs::begin(kernel, scope.map(|scope| (scope, Some(description.id))), count)
 }

@@ -74,7 +74,8 @@ pub(crate) fn mmap(
         return Err(Errno::OVERFLOW.into());
     }
     let length = whole(length)?;
-    let start = place(&mut kernel.memory, address, length, flags)?;
+    let start =
+        place(&mut kernel.memory, address, length, flags).map_err(|stop| kernel.blame_sanitizer(stop))?;
     let offset = if file.is_some() { offset } else { 0 };
     if is_shared && file.is_none() {
         file = Some(kernel.memory.new_anonymous_file("/dev/zero (deleted)", length)?);
@@ -92,7 +93,9 @@ pub(super) fn place(memory: &mut Memory, hint: Address, length: u64, flags: i32)
         let range = pages_from(hint, length)?;
         if flags & libc::MAP_FIXED_NOREPLACE != 0 && !memory.space().map.is_free(&range) {
             return Err(Errno::EXIST.into());
-        } else if flags & libc::MAP_FIXED_NOREPLACE == 0 && (MAPPABLE.end + 1..LINUX_END).contains(&range.end)
+        } else if flags & libc::MAP_FIXED_NOREPLACE == 0
+            && (MAPPABLE[0].end..LINUX_END).contains(&range.end)
+            && !pages::is_mappable(&range)
         {
             return Err(unsupported(format!("a fixed mapping at {hint:#x}, where the host itself is")));
         }
@@ -100,7 +103,7 @@ pub(super) fn place(memory: &mut Memory, hint: Address, length: u64, flags: i32)
     }
     let hint = hint - hint % PAGE;
     let wanted = hint..hint.saturating_add(length);
-    if MAPPABLE.start <= hint && wanted.end <= MAPPABLE.end && memory.space().map.is_free(&wanted) {
+    if MAPPABLE[0].start <= hint && wanted.end <= MAPPABLE[0].end && memory.space().map.is_free(&wanted) {
         Ok(hint)
     } else if flags & libc::MAP_32BIT != 0 {
         Ok(memory.space().map.find_gap(1 << 30..1 << 31, length, PAGE).ok_or(Errno::NOMEM)?)
@@ -156,7 +159,7 @@ pub(crate) fn mremap(
     }
     let new = if is_fixed {
         pages_from(new_address, new_length)?
-    } else if in_place.end <= MAPPABLE.end && memory.space().map.is_free(&(old.end..in_place.end)) {
+    } else if pages::is_mappable(&in_place) && memory.space().map.is_free(&(old.end..in_place.end)) {
         in_place
     } else if may_move {
         memory.find_gap(new_length, PAGE).map(|start| start..start + new_length)?
@@ -170,7 +173,7 @@ pub(crate) fn mremap(
     memory.space_mut().breakpoints.before_change(&new, mapping.protection);
     // Linux moves only what is one mapping to it, and the written pages of a watched file are not.
     pages::protect(&old, mapping.real_protection()).map_err(refused)?;
-    pages::remap(&old, &new).map_err(refused)?;
+    pages::remap(&old, &new, mapping.protection).map_err(refused)?;
     memory.space_mut().map.remove(&old);
     memory.space_mut().map.insert(new.start, Mapping { end: new.end, ..mapping });
     Ok(new.start)

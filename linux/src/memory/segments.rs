@@ -1,69 +1,64 @@
 //! The shared memory of System V.
 
 use super::map::{MappedFile, Mapping};
-use super::{Address, PAGE, mapping_calls};
+use super::{Address, Memory, PAGE, mapping_calls};
+use crate::io::leftovers::SegmentFile;
 use crate::kernel::Kernel;
 use crate::machine::{MEMORY_SIZE, USER};
-use crate::outcome::{Errno, Outcome, unsupported};
+use crate::outcome::{Errno, Outcome, Result, unsupported};
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-const PATH: &str = "/SYSV00000000 (deleted)";
+/// Those that programs of this start have named, by their ids.
+pub(super) type Segments = BTreeMap<i32, Segment>;
 
-#[derive(Debug, Default)]
-pub(super) struct Segments {
-    by_id: BTreeMap<i32, Segment>,
-    next_id: i32,
-}
-
-#[derive(Debug)]
-struct Segment {
-    key: i32,
-    mode: u32,
-    size: u64,
+#[derive(Clone, Debug)]
+pub(super) struct Segment {
+    status: SegmentFile,
     file: Rc<MappedFile>,
     /// A removed segment lasts while it is attached.
     is_removed: bool,
 }
 
-impl Segment {
-    /// Only mappings share the file.
-    fn attachments(&self) -> u64 {
-        Rc::strong_count(&self.file) as u64 - 1
+impl Memory {
+    fn attachments(&self, segment: &Segment) -> u64 {
+        let files =
+            self.spaces.values().flat_map(|space| space.map.iter()).flat_map(|(_, mapping)| &mapping.file);
+        files.filter(|file| file.inode == segment.file.inode).count() as u64
     }
 }
 
-impl Segments {
-    fn get(&mut self, id: i32) -> Result<&mut Segment, Errno> {
-        self.by_id.retain(|_, segment| !segment.is_removed || segment.attachments() != 0);
-        self.by_id.get_mut(&id).ok_or(Errno::INVAL)
+fn find(kernel: &mut Kernel, id: i32) -> Result<Segment> {
+    let mut segments = std::mem::take(&mut kernel.memory.segments);
+    segments.retain(|_, segment| !segment.is_removed || kernel.memory.attachments(segment) != 0);
+    kernel.memory.segments = segments;
+    if let Some(segment) = kernel.memory.segments.get(&id) {
+        return Ok(segment.clone());
     }
+    let status =
+        SegmentFile::all(kernel)?.into_iter().find(|segment| segment.id == id).ok_or(Errno::INVAL)?;
+    let segment = Segment { status, file: status.map(kernel)?, is_removed: false };
+    kernel.memory.segments.insert(id, segment.clone());
+    Ok(segment)
 }
 
 pub(crate) fn shmget(kernel: &mut Kernel, key: i32, size: u64, flags: i32) -> Outcome {
     const EXCLUSIVE: i32 = libc::IPC_CREAT | libc::IPC_EXCL;
     let is_private = key == libc::IPC_PRIVATE;
-    match kernel.memory.segments.by_id.iter().find(|(_, segment)| !is_private && segment.key == key) {
+    match SegmentFile::all(kernel)?.into_iter().find(|segment| !is_private && segment.key == key) {
         Some(_) if flags & EXCLUSIVE == EXCLUSIVE => Err(Errno::EXIST.into()),
-        Some((_, segment)) if segment.size < size => Err(Errno::INVAL.into()),
-        Some((id, _)) => Ok(*id as u64),
+        Some(segment) if segment.size < size => Err(Errno::INVAL.into()),
+        Some(segment) => Ok(segment.id as u64),
         None if !is_private && flags & libc::IPC_CREAT == 0 => Err(Errno::NOENT.into()),
         None if size == 0 => Err(Errno::INVAL.into()),
         None if MEMORY_SIZE < size || flags & libc::SHM_HUGETLB != 0 => Err(Errno::NOMEM.into()),
-        None => {
-            let file = kernel.memory.new_anonymous_file(PATH, size.next_multiple_of(PAGE))?;
-            let segments = &mut kernel.memory.segments;
-            let segment = Segment { key, mode: flags as u32 & 0o777, size, file, is_removed: false };
-            segments.by_id.insert(segments.next_id, segment);
-            segments.next_id += 1;
-            Ok(segments.next_id as u64 - 1)
-        }
+        None => Ok(SegmentFile::create(kernel, key, flags as u32 & 0o777, size)?.id as u64),
     }
 }
 
 pub(crate) fn shmat(kernel: &mut Kernel, id: i32, address: Address, flags: i32) -> Outcome {
-    let segment = kernel.memory.segments.get(id)?;
-    let (file, length) = (Some(segment.file.clone()), segment.size.next_multiple_of(PAGE));
+    let segment = find(kernel, id)?;
+    let (file, length) = (Some(segment.file), segment.status.size.next_multiple_of(PAGE));
     let address = if flags & libc::SHM_RND == 0 { address } else { address - address % PAGE };
     let placement = if address == 0 { 0 } else { libc::MAP_FIXED_NOREPLACE };
     let start =
@@ -78,7 +73,8 @@ pub(crate) fn shmat(kernel: &mut Kernel, id: i32, address: Address, flags: i32) 
 pub(crate) fn shmdt(kernel: &mut Kernel, address: Address) -> Outcome {
     match kernel.memory.mapping_at(address) {
         Some((start, Mapping { end, file: Some(file), .. }))
-            if start == address && file.path == PATH.as_bytes() =>
+            if start == address
+                && kernel.memory.segments.values().any(|segment| segment.file.inode == file.inode) =>
         {
             kernel.memory.unmap(start..*end).map(|()| 0)
         }
@@ -87,13 +83,19 @@ pub(crate) fn shmdt(kernel: &mut Kernel, address: Address) -> Outcome {
 }
 
 pub(crate) fn shmctl(kernel: &mut Kernel, id: i32, command: i32, status: Address) -> Outcome {
-    let segment = kernel.memory.segments.get(id)?;
+    let segment = find(kernel, id)?;
+    let SegmentFile { key, mode, size, .. } = segment.status;
     match command {
-        libc::IPC_RMID => (segment.key, segment.is_removed) = (libc::IPC_PRIVATE, true),
+        libc::IPC_RMID if segment.is_removed => {}
+        libc::IPC_RMID => {
+            segment.status.remove(kernel)?;
+            let status = SegmentFile { key: libc::IPC_PRIVATE, ..segment.status };
+            kernel.memory.segments.insert(id, Segment { status, is_removed: true, ..segment });
+        }
         libc::IPC_STAT => {
-            let permissions = [segment.key as u32, USER, USER, USER, USER, segment.mode, 0, 0, 0, 0, 0, 0];
+            let permissions = [key as u32, USER, USER, USER, USER, mode, 0, 0, 0, 0, 0, 0];
             // The zeros are three times and two process ids.
-            let rest = [segment.size, 0, 0, 0, 0, segment.attachments(), 0, 0];
+            let rest = [size, 0, 0, 0, 0, kernel.memory.attachments(&segment), 0, 0];
             kernel.memory.write(status, &permissions)?;
             kernel.memory.write(status + size_of_val(&permissions) as u64, &rest)?;
         }

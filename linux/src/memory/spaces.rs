@@ -16,9 +16,9 @@ use std::rc::Rc;
 /// Where `brk` begins.
 pub(super) const HEAP_START: Address = 0x3000_0000_0000;
 /// Where mappings go whose addresses the program leaves open.
-const MAPPING_AREA: Range<Address> = 0x4000_0000_0000..0x5000_0000_0000;
-/// The end of the first thread's stack.
-const STACK_TOP: Address = 0x5100_0000_0000;
+const MAPPING_AREA: Range<Address> = 0x4000_0000_0000..0x4f00_0000_0000;
+/// The end of the first thread's stack. Some versions of AddressSanitizer have their heap from `0x5000_0000_0000` on.
+const STACK_TOP: Address = 0x4f80_0000_0000;
 /// How many unused real processes stay for later programs.
 const MOST_UNUSED: usize = 3;
 
@@ -138,7 +138,7 @@ impl Memory {
 
     /// Unmaps all of the current space.
     pub(crate) fn clear(&mut self) {
-        pages::unmap(&MAPPABLE).expect("unmapping everything splits no mapping");
+        MAPPABLE.iter().try_for_each(pages::unmap).expect("unmapping everything splits no mapping");
         let space = self.space_mut();
         *space = Space { generation: space.generation, ..Space::empty(space.turn, space.users) };
     }
@@ -197,8 +197,8 @@ impl Memory {
 
     /// Replaces what is there.
     pub(crate) fn map(&mut self, start: Address, mapping: Mapping) -> Result<()> {
-        if start < MAPPABLE.start || MAPPABLE.end < mapping.end {
-            return Err(if start < MAPPABLE.start { Errno::PERM } else { Errno::NOMEM }.into());
+        if !pages::is_mappable(&(start..mapping.end)) {
+            return Err(if start < MAPPABLE[0].start { Errno::PERM } else { Errno::NOMEM }.into());
         }
         self.space_mut().breakpoints.before_change(&(start..mapping.end), mapping.protection);
         let file = mapping.file.as_ref().map(|file| (file.real.as_fd(), mapping.offset));
@@ -209,8 +209,8 @@ impl Memory {
     }
 
     pub(super) fn unmap(&mut self, range: Range<Address>) -> Result<()> {
-        let range = range.start.max(MAPPABLE.start)..range.end.min(MAPPABLE.end);
-        if !range.is_empty() {
+        let parts = MAPPABLE.map(|area| range.start.max(area.start)..range.end.min(area.end));
+        for range in parts.into_iter().filter(|part| !part.is_empty()) {
             self.space_mut().breakpoints.release(&range);
             pages::unmap(&range).map_err(refused)?;
             self.space_mut().map.remove(&range);

@@ -17,8 +17,6 @@ pub(crate) struct Limit {
 
 pub(super) fn initial_limits() -> [Limit; 16] {
     let mut limits = [Limit { soft: u64::MAX, hard: u64::MAX }; 16];
-    // Some programs close each possible descriptor before they start another, so a high soft limit is slow.
-    limits[libc::RLIMIT_NOFILE as usize] = Limit { soft: 4096, hard: 65_536 };
     limits[libc::RLIMIT_STACK as usize].soft = 8 << 20;
     limits[libc::RLIMIT_CORE as usize].soft = 0;
     limits
@@ -38,6 +36,11 @@ pub(crate) fn prlimit(kernel: &mut Kernel, pid: Pid, resource: u32, new: Address
     let previous = *limit;
     match new {
         Some(new) if new.hard < new.soft => return Err(Errno::INVAL.into()),
+        Some(new) if limit.hard < new.hard && resource == libc::RLIMIT_NOFILE => {
+            return Err(
+                kernel.lacks("a higher limit on descriptors, which `max_descriptors` sets", Errno::PERM)
+            );
+        }
         Some(new) if limit.hard < new.hard => return Err(Errno::PERM.into()),
         _ => *limit = new.unwrap_or(previous),
     }

@@ -2,6 +2,7 @@
 
 use super::failures::LastWrites;
 use super::{INIT, Pid, Preparation, Process, Thread, attributes, execution};
+use crate::boot::HostFault;
 use crate::io::{self, Stdio};
 use crate::kernel::Kernel;
 use crate::memory::{Address, SpaceId};
@@ -10,6 +11,7 @@ use crate::real::cpu::Context;
 use crate::scheduler::Channel;
 use crate::signals::ProcessSignals;
 use libc::{CLONE_FILES, CLONE_FS, CLONE_SIGHAND, CLONE_THREAD, CLONE_VFORK, CLONE_VM};
+use seaworthy_protocol::machine::MachineChange;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A runaway program ends the run here, before it harms the real machine.
@@ -61,7 +63,9 @@ impl Kernel {
         let program =
             execution::open(self, pid, libc::AT_FDCWD, command.path, command.arguments, command.environment)
                 .inspect_err(|_| io::exit(self, pid))?;
-        self.processes.insert(pid, Box::new(Process::new(pid, self.memory.new_space())));
+        let mut process = Process::new(pid, self.memory.new_space());
+        process.limits[libc::RLIMIT_NOFILE as usize] = self.machine.descriptor_limit;
+        self.processes.insert(pid, Box::new(process));
         let mut thread = Thread::new(pid, Context::new(0, 0));
         thread.preparation = Some(Preparation::Load(program));
         self.add_thread(pid, thread);
@@ -70,6 +74,9 @@ impl Kernel {
 
     fn new_id(&mut self) -> Pid {
         self.last_pid += 1;
+        if self.boot.keeps(HostFault::RealMachine) {
+            self.report(MachineChange::ProcessId(self.last_pid));
+        }
         self.last_pid
     }
 
@@ -161,6 +168,10 @@ fn check_flags(kernel: &mut Kernel, flags: i32) -> Result<()> {
         Err(Errno::PERM.into())
     } else if has(libc::CLONE_PIDFD) {
         Err(kernel.lacks("`CLONE_PIDFD`", Errno::INVAL))
+    } else if has(libc::CLONE_UNTRACED) && has(CLONE_FILES) && !has(CLONE_THREAD) {
+        Err(unsupported(
+            "a task that traces its own program, as LeakSanitizer does unless LSAN_OPTIONS has detect_leaks=0",
+        ))
     } else if flags & SHARED_BY_THREADS != if has(CLONE_THREAD) { SHARED_BY_THREADS } else { 0 } {
         Err(unsupported(format!("a task that shares only a part of what threads share (flags {flags:#x})")))
     } else if MOST_PROCESSES <= kernel.processes.len() || MOST_THREADS <= kernel.threads.len() {

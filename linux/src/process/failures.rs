@@ -5,7 +5,7 @@ use crate::clock::SECOND;
 use crate::kernel::Kernel;
 use crate::protocol::{Failure, FailureKind};
 use crate::real::cpu::Fault;
-use crate::signals;
+use crate::{sanitizers, signals};
 use libc::{SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGSYS, SIGTRAP};
 use std::collections::VecDeque;
 
@@ -128,6 +128,9 @@ impl Kernel {
             let (now, process) = (self.clock.now(), self.process_mut());
             let program = String::from_utf8_lossy(&process.program).into_owned();
             let printed = std::mem::take(&mut process.last_writes).into_texts(now);
+            if let Some(need) = sanitizers::refusal(&printed) {
+                return self.give_up(&need);
+            }
             self.failures.unreported.push((now, Failure { kind, program, code, text, printed }));
         }
     }

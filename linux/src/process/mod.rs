@@ -28,7 +28,6 @@ use std::fmt;
 /// The id of a process or a thread. A process has that of its first thread. No id is used twice.
 pub(crate) type Pid = i32;
 
-pub(crate) const FIRST_PID: Pid = 100;
 /// The parent of the driver's processes and of orphans. It is no process.
 const INIT: Pid = 1;
 

@@ -1,9 +1,8 @@
 //! Cuts the program off from the real machine: its system calls, its time stamp counter and, if possible, its `cpuid`.
 
-use super::{PROGRAM_END, call, cpu, floats};
+use super::{HIGH_DATA, PROGRAM_END, call, cpu, floats};
 use libc::{BPF_ABS, BPF_JEQ, BPF_JGE, BPF_JMP, BPF_LD, BPF_RET, BPF_W, sock_filter};
 use rustix::io::Errno;
-use std::arch::x86_64::__cpuid_count;
 use std::os::unix::process::CommandExt;
 
 const ARCH_SET_CPUID: u64 = 0x1012;
@@ -16,7 +15,7 @@ pub(crate) fn confine() -> Result<(), String> {
     if !can_set_fs || !is_x86_feature_detected!("xsave") {
         return Err("the host needs Linux 5.9 or later, and a processor with FSGSBASE and XSAVE".into());
     }
-    if !are_low_addresses_free() {
+    if !are_addresses_free() {
         return Err("the host's own program occupies addresses that programs need: build it as a \
                     position-independent executable, and do not run it under an emulator"
             .into());
@@ -32,30 +31,42 @@ pub(crate) fn confine() -> Result<(), String> {
     // SAFETY: The kernel reads no real clock.
     unsafe { call(libc::SYS_prctl, [libc::PR_SET_TSC as u64, libc::PR_TSC_SIGSEGV as u64]) }
         .map_err(|error| format!("this machine forbids trapping `rdtsc`, which the host needs ({error})"))?;
-    // Not every processor can do this.
-    let _ = allow_cpuid(false);
     set_limit(libc::RLIMIT_NOFILE as u64, |[_, most]| most);
     set_limit(libc::RLIMIT_CORE as u64, |_| 0);
     Ok(())
 }
 
-/// With a huge limit on the stack, Linux maps libraries at low addresses. Then this starts the host again with a usual one.
-pub(crate) fn leave_low_addresses() {
-    const USUAL: u64 = 8 << 20;
-    if !are_low_addresses_free() && USUAL < set_limit(libc::RLIMIT_STACK as u64, |[now, _]| now.min(USUAL)) {
+/// Starts the host again if Linux has put it at addresses that programs need.
+///
+/// With a huge limit on the stack, its libraries are too low. With 32 random bits, as on Ubuntu, its program is in [`HIGH_DATA`] one
+/// time in four.
+pub(crate) fn leave_addresses_of_programs() {
+    const USUAL_STACK: u64 = 8 << 20;
+    const ATTEMPT: &str = "SEAWORTHY_HOST_ATTEMPT";
+    const ATTEMPTS: u32 = 32;
+    let attempt = std::env::var(ATTEMPT).ok().and_then(|number| number.parse().ok()).unwrap_or(1);
+    if !are_addresses_free() && attempt < ATTEMPTS {
+        set_limit(libc::RLIMIT_STACK as u64, |[now, _]| now.min(USUAL_STACK));
         // If it fails, `confine` tells the user.
-        let _ = std::process::Command::new("/proc/self/exe").args(std::env::args_os().skip(1)).exec();
+        let _ = std::process::Command::new("/proc/self/exe")
+            .args(std::env::args_os().skip(1))
+            .env(ATTEMPT, (attempt + 1).to_string())
+            .exec();
     }
 }
 
-fn are_low_addresses_free() -> bool {
+fn are_addresses_free() -> bool {
+    /// All of the host that lies around one of these addresses is nearer than this.
+    const MARGIN: u64 = 64 << 30;
     let heap = Box::new(0_u8);
     let addresses = [&raw const *heap as u64, confine as *const () as u64, libc::getpid as *const () as u64];
-    addresses.iter().all(|address| PROGRAM_END <= *address)
+    addresses.iter().all(|address| {
+        PROGRAM_END <= *address && !(HIGH_DATA.start - MARGIN..HIGH_DATA.end + MARGIN).contains(address)
+    })
 }
 
-/// Chooses a soft limit from the soft and the hard one. Returns the soft limit that it has replaced.
-fn set_limit(resource: u64, choose: fn([u64; 2]) -> u64) -> u64 {
+/// Chooses a soft limit from the soft and the hard one.
+fn set_limit(resource: u64, choose: fn([u64; 2]) -> u64) {
     let mut old = [0_u64; 2];
     // SAFETY: Both structures are valid during the calls.
     unsafe {
@@ -63,7 +74,6 @@ fn set_limit(resource: u64, choose: fn([u64; 2]) -> u64) -> u64 {
         let new = [choose(old), old[1]];
         let _ = call(libc::SYS_setrlimit, [resource, &raw const new as u64]);
     }
-    old[0]
 }
 
 /// Only a call from the kernel's own addresses reaches Linux.
@@ -91,15 +101,8 @@ fn install_filter() -> Result<u64, Errno> {
     }
 }
 
-fn allow_cpuid(is_allowed: bool) -> Result<u64, Errno> {
+/// Makes `cpuid` trap in this process and its forks. Returns whether the processor can do that.
+pub(crate) fn trap_cpuid() -> bool {
     // SAFETY: It changes no memory.
-    unsafe { call(libc::SYS_arch_prctl, [ARCH_SET_CPUID, is_allowed.into()]) }
-}
-
-/// The real processor's answer: `eax`, `ebx`, `ecx` and `edx`.
-pub(crate) fn cpuid(leaf: u32, subleaf: u32) -> [u32; 4] {
-    let _ = allow_cpuid(true);
-    let answer = __cpuid_count(leaf, subleaf);
-    let _ = allow_cpuid(false);
-    [answer.eax, answer.ebx, answer.ecx, answer.edx]
+    unsafe { call(libc::SYS_arch_prctl, [ARCH_SET_CPUID, 0]) }.is_ok()
 }

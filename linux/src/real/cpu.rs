@@ -144,7 +144,7 @@ pub(crate) fn step(context: &mut Context) -> Trap {
 
 fn run_with(context: &mut Context, flags: u64) -> Trap {
     let is_canonical = |address: u64| (address as i64) << 16 >> 16 == address as i64;
-    if PROGRAM_END <= context.registers.rip || PROGRAM_END <= context.fs || !is_canonical(context.gs) {
+    if PROGRAM_END <= context.registers.rip || !is_canonical(context.fs) || !is_canonical(context.gs) {
         let address = context.registers.rip;
         return Trap::Fault(Fault { signal: libc::SIGSEGV, code: 1, address, exception: 14, error: 0x14 });
     }

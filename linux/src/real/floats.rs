@@ -9,7 +9,13 @@ pub(super) const COMPONENTS: u32 = 0b1110_0111 | 1 << 19;
 /// The last of these components ends here.
 pub(crate) const SIZE: usize = 2688;
 
+/// The components of the processor that programs see.
+const UP_TO_AVX: u64 = 0b111;
+
+/// Processors differ in what they store here, and in the mask.
+const LAST_X87_INSTRUCTION: Range<usize> = 6..24;
 const CONTROL: Range<usize> = 24..28;
+const CONTROL_MASK: Range<usize> = 28..32;
 /// The legacy area has registers up to here. Linux describes its signal frame in the rest.
 const LEGACY_END: usize = 416;
 /// The first word of the header has a bit for each component that is not in its initial state.
@@ -58,17 +64,19 @@ impl Floats {
         floats
     }
 
-    /// The same registers give the same bytes. `xsave` itself may skip a component that is all zeros, or not.
+    /// The same registers give the same bytes on any processor. `xsave` itself may skip a component that is all zeros, or not.
     pub(crate) fn to_bytes(&self) -> [u8; SIZE] {
-        let (present, places) = &*LAYOUT;
-        let mut bytes = [0; SIZE];
+        let (mut bytes, mut shown) = ([0; SIZE], UP_TO_AVX);
         bytes[..LEGACY_END].copy_from_slice(&self.0[..LEGACY_END]);
-        bytes[HEADER][..8].copy_from_slice(&present.to_le_bytes());
-        for (component, place) in places.iter().enumerate() {
-            if self.in_use() >> component & 1 == 1 {
+        bytes[LAST_X87_INSTRUCTION].fill(0);
+        bytes[CONTROL_MASK].copy_from_slice(&0xffff_u32.to_le_bytes());
+        for (component, place) in LAYOUT.1.iter().enumerate() {
+            if self.in_use() >> component & 1 == 1 && self.0[place.clone()] != bytes[place.clone()] {
                 bytes[place.clone()].copy_from_slice(&self.0[place.clone()]);
+                shown |= 1 << component;
             }
         }
+        bytes[HEADER][..8].copy_from_slice(&shown.to_le_bytes());
         bytes
     }
 

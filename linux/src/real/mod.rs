@@ -1,8 +1,8 @@
 //! The real machine: its processor, its memory and its processes. All `unsafe` code of the crate is here.
 //!
-//! The program and the kernel share an address space. The program has the addresses below [`PROGRAM_END`], and no Rust
-//! object lives there. So the kernel's changes of that memory cannot break it. Nothing keeps the program to its part, though:
-//! a wild store above that address can reach the kernel's heap, stack or statics. The host is no sandbox.
+//! The program and the kernel share an address space. The program has the addresses below [`PROGRAM_END`] and [`HIGH_DATA`], and
+//! no Rust object lives there. So the kernel's changes of that memory cannot break it. Nothing keeps the program to its part, though:
+//! a wild store can reach the kernel's heap, stack or statics. The host is no sandbox.
 
 pub(crate) mod cpu;
 pub(crate) mod floats;
@@ -16,7 +16,11 @@ pub(crate) mod heap;
 use rustix::io::Errno;
 
 /// Linux places a position-independent executable, its libraries and its stack above this address.
-pub(crate) const PROGRAM_END: u64 = 0x5400_0000_0000;
+pub(crate) const PROGRAM_END: u64 = 0x5500_0000_0000;
+
+/// Most versions of AddressSanitizer have their heap here, between the host's program and its libraries. A program may keep data there,
+/// but no code: the filter would take its calls for the kernel's.
+pub(crate) const HIGH_DATA: std::ops::Range<u64> = 0x6000_0000_0000..0x6401_0000_0000;
 
 /// Makes a real system call.
 ///

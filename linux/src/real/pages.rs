@@ -1,16 +1,20 @@
 //! The program's part of this real process's memory. Each function refuses addresses outside of it.
 
 use super::cpu::seaworthy_copy;
-use super::{PROGRAM_END, call, vdso};
+use super::{HIGH_DATA, PROGRAM_END, call, vdso};
 use rustix::io::Errno;
 use std::ops::{Deref, Range};
 use std::os::fd::{AsRawFd, BorrowedFd};
 
 /// The addresses at which a program can map memory.
-pub(crate) const MAPPABLE: Range<u64> = 0x1_0000..vdso::ADDRESS;
+pub(crate) const MAPPABLE: [Range<u64>; 2] = [0x1_0000..vdso::ADDRESS, HIGH_DATA];
+
+pub(crate) fn is_mappable(range: &Range<u64>) -> bool {
+    MAPPABLE.iter().any(|area| area.start <= range.start && range.start <= range.end && range.end <= area.end)
+}
 
 fn is_in_program(address: u64, length: usize) -> bool {
-    address.checked_add(length as u64).is_some_and(|end| end <= PROGRAM_END)
+    address.checked_add(length as u64).is_some_and(|end| end <= PROGRAM_END || is_mappable(&(address..end)))
 }
 
 /// Returns how many bytes it has read before a fault.
@@ -33,8 +37,11 @@ pub(crate) fn write(address: u64, from: &[u8]) -> usize {
 
 /// The start and the length.
 fn checked(range: &Range<u64>) -> Result<(u64, u64), Errno> {
-    let is_valid = MAPPABLE.start <= range.start && range.start <= range.end && range.end <= MAPPABLE.end;
-    if is_valid { Ok((range.start, range.end - range.start)) } else { Err(Errno::NOMEM) }
+    if is_mappable(range) { Ok((range.start, range.end - range.start)) } else { Err(Errno::NOMEM) }
+}
+
+fn check_protection(range: &Range<u64>, protection: i32) -> Result<(), Errno> {
+    if protection & libc::PROT_EXEC == 0 || range.end <= PROGRAM_END { Ok(()) } else { Err(Errno::PERM) }
 }
 
 /// Replaces what is in `range` by a file from an offset, or by zeros.
@@ -45,6 +52,7 @@ pub(crate) fn map(
     file: Option<(BorrowedFd<'_>, u64)>,
 ) -> Result<(), Errno> {
     let (start, length) = checked(range)?;
+    check_protection(range, protection)?;
     let sharing = if is_shared { libc::MAP_SHARED } else { libc::MAP_PRIVATE };
     let (kind, fd, offset) = file.map_or((libc::MAP_ANONYMOUS, -1, 0), |(fd, at)| (0, fd.as_raw_fd(), at));
     let flags = libc::MAP_FIXED | libc::MAP_NORESERVE | sharing | kind;
@@ -60,6 +68,7 @@ pub(crate) fn unmap(range: &Range<u64>) -> Result<(), Errno> {
 }
 
 pub(crate) fn protect(range: &Range<u64>, protection: i32) -> Result<(), Errno> {
+    check_protection(range, protection)?;
     let (start, length) = checked(range)?;
     // SAFETY: The range is the program's.
     unsafe { call(libc::SYS_mprotect, [start, length, protection as u64]) }.map(drop)
@@ -71,8 +80,9 @@ pub(crate) fn advise(range: &Range<u64>, advice: i32) -> Result<(), Errno> {
     unsafe { call(libc::SYS_madvise, [start, length, advice as u64]) }.map(drop)
 }
 
-/// Moves or resizes a mapping.
-pub(crate) fn remap(from: &Range<u64>, to: &Range<u64>) -> Result<(), Errno> {
+/// Moves or resizes a mapping that has this protection.
+pub(crate) fn remap(from: &Range<u64>, to: &Range<u64>, protection: i32) -> Result<(), Errno> {
+    check_protection(to, protection)?;
     let ((old, old_length), (new, new_length)) = (checked(from)?, checked(to)?);
     let flags = if old == new { 0 } else { libc::MREMAP_MAYMOVE | libc::MREMAP_FIXED };
     // SAFETY: Both ranges are the program's.

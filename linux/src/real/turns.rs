@@ -84,11 +84,12 @@ pub(crate) fn take_turns<State>(
             }
             Handover::ForkEmpty(turn) => {
                 // Linux reports the gaps in the range, but advises all mappings.
-                let _ = pages::advise(&MAPPABLE, libc::MADV_DONTFORK);
+                let advise_all = |advice| MAPPABLE.iter().for_each(|area| _ = pages::advise(area, advice));
+                advise_all(libc::MADV_DONTFORK);
                 if fork() {
                     turn.wait();
                 } else {
-                    let _ = pages::advise(&MAPPABLE, libc::MADV_DOFORK);
+                    advise_all(libc::MADV_DOFORK);
                 }
             }
             Handover::Copy { streams, group } => {

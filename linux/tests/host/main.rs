@@ -5,6 +5,7 @@
 mod simulator;
 mod like_linux;
 mod repeating;
+mod processor;
 mod copies;
 mod stalls;
 mod failing;

@@ -54,6 +54,17 @@ impl Host {
         Self::spawn(Self::command_line(command), variables, (1, seed), json!({}), None)
     }
 
+    /// `launcher` gets the command line of the host as its arguments.
+    pub(crate) fn launched_by(launcher: &str, command: &str) -> Self {
+        Self::spawn(
+            [vec![launcher.into()], Self::command_line(command)].concat(),
+            &[],
+            (1, 1),
+            json!({}),
+            None,
+        )
+    }
+
     pub(crate) fn with_stalls(command: &str, seed: u64) -> Self {
         Self::spawn(Self::command_line(command), &[], (1, seed), json!({}), Some(0))
     }

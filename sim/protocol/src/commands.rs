@@ -64,6 +64,13 @@ pub struct Commands {
     /// The number of processors that the programs see. The default is 2.
     #[schemars(range(min = 1, max = 64), extend("examples" = [4]))]
     pub processors: Option<u32>,
+    /// The day on which each run begins, at 23:00 UTC. Choose one on which your certificates are valid. Without it, a run begins on
+    /// 2030-07-23.
+    #[schemars(with = "String", extend("format" = "date", "examples" = ["2027-01-31"]))]
+    pub date: Option<u64>,
+    /// The soft and the hard limit on the descriptors of a process. The defaults are 4,096 and 65,536.
+    #[schemars(range(min = 16, max = 1_048_576), extend("examples" = [100_000]))]
+    pub max_descriptors: Option<u64>,
 
     /// A command for each type of operation. It has $IP and $ID of the node to ask, and the fields of the operation, such as $KEY
     /// and $VALUE. It prints the answer. The exit code 111 means refused, and any other failure an unknown outcome.

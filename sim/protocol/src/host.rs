@@ -1,6 +1,7 @@
 //! The host of a *server*: a program with sockets and files instead of messages and records.
 //! The documentation for users is at `seaworthy_sim::host`.
 
+use super::machine::{FileAttributes, MachineChange, MachineStart};
 use super::process_end::ProcessReport;
 use seaworthy_core::types::NodeId;
 use serde::{Deserialize, Deserializer, Serialize};
@@ -117,6 +118,10 @@ pub struct HostStart {
     /// Whether the operator has added this node, so that it is no founder.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub joins: bool,
+    /// Only for a node, from revision 4 on.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[doc(hidden)]
+    pub machine: Option<MachineStart>,
 }
 
 /// A start whose fields are all empty or zero. Other crates cannot construct one.
@@ -138,6 +143,7 @@ pub fn blank_start() -> HostStart {
         nodes: Vec::new(),
         members: Vec::new(),
         joins: false,
+        machine: None,
     }
 }
 
@@ -187,13 +193,25 @@ pub struct StoredFile {
     /// The names in a directory.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub entries: BTreeMap<String, u64>,
+    /// The last ones that the program has reported.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[doc(hidden)]
+    pub attributes: Option<FileAttributes>,
 }
 
 #[doc(hidden)]
 #[easy_ext::ext(StoredFileExt)]
 pub impl StoredFile {
     fn empty(file: u64, kind: FileKind, mode: u32) -> StoredFile {
-        StoredFile { file, kind, mode, size: 0, extents: Vec::new(), entries: BTreeMap::new() }
+        StoredFile {
+            file,
+            kind,
+            mode,
+            size: 0,
+            extents: Vec::new(),
+            entries: BTreeMap::new(),
+            attributes: None,
+        }
     }
 }
 
@@ -352,6 +370,9 @@ pub enum Call {
     #[doc(hidden)]
     #[serde(skip)]
     Report(ProcessReport),
+    /// From revision 4 on: a change that the next start of a node can find, or a fault that the program has met.
+    #[doc(hidden)]
+    Machine { change: MachineChange },
 }
 
 /// What happens to a program on its host.

@@ -11,6 +11,7 @@ struct Template {
     nodes: u64,
     has_loss: bool,
     has_clients: bool,
+    has_real_machine: bool,
     outage: Option<&'static Outage>,
     /// Whether the outage hits the leader, and not node 1.
     hits_leader: bool,
@@ -34,6 +35,7 @@ const FOR_RAFT: Template = Template {
     nodes: 5,
     has_loss: true,
     has_clients: true,
+    has_real_machine: false,
     outage: Some(&ISOLATION),
     hits_leader: true,
     expects_new_leader: true,
@@ -54,6 +56,7 @@ impl Template {
                 r#""network": {{ "latency": {{ "uniform": {{ "min": "1ms", "max": "10ms" }} }}{loss} }}"#
             ),
         ];
+        fields.extend(self.has_real_machine.then(|| r#""host_faults": ["real_machine"]"#.to_owned()));
         fields.extend(self.has_clients.then(|| r#""workload": { "clients": 3 }"#.to_owned()));
         if let Some(Outage { action, repair, .. }) = self.outage {
             let target = if self.hits_leader { r#""leader""# } else { "1" };
@@ -129,6 +132,7 @@ pub(crate) fn template_for(system: &crate::base::declaration::Declaration, name:
         nodes,
         has_loss: system.supports(FaultKind::Drop),
         has_clients: system.has_clients,
+        has_real_machine: system.supports(FaultKind::RealMachine),
         outage,
         hits_leader,
         expects_new_leader: outage.is_some()

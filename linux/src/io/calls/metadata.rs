@@ -7,6 +7,7 @@ use crate::io::errors::{only_flags, require};
 use crate::io::files::changes::set_permissions;
 use crate::io::files::inode::{Inode, Times};
 use crate::io::files::status::{Status, VolumeStatus};
+use crate::io::files::times::file_time;
 use crate::io::files::watches::notify;
 use crate::kernel::Kernel;
 use crate::machine::USER;
@@ -39,7 +40,7 @@ pub(crate) fn statx(
     only_flags(flags, STATUS_FLAGS)?;
     require(0 <= mask, Errno::INVAL)?;
     let inode = inode_at(kernel, at, path, flags)?;
-    kernel.memory.write(status, &Status::of(&inode).extended()).map(|()| 0)
+    kernel.memory.write(status, &Status::of(&inode).extended(inode.times.get().created)).map(|()| 0)
 }
 
 pub(crate) fn statfs(kernel: &mut Kernel, path: Address, status: Address) -> Outcome {
@@ -126,7 +127,7 @@ fn set_times(
     } else {
         inode_at(kernel, at, path, flags)?
     };
-    let (now, before) = (kernel.clock.wall() as i64, inode.times.get());
+    let (now, before) = (file_time(kernel), inode.times.get());
     let choose = |index: usize, old: i64| -> Result<i64> {
         let Some(Timespec { seconds, nanoseconds }) = times.map(|times| times[index]) else { return Ok(now) };
         match nanoseconds {
@@ -136,10 +137,14 @@ fn set_times(
             _ => Err(Errno::INVAL.into()),
         }
     };
-    let times =
-        Times { accessed: choose(0, before.accessed)?, modified: choose(1, before.modified)?, changed: now };
+    let times = Times {
+        accessed: choose(0, before.accessed)?,
+        modified: choose(1, before.modified)?,
+        changed: now,
+        ..before
+    };
     require(inode.volume.is_writable() || inode.kind() == libc::S_IFCHR, Errno::ROFS)?;
-    inode.times.set(times);
+    inode.set_times(kernel, times);
     notify(kernel, &inode, libc::IN_ATTRIB);
     Ok(0)
 }

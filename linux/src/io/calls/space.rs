@@ -7,7 +7,7 @@ use crate::io::files::changes::{self, SIZE_MAX};
 use crate::io::files::content::BLOCK;
 use crate::io::files::inode::Inode;
 use crate::io::files::mappings::report_mapped_writes;
-use crate::io::files::syncs::{self, Scope};
+use crate::io::files::syncs::{self, Request, Scope};
 use crate::io::files::volume::VolumeKind;
 use crate::io::regular::check_size_limit;
 use crate::kernel::Kernel;
@@ -68,7 +68,7 @@ pub(crate) fn fallocate(kernel: &mut Kernel, fd: i32, mode: i32, offset: i64, le
 }
 
 /// Begins the syncs that `scopes` returns, or goes on with those of an earlier attempt.
-fn sync_scopes<S: IntoIterator<Item = Scope>>(
+fn sync_scopes<S: IntoIterator<Item = Request>>(
     kernel: &mut Kernel,
     scopes: impl FnOnce(&mut Kernel) -> Result<S>,
 ) -> Outcome {
@@ -78,38 +78,37 @@ fn sync_scopes<S: IntoIterator<Item = Scope>>(
     })
 }
 
-/// The simulator's number of a file that can be synced.
-fn stored_number(kernel: &mut Kernel, fd: i32) -> Result<Option<u64>> {
-    let description = description(kernel, fd)?;
-    require(
-        description.endpoint.is_none() && description.inode.volume.kind != VolumeKind::Proc,
-        Errno::INVAL,
-    )?;
-    Ok(description.inode.stored.get())
+fn sync_file(kernel: &mut Kernel, fd: i32, scope: fn(&Inode, u64) -> Scope) -> Outcome {
+    sync_scopes(kernel, |kernel| {
+        let description = description(kernel, fd)?;
+        let inode = &description.inode;
+        require(description.endpoint.is_none() && inode.volume.kind != VolumeKind::Proc, Errno::INVAL)?;
+        Ok(inode.on_disk().map(|file| (scope(inode, file), Some(description.id))))
+    })
 }
 
 pub(crate) fn fsync(kernel: &mut Kernel, fd: i32) -> Outcome {
-    sync_scopes(kernel, |kernel| Ok(stored_number(kernel, fd)?.map(Scope::File)))
+    sync_file(kernel, fd, |_, file| Scope::File(file))
 }
 
+/// The data of a directory is its names.
 pub(crate) fn fdatasync(kernel: &mut Kernel, fd: i32) -> Outcome {
-    sync_scopes(kernel, |kernel| {
-        // The data of a directory is its names.
-        let is_directory = description(kernel, fd)?.inode.is_directory();
-        let scope =
-            |file| if is_directory { Scope::File(file) } else { Scope::Data { file, offset: 0, length: 0 } };
-        Ok(stored_number(kernel, fd)?.map(scope))
+    sync_file(kernel, fd, |inode, file| {
+        if inode.is_directory() { Scope::File(file) } else { Scope::Data { file, offset: 0, length: 0 } }
     })
 }
 
 pub(crate) fn syncfs(kernel: &mut Kernel, fd: i32) -> Outcome {
-    sync_scopes(kernel, |kernel| Ok(description(kernel, fd)?.inode.stored.get().map(|_| Scope::Everything)))
+    sync_scopes(kernel, |kernel| {
+        let description = description(kernel, fd)?;
+        Ok(description.inode.on_disk().map(|_| (Scope::Everything, Some(description.id))))
+    })
 }
 
 /// It cannot report an error.
 pub(crate) fn sync(kernel: &mut Kernel) -> Outcome {
     let outcome =
-        sync_scopes(kernel, |kernel| Ok(kernel.io.fixed().data.stored.get().map(|_| Scope::Everything)));
+        sync_scopes(kernel, |kernel| Ok(kernel.io.fixed().data.on_disk().map(|_| (Scope::Everything, None))));
     if crate::io::errors::is_error(&outcome, Errno::IO) { Ok(0) } else { outcome }
 }
 
@@ -121,7 +120,8 @@ pub(crate) fn msync(kernel: &mut Kernel, address: Address, length: u64, flags: i
         let parts =
             kernel.memory.files_in(address, length)?.into_iter().filter(|_| flags & libc::MS_SYNC != 0);
         let scopes = parts.filter_map(|(mapped, offset, length)| {
-            Some(Scope::Data { file: kernel.io.mappings.stored_number(&mapped)?, offset, length })
+            let (file, description) = kernel.io.mappings.origin(&mapped)?;
+            Some((Scope::Data { file, offset, length }, description))
         });
         Ok(Vec::from_iter(scopes))
     })

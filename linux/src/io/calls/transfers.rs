@@ -280,7 +280,7 @@ pub(crate) fn getdents64(kernel: &mut Kernel, fd: i32, buffer: Address, room: u3
     if position == 0 || !matches!(*description.view.borrow(), View::Listing(_)) {
         let names = list(kernel, inode)?.into_iter().map(|(name, it)| ListedName {
             name,
-            number: it.number,
+            number: it.shown_number,
             kind: it.kind(),
         });
         description.view.replace(View::Listing(names.collect()));

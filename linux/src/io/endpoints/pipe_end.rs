@@ -17,7 +17,7 @@ pub(in crate::io) struct PipeEnd {
     earlier_partners: u64,
 }
 
-pub(in crate::io) fn pipe_inode(kernel: &Kernel, pipe: &Rc<Pipe>) -> Rc<Inode> {
+pub(in crate::io) fn pipe_inode(kernel: &mut Kernel, pipe: &Rc<Pipe>) -> Rc<Inode> {
     nameless_inode(kernel, libc::S_IFIFO | 0o600, Body::Pipe(Rc::clone(pipe)), |number| {
         format!("pipe:[{number}]")
     })

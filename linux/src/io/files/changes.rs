@@ -3,20 +3,22 @@
 use super::content::{BLOCK, Content};
 use super::inode::{Body, Inode, Times};
 use super::paths::Place;
-use super::volume::Volume;
+use super::reports::{report_bytes, report_name, stored_mode};
+use super::times::file_time;
+use super::volume::{Volume, VolumeKind};
 use super::watches::{new_cookie, notify, notify_directory, notify_self};
+use crate::boot::HostFault;
 use crate::io::errors::require;
 use crate::kernel::Kernel;
 use crate::outcome::{Errno, Result, unsupported};
-use seaworthy_protocol::host::{Call, FileKind};
+use seaworthy_protocol::host::Call;
 use std::ops::Range;
 use std::rc::Rc;
 
+pub(in crate::io) use super::reports::PART_SIZE;
+
 /// The largest file of ext4.
 pub(in crate::io) const SIZE_MAX: u64 = (16 << 40) - BLOCK;
-
-/// Large contents are copied in parts of this size.
-pub(in crate::io) const PART_SIZE: usize = 1 << 20;
 
 /// The free blocks, for a call whose result shows whether there are any.
 pub(in crate::io) fn shown_free_blocks(inode: &Inode) -> u64 {
@@ -38,10 +40,6 @@ fn free_blocks(inode: &Inode) -> u64 {
     if is_full { 0 } else { volume.total_blocks.saturating_sub(volume.usage.blocks.get()) }
 }
 
-fn as_text(name: &[u8]) -> Result<&str> {
-    str::from_utf8(name).map_err(|_| unsupported("a name below /data that is not UTF-8"))
-}
-
 fn check_directory(place: &Place) -> Result<()> {
     place.directory.check_access(libc::W_OK)?;
     require(!place.directory.is_removed(), Errno::NOENT)
@@ -53,21 +51,12 @@ fn check_new_name(place: &Place, is_directory: bool) -> Result<()> {
     check_directory(place)
 }
 
-/// The protocol has no kind for a pipe or a socket, so those are files whose mode says what they are.
-fn stored_mode(inode: &Inode) -> (FileKind, u32) {
-    let permissions = inode.mode.get() & !libc::S_IFMT;
-    match inode.kind() {
-        libc::S_IFREG => (FileKind::File, permissions),
-        libc::S_IFDIR => (FileKind::Directory, permissions),
-        libc::S_IFLNK => (FileKind::Symlink, permissions),
-        _ => (FileKind::File, inode.mode.get()),
-    }
-}
-
 /// A file that has no name yet.
-pub(in crate::io) fn new_inode(kernel: &Kernel, volume: &Rc<Volume>, mode: u32, body: Body) -> Rc<Inode> {
-    let inode = Inode::new(volume, volume.take_number(), mode, body);
-    inode.times.set(Times::all(kernel.clock.wall() as i64));
+pub(in crate::io) fn new_inode(kernel: &mut Kernel, volume: &Rc<Volume>, mode: u32, body: Body) -> Rc<Inode> {
+    let freed = volume.take_freed_number().inspect(|_| kernel.meet(HostFault::ReusedInodes));
+    let shown_number = freed.unwrap_or_else(|| volume.take_shown_number());
+    let inode = Inode { shown_number, ..Inode::new(volume, volume.take_number(), mode, body) };
+    inode.times.set(Times::all(file_time(kernel)));
     Rc::new(inode)
 }
 
@@ -76,52 +65,33 @@ pub(in crate::io) fn create(kernel: &mut Kernel, place: &Place, mode: u32, body:
     check_new_name(place, is_directory)?;
     require(!is_directory || shown_free_blocks(&place.directory) > 0, Errno::NOSPC)?;
     let inode = new_inode(kernel, &place.directory.volume, mode, body);
-    if let Some(directory) = place.directory.stored.get() {
-        report_creation(kernel, directory, &place.name, &inode, inode.number)?;
-    }
-    add_name(kernel, place, &inode);
+    add_name(kernel, place, &inode, || inode.number)?;
     Ok(inode)
 }
 
-/// Tells the simulator of a new file, which gets this number.
-pub(super) fn report_creation(
+/// `number` is for a file that the simulator does not know yet.
+fn add_name(
     kernel: &mut Kernel,
-    directory: u64,
-    name: &[u8],
-    inode: &Inode,
-    file: u64,
+    place: &Place,
+    inode: &Rc<Inode>,
+    number: impl FnOnce() -> u64,
 ) -> Result<()> {
-    let (kind, mode) = stored_mode(inode);
-    kernel.output.call(&Call::Create { directory, name: as_text(name)?.into(), file, kind, mode });
-    inode.stored.set(Some(file));
-    if let Body::Link(target) = &inode.body {
-        kernel.output.call(&Call::Write { file, offset: 0, data: target.to_vec() });
-    }
-    Ok(())
-}
-
-pub(super) fn report_link(kernel: &mut Kernel, directory: u64, name: &[u8], file: u64) -> Result<()> {
-    kernel.output.call(&Call::Link { directory, name: as_text(name)?.into(), file });
-    Ok(())
-}
-
-fn add_name(kernel: &mut Kernel, place: &Place, inode: &Rc<Inode>) {
-    place.directory.attach(&place.name, inode);
     place.directory.touch(kernel);
+    if let Some(directory) = place.directory.stored.get() {
+        report_name(kernel, directory, &place.name, inode, number)?;
+    }
+    place.directory.attach(&place.name, inode);
     notify_directory(kernel, &place.directory, &place.name, inode, libc::IN_CREATE, 0);
+    Ok(())
 }
 
 pub(in crate::io) fn link(kernel: &mut Kernel, inode: &Rc<Inode>, place: &Place) -> Result<()> {
     check_new_name(place, false)?;
     require(Rc::ptr_eq(&inode.volume, &place.directory.volume), Errno::XDEV)?;
     require(!inode.is_directory(), Errno::PERM)?;
-    if let Some(directory) = place.directory.stored.get() {
-        report_link(kernel, directory, &place.name, inode.stored.get().ok_or(Errno::NOENT)?)?;
-    }
     inode.touch_status(kernel);
     notify_self(kernel, inode, libc::IN_ATTRIB);
-    add_name(kernel, place, inode);
-    Ok(())
+    add_name(kernel, place, inode, || inode.volume.take_number())
 }
 
 /// Checks that a name may go, if it must be that of a directory or must not.
@@ -140,13 +110,27 @@ fn check_removal(place: &Place, inode: &Rc<Inode>, wants_directory: bool) -> Res
     }
 }
 
-fn note_lost_name(kernel: &mut Kernel, inode: &Inode) {
+fn note_lost_name(kernel: &mut Kernel, inode: &Rc<Inode>) {
     inode.touch_status(kernel);
     if !inode.is_directory() {
         notify_self(kernel, inode, libc::IN_ATTRIB);
     }
     if inode.names.get() == 0 {
         notify_self(kernel, inode, libc::IN_DELETE_SELF);
+        release(kernel, inode);
+    }
+}
+
+/// A file has lost its last name.
+fn release(kernel: &mut Kernel, inode: &Rc<Inode>) {
+    let volume = &inode.volume;
+    if volume.kind == VolumeKind::Disk {
+        if kernel.boot.has(HostFault::ReusedInodes) {
+            volume.removed.borrow_mut().insert(inode.shown_number, Rc::<Inode>::downgrade(inode));
+        }
+    } else if let Some(file) = inode.stored.take().filter(|_| inode.content().is_ok()) {
+        // No later start can find it, so the simulator need not hold its bytes.
+        volume.report(kernel, Call::Resize { file, size: 0 });
     }
 }
 
@@ -159,11 +143,12 @@ pub(in crate::io) fn remove(kernel: &mut Kernel, place: &Place, wants_directory:
     }
     let inode = place.existing()?;
     check_removal(place, &inode, wants_directory)?;
-    if let Some(directory) = place.directory.stored.get() {
-        kernel.output.call(&Call::Remove { directory, name: as_text(&place.name)?.into() });
+    place.directory.touch(kernel);
+    // The simulator does not know a real file in /tmp.
+    if let Some(directory) = inode.stored.get().and(place.directory.stored.get()) {
+        inode.volume.report(kernel, Call::Remove { directory, name: inode.volume.stored_name(&place.name)? });
     }
     place.directory.detach(&place.name);
-    place.directory.touch(kernel);
     note_lost_name(kernel, &inode);
     notify_directory(kernel, &place.directory, &place.name, &inode, libc::IN_DELETE, 0);
     Ok(())
@@ -192,20 +177,16 @@ pub(in crate::io) fn rename(kernel: &mut Kernel, from: &Place, to: &Place, may_r
         require(!is_within(&from.directory, replaced), Errno::NOTEMPTY)?;
         check_removal(to, replaced, inode.is_directory())?;
     }
+    from.directory.touch(kernel);
+    to.directory.touch(kernel);
     if let (Some(directory), Some(to_directory)) = (from.directory.stored.get(), to.directory.stored.get()) {
-        let (name, to_name) = (as_text(&from.name)?, as_text(&to.name)?);
-        kernel.output.call(&Call::Rename {
-            directory,
-            name: name.into(),
-            to_directory,
-            to_name: to_name.into(),
-        });
+        let (name, to_name) = (inode.volume.stored_name(&from.name)?, inode.volume.stored_name(&to.name)?);
+        inode.volume.report(kernel, Call::Rename { directory, name, to_directory, to_name });
     }
     from.directory.detach(&from.name);
     to.directory.attach(&to.name, &inode);
     let cookie = new_cookie(kernel);
     for (place, event) in [(from, libc::IN_MOVED_FROM), (to, libc::IN_MOVED_TO)] {
-        place.directory.touch(kernel);
         notify_directory(kernel, &place.directory, &place.name, &inode, event, cookie);
     }
     inode.touch_status(kernel);
@@ -220,7 +201,7 @@ pub(in crate::io) fn set_permissions(kernel: &mut Kernel, inode: &Inode, permiss
     require(inode.volume.is_writable(), Errno::ROFS)?;
     inode.mode.set(inode.kind() | permissions & 0o7777);
     if let Some(file) = inode.stored.get() {
-        kernel.output.call(&Call::SetMode { file, mode: stored_mode(inode).1 });
+        inode.volume.report(kernel, Call::SetMode { file, mode: stored_mode(inode).1 });
     }
     inode.touch_status(kernel);
     notify(kernel, inode, libc::IN_ATTRIB);
@@ -238,11 +219,6 @@ pub(super) fn check_data_limit(kernel: &Kernel, inode: &Inode) -> Result<()> {
     )))
 }
 
-fn note_change(kernel: &mut Kernel, inode: &Inode) {
-    inode.touch(kernel);
-    notify(kernel, inode, libc::IN_MODIFY);
-}
-
 /// Writes as much as the volume has room for, and returns that length.
 pub(in crate::io) fn write(kernel: &mut Kernel, inode: &Inode, offset: u64, data: &[u8]) -> Result<usize> {
     require(offset < SIZE_MAX, Errno::FBIG)?;
@@ -253,50 +229,37 @@ pub(in crate::io) fn write(kernel: &mut Kernel, inode: &Inode, offset: u64, data
     let mut known_size = content.size();
     let changed = content.write(offset, data)?;
     check_data_limit(kernel, inode)?;
+    inode.touch(kernel);
     if let Some(file) = inode.stored.get() {
         for part in changed {
             known_size = known_size.max(offset + part.end as u64);
             // Blocks of zeros stay holes.
-            if part.len() < data.len() {
+            if part.len() < data.len() && inode.on_disk().is_some() {
                 kernel.output.call(&Call::PartOfWrite { length: data.len() as u64 });
             }
-            kernel.output.call(&Call::Write {
-                file,
-                offset: offset + part.start as u64,
-                data: data[part].to_vec(),
-            });
+            inode.volume.report(
+                kernel,
+                Call::Write { file, offset: offset + part.start as u64, data: data[part].to_vec() },
+            );
         }
         if known_size < content.size() {
-            kernel.output.call(&Call::Resize { file, size: content.size() });
+            inode.volume.report(kernel, Call::Resize { file, size: content.size() });
         }
     }
-    note_change(kernel, inode);
+    notify(kernel, inode, libc::IN_MODIFY);
     kernel.hooks.on_file_write(kernel, inode.id(), &|| inode.path(), data);
     Ok(data.len())
-}
-
-/// Tells the simulator what these bytes of a file are.
-pub(super) fn report_bytes(
-    kernel: &mut Kernel,
-    file: u64,
-    content: &Content,
-    bytes: Range<u64>,
-) -> Result<()> {
-    for offset in bytes.clone().step_by(PART_SIZE) {
-        let data = content.read(offset, PART_SIZE.min((bytes.end - offset) as usize))?;
-        kernel.output.call(&Call::Write { file, offset, data });
-    }
-    Ok(())
 }
 
 pub(in crate::io) fn resize(kernel: &mut Kernel, inode: &Inode, size: u64) -> Result<()> {
     require(size <= SIZE_MAX, Errno::FBIG)?;
     let mut content = inode.content()?.borrow_mut();
+    inode.touch(kernel);
     if let Some(file) = inode.stored.get().filter(|_| size != content.size()) {
-        kernel.output.call(&Call::Resize { file, size });
+        inode.volume.report(kernel, Call::Resize { file, size });
     }
     content.resize(size)?;
-    note_change(kernel, inode);
+    notify(kernel, inode, libc::IN_MODIFY);
     Ok(())
 }
 
@@ -321,9 +284,8 @@ pub(in crate::io) fn erase(
     if !frees_space {
         content.allocate(bytes);
     }
-    if let Some(file) = inode.stored.get() {
-        erased.into_iter().try_for_each(|part| report_bytes(kernel, file, &content, part))?;
-    }
-    note_change(kernel, inode);
+    inode.touch(kernel);
+    erased.into_iter().try_for_each(|part| report_bytes(kernel, inode, &content, part))?;
+    notify(kernel, inode, libc::IN_MODIFY);
     Ok(())
 }

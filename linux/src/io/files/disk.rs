@@ -1,41 +1,64 @@
 //! The disk of a node: the files with which it starts, and those that an installation puts there.
 
-use super::changes::{report_bytes, report_creation, report_link};
 use super::content::BLOCK;
 use super::inode::{Body, Directory, Inode, Times};
+use super::reports::{report_attributes, report_name};
+use super::times::file_time;
 use super::volume::{DISK_DEVICE, Volume, VolumeKind};
 use crate::io::pipe::Pipe;
 use crate::kernel::Kernel;
 use crate::outcome::Result;
-use seaworthy_protocol::host::{Call, FileKind, HostStart, StoredFile};
-use std::collections::BTreeMap;
+use seaworthy_protocol::host::{Call, FileKind, HostStart, ROOT, StoredFile};
+use std::cell::Cell;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-/// The simulator's number of the directory `/data`.
-const TOP: u64 = 1;
-
-/// Returns the directory `/data`. The simulator keeps no times, so all files seem to have been written at this start.
+/// Returns the directory `/data`.
 pub(in crate::io) fn load(kernel: &mut Kernel, host: &HostStart) -> Result<Rc<Inode>> {
-    let volume = Volume::new(VolumeKind::Disk, DISK_DEVICE, host.disk_size);
-    volume.next_number.set(host.next_file);
-    volume.is_full.set(host.is_full);
+    let top = Inode::top_of(&Volume::new(VolumeKind::Disk, DISK_DEVICE, host.disk_size));
+    top.volume.next_number.set(host.next_file);
+    top.volume.is_full.set(host.is_full);
+    top.stored.set(Some(ROOT));
+    load_below(kernel, &top, &host.files)?;
+    let stored =
+        host.files.iter().find(|stored| stored.file == ROOT).expect("the simulator lists the top directory");
+    top.mode.set(libc::S_IFDIR | stored.mode);
+    report_attributes(kernel, &top);
+    Ok(top)
+}
+
+/// Fills the volume whose top directory this is. A file without attributes seems to have been written at this start.
+pub(in crate::io) fn load_below(kernel: &mut Kernel, top: &Rc<Inode>, files: &[StoredFile]) -> Result<()> {
+    let volume = &top.volume;
+    let shown_number =
+        |stored: &StoredFile| stored.attributes.map_or(stored.file, |attributes| attributes.inode);
+    volume.next_number.update(|next| files.iter().map(|stored| stored.file + 1).fold(next, u64::max));
+    volume
+        .next_shown_number
+        .set(files.iter().map(|stored| shown_number(stored) + 1).fold(volume.next_number.get(), u64::max));
     // The simulator cannot tell a hole from space that was allocated. Only files that would not fit are taken for sparse.
-    let is_dense =
-        host.files.iter().map(|file| file.size.div_ceil(BLOCK)).sum::<u64>() <= volume.total_blocks;
-    let mut inodes = BTreeMap::new();
-    for stored in &host.files {
-        let inode = load_file(kernel, &volume, stored)?;
+    let is_dense = files.iter().map(|file| file.size.div_ceil(BLOCK)).sum::<u64>() <= volume.total_blocks;
+    let (mut inodes, mut taken) = (BTreeMap::from([(ROOT, Rc::clone(top))]), BTreeSet::new());
+    for stored in files.iter().filter(|stored| stored.file != ROOT) {
+        let mut inode = load_file(kernel, volume, stored)?;
         if let Some(content) = inode.content().ok().filter(|_| is_dense) {
             content.borrow_mut().allocate(&(0..stored.size));
         }
+        // A power loss can bring a removed file back, and keep the one that has got its number.
+        inode.shown_number = Some(shown_number(stored))
+            .filter(|number| taken.insert(*number))
+            .unwrap_or_else(|| volume.take_shown_number());
         inodes.insert(stored.file, Rc::new(inode));
     }
-    for stored in &host.files {
+    for stored in files {
+        let [accessed, modified, changed, created] =
+            stored.attributes.map_or_else(|| [file_time(kernel); 4], |attributes| attributes.times);
+        inodes[&stored.file].times.set(Times { accessed, modified, changed, created });
         for (name, file) in &stored.entries {
-            inodes[&stored.file].attach(name.as_bytes(), &inodes[file]);
+            inodes[&stored.file].attach(&volume.loaded_name(name), &inodes[file]);
         }
     }
-    Ok(inodes.remove(&TOP).expect("the simulator lists the top directory"))
+    Ok(())
 }
 
 #[deny(clippy::wildcard_enum_match_arm)]
@@ -64,7 +87,6 @@ fn load_file(kernel: &mut Kernel, volume: &Rc<Volume>, stored: &StoredFile) -> R
     }
     let inode = Inode::new(volume, stored.file, kind | stored.mode, body);
     inode.stored.set(Some(stored.file));
-    inode.times.set(Times::all(kernel.clock.wall() as i64));
     Ok(inode)
 }
 
@@ -75,29 +97,17 @@ pub(in crate::io) fn begin_install(top: &Inode) {
 
 /// Gives the simulator all files at once, with numbers from `first_number` on.
 pub(in crate::io) fn finish_install(kernel: &mut Kernel, top: &Rc<Inode>, first_number: u64) -> Result<()> {
-    top.stored.set(Some(TOP));
-    kernel.output.call(&Call::SetMode { file: TOP, mode: top.mode.get() & !libc::S_IFMT });
-    let mut file = first_number;
-    let mut directories = vec![(TOP, Rc::clone(top))];
+    top.stored.set(Some(ROOT));
+    kernel.output.call(&Call::SetMode { file: ROOT, mode: top.mode.get() & !libc::S_IFMT });
+    report_attributes(kernel, top);
+    let next = Cell::new(first_number);
+    let mut directories = vec![(ROOT, Rc::clone(top))];
     while let Some((directory, parent)) = directories.pop() {
         for (name, inode) in parent.directory()?.entries.borrow().iter() {
-            if let Some(known) = inode.stored.get() {
-                report_link(kernel, directory, name, known)?;
-                continue;
-            }
-            report_creation(kernel, directory, name, inode, file)?;
-            match &inode.body {
-                Body::Directory(_) => directories.push((file, Rc::clone(inode))),
-                Body::File(content) if inode.size() > 0 => {
-                    let content = content.borrow();
-                    kernel.output.call(&Call::Resize { file, size: content.size() });
-                    for part in content.written_parts(&(0..content.size())) {
-                        report_bytes(kernel, file, &content, part)?;
-                    }
-                }
-                _ => {}
-            }
-            file += 1;
+            report_name(kernel, directory, name, inode, || next.replace(next.get() + 1))?;
+            directories.extend(
+                inode.stored.get().filter(|_| inode.is_directory()).map(|file| (file, Rc::clone(inode))),
+            );
         }
     }
     kernel.output.call(&Call::Install);

@@ -20,8 +20,10 @@ pub(in crate::io) type Name = Vec<u8>;
 
 pub(in crate::io) struct Inode {
     pub(in crate::io) volume: Rc<Volume>,
-    /// Its `st_ino`.
+    /// No other file of its volume has it during this start.
     pub(in crate::io) number: u64,
+    /// Its `st_ino`.
+    pub(in crate::io) shown_number: u64,
     /// The number under which the simulator knows it. Without one, no change is reported.
     pub(in crate::io) stored: Cell<Option<u64>>,
     /// Its kind and its permissions.
@@ -36,11 +38,12 @@ pub(in crate::io) struct Inode {
 }
 
 /// Nanoseconds since 1970.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub(in crate::io) struct Times {
     pub(in crate::io) accessed: i64,
     pub(in crate::io) modified: i64,
     pub(in crate::io) changed: i64,
+    pub(in crate::io) created: i64,
 }
 
 pub(in crate::io) enum Body {
@@ -107,7 +110,7 @@ pub(in crate::io) trait Source {
 
 impl Times {
     pub(in crate::io) fn all(time: i64) -> Self {
-        Self { accessed: time, modified: time, changed: time }
+        Self { accessed: time, modified: time, changed: time, created: time }
     }
 }
 
@@ -127,6 +130,7 @@ impl Inode {
         Self {
             volume: Rc::clone(volume),
             number,
+            shown_number: number,
             stored: Cell::new(None),
             mode: Cell::new(mode),
             owner: USER,
@@ -135,6 +139,21 @@ impl Inode {
             place: RefCell::default(),
             body,
         }
+    }
+
+    /// The empty top directory of a new volume.
+    pub(in crate::io) fn top_of(volume: &Rc<Volume>) -> Rc<Self> {
+        Rc::new(Self::new(
+            volume,
+            volume.take_number(),
+            libc::S_IFDIR | 0o755,
+            Body::Directory(Directory::default()),
+        ))
+    }
+
+    /// The number under which the simulator knows a file of the disk.
+    pub(in crate::io) fn on_disk(&self) -> Option<u64> {
+        self.stored.get().filter(|_| self.volume.kind == VolumeKind::Disk)
     }
 
     /// A file whose number follows from its place, so it does not depend on what else has been looked at.
@@ -237,16 +256,5 @@ impl Inode {
         {
             child.names.update(|names| names - 1);
         }
-    }
-
-    /// Notes a change of its content.
-    pub(in crate::io) fn touch(&self, kernel: &Kernel) {
-        let now = kernel.clock.wall() as i64;
-        self.times.update(|times| Times { modified: now, changed: now, ..times });
-    }
-
-    /// Notes a change of its names or permissions.
-    pub(in crate::io) fn touch_status(&self, kernel: &Kernel) {
-        self.times.update(|times| Times { changed: kernel.clock.wall() as i64, ..times });
     }
 }

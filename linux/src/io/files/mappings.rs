@@ -1,8 +1,9 @@
 //! Files that programs map, and what they write through these mappings.
 
-use super::changes::{check_data_limit, report_bytes};
+use super::changes::check_data_limit;
 use super::content::BLOCK;
 use super::inode::{Body, Inode};
+use super::reports::report_bytes;
 use super::volume::VolumeKind;
 use crate::kernel::Kernel;
 use crate::memory::MappedFile;
@@ -11,29 +12,41 @@ use rangemap::RangeSet;
 use std::collections::BTreeMap;
 use std::rc::{Rc, Weak};
 
-/// The files of the disk that are mapped, by their ids. A mapping keeps a removed file alive.
+/// The mapped files that the simulator keeps, by their ids. A mapping keeps a removed file alive.
 #[derive(Default)]
-pub(in crate::io) struct Mappings(BTreeMap<u64, (Rc<Inode>, Vec<Weak<MappedFile>>)>);
+pub(in crate::io) struct Mappings(BTreeMap<u64, (Rc<Inode>, Vec<User>)>);
+
+struct User {
+    file: Weak<MappedFile>,
+    /// The id of the description from which it was mapped.
+    description: Option<u64>,
+}
 
 impl Mappings {
-    /// The simulator's number of a mapped file.
-    pub(in crate::io) fn stored_number(&self, file: &MappedFile) -> Option<u64> {
-        self.0.get(&file.inode)?.0.stored.get()
+    /// The simulator's number of a mapped file of the disk, and the id of its description.
+    pub(in crate::io) fn origin(&self, file: &Rc<MappedFile>) -> Option<(u64, Option<u64>)> {
+        let (inode, users) = self.0.get(&file.inode)?;
+        let user = users.iter().find(|user| user.file.as_ptr() == Rc::as_ptr(file));
+        Some((inode.on_disk()?, user.and_then(|user| user.description)))
     }
 }
 
-pub(in crate::io) fn map(kernel: &mut Kernel, inode: &Rc<Inode>) -> Result<Rc<MappedFile>> {
+pub(in crate::io) fn map(
+    kernel: &mut Kernel,
+    inode: &Rc<Inode>,
+    description: Option<u64>,
+) -> Result<Rc<MappedFile>> {
     let real = match &inode.body {
         Body::File(content) => content.borrow_mut().memory_to_map()?,
         Body::Input(input) => input.open(kernel)?,
         _ => return Err(Errno::NODEV.into()),
     };
-    let watches_writes = inode.volume.kind == VolumeKind::Disk;
+    let watches_writes = inode.volume.kind == VolumeKind::Disk || inode.stored.get().is_some();
     let file = Rc::new(MappedFile { real, path: inode.path(), inode: inode.id(), watches_writes });
     if watches_writes {
         let (_, users) =
             kernel.io.mappings.0.entry(inode.id()).or_insert_with(|| (Rc::clone(inode), Vec::new()));
-        users.push(Rc::downgrade(&file));
+        users.push(User { file: Rc::downgrade(&file), description });
     }
     Ok(file)
 }
@@ -52,19 +65,17 @@ pub(in crate::io) fn report_mapped_writes(kernel: &mut Kernel) -> Result<()> {
         let inode = Rc::clone(inode);
         let mut content = inode.content()?.borrow_mut();
         let size = content.size();
+        inode.touch(kernel);
         for bytes in
             pages.into_iter().map(|bytes| bytes.start..bytes.end.min(size)).filter(|bytes| !bytes.is_empty())
         {
             content.mark_written(&bytes);
             check_data_limit(kernel, &inode)?;
-            if let Some(file) = inode.stored.get() {
-                report_bytes(kernel, file, &content, bytes)?;
-            }
+            report_bytes(kernel, &inode, &content, bytes)?;
         }
-        inode.touch(kernel);
     }
     kernel.io.mappings.0.retain(|_, (_, users)| {
-        users.retain(|user| user.strong_count() > 0);
+        users.retain(|user| user.file.strong_count() > 0);
         !users.is_empty()
     });
     Ok(())

@@ -138,7 +138,9 @@ pub(in crate::io) fn list(kernel: &mut Kernel, directory: &Rc<Inode>) -> Result<
     );
     // As on ext4, a program cannot rely on the order of its own files.
     if directory.volume.is_writable() {
-        entries[2..].sort_by_cached_key(|(name, _)| xxhash_rust::xxh3::xxh3_64(name));
+        entries[2..].sort_by_cached_key(|(name, _)| {
+            xxhash_rust::xxh3::xxh3_64_with_seed(name, kernel.boot.listing_seed)
+        });
     }
     Ok(entries)
 }

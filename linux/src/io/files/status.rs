@@ -96,7 +96,7 @@ impl Status {
         };
         Self {
             device: inode.volume.device,
-            number: inode.number,
+            number: inode.shown_number,
             links,
             mode: inode.mode.get(),
             user: inode.owner,
@@ -105,17 +105,16 @@ impl Status {
             size: inode.size(),
             block_size: BLOCK,
             sectors: blocks * (BLOCK / SECTOR),
-            times: [times.accessed, times.modified, times.changed]
-                .map(|time| [time.div_euclid(SECOND), time.rem_euclid(SECOND)]),
+            times: [times.accessed, times.modified, times.changed].map(split_time),
             ..Self::zeroed()
         }
     }
 
-    pub(in crate::io) fn extended(self) -> ExtendedStatus {
+    pub(in crate::io) fn extended(self, created: i64) -> ExtendedStatus {
         let split = |device: u64| [(device >> 8) as u32, (device & 0xff) as u32];
         let [accessed, modified, changed] = self.times;
         ExtendedStatus {
-            mask: libc::STATX_BASIC_STATS,
+            mask: libc::STATX_BASIC_STATS | libc::STATX_BTIME,
             block_size: BLOCK as u32,
             links: self.links as u32,
             user: self.user,
@@ -124,12 +123,16 @@ impl Status {
             number: self.number,
             size: self.size,
             sectors: self.sectors,
-            times: [accessed, [0, 0], changed, modified],
+            times: [accessed, split_time(created), changed, modified],
             special_device: split(self.special_device),
             device: split(self.device),
             ..ExtendedStatus::zeroed()
         }
     }
+}
+
+fn split_time(time: i64) -> [i64; 2] {
+    [time.div_euclid(SECOND), time.rem_euclid(SECOND)]
 }
 
 impl VolumeStatus {

@@ -2,14 +2,16 @@
 
 use super::content::{BLOCK, Usage};
 use crate::machine::MEMORY_SIZE;
-use std::cell::Cell;
-use std::rc::Rc;
+use std::any::Any;
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
+use std::rc::{Rc, Weak};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(in crate::io) enum VolumeKind {
     /// The disk of a node, which belongs to the simulator.
     Disk,
-    /// Can be written, and is gone when the host stops.
+    /// Can be written, and is in memory.
     Scratch,
     /// The files of the real machine, and those that take their place.
     Inputs,
@@ -24,6 +26,12 @@ pub(in crate::io) struct Volume {
     pub(in crate::io) total_blocks: u64,
     pub(in crate::io) usage: Rc<Usage>,
     pub(in crate::io) next_number: Cell<u64>,
+    /// The `st_ino` of the next new file.
+    pub(in crate::io) next_shown_number: Cell<u64>,
+    /// With the host fault `reused_inodes`: the removed files, by their `st_ino`. That is free once the file is gone.
+    pub(in crate::io) removed: RefCell<BTreeMap<u64, Weak<dyn Any>>>,
+    /// The name under which the simulator keeps a volume in memory.
+    pub(in crate::io) kept_as: Cell<Option<&'static str>>,
     /// The fault `fill_disk`.
     pub(in crate::io) is_full: Cell<bool>,
     /// Whether a call has found less space than it asked for, or none.
@@ -41,6 +49,10 @@ impl Volume {
             total_blocks: size / BLOCK,
             usage: Rc::default(),
             next_number: Cell::new(1),
+            // The top directory has the first one.
+            next_shown_number: Cell::new(2),
+            removed: RefCell::default(),
+            kept_as: Cell::new(None),
             is_full: Cell::new(false),
             has_lacked_space: Cell::new(false),
         })
@@ -52,6 +64,19 @@ impl Volume {
 
     pub(in crate::io) fn is_writable(&self) -> bool {
         matches!(self.kind, VolumeKind::Disk | VolumeKind::Scratch)
+    }
+
+    pub(in crate::io) fn take_shown_number(&self) -> u64 {
+        self.next_shown_number.replace(self.next_shown_number.get() + 1)
+    }
+
+    /// As ext4 does, it takes the lowest one.
+    pub(in crate::io) fn take_freed_number(&self) -> Option<u64> {
+        self.removed
+            .borrow_mut()
+            .extract_if(.., |_, file| file.strong_count() == 0)
+            .next()
+            .map(|(number, _)| number)
     }
 
     /// The number for a new inode.

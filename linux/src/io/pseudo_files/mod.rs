@@ -17,9 +17,9 @@ use mounts::{DEV, INPUTS, PROC, RUN, SHARED_MEMORY, SYS, TMP, VAR_TMP};
 use std::rc::Rc;
 use tree::{add, add_link, directory_for};
 
-pub(super) use mounts::{DATA, NAMELESS_DEVICE};
+pub(super) use mounts::{DATA, IN_MEMORY, NAMELESS_DEVICE, SEGMENTS_DEVICE};
 
-/// Returns the root directory, in which `data` is `/data`. `seed` differs between the starts of a host.
+/// Returns the root directory, in which `data` is `/data`. `seed` differs between the boots of a host.
 pub(super) fn build(kernel: &mut Kernel, data: &Rc<Inode>, seed: u64) -> Rc<Inode> {
     let (real_root, inputs) =
         (kernel.machine.root.clone(), Volume::new(VolumeKind::Inputs, INPUTS.device, 0));

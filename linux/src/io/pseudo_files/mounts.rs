@@ -24,6 +24,11 @@ pub(super) const VAR_TMP: Mount = in_memory("/var/tmp", 27);
 /// That of pipes, sockets and memfds.
 pub(in crate::io) const NAMELESS_DEVICE: u64 = 20;
 
+/// That of the segments of System V.
+pub(in crate::io) const SEGMENTS_DEVICE: u64 = 28;
+
+pub(in crate::io) const IN_MEMORY: [Mount; 4] = [SHARED_MEMORY, RUN, TMP, VAR_TMP];
+
 const ALL: [Mount; 9] = [INPUTS, DATA, PROC, SYS, DEV, SHARED_MEMORY, RUN, TMP, VAR_TMP];
 
 const fn in_memory(path: &'static str, device: u64) -> Mount {

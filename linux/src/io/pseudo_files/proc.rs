@@ -56,7 +56,7 @@ pub(super) fn add_files(kernel: &mut Kernel, proc: &Rc<Inode>, seed: u64) {
     add_line(kernel, proc, "diskstats", format!("   8       0 sda{}", " 0".repeat(17)));
     add_line(kernel, proc, "vmstat", "pgpgin 0\npgpgout 0\npswpin 0\npswpout 0\npgfault 0\npgmajfault 0");
     add_link(kernel, proc, "mounts", "self/mounts");
-    add_text(kernel, proc, "cpuinfo", processors);
+    add_text(kernel, proc, "cpuinfo", |kernel: &mut Kernel| kernel.processor.model.description());
     add_text(kernel, proc, "meminfo", memory);
     add_text(kernel, proc, "stat", statistics);
     add_text(kernel, proc, "net/dev", traffic);
@@ -73,19 +73,6 @@ pub(super) fn add_files(kernel: &mut Kernel, proc: &Rc<Inode>, seed: u64) {
 fn uuid(bits: u128) -> String {
     let digits = format!("{bits:032x}");
     format!("{}-{}-4{}-8{}-{}", &digits[..8], &digits[8..12], &digits[13..16], &digits[17..20], &digits[20..])
-}
-
-/// The flags are those that every x86-64 has. Programs that choose their code ask `cpuid`.
-fn processors(kernel: &mut Kernel) -> String {
-    let count = kernel.machine.processors;
-    let describe = |number| {
-        format!(
-            "processor\t: {number}\nmodel name\t: Virtual processor\ncpu MHz\t\t: 2000.000\ncache size\t: 4096 KB\n\
-             physical id\t: 0\nsiblings\t: {count}\ncore id\t\t: {number}\ncpu cores\t: {count}\n\
-             flags\t\t: fpu tsc cx8 cmov mmx fxsr sse sse2 syscall nx lm\nbogomips\t: 4000.00\ncache_alignment\t: 64\n\n"
-        )
-    };
-    (0..count).map(describe).collect()
 }
 
 fn memory(_: &mut Kernel) -> String {

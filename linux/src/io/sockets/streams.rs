@@ -4,6 +4,7 @@ use super::address::Family;
 use super::inbox::{Envelope, Receipt};
 use super::options::{IDLE_SECONDS, KEEPS_ALIVE, PROBE_COUNT, PROBE_SECONDS, SEND_BUFFER, USER_TIMEOUT};
 use super::socket::{Kind, Link, Socket, State};
+use crate::boot::HostFault;
 use crate::io::buffers::Buffers;
 use crate::io::errors::require;
 use crate::io::files::mappings::report_mapped_writes;
@@ -15,19 +16,26 @@ use seaworthy_protocol::host::Call;
 /// The most bytes of one send with the fault `short_write`.
 const SHORT_WRITE: usize = 32 << 10;
 
+/// What a TCP connection of Linux holds with its default settings, if the peer does not read.
+const TCP_BUFFERS: usize = 3_840 << 10;
+
 impl Socket {
     /// The bytes that it has sent, and that the peer has not read.
     pub(super) fn unread_by_peer(&self) -> usize {
         self.local_peer().map_or(self.unconfirmed.get(), |peer| peer.inbox.borrow().unread())
     }
 
-    /// How many bytes it may send before the peer reads any. `SO_SNDBUF` can make that less than the window.
+    /// How many bytes it may send before the peer reads any. `SO_SNDBUF` fixes the size, which Linux otherwise tunes.
     fn capacity(&self, kernel: &Kernel) -> usize {
         let window = kernel.io.network.window;
         // A TCP peer has a buffer too. It must hold more than the quarter of a window after which reads are reported.
         let of_peer = if self.is_tcp() { window / 2 } else { 0 };
         let chosen = self.options.borrow().numbers.get(&SEND_BUFFER).copied();
-        chosen.map_or(window, |size| window.min(size as usize + of_peer))
+        let is_large = self.is_tcp()
+            && kernel.boot.has(HostFault::RealMachine)
+            && !kernel.boot.has(HostFault::SmallBuffers);
+        let most = if is_large { TCP_BUFFERS } else { window };
+        chosen.map_or(most, |size| most.min(size as usize + of_peer))
     }
 
     /// How many more bytes it may send.
@@ -105,6 +113,9 @@ impl Socket {
         }
         let room = self.room(kernel);
         require(self.kind == Kind::Stream || buffers.left() <= kernel.io.network.window, Errno::MSGSIZE)?;
+        if self.is_tcp() && room <= buffers.left() {
+            kernel.meet(HostFault::SmallBuffers);
+        }
         require(room > 0, Errno::AGAIN)?;
         let is_cut =
             self.is_tcp() && kernel.io.network.faults.short_write && SHORT_WRITE < room.min(buffers.left());

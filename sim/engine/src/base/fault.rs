@@ -347,6 +347,20 @@ fault_kinds! {
     KeepAliveProbes = "keep_alive_probes",
     /// A process has handled events before its overdue timers.
     LateTimers = "late_timers",
+    /// A program has started on a machine that keeps process ids and the times of files.
+    RealMachine = "real_machine",
+    /// A program has started with the files in memory that an earlier one has left.
+    Leftovers = "leftovers",
+    /// The monotonic clock of a host has started again.
+    UptimeReset = "uptime_reset",
+    /// A program has started on a host with an uptime and an order of listings of its own.
+    DistinctHosts = "distinct_hosts",
+    /// A writer has filled the small buffer of a TCP connection.
+    SmallBuffers = "small_buffers",
+    /// The time of a file was rounded down.
+    CoarseFileTimes = "coarse_file_times",
+    /// A new file has got the inode number of a removed one.
+    ReusedInodes = "reused_inodes",
 }
 
 impl FaultKind {

@@ -45,10 +45,22 @@ host_faults! {
     RefusedDatagram: "A datagram to a closed port makes the next call on a connected socket fail.",
     KeepAliveProbes: "Keep-alive uses the interval and the count of its socket.",
     LateTimers: "After a pause, a process can handle waiting requests before its overdue timers.",
+    RealMachine: "Process ids go on after a kill, files keep their times and inode numbers, and a TCP connection buffers 3.75 MiB.",
+    Leftovers: "`/run`, `/tmp`, `/var/tmp` and shared memory keep their contents until a power loss.",
+    UptimeReset: "The monotonic clock starts again after a power loss.",
+    DistinctHosts: "Each host has its own uptime and process ids, and lists the files of a directory in its own order.",
+    SmallBuffers: "A TCP connection can buffer as little as 256 KiB before its writer blocks.",
+    CoarseFileTimes: "The times of files advance in steps of 4 ms, so two changes can have the same time.",
+    ReusedInodes: "A new file can get the inode number of a removed one.",
 }
 
 impl HostFault {
-    /// Whether a program can notice it before any power loss or pause.
+    /// Whether a host without it can fail a correct program. Then no search for a simpler scenario takes it away.
+    pub const fn prevents_false_alarms(self) -> bool {
+        matches!(self, Self::RealMachine)
+    }
+
+    /// Whether the kernel of a program must know it, or the program can notice it, before any power loss or pause.
     pub const fn can_reach_a_running_host(self) -> bool {
         !matches!(
             self,
@@ -79,6 +91,13 @@ impl FaultKind {
             | Self::LateTimers
             | Self::WallClockForward
             | Self::WallClockBack => Some(2),
+            Self::RealMachine
+            | Self::Leftovers
+            | Self::UptimeReset
+            | Self::DistinctHosts
+            | Self::SmallBuffers
+            | Self::CoarseFileTimes
+            | Self::ReusedInodes => Some(4),
             _ => None,
         }
     }

@@ -44,6 +44,7 @@ use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::engine::report::{RunReport, RunReportExt};
 use crate::engine::trace::{Recording, RecordingExt};
+use crate::interface::machine::{ADVICE_ON_DATE, CERTIFICATE_OUT_OF_DATE};
 use seaworthy_core::types::NodeId;
 use selection::Rank;
 use std::time::Duration;
@@ -128,6 +129,8 @@ impl Explanation {
         let subjects = subjects_of(report, recording);
         notes.extend(versions::notes(report, recording));
         if recording.is_of_server() {
+            notes
+                .extend(report.reached.marks.get(CERTIFICATE_OUT_OF_DATE).map(|_| ADVICE_ON_DATE.to_owned()));
             notes.extend(servers::client_errors::note(report, recording));
             notes.extend(recording.internal().needed_faults.iter().cloned().chain(omission(recording)));
             return servers::explain(

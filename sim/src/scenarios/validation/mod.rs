@@ -177,6 +177,12 @@ impl Validator<'_> {
                 };
                 (format!("the fault `{}`, which is only for servers", kind.name()), help)
             }
+            Need::Fault(kind)
+                if kind.first_revision() == FaultKind::RealMachine.first_revision()
+                    && kind.first_revision() > server.map(|server| server.revision) =>
+            {
+                (format!("the fault `{}`, which is only for a system file", kind.name()), "remove this")
+            }
             Need::Fault(kind) if kind.first_revision() > server.map(|server| server.revision) => (
                 format!("the fault `{}`, which its SDK lacks", kind.name()),
                 "remove this, or build the server with the SDK of this version",

@@ -168,8 +168,8 @@ pub(super) fn all_simplifications() -> Vec<Simplification> {
 fn drop_host_faults(search: &mut Search<'_>) {
     search.minimize(&|scenario| scenario.host_faults.len(), &|scenario, range| {
         let mut fewer = scenario.clone();
-        fewer.host_faults.drain(range);
-        Some(fewer)
+        let is_allowed = !fewer.host_faults.drain(range).any(|fault| fault.prevents_false_alarms());
+        is_allowed.then_some(fewer)
     });
 }
 

@@ -1,6 +1,6 @@
 //! Repeats a failing run with one thing changed, so that its report can say what the failure needs.
 
-use super::needed_faults::{needed_faults, suspects};
+use super::needed_faults::{lacks_real_machine, missing_fault, needed_faults, suspects};
 use super::one_version::compare_with_one_version;
 use crate::engine::report::RunReport;
 use crate::engine::trace::{Recording, RecordingExt};
@@ -11,7 +11,9 @@ use crate::simulator::Simulator;
 #[cfg_attr(not(feature = "system-cli"), allow(dead_code))]
 pub(crate) fn has_slow_controls(simulator: &Simulator, scenario: &Scenario, report: &RunReport) -> bool {
     simulator.system().declaration.server.is_some()
-        && (!suspects(report).is_empty() || scenario.has_old_version() && report.violation.is_some())
+        && (!suspects(report).is_empty()
+            || lacks_real_machine(simulator, scenario, report)
+            || scenario.has_old_version() && report.violation.is_some())
 }
 
 /// Adds the results to the recording. Does nothing for most runs.
@@ -23,4 +25,5 @@ pub(crate) fn compare_with_controls(
 ) {
     compare_with_one_version(simulator, scenario, report, recording);
     recording.internal_mut().needed_faults = needed_faults(simulator, scenario, report);
+    recording.internal_mut().needed_faults.extend(missing_fault(simulator, scenario, report));
 }

@@ -3,6 +3,7 @@
 use crate::base::catch_panic::catch_panic;
 use crate::base::fault::{FAULT_KINDS, FaultKind};
 use crate::base::host_fault::HostFault;
+use crate::base::property::Property;
 use crate::base::shared_sort::SharedSort;
 use crate::engine::report::{RunReport, RunReportExt, Verdict};
 use crate::scenarios::Scenario;
@@ -21,6 +22,7 @@ pub(super) fn suspects(failed: &RunReport) -> Vec<FaultKind> {
             has_happened(FaultKind::LostName) || has_happened(FaultKind::LostWrites)
         }
         FaultKind::RangeSync => has_happened(FaultKind::LostWrites),
+        FaultKind::RealMachine => false,
         _ => true,
     };
     let is_suspect = |kind: &FaultKind| {
@@ -58,6 +60,31 @@ pub(super) fn needed_faults(simulator: &Simulator, scenario: &Scenario, failed: 
     };
     let is_confirmed = fails_with_next_seed(&[]) && !fails_with_next_seed(&needed);
     needed.into_iter().map(|kind| note(kind, is_confirmed)).collect()
+}
+
+/// Whether a process may have ended only because the scenario lacks [`HostFault::RealMachine`].
+pub(super) fn lacks_real_machine(simulator: &Simulator, scenario: &Scenario, failed: &RunReport) -> bool {
+    failed.violated() == Some(Property::NoPanic)
+        && simulator.system().declaration.supports(FaultKind::RealMachine)
+        && !scenario.host_faults.contains(&HostFault::RealMachine)
+}
+
+/// The note for such a run, if it passes with that fault.
+pub(super) fn missing_fault(
+    simulator: &Simulator,
+    scenario: &Scenario,
+    failed: &RunReport,
+) -> Option<String> {
+    let mut changed = lacks_real_machine(simulator, scenario, failed).then(|| scenario.clone())?;
+    changed.host_faults.push(HostFault::RealMachine);
+    let report = catch_panic(|| simulator.simulate(&changed, failed.seed)).ok()?;
+    (report.violation.is_none() && report.verdict != Verdict::Cutoff).then(|| {
+        format!(
+            "With `real_machine` among the `host_faults` of the scenario, this seed does not fail. {} If the server relies on that, \
+             add it to the scenario.",
+            HostFault::RealMachine.words()
+        )
+    })
 }
 
 /// A run in which no program meets these faults. If none has met them anyway, it must stay the same run.

@@ -19,6 +19,7 @@ mod reports;
 mod same_commands;
 mod signals;
 mod system_files;
+mod machine;
 mod upgrades;
 
 use crate::amount::short_or_full;

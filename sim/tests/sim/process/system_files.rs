@@ -16,7 +16,7 @@ write = 'set -- $VALUE; [ $# = 1 ] && printf %s $VALUE >/run/value'
 "#;
 
 /// A folder with a `seaworthy.toml`.
-fn system(keys: &str) -> TestDirectory {
+pub(super) fn system(keys: &str) -> TestDirectory {
     let directory = TestDirectory::new();
     fs::write(directory.path("seaworthy.toml"), format!("name = 'test'\n{keys}")).unwrap();
     directory
@@ -38,12 +38,17 @@ fn starter(file: &str, from: &str, to: &str) -> Option<TestDirectory> {
     Some(directory)
 }
 
-/// Runs a scenario of two seconds with these further fields, and prints its trace.
-fn run(directory: &TestDirectory, fields: &str, options: &str) -> CommandResult {
+/// Writes `x.json`: a scenario of two seconds with these further fields.
+pub(super) fn write_scenario(directory: &TestDirectory, fields: &str) {
     let defaults = r#"{"name": "x", "claim": "It works.", "duration": "2s", "cluster": {"nodes": 1}}"#;
     let mut scenario = json(defaults);
     scenario.as_object_mut().unwrap().append(json(&format!("{{{fields}}}")).as_object_mut().unwrap());
     fs::write(directory.path("x.json"), scenario.to_string()).unwrap();
+}
+
+/// Runs such a scenario, and prints its trace.
+pub(super) fn run(directory: &TestDirectory, fields: &str, options: &str) -> CommandResult {
+    write_scenario(directory, fields);
     directory.run(format!("run x.json --trace {options}").trim_end())
 }
 

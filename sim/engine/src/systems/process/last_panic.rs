@@ -31,6 +31,8 @@ pub(super) enum Form {
     },
     /// Any other exception of Java or JavaScript.
     Exception,
+    /// A finding of AddressSanitizer.
+    Sanitizer,
 }
 
 /// `KeyError: 3 (raft.py:12)`, and its place. Each repetition of a run must give the same text, so it has no address, thread or date.
@@ -56,6 +58,11 @@ fn panic_at<'a>(lines: &'a [&'a str]) -> Option<PrintedPanic<'a>> {
     let found = |form, message, place| Some(PrintedPanic { form, message, place, rest });
     if first == TRACEBACK {
         return found(Form::Python, *rest.iter().find(|line| !line.starts_with(' '))?, place_in_stack(rest));
+    }
+    if let Some((_, finding)) =
+        first.split_once("==ERROR: ").filter(|(_, rest)| rest.starts_with("AddressSanitizer: "))
+    {
+        return Some(finding_of_sanitizer(finding, rest));
     }
     if first.starts_with("thread '") && first.contains(" panicked at ") {
         return found(Form::Rust, rest.first()?, place_in(first));
@@ -84,6 +91,19 @@ fn panic_at<'a>(lines: &'a [&'a str]) -> Option<PrintedPanic<'a>> {
         None => return None,
     };
     found(form, message, place_in_stack(rest))
+}
+
+/// Its place is the first frame outside of the sanitizer. A dump of its shadow memory follows its summary.
+fn finding_of_sanitizer<'a>(finding: &'a str, rest: &'a [&'a str]) -> PrintedPanic<'a> {
+    let message =
+        [" on ", " (", ": memory"].iter().fold(finding, |text, end| text.split(end).next().unwrap_or(text));
+    let rest = &rest[..rest.iter().position(|line| line.starts_with("SUMMARY: ")).unwrap_or(rest.len())];
+    let is_own = |frame: &&&str| {
+        ["libsanitizer", "libasan", "compiler-rt", " in __"].iter().any(|part| frame.contains(part))
+    };
+    let frame = rest.iter().filter(|line| line.trim_start().starts_with('#')).find(|frame| !is_own(frame));
+    let place = frame.and_then(|frame| place_in(frame));
+    PrintedPanic { form: Form::Sanitizer, message: message.trim_end_matches(':'), place, rest }
 }
 
 /// Replaces pointers, as in `0xc000012345`, and the identities of Java's objects, as in `Node@1b6d3586`.

@@ -15,7 +15,7 @@ impl Script<'_> {
     pub(super) fn hosts_as_hard_as_linux(&mut self) {
         // Each is off in some runs, so that the first mistake of a server does not hide the others.
         for fault in HostFault::ALL.iter().filter(|fault| self.system.supports(fault.kind())) {
-            if *fault == HostFault::KeepAliveProbes || self.draw.one_in(2) {
+            if *fault == HostFault::KeepAliveProbes || fault.prevents_false_alarms() || self.draw.one_in(2) {
                 self.scenario.host_faults.push(*fault);
             }
         }

@@ -116,8 +116,8 @@ fn every_fault_occurs_and_a_run_has_few() {
 }
 
 #[test]
-fn the_second_revision_gets_each_host_fault_and_no_jump_of_its_monotonic_clock() {
-    let all = scenarios(&server_with(ServerDesign::new().revision(2).without_fault("zero_tail")));
+fn the_last_revision_gets_each_host_fault_and_no_jump_of_its_monotonic_clock() {
+    let all = scenarios(&server_with(ServerDesign::new().revision(4).without_fault("zero_tail")));
     for fault in HostFault::ALL {
         let count = all.iter().filter(|scenario| scenario.host_faults.contains(fault)).count();
         assert!(if *fault == HostFault::ZeroTail { count == 0 } else { 400 < count }, "{fault:?}: {count}");

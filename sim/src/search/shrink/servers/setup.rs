@@ -56,7 +56,7 @@ fn changes(scenario: &Scenario) -> Vec<Change> {
             (scenario.disk.files, scenario.disk.torn_sectors) = kept;
         }));
     }
-    for fault in scenario.host_faults.clone() {
+    for fault in scenario.host_faults.iter().copied().filter(|fault| !fault.prevents_false_alarms()) {
         changes.push(Box::new(move |scenario| scenario.host_faults.retain(|other| *other != fault)));
     }
     for name in SortedSet::from_iter(scenario.fault_points.iter().map(|rule| rule.name.clone())) {

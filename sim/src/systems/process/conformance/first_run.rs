@@ -9,6 +9,7 @@ use crate::base::time::Span;
 use crate::engine::report::{ReachedExt, RunReportExt};
 use crate::engine::run::Settings;
 use crate::interface::host::HostId;
+use crate::interface::machine::{ADVICE_ON_DATE, CERTIFICATE_OUT_OF_DATE};
 use crate::scenarios::Scenario;
 use crate::scenarios::model::{Action, TimelineEvent};
 use crate::scenarios::scalar::Target;
@@ -40,6 +41,9 @@ pub(super) fn check(
     if run.report.violation.is_none() && run.report.cutoff.is_none() && !run.unanswered(system).is_empty() {
         scenario.duration = Span(run.report.virtual_time.0 + 4 * scenario.duration.0);
         run = Run::new(system, &scenario);
+    }
+    if run.report.reached.marks.contains_key(CERTIFICATE_OUT_OF_DATE) {
+        report("date", CheckResult::Warning(ADVICE_ON_DATE.into()));
     }
     let first = FirstRun { system, scenario: &scenario, run: &run };
     let checks: [(&str, &dyn Fn() -> CheckResult); 7] = [

@@ -42,6 +42,11 @@ impl Converter {
     /// `path` has the keys that lead to the value, with dots between them.
     fn value(&mut self, value: &Spanned<DeValue<'_>>, schema: &Value, path: &str) -> Value {
         let span = value.span();
+        if let DeValue::Datetime(date) = value.get_ref()
+            && schema["format"] == "date"
+        {
+            return self.string(&date.to_string(), span, schema, path);
+        }
         let kind = match value.get_ref() {
             DeValue::Table(_) => "object",
             other => other.type_str(),
@@ -96,6 +101,10 @@ impl Converter {
                     path,
                     "needs a time of up to an hour: a whole number above 0 with us, ms, s or min",
                 ),
+            },
+            Some("date") => match start_of_run_on(text) {
+                Some(time) => time.into(),
+                None => self.wrong(span, path, "needs a day from 1971 to 2099, as year-month-day"),
             },
             Some("word") if text.is_empty() || text.contains(char::is_whitespace) => {
                 self.wrong(span, path, "takes single words")
@@ -166,4 +175,21 @@ fn microseconds(text: &str) -> Option<u64> {
     let (number, unit) = text.split_at(text.find(|character: char| !character.is_ascii_digit())?);
     let (_, factor) = UNITS.iter().find(|(name, _)| *name == unit)?;
     number.parse::<u64>().ok()?.checked_mul(*factor).filter(|time| (1..=TIME_MAX).contains(time))
+}
+
+/// The microseconds from 1970 to 23:00 of a day. At that hour, a certificate that was made on the same day is valid already.
+fn start_of_run_on(day: &str) -> Option<u64> {
+    const DAYS_BEFORE_MONTH: [u64; 12] = [0, 31, 59, 90, 120, 151, 181, 212, 243, 273, 304, 334];
+    const HOUR: u64 = 3_600_000_000;
+    let DeValue::Datetime(parsed) = DeValue::parse(day).ok()?.into_inner() else { return None };
+    let date = parsed.date.filter(|date| parsed.time.is_none() && (1971..=2099).contains(&date.year))?;
+    let year = u64::from(date.year);
+    // In these years, each fourth is a leap year.
+    let leap_days = (year - 1969 + u64::from(2 < date.month)) / 4;
+    let days = 365 * (year - 1970)
+        + leap_days
+        + DAYS_BEFORE_MONTH[usize::from(date.month) - 1]
+        + u64::from(date.day)
+        - 1;
+    Some((24 * days + 23) * HOUR)
 }

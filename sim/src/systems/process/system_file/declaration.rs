@@ -15,7 +15,7 @@ pub(super) const BUILT_IN: [(&str, &str); 3] = [
 ];
 
 /// The revision of the protocol of servers that a host speaks.
-const REVISION: u64 = 3;
+const REVISION: u64 = 4;
 
 pub(super) fn of(keys: &Keys) -> Value {
     let host = &keys.host;

@@ -226,6 +226,7 @@ impl<R: Replica> World<'_, R> {
                 Call::Print { .. }
                     | Call::Fingerprint { .. }
                     | Call::PartOfWrite { .. }
+                    | Call::Machine { .. }
                     | Call::Assert { .. }
                     | Call::Report(ProcessReport::ChildEnd(_) | ProcessReport::Deadlock { .. })
             )
@@ -253,7 +254,7 @@ impl<R: Replica> World<'_, R> {
         if !effects.writes.is_empty() || !effects.sends.is_empty() {
             return Err(mistake(host, "a server has calls, and neither writes nor messages".into()));
         }
-        let (mut calls, mut whole_length) = (calls.into_iter().peekable(), None);
+        let (mut calls, mut whole_length) = (calls.into_iter(), None);
         while let Some(call) = calls.next() {
             // Only a recorded run has all lines of the log.
             if !matches!(call, Call::Print { .. } | Call::Fingerprint { .. } | Call::PartOfWrite { .. }) {
@@ -294,7 +295,11 @@ impl<R: Replica> World<'_, R> {
                 | Call::SetMode { .. }
                 | Call::Sync { .. }
                 | Call::SyncData { .. }
-                | Call::Install => self.file_call(host, call, whole_length.take(), calls.peek())?,
+                | Call::Install => {
+                    let next = calls.as_slice().iter().find(|next| !matches!(next, Call::Machine { .. }));
+                    self.file_call(host, call, whole_length.take(), next)?
+                }
+                Call::Machine { change } => self.machine_call(host, change).map(|()| Flow::GoesOn)?,
                 Call::Listen { .. }
                 | Call::StopListening { .. }
                 | Call::Connect { .. }

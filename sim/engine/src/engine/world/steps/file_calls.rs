@@ -121,7 +121,7 @@ impl<R: Replica> World<'_, R> {
         effects.for_each(|fault| self.counts.fault(fault.kind()));
     }
 
-    fn files(&mut self, node: usize) -> &mut ServerFiles {
+    pub(super) fn files(&mut self, node: usize) -> &mut ServerFiles {
         self.hosts[node].disk.files.as_mut().expect("the system is a server")
     }
 

@@ -12,6 +12,7 @@ mod background_work;
 pub(super) mod calls;
 mod packets;
 mod file_calls;
+mod machine_calls;
 mod client_hosts;
 mod memory;
 

@@ -84,7 +84,7 @@ impl<R: Replica> World<'_, R> {
     /// Boots the program of a node or a client, whose clock reads `local`. Its effects are left to the caller.
     pub(super) fn start_program(&mut self, id: HostId, seed: u64, version: Version, local: Instant) -> R {
         let config = config(&self.scenario, &self.declaration.capabilities, NodeId::new(id.number()), seed);
-        let start = if Self::MAY_BE_SERVER { self.host_start(id) } else { None };
+        let start = if Self::MAY_BE_SERVER { self.host_start(id, seed, local) } else { None };
         let boot = Boot {
             config: &config,
             founders: &self.founders,
@@ -111,7 +111,12 @@ impl<R: Replica> World<'_, R> {
     }
 
     /// What a new process finds; `None` if the system is no server.
-    fn host_start(&self, id: HostId) -> Option<HostStart> {
+    fn host_start(&mut self, id: HostId, seed: u64, local: Instant) -> Option<HostStart> {
+        let has_machine =
+            FaultKind::RealMachine.first_revision() <= Some(self.declaration.server.as_ref()?.revision);
+        let node = id.node().filter(|_| has_machine);
+        let machine =
+            node.map(|node| self.files(position(node)).machine.start_program(seed, local.0 / 1_000));
         let (Servers { limits, streams, members, .. }, design) =
             (self.servers.as_ref()?, self.declaration.server.as_ref()?);
         let host = id.node().map(|node| &self.hosts[position(node)]);
@@ -138,6 +143,7 @@ impl<R: Replica> World<'_, R> {
             start.members = members.nodes.iter().map(|node| HostId::from(*node)).collect();
         }
         start.joins = id.node().is_some_and(|node| members.joiners.contains(&node));
+        start.machine = machine;
         Some(start)
     }
 

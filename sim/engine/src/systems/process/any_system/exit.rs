@@ -113,11 +113,17 @@ impl FailureJson {
         let (panic, printed) = (fatal_panic(&writes, self.code), writes.concat());
         let lines = Vec::from_iter(printed.trim_end().lines());
         let last_lines = lines[lines.len().saturating_sub(LAST_LINES)..].join("\n");
+        // A sanitizer may abort after its finding, whose stacks say more than that of the abort.
+        let how = if panic.as_ref().is_some_and(|panic| panic.is_of_sanitizer) {
+            FailureKind::Exit
+        } else {
+            self.kind
+        };
         let source_line = match &panic {
-            Some(panic) if self.kind == FailureKind::Exit => panic.source_line.clone(),
+            Some(panic) if how == FailureKind::Exit => panic.source_line.clone(),
             _ => place_of_panic(&self.text),
         };
-        let (kind, text, place) = match (self.kind, panic) {
+        let (kind, text, place) = match (how, panic) {
             (FailureKind::Exit, None) => return None,
             (FailureKind::Exit, Some(panic)) => {
                 // A script that waits for a peer ends by an exception as often as it tries.

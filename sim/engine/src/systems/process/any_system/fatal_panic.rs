@@ -24,6 +24,7 @@ pub(super) struct FatalPanic {
     pub(super) source_line: Option<String>,
     /// Scripts end by an exception where other programs exit with 1.
     pub(super) is_exception: bool,
+    pub(super) is_of_sanitizer: bool,
 }
 
 pub(super) fn fatal_panic(writes: &[String], code: i64) -> Option<FatalPanic> {
@@ -37,6 +38,7 @@ pub(super) fn fatal_panic(writes: &[String], code: i64) -> Option<FatalPanic> {
             place,
             source_line: None,
             is_exception: false,
+            is_of_sanitizer: false,
         });
     }
     let mut found = panics(&lines).filter(|panic| panic.form != Form::GoLog);
@@ -52,7 +54,8 @@ pub(super) fn fatal_panic(writes: &[String], code: i64) -> Option<FatalPanic> {
     let panic = if is_consequence(&last) { found.find(is_cause).unwrap_or(last) } else { last };
     let is_exception = matches!(panic.form, Form::Python | Form::JavaThread { .. } | Form::Exception);
     let mut causes = panic.rest.iter().filter_map(|line| line.strip_prefix("Caused by: "));
-    let kind = if is_crash(panic.message) || is_exception && causes.any(is_crash) {
+    let is_of_sanitizer = panic.form == Form::Sanitizer;
+    let kind = if is_of_sanitizer || is_crash(panic.message) || is_exception && causes.any(is_crash) {
         EndKind::Crash
     } else if is_uncaught || !is_exception {
         EndKind::Panic
@@ -63,7 +66,7 @@ pub(super) fn fatal_panic(writes: &[String], code: i64) -> Option<FatalPanic> {
     let place = common_words(panic.message, panic.place.as_deref());
     let stack = panic.rest.iter().filter(|line| **line != panic.message);
     let text = stack.fold(panic.text(), |text, line| text + "\n" + line);
-    Some(FatalPanic { kind, text, place, source_line: panic.place, is_exception })
+    Some(FatalPanic { kind, text, place, source_line: panic.place, is_exception, is_of_sanitizer })
 }
 
 /// The libraries of C and C++ print one or two lines without a stack.
@@ -92,6 +95,7 @@ fn is_uncaught(panic: &PrintedPanic<'_>, writes: &[String], code: i64) -> bool {
                 && panic.rest.first().is_some_and(is_outermost)
                 && last_write.is_some_and(|write| write.starts_with(TRACEBACK))
         }
+        Form::Sanitizer => true,
         Form::GoLog => false,
     }
 }
@@ -109,7 +113,7 @@ fn is_last_output(panic: &PrintedPanic<'_>) -> bool {
         Form::Rust => others(&["note: ", "stack backtrace:"]) == 1,
         Form::Go => panic.rest.last().is_some_and(|line| line.starts_with('\t') && line.contains(".go:")),
         Form::JavaThread { .. } | Form::Exception => others(&["Caused by: ", "}"]) == 0,
-        Form::Assertion | Form::GoLog => false,
+        Form::Assertion | Form::GoLog | Form::Sanitizer => false,
     }
 }
 

@@ -8,6 +8,7 @@ mod syncs;
 pub(crate) mod loss;
 mod power_loss;
 mod damage;
+mod machine;
 
 #[cfg(test)]
 mod tests;
@@ -19,6 +20,8 @@ use crate::base::shared_sort::tree_of;
 use crate::base::time::Time;
 use crate::interface::host::{Call, FileKind, ROOT, StoredFile, StoredFileExt};
 use content::{Content, SECTOR, Sector};
+use machine::Machine;
+use seaworthy_protocol::machine::FileAttributes;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Range;
 
@@ -47,6 +50,10 @@ pub(crate) struct ServerFiles {
     pub(crate) effects: Vec<HostFault>,
     /// Durable renamings whose files get their data only with the next commit of the journal.
     early_renames: Vec<Entry>,
+    /// By the number of a file, which need not exist yet.
+    pub(crate) attributes: BTreeMap<u64, FileAttributes>,
+    /// The machine that has this disk.
+    pub(crate) machine: Machine,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -117,6 +124,8 @@ impl ServerFiles {
             faults: faults.to_vec(),
             effects: Vec::new(),
             early_renames: Vec::new(),
+            attributes: BTreeMap::new(),
+            machine: Machine::default(),
         }
     }
 
@@ -176,7 +185,7 @@ impl ServerFiles {
                 self.inodes.values_mut().for_each(|inode| inode.is_installed = true);
                 Ok(())
             }
-            _ => unreachable!("the caller passes only these calls"),
+            _ => Err("it changes no file and no name".into()),
         }
     }
 
@@ -208,6 +217,7 @@ impl ServerFiles {
             let (kind, mode, size) = (*kind, *mode, content.size);
             let mut stored = StoredFile::empty(file, kind, mode);
             (stored.size, stored.extents, stored.entries) = (size, content.extents(), entries.clone());
+            stored.attributes = self.attributes.get(&file).copied();
             stored
         };
         self.named_files().into_iter().map(stored).collect()
@@ -245,6 +255,13 @@ impl ServerFiles {
             }
         }
         named
+    }
+
+    /// No process runs, so nothing reaches a file without a name.
+    fn forget_unnamed(&mut self) {
+        let named = self.named_files();
+        self.inodes.retain(|file, _| named.contains(file));
+        self.attributes.retain(|file, _| named.contains(file));
     }
 
     fn inode(&mut self, file: u64) -> Result<&mut Inode, String> {

@@ -49,9 +49,9 @@ impl ServerFiles {
                 losses.kinds.torn |= is_torn;
             }
         }
-        let named = self.named_files();
-        self.inodes.retain(|file, _| named.contains(file));
-        for directory in named {
+        self.forget_unnamed();
+        self.machine.lose_power();
+        for directory in self.named_files() {
             for (name, file) in self.inodes[&directory].cached.entries.clone() {
                 self.known(file).place = (directory, name);
             }

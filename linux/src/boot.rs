@@ -1,0 +1,128 @@
+//! What a start of the host takes from its machine: the host faults that the kernel carries out, the uptime and the process ids.
+
+use crate::clock::SECOND;
+use crate::kernel::Kernel;
+use crate::process::Pid;
+use crate::protocol::Start;
+use crate::random::Random;
+use seaworthy_protocol::host::Call;
+use seaworthy_protocol::machine::MachineChange;
+use std::ops::Range;
+
+/// The uptime at the beginning of a run.
+const UPTIME: u64 = 1_000 * SECOND;
+/// The same with [`HostFault::DistinctHosts`]. It reaches beyond 2^32 milliseconds.
+const DISTINCT_UPTIMES: Range<u64> = UPTIME..60 * 86_400 * SECOND;
+/// The uptime at which a machine that boots starts its server.
+const BOOT_TIMES: Range<u64> = 5 * SECOND..30 * SECOND;
+
+const FIRST_PID: Pid = 100;
+/// The ids that a real machine has reached when it starts its server.
+const DISTINCT_FIRST_PIDS: Range<u64> = 300..20_000;
+
+/// Those of the machine, as `docs/hosts.md` describes them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum HostFault {
+    RealMachine,
+    Leftovers,
+    UptimeReset,
+    DistinctHosts,
+    SmallBuffers,
+    CoarseFileTimes,
+    ReusedInodes,
+}
+
+impl HostFault {
+    fn name(self) -> &'static str {
+        match self {
+            Self::RealMachine => "real_machine",
+            Self::Leftovers => "leftovers",
+            Self::UptimeReset => "uptime_reset",
+            Self::DistinctHosts => "distinct_hosts",
+            Self::SmallBuffers => "small_buffers",
+            Self::CoarseFileTimes => "coarse_file_times",
+            Self::ReusedInodes => "reused_inodes",
+        }
+    }
+}
+
+#[derive(Debug)]
+pub(crate) struct Boot {
+    faults: Vec<&'static str>,
+    met: Vec<HostFault>,
+    /// Whether the simulator keeps the machine. The host of a client never starts again.
+    is_kept: bool,
+    /// Gives `boot_id`.
+    pub(crate) seed: u64,
+    /// Gives the order of the names in a directory.
+    pub(crate) listing_seed: u64,
+    /// What the monotonic clock adds to the time of the run. It wraps round for a machine that has booted during the run.
+    pub(crate) monotonic_base: u64,
+    /// The first process gets the next id.
+    pub(crate) last_pid: Pid,
+}
+
+impl Boot {
+    pub(crate) fn new(start: &Start) -> Self {
+        let (machine, has) =
+            (start.host.machine.as_ref(), |fault: HostFault| start.host.faults.contains(&fault.name()));
+        let (is_real, is_distinct) = (has(HostFault::RealMachine), has(HostFault::DistinctHosts));
+        let machine_seed = machine.map_or(start.seed, |machine| machine.seed);
+        let seed = machine.filter(|_| is_real).map_or(start.seed, |machine| machine.boot_seed);
+        let draw = |seed, stream, range: Range<u64>| {
+            range.start + Random::new(seed, stream).below(range.end - range.start)
+        };
+        let reboot = machine.and_then(|machine| Some((machine.boot_seed, machine.rebooted_at?)));
+        let monotonic_base = match reboot.filter(|_| has(HostFault::UptimeReset)) {
+            Some((seed, microseconds)) => draw(seed, "uptime", BOOT_TIMES).wrapping_sub(microseconds * 1_000),
+            None if is_distinct => draw(machine_seed, "uptime", DISTINCT_UPTIMES),
+            None => UPTIME,
+        };
+        let first_pid = if is_real || is_distinct {
+            draw(seed, "process ids", DISTINCT_FIRST_PIDS) as Pid
+        } else {
+            FIRST_PID
+        };
+        Self {
+            faults: start.host.faults.clone(),
+            met: Vec::new(),
+            is_kept: machine.is_some(),
+            seed,
+            listing_seed: if is_distinct { machine_seed } else { 0 },
+            monotonic_base,
+            last_pid: machine.and_then(|machine| machine.last_process_id).unwrap_or(first_pid - 1),
+        }
+    }
+
+    pub(crate) fn has(&self, fault: HostFault) -> bool {
+        self.faults.contains(&fault.name())
+    }
+
+    /// Whether a later start can find what this fault keeps.
+    pub(crate) fn keeps(&self, fault: HostFault) -> bool {
+        self.is_kept && self.has(fault)
+    }
+}
+
+impl Kernel {
+    /// Reports the faults that each program of this start meets.
+    pub(crate) fn meet_faults_of_start(&mut self, start: &Start) {
+        self.meet(HostFault::RealMachine);
+        self.meet(HostFault::DistinctHosts);
+        if start.host.machine.as_ref().is_some_and(|machine| machine.rebooted_at.is_some()) {
+            self.meet(HostFault::UptimeReset);
+        }
+    }
+
+    /// Tells the simulator that a fault has had an effect, if the run has that fault.
+    pub(crate) fn meet(&mut self, fault: HostFault) {
+        if self.boot.has(fault) && !self.boot.met.contains(&fault) {
+            self.boot.met.push(fault);
+            self.report(MachineChange::MetFault(fault.name().into()));
+        }
+    }
+
+    pub(crate) fn report(&mut self, change: MachineChange) {
+        self.output.call(&Call::Machine { change });
+    }
+}

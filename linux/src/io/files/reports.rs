@@ -1,0 +1,111 @@
+//! Tells the simulator of the changes of the files that it keeps.
+
+use super::content::Content;
+use super::inode::{Body, Inode, Name, Times};
+use super::volume::{Volume, VolumeKind};
+use crate::boot::HostFault;
+use crate::kernel::Kernel;
+use crate::outcome::{Result, unsupported};
+use seaworthy_protocol::host::{Call, FileKind};
+use seaworthy_protocol::machine::{FileAttributes, MachineChange};
+use std::ops::Range;
+
+/// Large contents are copied in parts of this size.
+pub(in crate::io) const PART_SIZE: usize = 1 << 20;
+
+impl Volume {
+    pub(super) fn report(&self, kernel: &mut Kernel, call: Call) {
+        match self.kept_as.get() {
+            Some(mount) => {
+                kernel.report(MachineChange::InMemory { mount: mount.into(), call: Box::new(call) })
+            }
+            None => kernel.output.call(&call),
+        }
+    }
+
+    /// A name as the simulator has it. No report shows a name in memory, so there each byte can be a character.
+    pub(super) fn stored_name(&self, name: &[u8]) -> Result<String> {
+        match self.kind {
+            VolumeKind::Disk => String::from_utf8(name.into())
+                .map_err(|_| unsupported("a name below /data that is not UTF-8")),
+            _ => Ok(name.iter().copied().map(char::from).collect()),
+        }
+    }
+
+    /// The inverse of [`stored_name`](Self::stored_name).
+    pub(super) fn loaded_name(&self, name: &str) -> Name {
+        match self.kind {
+            VolumeKind::Disk => name.into(),
+            _ => name.chars().map(|character| character as u8).collect(),
+        }
+    }
+}
+
+/// The protocol has no kind for a pipe or a socket, so those are files whose mode says what they are.
+pub(super) fn stored_mode(inode: &Inode) -> (FileKind, u32) {
+    let permissions = inode.mode.get() & !libc::S_IFMT;
+    match inode.kind() {
+        libc::S_IFREG => (FileKind::File, permissions),
+        libc::S_IFDIR => (FileKind::Directory, permissions),
+        libc::S_IFLNK => (FileKind::Symlink, permissions),
+        _ => (FileKind::File, inode.mode.get()),
+    }
+}
+
+pub(super) fn report_attributes(kernel: &mut Kernel, inode: &Inode) {
+    let Some(file) = inode.stored.get().filter(|_| kernel.boot.keeps(HostFault::RealMachine)) else { return };
+    let Times { accessed, modified, changed, created } = inode.times.get();
+    let mut attributes = FileAttributes::default();
+    (attributes.inode, attributes.times) = (inode.shown_number, [accessed, modified, changed, created]);
+    kernel.report(MachineChange::Attributes {
+        mount: inode.volume.kept_as.get().map(Into::into),
+        file,
+        attributes,
+    });
+}
+
+/// Reports a new name. A file that the simulator does not know gets the number from `number`, and is reported with its content.
+pub(super) fn report_name(
+    kernel: &mut Kernel,
+    directory: u64,
+    name: &[u8],
+    inode: &Inode,
+    number: impl FnOnce() -> u64,
+) -> Result<()> {
+    let (volume, name) = (&inode.volume, inode.volume.stored_name(name)?);
+    if let Some(file) = inode.stored.get() {
+        volume.report(kernel, Call::Link { directory, name, file });
+        return Ok(());
+    }
+    let (file, (kind, mode)) = (number(), stored_mode(inode));
+    inode.stored.set(Some(file));
+    report_attributes(kernel, inode);
+    volume.report(kernel, Call::Create { directory, name, file, kind, mode });
+    match &inode.body {
+        Body::Link(target) => volume.report(kernel, Call::Write { file, offset: 0, data: target.to_vec() }),
+        Body::File(content) if 0 < inode.size() => {
+            let content = content.borrow();
+            volume.report(kernel, Call::Resize { file, size: content.size() });
+            for part in content.written_parts(&(0..content.size())) {
+                report_bytes(kernel, inode, &content, part)?;
+            }
+        }
+        _ => {}
+    }
+    Ok(())
+}
+
+/// Reports what these bytes of a file are.
+pub(super) fn report_bytes(
+    kernel: &mut Kernel,
+    inode: &Inode,
+    content: &Content,
+    bytes: Range<u64>,
+) -> Result<()> {
+    let Some(file) = inode.stored.get() else { return Ok(()) };
+    for offset in bytes.clone().step_by(PART_SIZE) {
+        let data = content.read(offset, PART_SIZE.min((bytes.end - offset) as usize))?;
+        inode.volume.report(kernel, Call::Write { file, offset, data });
+    }
+    Ok(())
+}

@@ -1,0 +1,39 @@
+//! The times of files.
+
+use super::inode::{Inode, Times};
+use super::reports::report_attributes;
+use crate::boot::HostFault;
+use crate::kernel::Kernel;
+
+/// The tick of a Linux with 250 Hz, in nanoseconds.
+const TICK: u64 = 4_000_000;
+
+/// The time that a file gets if it changes now.
+pub(in crate::io) fn file_time(kernel: &mut Kernel) -> i64 {
+    let now = kernel.clock.wall();
+    if !kernel.boot.has(HostFault::CoarseFileTimes) {
+        return now as i64;
+    }
+    kernel.meet(HostFault::CoarseFileTimes);
+    (now - now % TICK) as i64
+}
+
+impl Inode {
+    /// Notes a change of its content. It comes before the report of that change, after which the process may be killed.
+    pub(in crate::io) fn touch(&self, kernel: &mut Kernel) {
+        let now = file_time(kernel);
+        self.set_times(kernel, Times { modified: now, changed: now, ..self.times.get() });
+    }
+
+    /// Notes a change of its names or permissions.
+    pub(in crate::io) fn touch_status(&self, kernel: &mut Kernel) {
+        let changed = file_time(kernel);
+        self.set_times(kernel, Times { changed, ..self.times.get() });
+    }
+
+    pub(in crate::io) fn set_times(&self, kernel: &mut Kernel, times: Times) {
+        if self.times.replace(times) != times {
+            report_attributes(kernel, self);
+        }
+    }
+}

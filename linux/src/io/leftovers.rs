@@ -1,0 +1,88 @@
+//! What a killed program leaves in the memory of its machine: files, and segments of System V.
+//!
+//! A kill can come between any two calls. So the simulator hears of each change at once, as it does for the disk.
+
+use super::files::inode::{Body, Inode};
+use super::files::paths::{Place, find};
+use super::files::{changes, disk, mappings};
+use super::pseudo_files::IN_MEMORY;
+use crate::boot::HostFault;
+use crate::kernel::Kernel;
+use crate::memory::MappedFile;
+use crate::outcome::Result;
+use seaworthy_protocol::host::{HostStart, ROOT};
+use std::rc::Rc;
+
+/// Stands for the path of the directory of segments.
+const SEGMENTS: &str = "segments";
+
+/// Fills the volumes in memory, and lets them report their changes.
+pub(super) fn load(kernel: &mut Kernel, host: &HostStart) -> Result<()> {
+    // A directory without a name counts as removed.
+    segments(kernel).names.set(1);
+    let Some(machine) = host.machine.as_ref().filter(|_| kernel.boot.has(HostFault::Leftovers)) else {
+        return Ok(());
+    };
+    let mut tops = vec![(SEGMENTS, segments(kernel))];
+    for mount in IN_MEMORY {
+        tops.push((mount.path, find(kernel, kernel.io.root(), mount.path.as_bytes(), true)?));
+    }
+    for (mount, top) in tops.into_iter().filter(|(_, top)| top.volume.is_writable()) {
+        top.volume.kept_as.set(Some(mount));
+        top.stored.set(Some(ROOT));
+        let files = machine.memory.get(mount).map_or(&[][..], Vec::as_slice);
+        disk::load_below(kernel, &top, files)?;
+        if 1 < files.len() {
+            kernel.meet(HostFault::Leftovers);
+        }
+    }
+    Ok(())
+}
+
+fn segments(kernel: &Kernel) -> Rc<Inode> {
+    Rc::clone(&kernel.io.fixed().segments)
+}
+
+/// A segment of System V that has not been removed.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct SegmentFile {
+    pub(crate) id: i32,
+    pub(crate) key: i32,
+    pub(crate) mode: u32,
+    pub(crate) size: u64,
+}
+
+impl SegmentFile {
+    pub(crate) fn all(kernel: &Kernel) -> Result<Vec<Self>> {
+        let of_entry = |(name, inode): (&Vec<u8>, &Rc<Inode>)| {
+            let [id, key] = bytemuck::pod_read_unaligned(name);
+            Self { id, key, mode: inode.mode.get() & 0o777, size: inode.size() }
+        };
+        Ok(segments(kernel).directory()?.entries.borrow().iter().map(of_entry).collect())
+    }
+
+    pub(crate) fn create(kernel: &mut Kernel, key: i32, mode: u32, size: u64) -> Result<Self> {
+        let volume = Rc::clone(&segments(kernel).volume);
+        let segment = Self { id: volume.next_number.get() as i32, key, mode, size };
+        let inode =
+            changes::create(kernel, &segment.place(kernel), libc::S_IFREG | mode, Body::empty_file(&volume))?;
+        changes::resize(kernel, &inode, size).map(|()| segment)
+    }
+
+    pub(crate) fn map(self, kernel: &mut Kernel) -> Result<Rc<MappedFile>> {
+        let inode = self.place(kernel).existing()?;
+        inode.place.replace((None, format!("/SYSV{:08x} (deleted)", self.key).into_bytes()));
+        mappings::map(kernel, &inode, None)
+    }
+
+    pub(crate) fn remove(self, kernel: &mut Kernel) -> Result<()> {
+        changes::remove(kernel, &self.place(kernel), false)
+    }
+
+    /// Its name is the bytes of its id and its key.
+    fn place(self, kernel: &Kernel) -> Place {
+        let (directory, name) = (segments(kernel), bytemuck::bytes_of(&[self.id, self.key]).to_vec());
+        let inode = directory.directory().ok().and_then(|body| body.entries.borrow().get(&name).cloned());
+        Place { directory, name, inode, ends_in_slash: false }
+    }
+}

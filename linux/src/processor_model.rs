@@ -1,0 +1,158 @@
+//! The one processor that programs see on every real machine: x86-64-v3 with AES, like a Haswell of Intel.
+//!
+//! It has no feature whose results do not repeat, such as `rdrand` or transactional memory.
+
+use std::arch::x86_64::{__cpuid_count, CpuidResult};
+
+/// `eax`, `ebx`, `ecx` and `edx`.
+type Answer = [u32; 4];
+
+const VENDOR: &str = "GenuineIntel";
+const NAME: &str = "Virtual processor @ 2.00GHz";
+const FAMILY: u32 = 6;
+const MODEL: u32 = 60;
+const STEPPING: u32 = 1;
+const CACHE_LINE: u32 = 64;
+const PHYSICAL_BITS: u32 = 46;
+const VIRTUAL_BITS: u32 = 48;
+
+/// The first of the extended leaves.
+const EXTENDED: u32 = 0x8000_0000;
+
+/// The type (data, code or both), the level and the KiB of each cache. All have 8 ways.
+const CACHES: [(u32, u32, u32); 4] = [(1, 1, 32), (2, 1, 32), (3, 2, 256), (3, 3, 4096)];
+
+/// The size and the offset of the components 2 to 7 of `xsave`. That instruction writes what the real processor has, so a program
+/// must reserve room for features that it does not see.
+const SAVED_COMPONENTS: [[u32; 2]; 6] =
+    [[256, 576], [64, 960], [64, 1024], [64, 1088], [512, 1152], [1024, 1664]];
+/// The most that `xsave` writes on any processor, which is with AMX.
+const SAVED_SIZE: u32 = 11_008;
+
+/// Bits in one register of an answer, with their names in `/proc/cpuinfo`. Linux does not show those without a name.
+struct Features {
+    leaf: (u32, u32),
+    register: usize,
+    bits: &'static [(u32, &'static str)],
+    /// Whether the real processor must have them too.
+    are_real: bool,
+}
+
+#[rustfmt::skip]
+const FEATURES: [Features; 9] = [
+    Features { leaf: (1, 0), register: 3, are_real: true, bits: &[
+        (0, "fpu"), (4, "tsc"), (8, "cx8"), (15, "cmov"), (19, "clflush"), (23, "mmx"), (24, "fxsr"), (25, "sse"), (26, "sse2"),
+    ] },
+    Features { leaf: (EXTENDED + 1, 0), register: 3, are_real: true, bits: &[(11, "syscall"), (20, "nx"), (27, "rdtscp"), (29, "lm")] },
+    Features { leaf: (1, 0), register: 2, are_real: true, bits: &[
+        (0, "pni"), (1, "pclmulqdq"), (9, "ssse3"), (12, "fma"), (13, "cx16"), (19, "sse4_1"), (20, "sse4_2"), (22, "movbe"),
+        (23, "popcnt"), (25, "aes"), (26, "xsave"), (27, ""), (28, "avx"), (29, "f16c"),
+    ] },
+    Features { leaf: (EXTENDED + 1, 0), register: 2, are_real: true, bits: &[(0, "lahf_lm"), (5, "abm")] },
+    Features { leaf: (7, 0), register: 1, are_real: true, bits: &[(3, "bmi1"), (5, "avx2"), (8, "bmi2")] },
+    Features { leaf: (0xd, 1), register: 0, are_real: true, bits: &[(1, "xsavec")] },
+    Features { leaf: (1, 0), register: 3, are_real: false, bits: &[(28, "ht")] },
+    Features { leaf: (7, 0), register: 1, are_real: false, bits: &[(9, "erms")] },
+    Features { leaf: (EXTENDED + 7, 0), register: 3, are_real: false, bits: &[(8, "constant_tsc nonstop_tsc")] },
+];
+
+#[derive(Debug)]
+pub(crate) struct Model {
+    cores: u32,
+    /// For each row of [`FEATURES`], the bits that programs see. An old real processor lacks some.
+    present: [u32; FEATURES.len()],
+}
+
+impl Model {
+    /// It asks the real processor, so `cpuid` must not trap yet.
+    pub(crate) fn new(cores: u32) -> Self {
+        let present = FEATURES.map(|Features { leaf: (leaf, subleaf), register, bits, are_real }| {
+            let CpuidResult { eax, ebx, ecx, edx } = __cpuid_count(leaf, subleaf);
+            let possible = if are_real { [eax, ebx, ecx, edx][register] } else { u32::MAX };
+            bits.iter().map(|(bit, _)| 1 << bit).sum::<u32>() & possible
+        });
+        Self { cores, present }
+    }
+
+    pub(crate) fn cpuid(&self, leaf: u32, subleaf: u32) -> Answer {
+        // For the other leaves, programs leave anything in `ecx`.
+        let subleaf = if matches!(leaf, 4 | 7 | 0xb | 0xd) { subleaf } else { 0 };
+        let mut answer = self.without_features(leaf, subleaf);
+        for (features, bits) in
+            FEATURES.iter().zip(self.present).filter(|(features, _)| features.leaf == (leaf, subleaf))
+        {
+            answer[features.register] |= bits;
+        }
+        answer
+    }
+
+    fn without_features(&self, leaf: u32, subleaf: u32) -> Answer {
+        let cores = self.cores;
+        match (leaf, subleaf) {
+            (0, _) => [0xd, word_of(VENDOR, 0), word_of(VENDOR, 2), word_of(VENDOR, 1)],
+            (1, _) => [
+                (MODEL >> 4) << 16 | FAMILY << 8 | (MODEL & 15) << 4 | STEPPING,
+                cores << 16 | (CACHE_LINE / 8) << 8,
+                0,
+                0,
+            ],
+            // Its one descriptor refers to leaf 4.
+            (2, _) => [0xff01, 0, 0, 0],
+            (4, 0..4) => {
+                let (kind, level, size) = CACHES[subleaf as usize];
+                let users = if level == 3 { cores } else { 1 };
+                let sets = (size << 10) / CACHE_LINE / 8;
+                [
+                    (cores - 1) << 26 | (users - 1) << 14 | 1 << 8 | level << 5 | kind,
+                    7 << 22 | (CACHE_LINE - 1),
+                    sets - 1,
+                    0,
+                ]
+            }
+            // Each core has one thread, and all are in one package.
+            (0xb, 0) => [0, 1, 0x100, 0],
+            (0xb, 1) => [cores.next_power_of_two().ilog2(), cores, 0x201, 0],
+            (0xd, 0) => [0b111, SAVED_SIZE, SAVED_SIZE, 0],
+            (0xd, 1) => [0, SAVED_SIZE, 0, 0],
+            (0xd, 2..8) => {
+                let [size, offset] = SAVED_COMPONENTS[subleaf as usize - 2];
+                [size, offset, 0, 0]
+            }
+            (EXTENDED, _) => [EXTENDED + 8, 0, 0, 0],
+            (0x8000_0002..=0x8000_0004, _) => {
+                [0, 1, 2, 3].map(|register| word_of(NAME, 4 * (leaf - EXTENDED - 2) + register))
+            }
+            (0x8000_0006, _) => [0, 0, CACHES[2].2 << 16 | 6 << 12 | CACHE_LINE, 0],
+            (0x8000_0008, _) => [VIRTUAL_BITS << 8 | PHYSICAL_BITS, 0, 0, 0],
+            _ => [0; 4],
+        }
+    }
+
+    /// The file `/proc/cpuinfo`.
+    pub(crate) fn description(&self) -> String {
+        let names = FEATURES.iter().zip(self.present).flat_map(|(features, present)| {
+            features
+                .bits
+                .iter()
+                .filter(move |(bit, name)| present >> bit & 1 == 1 && !name.is_empty())
+                .map(|(_, name)| *name)
+        });
+        let (flags, cores, cache) = (Vec::from_iter(names).join(" "), self.cores, CACHES[3].2);
+        let describe = |number| {
+            format!(
+                "processor\t: {number}\nvendor_id\t: {VENDOR}\ncpu family\t: {FAMILY}\nmodel\t\t: {MODEL}\nmodel name\t: {NAME}\n\
+                 stepping\t: {STEPPING}\ncpu MHz\t\t: 2000.000\ncache size\t: {cache} KB\nphysical id\t: 0\nsiblings\t: {cores}\n\
+                 core id\t\t: {number}\ncpu cores\t: {cores}\nflags\t\t: {flags}\nbogomips\t: 4000.00\nclflush size\t: {CACHE_LINE}\n\
+                 cache_alignment\t: {CACHE_LINE}\naddress sizes\t: {PHYSICAL_BITS} bits physical, {VIRTUAL_BITS} bits virtual\n\n"
+            )
+        };
+        (0..cores).map(describe).collect()
+    }
+}
+
+/// Four bytes of a text, which goes on with zeros.
+fn word_of(text: &str, index: u32) -> u32 {
+    u32::from_le_bytes(std::array::from_fn(|byte| {
+        text.as_bytes().get(4 * index as usize + byte).copied().unwrap_or(0)
+    }))
+}

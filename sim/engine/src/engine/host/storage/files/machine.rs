@@ -1,0 +1,59 @@
+//! What the machine of a node keeps in memory between two starts of its program. A node with a blank disk has a new machine.
+
+use super::{ROOT, ServerFiles};
+use crate::base::time::Time;
+use crate::interface::host::Call;
+use seaworthy_protocol::machine::MachineStart;
+use std::collections::BTreeMap;
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Machine {
+    /// That of its first start.
+    seed: Option<u64>,
+    /// `None` while it has no power.
+    boot_seed: Option<u64>,
+    rebooted_at: Option<u64>,
+    pub(crate) last_process_id: Option<i32>,
+    /// By the place at which each is mounted.
+    memory: BTreeMap<String, ServerFiles>,
+}
+
+impl Machine {
+    /// Boots it unless it runs. `seed` is that of a start, at which the clock of the host reads `microseconds`.
+    pub(crate) fn start_program(&mut self, seed: u64, microseconds: u64) -> MachineStart {
+        // The protocol's numbers are below 2^53.
+        let seed = seed % (1 << 53);
+        if self.seed.is_some() && self.boot_seed.is_none() {
+            self.rebooted_at = Some(microseconds);
+        }
+        let mut start = MachineStart::default();
+        (start.seed, start.boot_seed) = (*self.seed.get_or_insert(seed), *self.boot_seed.get_or_insert(seed));
+        (start.rebooted_at, start.last_process_id) = (self.rebooted_at, self.last_process_id);
+        for (mount, files) in &mut self.memory {
+            files.forget_unnamed();
+            files.next_file = files.inodes.keys().next_back().unwrap_or(&ROOT) + 1;
+            start.memory.insert(mount.clone(), files.list());
+        }
+        start
+    }
+
+    pub(super) fn lose_power(&mut self) {
+        *self = Self { seed: self.seed, ..Self::default() };
+    }
+
+    pub(crate) fn files_at(&mut self, mount: String) -> &mut ServerFiles {
+        self.memory.entry(mount).or_insert_with(|| ServerFiles::new(false, &[]))
+    }
+
+    /// Changes a file or a name in memory. The error says why the call makes no sense.
+    pub(crate) fn change(&mut self, mount: String, call: &Call) -> Result<(), String> {
+        let files = self.files_at(mount);
+        files.change(Time::ZERO, call)?;
+        // Nothing of it ever becomes durable.
+        files.journal.clear();
+        if let Call::Write { file, .. } = call {
+            files.known(*file).dirty.clear();
+        }
+        Ok(())
+    }
+}

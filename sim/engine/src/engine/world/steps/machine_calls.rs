@@ -1,0 +1,46 @@
+//! Carries out the calls with which a kernel reports on its machine.
+
+use super::calls::mistake;
+use super::{Stop, World};
+use crate::engine::host::position;
+use crate::interface::host::HostId;
+use crate::interface::replica::Replica;
+use seaworthy_protocol::machine::MachineChange;
+
+impl<R: Replica> World<'_, R> {
+    #[deny(clippy::wildcard_enum_match_arm)]
+    pub(super) fn machine_call(&mut self, host: HostId, change: MachineChange) -> Result<(), Stop> {
+        let node =
+            || host.node().map(position).ok_or_else(|| mistake(host, "only a node starts again".into()));
+        match change {
+            MachineChange::ProcessId(id) => self.files(node()?).machine.last_process_id = Some(id),
+            MachineChange::Attributes { mount, file, attributes } => {
+                let disk = self.files(node()?);
+                let files = match mount {
+                    Some(mount) => disk.machine.files_at(mount),
+                    None => disk,
+                };
+                files.attributes.insert(file, attributes);
+            }
+            MachineChange::InMemory { mount, call } => {
+                self.files(node()?).machine.change(mount, &call).map_err(|text| mistake(host, text))?;
+            }
+            MachineChange::MetFault(name) => {
+                let mut kinds = self.scenario.host_faults.iter().map(|fault| fault.kind());
+                let kind = kinds.find(|kind| kind.name() == name);
+                self.counts
+                    .fault(kind.ok_or_else(|| mistake(host, format!("the run has no host fault {name:?}")))?);
+            }
+            MachineChange::SyncErrorReported => {
+                let times = &mut self.hosts[node()?].process.fault_times;
+                times
+                    .since_failed_sync(self.now)
+                    .ok_or_else(|| mistake(host, "no sync has failed".into()))?;
+                // The time in which the program may give up begins when it gets the error.
+                times.on_failed_sync(self.now);
+            }
+            _ => unreachable!("the lint demands an arm for each variant"),
+        }
+        Ok(())
+    }
+}

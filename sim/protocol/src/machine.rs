@@ -1,0 +1,64 @@
+//! What the simulator keeps of a node's machine between two starts of its program, from revision 4 on.
+
+use crate::host::StoredFile;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// The machine on which the program of a node starts.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct MachineStart {
+    /// The same until the node gets a blank disk.
+    pub seed: u64,
+    /// The same until the next power loss.
+    pub boot_seed: u64,
+    /// The `now` of the first start after the last power loss, if there was one.
+    pub rebooted_at: Option<u64>,
+    /// That of the last [`MachineChange::ProcessId`] since the machine has booted.
+    pub last_process_id: Option<i32>,
+    /// The files of each file system in memory, as [`MachineChange::InMemory`] has left them.
+    pub memory: BTreeMap<String, Vec<StoredFile>>,
+}
+
+/// What `stat` shows of a file besides its kind, permissions and size. The simulator only stores it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct FileAttributes {
+    /// Its `st_ino`.
+    pub inode: u64,
+    /// When it was accessed, modified, changed and created, in nanoseconds since 1970.
+    pub times: [i64; 4],
+}
+
+/// A part of [`Call::Machine`](crate::host::Call::Machine). No fault aims at one, and the trace has no line for it.
+#[allow(missing_docs)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum MachineChange {
+    /// A new process or thread has got this id.
+    ProcessId(i32),
+    /// The attributes of a file of the disk, or of the file system in memory at `mount`. They come before the call that changes
+    /// them, also before the file is created, and are durable at once.
+    Attributes {
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        mount: Option<String>,
+        file: u64,
+        attributes: FileAttributes,
+    },
+    /// A change of a file or a name in the file system in memory at `mount`, which begins with only a root directory. New files
+    /// have higher numbers than those of the start.
+    InMemory { mount: String, call: Box<crate::host::Call> },
+    /// The program has met the host fault of this name, which it carries out itself.
+    MetFault(String),
+    /// A further open file has got the error of a sync that has failed.
+    SyncErrorReported,
+}
+
+/// The mark of a run in which a program has logged that a certificate is not valid at the date of its host.
+pub const CERTIFICATE_OUT_OF_DATE: &str = "a certificate is not valid at the `date` of its host";
+
+/// What a report says about that mark.
+pub const ADVICE_ON_DATE: &str = "A program has logged that a certificate has expired, or is not valid yet. A host does not have today's \
+    date: it is 2030-07-23 there, unless the key `date` of the system file names another day.";
