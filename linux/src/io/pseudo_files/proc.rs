@@ -6,6 +6,7 @@ use crate::io::calls::control::PIPE_SIZE_MAX;
 use crate::io::files::inode::Inode;
 use crate::io::sockets::bindings::EPHEMERAL_PORTS;
 use crate::io::sockets::interfaces::interfaces;
+use crate::io::sockets::listing;
 use crate::kernel::Kernel;
 use crate::machine::{MEMORY_SIZE, RELEASE};
 use std::rc::Rc;
@@ -60,6 +61,9 @@ pub(super) fn add_files(kernel: &mut Kernel, proc: &Rc<Inode>, seed: u64) {
     add_text(kernel, proc, "meminfo", memory);
     add_text(kernel, proc, "stat", statistics);
     add_text(kernel, proc, "net/dev", traffic);
+    for (path, table) in listing::TABLES {
+        add_text(kernel, proc, path, table);
+    }
     add_text(kernel, proc, "loadavg", |kernel: &mut Kernel| {
         format!("0.00 0.00 0.00 1/{} {}\n", kernel.threads.len(), kernel.last_pid)
     });

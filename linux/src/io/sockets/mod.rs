@@ -12,6 +12,7 @@ pub(super) mod interfaces;
 mod datagrams;
 mod endpoint;
 pub(super) mod events;
+pub(super) mod listing;
 pub(crate) mod setup_calls;
 pub(crate) mod option_calls;
 pub(crate) mod message_calls;

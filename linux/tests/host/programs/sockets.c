@@ -8,6 +8,7 @@
 #include <poll.h>
 #include <sys/ioctl.h>
 #include <sys/sendfile.h>
+#include <sys/stat.h>
 #include <sys/un.h>
 
 #define AT(address) (struct sockaddr *)&(address), sizeof(address)
@@ -179,4 +180,32 @@ CASE(interfaces) {
     if (list->ifa_flags & IFF_LOOPBACK && list->ifa_addr && list->ifa_addr->sa_family == AF_INET)
       printf("%s %s\n", list->ifa_name, inet_ntoa(((struct sockaddr_in *)list->ifa_netmask)->sin_addr));
   SHOW(if_nametoindex("lo")), puts(if_indextoname(1, bytes)), SHOW(if_nametoindex("none") ?: -1U);
+}
+
+// Prints the line of a table in /proc/net that has this socket, without its ports.
+static void show_listed(const char *table, int fd) {
+  struct stat status;
+  char line[400], local[40], remote[40];
+  unsigned port, state, unread;
+  unsigned long inode;
+  FILE *file = fopen(table, "r");
+  fstat(fd, &status);
+  while (fgets(line, sizeof line, file)) {
+    int fields = sscanf(line, "%*d: %39[^:]:%x %39[^:]:%*x %x %*x:%x %*s %*s %*d %*d %lu", local, &port, remote, &state, &unread, &inode);
+    if (fields == 6 && inode == status.st_ino) {
+      printf("%s %s, bound %d, state %u, unread %u\n", local, remote, port == ntohs(here.sin_port), state, unread);
+      break;
+    }
+  }
+  fclose(file);
+}
+
+CASE(proc_lists_sockets) {
+  int listener = bound(SOCK_STREAM);
+  show_listed("/proc/net/tcp", listener), listen(listener, 9), show_listed("/proc/net/tcp", listener);
+  show_listed("/proc/net/udp", bound(SOCK_DGRAM));
+  connect_ends();
+  SHOW(write(ends[0], "abc", 3));
+  events_of(ends[1], POLLIN);
+  show_listed("/proc/net/tcp", ends[0]), show_listed("/proc/net/tcp", ends[1]);
 }

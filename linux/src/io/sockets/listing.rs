@@ -1,0 +1,103 @@
+//! The tables of sockets in `/proc/net`, which `ss`, `netstat` and `lsof` read.
+
+use super::address::{Family, SocketAddress};
+use super::socket::{Kind, Socket, State};
+use crate::kernel::Kernel;
+use crate::machine::USER;
+use std::collections::BTreeMap;
+use std::net::{IpAddr, SocketAddr};
+use std::rc::Rc;
+
+type Describe = fn(&mut Kernel) -> String;
+
+pub(in crate::io) const TABLES: [(&str, Describe); 7] = [
+    ("net/tcp", |kernel| of_internet(kernel, Family::Ipv4, Kind::Stream)),
+    ("net/tcp6", |kernel| of_internet(kernel, Family::Ipv6, Kind::Stream)),
+    ("net/udp", |kernel| of_internet(kernel, Family::Ipv4, Kind::Datagrams)),
+    ("net/udp6", |kernel| of_internet(kernel, Family::Ipv6, Kind::Datagrams)),
+    ("net/raw", |_| INTERNET_HEADER.into()),
+    ("net/raw6", |_| INTERNET_HEADER.into()),
+    ("net/unix", of_unix),
+];
+
+const INTERNET_HEADER: &str =
+    "  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode\n";
+
+/// The open sockets with their inode numbers, and with 0 the connections that have not been accepted.
+fn sockets(kernel: &Kernel, family: Family) -> Vec<(u64, Rc<Socket>)> {
+    let descriptors = kernel
+        .io
+        .tables
+        .values()
+        .flat_map(|table| table.numbers().into_iter().filter_map(|number| table.get(number)));
+    let open = BTreeMap::from_iter(descriptors.filter_map(|descriptor| {
+        Some((descriptor.description.inode.shown_number, descriptor.description.endpoint_as::<Socket>()?))
+    }));
+    let waiting = Vec::from_iter(open.values().flat_map(|socket| socket.backlog.borrow().clone()));
+    let all = open.into_iter().chain(waiting.into_iter().map(|socket| (0, socket)));
+    all.filter(|(_, socket)| socket.family == family).collect()
+}
+
+fn of_internet(kernel: &Kernel, family: Family, kind: Kind) -> String {
+    let of_kind = sockets(kernel, family).into_iter().filter(|(_, socket)| socket.kind == kind);
+    let lines = of_kind.filter_map(|(inode, socket)| {
+        let (state, local) = (state_number(&socket)?, socket.internet_address().filter(|address| address.port() != 0)?);
+        let remote = socket.remote.borrow().as_ref().unwrap_or(&family.no_address()).internet()?;
+        let [local, remote] = [local, remote].map(|address| in_hexadecimal(address, family));
+        let unread = socket.inbox.borrow().unread() + socket.backlog.borrow().len();
+        Some(format!("{local} {remote} {state:02X} 00000000:{unread:08X} 00:00000000 00000000 {USER:5} {:8} {inode} 1 {:016} 0", 0, 0))
+    });
+    lines.enumerate().fold(INTERNET_HEADER.into(), |text, (slot, line)| text + &format!("{slot:4}: {line}\n"))
+}
+
+/// `None` for a socket that Linux does not list.
+fn state_number(socket: &Socket) -> Option<u8> {
+    const ESTABLISHED: u8 = 1;
+    const SYN_SENT: u8 = 2;
+    const FIN_WAIT2: u8 = 5;
+    const CLOSE: u8 = 7;
+    const CLOSE_WAIT: u8 = 8;
+    const LISTEN: u8 = 10;
+    match socket.state.get() {
+        _ if !socket.is_tcp() => Some(if socket.remote.borrow().is_some() { ESTABLISHED } else { CLOSE }),
+        State::Unconnected | State::Gone => None,
+        State::Listening => Some(LISTEN),
+        State::Connecting => Some(SYN_SENT),
+        State::Connected if socket.peer_has_ended.get() => Some(CLOSE_WAIT),
+        State::Connected if socket.sends_no_more.get() => Some(FIN_WAIT2),
+        State::Connected => Some(ESTABLISHED),
+    }
+}
+
+/// Linux prints each four bytes of an address as a number of the processor.
+fn in_hexadecimal(address: SocketAddr, family: Family) -> String {
+    let bytes = match address.ip() {
+        IpAddr::V4(ip) if family == Family::Ipv4 => ip.octets().to_vec(),
+        IpAddr::V4(ip) => ip.to_ipv6_mapped().octets().to_vec(),
+        IpAddr::V6(ip) => ip.octets().to_vec(),
+    };
+    let words = bytes.as_chunks().0.iter().map(|word| format!("{:08X}", u32::from_le_bytes(*word)));
+    format!("{}:{:04X}", String::from_iter(words), address.port())
+}
+
+fn of_unix(kernel: &mut Kernel) -> String {
+    const ACCEPTS: u32 = 1 << 16;
+    const UNCONNECTED: u8 = 1;
+    const CONNECTED: u8 = 3;
+    let mut text = "Num       RefCount Protocol Flags    Type St Inode Path\n".to_owned();
+    for (inode, socket) in sockets(kernel, Family::Unix) {
+        let flags = if socket.state.get() == State::Listening { ACCEPTS } else { 0 };
+        let state = if socket.state.get() == State::Connected { CONNECTED } else { UNCONNECTED };
+        let path = match &*socket.local.borrow() {
+            SocketAddress::Unix(name) if !name.is_empty() => {
+                format!(" {}", String::from_utf8_lossy(name).replace('\0', "@"))
+            }
+            _ => String::new(),
+        };
+        text += &format!(
+            "{:016}: 00000002 00000000 {flags:08X} {:04X} {state:02X} {inode:5}{path}\n",
+            0, socket.kind as u8
+        );
+    }
+    text
+}
