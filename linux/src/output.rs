@@ -14,7 +14,8 @@ const LONGEST_LINE: usize = 16 << 10;
 /// What a line counts at least against the limit of the log.
 const LEAST_LINE_COST: usize = 100;
 /// The fields whose text only people read. It is no part of the fingerprint, so it can have paths that they can open.
-const FOR_PEOPLE: [&str; 7] = ["log", "notes", "failures", "deadlock", "exit", "error", "unsupported"];
+const FOR_PEOPLE: [&str; 8] =
+    ["log", "notes", "unmet", "failures", "deadlock", "exit", "error", "unsupported"];
 
 /// Why a host stops.
 #[derive(Debug)]
@@ -67,7 +68,13 @@ impl Output {
 
     pub(crate) fn call(&mut self, call: &Call) {
         self.sends += u64::from(matches!(call, Call::Send { .. } | Call::Datagram { .. }));
+        let size = self.size;
         self.push("calls", call);
+        // It is text for people too. The size stays, because it must not depend on the real path.
+        if let (Call::Assert { .. }, Some(list)) = (call, self.lists.get_mut("calls")) {
+            let assertion = list.split_off(list.len() - (self.size - size));
+            append_with_real_paths(list, &assertion, &self.real_folder);
+        }
     }
 
     /// How often this host has sent data to another one.
@@ -156,11 +163,15 @@ impl Output {
     /// Adds to a list that only a recorded run has.
     pub(crate) fn record(&mut self, field: &'static str, item: &(impl Serialize + ?Sized)) {
         if self.keeps_log {
-            // The size decides when a step ends, which must not depend on whether the run is recorded.
-            let size = self.size;
-            self.push(field, &item);
-            self.size = size;
+            self.push_uncounted(field, &item);
         }
+    }
+
+    /// Adds an item that must not change the run. The size decides when a step ends.
+    pub(crate) fn push_uncounted(&mut self, field: &'static str, item: &impl Serialize) {
+        let size = self.size;
+        self.push(field, item);
+        self.size = size;
     }
 
     /// The end of what the programs have printed.

@@ -2,6 +2,7 @@
 //! The calls and events in them are those of `seaworthy_protocol::host`.
 
 use seaworthy_protocol::host::{HostEvent, HostStart};
+use seaworthy_protocol::stalls::CodePlace;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -17,6 +18,8 @@ pub(crate) struct Input {
     /// The fault points that fire.
     #[serde(default)]
     pub(crate) fires: Vec<String>,
+    /// That of the rule by which `stall` fires.
+    pub(crate) place: Option<CodePlace>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]

@@ -6,6 +6,7 @@ use crate::memory::Address;
 use crate::real::cpu::Registers;
 use crate::real::pages::FileView;
 use crate::signals::frame;
+use seaworthy_protocol::stalls::CodePlace;
 use std::os::fd::AsFd;
 
 const MOST_FRAMES: usize = 24;
@@ -13,6 +14,8 @@ const MOST_FRAMES: usize = 24;
 const FRAMES_TO_SEARCH: usize = 8;
 /// Otherwise it names so many functions.
 const FRAMES_TO_NAME: usize = 3;
+/// All threads pass the same functions of these libraries, so a place there would say nothing.
+const STANDARD_LIBRARIES: [&str; 4] = ["/libc.so", "/libc-", "/libpthread", "/libstdc++"];
 /// For code without a description: Go, and what a JIT compiler has made.
 const FRAME_POINTER: UnwindRule =
     UnwindRule { uses_rbp: true, offset: 16, saved_rbp: Some(-16), is_outermost: false };
@@ -41,6 +44,28 @@ impl Kernel {
         }
         functions.truncate(FRAMES_TO_NAME);
         functions.join(", within ")
+    }
+
+    /// The current thread's place for a rule of `stall`: in its innermost function with a source line, or else with a name.
+    pub(crate) fn code_place(&self) -> Option<CodePlace> {
+        let first = self.thread().context.registers;
+        let frames = std::iter::successors(Some((first, first.rip)), |(registers, address)| {
+            let rule = self.in_file(*address, |code, address, _| code.unwind_rule(address))?;
+            // A stall while a lock is released matters only once it is free, so it belongs after that call.
+            let name = self.in_file(*address, |code, address, _| code.name_at(address));
+            let is_after = name.is_some_and(|name| name.contains("unlock"));
+            self.caller(registers, &rule).map(|caller| (caller, caller.rip - u64::from(!is_after)))
+        });
+        let is_own =
+            |path: &[u8]| !STANDARD_LIBRARIES.iter().any(|name| String::from_utf8_lossy(path).contains(name));
+        let mut places = frames
+            .take(FRAMES_TO_SEARCH)
+            .filter_map(|(_, address)| {
+                self.in_file(address, |code, address, path| is_own(path).then(|| code.place_at(address))?)
+            })
+            .peekable();
+        let innermost = places.peek().cloned();
+        places.find(|place| place.line.is_some()).or(innermost)
     }
 
     /// The current thread's functions from the innermost on, one in each line.

@@ -3,9 +3,12 @@
 use super::{Code, Section, demangle};
 use crate::memory::Address;
 use std::fmt;
+use std::ops::Range;
 
 /// Where the sources of standard libraries are, whose functions a compiler inlines.
 const STANDARD_FOLDERS: [&str; 4] = ["/usr/include/", "/include/c++/", "/rustc/", "/rustlib/"];
+/// A larger table of lines would take seconds to search.
+const SEARCHED_BYTES_MAX: usize = 8 << 20;
 
 pub(crate) struct SourceLine {
     pub(super) function: String,
@@ -19,18 +22,13 @@ impl fmt::Display for SourceLine {
     }
 }
 
-impl Code<'_> {
+impl<'a> Code<'a> {
     /// `None` without debug information, and in the standard library of C++ or Rust.
     pub(crate) fn line_at(&self, address: Address) -> Option<SourceLine> {
         if let Some(function) = self.go_table().and_then(|table| table.function_at(address)) {
             return function.line_at(address);
         }
-        self.section(".debug_line")?;
-        let load = |id: gimli::SectionId| {
-            let bytes = self.section(id.name()).map(|(_, bytes)| bytes).unwrap_or_default();
-            Ok::<_, gimli::Error>(Section::new(bytes, gimli::LittleEndian))
-        };
-        let context = addr2line::Context::from_dwarf(gimli::Dwarf::load(load).ok()?).ok()?;
+        let context = self.debug_information()?;
         // The function of the instruction, and then those into which it is inlined.
         let mut frames = context.find_frames(address).skip_all_loads().ok()?;
         std::iter::from_fn(|| frames.next().ok()?).find_map(|frame| {
@@ -45,5 +43,30 @@ impl Code<'_> {
                 line,
             })
         })
+    }
+
+    /// The instructions that other functions have from this one, whose source is the file with the name `source`.
+    pub(crate) fn inlined_parts(&self, function: &str, source: &str) -> Option<Vec<Range<Address>>> {
+        self.section(".debug_line").filter(|(_, bytes)| bytes.len() <= SEARCHED_BYTES_MAX)?;
+        let context = self.debug_information()?;
+        let rows = context.find_location_range(0, Address::MAX).ok()?;
+        let rows =
+            rows.filter(|(.., place)| place.file.is_some_and(|file| file.rsplit('/').next() == Some(source)));
+        let parts = rows.filter_map(|(start, size, _)| {
+            let mut frames = context.find_frames(start).skip_all_loads().ok()?;
+            let mut names = std::iter::from_fn(|| frames.next().ok()??.function);
+            names.find(|name| name.raw_name().is_ok_and(|name| demangle(&name) == function))?;
+            names.next().map(|_caller| start..start.saturating_add(size))
+        });
+        Some(parts.collect())
+    }
+
+    fn debug_information(&self) -> Option<addr2line::Context<Section<'a>>> {
+        self.section(".debug_line")?;
+        let load = |id: gimli::SectionId| {
+            let bytes = self.section(id.name()).map(|(_, bytes)| bytes).unwrap_or_default();
+            Ok::<_, gimli::Error>(Section::new(bytes, gimli::LittleEndian))
+        };
+        addr2line::Context::from_dwarf(gimli::Dwarf::load(load).ok()?).ok()
     }
 }

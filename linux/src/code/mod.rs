@@ -3,6 +3,7 @@
 mod functions;
 mod go;
 mod lines;
+mod places;
 
 pub(crate) use functions::Unindexed;
 

@@ -2,10 +2,12 @@
 //!
 //! It selects some sites by a hash of their places in their files, and stalls the first thread that gets to one. So a site that
 //! is passed once has about the same chance as one in a hot loop, and the choice stays when `shrink` removes other firings.
+//! A firing with a place selects one site there instead, if the program has that function.
 
-use super::sites::Kind;
-use crate::memory::CodePage;
+use super::sites::{Function, Kind};
+use crate::memory::{CodePage, PAGE};
 use crate::random::Random;
+use seaworthy_protocol::stalls::CodePlace;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 const LONE_PASSES: u64 = 32;
@@ -27,11 +29,14 @@ pub(super) struct Firing {
     /// In these pages, one site in so many is selected, of this kind or a rarer one.
     one_in: u64,
     kind: Kind,
+    pub(super) place: Option<CodePlace>,
+    /// The site for its place: the inode of a file, and an offset in it.
+    target: Option<(u64, u64)>,
 }
 
 impl Firing {
     /// `timeout` is the longest election timeout.
-    pub(super) fn new(seed: u64, number: u64, now: u64, timeout: u64) -> Self {
+    pub(super) fn new(seed: u64, number: u64, now: u64, timeout: u64, place: Option<CodePlace>) -> Self {
         let mut random = Random::new(seed, &format!("stall {number}"));
         // Nothing tells how many sites a program passes, so the share of the selected ones varies widely.
         let (kind, least_pages, one_in) = match random.below(9) {
@@ -43,17 +48,51 @@ impl Firing {
         // What is published too early does its harm when a periodic task or a crash comes in between, which takes long.
         let halvings = random.below(if kind == Kind::Publication { 3 } else { 8 });
         let most_passes = if random.below(4) == 0 { 2 << random.below(7) } else { 1 };
+        let given = place.as_ref().and_then(|place| place.microseconds);
+        let given = given.filter(|_| Random::new(seed, "lengths of stalls").below(4) != 0);
+        let length =
+            given.map_or((timeout / 2) >> halvings, |given| given.saturating_mul(1_000).min(timeout / 2));
         Self {
             number,
             deadline: now + timeout,
             passes_left: random.below(most_passes),
             lone_passes_left: LONE_PASSES,
-            length: ((timeout / 2) >> halvings).max(1).next_multiple_of(100_000),
+            length: length.max(1).next_multiple_of(100_000),
             key: random.next(),
             pages: least_pages << random.below(4),
             one_in,
             kind,
+            place,
+            target: None,
         }
+    }
+
+    pub(super) fn is_aimed(&self) -> bool {
+        self.target.is_some()
+    }
+
+    /// Chooses a site of the function that `place` names. If the function has changed, those near the offset are the likeliest.
+    pub(super) fn aim(&mut self, file: u64, function: Function, place: &CodePlace) {
+        let Function { start, is_unchanged, mut sites, inlined } = function;
+        let mut random = Random::new(self.key, "place");
+        let site = match place.offset {
+            _ if sites.is_empty() || !inlined.is_empty() && random.below(2) == 0 => {
+                inlined[random.below(inlined.len() as u64) as usize]
+            }
+            None => start + sites[random.below(sites.len() as u64) as usize],
+            Some(offset) if is_unchanged => {
+                let before = sites.partition_point(|site| *site <= offset).saturating_sub(1);
+                // Between two sites, the thread was in a library. The stall may belong after that call.
+                let is_after = sites[before] != offset && random.below(8) == 0;
+                start + sites[(before + usize::from(is_after)).min(sites.len() - 1)]
+            }
+            Some(offset) => {
+                sites.sort_by_key(|site| site.abs_diff(offset));
+                sites.truncate(2 << random.below(6));
+                start + sites[random.below(sites.len() as u64) as usize]
+            }
+        };
+        self.target = Some((file, site));
     }
 
     /// Counts a pass of one of its sites. Returns whether the thread stalls there.
@@ -63,6 +102,9 @@ impl Firing {
     }
 
     pub(super) fn selects_page(&self, page: &CodePage) -> bool {
+        if let Some((file, offset)) = self.target {
+            return (file, offset - offset % PAGE) == (page.file.inode, page.offset);
+        }
         // A small program must not vanish beside its libraries, nor a large one beside its many small ones.
         let among = page.of_mapping.max(page.of_space / 8);
         xxh3_64_with_seed(&page.offset.to_le_bytes(), !self.key) % among < self.pages
@@ -70,6 +112,9 @@ impl Firing {
 
     /// A site is given by its distance from the start of its page.
     pub(super) fn selects(&self, page: &CodePage, (distance, kind): (u64, Kind)) -> bool {
+        if let Some(target) = self.target {
+            return target == (page.file.inode, page.offset + distance);
+        }
         self.kind <= kind
             && xxh3_64_with_seed(&(page.offset + distance).to_le_bytes(), self.key)
                 .is_multiple_of(self.one_in)

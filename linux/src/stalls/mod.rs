@@ -5,6 +5,7 @@
 
 mod firing;
 mod sites;
+mod places;
 
 use crate::clock::SECOND;
 use crate::kernel::Kernel;
@@ -17,6 +18,7 @@ use crate::real::cpu::{Fault, Trap};
 use firing::Firing;
 use seaworthy_protocol::commands::STALL;
 use seaworthy_protocol::host::HostEvent;
+use seaworthy_protocol::stalls::{PlaceUse, StallReport};
 use sites::Sites;
 use std::collections::{BTreeMap, VecDeque};
 
@@ -97,7 +99,13 @@ impl Stalls {
         self.questions += u64::from(self.asks);
         self.early_questions_left = self.early_questions_left.saturating_sub(1);
         if self.asks && has_stall(&input.fires) {
-            self.firings.push_back(Firing::new(self.seed, self.questions, now, self.timeout));
+            self.firings.push_back(Firing::new(
+                self.seed,
+                self.questions,
+                now,
+                self.timeout,
+                input.place.clone(),
+            ));
             self.reads.clear();
         }
         self.firings.retain(|firing| now <= firing.deadline);
@@ -120,6 +128,7 @@ impl Kernel {
             return;
         }
         self.memory.guard_code();
+        self.find_places();
         let new = Vec::from_iter(self.stalls.firings.iter().filter(|firing| known < firing.number));
         let selected = self.memory.open_pages().filter(|page| new.iter().any(|one| one.selects_page(page)));
         for page in Vec::from_iter(selected) {
@@ -193,7 +202,7 @@ impl Kernel {
         let firings = &mut self.stalls.firings;
         let due = firings.iter_mut().position(|firing| is_waiting(firing) && firing.is_due(is_alone));
         if let Some(firing) = due.and_then(|position| firings.remove(position)) {
-            self.stall(firing.length);
+            self.stall(&firing);
         } else if firings.iter().any(is_waiting) {
             self.step_without_breakpoints(page.address);
         }
@@ -218,8 +227,11 @@ impl Kernel {
         }
     }
 
-    fn stall(&mut self, length: u64) {
-        let now = self.clock.now();
+    fn stall(&mut self, firing: &Firing) {
+        let (now, length) = (self.clock.now(), firing.length);
+        if let Some(place) = firing.place.clone().filter(|_| firing.is_aimed()) {
+            self.output.push_uncounted("stalls", &StallReport::Used(place, PlaceUse::Reached));
+        }
         self.stalls.ends.retain(|end| now < *end);
         // The runtimes of servers have one worker per processor. If all stalled, nothing could overtake them.
         if self.stalls.is_networked && self.machine.processors.max(2) as usize - 1 <= self.stalls.ends.len() {
@@ -235,6 +247,11 @@ impl Kernel {
         let place = if self.output.is_recorded() { self.source_place() } else { String::new() };
         let length = std::time::Duration::from_nanos(length);
         self.output.record("notes", &format!("a thread stalls for {length:?} at {place}"));
+        if let Some(mut place) = self.output.is_recorded().then(|| self.code_place()).flatten() {
+            place.microseconds = Some(firing.length / 1_000);
+            let later_questions = self.stalls.questions - firing.number;
+            self.output.record("stalls", &StallReport::Begun { later_questions, place });
+        }
         self.stalls.ends.push(end);
         self.thread_mut().stall = Some(Stall { end, place });
     }

@@ -7,6 +7,7 @@ use crate::code::{Code, Unindexed};
 use crate::memory::{Address, CodePage, MappedFile, Memory, PAGE};
 use crate::real::pages::FileView;
 use iced_x86::{Decoder, DecoderOptions, Instruction, Mnemonic, OpKind, Register};
+use seaworthy_protocol::stalls::CodePlace;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::os::fd::AsFd;
@@ -51,6 +52,20 @@ struct FileSites {
     sites: BTreeMap<Address, Kind>,
     /// The pages whose functions are all decoded, by their offsets: the address of each, and the hash of its bytes.
     pages: BTreeMap<u64, Option<(Address, u64)>>,
+    /// By the name and the size that a rule has asked for.
+    named: BTreeMap<(String, Option<u64>), Option<Function>>,
+}
+
+/// A function that has at least one site.
+#[derive(Clone, Default)]
+pub(super) struct Function {
+    /// Its offset in the file.
+    pub(super) start: u64,
+    pub(super) is_unchanged: bool,
+    /// By their distance from the start, in order.
+    pub(super) sites: Vec<u64>,
+    /// If it has changed: its sites within other functions, by their offsets in the file.
+    pub(super) inlined: Vec<u64>,
 }
 
 impl Sites {
@@ -66,6 +81,17 @@ impl Sites {
             return Vec::new();
         }
         file.sites.range(start..start + PAGE).map(|(address, kind)| (address - start, *kind)).collect()
+    }
+
+    /// The function of a place. Of several with its name, it is the nearest in size.
+    pub(super) fn in_function(&mut self, file: &Rc<MappedFile>, place: &CodePlace) -> Option<Function> {
+        let known = self.of_file(file)?;
+        let key = (place.function.clone(), place.size);
+        if !known.named.contains_key(&key) {
+            let found = known.decode_named(file, place);
+            known.named.insert(key.clone(), found);
+        }
+        known.named[&key].clone()
     }
 
     fn of_file(&mut self, file: &Rc<MappedFile>) -> Option<&mut FileSites> {
@@ -98,6 +124,7 @@ impl FileSites {
             decoded: BTreeSet::new(),
             sites: BTreeMap::new(),
             pages: BTreeMap::new(),
+            named: BTreeMap::new(),
         })
     }
 
@@ -106,17 +133,42 @@ impl FileSites {
         let code = Code::parse(&view)?;
         let start = code.page_address(page.offset)?;
         for function in code.functions_in(&(start..start.checked_add(PAGE)?), &self.unindexed) {
-            // Within Go's runtime, a stall stops all goroutines. Its library would take most stalls of a server.
-            if self.decoded.insert(function.start) && !code.is_standard_go(function.start) {
-                self.add_function(&code, &function);
-            }
+            self.add_function(&code, &function);
         }
         let mut bytes = Vec::from_iter(view.get(page.offset as usize..)?.iter().take(PAGE as usize).copied());
         bytes.resize(PAGE as usize, 0);
         Some((start, xxh3_64(&bytes)))
     }
 
+    fn decode_named(&mut self, file: &MappedFile, place: &CodePlace) -> Option<Function> {
+        let view = FileView::of(file.real.as_fd()).ok()?;
+        let code = Code::parse(&view)?;
+        let mut sites_in = |range: &Range<Address>| {
+            for function in code.functions_in(range, &self.unindexed) {
+                self.add_function(&code, &function);
+            }
+            Vec::from_iter(self.sites.range(range.clone()).map(|(site, _)| *site))
+        };
+        let change = |range: &Range<Address>| (range.end - range.start).abs_diff(place.size.unwrap_or(0));
+        let mut found = Function::default();
+        if let Some(range) = code.functions_named(&place.function).into_iter().min_by_key(change) {
+            (found.start, found.is_unchanged) = (code.offset_of(range.start)?, change(&range) == 0);
+            found.sites.extend(sites_in(&range).iter().map(|site| site - range.start));
+        }
+        if let Some(source) =
+            place.line.as_ref().and_then(|line| line.split(':').next()).filter(|_| !found.is_unchanged)
+        {
+            let parts = code.inlined_parts(&place.function, source).unwrap_or_default();
+            found.inlined.extend(parts.iter().flat_map(sites_in).filter_map(|site| code.offset_of(site)));
+        }
+        (!found.sites.is_empty() || !found.inlined.is_empty()).then_some(found)
+    }
+
     fn add_function(&mut self, code: &Code<'_>, function: &Range<Address>) {
+        // Within Go's runtime, a stall stops all goroutines. Its library would take most stalls of a server.
+        if !self.decoded.insert(function.start) || code.is_standard_go(function.start) {
+            return;
+        }
         let instructions = Vec::from_iter(decode(code, function.clone()));
         if !is_all_code(&instructions, function) {
             return;

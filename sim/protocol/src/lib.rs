@@ -13,3 +13,4 @@ pub mod machine;
 pub mod workloads;
 pub mod commands;
 pub mod inputs;
+pub mod stalls;

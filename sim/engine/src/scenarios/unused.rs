@@ -20,6 +20,10 @@ pub enum UnusedPart {
     Rule(usize),
     /// A rule by which no fault point fired.
     FaultPoint(usize),
+    /// A rule for `stall` whose function no program has.
+    PlaceGone(usize),
+    /// One at whose place no thread has stalled.
+    PlaceNotReached(usize),
     /// An action with a role that no node had.
     NoTarget(usize),
     /// An action that changed nothing.
@@ -35,9 +39,21 @@ pub enum UnusedPart {
 }
 
 impl Unused {
+    /// The part that also holds for a run which has ended early.
+    pub fn gone_places(&self) -> Self {
+        let parts = self.parts.iter().copied().filter(|part| matches!(part, UnusedPart::PlaceGone(_)));
+        Self { parts: parts.collect(), kinds_sent: Vec::new(), roles: self.roles }
+    }
+
     /// Keeps what another run of the same scenario has not used either.
     pub fn intersect(&mut self, other: &Self) {
-        self.parts.retain(|part| other.parts.contains(part));
+        // A place that one run has found to be gone is gone in all, also in those that have not looked for it.
+        self.parts.retain(|part| other.parts.contains(part) || matches!(part, UnusedPart::PlaceGone(_)));
+        for part in other.gone_places().parts {
+            if !self.parts.contains(&part) {
+                self.parts.push(part);
+            }
+        }
         for kind in &other.kinds_sent {
             if !self.kinds_sent.contains(kind) {
                 self.kinds_sent.push(*kind);

@@ -90,7 +90,8 @@ impl SystemFileSweep {
             Err(_) => FILE_TIMEOUT,
         };
         let start = |path: &String| {
-            let started = SystemFile { path: path.clone(), timeout, traces_calls: false }.start();
+            let started =
+                SystemFile { path: path.clone(), timeout, traces_calls: false, packed: None }.start();
             started.inspect(|system| system.warnings.iter().for_each(|all| print_now(&all.to_string())))
         };
         let new = start(&self.path)?;

@@ -7,6 +7,8 @@
 
 mod terminal;
 mod exit_code;
+#[cfg(feature = "process")]
+mod pack;
 mod arguments;
 mod output_file;
 mod formats;

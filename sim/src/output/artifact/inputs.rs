@@ -1,8 +1,11 @@
 //! What a run of Linux programs has taken from the real machine: programs, other files, and the model of the processor.
 
-use super::{Artifact, ArtifactError, DEFAULT_OUT, at};
+use super::{Artifact, ArtifactError, at};
 use crate::base::shared_sort::tree_of;
 use crate::base::short_text::printable;
+use crate::base::version::Version;
+use crate::engine::trace::{PlacedStall, Recording, RecordingExt};
+use seaworthy_protocol::inputs::{Entry, Lookup, names_in, real_path};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
@@ -20,74 +23,170 @@ pub(super) struct Inputs {
     processor: String,
     /// The hash of each file's content, or of the names in a folder; `None` if it cannot be read.
     files: BTreeMap<String, Option<String>>,
+    /// The next three are missing in the files of 0.1.4.
+    system: Option<SystemInputs>,
+    old_system: Option<SystemInputs>,
+    /// They tell where in these programs the run has stalled.
+    #[serde(default)]
+    stalls: Vec<PlacedStall>,
+}
+
+/// What the hosts of one system file have looked at.
+#[derive(Serialize, Deserialize)]
+struct SystemInputs {
+    file: String,
+    /// What was at each path, in words. A relative one begins at the folder of `file`.
+    entries: BTreeMap<String, String>,
 }
 
 impl Inputs {
-    /// The present state of the machine.
-    pub(super) fn of<'a>(paths: impl IntoIterator<Item = &'a String>) -> Self {
-        let processors = fs::read_to_string("/proc/cpuinfo").unwrap_or_default();
-        let model = processors.lines().find_map(|line| line.strip_prefix("model name")?.split_once(':'));
+    /// The present state of what a run has used.
+    pub(super) fn of(recording: &Recording) -> Self {
+        let paths = recording.internal().inputs.iter();
         Self {
-            processor: model.map_or("unknown", |(_, name)| name.trim()).to_owned(),
-            files: tree_of(paths.into_iter().map(|path| (path.clone(), hash(Path::new(path)).ok()))),
+            processor: processor(),
+            files: tree_of(paths.map(|path| (path.clone(), hash(Path::new(path)).ok()))),
+            system: SystemInputs::of(recording, Version::New),
+            old_system: SystemInputs::of(recording, Version::Old),
+            stalls: recording.internal().stalls.clone(),
         }
     }
 
-    /// `read` has the paths of a repetition that was another run.
-    fn changes(&self, now: &Self, read: Option<&BTreeSet<String>>) -> Vec<String> {
-        let mut sentences = Vec::new();
-        if self.processor != now.processor {
-            let [before, now] = [self, now].map(|inputs| printable(&inputs.processor, 100));
-            sentences.push(format!(
-                "the processor was {before}, and is {now}; programs may choose their code by it"
-            ));
+    /// The systems that the repetition has too, each with the present path of its file.
+    fn systems<'a>(&'a self, repetition: &'a Recording) -> impl Iterator<Item = (&'a SystemInputs, &'a str)> {
+        let systems = [(&self.system, Version::New), (&self.old_system, Version::Old)].into_iter();
+        systems.filter_map(|(system, version)| system.as_ref().zip(system_file(repetition, version)))
+    }
+
+    /// The present path of each saved one that moves with its system file.
+    fn moves(&self, repetition: &Recording) -> BTreeMap<String, String> {
+        let mut moves = BTreeMap::new();
+        for (saved, file) in self.systems(repetition) {
+            let relative = saved.entries.keys().filter(|path| Path::new(path).is_relative());
+            moves.extend(relative.map(|path| (beside(&saved.file, path), beside(file, path))));
+            moves.insert(saved.file.clone(), file.to_owned());
         }
-        let changed = || self.files.keys().filter(|path| self.files[*path] != now.files[*path]);
-        sentences.extend(listed(
-            "changed since the run was saved",
-            changed().filter(|path| now.files[*path].is_some()),
-        ));
-        sentences.extend(listed(
-            "gone since the run was saved",
-            changed().filter(|path| now.files[*path].is_none()),
-        ));
+        // 0.1.4 has saved the system file as one of the files.
+        if let Some(file) = system_file(repetition, Version::New)
+            .filter(|file| self.system.is_none() && !self.files.contains_key(*file))
+            && let Some(saved) =
+                self.files.keys().find(|path| Path::new(path).file_name() == Path::new(file).file_name())
+        {
+            let below = |path: &String| {
+                Some(beside(file, Path::new(path).strip_prefix(Path::new(saved).parent()?).ok()?.to_str()?))
+            };
+            moves.extend(self.files.keys().filter_map(|path| Some((path.clone(), below(path)?))));
+        }
+        moves
+    }
+
+    fn changed_files(&self, repetition: &Recording, is_other_run: bool) -> Vec<String> {
+        let moves = self.moves(repetition);
+        let files: BTreeMap<_, _> =
+            tree_of(self.files.iter().map(|(path, hash)| (moves.get(path).unwrap_or(path).clone(), hash)));
+        let [mut changed, mut gone, mut new] = [const { BTreeSet::new() }; 3];
+        for (path, saved) in &files {
+            let now = hash(Path::new(path)).ok();
+            if now != **saved {
+                if now.is_some() { &mut changed } else { &mut gone }.insert(path.clone());
+            }
+        }
+        // A listing looks at all its entries, whose sizes rarely matter.
+        for (saved, file) in self.systems(repetition).filter(|_| is_other_run) {
+            for (path, before) in saved.entries.iter().map(|(path, before)| (beside(file, path), before)) {
+                match Entry::at(Path::new(&path)) {
+                    now if now.to_string() == *before => continue,
+                    Entry::Missing => gone.insert(path),
+                    _ if *before == Entry::Missing.to_string() => new.insert(path),
+                    _ => changed.insert(path),
+                };
+            }
+        }
+        let lists = [("changed", changed), ("gone", gone), ("new", new)];
+        let sentence = |(what, paths): &(&str, BTreeSet<String>)| {
+            listed(&format!("{what} since the run was saved"), paths.iter())
+        };
+        let mut sentences = Vec::from_iter(lists.iter().filter_map(sentence));
         // After any other change, it is no news that a run reads other files.
-        if let Some(read) = read.filter(|_| sentences.is_empty()) {
-            sentences.extend(listed(
-                "read only by this run",
-                read.iter().filter(|path| !self.files.contains_key(*path)),
-            ));
+        if is_other_run && sentences.is_empty() {
+            let read = repetition.internal().inputs.iter();
+            sentences.extend(listed("read only by this run", read.filter(|path| !files.contains_key(*path))));
         }
         sentences
     }
 }
 
+impl SystemInputs {
+    fn of(recording: &Recording, version: Version) -> Option<Self> {
+        let file = system_file(recording, version)?;
+        let entries = recording.internal().lookups.iter().filter_map(|(other, lookup)| match lookup {
+            Lookup::Entry(path) | Lookup::Listing(path) if *other == version => {
+                Some((path.clone(), Entry::at(Path::new(&beside(file, path))).to_string()))
+            }
+            _ => None,
+        });
+        Some(Self { file: file.to_owned(), entries: tree_of(entries) })
+    }
+}
+
 impl Artifact {
-    /// A sentence for each way in which the machine differs from that of the saved run.
+    /// A sentence for each way in which the machine differs from that of the saved run. `repetition` is `None` if a pack has
+    /// taken the place of the machine's files.
     pub(crate) fn changed_inputs(
         &self,
         fingerprint: u64,
-        read: &BTreeSet<String>,
+        repetition: Option<&Recording>,
     ) -> Result<Vec<String>, ArtifactError> {
+        let Some(saved) = self.inputs()? else { return Ok(Vec::new()) };
+        let is_other_run = fingerprint != self.result.run.fingerprint.0;
+        let [before, now] = [&saved.processor, &processor()].map(|name| printable(name, 100));
+        let of_processor = (is_other_run && before != now).then(|| {
+            format!("the processor was {before}, and is {now}; programs may choose their code by it")
+        });
+        let of_files =
+            repetition.into_iter().flat_map(|repetition| saved.changed_files(repetition, is_other_run));
+        Ok(of_processor.into_iter().chain(of_files).collect())
+    }
+
+    pub(crate) fn stalls(&self) -> Result<Vec<PlacedStall>, ArtifactError> {
+        Ok(self.inputs()?.map(|inputs| inputs.stalls).unwrap_or_default())
+    }
+
+    fn inputs(&self) -> Result<Option<Inputs>, ArtifactError> {
         let path = self.dir.join(INPUTS);
         if !path.exists() {
-            return Ok(Vec::new());
+            return Ok(None);
         }
-        let saved: Inputs =
-            serde_json::from_slice(&fs::read(&path).map_err(at(&path))?).map_err(|error| {
-                ArtifactError::Malformed { path, line: error.line() as u64, reason: error.to_string() }
-            })?;
-        let is_other_run = fingerprint != self.result.run.fingerprint.0;
-        Ok(saved.changes(&Inputs::of(saved.files.keys()), is_other_run.then_some(read)))
+        serde_json::from_reader(io::BufReader::new(File::open(&path).map_err(at(&path))?)).map(Some).map_err(
+            |error| ArtifactError::Malformed { path, line: error.line() as u64, reason: error.to_string() },
+        )
     }
+}
+
+fn processor() -> String {
+    let processors = fs::read_to_string("/proc/cpuinfo").unwrap_or_default();
+    let model = processors.lines().find_map(|line| line.strip_prefix("model name")?.split_once(':'));
+    model.map_or("unknown", |(_, name)| name.trim()).to_owned()
+}
+
+fn system_file(recording: &Recording, version: Version) -> Option<&str> {
+    recording.internal().lookups.iter().find_map(|(other, lookup)| match lookup {
+        Lookup::SystemFile(path) if *other == version => Some(path.as_str()),
+        _ => None,
+    })
+}
+
+/// The absolute form of a path that begins at the folder of a system file.
+fn beside(file: &str, path: &str) -> String {
+    real_path(Path::new(file).parent().unwrap_or(Path::new("/")), Path::new(path))
+        .to_string_lossy()
+        .into_owned()
 }
 
 fn hash(path: &Path) -> io::Result<String> {
     let (mut hasher, metadata) = (Xxh3::new(), path.metadata()?);
     if metadata.is_dir() {
-        let names: io::Result<BTreeSet<_>> = path.read_dir()?.map(|entry| Ok(entry?.file_name())).collect();
-        // A host does not list that folder.
-        for name in names?.iter().filter(|name| *name != DEFAULT_OUT) {
+        for name in names_in(path) {
             hasher.update(name.as_encoded_bytes());
             hasher.update(b"/");
         }
@@ -107,33 +206,4 @@ fn listed<'a>(what: &str, paths: impl Iterator<Item = &'a String>) -> Option<Str
         paths.push(format!("and {more} more"));
     }
     (!paths.is_empty()).then(|| format!("{what}: {}", paths.join(", ")))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn each_change_of_the_machine_is_named() {
-        let folder = tempfile::tempdir().unwrap();
-        let paths = ["", "a", "b"].map(|name| folder.path().join(name).to_string_lossy().into_owned());
-        paths[1..].iter().for_each(|path| fs::write(path, "1").unwrap());
-        let (saved, read) = (Inputs::of(&paths), BTreeSet::from(["/new".to_owned()]));
-        fs::create_dir(folder.path().join(DEFAULT_OUT)).unwrap();
-        assert_eq!(saved.changes(&Inputs::of(&paths), None), [] as [&str; 0]);
-        assert_eq!(saved.changes(&Inputs::of(&paths), Some(&read)), ["read only by this run: /new"]);
-
-        fs::write(&paths[1], "2").unwrap();
-        fs::remove_file(&paths[2]).unwrap();
-        let now = Inputs { processor: "Z80".into(), ..Inputs::of(&paths) };
-        let expected = [
-            format!(
-                "the processor was {}, and is Z80; programs may choose their code by it",
-                saved.processor
-            ),
-            format!("changed since the run was saved: {}, {}", paths[0], paths[1]),
-            format!("gone since the run was saved: {}", paths[2]),
-        ];
-        assert_eq!(saved.changes(&now, Some(&read)), expected);
-    }
 }

@@ -7,7 +7,7 @@
 //! | `history.jsonl` | the operations of the clients, one event per line |
 //! | `trace.jsonl.zst` | the trace, one record per line; of a long run, its end |
 //! | `repro.txt` | for people: the explanation of the failure, and commands to examine it |
-//! | `inputs.json` | of Linux programs: the real files that they have read, with hashes, and the processor |
+//! | `inputs.json` | of Linux programs: the real files that they have read or looked at, the processor, and the places of stalls |
 //! | `shrink-result.json` | added by the command `shrink`: its result, which `keep` then uses |
 //!
 //! The folder is created completely or not at all. Its contents are a function of (binary, scenario, seed).
@@ -256,10 +256,11 @@ fn contents(
         let (trace, omitted) = (&recording.trace, &recording.internal().omitted);
         files.push((TRACE, compressed_lines(trace[omitted.carried_lines..].iter().map(TraceRecord::from))?));
     }
-    if let Some(inputs) =
-        recording.map(|recording| &recording.internal().inputs).filter(|inputs| !inputs.is_empty())
-    {
-        files.push((inputs::INPUTS, file_text(&serde_json::to_string_pretty(&inputs::Inputs::of(inputs))?)));
+    if let Some(recording) = recording.filter(|recording| !recording.internal().inputs.is_empty()) {
+        files.push((
+            inputs::INPUTS,
+            file_text(&serde_json::to_string_pretty(&inputs::Inputs::of(recording))?),
+        ));
     }
     files.extend([
         (REPRO, file_text(&repro(target, report, recording))),

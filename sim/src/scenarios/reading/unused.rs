@@ -39,7 +39,26 @@ fn problem(unused: &Unused, part: UnusedPart, scenario: &Scenario) -> Problem {
         path: format!("timeline[{position}].do"),
         help: help.into(),
     };
+    let place = |position: usize, message: &str, help: &str| Problem {
+        code: "W0002",
+        message: format!(
+            "{message} {}",
+            quoted(scenario.fault_points[position].place.as_ref().map_or("", |place| &place.function))
+        ),
+        path: format!("fault_points[{position}].place"),
+        help: help.into(),
+    };
     match part {
+        UnusedPart::PlaceGone(position) => place(
+            position,
+            "the place of this stall is gone: no program has the function",
+            "if it was renamed, name the function that has its code; until then the seed chooses any place",
+        ),
+        UnusedPart::PlaceNotReached(position) => place(
+            position,
+            "no thread stalled at this place in",
+            "if a sweep says so too, the test does not reach that code any more",
+        ),
         UnusedPart::Rule(position) => rule_problem(unused, position, scenario.rules[position].kind),
         UnusedPart::FaultPoint(position) => Problem {
             code: "W0002",

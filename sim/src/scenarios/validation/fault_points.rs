@@ -5,6 +5,7 @@ use crate::base::nearest_name::nearest;
 use crate::scenarios::diagnostic::json_path::Path;
 use crate::scenarios::message_wording::{alternatives, quoted};
 use crate::scenarios::scalar::Ppm;
+use seaworthy_protocol::commands::STALL;
 
 impl Validator<'_> {
     pub(super) fn fault_points(&mut self) {
@@ -24,6 +25,9 @@ impl Validator<'_> {
             if rule.probability == Some(Ppm::ZERO) {
                 let help = "remove it: a fault point without a rule is off";
                 self.report("E0215", &path.key("probability"), "this rule never applies", help);
+            }
+            if rule.place.is_some() && rule.name != STALL {
+                self.report("E0215", &path.key("place"), "only `stall` has a place", "remove it");
             }
             self.time_window(&path, rule.after, rule.before);
         }

@@ -4,11 +4,13 @@ use super::name_and_claim::{labelled, regression_claim, regression_name};
 use super::{Failure, ShrunkScenario, Size};
 use crate::base::catch_panic::catch_panic;
 use crate::base::interruption::has_ended_a_run;
-use crate::engine::report::RunReportExt;
-use crate::engine::trace::RecordingLimit;
+use crate::engine::report::{RunReport, RunReportExt};
+use crate::engine::trace::{RecordingExt, RecordingLimit};
 use crate::scenarios::Scenario;
 use crate::scenarios::model::Expectation;
+use crate::search::similar_runs::with_places;
 use crate::simulator::Simulator;
+use seaworthy_protocol::commands::STALL;
 
 /// The seeds that are tried, to find some at which the scenario fails.
 const TRIED: u64 = 200;
@@ -57,19 +59,36 @@ impl ShrunkScenario {
         if scenario.injected.is_empty() {
             scenario.name = regression_name(&scenario, property);
         }
+        // The place of a stall outlasts a change of the program, which the choice of a seed does not.
+        if scenario.fault_points.iter().any(|rule| rule.name == STALL) {
+            let (_, recording) =
+                simulator.run_recorded_within(RecordingLimit::END_ONLY, &scenario, self.seed);
+            let placed = with_places(&scenario, &recording.internal().stalls);
+            if placed != scenario {
+                let seeds = [self.seed].into_iter().chain(self.other_seeds());
+                let seeds = Vec::from_iter(
+                    seeds.filter(|seed| fails_like(&report, simulator, &placed, *seed)).take(KEPT),
+                );
+                if !seeds.is_empty() {
+                    return Scenario { seeds, ..placed };
+                }
+            }
+        }
         if !self.any_seed {
-            let fails = |seed: &u64| {
-                simulator
-                    .simulate(&scenario, *seed)
-                    .cause()
-                    .is_some_and(|cause| Some(cause) == report.cause())
-                    && (scenario.injected.is_empty()
-                        || simulator.simulate(&scenario.without_bugs(), *seed).violation.is_none())
-            };
-            let others =
-                (0..TRIED).take_while(|_| !has_ended_a_run()).filter(|seed| *seed != self.seed).filter(fails);
+            let others = self.other_seeds().filter(|seed| fails_like(&report, simulator, &scenario, *seed));
             scenario.seeds = [self.seed].into_iter().chain(others).take(KEPT).collect();
         }
         scenario
     }
+
+    fn other_seeds(&self) -> impl Iterator<Item = u64> {
+        (0..TRIED).take_while(|_| !has_ended_a_run()).filter(|seed| *seed != self.seed)
+    }
+}
+
+/// Whether a run has the cause of `report`, and owes it to the injected bugs if there are any.
+fn fails_like(report: &RunReport, simulator: &Simulator, scenario: &Scenario, seed: u64) -> bool {
+    simulator.simulate(scenario, seed).cause().is_some_and(|cause| Some(cause) == report.cause())
+        && (scenario.injected.is_empty()
+            || simulator.simulate(&scenario.without_bugs(), seed).violation.is_none())
 }

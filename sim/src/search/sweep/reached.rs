@@ -3,7 +3,7 @@
 use super::checks::Checks;
 use super::{Source, Summary};
 use crate::engine::report::{Reached, ReachedExt, RunReport};
-use crate::scenarios::{Diagnostics, SystemDescription, Unused, bundled, warnings_about};
+use crate::scenarios::{Diagnostics, SystemDescription, bundled, warnings_about};
 #[cfg(feature = "system-cli")]
 use crate::search::generators::Generator;
 
@@ -20,7 +20,8 @@ impl Summary {
         self.checks.iter_mut().for_each(|checks| checks.count(report));
         // Such a run has ended early, and might have used the rest.
         let is_cut_short = report.violation.is_some() || report.cutoff.is_some();
-        let unused = if is_cut_short { &Unused::default() } else { &report.reached.internal().unused };
+        let unused = &report.reached.internal().unused;
+        let unused = if is_cut_short { &unused.gone_places() } else { unused };
         self.scenarios[position].unused.get_or_insert_with(|| unused.clone()).intersect(unused);
     }
 

@@ -283,6 +283,7 @@ impl ProcessSystem {
         let mut connection = connection.borrow_mut();
         recording.internal_mut().inputs = std::mem::take(&mut connection.inputs);
         recording.internal_mut().lookups = std::mem::take(&mut connection.lookups);
+        recording.internal_mut().stalls = std::mem::take(&mut connection.stalls);
         // After a surplus line, each output was taken for that of a later input: no other verdict can be trusted.
         if let Err(violation) = connection.finish() {
             let (violation, evidence) = with_evidence(violation);

@@ -41,6 +41,7 @@ fn help_has_the_documented_text() {
     insta::assert_snapshot!("help-replay", help(&["replay", "--help"]));
     insta::assert_snapshot!("help-shrink", help(&["shrink", "--help"]));
     insta::assert_snapshot!("help-harm", help(&["harm", "--help"]));
+    insta::assert_snapshot!("help-pack", help(&["pack", "--help"]));
     insta::assert_snapshot!("help-keep", help(&["keep", "--help"]));
     insta::assert_snapshot!("help-check", help(&["check", "--help"]));
     insta::assert_snapshot!("help-new", help(&["new", "--help"]));

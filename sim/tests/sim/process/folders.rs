@@ -80,3 +80,14 @@ fn programs_in_the_real_tmp_show_and_leftovers_do_not() {
         }
     }
 }
+
+#[test]
+fn an_assertion_names_the_real_path_and_keeps_its_fingerprint() {
+    let [one, other] = ["/tmp", "/var/tmp"].map(|parent| {
+        let directory =
+            checkout(parent, "true", "start = 'echo always false it reads: $PWD/a >/proc/seaworthy'");
+        directory.run(RUN).expect(1, directory.path("checkout/test/a").to_str().unwrap());
+        directory.artifact()
+    });
+    assert_eq!(one, other);
+}

@@ -8,6 +8,8 @@ mod ends;
 mod facts_and_properties;
 mod conformance;
 mod folders;
+mod changed_programs;
+mod packs;
 mod harm;
 mod known_causes;
 mod limits;

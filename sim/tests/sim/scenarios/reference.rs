@@ -163,6 +163,7 @@ fn valid_scenario(line: &str) -> String {
     // after a scenario has passed all checks.
     let is_valid = diagnostics.problems.iter().all(|problem| {
         problem.message == "there is no fault point `short_batch`"
+            || problem.message == "there is no fault point `stall`"
             || problem.message.contains("which is only for servers")
             || problem.message.ends_with("it has only one version")
             || problem.code == "E0222"

@@ -15,6 +15,7 @@ use crate::scenarios::model::Workload;
 use crate::scenarios::model::{Predicate, Scenario};
 use crate::scenarios::{Unused, UnusedPart, instead_of};
 use seaworthy_core::types::NodeId;
+use seaworthy_protocol::stalls::PlaceUse;
 
 /// What a run has used of its scenario so far.
 #[derive(Debug)]
@@ -132,6 +133,15 @@ impl ScenarioUse {
         let mut unused = std::mem::take(&mut self.unused);
         unused.roles = run.declaration.roles;
         let triggers = run.effects.fault_points.triggers.iter().enumerate();
+        for (position, trigger) in triggers.clone() {
+            let parts = [
+                (PlaceUse::Missing, UnusedPart::PlaceGone(position)),
+                (PlaceUse::Found, UnusedPart::PlaceNotReached(position)),
+            ];
+            unused.parts.extend(
+                parts.into_iter().filter(|(used, _)| trigger.place_use == Some(*used)).map(|(_, part)| part),
+            );
+        }
         let silent = triggers.filter(|(_, trigger)| !trigger.fired && trigger.times.start <= run.now);
         unused.parts.extend(silent.map(|(position, _)| UnusedPart::FaultPoint(position)));
         for (position, event) in run.scenario.timeline.iter().enumerate() {

@@ -31,7 +31,7 @@ pub use line::{EventLine, TraceLine};
 pub use omission::{OmissionExt, RecordingLimit};
 pub use record::{InstructionName, Record, RecordExt, write_content};
 pub use recorded_run::{
-    AppliedAction, InternalRecording, NodeStart, Omitted, Recording, RecordingExt, frozen,
+    AppliedAction, InternalRecording, NodeStart, Omitted, PlacedStall, Recording, RecordingExt, frozen,
 };
 pub use reply_notation::ReplyNotation;
 pub use written_log::{Write, WrittenLog, entries_text};

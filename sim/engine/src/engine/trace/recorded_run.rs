@@ -10,6 +10,7 @@ use crate::interface::replica::Firing;
 use crate::scenarios::model::{Action, Expectation};
 use seaworthy_core::types::NodeId;
 use seaworthy_protocol::inputs::Lookup;
+use seaworthy_protocol::stalls::CodePlace;
 use std::collections::BTreeSet;
 
 /// All events of a run. Empty unless recording was requested.
@@ -58,8 +59,18 @@ pub struct InternalRecording {
     pub inputs: BTreeSet<String>,
     /// All that the hosts of each system file have asked about real files.
     pub lookups: BTreeSet<(Version, Lookup)>,
+    /// The stalls of Linux programs whose places have names, in order.
+    pub stalls: Vec<PlacedStall>,
     /// The most file operations that one `file_fault` has counted. It is known without a recording, too.
     pub file_operations: u32,
+}
+
+/// Where the firing at the `nth` question of a node has stalled a thread.
+#[derive(Clone, Debug, serde::Serialize, serde::Deserialize)]
+pub struct PlacedStall {
+    pub node: u64,
+    pub nth: u64,
+    pub place: CodePlace,
 }
 
 #[doc(hidden)]

@@ -137,6 +137,7 @@ impl<R: Replica> World<'_, R> {
         let internal = InternalRecording {
             events: std::mem::take(&mut self.observers.trace.events),
             inputs: Default::default(),
+            stalls: Vec::new(),
             lookups: Default::default(),
             file_operations: self.counts.file_operations,
             has_own_words: self.observers.trace.has_own_words(),

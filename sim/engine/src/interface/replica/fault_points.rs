@@ -6,6 +6,7 @@
 
 use crate::base::time::Time;
 use seaworthy_core::types::NodeId;
+use seaworthy_protocol::stalls::{CodePlace, PlaceUse};
 use std::ops::Range;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
@@ -21,6 +22,9 @@ pub(crate) struct Trigger {
     /// The questions so far that name, node and time match.
     pub(crate) matched: u64,
     pub(crate) fired: bool,
+    pub(crate) place: Option<CodePlace>,
+    /// The best that a host has reported about that place.
+    pub(crate) place_use: Option<PlaceUse>,
 }
 
 impl Trigger {
@@ -96,10 +100,19 @@ impl FaultPoints {
     /// Whether the next question of the current node at this point gets a yes.
     #[cfg_attr(not(feature = "process"), allow(dead_code))]
     pub(crate) fn would_fire(&self, name: &str) -> bool {
+        self.next_to_fire(name).next().is_some()
+    }
+
+    /// The triggers that answer that question with yes.
+    pub(crate) fn next_to_fire(&self, name: &str) -> impl Iterator<Item = &Trigger> {
+        let nth = self.questions(name) + 1;
+        self.triggers.iter().filter(move |trigger| self.fires(trigger, name, nth))
+    }
+
+    /// How often the current node has asked at this point.
+    pub(crate) fn questions(&self, name: &str) -> u64 {
         let point = self.points.iter().find(|point| point.name == name);
-        let nth =
-            point.and_then(|point| point.asked.get(self.node.get() as usize)).map_or(1, |asked| asked + 1);
-        self.triggers.iter().any(|trigger| self.fires(trigger, name, nth))
+        point.and_then(|point| point.asked.get(self.node.get() as usize)).map_or(0, |asked| *asked)
     }
 
     /// Counts a question of the current node, and answers it.
@@ -148,7 +161,17 @@ mod tests {
 
     fn always() -> Trigger {
         let times = Time::ZERO..Time(u64::MAX);
-        Trigger { name: "a".into(), node: None, times, nth: None, ppm: 1_000_000, matched: 0, fired: false }
+        Trigger {
+            name: "a".into(),
+            node: None,
+            times,
+            nth: None,
+            ppm: 1_000_000,
+            matched: 0,
+            fired: false,
+            place: None,
+            place_use: None,
+        }
     }
 
     #[test]

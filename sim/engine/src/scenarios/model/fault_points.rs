@@ -3,6 +3,7 @@
 use crate::base::time::Span;
 use crate::scenarios::scalar::Ppm;
 use schemars::JsonSchema;
+use seaworthy_protocol::stalls::CodePlace;
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
@@ -34,12 +35,23 @@ pub struct FaultPointRule {
     /// Only with this probability, at each call.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub probability: Option<Ppm>,
+    /// Only for `stall` in a system file: where the thread stalls. Without it, or if no program has that function, the seed chooses.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub place: Option<CodePlace>,
 }
 
 impl FaultPointRule {
     /// The rule by which a point fires at each call.
     pub fn named(name: &str) -> Self {
-        Self { name: name.to_owned(), node: None, nth: None, after: None, before: None, probability: None }
+        Self {
+            name: name.to_owned(),
+            node: None,
+            nth: None,
+            after: None,
+            before: None,
+            probability: None,
+            place: None,
+        }
     }
 }
 

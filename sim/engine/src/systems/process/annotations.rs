@@ -3,7 +3,10 @@
 use super::hello::Hello;
 use super::own_properties::Unmet;
 use crate::base::short_text::is_name;
+use crate::engine::trace::PlacedStall;
 use crate::interface::replica::{Effects, Replica};
+use seaworthy_protocol::commands::STALL;
+use seaworthy_protocol::stalls::{CodePlace, StallReport};
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -34,6 +37,24 @@ pub(super) fn state_facts<R: Replica>(facts: Vec<FactJson>, effects: &mut Effect
     }
 }
 
+/// Passes on a report of an output, after its questions. Returns the stall that has begun, if it says so.
+pub(super) fn take_stall<R: Replica>(report: StallReport, effects: &mut Effects<R>) -> Option<PlacedStall> {
+    let points = &mut effects.fault_points;
+    match report {
+        StallReport::Used(place, used) => {
+            for trigger in points.triggers.iter_mut().filter(|trigger| trigger.place.as_ref() == Some(&place))
+            {
+                trigger.place_use = trigger.place_use.max(Some(used));
+            }
+            None
+        }
+        StallReport::Begun { later_questions, place } => {
+            let nth = points.questions(STALL).checked_sub(later_questions)?;
+            Some(PlacedStall { node: points.node.get(), nth, place })
+        }
+    }
+}
+
 /// The annotations of one node.
 #[derive(Default)]
 pub(super) struct Annotator {
@@ -45,6 +66,8 @@ pub(super) struct Annotator {
     has_output: bool,
     /// The fault points that fire in the current input.
     fires: Vec<String>,
+    /// That of the rule by which `stall` fires in it.
+    place: Option<CodePlace>,
     /// Those that it has asked in the current input.
     asked: Vec<String>,
 }
@@ -57,12 +80,17 @@ impl Annotator {
         self.fires.clear();
         self.fires
             .extend(hello.fault_points.iter().filter(|name| effects.fault_points.would_fire(name)).cloned());
+        let place = || effects.fault_points.next_to_fire(STALL).find_map(|trigger| trigger.place.clone());
+        self.place = if self.fires.is_empty() { None } else { place() };
     }
 
     /// Adds the fault points that fire to the JSON object at the end of `input`.
     pub(super) fn add_fires(&self, input: &mut Vec<u8>) {
         if !self.fires.is_empty() {
             input.pop();
+            if let Some(place) = &self.place {
+                input.extend(format!(r#","place":{}"#, serde_json::json!(place)).bytes());
+            }
             input.extend(format!(r#","fires":{}}}"#, Value::from(self.fires.clone())).bytes());
         }
     }

@@ -13,6 +13,7 @@ use crate::base::property::{Property, Violation};
 use crate::base::sorted_map::{SortedMap, SortedSet};
 use crate::base::version::Version;
 use crate::engine::breakpoint;
+use crate::engine::trace::PlacedStall;
 use crate::interface::host::HostId;
 use seaworthy_core::types::NodeId;
 use seaworthy_protocol::inputs::Lookup;
@@ -71,6 +72,7 @@ pub struct Connection {
     /// What the hosts have read of the real machine.
     pub inputs: BTreeSet<String>,
     pub lookups: BTreeSet<(Version, Lookup)>,
+    pub stalls: Vec<PlacedStall>,
     placement: Placement,
     has_failed_in_batch: bool,
     /// A mistake that an SDK has reported of itself. It has stopped the run like a violation.
@@ -133,6 +135,7 @@ impl Connection {
             stderr: Vec::new(),
             inputs: BTreeSet::new(),
             lookups: BTreeSet::new(),
+            stalls: Vec::new(),
             placement: if hello.server.is_some() { Placement::ProcessPerStart } else { placement },
             has_failed_in_batch: false,
             internal_error: None,

@@ -9,6 +9,8 @@ pub(crate) mod new;
 pub(crate) mod check;
 #[cfg(feature = "process")]
 pub(crate) mod process;
+#[cfg(feature = "process")]
+pub(crate) mod pack;
 
 use crate::base::time::Span;
 use crate::output::artifact::DEFAULT_OUT;
@@ -21,7 +23,8 @@ pub(crate) use shrink::{KeepArguments, ShrinkArguments, ShrinkLimits};
 use std::num::{NonZeroU64, NonZeroUsize};
 use std::ops::Range;
 use std::path::PathBuf;
-use system_changes::{InjectArguments, WithoutArguments};
+use system_changes::InjectArguments;
+pub(crate) use system_changes::WithoutArguments;
 use values::{node, positive, seed, seeds, shard};
 
 const STYLES: Styles = Styles::styled()
@@ -149,7 +152,9 @@ Examples:
   seaworthy bugs --study --seeds 0..5 --searches 20";
 
 const REPLAY_EXAMPLES: &str = "\
-Exits with 1 if the run still fails, and with 0 if it does not.
+Exits with 1 if the run still fails, and with 0 if it does not. After a change,
+a saved failure may pass by chance, so it must also be absent from similar runs.
+The failure may be a file from `pack`, whose programs run with your rights.
 
 Examples:
   seaworthy replay
@@ -199,6 +204,9 @@ pub(crate) enum Command {
     Harm(HarmArguments),
     /// Keep a failure as a regression test: a scenario that fails until the bug is fixed
     Keep(KeepArguments),
+    /// Pack a failure of a system file with its programs, to replay it elsewhere
+    #[cfg(feature = "process")]
+    Pack(pack::PackArguments),
     /// Check whether recorded histories of any system are linearizable
     #[cfg(feature = "cli")]
     Check(check::CheckArguments),
@@ -402,6 +410,12 @@ pub(crate) struct ReplayArguments {
     /// Stop for a debugger, right before the system's code handles this step
     #[arg(long = "break", value_name = "STEP", value_parser = positive::<NonZeroU64>)]
     pub(crate) break_at: Option<NonZeroU64>,
+    /// Try so many similar runs if a saved failure passes
+    #[arg(long, value_name = "N", default_value = "50")]
+    pub(crate) similar: u64,
+    /// Number of threads for these runs [default: one per core]
+    #[arg(short, long, value_name = "N", value_parser = positive::<NonZeroUsize>, env = "SEAWORTHY_JOBS", hide_env_values = true)]
+    pub(crate) jobs: Option<NonZeroUsize>,
     #[command(flatten)]
     pub(crate) trace: TraceArguments,
     /// Output format

@@ -4,9 +4,10 @@ use super::Command;
 use super::values::seed;
 use crate::base::time::Span;
 use crate::frontend::cli::Error;
-use crate::frontend::cli::terminal::output;
+use crate::frontend::cli::pack::{Unpacked, is_pack};
+use crate::frontend::cli::terminal::{interrupt, output};
 use crate::output::artifact::shell_quoted;
-use crate::systems::process::system_file::{FILE_TIMEOUT, SystemFile};
+use crate::systems::process::system_file::{FILE_TIMEOUT, PackedFile, SystemFile};
 use crate::systems::process::{ProcessSystem, TIMEOUT};
 use clap::{Args, Subcommand};
 use std::path::Path;
@@ -39,6 +40,9 @@ pub(crate) struct SystemArguments {
     /// Whether the command has `--calls`.
     #[arg(skip)]
     traces_calls: bool,
+    /// The content of `system`, if that is a pack.
+    #[arg(skip)]
+    pub(crate) unpacked: Option<Unpacked>,
 }
 
 #[derive(Debug, Args)]
@@ -78,6 +82,9 @@ impl SystemArguments {
                 true
             }
             Command::Replay(arguments) => {
+                if let Some(pack) = arguments.failure.target.as_ref().filter(|path| is_pack(path.as_ref())) {
+                    (self.system, self.upgrade_from) = (Some(pack.clone()), None);
+                }
                 self.traces_calls = arguments.trace.calls;
                 true
             }
@@ -86,7 +93,11 @@ impl SystemArguments {
             }
             Command::New(arguments) => !arguments.system,
             Command::Sweep(_) | Command::Merge(_) | Command::Bugs(_) | Command::Process(_) => true,
-            Command::Shrink(_) | Command::Harm(_) | Command::Keep(_) | Command::List(_) => true,
+            Command::Shrink(_)
+            | Command::Harm(_)
+            | Command::Keep(_)
+            | Command::Pack(_)
+            | Command::List(_) => true,
             _ => false,
         };
         if needs_system && !has_own_system && self.system.is_none() && Path::new(DEFAULT_FILE).is_file() {
@@ -95,8 +106,42 @@ impl SystemArguments {
         }
     }
 
+    /// Unpacks the system, if it is a pack.
+    pub(crate) fn unpack(&mut self) -> Result<Option<&Unpacked>, Error> {
+        if let Some(pack) = self.system.as_ref().filter(|path| is_pack(path.as_ref())) {
+            if self.upgrade_from.is_some() {
+                return Err(Error::Input("a pack has its own versions: leave --upgrade-from out".into()));
+            }
+            // Ctrl-C must not leave the files behind.
+            interrupt::watch_and_end_long_runs();
+            self.unpacked = Some(Unpacked::open(pack.as_ref())?);
+            output::note(format_args!("using the system file and the programs in {pack}"));
+        }
+        Ok(self.unpacked.as_ref())
+    }
+
+    /// The system file and its old version; `None` if either is something else.
+    pub(crate) fn files(&self) -> Option<(&str, Option<&str>)> {
+        let (new, old) = (self.system.as_deref()?, self.upgrade_from.as_deref());
+        (SystemFile::is_named_by(new) && old.is_none_or(SystemFile::is_named_by)).then_some((new, old))
+    }
+
+    pub(crate) fn start_packed(&self, unpacked: &Unpacked) -> Result<ProcessSystem, Error> {
+        let start = |packed: &PackedFile| {
+            SystemFile { packed: Some(packed.clone()), ..self.file(&packed.path.to_string_lossy()) }.start()
+        };
+        let new = start(&unpacked.system)?;
+        Ok(match &unpacked.old_system {
+            Some(old) => new.upgrade_from(start(old)?)?,
+            None => new,
+        })
+    }
+
     /// The process of `--system`, with that of `--upgrade-from`; `None` without these options.
     pub(crate) fn start(&self) -> Result<Option<ProcessSystem>, Error> {
+        if let Some(unpacked) = &self.unpacked {
+            return self.start_packed(unpacked).map(Some);
+        }
         if self.traces_calls && !self.system.as_deref().is_some_and(SystemFile::is_named_by) {
             return Err(Error::Input("--calls needs a system file, as in: --system redis.toml".into()));
         }
@@ -114,18 +159,17 @@ impl SystemArguments {
     }
 
     pub(crate) fn start_command(&self, command: &str) -> Result<ProcessSystem, Error> {
-        let timeout = |default| self.system_timeout.map_or(default, Into::into);
         if !SystemFile::is_named_by(command) {
-            return Ok(ProcessSystem::start(command, timeout(TIMEOUT))?);
+            return Ok(ProcessSystem::start(command, self.system_timeout.map_or(TIMEOUT, Into::into))?);
         }
-        let file = SystemFile {
-            path: command.into(),
-            timeout: timeout(FILE_TIMEOUT),
-            traces_calls: self.traces_calls,
-        };
-        let system = file.start()?;
+        let system = self.file(command).start()?;
         system.warnings.iter().for_each(output::print_diagnostics);
         Ok(system)
+    }
+
+    fn file(&self, path: &str) -> SystemFile {
+        let timeout = self.system_timeout.map_or(FILE_TIMEOUT, Into::into);
+        SystemFile { path: path.into(), timeout, traces_calls: self.traces_calls, packed: None }
     }
 
     /// `--upgrade-from` as a part of the commands that reports suggest.

@@ -2,6 +2,8 @@
 
 use crate::base::nearest_name::nearest;
 use crate::base::property::{Property, PropertyExt, PropertyRule};
+#[cfg(feature = "process")]
+use crate::frontend::cli::pack::Checks;
 use crate::frontend::cli::{Error, find_bug};
 use crate::output::artifact::shell_quoted;
 use crate::scenarios::SystemDescription;
@@ -56,6 +58,17 @@ impl WithoutArguments {
             }
             Ok(simulator.without(property))
         })
+    }
+
+    #[cfg(feature = "process")]
+    pub(in crate::frontend::cli) fn to_pack(&self) -> Checks {
+        Checks { without: self.properties.clone(), harms_only: self.harms_only }
+    }
+
+    #[cfg(feature = "process")]
+    pub(in crate::frontend::cli) fn add_packed(&mut self, checks: &Checks) {
+        self.properties.extend_from_slice(&checks.without);
+        self.harms_only |= checks.harms_only;
     }
 
     /// These options as a part of the commands that reports suggest.

@@ -62,6 +62,8 @@ fn all_names(system: &SystemDescription) -> [Names; 4] {
                 ("shrink", "target"),
                 ("harm", "target"),
                 ("keep", "target"),
+                #[cfg(feature = "process")]
+                ("pack", "target"),
             ],
             words: topics.iter().copied().chain(scenarios).collect(),
             takes_files: true,

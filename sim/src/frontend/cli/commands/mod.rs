@@ -8,9 +8,12 @@ mod bugs;
 mod replay;
 mod replay_fuzz_input;
 mod replayed_run;
+mod replay_similar;
 mod shrink;
 mod harm;
 mod keep;
+#[cfg(feature = "process")]
+mod pack;
 #[cfg(feature = "cli")]
 mod check;
 #[cfg(feature = "process")]
@@ -34,12 +37,20 @@ use crate::engine::host::limits::ServerLimits;
 use crate::simulator::Simulator;
 
 /// Runs the command of `arguments`.
-pub(super) fn dispatch(simulator: &Simulator, arguments: Arguments) -> Result<Exit, Error> {
+#[cfg_attr(not(feature = "process"), allow(unused_mut, reason = "only a pack changes them"))]
+pub(super) fn dispatch(simulator: &Simulator, mut arguments: Arguments) -> Result<Exit, Error> {
     #[cfg(unix)]
     super::terminal::interrupt::keep_exit_statuses();
     check_output_file(&arguments.command)?;
     ServerLimits::of_environment().map_err(Error::Input)?;
     let break_at = debugger::set_breakpoint(&arguments);
+    let mut pack = None;
+    #[cfg(feature = "process")]
+    if let Some(unpacked) = arguments.system.unpack()? {
+        arguments.without.add_packed(&unpacked.checks);
+        let folder = unpacked.folder.path().to_owned();
+        pack = arguments.system.system.clone().map(|argument| replay::Pack { argument, folder });
+    }
     let system = (simulator.clone(), sweep::FurtherProcesses::default());
     #[cfg(feature = "process")]
     let system = process::simulator_for(&arguments.system, &arguments.command)?.unwrap_or(system);
@@ -56,12 +67,17 @@ pub(super) fn dispatch(simulator: &Simulator, arguments: Arguments) -> Result<Ex
         Command::Sweep(arguments) => sweep::sweep(simulator, &arguments, further, &mut output),
         Command::Merge(arguments) => merge::merge(simulator, &arguments, &mut output),
         Command::Bugs(arguments) => bugs::bugs(simulator, &arguments, &mut output),
-        Command::Replay(arguments) => {
-            debugger::demand_stop(break_at, replay::replay(simulator, &arguments, &mut output)?)
-        }
+        Command::Replay(arguments) => debugger::demand_stop(
+            break_at,
+            replay::replay(simulator, &arguments, pack.as_ref(), &mut output)?,
+        ),
         Command::Shrink(arguments) => shrink::shrink(simulator, &arguments, &mut output),
         Command::Harm(arguments) => harm::harm(simulator, &arguments, &mut output),
         Command::Keep(arguments) => keep::keep(simulator, &arguments, &mut output),
+        #[cfg(feature = "process")]
+        Command::Pack(pack) => {
+            pack::pack(simulator, (&arguments.system, &arguments.without), &pack, &mut output)
+        }
         #[cfg(feature = "cli")]
         Command::Check(arguments) => check::check(&arguments, &mut output),
         #[cfg(feature = "process")]

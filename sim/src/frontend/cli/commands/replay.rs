@@ -1,7 +1,9 @@
 //! `seaworthy replay`: repeats a run, and compares it with the saved one.
 
+use super::replay_similar::{Likeness, SimilarRuns};
 use super::replayed_run::{panicked, show};
 use super::run::{recording_limit, sources_to_run, write_page};
+use crate::base::program::program;
 use crate::base::safe_text::path_argument;
 use crate::engine::report::{FoundViolationExt, RunReport, Verdict};
 use crate::engine::trace::{Recording, RecordingExt};
@@ -9,41 +11,59 @@ use crate::frontend::cli::arguments::{HumanOrJson, ReplayArguments};
 use crate::frontend::cli::formats::failure::announce_controls;
 use crate::frontend::cli::formats::human_output;
 use crate::frontend::cli::formats::json_output::RunObject;
+use crate::frontend::cli::formats::kept_tests::note_single_run;
 use crate::frontend::cli::inputs::fuzz_input;
 use crate::frontend::cli::inputs::saved_failures::full_target;
+use crate::frontend::cli::terminal::interrupt::is_interrupted;
 use crate::frontend::cli::terminal::output::{BAD, GOOD, UNSURE, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output, no_failure};
-use crate::output::artifact::{Artifact, Difference, ReplayOutcome, SCENARIO, compare, find_artifact, read};
+use crate::output::artifact::{
+    Artifact, Difference, ReplayOutcome, SCENARIO, compare, find_artifact, read, write,
+};
 use crate::output::explanation::explanation_text;
 use crate::scenarios::Scenario;
 use crate::scenarios::journal;
 use crate::search::sweep::{Source, catch_panic, compare_with_controls};
 use crate::simulator::Simulator;
-use std::path::Path;
+use std::path::{Path, PathBuf};
+
+/// The pack that is the system.
+#[cfg_attr(not(feature = "process"), allow(dead_code))]
+pub(crate) struct Pack {
+    pub(crate) argument: String,
+    /// Its saved failure.
+    pub(crate) folder: PathBuf,
+}
 
 /// Runs a saved failure, a scenario with a seed, or the input of a fuzz target.
 pub(crate) fn replay(
     simulator: &Simulator,
     arguments: &ReplayArguments,
+    pack: Option<&Pack>,
     output: &mut Output,
 ) -> Result<Exit, Error> {
     let exit = match fuzz_input::named_by(&arguments.failure) {
+        _ if let Some(own) =
+            pack.filter(|pack| arguments.failure.target.as_ref() == Some(&pack.argument)) =>
+        {
+            replay_target(simulator, arguments, (&own.folder.join(SCENARIO).to_string_lossy(), pack), output)?
+        }
         Some(path) => super::replay_fuzz_input::replay(simulator, arguments, path, output)?,
         None => replay_target(
             simulator,
             arguments,
-            &full_target(simulator.system(), &arguments.failure)?,
+            (&full_target(simulator.system(), &arguments.failure)?, pack),
             output,
         )?,
     };
     output.flush()?;
-    Ok(exit)
+    Ok(if is_interrupted() { Exit::Interrupted } else { exit })
 }
 
 fn replay_target(
     simulator: &Simulator,
     arguments: &ReplayArguments,
-    target: &str,
+    (target, pack): (&str, Option<&Pack>),
     output: &mut Output,
 ) -> Result<Exit, Error> {
     if let Some((source, seed)) = crate::frontend::cli::inputs::link::open(simulator, target)? {
@@ -57,7 +77,7 @@ fn replay_target(
             }
             Ok(exit)
         }
-        (None, Some(dir)) => by_artifact(simulator, arguments, &dir, output),
+        (None, Some(dir)) => by_artifact(simulator, arguments, (&dir, pack), output),
         (None, None) => Err(no_failure(simulator, "replay", target)),
     }
 }
@@ -83,15 +103,13 @@ fn by_seed(
         RunObject::new(&report, explanation_text(&report, &recording), None).print(output)?;
     }
     write_page(arguments.trace.html.as_deref(), &source.scenario(seed), &report, &recording)?;
+    output.flush()?;
+    note_single_run(source, &report);
     Ok(report.verdict.into())
 }
 
-fn by_artifact(
-    simulator: &Simulator,
-    arguments: &ReplayArguments,
-    dir: &Path,
-    output: &mut Output,
-) -> Result<Exit, Error> {
+/// Reads a saved failure that this simulator can judge.
+fn open(simulator: &Simulator, dir: &Path) -> Result<Artifact, Error> {
     let artifact = read(dir, simulator.system())?;
     if let Some(warning) = artifact.warning() {
         stderr_line!("{UNSURE}warning:{UNSURE:#} {warning}");
@@ -107,6 +125,16 @@ fn by_artifact(
     if let Some(rule) = broken.filter(|rule| simulator.system().declaration.unchecked.names(rule)) {
         return Err(Error::Input(format!("this run violates {}, which is switched off", rule.name)));
     }
+    Ok(artifact)
+}
+
+fn by_artifact(
+    simulator: &Simulator,
+    arguments: &ReplayArguments,
+    (dir, pack): (&Path, Option<&Pack>),
+    output: &mut Output,
+) -> Result<Exit, Error> {
+    let artifact = open(simulator, dir)?;
     let seed = artifact.result.run.seed;
     let limit = recording_limit(&arguments.trace);
     let (report, mut recording) =
@@ -117,9 +145,24 @@ fn by_artifact(
                 return panicked(arguments, &source, seed, panic, output);
             }
         };
+    let changed_inputs = artifact.changed_inputs(report.fingerprint, pack.is_none().then_some(&recording))?;
+    let warn_of_changes =
+        || changed_inputs.iter().for_each(|text| stderr_line!("{UNSURE}warning:{UNSURE:#} {text}"));
+    let mut comparison = compare(&artifact, &report, &recording.trace)?;
+    let searches = 0 < arguments.similar
+        && arguments.break_at.is_none()
+        && is_lost(&artifact, comparison.outcome, &report);
+    let similar = searches.then(|| SimilarRuns::search(simulator, &artifact, arguments)).transpose()?;
+    if is_interrupted() {
+        return Ok(Exit::Interrupted);
+    } else if let Some(similar @ SimilarRuns { found: Some(run), .. }) = &similar {
+        return show_similar(simulator, arguments, (similar, run), output).inspect(|_| warn_of_changes());
+    } else if comparison.outcome == ReplayOutcome::Fixed
+        && similar.as_ref().is_some_and(|runs| runs.passed == 0)
+    {
+        comparison.outcome = ReplayOutcome::Undecided;
+    }
     compare_versions(simulator, arguments, &artifact.scenario, (&report, &mut recording));
-    let changed_inputs = artifact.changed_inputs(report.fingerprint, &recording.internal().inputs)?;
-    let comparison = compare(&artifact, &report, &recording.trace)?;
     let source = Source::find(&dir.join(SCENARIO).to_string_lossy(), simulator.system()).ok();
     show(arguments, source.as_ref(), (&report, &recording), output)?;
     // The first difference of a long run may be in the part that is left out. The saved values are shortened.
@@ -128,22 +171,78 @@ fn by_artifact(
         recording.internal().omitted.until.is_none() && !begins_late && !limit.has_whole_values
     };
     if arguments.format == HumanOrJson::Json {
+        let dir = pack.filter(|pack| pack.folder == dir).map_or(dir, |pack| Path::new(&pack.argument));
         let mut object = RunObject::new(&report, explanation_text(&report, &recording), Some(dir));
+        object.similar_runs = similar.map(|similar| serde_json::json!(similar));
         object.replay = Some(outcome_name(comparison.outcome));
         object.print(output)?;
     } else {
         if let Some(difference) = comparison.difference.as_ref().filter(is_first) {
             human_output::difference(output, difference)?;
         }
+        similar.map_or(Ok(()), |similar| output.line(similar.counts()))?;
         output.line(replay_summary(&artifact, comparison.outcome, &report))?;
     }
     output.flush()?;
-    for sentence in changed_inputs {
-        stderr_line!("{UNSURE}warning:{UNSURE:#} {sentence}");
-    }
+    warn_of_changes();
     write_page(arguments.trace.html.as_deref(), &artifact.scenario, &report, &recording)?;
-    let is_open = matches!(comparison.outcome, ReplayOutcome::NotJudged | ReplayOutcome::NotRepeated);
+    let is_open = matches!(
+        comparison.outcome,
+        ReplayOutcome::NotJudged | ReplayOutcome::NotRepeated | ReplayOutcome::Undecided
+    );
     Ok(if is_open { Exit::Undecided } else { report.verdict.into() })
+}
+
+/// Whether the repetition lacks the saved failure, and chance may be the reason. After a user's own change, another failure is news.
+fn is_lost(artifact: &Artifact, outcome: ReplayOutcome, report: &RunReport) -> bool {
+    let saved = &artifact.result.run;
+    let is_other_run = saved.fingerprint.0 != report.fingerprint;
+    matches!(saved.verdict, Verdict::Violation | Verdict::Expectation)
+        && (outcome == ReplayOutcome::Fixed
+            || artifact.is_of_another_version()
+                && is_other_run
+                && Likeness::of(saved, report) != Likeness::Rule)
+}
+
+/// Prints and saves the similar run that has the saved failure.
+fn show_similar(
+    simulator: &Simulator,
+    arguments: &ReplayArguments,
+    (similar, (scenario, seed)): (&SimilarRuns, &(Scenario, u64)),
+    output: &mut Output,
+) -> Result<Exit, Error> {
+    let limit = recording_limit(&arguments.trace);
+    let (report, mut recording) = simulator.run_recorded_within(limit, scenario, *seed);
+    if is_interrupted() {
+        return Ok(Exit::Interrupted);
+    }
+    compare_versions(simulator, arguments, scenario, (&report, &mut recording));
+    let folder = write(&arguments.failure.out, scenario, &report, &recording)
+        .inspect_err(|error| stderr_line!("{BAD}warning:{BAD:#} the failing run could not be saved: {error}"))
+        .ok();
+    show(arguments, None, (&report, &recording), output)?;
+    if arguments.format == HumanOrJson::Json {
+        let mut object = RunObject::new(&report, explanation_text(&report, &recording), folder.as_deref());
+        object.replay = Some(outcome_name(ReplayOutcome::SameFailure));
+        object.similar_runs = Some(serde_json::json!(similar));
+        object.print(output)?;
+    } else {
+        let (what, tried) =
+            (kind_of_failure(report.verdict), human_output::counted(similar.tried, "similar run"));
+        output.line(format_args!(
+            "{BAD}same {what}{BAD:#}, found in {tried}: the saved run does not show it any more"
+        ))?;
+        if let Some(folder) = folder {
+            output.line(format_args!("Replay:  {} replay {}", program(), path_argument(folder)))?;
+        }
+    }
+    output.flush()?;
+    write_page(arguments.trace.html.as_deref(), scenario, &report, &recording)?;
+    Ok(Exit::Failed)
+}
+
+fn kind_of_failure(verdict: Verdict) -> &'static str {
+    if verdict == Verdict::Expectation { "missed expectation" } else { "violation" }
 }
 
 /// Further runs would stop at a breakpoint too. And they only add to the explanation, which a trace replaces.
@@ -176,7 +275,7 @@ fn outcome_name(outcome: ReplayOutcome) -> &'static str {
 /// How the run compares with the saved one, as one line.
 fn replay_summary(artifact: &Artifact, outcome: ReplayOutcome, report: &RunReport) -> String {
     let saved = &artifact.result.run;
-    let what = if saved.verdict == Verdict::Expectation { "missed expectation" } else { "violation" };
+    let what = kind_of_failure(saved.verdict);
     let before = match (&saved.missed, &saved.violation) {
         (Some(missed), _) => missed.clone(),
         (None, Some(violation)) => violation.property.to_string(),

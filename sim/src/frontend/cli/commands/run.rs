@@ -6,6 +6,7 @@ use crate::engine::report::{ReachedExt, RunReport};
 use crate::engine::trace::{Recording, RecordingLimit, TraceLine};
 use crate::frontend::cli::arguments::{Format, RunArguments, TraceArguments};
 use crate::frontend::cli::formats::failure::{announce_controls, save, save_first};
+use crate::frontend::cli::formats::kept_tests::note_single_run;
 use crate::frontend::cli::formats::marks_output::warn_of_unused;
 use crate::frontend::cli::output_file::OutputKind;
 use crate::frontend::cli::reporter::SingleRun;
@@ -151,6 +152,10 @@ fn run_one(
             "{UNSURE}warning:{UNSURE:#} {} is not written, because the run was not recorded",
             path.display()
         );
+    }
+    if let Outcome::Finished(report) = &run.outcome {
+        output.flush()?;
+        note_single_run(source, report);
     }
     summary.failures.extend(run.failure().cloned());
     Ok(())

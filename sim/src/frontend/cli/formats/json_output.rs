@@ -72,6 +72,9 @@ pub(crate) struct RunObject<'a> {
     /// How the run compares with the saved one that it repeats.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) replay: Option<&'static str>,
+    /// The counts of the similar runs that `replay` has tried.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) similar_runs: Option<Value>,
 }
 
 impl<'a> RunObject<'a> {
@@ -83,6 +86,7 @@ impl<'a> RunObject<'a> {
             explanation,
             artifact,
             replay: None,
+            similar_runs: None,
         }
     }
 

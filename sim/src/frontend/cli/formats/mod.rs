@@ -16,3 +16,4 @@ pub(super) mod shrink_output;
 pub(super) mod junit_output;
 pub(super) mod github_output;
 pub(super) mod progress;
+pub(super) mod kept_tests;

@@ -10,7 +10,7 @@ use super::arguments::FailureArguments;
 use super::terminal::output::UNSURE;
 use super::{Error, find_source, no_failure};
 use crate::frontend::cli::terminal::output::stderr_line;
-use crate::output::artifact::{find_artifact, read};
+use crate::output::artifact::{Artifact, find_artifact, read};
 use crate::scenarios::Scenario;
 use crate::simulator::Simulator;
 use saved_failures::full_target;
@@ -28,24 +28,41 @@ pub(crate) fn find_failure(
     command: &str,
     arguments: &FailureArguments,
 ) -> Result<NamedRun, Error> {
+    Ok(find_failure_and_artifact(simulator, command, arguments)?.0)
+}
+
+/// The same, with the saved failure if they name one.
+pub(crate) fn find_failure_and_artifact(
+    simulator: &Simulator,
+    command: &str,
+    arguments: &FailureArguments,
+) -> Result<(NamedRun, Option<Artifact>), Error> {
+    #[cfg(feature = "process")]
+    if let Some(pack) = arguments.target.as_ref().filter(|path| super::pack::is_pack(path.as_ref())) {
+        return Err(Error::Input(format!("{pack} is a pack, which only `replay` and --system take")));
+    }
     if let Some(path) = fuzz_input::named_by(arguments) {
-        return fuzz_input::failed_run(simulator, path);
+        return Ok((fuzz_input::failed_run(simulator, path)?, None));
     }
     let target = &full_target(simulator.system(), arguments)?;
     if let Some((source, seed)) = link::open(simulator, target)? {
         let seed = arguments.seed.unwrap_or(seed);
-        return Ok(NamedRun { scenario: source.scenario(seed).into_owned(), seed });
+        return Ok((NamedRun { scenario: source.scenario(seed).into_owned(), seed }, None));
     }
     match (arguments.seed, find_artifact(Path::new(target))) {
-        (Some(seed), _) => {
-            Ok(NamedRun { scenario: find_source(simulator, target)?.scenario(seed).into_owned(), seed })
-        }
+        (Some(seed), _) => Ok((
+            NamedRun { scenario: find_source(simulator, target)?.scenario(seed).into_owned(), seed },
+            None,
+        )),
         (None, Some(dir)) => {
             let artifact = read(&dir, simulator.system())?;
             if let Some(warning) = artifact.warning() {
                 stderr_line!("{UNSURE}warning:{UNSURE:#} {warning}");
             }
-            Ok(NamedRun { scenario: artifact.scenario, seed: artifact.result.run.seed })
+            Ok((
+                NamedRun { scenario: artifact.scenario.clone(), seed: artifact.result.run.seed },
+                Some(artifact),
+            ))
         }
         (None, None) => Err(no_failure(simulator, command, target)),
     }

@@ -56,6 +56,11 @@ pub(crate) fn keep_exit_statuses() {
     let _ = flag::register(signal_hook::consts::SIGCHLD, Arc::default());
 }
 
+/// Whether a signal has come since [`watch`].
+pub(crate) fn is_interrupted() -> bool {
+    INTERRUPTED.load(Ordering::SeqCst)
+}
+
 /// Whether the process has received SIGTERM.
 pub(crate) fn is_terminated() -> bool {
     TERMINATED.load(Ordering::SeqCst)

@@ -56,6 +56,18 @@ pub(crate) struct SystemFile {
     pub(crate) timeout: Duration,
     /// Whether each system call is a line of the log.
     pub(crate) traces_calls: bool,
+    /// With it, `path` is only a name for messages.
+    pub(crate) packed: Option<PackedFile>,
+}
+
+/// A system file from a pack.
+#[derive(Clone, Debug)]
+pub(crate) struct PackedFile {
+    pub(crate) text: String,
+    /// Where it was.
+    pub(crate) path: PathBuf,
+    /// See [`Commands::packed_inputs`].
+    pub(crate) inputs: PathBuf,
 }
 
 /// Why a system file cannot be used.
@@ -93,7 +105,7 @@ impl SystemFile {
     }
 
     pub(crate) fn start(&self) -> Result<ProcessSystem, FileError> {
-        let content = Content::read(&self.path)?;
+        let content = Content::read(&self.path, self.packed.as_ref())?;
         let named = || std::env::var_os("SEAWORTHY").filter(|name| !name.is_empty()).map(PathBuf::from);
         let program = OWN_PROGRAM.get().cloned().or_else(named).unwrap_or_else(|| "seaworthy".into());
         let variables =
@@ -125,7 +137,8 @@ pub fn give_host_its_commands() -> Result<(), String> {
     if std::env::var_os(COMMANDS_VARIABLE).is_none() {
         use std::os::unix::process::CommandExt;
         let path = std::env::args_os().skip(2).last().ok_or("error: the host needs a system file")?;
-        let mut content = Content::read(&path.to_string_lossy()).map_err(|mistakes| mistakes.to_string())?;
+        let mut content =
+            Content::read(&path.to_string_lossy(), None).map_err(|mistakes| mistakes.to_string())?;
         content.hello["system_file"]["text"] = content.text.as_str().into();
         let error = std::env::current_exe().map_or_else(
             |error| error,
@@ -139,8 +152,14 @@ pub fn give_host_its_commands() -> Result<(), String> {
     Ok(())
 }
 
+/// What a pack holds of a system file.
+#[cfg(feature = "system-cli")]
+pub(crate) fn text_and_real_path(name: &str) -> Result<(String, PathBuf), String> {
+    text::read(Path::new(name)).map_err(|mistake| format!("{name}: {}", mistake.message))
+}
+
 impl Content {
-    fn read(name: &str) -> Result<Self, Diagnostics> {
+    fn read(name: &str, packed: Option<&PackedFile>) -> Result<Self, Diagnostics> {
         let refusal = |text: &str, mistakes: Vec<Mistake>| {
             Diagnostics::of_other_file(
                 name,
@@ -148,6 +167,13 @@ impl Content {
                 mistakes.into_iter().map(|mistake| mistake.with_code(CODE)),
             )
         };
+        if let Some(PackedFile { text, path, inputs }) = packed {
+            let content = Document::parse(text, path).and_then(|mut document| {
+                document.keys.host.packed_inputs = Some(inputs.clone());
+                Self::of(text, document)
+            });
+            return content.map_err(|mistakes| refusal(text, mistakes));
+        }
         let (text, path) = text::read(Path::new(name)).map_err(|mistake| refusal("", vec![mistake]))?;
         Self::parse(&text, &path).map_err(|mut mistakes| {
             mistakes.sort_by_key(|mistake| mistake.span.as_ref().map(|span| span.start));
@@ -157,7 +183,10 @@ impl Content {
 
     /// `path` is the real path of the file.
     fn parse(text: &str, path: &Path) -> Result<Self, Vec<Mistake>> {
-        let document = Document::parse(text, path)?;
+        Self::of(text, Document::parse(text, path)?)
+    }
+
+    fn of(text: &str, document: Document<'_>) -> Result<Self, Vec<Mistake>> {
         let mistakes = rules::check(&document);
         if !mistakes.is_empty() {
             return Err(mistakes);
@@ -171,7 +200,9 @@ impl Content {
                 "docs/system-file.md describes the keys",
             )]);
         }
-        let warnings = warnings::check(&document);
+        // They rest on the real scripts beside the file.
+        let warnings =
+            if document.keys.host.packed_inputs.is_none() { warnings::check(&document) } else { Vec::new() };
         Ok(Self { text: text.to_owned(), hello, commands: document.keys.host, warnings })
     }
 

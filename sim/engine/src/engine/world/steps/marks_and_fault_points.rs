@@ -22,6 +22,8 @@ impl<R: Replica> World<'_, R> {
             ppm: rule.probability.unwrap_or(Ppm::ONE).get(),
             matched: 0,
             fired: false,
+            place: rule.place.clone(),
+            place_use: None,
         }));
         if rules.iter().any(|rule| rule.probability.is_some()) {
             // It is the first draw from this stream, which only host faults use besides.

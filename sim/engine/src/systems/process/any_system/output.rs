@@ -12,6 +12,7 @@ use crate::systems::process::line::{error_or_invalid, invalid, parse_fast};
 use crate::systems::process::own_properties::Unmet;
 use crate::systems::process::shared_fields::{Number, or_default};
 use seaworthy_protocol::inputs::Lookup;
+use seaworthy_protocol::stalls::StallReport;
 use serde::de::Error;
 use serde::{Deserialize, Deserializer};
 use serde_json::value::RawValue;
@@ -57,6 +58,8 @@ pub struct NodeOutput {
     pub(super) inputs: Vec<String>,
     #[serde(default, deserialize_with = "or_default")]
     pub(super) lookups: Vec<Lookup>,
+    #[serde(default, deserialize_with = "or_default")]
+    pub(super) stalls: Vec<StallReport>,
     exit: Option<ExitJson>,
     #[serde(default, deserialize_with = "or_default")]
     is_setup_error: bool,

@@ -8,7 +8,7 @@ use crate::base::version::Version;
 use crate::interface::host::{Call, HostEvent, HostId};
 use crate::interface::replica::guarantees::{ClientCommand, CommandAndAnswer, Guarantees};
 use crate::interface::replica::{Boot, Effects, Input, InputOf, MessageFacts, Replica, ReplyOf};
-use crate::systems::process::annotations::{Annotator, state_facts};
+use crate::systems::process::annotations::{Annotator, state_facts, take_stall};
 use crate::systems::process::connection::Connection;
 use crate::systems::process::hello::{Hello, ProcessFeature};
 use crate::systems::process::input::{MICROSECOND, NodeInput, Settings, seed};
@@ -262,6 +262,8 @@ impl AnyReplica {
             self.connection.borrow_mut().inputs.extend(output.inputs);
             let lookups = output.lookups.into_iter().map(|lookup| (self.version, lookup));
             self.connection.borrow_mut().lookups.extend(lookups);
+            let stalls = output.stalls.into_iter().filter_map(|report| take_stall(report, effects));
+            self.connection.borrow_mut().stalls.extend(stalls);
             effects.calls.extend(output.log.into_iter().map(|line| Call::Print { line }));
             effects.calls.extend(output.hash.map(|hash| Call::Fingerprint { hash: hash.0 }));
             effects.calls.extend(output.calls);

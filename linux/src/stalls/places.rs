@@ -1,0 +1,24 @@
+//! Leads a firing to the place that its rule names, also in a program that has been built again.
+
+use super::Stalls;
+use crate::kernel::Kernel;
+use seaworthy_protocol::stalls::{PlaceUse, StallReport};
+
+impl Kernel {
+    /// Looks in the current process for the places that no other one has had.
+    pub(super) fn find_places(&mut self) {
+        let Stalls { sites, firings, .. } = &mut self.stalls;
+        for firing in firings.iter_mut().filter(|firing| !firing.is_aimed()) {
+            let Some(place) = firing.place.clone() else { continue };
+            let code =
+                self.memory.mappings().filter(|(_, mapping)| mapping.protection & libc::PROT_EXEC != 0);
+            let mut files = code.filter_map(|(_, mapping)| mapping.file.as_ref());
+            let found = files.find_map(|file| Some((file.inode, sites.in_function(file, &place)?)));
+            let used = if found.is_some() { PlaceUse::Found } else { PlaceUse::Missing };
+            if let Some((file, function)) = found {
+                firing.aim(file, function, &place);
+            }
+            self.output.push_uncounted("stalls", &StallReport::Used(place, used));
+        }
+    }
+}

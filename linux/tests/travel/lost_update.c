@@ -1,0 +1,24 @@
+// Two threads read and write a counter under separate locks.
+#include <pthread.h>
+#include <stdio.h>
+
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static int counter;
+
+static void *add(void *none) {
+  pthread_mutex_lock(&lock);
+  int seen = counter;
+  pthread_mutex_unlock(&lock);
+  pthread_mutex_lock(&lock);
+  counter = seen + 1;
+  pthread_mutex_unlock(&lock);
+  return none;
+}
+
+int main(void) {
+  pthread_t other;
+  pthread_create(&other, NULL, add, NULL);
+  add(NULL);
+  pthread_join(other, NULL);
+  puts(counter == 2 ? "right" : "lost");
+}

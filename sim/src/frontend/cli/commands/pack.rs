@@ -1,0 +1,88 @@
+//! `seaworthy pack`: writes a failure with all its inputs into one file.
+
+use crate::base::safe_text::path_argument;
+use crate::base::short_text::grouped;
+use crate::engine::report::{Fingerprint, RunReport};
+use crate::engine::trace::{Recording, RecordingExt};
+use crate::frontend::cli::arguments::WithoutArguments;
+use crate::frontend::cli::arguments::pack::PackArguments;
+use crate::frontend::cli::arguments::process::SystemArguments;
+use crate::frontend::cli::inputs::{NamedRun, find_failure_and_artifact};
+use crate::frontend::cli::output_file::cannot_write;
+use crate::frontend::cli::pack::{Collection, EXTENSION, Unpacked};
+use crate::frontend::cli::terminal::output::{GOOD, UNSURE, stderr_line};
+use crate::frontend::cli::{Error, Exit, Output};
+use crate::output::artifact::{self, Artifact, long_runs::WHOLE_HISTORY};
+use crate::simulator::Simulator;
+use std::fs::{self, File};
+
+/// Repeats the run to learn its inputs, and once more from the pack, which it keeps only if that is the same run.
+pub(super) fn pack(
+    simulator: &Simulator,
+    (system, without): (&SystemArguments, &WithoutArguments),
+    arguments: &PackArguments,
+    output: &mut Output,
+) -> Result<Exit, Error> {
+    let files = system.files().ok_or_else(|| {
+        Error::Input("`pack` needs a system file, as in: seaworthy --system redis.toml pack".into())
+    })?;
+    if let Some(path) = arguments.output.as_ref().filter(|path| path.symlink_metadata().is_ok()) {
+        return Err(Error::Input(format!(
+            "cannot create {}: it already exists, and was not changed",
+            path.display()
+        )));
+    } else if arguments.output.as_ref().is_some_and(|path| path == "-") {
+        return Err(Error::Input("standard output has the list of the packed files: name a file".into()));
+    }
+    let (NamedRun { scenario, seed }, saved) =
+        find_failure_and_artifact(simulator, "pack", &arguments.failure)?;
+    let (report, recording) = simulator.run_recorded_within(WHOLE_HISTORY, &scenario, seed);
+    saved.map_or(Ok(()), |saved| warn_of_other_run(&saved, &report, &recording))?;
+    if report.violation.is_none() && report.missed.is_none() {
+        return Err(Error::Input(format!(
+            "there is nothing to pack: the run with seed {seed} does not fail; `replay` tries similar runs"
+        )));
+    }
+    let collection = Collection::of(files, &recording.internal().lookups, without.to_pack())
+        .map_err(|error| Error::Input(format!("cannot pack the inputs: {error}")))?;
+
+    let usual = || arguments.failure.out.join(format!("{}.{EXTENSION}", Fingerprint(report.fingerprint)));
+    let path = arguments.output.clone().unwrap_or_else(usual);
+    let failed = |error| cannot_write(&path, &error);
+    fs::create_dir_all(path.with_file_name("")).map_err(failed)?;
+    let staging = tempfile::Builder::new()
+        .prefix(".unfinished-")
+        .tempdir_in(path.with_file_name("."))
+        .map_err(failed)?;
+    let (folder, unfinished) =
+        (artifact::write(staging.path(), &scenario, &report, &recording)?, staging.path().join(EXTENSION));
+    File::create(&unfinished).and_then(|file| collection.write(&folder, &file)).map_err(failed)?;
+
+    let unpacked = Unpacked::open(&unfinished)?;
+    let packed = without.apply(system.start_packed(&unpacked)?.simulator())?;
+    if packed.simulate(&scenario, seed).fingerprint != report.fingerprint {
+        let causes = "an input has changed meanwhile, or has a name that is not UTF-8";
+        return Err(Error::Input(format!(
+            "the pack does not repeat the run, and was not written: perhaps {causes}"
+        )));
+    }
+    let size = fs::rename(&unfinished, &path).and_then(|()| path.metadata()).map_err(failed)?.len();
+    collection.listing().into_iter().try_for_each(|line| output.line(line))?;
+    let (file, size) = (path_argument(&path), grouped(size));
+    output.line(format_args!(
+        "\n{GOOD}packed{GOOD:#} as {file}, {size} bytes: check the list above for private files"
+    ))?;
+    output.line(format_args!("Replay:  seaworthy replay {file}"))?;
+    output.flush()?;
+    Ok(Exit::Ok)
+}
+
+fn warn_of_other_run(saved: &Artifact, report: &RunReport, recording: &Recording) -> Result<(), Error> {
+    let (before, now) = (saved.result.run.fingerprint, Fingerprint(report.fingerprint));
+    let other =
+        (before != now).then(|| format!("the saved run was {before}, but its seed gives the run {now} here"));
+    for sentence in saved.changed_inputs(report.fingerprint, Some(recording))?.into_iter().chain(other) {
+        stderr_line!("{UNSURE}warning:{UNSURE:#} {sentence}");
+    }
+    Ok(())
+}

@@ -1,0 +1,47 @@
+//! Says how much of a kept test has passed. After a change of the program, the seeds that it lists may pass by chance.
+
+use super::human_output::counted;
+use crate::base::program::program;
+use crate::base::safe_text::path_argument;
+use crate::engine::report::{RunReport, Verdict};
+use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
+use crate::scenarios::bundled;
+use crate::scenarios::model::Expectation;
+use crate::search::sweep::{Batch, Source, Summary};
+
+/// After a single run.
+pub(crate) fn note_single_run(source: &Source, report: &RunReport) {
+    if report.verdict == Verdict::Ok && is_kept(source) {
+        let tried = u64::from(source.listed_seeds().contains(&report.seed));
+        let (listed, file) =
+            (counted(source.listed_seeds().len() as u64, "seed"), path_argument(source.argument()));
+        stderr_line!(
+            "{UNSURE}note:{UNSURE:#} this run has tried {tried} of {listed} at which the test has failed; to try all, and similar runs: {} sweep {file}",
+            program()
+        );
+    }
+}
+
+/// After a sweep, for each kept test whose runs have all passed.
+pub(crate) fn note_sweep(summary: &Summary, batches: &[Batch]) {
+    for (figures, Batch { source, seeds }) in summary.scenarios.iter().zip(batches) {
+        let runs = figures.tally.runs;
+        if 0 < runs && figures.tally.ok == runs && is_kept(source) {
+            let listed =
+                (0..runs).filter(|number| source.listed_seeds().contains(&seeds.at(*number))).count() as u64;
+            let (similar, listed) = (counted(runs - listed, "similar run"), counted(listed, "seed"));
+            note(format_args!(
+                "{} passes at {listed} at which it has failed, and in {similar}",
+                source.argument()
+            ));
+        }
+    }
+}
+
+fn is_kept(source: &Source) -> bool {
+    let Source::Fixed { scenario, diagnostics: Some(file), .. } = source else { return false };
+    !scenario.seeds.is_empty()
+        && !source.tests_checkers()
+        && !scenario.expect.iter().any(Expectation::is_violation)
+        && !bundled().iter().any(|entry| (entry.path, entry.text) == file.file())
+}

@@ -1,0 +1,124 @@
+//! Collects the inputs of a run, lists them, and writes them as a pack.
+
+use super::{Checks, FORMAT, INDEX, Index, LIMITS, PackedSystem, SAVED};
+use crate::base::short_text::{grouped, printable};
+use crate::base::version::Version;
+use crate::systems::process::system_file::text_and_real_path;
+use seaworthy_protocol::inputs::{Entry, Lookup, PackedInputs, names_in, real_path};
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::File;
+use std::io::{self, ErrorKind, Read};
+use std::path::{Path, PathBuf};
+
+const COMPRESSION_LEVEL: i32 = 3;
+
+pub(crate) struct Collection {
+    index: Index,
+    /// The real path of each input, by its number.
+    files: Vec<PathBuf>,
+}
+
+impl Collection {
+    /// The strings are the paths of the system file and of its old version.
+    pub(in crate::frontend::cli) fn of(
+        (new, old): (&str, Option<&str>),
+        lookups: &BTreeSet<(Version, Lookup)>,
+        checks: Checks,
+    ) -> io::Result<Self> {
+        let mut numbers = BTreeMap::new();
+        let mut collect = |file, version| {
+            let own = lookups.iter().filter(|(other, _)| *other == version).map(|(_, lookup)| lookup);
+            PackedSystem::of(file, own, &mut numbers)
+        };
+        let (system, old_system) =
+            (collect(new, Version::New)?, old.map(|old| collect(old, Version::Old)).transpose()?);
+        let mut files = vec![PathBuf::new(); numbers.len()];
+        numbers.into_iter().for_each(|(path, number)| files[number] = path);
+        let sizes = files.iter().map(|path| Ok(path.metadata()?.len())).collect::<io::Result<_>>()?;
+        let index = Index { format: FORMAT, system, old_system, checks, sizes };
+        if index.is_within_limits() { Ok(Self { index, files }) } else { Err(io::Error::other(LIMITS)) }
+    }
+
+    /// `saved` is the folder of the saved failure.
+    pub(crate) fn write(&self, saved: &Path, file: &File) -> io::Result<()> {
+        let mut encoder = zstd::Encoder::new(file, COMPRESSION_LEVEL)?;
+        encoder.include_checksum(true)?;
+        let mut archive = tar::Builder::new(encoder);
+        let mut append = |name: &str, size: u64, bytes: &mut dyn Read| {
+            let mut header = tar::Header::new_ustar();
+            header.set_size(size);
+            header.set_mode(0o600);
+            archive.append_data(&mut header, name, bytes.take(size))
+        };
+        let index = serde_json::to_vec(&self.index)?;
+        append(INDEX, index.len() as u64, &mut &index[..])?;
+        let inputs = self.files.iter().enumerate().map(|(number, path)| (number.to_string(), path.clone()));
+        for (name, path) in SAVED.map(|name| (name.to_owned(), saved.join(name))).into_iter().chain(inputs) {
+            let mut file = File::open(path)?;
+            append(&name, file.metadata()?.len(), &mut file)?;
+        }
+        archive.into_inner()?.finish()?.sync_all()
+    }
+
+    /// Lines that name each real path in the pack.
+    pub(crate) fn listing(&self) -> Vec<String> {
+        let shown = |path: &Path| printable(&path.to_string_lossy(), usize::MAX);
+        let mut whole = BTreeMap::from_iter(self.files.iter().zip(self.index.sizes.iter().copied()));
+        whole.extend(self.index.systems().map(|system| (&system.path, system.text.len() as u64)));
+        let mut names = BTreeMap::new();
+        for PackedSystem { path, inputs, .. } in self.index.systems() {
+            let real = |name: &String| real_path(path.parent().unwrap_or(path), name.as_ref());
+            names.extend(inputs.entries.iter().map(|(name, entry)| (real(name), entry.to_string())));
+            names.extend(
+                inputs.listings.keys().map(|name| (real(name), "folder, with all its names".to_owned())),
+            );
+        }
+        names.retain(|path, _| !whole.contains_key(path));
+        let mut lines = vec!["Names that the run has only looked at:".to_owned()];
+        lines.extend(
+            names.iter().map(|(path, what)| format!("  {} ({})", shown(path), printable(what, usize::MAX))),
+        );
+        lines.push("Whole files, with their bytes:".to_owned());
+        lines.extend(whole.iter().map(|(path, size)| format!("{:>13}  {}", grouped(*size), shown(path))));
+        lines.push(format!("The saved failure, with the logs of its nodes: {}", SAVED.join(", ")));
+        lines
+    }
+}
+
+impl PackedSystem {
+    /// Adds its files to `numbers`.
+    fn of<'a>(
+        file: &str,
+        lookups: impl Iterator<Item = &'a Lookup>,
+        numbers: &mut BTreeMap<PathBuf, usize>,
+    ) -> io::Result<Self> {
+        let (text, path) = text_and_real_path(file).map_err(io::Error::other)?;
+        let real = |name: &String| real_path(path.parent().unwrap_or(&path), name.as_ref());
+        let mut inputs = PackedInputs::default();
+        for lookup in lookups {
+            match lookup {
+                Lookup::SystemFile(_) => {}
+                Lookup::Entry(name) => {
+                    inputs.entries.insert(name.clone(), Entry::at(&real(name)));
+                }
+                Lookup::Listing(name) => {
+                    let names =
+                        names_in(&real(name)).into_iter().map(|name| name.to_string_lossy().into_owned());
+                    inputs.listings.insert(name.clone(), names.collect());
+                }
+                Lookup::Content(name) => {
+                    let next = numbers.len();
+                    let number = match File::open(real(name)) {
+                        Ok(_) => Some(*numbers.entry(real(name)).or_insert(next)),
+                        Err(error) if error.kind() == ErrorKind::PermissionDenied => None,
+                        Err(error) => {
+                            return Err(io::Error::other(format!("{}: {error}", real(name).display())));
+                        }
+                    };
+                    inputs.contents.insert(name.clone(), number);
+                }
+            }
+        }
+        Ok(Self { path, text, inputs })
+    }
+}

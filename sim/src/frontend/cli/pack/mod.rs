@@ -1,0 +1,67 @@
+//! A pack is one file with a failure of a system file, and with all that its run has learnt from real files.
+//!
+//! It is a tar archive, compressed with zstd: first the [`Index`], then the files of the saved failure, then the bytes of each input,
+//! named by a number. Paths and links are only data in the index, from which hosts answer. So unpacking creates none of them.
+
+mod collection;
+mod unpacking;
+
+pub(super) use collection::Collection;
+pub(super) use unpacking::{Unpacked, is_pack};
+
+use seaworthy_protocol::inputs::PackedInputs;
+use serde::{Deserialize, Serialize};
+use std::path::PathBuf;
+
+pub(super) const EXTENSION: &str = "pack";
+
+const INDEX: &str = "seaworthy-pack.json";
+const FORMAT: u64 = 1;
+/// The files of the saved failure.
+const SAVED: [&str; 5] = ["scenario.json", "result.json", "inputs.json", "history.jsonl", "trace.jsonl.zst"];
+
+const BYTES_MAX: u64 = 4 << 30;
+const FILES_MAX: usize = 100_000;
+const INDEX_BYTES_MAX: u64 = 64 << 20;
+const LIMITS: &str = "a pack holds at most 4 GiB in 100,000 files, and an index of 64 MiB";
+
+#[derive(Serialize, Deserialize)]
+struct Index {
+    format: u64,
+    system: PackedSystem,
+    /// That of `--upgrade-from`.
+    old_system: Option<PackedSystem>,
+    checks: Checks,
+    /// The bytes of each input, by its number.
+    sizes: Vec<u64>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct PackedSystem {
+    /// Where the system file was.
+    path: PathBuf,
+    text: String,
+    inputs: PackedInputs,
+}
+
+/// The options that decide at which violation a run ends.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) struct Checks {
+    pub(super) without: Vec<String>,
+    pub(super) harms_only: bool,
+}
+
+impl Index {
+    fn systems(&self) -> impl Iterator<Item = &PackedSystem> {
+        [&self.system].into_iter().chain(&self.old_system)
+    }
+
+    /// The bytes of all inputs.
+    fn bytes(&self) -> u64 {
+        self.sizes.iter().fold(0, |sum, size| size.saturating_add(sum))
+    }
+
+    fn is_within_limits(&self) -> bool {
+        self.bytes() <= BYTES_MAX && self.sizes.len() <= FILES_MAX
+    }
+}

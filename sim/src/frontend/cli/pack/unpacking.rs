@@ -1,0 +1,124 @@
+//! Unpacks a pack into a temporary folder. Nothing in the file is trusted: each entry must be the regular file that comes next.
+
+use super::{
+    BYTES_MAX, Checks, EXTENSION, FORMAT, INDEX, INDEX_BYTES_MAX, Index, LIMITS, PackedSystem, SAVED,
+};
+use crate::base::short_text::printable;
+use crate::frontend::cli::Error;
+use crate::systems::process::system_file::PackedFile;
+use seaworthy_protocol::inputs::Entry;
+use std::fs::{self, File};
+use std::io::{self, Read};
+use std::path::Path;
+use tempfile::TempDir;
+
+/// An archive ends with zeros.
+const PADDING_MAX: u64 = 64 << 10;
+
+#[derive(Debug)]
+pub(crate) struct Unpacked {
+    /// It is a saved failure, with the inputs beside its files.
+    pub(crate) folder: TempDir,
+    pub(crate) system: PackedFile,
+    pub(crate) old_system: Option<PackedFile>,
+    pub(in crate::frontend::cli) checks: Checks,
+}
+
+/// Whether a file has the name or the beginning of a pack.
+pub(crate) fn is_pack(path: &Path) -> bool {
+    let mut name = [0; INDEX.len()];
+    let mut read_name = || zstd::Decoder::new(File::open(path)?)?.read_exact(&mut name);
+    path.is_file()
+        && (path.extension().is_some_and(|it| it == EXTENSION)
+            || read_name().is_ok() && name == INDEX.as_bytes())
+}
+
+impl Unpacked {
+    pub(crate) fn open(path: &Path) -> Result<Self, Error> {
+        Self::read(path).map_err(|error| {
+            let reason = printable(&error.to_string(), 300);
+            Error::Input(match error.kind() {
+                io::ErrorKind::Other | io::ErrorKind::InvalidData | io::ErrorKind::UnexpectedEof => {
+                    format!("{} is damaged, or is no pack: {reason}", path.display())
+                }
+                _ => format!("cannot unpack {}: {reason}", path.display()),
+            })
+        })
+    }
+
+    fn read(path: &Path) -> io::Result<Self> {
+        let mut archive = tar::Archive::new(zstd::Decoder::new(File::open(path)?)?);
+        let mut entries = archive.entries()?.raw(true);
+        let mut next = |name: &str, bytes_max: u64| match entries.next().transpose()? {
+            Some(entry) if bytes_max < entry.size() => Err(too_large()),
+            Some(entry)
+                if entry.header().entry_type().is_file() && *entry.path_bytes() == *name.as_bytes() =>
+            {
+                Ok(entry)
+            }
+            _ => Err(io::Error::other(format!("its next entry is not the file {name}"))),
+        };
+        let index = Index::read(&io::read_to_string(next(INDEX, INDEX_BYTES_MAX)?)?)?;
+        let mut builder = tempfile::Builder::new();
+        #[cfg(unix)]
+        builder.permissions(std::os::unix::fs::PermissionsExt::from_mode(0o700));
+        let (folder, mut bytes_left) = (builder.prefix("seaworthy-pack-").tempdir()?, BYTES_MAX);
+        let inputs = index.sizes.iter().enumerate().map(|(number, size)| (number.to_string(), Some(*size)));
+        for (name, size) in SAVED.map(|name| (name.to_owned(), None)).into_iter().chain(inputs) {
+            let mut entry = next(&name, bytes_left)?;
+            bytes_left -= entry.size();
+            if size.is_some_and(|size| size != entry.size())
+                || io::copy(&mut entry, &mut File::create_new(folder.path().join(&name))?)? != entry.size()
+            {
+                return Err(io::Error::other(format!("its file {name} has a wrong size")));
+            }
+        }
+        // The decoder compares its checksum at the end.
+        if entries.next().transpose()?.is_some()
+            || io::copy(&mut archive.into_inner().take(PADDING_MAX), &mut io::sink())? == PADDING_MAX
+        {
+            return Err(io::Error::other("it has more entries than its index names"));
+        }
+        let for_hosts = |system: PackedSystem, name: &str| {
+            let inputs = std::path::absolute(folder.path().join(name))?;
+            fs::write(&inputs, serde_json::to_vec(&system.inputs)?)?;
+            io::Result::Ok(PackedFile { text: system.text, path: system.path, inputs })
+        };
+        let system = for_hosts(index.system, "new.json")?;
+        let old_system = index.old_system.map(|old| for_hosts(old, "old.json")).transpose()?;
+        Ok(Self { folder, system, old_system, checks: index.checks })
+    }
+}
+
+impl Index {
+    fn read(json: &str) -> io::Result<Self> {
+        #[derive(serde::Deserialize)]
+        struct Format {
+            format: u64,
+        }
+        if serde_json::from_str::<Format>(json)?.format != FORMAT {
+            return Err(io::Error::new(
+                io::ErrorKind::Unsupported,
+                "its format needs a newer version of Seaworthy",
+            ));
+        }
+        let index: Self = serde_json::from_str(json)?;
+        if !index.is_within_limits() {
+            return Err(too_large());
+        }
+        for PackedSystem { inputs, .. } in index.systems() {
+            for (path, number) in inputs.contents.iter().filter_map(|(path, number)| Some((path, (*number)?)))
+            {
+                if !matches!(inputs.entries.get(path), Some(Entry::File { size, .. }) if index.sizes.get(number) == Some(size))
+                {
+                    return Err(io::Error::other(format!("its index contradicts itself about {path}")));
+                }
+            }
+        }
+        Ok(index)
+    }
+}
+
+fn too_large() -> io::Error {
+    io::Error::new(io::ErrorKind::FileTooLarge, LIMITS)
+}

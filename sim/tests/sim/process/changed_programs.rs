@@ -1,0 +1,85 @@
+//! A program that has only changed does not count as fixed.
+
+#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
+
+use super::folders::{RUN, checkout};
+use crate::test_directory::json;
+use std::fs;
+
+const SYSTEM: &str = "--system checkout/test/s.toml";
+
+/// Two threads add 1 under two separate locks.
+const RACE: &str = "#include <pthread.h>
+#include <stdio.h>
+pthread_mutex_t lock; int sum;
+static void add() {
+    if (LOG) puts(\"adding\");
+    pthread_mutex_lock(&lock); int seen = sum;
+    if (!FIXED) { pthread_mutex_unlock(&lock); pthread_mutex_lock(&lock); }
+    sum = seen + 1; pthread_mutex_unlock(&lock);
+}
+void *work(void *none) { add(); return none; }
+int main() { pthread_t other; pthread_create(&other, 0, work, 0); work(0); pthread_join(other, 0); return sum != 2; }";
+
+#[test]
+fn a_replay_that_passes_by_chance_finds_the_failure_in_a_similar_run() {
+    let directory = checkout(
+        "/tmp",
+        "echo 0 >bad",
+        "start = 'read bad <bad; [ $(($(od -An -N1 -tu1 /dev/urandom) % 2)) != $bad ]'",
+    );
+    assert!((0..20).any(|seed| directory.run(&format!("{RUN} --seed {seed}")).code == 1));
+    let replay = format!("{SYSTEM} replay {}", directory.artifact().display());
+
+    fs::write(directory.path("checkout/test/bad"), "1\n").unwrap();
+    directory.run(&format!("{replay} --similar 0")).expect(0, "passes: ");
+    let found = json(&directory.run(&format!("{replay} --format json")).expect(1, "changed since").stdout);
+    assert_eq!(
+        (found["replay"].as_str(), found["verdict"].as_str()),
+        (Some("same_failure"), Some("violation"))
+    );
+    directory
+        .run(&format!("{SYSTEM} replay {}", found["artifact"].as_str().unwrap()))
+        .expect(1, "same fingerprint");
+
+    fs::write(directory.path("checkout/test/bad"), "2\n").unwrap();
+    directory.run(&format!("{replay} --similar 5")).expect(0, "5 of 5 similar runs pass\npasses: ");
+}
+
+#[test]
+fn a_kept_stall_follows_its_function_and_says_when_that_is_gone() {
+    let directory = checkout("/tmp", "true", "start = 'exec ./race'");
+    if directory.shell("command -v cc").code != 0 {
+        return crate::skip::needs("cc");
+    }
+    fs::write(directory.path("race.c"), RACE).unwrap();
+    let build = |flags| {
+        directory.shell(&format!("cc -g -pthread {flags} race.c -o checkout/test/race")).expect(0, "")
+    };
+    let run = |arguments| directory.run(&format!("{SYSTEM} {arguments}"));
+    let rules = r#"[{"name": "stall", "nth": 1}, {"name": "stall", "probability": 0.2}]"#;
+    fs::write(
+        directory.path("x.json"),
+        format!(r#"{{"name": "x", "claim": "It adds.", "fault_points": {rules}}}"#),
+    )
+    .unwrap();
+    build("-DLOG=0 -DFIXED=0");
+    run("sweep x.json --max-failures 1").expect(1, "VIOLATION");
+    run("keep -o kept.json --candidates 40").expect(0, "kept as");
+    let kept = fs::read_to_string(directory.path("kept.json")).unwrap();
+    assert!(kept.contains(r#""function": "add""#) && kept.contains(r#""line": "race.c:"#), "{kept}");
+    run("run kept.json").expect(1, "VIOLATION");
+
+    for flags in ["-DLOG=1 -DFIXED=0", "-DLOG=0 -DFIXED=0 -O2"] {
+        build(flags);
+        let changed = run("sweep kept.json --max-failures 1").expect(1, "VIOLATION");
+        assert!(!changed.stderr.contains("is gone"), "{}", changed.stderr);
+    }
+    build("-DLOG=0 -DFIXED=1");
+    run("run kept.json").expect(0, "has tried 1 of 5 seeds");
+    let fixed = run("sweep kept.json --seeds 500..503")
+        .expect(0, "at 5 seeds at which it has failed, and in 3 similar runs");
+    assert!(!fixed.stderr.contains("is gone"), "{}", fixed.stderr);
+    build("-DLOG=0 -DFIXED=1 -Dadd=increase");
+    run("run kept.json").expect(0, "is gone: no program has the function `add`");
+}
