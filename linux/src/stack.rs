@@ -51,9 +51,10 @@ impl Kernel {
         let first = self.thread().context.registers;
         let frames = std::iter::successors(Some((first, first.rip)), |(registers, address)| {
             let rule = self.in_file(*address, |code, address, _| code.unwind_rule(address))?;
-            // A stall while a lock is released matters only once it is free, so it belongs after that call.
+            // A stall while a lock is released matters only once it is free, so it belongs after that call. In glibc,
+            // `pthread_mutex_unlock` jumps to a function without a name.
             let name = self.in_file(*address, |code, address, _| code.name_at(address));
-            let is_after = name.is_some_and(|name| name.contains("unlock"));
+            let is_after = name.is_none_or(|name| name.contains("unlock"));
             self.caller(registers, &rule).map(|caller| (caller, caller.rip - u64::from(!is_after)))
         });
         let is_own =
