@@ -22,6 +22,7 @@ pub(crate) struct Trigger {
     /// The questions so far that name, node and time match.
     pub(crate) matched: u64,
     pub(crate) fired: bool,
+    #[cfg_attr(not(feature = "process"), allow(dead_code))]
     pub(crate) place: Option<CodePlace>,
     /// The best that a host has reported about that place.
     pub(crate) place_use: Option<PlaceUse>,

@@ -96,18 +96,7 @@ fn run_one(
         &|scenario, seed| simulator.simulate(scenario, seed),
     );
     if outcome.is_interrupted() {
-        stderr_line!(
-            "{UNSURE}INTERRUPTED{UNSURE:#} {} seed {seed}: the run has no verdict",
-            source.argument()
-        );
-        if let Outcome::Finished(report) = &outcome {
-            report
-                .reached
-                .internal()
-                .cutoff_detail
-                .iter()
-                .for_each(|detail| note(format_args!("  {detail}")));
-        }
+        print_interruption(source, seed, &outcome);
         return Ok(());
     }
     let (wall, is_traced, limit) =
@@ -159,6 +148,13 @@ fn run_one(
     }
     summary.failures.extend(run.failure().cloned());
     Ok(())
+}
+
+fn print_interruption(source: &Source, seed: u64, outcome: &Outcome) {
+    stderr_line!("{UNSURE}INTERRUPTED{UNSURE:#} {} seed {seed}: the run has no verdict", source.argument());
+    if let Outcome::Finished(report) = outcome {
+        report.reached.internal().cutoff_detail.iter().for_each(|detail| note(format_args!("  {detail}")));
+    }
 }
 
 /// What these options need of a recording.
