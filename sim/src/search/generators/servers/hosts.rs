@@ -6,6 +6,7 @@ use crate::base::host_fault::HostFault;
 use crate::base::time::Span;
 use crate::scenarios::model::{Action, Clock};
 use crate::scenarios::scalar::Target;
+use crate::search::generators::language::draw::Draw;
 use crate::search::generators::language::script::Script;
 
 /// The most by which NTP corrects the rate of a clock in Linux.
@@ -13,9 +14,16 @@ const DRIFT_PPM: u64 = 500;
 
 impl Script<'_> {
     pub(super) fn hosts_as_hard_as_linux(&mut self) {
+        // The faults of machines have draws of their own, so that ruling one out leaves the rest of each scenario as it is.
+        let mut of_machine = Draw::seeded(!self.seed);
         // Each is off in some runs, so that the first mistake of a server does not hide the others.
         for fault in HostFault::ALL.iter().filter(|fault| self.system.supports(fault.kind())) {
-            if *fault == HostFault::KeepAliveProbes || fault.prevents_false_alarms() || self.draw.one_in(2) {
+            let draw = if fault.kind().first_revision() == FaultKind::RealMachine.first_revision() {
+                &mut of_machine
+            } else {
+                &mut self.draw
+            };
+            if *fault == HostFault::KeepAliveProbes || fault.prevents_false_alarms() || draw.one_in(2) {
                 self.scenario.host_faults.push(*fault);
             }
         }
