@@ -27,7 +27,7 @@ cfg_if::cfg_if! {
         mod boot;
         mod random;
         mod instructions;
-        mod hardware_random;
+        mod replaced_instructions;
         mod cpuid_sites;
         mod processor_model;
         mod sanitizers;
