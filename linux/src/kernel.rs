@@ -8,7 +8,7 @@ use crate::copies::PendingCopy;
 use crate::futex::Futexes;
 use crate::hooks::Hooks;
 use crate::instructions::Processor;
-use crate::io::Io;
+use crate::io::{Io, sockets};
 use crate::machine::Machine;
 use crate::memory::Memory;
 use crate::outcome::{Errno, OnSignal, PendingCall, Stop};
@@ -75,7 +75,7 @@ pub(crate) struct Kernel {
     pub(crate) failures: Failures,
     /// The answers to [`Kernel::ask_for_stacks`], by thread.
     pub(crate) stacks: BTreeMap<Pid, String>,
-    /// What [`Kernel::lacks`] has reported.
+    /// What [`Kernel::does_without`] has reported.
     lacked: BTreeSet<String>,
 }
 
@@ -193,6 +193,7 @@ impl Kernel {
             match alarm {
                 Alarm::Thread(tid) => self.scheduler.wake_thread(tid),
                 Alarm::Timer(pid, id) => self.expire_timer(pid, id),
+                Alarm::Socket(channel) => sockets::unsent::on_alarm(self, channel),
             }
         }
     }
@@ -302,11 +303,16 @@ impl Kernel {
 
     /// Reports a missing feature without which programs are known to work, and returns the error for the program.
     pub(crate) fn lacks(&mut self, what: &str, error: Errno) -> Stop {
+        self.does_without(what);
+        error.into()
+    }
+
+    /// Reports a missing feature, although the call succeeds.
+    pub(crate) fn does_without(&mut self, what: &str) {
         if self.lacked.insert(what.to_owned()) {
             let mark = format!("a program did without {}", what.escape_debug());
             self.output.push("marks", &&mark[..mark.floor_char_boundary(LONGEST_MARK)]);
         }
-        error.into()
     }
 
     /// The id of the current thread.

@@ -25,6 +25,8 @@ pub(crate) enum Alarm {
     Thread(Pid),
     /// A timer of a process expires.
     Timer(Pid, i32),
+    /// The `TCP_USER_TIMEOUT` of the socket with this channel is over.
+    Socket(Channel),
 }
 
 /// Each thread is either ready or waiting. The one that runs is ready.

@@ -57,6 +57,11 @@ impl Buffers {
         Self { storage: Storage::Program(parts), length, done: 0 }
     }
 
+    /// They count the bytes of a read, and store none.
+    pub(super) fn discard_all(&mut self) {
+        self.storage = Storage::Program(Vec::new());
+    }
+
     pub(super) fn done(&self) -> usize {
         self.done
     }

@@ -134,7 +134,8 @@ pub(crate) fn ioctl(kernel: &mut Kernel, fd: i32, command: u32, argument: u64) -
             None if description.inode.is_directory() => return Err(Errno::NOTTY.into()),
             None => description.inode.size().wrapping_sub(description.offset.get()) as i32,
         },
-        (libc::TIOCOUTQ | UNSENT_BYTES, Some(socket)) => socket.unsent_bytes() as i32,
+        (libc::TIOCOUTQ, Some(socket)) => socket.outgoing_bytes(kernel) as i32,
+        (UNSENT_BYTES, Some(socket)) => socket.unsent_bytes() as i32,
         (IS_AT_URGENT_MARK, Some(_)) => 0,
         (0x8900..=0x89ff, Some(_)) => {
             return interfaces::control(kernel, number, argument)

@@ -15,6 +15,7 @@ use crate::io::files::paths::{Lookup, resolve};
 use crate::io::files::volume::VolumeKind;
 use crate::io::files::watches::notify;
 use crate::io::pipe::Pipe;
+use crate::io::sockets::socket::Socket;
 use crate::kernel::Kernel;
 use crate::memory::Address;
 use crate::outcome::{Errno, Outcome, Result, Wait, unsupported};
@@ -182,8 +183,15 @@ pub(crate) fn pipe2(kernel: &mut Kernel, numbers: Address, flags: i32) -> Outcom
 }
 
 pub(crate) fn close(kernel: &mut Kernel, fd: i32) -> Outcome {
-    require(close_in(kernel, kernel.pid(), fd), Errno::BADF)?;
-    Ok(0)
+    let first = |kernel: &mut Kernel| {
+        let description = any_description(kernel, fd)?;
+        close_in(kernel, kernel.pid(), fd);
+        Ok(description)
+    };
+    keeping(kernel, first, |kernel, description| {
+        let socket = description.endpoint_as::<Socket>().filter(|_| Rc::strong_count(description) == 1);
+        socket.map_or(Ok(0), |socket| socket.await_linger(kernel).map(|()| 0))
+    })
 }
 
 pub(crate) fn close_range(kernel: &mut Kernel, first: u32, last: u32, flags: u32) -> Outcome {

@@ -105,10 +105,15 @@ fn transfer(
     may_wait: bool,
 ) -> Outcome {
     let endpoint = description.endpoint.as_ref().ok_or(Errno::INVAL)?;
-    let timeout = description.endpoint_as::<Socket>().and_then(|socket| socket.timeout(side));
+    let socket = description.endpoint_as::<Socket>();
+    let timeout = socket.as_ref().and_then(|socket| socket.timeout(side));
     let patience = if may_wait { Patience::of(description, timeout) } else { Patience::None };
     let writes = matches!(side, Side::Sending);
-    Transfer { description, patience, wants_all: writes }.run(kernel, buffers, |kernel, buffers| {
+    let transfer = Transfer { description, patience, wants_all: writes };
+    if let Some(socket) = socket.filter(|_| !writes) {
+        socket.await_low_water(kernel, &transfer, buffers)?;
+    }
+    transfer.run(kernel, buffers, |kernel, buffers| {
         if writes { endpoint.write(kernel, buffers) } else { endpoint.read(kernel, buffers) }
     })
 }

@@ -1,15 +1,17 @@
 //! A socket as an open file.
 
-use super::address::{Family, SocketAddress};
+use super::address::SocketAddress;
 use super::inbox::{Envelope, Receipt};
+use super::options::LOW_WATER;
 use super::socket::{Kind, Socket, State};
+use crate::io::blocking::Transfer;
 use crate::io::buffers::Buffers;
 use crate::io::description::{Description, Endpoint, nameless_inode};
 use crate::io::errors::{is_error, require};
 use crate::io::files::inode::Body;
 use crate::io::wait_queue::{ENDED, Events, FAILED, HUNG_UP, READABLE, WRITABLE, WaitQueue, events_if};
 use crate::kernel::Kernel;
-use crate::outcome::{Errno, Result};
+use crate::outcome::{Errno, Result, Stop};
 use std::rc::Rc;
 
 pub(super) fn socket_of(description: &Description) -> Result<Rc<Socket>> {
@@ -58,9 +60,34 @@ impl Socket {
         result
     }
 
-    /// The answer to `SIOCOUTQ`. What is on its way to another host counts as acknowledged.
-    pub(in crate::io) fn unsent_bytes(&self) -> usize {
-        if self.family == Family::Unix { self.unread_by_peer() } else { 0 }
+    /// The fewest unread bytes for which a reader of a stream is woken.
+    fn low_water(&self) -> usize {
+        let more_may_come = self.state.get() == State::Connected && !self.receives_no_more.get();
+        if self.kind == Kind::Stream && more_may_come { self.option(LOW_WATER) as usize } else { 0 }
+    }
+
+    /// Lets a read that may wait do so until it can have the bytes that `SO_RCVLOWAT` asks for.
+    pub(in crate::io) fn await_low_water(
+        &self,
+        kernel: &Kernel,
+        transfer: &Transfer<'_>,
+        buffers: &Buffers,
+    ) -> Result<()> {
+        let is_short = (1..self.low_water().min(buffers.left())).contains(&self.inbox.borrow().unread());
+        if is_short
+            && !transfer.wants_all
+            && !kernel.is_interrupted()
+            && let wait @ Stop::Wait(_) = transfer.patience.wait(kernel, transfer.description)
+        {
+            return Err(wait);
+        }
+        Ok(())
+    }
+
+    /// Linux ignores `SO_RCVLOWAT` when a Unix socket is polled.
+    fn is_readable(&self) -> bool {
+        let inbox = self.inbox.borrow();
+        !inbox.is_empty() && (!self.is_tcp() || self.low_water() <= inbox.unread())
     }
 
     fn is_writable(&self, kernel: &Kernel) -> bool {
@@ -87,7 +114,7 @@ impl Endpoint for Socket {
 
     fn readiness(&self, kernel: &mut Kernel) -> Events {
         let is_idle = self.has_connections() && self.state.get() == State::Unconnected;
-        events_if(!self.inbox.borrow().is_empty() || !self.backlog.borrow().is_empty(), READABLE)
+        events_if(self.is_readable() || !self.backlog.borrow().is_empty(), READABLE)
             | events_if(self.receives_no_more.get(), READABLE | ENDED)
             | events_if(self.is_writable(kernel), WRITABLE)
             | events_if(is_idle || self.receives_no_more.get() && self.sends_no_more.get(), HUNG_UP)

@@ -28,6 +28,7 @@ pub(in crate::io) fn on_event(kernel: &mut Kernel, event: HostEvent) {
         HostEvent::Writable { stream, bytes } => on_stream(kernel, stream, |socket, kernel| {
             let was_full = socket.room(kernel) == 0;
             socket.unconfirmed.update(|unconfirmed| unconfirmed - bytes as usize);
+            socket.on_read_by_peer(kernel);
             if was_full {
                 socket.queue.wake(kernel, WRITABLE);
             }

@@ -147,6 +147,11 @@ fn read_control(kernel: &mut Kernel, socket: &Socket, header: &Header) -> Result
                     descriptions.push(any_description(kernel, pod_read_unaligned(fd))?);
                 }
             }
+            (libc::SOL_SOCKET, libc::SCM_CREDENTIALS) if socket.family == Family::Unix => {
+                let own = [kernel.pid() as u32, USER, USER];
+                require(body.len() == size_of_val(&own), Errno::INVAL)?;
+                require(body == bytes_of(&own), Errno::PERM)?;
+            }
             (libc::SOL_SOCKET, libc::SCM_RIGHTS | libc::SCM_CREDENTIALS)
             | (libc::IPPROTO_IP | libc::IPPROTO_IPV6, _) => {}
             (libc::IPPROTO_UDP, _) => return Err(kernel.lacks("UDP segmentation", Errno::INVAL)),
@@ -246,21 +251,21 @@ fn receive(
     let (peeks, is_stream) = (flags & libc::MSG_PEEK != 0, socket.kind == Kind::Stream);
     let patience = patience(description, socket, Side::Receiving, flags);
     let wants_all = is_stream && flags & libc::MSG_WAITALL != 0;
-    if socket.is_tcp() && (flags & libc::MSG_TRUNC != 0 || peeks && wants_all) {
-        return Err(unsupported("MSG_TRUNC, or MSG_PEEK with MSG_WAITALL, on a TCP socket"));
+    if socket.is_tcp() && peeks && wants_all {
+        return Err(unsupported("MSG_PEEK with MSG_WAITALL on a TCP socket"));
+    } else if socket.is_tcp() && flags & libc::MSG_TRUNC != 0 {
+        buffers.discard_all();
     }
     let mut receipt = Receipt::default();
-    let count = Transfer { description, patience, wants_all: wants_all && !peeks }.run(
-        kernel,
-        buffers,
-        |kernel, buffers| {
-            // Descriptions end a read. An error after some bytes is left to the next call.
-            if receipt.envelope.descriptions.is_empty() && (buffers.done() == 0 || !socket.has_only_error()) {
-                receipt = socket.receive(kernel, buffers, peeks)?;
-            }
-            Ok(())
-        },
-    )?;
+    let transfer = Transfer { description, patience, wants_all: wants_all && !peeks };
+    socket.await_low_water(kernel, &transfer, buffers)?;
+    let count = transfer.run(kernel, buffers, |kernel, buffers| {
+        // Descriptions end a read. An error after some bytes is left to the next call.
+        if receipt.envelope.descriptions.is_empty() && (buffers.done() == 0 || !socket.has_only_error()) {
+            receipt = socket.receive(kernel, buffers, peeks)?;
+        }
+        Ok(())
+    })?;
     Ok((
         if flags & libc::MSG_TRUNC != 0 && !is_stream { receipt.whole_length as u64 } else { count },
         receipt,

@@ -7,6 +7,7 @@ mod inbox;
 pub(super) mod socket;
 pub(super) mod bindings;
 mod streams;
+pub(crate) mod unsent;
 mod connections;
 pub(super) mod interfaces;
 mod datagrams;

@@ -6,13 +6,14 @@ use super::setup_calls::socket_at;
 use super::socket::{Socket, State};
 use crate::clock::Timeval;
 use crate::io::errors::require;
-use crate::io::wait_queue::WRITABLE;
+use crate::io::wait_queue::{READABLE, WRITABLE};
 use crate::kernel::Kernel;
 use crate::machine::USER;
 use crate::memory::Address;
 use crate::outcome::{Errno, Outcome, Result, Stop, unsupported};
 use bytemuck::bytes_of;
 use libc::{IPPROTO_IP, IPPROTO_IPV6, IPPROTO_TCP, SOL_SOCKET};
+use std::mem::offset_of;
 
 /// Linux has no option with a higher number.
 const NAME_MAX: i32 = 127;
@@ -97,11 +98,19 @@ fn set_number(
     values: Values,
     number: i32,
 ) -> Result<()> {
-    if option == (SOL_SOCKET, libc::SO_RCVLOWAT) && number > 1 {
-        return Err(unsupported("SO_RCVLOWAT"));
+    if let Some(name) = options::ignored_delay(option).filter(|_| number != 0) {
+        kernel.does_without(name);
     }
     require(option != options::ONLY_IPV6 || !socket.is_bound(), Errno::INVAL)?;
     let number = match values {
+        _ if option == options::LOW_WATER => {
+            // The peer must be able to send so much before any read.
+            let most = kernel.io.network.window as u32 / 4;
+            if most < number as u32 {
+                kernel.does_without("a large `SO_RCVLOWAT`");
+            }
+            (number as u32).clamp(1, most) as i32
+        }
         Values::Switch => (number != 0).into(),
         Values::Range(_, least, most) => {
             Some(number).filter(|it| (least..=most).contains(it)).ok_or(Errno::INVAL)?
@@ -113,6 +122,11 @@ fn set_number(
     socket.options.borrow_mut().numbers.insert(option, number);
     if option == options::SEND_BUFFER {
         socket.queue.wake(kernel, WRITABLE);
+    } else if option == options::LOW_WATER {
+        socket.queue.wake(kernel, READABLE);
+    } else if option == options::USER_TIMEOUT && number != before {
+        socket.stop_user_timeout(kernel);
+        socket.start_user_timeout(kernel);
     }
     let is_of_probes =
         [options::IDLE_SECONDS, options::PROBE_SECONDS, options::PROBE_COUNT].contains(&option);
@@ -136,6 +150,9 @@ pub(crate) fn getsockopt(
     check_level(&socket, level)?;
     let room = usize::try_from(kernel.memory.read::<i32>(length)?).map_err(|_| Errno::INVAL)?;
     let mut bytes = encode(&socket, (level, name)).ok_or_else(|| missing(kernel, (level, name)))?;
+    if (level, name) == (IPPROTO_TCP, libc::TCP_INFO) {
+        kernel.does_without("the times and counters of `TCP_INFO`");
+    }
     bytes.truncate(room);
     kernel.memory.write_bytes(value, &bytes)?;
     kernel.memory.write(length, &(bytes.len() as i32))?;
@@ -157,8 +174,7 @@ fn encode(socket: &Socket, option: OptionName) -> Option<Vec<u8>> {
             let user = if pid == 0 { u32::MAX } else { USER };
             return Some(bytes_of(&[pid, user, user]).to_vec());
         }
-        // All statistics are zeros.
-        (IPPROTO_TCP, libc::TCP_INFO) => return Some([&[tcp_state(socket)][..], &[0; 231]].concat()),
+        (IPPROTO_TCP, libc::TCP_INFO) => return Some(tcp_information(socket)),
         (IPPROTO_IP, libc::IP_OPTIONS) => return Some(Vec::new()),
         (SOL_SOCKET, libc::SO_TYPE) => socket.kind as i32,
         (SOL_SOCKET, libc::SO_DOMAIN) => socket.family as i32,
@@ -193,4 +209,19 @@ fn tcp_state(socket: &Socket) -> u8 {
         State::Connected if socket.sends_no_more.get() => FIN_WAIT_2,
         State::Connected => ESTABLISHED,
     }
+}
+
+/// A `tcp_info` with the sizes of a new connection, by which programs divide. Its times and counters are zeros.
+fn tcp_information(socket: &Socket) -> Vec<u8> {
+    const FIRST_CONGESTION_WINDOW: i32 = 10;
+    let (mut bytes, segment) = (vec![0; 232], socket.option((IPPROTO_TCP, libc::TCP_MAXSEG)));
+    bytes[0] = tcp_state(socket);
+    for (offset, value) in [
+        (offset_of!(libc::tcp_info, tcpi_snd_mss), segment),
+        (offset_of!(libc::tcp_info, tcpi_rcv_mss), segment),
+        (offset_of!(libc::tcp_info, tcpi_snd_cwnd), FIRST_CONGESTION_WINDOW),
+    ] {
+        bytes[offset..][..4].copy_from_slice(&value.to_ne_bytes());
+    }
+    bytes
 }

@@ -13,6 +13,7 @@ pub(super) const MAY_BROADCAST: OptionName = (SOL_SOCKET, libc::SO_BROADCAST);
 pub(super) const PASSES_CREDENTIALS: OptionName = (SOL_SOCKET, libc::SO_PASSCRED);
 pub(super) const RECEIVE_BUFFER: OptionName = (SOL_SOCKET, libc::SO_RCVBUF);
 pub(super) const SEND_BUFFER: OptionName = (SOL_SOCKET, libc::SO_SNDBUF);
+pub(super) const LOW_WATER: OptionName = (SOL_SOCKET, libc::SO_RCVLOWAT);
 pub(super) const IDLE_SECONDS: OptionName = (IPPROTO_TCP, libc::TCP_KEEPIDLE);
 pub(super) const PROBE_SECONDS: OptionName = (IPPROTO_TCP, libc::TCP_KEEPINTVL);
 pub(super) const PROBE_COUNT: OptionName = (IPPROTO_TCP, libc::TCP_KEEPCNT);
@@ -59,7 +60,7 @@ pub(super) fn values_of(option: OptionName) -> Option<Values> {
         PROBE_COUNT => Values::Range(9, 1, 127),
         USER_TIMEOUT => Values::Range(0, 0, i32::MAX),
         (SOL_SOCKET, libc::SO_PRIORITY) => Values::Range(0, 0, 6),
-        (SOL_SOCKET, libc::SO_RCVLOWAT) => Values::Range(1, 0, 1),
+        LOW_WATER => Values::Range(1, i32::MIN, i32::MAX),
         (IPPROTO_TCP, libc::TCP_MAXSEG) => Values::Range(1448, 0, 32767),
         (IPPROTO_TCP, libc::TCP_SYNCNT) => Values::Range(6, 1, 127),
         (IPPROTO_TCP, libc::TCP_LINGER2) => Values::Range(60, i32::MIN, i32::MAX),
@@ -79,6 +80,16 @@ pub(super) fn values_of(option: OptionName) -> Option<Values> {
         }
         _ => return None,
     })
+}
+
+/// The name of an option that would hold data or events back, and has no effect.
+pub(super) fn ignored_delay(option: OptionName) -> Option<&'static str> {
+    match option {
+        (IPPROTO_TCP, libc::TCP_CORK) => Some("`TCP_CORK`"),
+        (IPPROTO_TCP, libc::TCP_DEFER_ACCEPT) => Some("`TCP_DEFER_ACCEPT`"),
+        (IPPROTO_TCP, libc::TCP_NOTSENT_LOWAT) => Some("`TCP_NOTSENT_LOWAT`"),
+        _ => None,
+    }
 }
 
 /// Whether programs know that Linux may lack an option. These only make a socket faster, or tell more about it.

@@ -7,6 +7,7 @@ use crate::io::wait_queue::{ANY_CHANGE, READABLE, WaitQueue};
 use crate::kernel::Kernel;
 use crate::outcome::{Errno, Result};
 use crate::process::Pid;
+use crate::scheduler::Channel;
 use seaworthy_protocol::host::HostStart;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, VecDeque};
@@ -25,6 +26,8 @@ pub(in crate::io) struct Network {
     pub(super) bound: BTreeMap<Binding, Vec<Rc<Socket>>>,
     /// The ports of TCP connections in TIME_WAIT, each with the time at which that ends.
     pub(super) lingering: BTreeMap<(u16, PortUse), u64>,
+    /// The connections whose peer does not read, by their channels, each with the time at which it gives up.
+    pub(super) user_timeouts: BTreeMap<Channel, (u64, Rc<Socket>)>,
     pub(super) last_port: Option<u16>,
 }
 

@@ -81,10 +81,11 @@ impl Socket {
             if window / 4 <= self.unreported.get() {
                 kernel.output.call(&Call::Consume { stream, bytes: self.unreported.take() as u64 });
             }
-        } else if let Some(peer) =
-            self.local_peer().filter(|peer| count > 0 && peer.capacity(kernel) <= unread_before)
-        {
-            peer.queue.wake(kernel, WRITABLE);
+        } else if let Some(peer) = self.local_peer().filter(|_| count > 0) {
+            peer.on_read_by_peer(kernel);
+            if peer.capacity(kernel) <= unread_before {
+                peer.queue.wake(kernel, WRITABLE);
+            }
         }
     }
 
@@ -141,6 +142,7 @@ impl Socket {
             // A TCP peer that has closed its socket answers with a reset.
             self.fail(kernel, Errno::CONNRESET);
         }
+        self.start_user_timeout(kernel);
         Ok(())
     }
 
@@ -213,6 +215,7 @@ impl Socket {
 
     /// Ends its connection, if it has one. As on Linux, unread data makes that a reset.
     pub(super) fn disconnect(&self, kernel: &mut Kernel, resets: bool) {
+        self.stop_user_timeout(kernel);
         let resets = resets || !self.inbox.borrow().is_empty();
         if resets {
             self.has_ended_first.set(false);

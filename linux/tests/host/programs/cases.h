@@ -44,6 +44,11 @@ static inline pthread_t start(void *(*run)(void *), void *argument) {
   return thread;
 }
 
+// The user of a host has no privileges.
+static inline void become_user(void) {
+  if (!getuid() && setuid(1000)) abort();
+}
+
 // How a child ends that runs the function: its exit code, or 1000 and its signal.
 static inline int ending_of(void (*run)(void)) {
   int status, child = fork();

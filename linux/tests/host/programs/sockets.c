@@ -209,3 +209,60 @@ CASE(proc_lists_sockets) {
   events_of(ends[1], POLLIN);
   show_listed("/proc/net/tcp", ends[0]), show_listed("/proc/net/tcp", ends[1]);
 }
+
+// Sends until the peer, which does not read, has no room left.
+static void fill(void) {
+  do while (send(ends[0], bytes, 65536, MSG_DONTWAIT) > 0);
+  while (poll(&(struct pollfd){ends[0], POLLOUT, 0}, 1, 50));
+}
+
+static void *drain(void *unused) {
+  while (recv(ends[1], NULL, sizeof bytes, MSG_TRUNC) > 0);
+  return unused;
+}
+
+CASE(peer_that_does_not_read) {
+  int count;
+  connect_ends(), fill(), SHOW(ioctl(ends[0], TIOCOUTQ, &count) ?: count > 0);
+  set(ends[0], IPPROTO_TCP, TCP_USER_TIMEOUT, 100), poll(&(struct pollfd){ends[0], 0, 0}, 1, -1);
+  SHOW(write(ends[0], "x", 1)), SHOW(write(ends[0], "x", 1));
+}
+
+CASE(peer_that_has_room) {
+  connect_ends(), set(ends[0], IPPROTO_TCP, TCP_USER_TIMEOUT, 100), SHOW(write(ends[0], bytes, 9999));
+  usleep(500000), SHOW(events_of(ends[0], 0));
+}
+
+CASE(lingering_close) {
+  struct timespec before, after;
+  connect_ends(), fill(), setsockopt(ends[0], SOL_SOCKET, SO_LINGER, &(struct linger){1, 1}, sizeof(struct linger));
+  clock_gettime(CLOCK_MONOTONIC, &before), SHOW(close(ends[0])), clock_gettime(CLOCK_MONOTONIC, &after);
+  SHOW(after.tv_sec - before.tv_sec + (after.tv_nsec - before.tv_nsec) / 1e9 > 0.9);
+  connect_ends(), fill(), setsockopt(ends[0], SOL_SOCKET, SO_LINGER, &(struct linger){1, 9999}, sizeof(struct linger));
+  alarm(999), SHOW(close(dup(ends[0]))), start(drain, NULL), SHOW(close(ends[0]));
+}
+
+static void *send_later(void *text) { return usleep(20000), (void *)write(ends[0], text, strlen(text)); }
+
+CASE(low_water) {
+  connect_ends(), SHOW(write(ends[0], "abc", 3)), events_of(ends[1], POLLIN);
+  SHOW(set(ends[1], SOL_SOCKET, SO_RCVLOWAT, 5)), SHOW(get(ends[1], SOL_SOCKET, SO_RCVLOWAT)), SHOW(events_of(ends[1], 0));
+  SHOW(recv(ends[1], bytes, 99, MSG_DONTWAIT | MSG_PEEK)), SHOW(recv(ends[1], NULL, 1, MSG_TRUNC));
+  start(send_later, "defgh"), SHOW(read(ends[1], bytes, 99)), puts(bytes);
+  SHOW(write(ends[0], "i", 1)), shutdown(ends[0], SHUT_WR), SHOW(recv(ends[1], bytes, 99, 0));
+}
+
+CASE(sizes_of_a_connection) {
+  struct tcp_info information;
+  connect_ends(), getsockopt(ends[0], IPPROTO_TCP, TCP_INFO, &information, &(socklen_t){sizeof information});
+  SHOW(information.tcpi_state), SHOW(information.tcpi_snd_mss > 0), SHOW(information.tcpi_snd_cwnd > 0);
+}
+
+CASE(false_credentials) {
+  become_user(), socketpair(AF_UNIX, SOCK_DGRAM, 0, ends);
+  struct msghdr message = {.msg_control = calloc(1, 99), .msg_controllen = CMSG_SPACE(sizeof(struct ucred))};
+  struct cmsghdr *header = message.msg_control;
+  *header = (struct cmsghdr){CMSG_LEN(sizeof(struct ucred)), SOL_SOCKET, SCM_CREDENTIALS};
+  struct ucred claims[] = {{getpid(), getuid(), getgid()}, {getpid(), 0, getgid()}, {getppid(), getuid(), getgid()}};
+  for (int i = 0; i < 3; i++) memcpy(CMSG_DATA(header), claims + i, sizeof *claims), SHOW(sendmsg(ends[0], &message, 0));
+}
