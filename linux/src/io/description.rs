@@ -146,14 +146,30 @@ impl Description {
     /// Gives up one reference. Whatever keeps a description beyond a call must end with this, or the file is never closed.
     pub(super) fn release(self: Rc<Self>, kernel: &mut Kernel) {
         let Some(description) = Rc::into_inner(self) else { return };
-        for owner in [Owner::Description(description.id), Owner::Flock(description.id)] {
-            unlock(kernel, &description.inode, owner, WHOLE_FILE);
-        }
+        unlock_unless_mapped(kernel, description.id, &description.inode);
         let event = if description.is_writable() { libc::IN_CLOSE_WRITE } else { libc::IN_CLOSE_NOWRITE };
         notify(kernel, &description.inode, event);
         if let Some(endpoint) = &description.endpoint {
             endpoint.close(kernel);
         }
+    }
+}
+
+/// Ends the locks of the closed descriptions whose last mapping is gone.
+pub(crate) fn unlock_unmapped(kernel: &mut Kernel) {
+    for (description, inode) in std::mem::take(&mut kernel.io.locks.closed) {
+        unlock_unless_mapped(kernel, description, &inode);
+    }
+}
+
+fn unlock_unless_mapped(kernel: &mut Kernel, description: u64, inode: &Rc<Inode>) {
+    let owners = [Owner::Description(description), Owner::Flock(description)];
+    if owners.iter().any(|owner| kernel.io.locks.has_owner(inode.id(), *owner))
+        && kernel.memory.has_mapping_of(description)
+    {
+        kernel.io.locks.closed.push((description, Rc::clone(inode)));
+    } else {
+        owners.into_iter().for_each(|owner| unlock(kernel, inode, owner, WHOLE_FILE));
     }
 }
 

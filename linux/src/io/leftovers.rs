@@ -72,7 +72,7 @@ impl SegmentFile {
     pub(crate) fn map(self, kernel: &mut Kernel) -> Result<Rc<MappedFile>> {
         let inode = self.place(kernel).existing()?;
         inode.place.replace((None, format!("/SYSV{:08x} (deleted)", self.key).into_bytes()));
-        mappings::map(kernel, &inode, None)
+        mappings::map(kernel, &inode, None, false)
     }
 
     pub(crate) fn remove(self, kernel: &mut Kernel) -> Result<()> {

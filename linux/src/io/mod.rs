@@ -21,6 +21,7 @@ mod pseudo_files;
 mod processes;
 pub(crate) mod leftovers;
 
+pub(crate) use description::unlock_unmapped;
 pub(crate) use descriptors::{exec, exit, fork};
 pub(crate) use processes::{DriverPipe, Stdio, file_to_map, open_program, spawn};
 pub(crate) use sockets::address::address_of;

@@ -91,7 +91,7 @@ pub(crate) fn open_program(kernel: &mut Kernel, pid: Pid, at: i32, path: &[u8]) 
         if path.is_empty() && at != libc::AT_FDCWD { start } else { find(kernel, start, path, true)? };
     require(inode.kind() == libc::S_IFREG, Errno::ACCESS)?;
     inode.check_access(libc::X_OK)?;
-    map(kernel, &inode, None)
+    map(kernel, &inode, None, true)
 }
 
 /// The file behind a descriptor, for `mmap`. `None` stands for zeros.
@@ -105,6 +105,6 @@ pub(crate) fn file_to_map(
     if matches!(description.inode.body, Body::Device(Device::Zero)) {
         Ok(None)
     } else {
-        map(kernel, &description.inode, Some(description.id)).map(Some)
+        map(kernel, &description.inode, Some(description.id), !description.is_writable()).map(Some)
     }
 }

@@ -35,11 +35,14 @@ pub(super) fn read_at(
     }
 }
 
-fn check_range(description: &Description, buffers: &Buffers, offset: u64) -> Result<()> {
+fn check_range(buffers: &Buffers, offset: u64) -> Result<()> {
     require(
         offset.checked_add(buffers.left() as u64).is_some_and(|end| i64::try_from(end).is_ok()),
         Errno::INVAL,
-    )?;
+    )
+}
+
+fn check_alignment(description: &Description, buffers: &Buffers, offset: u64) -> Result<()> {
     let is_direct = description.has_flag(libc::O_DIRECT) && description.inode.volume.kind == VolumeKind::Disk;
     require(!is_direct || offset.is_multiple_of(SECTOR) && buffers.is_aligned(SECTOR as usize), Errno::INVAL)
 }
@@ -64,7 +67,11 @@ pub(super) fn read(
     position: Option<u64>,
 ) -> Outcome {
     let offset = position.unwrap_or(description.offset.get());
-    check_range(description, buffers, offset)?;
+    check_range(buffers, offset)?;
+    // The end of a file need not be aligned.
+    if offset < description.inode.size() {
+        check_alignment(description, buffers, offset)?;
+    }
     let count = in_parts(buffers, |buffers| {
         let bytes =
             read_at(kernel, description, offset + buffers.done() as u64, buffers.left().min(PART_SIZE))?;
@@ -109,7 +116,8 @@ pub(super) fn write(
     }
     let offset =
         if flags & libc::O_APPEND != 0 { inode.size() } else { position.unwrap_or(description.offset.get()) };
-    check_range(description, buffers, offset)?;
+    check_range(buffers, offset)?;
+    check_alignment(description, buffers, offset)?;
     if buffers.left() == 0 {
         return Ok(0);
     }

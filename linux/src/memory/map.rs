@@ -17,6 +17,10 @@ pub(crate) struct MappedFile {
     pub(crate) inode: u64,
     /// Whether [`take_written_pages`](super::Memory::take_written_pages) reports writes to its shared mappings.
     pub(crate) watches_writes: bool,
+    /// The id of the description from which it was mapped.
+    pub(crate) description: Option<u64>,
+    /// Whether that description forbids shared mappings to become writable.
+    pub(crate) is_read_only: bool,
 }
 
 /// Consecutive pages that are alike.
@@ -56,7 +60,9 @@ impl Mapping {
     }
 
     fn continues_in(&self, length: u64, next: &Self) -> bool {
-        let place = |mapping: &Self| (mapping.file.as_ref().map(|file| file.inode), mapping.offset);
+        let place = |mapping: &Self| {
+            (mapping.file.as_ref().map(|file| (file.inode, file.description)), mapping.offset)
+        };
         (self.protection, self.is_shared) == (next.protection, next.is_shared)
             && place(&self.after(length)) == place(next)
     }

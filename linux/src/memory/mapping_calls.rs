@@ -5,6 +5,7 @@ use super::spaces::{HEAP_START, refused};
 use super::{Address, Memory, PAGE};
 use crate::io;
 use crate::kernel::Kernel;
+use crate::machine::MEMORY_SIZE;
 use crate::outcome::{Errno, Outcome, Result, unsupported};
 use crate::real::pages::{self, MAPPABLE};
 use libc::{PROT_EXEC, PROT_READ, PROT_WRITE};
@@ -26,12 +27,23 @@ pub(super) fn pages_from(address: Address, length: u64) -> Result<Range<Address>
     Ok(address..address.checked_add(whole(length)?).ok_or(Errno::NOMEM)?)
 }
 
+/// Fails unless `RLIMIT_AS` allows so many more bytes.
+fn check_address_limit(kernel: &Kernel, growth: u64) -> Result<()> {
+    let limit = kernel.process().limits[libc::RLIMIT_AS as usize].soft;
+    let exceeds = limit != libc::RLIM_INFINITY
+        && 0 < growth
+        && limit < kernel.mapped_size(kernel.pid()).saturating_add(growth);
+    if exceeds { Err(Errno::NOMEM.into()) } else { Ok(()) }
+}
+
 pub(crate) fn brk(kernel: &mut Kernel, address: Address) -> Outcome {
-    let memory = &mut kernel.memory;
-    let current = memory.space().heap_end;
-    if !(HEAP_START..HEAP_START + (1 << 40)).contains(&address) {
+    let current = kernel.memory.space().heap_end;
+    if !(HEAP_START..HEAP_START + (1 << 40)).contains(&address)
+        || check_address_limit(kernel, address.saturating_sub(current)).is_err()
+    {
         return Ok(current);
     }
+    let memory = &mut kernel.memory;
     let (old, new) = (whole(current)?, whole(address)?);
     if new <= old {
         memory.unmap(new..old)?;
@@ -76,6 +88,17 @@ pub(crate) fn mmap(
     let length = whole(length)?;
     let start =
         place(&mut kernel.memory, address, length, flags).map_err(|stop| kernel.blame_sanitizer(stop))?;
+    let replaced = kernel.memory.space().map.within(&(start..start + length));
+    let replaced: u64 = replaced.map(|(first, old)| old.end.min(start + length) - first.max(start)).sum();
+    check_address_limit(kernel, length - replaced)?;
+    // Linux would refuse it, but the defaults of a program may be meant for a larger machine.
+    if MEMORY_SIZE < length
+        && file.is_none()
+        && protection & PROT_WRITE != 0
+        && flags & libc::MAP_NORESERVE == 0
+    {
+        kernel.does_without("the refusal of an allocation beyond the size of the memory");
+    }
     let offset = if file.is_some() { offset } else { 0 };
     if is_shared && file.is_none() {
         file = Some(kernel.memory.new_anonymous_file("/dev/zero (deleted)", length)?);
@@ -84,6 +107,7 @@ pub(crate) fn mmap(
         start,
         Mapping { end: start + length, protection: protection & PROTECTIONS, is_shared, file, offset },
     )?;
+    io::unlock_unmapped(kernel);
     Ok(start)
 }
 
@@ -114,9 +138,11 @@ pub(super) fn place(memory: &mut Memory, hint: Address, length: u64, flags: i32)
 
 pub(crate) fn munmap(kernel: &mut Kernel, address: Address, length: u64) -> Outcome {
     match pages_from(address, length) {
-        Ok(range) if !range.is_empty() && range.end < LINUX_END => kernel.memory.unmap(range).map(|()| 0),
-        _ => Err(Errno::INVAL.into()),
+        Ok(range) if !range.is_empty() && range.end < LINUX_END => kernel.memory.unmap(range)?,
+        _ => return Err(Errno::INVAL.into()),
     }
+    io::unlock_unmapped(kernel);
+    Ok(0)
 }
 
 pub(crate) fn mprotect(kernel: &mut Kernel, address: Address, length: u64, protection: i32) -> Outcome {
@@ -142,6 +168,7 @@ pub(crate) fn mremap(
     if flags & !(libc::MREMAP_MAYMOVE | libc::MREMAP_FIXED) != 0 || is_fixed && !may_move || new_length == 0 {
         return Err(Errno::INVAL.into());
     }
+    check_address_limit(kernel, new_length.saturating_sub(length))?;
     let memory = &mut kernel.memory;
     let (old, new_length) = (pages_from(address, length)?, whole(new_length)?);
     let (start, mapping) = memory.mapping_at(address).ok_or(Errno::FAULT)?;

@@ -224,6 +224,12 @@ impl Memory {
         if !map.covers(&range) {
             return Err(Errno::NOMEM.into());
         }
+        let is_read_only =
+            |it: &Mapping| it.is_shared && it.file.as_ref().is_some_and(|file| file.is_read_only);
+        if protection & libc::PROT_WRITE != 0 && map.within(&range).any(|(_, mapping)| is_read_only(mapping))
+        {
+            return Err(Errno::ACCESS.into());
+        }
         let mut result = Ok(());
         for (start, old) in map.remove(&range) {
             let new = Mapping { protection, ..old.clone() };
@@ -247,7 +253,14 @@ impl Memory {
         self.anonymous_files += 1;
         // Far above the numbers of named files.
         let inode = (1 << 62) + self.anonymous_files;
-        Ok(Rc::new(MappedFile { real: Rc::new(real), path: path.into(), inode, watches_writes: false }))
+        Ok(Rc::new(MappedFile {
+            real: Rc::new(real),
+            path: path.into(),
+            inode,
+            watches_writes: false,
+            description: None,
+            is_read_only: false,
+        }))
     }
 
     /// The files that are mapped as shared in a range, each with the offset and the length of that part.
@@ -289,6 +302,14 @@ impl Memory {
     pub(crate) fn mapped_size(&self, id: SpaceId) -> u64 {
         let mappings = self.spaces.get(&id).into_iter().flat_map(|space| space.map.iter());
         mappings.map(|(start, mapping)| mapping.end - start).sum()
+    }
+
+    /// Whether any process has a mapping that was made from the description with this id.
+    pub(crate) fn has_mapping_of(&self, description: u64) -> bool {
+        let mut mappings = self.spaces.values().flat_map(|space| space.map.iter());
+        mappings.any(|(_, mapping)| {
+            mapping.file.as_ref().is_some_and(|file| file.description == Some(description))
+        })
     }
 }
 

@@ -39,6 +39,7 @@ impl Kernel {
         }
         self.memory.leave_space();
         io::exit(self, pid);
+        io::unlock_unmapped(self);
         self.orphan_children(pid);
         self.scheduler.wake(Channel::CHILDREN);
         if self.processes.get(&parent).is_none_or(|parent| parent.signals.ignores_children()) {

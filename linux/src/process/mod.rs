@@ -12,6 +12,7 @@ mod table;
 pub(crate) use creation::Command;
 pub(crate) use table::Table;
 
+use crate::io;
 use crate::kernel::Kernel;
 use crate::memory::{Address, SpaceId};
 use crate::outcome::{Errno, PendingCall, Result};
@@ -175,7 +176,10 @@ impl Kernel {
 
     pub(crate) fn prepare_thread(&mut self, preparation: Preparation) {
         match preparation {
-            Preparation::Load(program) => self.load(&program),
+            Preparation::Load(program) => {
+                self.load(&program);
+                io::unlock_unmapped(self);
+            }
             // Like Linux, it ignores a bad pointer.
             Preparation::StoreTid(address) => drop(self.memory.write(address, &self.scheduler.current)),
             Preparation::NoteStack => self.note_stack(),

@@ -4,7 +4,7 @@ use super::arguments::inode_at;
 use crate::io::descriptors::description;
 use crate::kernel::Kernel;
 use crate::memory::Address;
-use crate::outcome::{Errno, Outcome, unsupported};
+use crate::outcome::{Errno, Outcome};
 
 pub(crate) fn list(kernel: &mut Kernel, path: Address) -> Outcome {
     inode_at(kernel, libc::AT_FDCWD, path, 0).map(|_| 0)
@@ -31,10 +31,9 @@ pub(crate) fn find_of_open(kernel: &mut Kernel, fd: i32) -> Outcome {
     list_of_open(kernel, fd).and(Err(Errno::NODATA.into()))
 }
 
-/// Tools that copy files set access control lists and labels, and do without them. A server needs attributes of its own.
+/// It fails as on a file system without them.
 pub(crate) fn set(kernel: &mut Kernel, _file: u64, name: Address) -> Outcome {
-    if kernel.memory.read_path(name)?.starts_with(b"user.") {
-        return Err(unsupported("extended attributes"));
-    }
-    Err(kernel.lacks("access control lists and labels of files", Errno::OPNOTSUPP))
+    let is_of_user = kernel.memory.read_path(name)?.starts_with(b"user.");
+    let what = if is_of_user { "extended attributes" } else { "access control lists and labels of files" };
+    Err(kernel.lacks(what, Errno::OPNOTSUPP))
 }

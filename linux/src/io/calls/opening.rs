@@ -54,14 +54,16 @@ pub(crate) fn openat(kernel: &mut Kernel, at: i32, path: Address, flags: i32, mo
     })
 }
 
-/// Counts a file of `/proc` or `/sys` that Linux may have. Programs know that these differ between machines.
+/// Counts a file of `/proc`, `/sys` or `/dev` that Linux may have. Programs know that these differ between machines.
 fn note_missing(kernel: &mut Kernel, path: &[u8]) {
     if path.starts_with(b"/proc/") || path.starts_with(b"/sys/") {
         let path = String::from_utf8_lossy(path);
         let first_names = Vec::from_iter(
             path.split('/').take(4).map(|name| if name.parse::<u32>().is_ok() { "self" } else { name }),
         );
-        kernel.lacks(&first_names.join("/"), Errno::NOENT);
+        kernel.does_without(&first_names.join("/"));
+    } else if path == b"/dev/ptmx" {
+        kernel.does_without("pseudo-terminals");
     }
 }
 

@@ -25,6 +25,8 @@ pub(in crate::io) struct Content {
     memory: Option<Rc<OwnedFd>>,
     /// The numbers of the blocks that take space.
     allocated: RangeSet<u64>,
+    /// Those of them to which anything has been written. To `lseek`, the others are holes.
+    filled: RangeSet<u64>,
     /// The numbers of the blocks to which something else than zeros has been written.
     written: RangeSet<u64>,
     /// Whether a mapping may have changed blocks that are not in `written`.
@@ -67,6 +69,7 @@ impl Content {
             size: 0,
             memory: None,
             allocated,
+            filled: RangeSet::new(),
             written,
             is_mapped: false,
             usage: Rc::clone(usage),
@@ -118,7 +121,7 @@ impl Content {
         if self.size < end {
             self.resize(end)?;
         }
-        self.allocate(&(offset..end));
+        self.fill(&(offset..end));
         Ok(changed)
     }
 
@@ -128,6 +131,7 @@ impl Content {
         }
         if size <= self.size {
             self.allocated.remove(size.div_ceil(BLOCK)..u64::MAX);
+            self.filled.remove(size.div_ceil(BLOCK)..u64::MAX);
             self.written.remove(size.div_ceil(BLOCK)..u64::MAX);
         }
         self.size = size;
@@ -156,6 +160,13 @@ impl Content {
     /// Notes that a mapping has changed these bytes.
     pub(in crate::io) fn mark_written(&mut self, bytes: &Range<u64>) {
         self.written.insert(blocks_of(bytes));
+        self.fill(bytes);
+    }
+
+    fn fill(&mut self, bytes: &Range<u64>) {
+        if !bytes.is_empty() {
+            self.filled.insert(blocks_of(bytes));
+        }
         self.allocate(bytes);
     }
 
@@ -168,6 +179,7 @@ impl Content {
         let whole = bytes.start.div_ceil(BLOCK)..bytes.end / BLOCK;
         if !whole.is_empty() {
             self.allocated.remove(whole.clone());
+            self.filled.remove(whole.clone());
             self.written.remove(whole);
             self.update_usage();
         }
@@ -190,8 +202,8 @@ impl Content {
         let block = match (self.is_mapped, wants_hole) {
             (true, true) => rest.end,
             (true, false) => rest.start,
-            (false, true) => self.allocated.gaps(&rest).next().map_or(rest.end, |gap| gap.start),
-            (false, false) => self.allocated.overlapping(&rest).next()?.start,
+            (false, true) => self.filled.gaps(&rest).next().map_or(rest.end, |gap| gap.start),
+            (false, false) => self.filled.overlapping(&rest).next()?.start,
         };
         Some((block * BLOCK).clamp(offset, self.size))
     }

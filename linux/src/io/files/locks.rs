@@ -1,9 +1,11 @@
 //! Advisory locks of files.
 
+use super::inode::Inode;
 use crate::process::Pid;
 use rangemap::RangeMap;
 use std::collections::BTreeMap;
 use std::ops::Range;
+use std::rc::Rc;
 
 /// Locks of `flock` do not conflict with the other two kinds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -38,9 +40,15 @@ pub(in crate::io) struct Locks {
     held: BTreeMap<u64, BTreeMap<Owner, RangeMap<u64, LockKind>>>,
     /// The file and the lock for which a process waits.
     pub(in crate::io) awaited: BTreeMap<Pid, (u64, Lock)>,
+    /// The closed descriptions whose locks last as long as their mappings, each with its file.
+    pub(in crate::io) closed: Vec<(u64, Rc<Inode>)>,
 }
 
 impl Locks {
+    pub(in crate::io) fn has_owner(&self, file: u64, owner: Owner) -> bool {
+        self.held.get(&file).is_some_and(|owners| owners.contains_key(&owner))
+    }
+
     /// A lock of another owner that is in the way.
     pub(in crate::io) fn conflict(&self, file: u64, wanted: &Lock) -> Option<Lock> {
         let is_flock = |owner: &Owner| matches!(owner, Owner::Flock(_));

@@ -14,20 +14,12 @@ use std::rc::{Rc, Weak};
 
 /// The mapped files that the simulator keeps, by their ids. A mapping keeps a removed file alive.
 #[derive(Default)]
-pub(in crate::io) struct Mappings(BTreeMap<u64, (Rc<Inode>, Vec<User>)>);
-
-struct User {
-    file: Weak<MappedFile>,
-    /// The id of the description from which it was mapped.
-    description: Option<u64>,
-}
+pub(in crate::io) struct Mappings(BTreeMap<u64, (Rc<Inode>, Vec<Weak<MappedFile>>)>);
 
 impl Mappings {
     /// The simulator's number of a mapped file of the disk, and the id of its description.
     pub(in crate::io) fn origin(&self, file: &Rc<MappedFile>) -> Option<(u64, Option<u64>)> {
-        let (inode, users) = self.0.get(&file.inode)?;
-        let user = users.iter().find(|user| user.file.as_ptr() == Rc::as_ptr(file));
-        Some((inode.on_disk()?, user.and_then(|user| user.description)))
+        Some((self.0.get(&file.inode)?.0.on_disk()?, file.description))
     }
 }
 
@@ -35,6 +27,7 @@ pub(in crate::io) fn map(
     kernel: &mut Kernel,
     inode: &Rc<Inode>,
     description: Option<u64>,
+    is_read_only: bool,
 ) -> Result<Rc<MappedFile>> {
     let real = match &inode.body {
         Body::File(content) => content.borrow_mut().memory_to_map()?,
@@ -42,11 +35,18 @@ pub(in crate::io) fn map(
         _ => return Err(Errno::NODEV.into()),
     };
     let watches_writes = inode.volume.kind == VolumeKind::Disk || inode.stored.get().is_some();
-    let file = Rc::new(MappedFile { real, path: inode.path(), inode: inode.id(), watches_writes });
+    let file = Rc::new(MappedFile {
+        real,
+        path: inode.path(),
+        inode: inode.id(),
+        watches_writes,
+        description,
+        is_read_only,
+    });
     if watches_writes {
         let (_, users) =
             kernel.io.mappings.0.entry(inode.id()).or_insert_with(|| (Rc::clone(inode), Vec::new()));
-        users.push(User { file: Rc::downgrade(&file), description });
+        users.push(Rc::downgrade(&file));
     }
     Ok(file)
 }
@@ -75,7 +75,7 @@ pub(in crate::io) fn report_mapped_writes(kernel: &mut Kernel) -> Result<()> {
         }
     }
     kernel.io.mappings.0.retain(|_, (_, users)| {
-        users.retain(|user| user.file.strong_count() > 0);
+        users.retain(|user| user.strong_count() > 0);
         !users.is_empty()
     });
     Ok(())

@@ -140,6 +140,8 @@ impl VolumeStatus {
         const READ_ONLY: u64 = 1;
         const FLAGS_ARE_VALID: u64 = 0x20;
         const FILES: u64 = 1 << 20;
+        // The real size differs between machines, and programs divide by it.
+        const BLOCKS_OF_INPUTS: u64 = (64 << 30) / BLOCK;
         let volume = &inode.volume;
         let magic = match volume.kind {
             VolumeKind::Disk | VolumeKind::Inputs => 0xef53,
@@ -147,12 +149,16 @@ impl VolumeStatus {
             VolumeKind::Proc => 0x9fa0,
             VolumeKind::Sys => 0x6265_6572,
         };
+        let (blocks, free_blocks) = match volume.kind {
+            VolumeKind::Inputs => (BLOCKS_OF_INPUTS, BLOCKS_OF_INPUTS / 2),
+            _ => (volume.total_blocks, shown_free_blocks(inode)),
+        };
         Self {
             magic,
             block_size: BLOCK,
-            blocks: volume.total_blocks,
-            free_blocks: shown_free_blocks(inode),
-            available_blocks: shown_free_blocks(inode),
+            blocks,
+            free_blocks,
+            available_blocks: free_blocks,
             files: FILES,
             free_files: FILES,
             id: volume.device,

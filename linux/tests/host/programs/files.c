@@ -1,5 +1,6 @@
 // Names, contents and locks of files.
 #include "cases.h"
+#include <sys/statvfs.h>
 #include <dirent.h>
 #include <fcntl.h>
 #include <sys/file.h>
@@ -183,4 +184,23 @@ CASE(own_process) {
   SHOW(read(open("/dev/zero", 0), bytes, 99)), SHOW(lseek(open("/dev/null", 0), 5, SEEK_SET));
   dev_t memory = (stat("/dev/shm", &status), status.st_dev);
   stat(".", &status), SHOW(status.st_dev == memory);
+}
+
+CASE(preallocated_space_is_a_hole) {
+  int fd = creat("file", 0600);
+  SHOW(fallocate(fd, 0, 0, 8 << 20)), SHOW(lseek(fd, 0, SEEK_DATA)), SHOW(lseek(fd, 0, SEEK_HOLE));
+  SHOW(pwrite(fd, calloc(1, 4096), 4096, 4 << 20)), SHOW(lseek(fd, 0, SEEK_DATA));
+}
+
+CASE(direct_read_at_the_end) {
+  char *block = aligned_alloc(4096, 4096);
+  SHOW(write(creat("file", 0600), "abc", 3));
+  // An old tmpfs has no O_DIRECT.
+  int fd = open("file", O_RDONLY);
+  fcntl(fd, F_SETFL, O_DIRECT), SHOW(read(fd, block, 4096)), SHOW(read(fd, block, 4096));
+}
+
+CASE(size_of_the_root) {
+  struct statvfs volume;
+  SHOW(statvfs("/", &volume)), SHOW(volume.f_bfree < volume.f_blocks);
 }

@@ -1,4 +1,6 @@
 #include "cases.h"
+#include <sys/file.h>
+#include <sys/resource.h>
 #include <fcntl.h>
 #include <sys/shm.h>
 
@@ -84,4 +86,37 @@ CASE(generated_code_runs) {
   memcpy(pages, "\xb8\x07\0\0\0\xc3", 6);
   mprotect(pages, PAGE, PROT_READ | PROT_EXEC);
   SHOW(((int (*)(void))pages)());
+}
+
+CASE(read_only_descriptor) {
+  SHOW(write(creat("file", 0600), "a", 1));
+  int fd = open("file", O_RDONLY), both = PROT_READ | PROT_WRITE;
+  SHOW(mprotect(mmap(NULL, 4096, PROT_READ, MAP_SHARED, fd, 0), 4096, both));
+  SHOW(mprotect(mmap(NULL, 4096, PROT_READ, MAP_PRIVATE, fd, 0), 4096, both));
+  SHOW(mprotect(mmap(NULL, 4096, PROT_READ, MAP_SHARED, open("file", O_RDWR), 0), 4096, both));
+}
+
+static char *map_with_lock(void) {
+  int fd = open("file", O_RDWR);
+  SHOW(flock(fd, LOCK_EX | LOCK_NB));
+  char *pages = mmap(NULL, 8192, PROT_READ, MAP_SHARED, fd, 0);
+  return close(fd), pages;
+}
+
+static void lock_and_exit(void) { map_with_lock(); }
+
+CASE(mapping_keeps_a_lock) {
+  int other = creat("file", 0600);
+  SHOW(ending_of(lock_and_exit));
+  char *pages = map_with_lock();
+  munmap(pages, 4096), SHOW(flock(other, LOCK_EX | LOCK_NB));
+  munmap(pages + 4096, 4096), SHOW(flock(other, LOCK_EX | LOCK_NB));
+}
+
+CASE(limit_of_addresses) {
+  int flags = MAP_PRIVATE | MAP_ANONYMOUS, size = 150 << 20;
+  setrlimit(RLIMIT_AS, &(struct rlimit){256 << 20, 256 << 20});
+  char *first = mmap(NULL, size, PROT_NONE, flags, -1, 0);
+  SHOW(mmap(NULL, size, PROT_NONE, flags, -1, 0)), SHOW(mremap(first, size, 2 * size, MREMAP_MAYMOVE)), SHOW(sbrk(size));
+  SHOW(first != MAP_FAILED), SHOW(mmap(first, size, PROT_READ, flags | MAP_FIXED, -1, 0) == first);
 }
