@@ -8,7 +8,7 @@ use crate::io::sockets::{message_calls, option_calls, setup_calls};
 use crate::kernel::Kernel;
 use crate::memory::{mapping_calls, segments};
 use crate::outcome::{Errno, Outcome, Stop, unsupported};
-use crate::process::{attributes, creation, ending, execution};
+use crate::process::{attributes, creation, ending, execution, scheduling};
 use crate::real::cpu::Registers;
 use crate::signals::{frame, signal_calls};
 use crate::{clock, futex, machine, timers};
@@ -276,22 +276,22 @@ table! {
     setns() => fails(PERM),
 
     // Scheduling
-    sched_yield() => machine::sched_yield,
-    sched_getaffinity(pid, size, mask) => machine::sched_getaffinity,
-    sched_setaffinity(pid, size, mask) => machine::sched_setaffinity,
+    sched_yield() => scheduling::sched_yield,
+    sched_getaffinity(pid, size, mask) => scheduling::sched_getaffinity,
+    sched_setaffinity(pid, size, mask) => scheduling::sched_setaffinity,
     sched_getscheduler(pid) => succeeds(),
-    sched_setscheduler(pid, policy) => machine::sched_setscheduler,
-    sched_getparam(pid, parameters) => machine::sched_getparam,
+    sched_setscheduler(pid, policy) => scheduling::sched_setscheduler,
+    sched_getparam(pid, parameters) => scheduling::sched_getparam,
     sched_setparam(pid, parameters) => succeeds(),
-    sched_get_priority_min(policy) => machine::sched_get_priority_min,
-    sched_get_priority_max(policy) => machine::sched_get_priority_max,
+    sched_get_priority_min(policy) => scheduling::sched_get_priority_min,
+    sched_get_priority_max(policy) => scheduling::sched_get_priority_max,
     sched_getattr() => lacks(NOSYS),
     sched_setattr() => lacks(NOSYS),
     getpriority(kind, id) => attributes::getpriority,
     setpriority(kind, id, niceness) => attributes::setpriority,
     ioprio_get(kind, id) => succeeds(),
     ioprio_set(kind, id, priority) => succeeds(),
-    getcpu(processor, node) => machine::getcpu,
+    getcpu(processor, node) => scheduling::getcpu,
 
     // Signals
     rt_sigaction(signal, new, old, size) => signal_calls::sigaction,

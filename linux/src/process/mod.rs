@@ -7,6 +7,7 @@ pub(crate) mod ending;
 pub(crate) mod failures;
 pub(crate) mod deadlock;
 pub(crate) mod attributes;
+pub(crate) mod scheduling;
 mod table;
 
 pub(crate) use creation::Command;
