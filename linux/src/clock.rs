@@ -68,6 +68,11 @@ impl Clock {
         self.now()
     }
 
+    /// The vDSO reads the number of the processor from the page of the clocks.
+    pub(crate) fn show_processor(&self, processor: u32) {
+        self.page.processor.store(processor.into(), Relaxed);
+    }
+
     pub(crate) fn advance_to(&mut self, time: u64) {
         self.page.now.store(self.now().max(time), Relaxed);
     }

@@ -215,6 +215,7 @@ impl Kernel {
 
     fn run_program(&mut self) {
         self.prepare_breakpoints();
+        self.clock.show_processor(self.thread().scheduling.processor());
         let began = self.clock.now();
         let mut trap = if self.thread().spins == 0 { Some(Trap::Tick) } else { self.resume_spinning() };
         while let Some(Trap::Tick | Trap::Asked) = trap {

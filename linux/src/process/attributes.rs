@@ -3,16 +3,67 @@
 use super::Pid;
 use crate::kernel::Kernel;
 use crate::memory::Address;
-use crate::outcome::{Errno, Outcome, unsupported};
+use crate::outcome::{Errno, Outcome};
 use crate::real::cpu::Context;
 use bytemuck::{Pod, Zeroable};
 
-/// Linux's `rlimit`. Only those of descriptors, of the size of files and of the stack have an effect.
+/// Linux's `rlimit`. Only those of descriptors, processes, addresses, the size of files and the stack have an effect.
 #[derive(Clone, Copy, Debug, Pod, Zeroable)]
 #[repr(C)]
 pub(crate) struct Limit {
     pub(crate) soft: u64,
     pub(crate) hard: u64,
+}
+
+/// The limits at which a program may expect a signal or an error, and gets none.
+const IGNORED_LIMITS: [(usize, &str); 4] = [
+    (libc::RLIMIT_CPU as usize, "`RLIMIT_CPU`"),
+    (libc::RLIMIT_DATA as usize, "`RLIMIT_DATA`"),
+    (libc::RLIMIT_MEMLOCK as usize, "`RLIMIT_MEMLOCK`"),
+    (libc::RLIMIT_SIGPENDING as usize, "`RLIMIT_SIGPENDING`"),
+];
+
+/// The settings of `prctl` that are only read back.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Settings {
+    is_dumpable: bool,
+    keeps_capabilities: bool,
+    gains_no_privileges: bool,
+    has_no_huge_pages: bool,
+    timer_slack: u64,
+}
+
+impl Settings {
+    pub(super) const DEFAULT: Self = Self {
+        is_dumpable: true,
+        keeps_capabilities: false,
+        gains_no_privileges: false,
+        has_no_huge_pages: false,
+        timer_slack: 50_000,
+    };
+
+    pub(super) fn reset_for_new_program(&mut self) {
+        (self.is_dumpable, self.keeps_capabilities) = (true, false);
+    }
+
+    fn control(&mut self, operation: i32, value: u64) -> Outcome {
+        match (operation, value) {
+            (libc::PR_SET_DUMPABLE, 0 | 1) => self.is_dumpable = value == 1,
+            (libc::PR_GET_DUMPABLE, _) => return Ok(self.is_dumpable.into()),
+            (libc::PR_SET_KEEPCAPS, 0 | 1) => self.keeps_capabilities = value == 1,
+            (libc::PR_GET_KEEPCAPS, _) => return Ok(self.keeps_capabilities.into()),
+            (libc::PR_SET_NO_NEW_PRIVS, 1) => self.gains_no_privileges = true,
+            (libc::PR_GET_NO_NEW_PRIVS, _) => return Ok(self.gains_no_privileges.into()),
+            (libc::PR_SET_THP_DISABLE, _) => self.has_no_huge_pages = value != 0,
+            (libc::PR_GET_THP_DISABLE, _) => return Ok(self.has_no_huge_pages.into()),
+            (libc::PR_SET_TIMERSLACK, 0) => self.timer_slack = Self::DEFAULT.timer_slack,
+            (libc::PR_SET_TIMERSLACK, _) => self.timer_slack = value,
+            (libc::PR_GET_TIMERSLACK, _) => return Ok(self.timer_slack),
+            // A Linux that was built without the feature answers the same.
+            _ => return Err(Errno::INVAL.into()),
+        }
+        Ok(0)
+    }
 }
 
 pub(super) fn initial_limits() -> [Limit; 16] {
@@ -43,6 +94,11 @@ pub(crate) fn prlimit(kernel: &mut Kernel, pid: Pid, resource: u32, new: Address
         }
         Some(new) if limit.hard < new.hard => return Err(Errno::PERM.into()),
         _ => *limit = new.unwrap_or(previous),
+    }
+    if limit.soft < previous.soft
+        && let Some((_, name)) = IGNORED_LIMITS.iter().find(|(ignored, _)| *ignored == resource as usize)
+    {
+        kernel.does_without(name);
     }
     kernel.memory.write_optional(old, &previous)?;
     Ok(0)
@@ -158,22 +214,12 @@ pub(crate) fn prctl(kernel: &mut Kernel, operation: i32, value: u64) -> Outcome 
         libc::PR_GET_NAME => kernel.memory.write(value, &name)?,
         libc::PR_SET_PDEATHSIG if value <= 64 => kernel.process_mut().orphan_signal = value as i32,
         libc::PR_GET_PDEATHSIG => kernel.memory.write(value, &orphan_signal)?,
-        libc::PR_GET_DUMPABLE => return Ok(1),
-        libc::PR_GET_TIMERSLACK => return Ok(50_000),
-        libc::PR_SET_CHILD_SUBREAPER if value != 0 => return Err(unsupported("a subreaper")),
-        // These have no effect on a host.
-        libc::PR_SET_DUMPABLE
-        | libc::PR_SET_KEEPCAPS
-        | libc::PR_GET_KEEPCAPS
-        | libc::PR_SET_TIMERSLACK
-        | libc::PR_SET_NO_NEW_PRIVS
-        | libc::PR_GET_NO_NEW_PRIVS
-        | libc::PR_SET_THP_DISABLE
-        | libc::PR_GET_THP_DISABLE
-        | libc::PR_CAPBSET_READ
-        | libc::PR_GET_SECCOMP => {}
-        // A Linux that was built without the feature answers the same.
-        _ => return Err(Errno::INVAL.into()),
+        libc::PR_SET_CHILD_SUBREAPER => kernel.process_mut().is_subreaper = value != 0,
+        libc::PR_GET_CHILD_SUBREAPER => {
+            kernel.memory.write(value, &i32::from(kernel.process().is_subreaper))?
+        }
+        libc::PR_CAPBSET_READ | libc::PR_GET_SECCOMP => {}
+        _ => return kernel.process_mut().settings.control(operation, value),
     }
     Ok(0)
 }

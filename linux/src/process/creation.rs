@@ -50,6 +50,8 @@ impl Process {
             orphan_signal: 0,
             holds_parent: false,
             niceness: 0,
+            settings: attributes::Settings::DEFAULT,
+            is_subreaper: false,
             cpu_time: 0,
         }
     }
@@ -102,6 +104,7 @@ impl Kernel {
             exit_signal: flags & libc::CSIGNAL,
             holds_parent: flags & CLONE_VFORK != 0,
             niceness: parent.niceness,
+            settings: parent.settings,
             ..Process::new(pid, space)
         };
         self.processes.insert(pid, Box::new(child));
@@ -131,6 +134,7 @@ pub(crate) fn clone(
         let parent = kernel.thread();
         let mut child = Thread::new(if has(CLONE_THREAD) { parent.pid } else { tid }, parent.context.clone());
         child.name = parent.name;
+        child.scheduling = parent.scheduling;
         child.signals = parent.signals.of_child(has(CLONE_VM) && !has(CLONE_VFORK));
         child.context.registers.rax = 0;
         if stack != 0 {
@@ -174,6 +178,8 @@ fn check_flags(kernel: &mut Kernel, flags: i32) -> Result<()> {
         ))
     } else if flags & SHARED_BY_THREADS != if has(CLONE_THREAD) { SHARED_BY_THREADS } else { 0 } {
         Err(unsupported(format!("a task that shares only a part of what threads share (flags {flags:#x})")))
+    } else if kernel.process().limits[libc::RLIMIT_NPROC as usize].soft <= kernel.threads.len() as u64 {
+        Err(Errno::AGAIN.into())
     } else if MOST_PROCESSES <= kernel.processes.len() || MOST_THREADS <= kernel.threads.len() {
         Err(unsupported(format!("more than {MOST_PROCESSES} processes or {MOST_THREADS} threads")))
     } else {

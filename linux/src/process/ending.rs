@@ -33,7 +33,7 @@ impl Kernel {
         let process = self.process_mut();
         (process.exit, process.holds_parent) = (Some(exit), false);
         process.timers.clear();
-        let Process { parent, job, exit_signal, .. } = *process;
+        let job = process.job;
         for tid in process.threads.clone() {
             self.remove_thread(tid);
         }
@@ -42,21 +42,30 @@ impl Kernel {
         io::unlock_unmapped(self);
         self.orphan_children(pid);
         self.scheduler.wake(Channel::CHILDREN);
-        if self.processes.get(&parent).is_none_or(|parent| parent.signals.ignores_children()) {
-            self.processes.remove(&pid);
-        }
-        self.send_signal(parent, None, SignalInfo::from_child(exit_signal, pid, exit));
+        self.tell_parent(pid, exit);
         if pid == job {
             self.job_exits.insert(pid, exit);
         }
     }
 
+    /// A process that has ended stays only for a parent that may wait for it.
+    fn tell_parent(&mut self, pid: Pid, exit: Exit) {
+        let Process { parent, exit_signal, .. } = self.processes[&pid];
+        if self.processes.get(&parent).is_none_or(|parent| parent.signals.ignores_children()) {
+            self.processes.remove(&pid);
+        }
+        self.send_signal(parent, None, SignalInfo::from_child(exit_signal, pid, exit));
+    }
+
     fn orphan_children(&mut self, parent: Pid) {
+        let ancestors = std::iter::successors(Some(parent), |pid| Some(self.processes.get(pid)?.parent));
+        let reaper =
+            ancestors.skip(1).find(|pid| self.processes.get(pid).is_some_and(|process| process.is_subreaper));
         for pid in self.pids(|process| process.parent == parent) {
             let child = self.processes.get_mut(&pid).expect("it was just listed");
-            child.parent = INIT;
+            (child.parent, child.exit_signal) = (reaper.unwrap_or(INIT), libc::SIGCHLD);
             match (child.exit, child.orphan_signal) {
-                (Some(_), _) => drop(self.processes.remove(&pid)),
+                (Some(exit), _) => self.tell_parent(pid, exit),
                 (None, signal) => {
                     self.send_signal(pid, None, SignalInfo::from_process(signal, libc::SI_USER, parent))
                 }

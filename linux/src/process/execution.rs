@@ -57,6 +57,7 @@ pub(crate) fn execveat(
     let process = kernel.process_mut();
     (process.space, process.holds_parent) = (space, false);
     process.signals.forget_handlers();
+    process.settings.reset_for_new_program();
     process.timers.retain(|id, _| *id < 0);
     kernel.scheduler.wake(Channel::CHILDREN);
     Ok(0)

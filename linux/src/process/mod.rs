@@ -21,9 +21,10 @@ use crate::real::cpu::Context;
 use crate::signals::{self, ProcessSignals, ThreadSignals};
 use crate::stalls::Stall;
 use crate::timers::Timer;
-use attributes::Limit;
+use attributes::{Limit, Settings};
 use failures::LastWrites;
 use loader::Program;
+use scheduling::Scheduling;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
@@ -61,6 +62,9 @@ pub(crate) struct Process {
     /// Whether its parent waits in `vfork`.
     holds_parent: bool,
     niceness: i32,
+    settings: Settings,
+    /// Whether it adopts the orphans among its descendants.
+    is_subreaper: bool,
     /// That of its threads which have ended.
     cpu_time: u64,
 }
@@ -82,6 +86,7 @@ pub(crate) struct Thread {
     /// How often it was found in a spin loop since its last call.
     pub(crate) spins: u32,
     pub(crate) stall: Option<Stall>,
+    pub(crate) scheduling: Scheduling,
 }
 
 pub(crate) enum Preparation {
@@ -122,6 +127,7 @@ impl Thread {
             cpu_time: 0,
             spins: 0,
             stall: None,
+            scheduling: Scheduling::DEFAULT,
         })
     }
 }

@@ -1,9 +1,37 @@
 //! The processors and the policy of a thread. A program reads them back, but they do not change which thread runs.
 
 use super::Pid;
+use crate::clock::Timespec;
 use crate::kernel::Kernel;
 use crate::memory::Address;
 use crate::outcome::{Errno, Outcome};
+
+/// A new thread inherits it.
+#[derive(Clone, Copy)]
+pub(crate) struct Scheduling {
+    /// A bit for each allowed processor, also for those that the machine lacks.
+    pub(crate) affinity: u64,
+    policy: i32,
+}
+
+impl Scheduling {
+    pub(crate) const DEFAULT: Self = Self { affinity: u64::MAX, policy: libc::SCHED_OTHER };
+
+    /// The one on which the thread seems to run.
+    pub(crate) fn processor(self) -> u32 {
+        self.affinity.trailing_zeros()
+    }
+}
+
+/// 0 stands for the current thread.
+fn scheduling_of(kernel: &mut Kernel, id: Pid) -> Result<&mut Scheduling, Errno> {
+    let tid = match id {
+        ..0 => return Err(Errno::INVAL),
+        0 => kernel.tid(),
+        _ => id,
+    };
+    Ok(&mut kernel.threads.get_mut(&tid).ok_or(Errno::SRCH)?.scheduling)
+}
 
 pub(crate) fn sched_yield(kernel: &mut Kernel) -> Outcome {
     let duration = kernel.scheduler.yield_current();
@@ -15,29 +43,49 @@ pub(crate) fn sched_getaffinity(kernel: &mut Kernel, pid: Pid, size: u32, mask: 
     if size == 0 || !size.is_multiple_of(8) {
         return Err(Errno::INVAL.into());
     }
-    kernel.find_process(pid)?;
-    kernel.memory.write(mask, &kernel.machine.processor_mask())?;
+    let affinity = scheduling_of(kernel, pid).or(Err(Errno::SRCH))?.affinity;
+    kernel.memory.write(mask, &(affinity & kernel.machine.processor_mask()))?;
     Ok(8)
 }
 
-/// A valid mask has no effect.
 pub(crate) fn sched_setaffinity(kernel: &mut Kernel, pid: Pid, size: u32, mask: Address) -> Outcome {
     let mut bytes = [0; 8];
     kernel.memory.read_into(mask, &mut bytes[..size.min(8) as usize])?;
-    kernel.find_process(pid)?;
-    if u64::from_le_bytes(bytes) & kernel.machine.processor_mask() == 0 {
-        Err(Errno::INVAL.into())
-    } else {
-        Ok(0)
-    }
+    let affinity = u64::from_le_bytes(bytes) & kernel.machine.processor_mask();
+    let scheduling = scheduling_of(kernel, pid).or(Err(Errno::SRCH))?;
+    scheduling.affinity = Some(affinity).filter(|mask| *mask != 0).ok_or(Errno::INVAL)?;
+    Ok(0)
 }
 
-pub(crate) fn sched_setscheduler(_: &mut Kernel, _: Pid, policy: i32) -> Outcome {
-    if is_real_time(policy & !libc::SCHED_RESET_ON_FORK)? { Err(Errno::PERM.into()) } else { Ok(0) }
+pub(crate) fn sched_getscheduler(kernel: &mut Kernel, pid: Pid) -> Outcome {
+    Ok(scheduling_of(kernel, pid)?.policy as u64)
+}
+
+pub(crate) fn sched_setscheduler(kernel: &mut Kernel, pid: Pid, policy: i32, parameters: Address) -> Outcome {
+    let priority = kernel.memory.read_optional::<i32>(parameters)?.ok_or(Errno::INVAL)?;
+    let scheduling = scheduling_of(kernel, pid)?;
+    match (is_real_time(policy & !libc::SCHED_RESET_ON_FORK)?, priority) {
+        (false, 0) => scheduling.policy = policy,
+        (true, 1..=99) => return Err(Errno::PERM.into()),
+        _ => return Err(Errno::INVAL.into()),
+    }
+    Ok(0)
+}
+
+pub(crate) fn sched_setparam(kernel: &mut Kernel, pid: Pid, parameters: Address) -> Outcome {
+    let policy = scheduling_of(kernel, pid)?.policy;
+    sched_setscheduler(kernel, pid, policy, parameters)
+}
+
+/// No thread has a fixed slice of time.
+pub(crate) fn sched_rr_get_interval(kernel: &mut Kernel, pid: Pid, interval: Address) -> Outcome {
+    scheduling_of(kernel, pid)?;
+    kernel.memory.write(interval, &Timespec::default())?;
+    Ok(0)
 }
 
 pub(crate) fn sched_getparam(kernel: &mut Kernel, pid: Pid, parameters: Address) -> Outcome {
-    kernel.find_process(pid)?;
+    scheduling_of(kernel, pid)?;
     kernel.memory.write(parameters, &0_i32)?;
     Ok(0)
 }
@@ -59,7 +107,7 @@ fn is_real_time(policy: i32) -> Result<bool, Errno> {
 }
 
 pub(crate) fn getcpu(kernel: &mut Kernel, processor: Address, node: Address) -> Outcome {
-    kernel.memory.write_optional(processor, &0_u32)?;
+    kernel.memory.write_optional(processor, &kernel.thread().scheduling.processor())?;
     kernel.memory.write_optional(node, &0_u32)?;
     Ok(0)
 }

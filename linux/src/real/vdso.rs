@@ -26,6 +26,8 @@ pub(crate) struct ClockPage {
     pub(crate) wall_base: AtomicU64,
     /// Since the last system call. At each 512th, the thread lets the others run.
     pub(crate) readings: AtomicU64,
+    /// The answer of `getcpu` for the thread that runs.
+    pub(crate) processor: AtomicU64,
 }
 
 global_asm!(
@@ -59,13 +61,14 @@ global_asm!(
     "40: mov r9d, {wall}; call 2b; test rdi, rdi; jz 41f; mov [rdi], rax",
     "41: ret",
     // getcpu
-    "50: xor eax, eax; test rdi, rdi; jz 51f; mov [rdi], eax",
+    "50: xor eax, eax; test rdi, rdi; jz 51f; movabs r8, {page}; mov ecx, [r8 + {processor}]; mov [rdi], ecx",
     "51: test rsi, rsi; jz 52f; mov [rsi], eax",
     "52: ret",
     "seaworthy_vdso_end:",
     ".popsection",
     page = const CLOCK_PAGE,
     readings = const offset_of!(ClockPage, readings),
+    processor = const offset_of!(ClockPage, processor),
     wall = const offset_of!(ClockPage, wall_base),
     monotonic = const offset_of!(ClockPage, monotonic_base),
     reading_time = const READING_TIME,

@@ -255,6 +255,21 @@ impl Kernel {
         }
     }
 
+    /// The sets in the file `status` of a thread, with their names.
+    pub(crate) fn signal_sets(&self, tid: Pid, process: &ProcessSignals) -> [(&'static str, u64); 5] {
+        let thread = self.threads.get(&tid).map(|thread| &thread.signals);
+        let with = |handler| {
+            SIGNALS.filter(|signal| process.action(*signal).handler == handler).map(bit).sum::<u64>()
+        };
+        [
+            ("SigPnd", thread.map_or(0, |it| it.pending.set())),
+            ("ShdPnd", process.pending.set()),
+            ("SigBlk", thread.map_or(0, |it| it.mask)),
+            ("SigIgn", with(IGNORE)),
+            ("SigCgt", !(with(IGNORE) | with(DEFAULT))),
+        ]
+    }
+
     /// The signals for the current thread or its process, whether or not they are blocked.
     pub(crate) fn pending_signals(&self) -> u64 {
         self.thread().signals.pending.set() | self.process().signals.pending.set()

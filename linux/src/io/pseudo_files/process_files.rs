@@ -109,8 +109,8 @@ impl Source for Task {
             b"fd" => (DIRECTORY, Body::directory_of(Descriptors(pid))),
             b"task" => (DIRECTORY, Body::directory_of(Threads(pid))),
             _ => {
-                let (_, describe) = FILES.iter().find(|(known, _)| known.as_bytes() == name)?;
-                (libc::S_IFREG | 0o444, Body::Text(Box::new(TaskFile(id, *describe))))
+                let (name, describe) = FILES.iter().find(|(known, _)| known.as_bytes() == name)?;
+                (libc::S_IFREG | 0o444, Body::Text(Box::new(TaskFile(id, *describe, name))))
             }
         };
         Some(entry(directory, name, mode, body))
@@ -150,10 +150,13 @@ impl Source for Descriptors {
     }
 }
 
-struct TaskFile(Pid, Describe);
+struct TaskFile(Pid, Describe, &'static str);
 
 impl Text for TaskFile {
     fn read(&self, kernel: &mut Kernel) -> Vec<u8> {
+        if ["stat", "statm", "status"].contains(&self.2) {
+            kernel.does_without("its true resident size");
+        }
         process_of(kernel, self.0).map_or_else(Vec::new, |process| self.1(kernel, self.0, process))
     }
 }
@@ -203,7 +206,7 @@ fn statistics(kernel: &Kernel, id: Pid, process: &Process) -> Vec<u8> {
 }
 
 fn status(kernel: &Kernel, id: Pid, process: &Process) -> Vec<u8> {
-    let (pid, processors) = (pid_of(kernel, id), kernel.machine.processors);
+    let pid = pid_of(kernel, id);
     let users = format!("{USER}\t{USER}\t{USER}\t{USER}");
     let amount = |bytes: u64| format!("{:>8} kB", bytes >> 10);
     let fields = [
@@ -222,13 +225,32 @@ fn status(kernel: &Kernel, id: Pid, process: &Process) -> Vec<u8> {
         ("VmRSS", amount(RESIDENT_SIZE)),
         ("VmSwap", amount(0)),
         ("Threads", process.threads.len().to_string()),
+    ];
+    let signals = kernel.signal_sets(id, &process.signals).map(|(name, set)| (name, format!("{set:016x}")));
+    let rest = [
         ("CapEff", "0".repeat(16)),
-        ("Cpus_allowed_list", format!("0-{}", processors - 1)),
+        ("Cpus_allowed_list", allowed_processors(kernel, id)),
         ("Mems_allowed_list", "0".to_owned()),
         ("voluntary_ctxt_switches", "0".to_owned()),
         ("nonvoluntary_ctxt_switches", "0".to_owned()),
     ];
-    fields.iter().flat_map(|(name, value)| format!("{name}:\t{value}\n").into_bytes()).collect()
+    fields
+        .iter()
+        .chain(&signals)
+        .chain(&rest)
+        .flat_map(|(name, value)| format!("{name}:\t{value}\n").into_bytes())
+        .collect()
+}
+
+/// As in `0-2,5`.
+fn allowed_processors(kernel: &Kernel, id: Pid) -> String {
+    let affinity = kernel.threads.get(&id).map_or(u64::MAX, |thread| thread.scheduling.affinity);
+    let allowed = Vec::from_iter((0..kernel.machine.processors).filter(|number| affinity >> number & 1 == 1));
+    let ranges = allowed.chunk_by(|one, next| one + 1 == *next).map(|range| match range {
+        [first, .., last] => format!("{first}-{last}"),
+        _ => range[0].to_string(),
+    });
+    Vec::from_iter(ranges).join(",")
 }
 
 fn limits(_: &Kernel, _: Pid, process: &Process) -> Vec<u8> {

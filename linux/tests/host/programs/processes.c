@@ -1,4 +1,5 @@
 #include "cases.h"
+#include <sched.h>
 #include <spawn.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
@@ -115,4 +116,57 @@ CASE(limits_are_kept) {
   SHOW(syscall(SYS_uname, BAD));
   SHOW(syscall(SYS_getrandom, BAD, 8, 0));
   SHOW(syscall(9999));
+}
+
+static void leave_two_orphans(void) {
+  int parent = getpid(), ended = fork();
+  if (!ended) _exit(3);
+  waitid(P_PID, ended, &(siginfo_t){0}, WEXITED | WNOWAIT);
+  if (fork()) return;
+  while (getppid() == parent) usleep(1000);
+  _exit(4);
+}
+
+CASE(subreaper) {
+  int value, sum = 0;
+  SHOW(prctl(PR_SET_CHILD_SUBREAPER, 1)), SHOW(prctl(PR_GET_CHILD_SUBREAPER, &value) ?: value), SHOW(ending_of(leave_two_orphans));
+  while (wait(&value) > 0) sum += WEXITSTATUS(value);
+  SHOW(sum);
+}
+
+static int chosen_processor;
+
+static void show_affinity(void) {
+  cpu_set_t set;
+  sched_getaffinity(0, sizeof set, &set), SHOW(CPU_COUNT(&set)), SHOW(sched_getcpu() == chosen_processor);
+}
+
+CASE(affinity_and_policy) {
+  cpu_set_t set;
+  sched_getaffinity(0, sizeof set, &set);
+  for (int i = 0; i < CPU_SETSIZE; i++)
+    if (CPU_ISSET(i, &set)) chosen_processor = i;
+  CPU_ZERO(&set);
+  SHOW(sched_setaffinity(0, sizeof set, &set)), CPU_SET(chosen_processor, &set), SHOW(sched_setaffinity(-1, sizeof set, &set));
+  SHOW(sched_setaffinity(0, sizeof set, &set)), show_affinity(), ending_of(show_affinity);
+  SHOW(sched_getscheduler(-1)), SHOW(sched_getscheduler(1 << 30)), SHOW(sched_setparam(0, &(struct sched_param){1}));
+  SHOW(sched_setscheduler(0, SCHED_IDLE, &(struct sched_param){0})), SHOW(sched_getscheduler(0));
+}
+
+CASE(settings_are_read_back) {
+  SHOW(prctl(PR_GET_KEEPCAPS)), SHOW(prctl(PR_SET_KEEPCAPS, 2)), prctl(PR_SET_KEEPCAPS, 1), SHOW(prctl(PR_GET_KEEPCAPS));
+  prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0), SHOW(prctl(PR_GET_NO_NEW_PRIVS, 0, 0, 0, 0));
+  prctl(PR_SET_TIMERSLACK, 7), SHOW(prctl(PR_GET_TIMERSLACK)), prctl(PR_SET_DUMPABLE, 0), SHOW(prctl(PR_GET_DUMPABLE));
+}
+
+CASE(limit_of_processes) { become_user(), setrlimit(RLIMIT_NPROC, &(struct rlimit){1, 1}), SHOW(fork()); }
+
+CASE(signals_in_the_status) {
+  char line[999], name[9];
+  unsigned long set, three = 1 << (SIGUSR1 - 1) | 1 << (SIGUSR2 - 1) | 1 << (SIGTERM - 1);
+  sigset_t blocked;
+  sigemptyset(&blocked), sigaddset(&blocked, SIGTERM), sigprocmask(SIG_SETMASK, &blocked, NULL);
+  signal(SIGUSR1, SIG_IGN), signal(SIGUSR2, _exit), raise(SIGTERM);
+  for (FILE *file = fopen("/proc/self/status", "r"); fgets(line, sizeof line, file);)
+    if (sscanf(line, "Sig%3[^Q]: %lx", name, &set) == 2) printf("%s %lx\n", name, set & three);
 }
