@@ -141,7 +141,7 @@ pub(crate) fn is_cpu_clock(clock: i32) -> bool {
     clock < 0 || clock == libc::CLOCK_PROCESS_CPUTIME_ID || clock == libc::CLOCK_THREAD_CPUTIME_ID
 }
 
-fn read_any(kernel: &Kernel, clock: i32) -> Result<u64> {
+pub(crate) fn read_any(kernel: &Kernel, clock: i32) -> Result<u64> {
     let (is_of_thread, id) = match clock {
         libc::CLOCK_PROCESS_CPUTIME_ID => (false, 0),
         libc::CLOCK_THREAD_CPUTIME_ID => (true, 0),

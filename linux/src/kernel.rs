@@ -192,7 +192,7 @@ impl Kernel {
         {
             match alarm {
                 Alarm::Thread(tid) => self.scheduler.wake_thread(tid),
-                Alarm::Timer(pid, id) => self.expire_timer(pid, id),
+                Alarm::Timer(pid, id) => self.expire_timer(pid, id, self.clock.now()),
                 Alarm::Socket(channel) => sockets::unsent::on_alarm(self, channel),
             }
         }
@@ -231,8 +231,7 @@ impl Kernel {
             };
         }
         self.spin_search.restart();
-        let now = self.clock.now();
-        self.thread_mut().cpu_time += now - began;
+        self.use_cpu(self.clock.now() - began);
         match trap {
             Some(trap) => self.on_trap(trap),
             None => self.park_spinning(),

@@ -1,6 +1,6 @@
 //! Timers that send a signal: `alarm`, interval timers and POSIX timers.
 //!
-//! A timer of CPU time never expires, because computing takes no virtual time.
+//! Computing takes no virtual time. So a timer of CPU time counts only calls, readings of the clock, and spin loops.
 
 use crate::clock::{self, SECOND, Timespec, Timeval};
 use crate::kernel::Kernel;
@@ -11,6 +11,9 @@ use crate::scheduler::Alarm;
 use crate::signals::{self, SignalInfo};
 use bytemuck::{Pod, Zeroable};
 
+/// The CPU time that it takes to read a timer of CPU time, so that a loop which computes and polls it soon ends.
+const POLLING_TIME: u64 = SECOND / 1_000;
+
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Timer {
     clock: i32,
@@ -18,6 +21,7 @@ pub(crate) struct Timer {
     information: SignalInfo,
     /// The one thread that gets the signal.
     thread: Option<Pid>,
+    /// On the scale of [`Kernel::time_of`].
     expiry: Option<u64>,
     interval: u64,
     /// How many expiries the last signal stands for, besides its own.
@@ -40,6 +44,10 @@ impl Timer {
         Self { clock, information, thread, expiry: None, interval: 0, overruns: 0 }
     }
 
+    fn counts_cpu(&self) -> bool {
+        self.expiry.is_some() && clock::is_cpu_clock(self.clock)
+    }
+
     /// The interval, and the time until the expiry. That is at least `unit` while the timer is set.
     fn setting(&self, now: u64, unit: u64) -> [u64; 2] {
         [self.interval, self.expiry.map_or(0, |expiry| expiry.saturating_sub(now).max(unit))]
@@ -47,8 +55,36 @@ impl Timer {
 }
 
 impl Kernel {
-    pub(crate) fn expire_timer(&mut self, pid: Pid, id: i32) {
-        let now = self.clock.now();
+    /// The CPU time of a timer of the current process, or else the time since the beginning of the run.
+    fn time_of(&self, timer: &Timer) -> u64 {
+        // The clock of a thread that has ended reaches no expiry.
+        if clock::is_cpu_clock(timer.clock) {
+            clock::read_any(self, timer.clock).unwrap_or(0)
+        } else {
+            self.clock.now()
+        }
+    }
+
+    /// Adds to the CPU time of the current thread.
+    pub(crate) fn use_cpu(&mut self, duration: u64) {
+        self.thread_mut().cpu_time += duration;
+        let timers = self.process().timers.iter().filter(|(_, timer)| timer.counts_cpu());
+        for (id, now) in Vec::from_iter(timers.map(|(id, timer)| (*id, self.time_of(timer)))) {
+            self.expire_timer(self.pid(), id, now);
+        }
+    }
+
+    /// Returns the [setting](Timer::setting) of a timer.
+    fn poll_timer(&mut self, id: i32, unit: u64) -> Result<[u64; 2]> {
+        let timer = *self.timer(id)?;
+        let setting = timer.setting(self.time_of(&timer), unit);
+        if timer.counts_cpu() {
+            self.use_cpu(POLLING_TIME);
+        }
+        Ok(setting)
+    }
+
+    pub(crate) fn expire_timer(&mut self, pid: Pid, id: i32, now: u64) {
         let Some(timer) = self.processes.get_mut(&pid).and_then(|process| process.timers.get_mut(&id)) else {
             return;
         };
@@ -57,7 +93,9 @@ impl Kernel {
         if let Some(overruns) = (now - expiry).checked_div(timer.interval) {
             let next = expiry.saturating_add((overruns + 1) * timer.interval);
             (timer.overruns, timer.expiry) = (overruns, Some(next));
-            self.scheduler.set_alarm(next, Alarm::Timer(pid, id));
+            if !timer.counts_cpu() {
+                self.scheduler.set_alarm(next, Alarm::Timer(pid, id));
+            }
         }
         let Timer { information, thread, .. } = *timer;
         self.send_signal(pid, thread, information);
@@ -70,25 +108,28 @@ impl Kernel {
     fn set_timer(&mut self, id: i32, expiry: Option<u64>, interval: u64) -> Result<()> {
         let alarm = Alarm::Timer(self.pid(), id);
         let timer = self.timer(id)?;
-        let (old, expires) = (timer.expiry, !clock::is_cpu_clock(timer.clock));
+        let (old, is_of_cpu) = (timer.expiry, clock::is_cpu_clock(timer.clock));
         (timer.expiry, timer.interval) = (expiry, interval);
         if let Some(time) = old {
             self.scheduler.cancel_alarm(time, alarm);
         }
-        if let Some(time) = expiry.filter(|_| expires) {
-            self.scheduler.set_alarm(time, alarm);
+        match expiry {
+            Some(_) if is_of_cpu => self.does_without("the time of its computing in a timer of CPU time"),
+            Some(time) => self.scheduler.set_alarm(time, alarm),
+            None => {}
         }
         Ok(())
     }
 
     /// The id of an interval timer. These are negative, and the timer exists from its first use.
     fn interval_timer(&mut self, kind: i32) -> Result<i32> {
-        let clock = match kind {
-            libc::ITIMER_REAL => libc::CLOCK_MONOTONIC,
-            libc::ITIMER_VIRTUAL | libc::ITIMER_PROF => libc::CLOCK_PROCESS_CPUTIME_ID,
+        let (clock, signal) = match kind {
+            libc::ITIMER_REAL => (libc::CLOCK_MONOTONIC, libc::SIGALRM),
+            libc::ITIMER_VIRTUAL => (libc::CLOCK_PROCESS_CPUTIME_ID, libc::SIGVTALRM),
+            libc::ITIMER_PROF => (libc::CLOCK_PROCESS_CPUTIME_ID, libc::SIGPROF),
             _ => return Err(Errno::INVAL.into()),
         };
-        let timer = Timer::new(clock, SignalInfo::from_kernel(libc::SIGALRM), None);
+        let timer = Timer::new(clock, SignalInfo::from_kernel(signal), None);
         self.process_mut().timers.entry(!kind).or_insert(timer);
         Ok(!kind)
     }
@@ -102,8 +143,8 @@ pub(crate) fn alarm(kernel: &mut Kernel, seconds: u32) -> Outcome {
 }
 
 pub(crate) fn getitimer(kernel: &mut Kernel, kind: i32, old: Address) -> Outcome {
-    let (id, now) = (kernel.interval_timer(kind)?, kernel.clock.now());
-    let setting = kernel.timer(id)?.setting(now, 1_000);
+    let id = kernel.interval_timer(kind)?;
+    let setting = kernel.poll_timer(id, 1_000)?;
     kernel.memory.write(old, &setting.map(Timeval::of))?;
     Ok(0)
 }
@@ -115,14 +156,20 @@ pub(crate) fn setitimer(kernel: &mut Kernel, kind: i32, new: Address, old: Addre
         getitimer(kernel, kind, old)?;
     }
     let id = kernel.interval_timer(kind)?;
-    kernel.set_timer(id, (value != 0).then(|| kernel.clock.now() + value), interval)?;
+    let timer = *kernel.timer(id)?;
+    kernel.set_timer(id, (value != 0).then(|| kernel.time_of(&timer) + value), interval)?;
     Ok(0)
 }
 
 pub(crate) fn timer_create(kernel: &mut Kernel, clock: i32, event: Address, id_address: Address) -> Outcome {
-    if !clock::is_cpu_clock(clock) {
-        kernel.clock.read(clock)?;
-    }
+    /// The C library's id for the CPU time of the calling thread. That of a certain thread has its id above the last three bits.
+    const OF_CALLER: i32 = -2;
+    clock::read_any(kernel, clock)?;
+    let clock = if [OF_CALLER, libc::CLOCK_THREAD_CPUTIME_ID].contains(&clock) {
+        OF_CALLER ^ kernel.tid() << 3
+    } else {
+        clock
+    };
     let id = kernel.process().timers.last_key_value().map_or(0, |(last, _)| (last + 1).max(0));
     let usual = Notification { value: id as u64, signal: libc::SIGALRM, ..Notification::zeroed() };
     let event = kernel.memory.read_optional(event)?.unwrap_or(usual);
@@ -146,18 +193,23 @@ fn posix_timer(kernel: &mut Kernel, id: i32) -> Result<Timer> {
 }
 
 pub(crate) fn timer_settime(kernel: &mut Kernel, id: i32, flags: i32, new: Address, old: Address) -> Outcome {
-    let (timer, now) = (posix_timer(kernel, id)?, kernel.clock.now());
+    let timer = posix_timer(kernel, id)?;
+    let now = kernel.time_of(&timer);
     let [interval, value] = kernel.memory.read_optional::<[Timespec; 2]>(new)?.ok_or(Errno::INVAL)?;
     let (interval, value) = (interval.nanoseconds()?, value.nanoseconds()?);
-    let is_absolute = flags & libc::TIMER_ABSTIME != 0 && !clock::is_cpu_clock(timer.clock);
-    let expiry = if is_absolute { kernel.clock.deadline_at(timer.clock, value)? } else { now + value };
+    let expiry = match flags & libc::TIMER_ABSTIME {
+        0 => now + value,
+        _ if clock::is_cpu_clock(timer.clock) => value,
+        _ => kernel.clock.deadline_at(timer.clock, value)?,
+    };
     kernel.set_timer(id, (value != 0).then_some(expiry), interval)?;
     kernel.memory.write_optional(old, &timer.setting(now, 1).map(Timespec::of))?;
     Ok(0)
 }
 
 pub(crate) fn timer_gettime(kernel: &mut Kernel, id: i32, old: Address) -> Outcome {
-    let setting = posix_timer(kernel, id)?.setting(kernel.clock.now(), 1);
+    posix_timer(kernel, id)?;
+    let setting = kernel.poll_timer(id, 1)?;
     kernel.memory.write(old, &setting.map(Timespec::of))?;
     Ok(0)
 }

@@ -81,7 +81,7 @@ pub(crate) struct Thread {
     /// The word that becomes 0 when the thread ends.
     pub(crate) clear_tid: Address,
     pub(crate) robust_list: Address,
-    /// The virtual nanoseconds that its traps and its readings of the clock have taken.
+    /// The virtual nanoseconds that its traps, its readings of the clock and its spin loops have taken.
     pub(crate) cpu_time: u64,
     /// How often it was found in a spin loop since its last call.
     pub(crate) spins: u32,

@@ -87,6 +87,7 @@ impl Kernel {
         self.memory.fingerprint.add(place);
         self.trace_line(self.tid(), || format!("spins at {place:#x}"));
         self.scheduler.park(Wait::forever().until(self.clock.now() + pause));
+        self.use_cpu(pause);
     }
 
     /// Succeeds if the current thread is in a round of at most `limit` instructions that changes nothing but counters.

@@ -44,6 +44,23 @@ fn a_call_that_programs_do_without_is_counted() {
 }
 
 #[test]
+fn what_differs_from_linux_has_a_mark() {
+    let run = run(&hazard("differences_with_a_mark"), 1);
+    assert!(run.log[0].ends_with("EOPNOTSUPP"), "{run:?}");
+    for what in [
+        "TCP_CORK",
+        "TCP_DEFER_ACCEPT",
+        "extended attributes",
+        "pseudo-terminals",
+        "resident size",
+        "allocation",
+        "RLIMIT_CPU",
+    ] {
+        assert!(run.marks.iter().any(|mark| mark.contains(what)), "{what}: {run:?}");
+    }
+}
+
+#[test]
 fn a_spin_loop_that_depends_on_its_count_never_goes_on_and_names_its_place() {
     let mut host = Host::start(&hazard("spin_that_tests_its_counter"), 1, &[]);
     let (pid, errors) = (host.process.id().to_string(), host.process.stderr.take().expect("it is a pipe"));

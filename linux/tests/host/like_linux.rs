@@ -1,7 +1,8 @@
 //! Each case prints the same on the host as on real Linux, and ends in the same way.
 
-use crate::compile;
-use crate::simulator::run;
+use crate::simulator::{Host, run};
+use crate::{compile, hazard};
+use serde_json::json;
 use std::process::Command;
 
 fn lines_on_linux(command: &str) -> Vec<String> {
@@ -75,4 +76,16 @@ fn a_script_gets_its_interpreter() {
     let command = r"set +e; printf '#! /bin/echo  a  b \n' > one; printf '#!./one\n' > two; printf '#!./loop\n' > loop
                     chmod +x one two loop; ./two c; ./loop 2>/dev/null; echo $?";
     assert_eq!(run(command, 1).log, lines_on_linux(command));
+}
+
+/// A test must not set the real clock, so the lines are those that timerfd_create(2) describes.
+#[test]
+fn a_change_of_the_clock_cancels_a_timer_that_asks_for_that() {
+    let mut host = Host::start(&hazard("wait_for_a_change_of_the_clock"), 1, &[]);
+    host.receive();
+    while host.run.last["deadline"].as_u64() < Some(1_000_000) && host.answer() {
+        host.receive();
+    }
+    host.send(json!({"type": "events", "events": [{"type": "wall_clock", "offset": 5_000_000}]}));
+    assert_eq!(host.finish().log, ["read: ECANCELED", "read: 8"]);
 }

@@ -8,7 +8,7 @@ use crate::io::errors::{only_flags, require};
 use crate::io::wait_queue::{Events, READABLE, WaitQueue, events_if};
 use crate::kernel::Kernel;
 use crate::memory::Address;
-use crate::outcome::{Errno, Outcome, Result, Wait, unsupported};
+use crate::outcome::{Errno, Outcome, Result, Wait};
 use std::cell::Cell;
 use std::rc::Rc;
 
@@ -17,6 +17,9 @@ struct Timer {
     setting: Cell<Option<Setting>>,
     /// The expirations that have not been read.
     expirations: Cell<u64>,
+    /// With `TFD_TIMER_CANCEL_ON_SET`, the last [`wall_offset`] that it has seen.
+    watched_offset: Cell<Option<u64>>,
+    is_canceled: Cell<bool>,
     queue: WaitQueue,
 }
 
@@ -35,8 +38,14 @@ pub(crate) fn timerfd_create(kernel: &mut Kernel, clock: i32, flags: i32) -> Out
         matches!(clock, libc::CLOCK_REALTIME | libc::CLOCK_MONOTONIC | libc::CLOCK_BOOTTIME),
         Errno::INVAL,
     )?;
-    let timer =
-        Timer { clock, setting: Cell::new(None), expirations: Cell::new(0), queue: WaitQueue::new(kernel) };
+    let timer = Timer {
+        clock,
+        setting: Cell::new(None),
+        expirations: Cell::new(0),
+        watched_offset: Cell::new(None),
+        is_canceled: Cell::new(false),
+        queue: WaitQueue::new(kernel),
+    };
     let description = Description::anonymous(kernel, "[timerfd]", timer, flags);
     install(kernel, description, flags)
 }
@@ -52,10 +61,6 @@ pub(crate) fn timerfd_settime(
     let (interval, value) = (interval.nanoseconds()?, value.nanoseconds()?);
     only_flags(flags, libc::TFD_TIMER_ABSTIME | libc::TFD_TIMER_CANCEL_ON_SET)?;
     let timer = timer(kernel, fd)?;
-    if flags == libc::TFD_TIMER_ABSTIME | libc::TFD_TIMER_CANCEL_ON_SET && timer.clock == libc::CLOCK_REALTIME
-    {
-        return Err(unsupported("TFD_TIMER_CANCEL_ON_SET"));
-    }
     let before = timer.remaining(kernel)?;
     let setting = if flags & libc::TFD_TIMER_ABSTIME == 0 {
         Setting { clock: libc::CLOCK_MONOTONIC, expiry: kernel.clock.uptime() + value, interval }
@@ -64,6 +69,9 @@ pub(crate) fn timerfd_settime(
     };
     timer.setting.set((value > 0).then_some(setting));
     timer.expirations.set(0);
+    timer.is_canceled.set(false);
+    let watches_clock = flags & libc::TFD_TIMER_CANCEL_ON_SET != 0 && setting.clock == libc::CLOCK_REALTIME;
+    timer.watched_offset.set(watches_clock.then(|| wall_offset(kernel)));
     // Those that wait for it need the new deadline.
     timer.queue.wake(kernel, READABLE);
     kernel.memory.write_optional(old, &before)?;
@@ -80,8 +88,19 @@ fn timer(kernel: &mut Kernel, fd: i32) -> Result<Rc<Timer>> {
     Ok(description(kernel, fd)?.endpoint_as().ok_or(Errno::INVAL)?)
 }
 
+/// It changes when the wall clock is set.
+fn wall_offset(kernel: &Kernel) -> u64 {
+    kernel.clock.wall() - kernel.clock.now()
+}
+
 impl Timer {
     fn count_expirations(&self, kernel: &mut Kernel) {
+        if self.watched_offset.get().is_some_and(|offset| offset != wall_offset(kernel)) {
+            self.watched_offset.set(Some(wall_offset(kernel)));
+            self.is_canceled.set(true);
+            self.expirations.set(1);
+            self.queue.wake(kernel, READABLE);
+        }
         let Some(setting) = self.setting.get().filter(|_| !kernel.holds_timers) else { return };
         let Some(late) =
             kernel.clock.read(setting.clock).ok().and_then(|now| now.checked_sub(setting.expiry))
@@ -111,7 +130,9 @@ impl Endpoint for Timer {
         require(8 <= buffers.left(), Errno::INVAL)?;
         self.count_expirations(kernel);
         require(self.expirations.get() > 0, Errno::AGAIN)?;
-        buffers.fill(kernel, &self.expirations.take().to_ne_bytes()).map(drop)
+        let count = self.expirations.take();
+        require(!self.is_canceled.take(), Errno::CANCELED)?;
+        buffers.fill(kernel, &count.to_ne_bytes()).map(drop)
     }
 
     fn readiness(&self, kernel: &mut Kernel) -> Events {

@@ -1,5 +1,11 @@
 // Programs whose results on Linux depend on the machine, on chance or on real time.
 #include "cases.h"
+#include <fcntl.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/resource.h>
+#include <sys/timerfd.h>
+#include <sys/xattr.h>
 #include <sys/auxv.h>
 #include <sys/random.h>
 #include <sys/sem.h>
@@ -131,4 +137,17 @@ CASE(clocks) {
     later = (struct timespec){wall.tv_sec + 100, 0};
     clock_nanosleep(CLOCK_REALTIME, TIMER_ABSTIME, &later, NULL);
   }
+}
+
+CASE(differences_with_a_mark) {
+  int fd = socket(AF_INET, SOCK_STREAM, 0), on = 1;
+  setsockopt(fd, IPPROTO_TCP, TCP_CORK, &on, sizeof on), setsockopt(fd, IPPROTO_TCP, TCP_DEFER_ACCEPT, &on, sizeof on);
+  SHOW(setxattr(".", "user.colour", "red", 3, 0)), SHOW(posix_openpt(O_RDWR)), fgetc(fopen("/proc/self/statm", "r"));
+  mmap(NULL, 5L << 30, PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0), setrlimit(RLIMIT_CPU, &(struct rlimit){9, 9});
+}
+
+CASE(wait_for_a_change_of_the_clock) {
+  int timer = timerfd_create(CLOCK_REALTIME, 0);
+  timerfd_settime(timer, TFD_TIMER_ABSTIME | TFD_TIMER_CANCEL_ON_SET, &(struct itimerspec){.it_value = {time(NULL) + 99}}, NULL);
+  for (int round = 0; round < 2; round++) show("read", read(timer, &(long){0}, 8));
 }

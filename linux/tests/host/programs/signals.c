@@ -190,3 +190,21 @@ CASE(flags_of_the_program_do_not_reach_the_kernel) {
   SHOW(write_with_flags(ALIGNMENT_CHECK));
   write_with_flags(NESTED_TASK);
 }
+
+static volatile int last_signal;
+
+static void note_signal(int signal) { last_signal = signal; }
+
+CASE(timers_of_cpu_time) {
+  struct itimerval setting = {.it_value = {0, 20000}};
+  signal(SIGVTALRM, note_signal), signal(SIGPROF, note_signal), signal(SIGALRM, note_signal);
+  setitimer(ITIMER_VIRTUAL, &setting, NULL);
+  while (!last_signal);
+  SHOW(last_signal), last_signal = 0, setitimer(ITIMER_PROF, &setting, NULL);
+  while (!last_signal) getitimer(ITIMER_PROF, &setting);
+  timer_t timer;
+  SHOW(last_signal), last_signal = 0, timer_create(CLOCK_THREAD_CPUTIME_ID, NULL, &timer);
+  timer_settime(timer, 0, &(struct itimerspec){.it_value = {0, 100000}}, NULL);
+  while (!last_signal) getppid();
+  SHOW(last_signal);
+}
