@@ -49,7 +49,7 @@ def _traced_runs(seaworthy: Path, system: str | Path, folders: list[Path]) -> It
             continue
         is_undecided = record.get("cutoff") == "unsupported"
         ending = "" if record.get("verdict") == "ok" else json.dumps(record.get("violation") or record)
-        yield Run("\n".join(trace), UNDECIDED if is_undecided else ending)
+        yield Run("\n".join(trace), UNDECIDED if is_undecided else ending, frozenset(record.get("marks", ())))
         trace, count = [], count + 1
     if count != len(folders):
         sys.exit(f"{count} of {len(folders)} runs of {system} have ended: {output.ending}")

@@ -9,6 +9,7 @@ from plans import EVENTS, Placement
 from steps import Address, Behaviour, Error, Expectation, Step
 
 YES, UNDECIDED, NO_CALL, DIFFERS = "yes", "undecided", "no call", "differs"
+MARKED_ERROR = "an error, with a mark"
 
 # The names of one number differ between the tools that print them.
 _SYNONYMS = {"EWOULDBLOCK": "EAGAIN", "ENOTSUP": "EOPNOTSUPP"}
@@ -31,6 +32,7 @@ class Run:
     printed: str
     ending: str = ""
     """Empty if the run has passed. Otherwise `UNDECIDED`, or what has gone wrong."""
+    marks: frozenset[str] = frozenset()
 
     def results(self) -> dict[int, object]:
         """By the number of the step. The trace would shorten a long line, so a result may come in pieces."""
@@ -70,6 +72,8 @@ def compare(
             raise Difference(f"{_described(step, placement)} does not return\n{run.ending}".strip())
         if (result := results[step.number]) is NotImplemented:
             return NO_CALL
+        if isinstance(result, Error) and f"a program did without {behaviour.title}" in run.marks:
+            return MARKED_ERROR
         if kept == KeptDifference(step.call, result):
             cell = DIFFERS
             continue

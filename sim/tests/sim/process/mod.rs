@@ -20,6 +20,7 @@ mod other_systems;
 mod reports;
 mod same_commands;
 mod signals;
+mod user_timeout;
 mod system_files;
 mod machine;
 mod upgrades;
