@@ -42,7 +42,7 @@ use crate::base::history::OperationId;
 use crate::base::property::Property;
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
-use crate::engine::report::{RunReport, RunReportExt};
+use crate::engine::report::RunReport;
 use crate::engine::trace::{Recording, RecordingExt};
 use crate::interface::machine::{ADVICE_ON_DATE, CERTIFICATE_OUT_OF_DATE};
 use seaworthy_core::types::NodeId;
@@ -113,14 +113,8 @@ impl Explanation {
             None => format!("Property: {}", statement_for(property, !recording.internal().has_own_words)),
         };
         let statement = report.violated().map(labeled).or_else(|| summary::missed(report, recording));
-        let harm_or_rule = |property| {
-            property_text::harm_or_rule(
-                property,
-                report.evidence().rule,
-                recording.internal().missing_declaration,
-            )
-        };
-        let mut notes = Vec::from_iter(report.violated().and_then(harm_or_rule));
+        let mut notes =
+            Vec::from_iter(property_text::harm_or_rule(report, recording.internal().missing_declaration));
         // The cluster has no part in these.
         if matches!(report.violated(), Some(Property::DeterministicApplication | Property::CompleteEncoding))
         {

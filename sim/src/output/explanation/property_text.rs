@@ -1,6 +1,7 @@
 //! The definitions of the properties as sentences.
 
 use crate::base::property::{Property, PropertyExt, PropertyRule};
+use crate::engine::report::{RunReport, RunReportExt};
 
 /// The definition of `property` as a sentence, with its source.
 pub fn statement(property: Property) -> String {
@@ -18,11 +19,8 @@ pub(crate) fn statement_for(property: Property, is_raft: bool) -> String {
 
 /// Says whether a violation is a harm or a broken rule. `None` for a custom property, whose author knows that.
 /// With the `declaration`, the same events would be no violation.
-pub(super) fn harm_or_rule(
-    property: Property,
-    broken: Option<&PropertyRule>,
-    declaration: Option<&str>,
-) -> Option<String> {
+pub(super) fn harm_or_rule(report: &RunReport, declaration: Option<&str>) -> Option<String> {
+    let (property, broken) = (report.violated()?, report.evidence().rule);
     property.definition()?;
     let is_harm = PropertyRule::is_harm(property, broken);
     match broken {
