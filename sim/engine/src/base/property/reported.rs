@@ -55,7 +55,7 @@ mod tests {
     #[test]
     fn a_reported_violation_names_its_rule_whatever_else_its_text_has() {
         for rule in RULES {
-            let reported = Violation::from(rule.violation(None, "a text with [order.indices]".into()));
+            let reported = Violation::from(rule.violation(None, "a text with [order.indices]"));
             assert_eq!(rule_in(reported.property, &reported.detail), Some(*rule));
         }
     }
