@@ -6,7 +6,7 @@ use crate::process::Pid;
 use crate::protocol::Start;
 use crate::random::Random;
 use seaworthy_protocol::host::Call;
-use seaworthy_protocol::machine::MachineChange;
+use seaworthy_protocol::host::machine::MachineChange;
 use std::ops::Range;
 
 /// The uptime at the beginning of a run.

@@ -2,7 +2,7 @@
 
 use crate::kernel::Kernel;
 use memchr::memmem;
-use seaworthy_protocol::machine::CERTIFICATE_OUT_OF_DATE;
+use seaworthy_protocol::host::machine::CERTIFICATE_OUT_OF_DATE;
 
 /// As OpenSSL, GnuTLS, Go, Java, Node.js, .NET, Erlang and rustls put it, in lower case and with only letters.
 const COMPLAINTS: [&str; 11] = [

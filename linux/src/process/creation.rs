@@ -11,7 +11,7 @@ use crate::real::cpu::Context;
 use crate::scheduler::Channel;
 use crate::signals::ProcessSignals;
 use libc::{CLONE_FILES, CLONE_FS, CLONE_SIGHAND, CLONE_THREAD, CLONE_VFORK, CLONE_VM};
-use seaworthy_protocol::machine::MachineChange;
+use seaworthy_protocol::host::machine::MachineChange;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A runaway program ends the run here, before it harms the real machine.

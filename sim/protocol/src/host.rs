@@ -1,8 +1,10 @@
 //! The host of a *server*: a program with sockets and files instead of messages and records.
 //! The documentation for users is at `seaworthy_sim::host`.
 
-use super::machine::{FileAttributes, MachineChange, MachineStart};
+pub mod machine;
+
 use super::process_end::ProcessReport;
+use machine::{FileAttributes, MachineChange, MachineStart};
 use seaworthy_core::types::NodeId;
 use serde::{Deserialize, Deserializer, Serialize};
 use std::collections::BTreeMap;

@@ -9,7 +9,6 @@
 
 pub mod process_end;
 pub mod host;
-pub mod machine;
 pub mod workloads;
 pub mod commands;
 pub mod inputs;

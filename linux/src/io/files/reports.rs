@@ -6,8 +6,8 @@ use super::volume::{Volume, VolumeKind};
 use crate::boot::HostFault;
 use crate::kernel::Kernel;
 use crate::outcome::{Result, unsupported};
+use seaworthy_protocol::host::machine::{FileAttributes, MachineChange};
 use seaworthy_protocol::host::{Call, FileKind};
-use seaworthy_protocol::machine::{FileAttributes, MachineChange};
 use std::ops::Range;
 
 /// Large contents are copied in parts of this size.

@@ -5,7 +5,7 @@ use crate::kernel::Kernel;
 use crate::outcome::{Errno, Outcome, Wait};
 use crate::scheduler::Channel;
 use seaworthy_protocol::host::Call;
-use seaworthy_protocol::machine::MachineChange;
+use seaworthy_protocol::host::machine::MachineChange;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// What must become durable. A file is the simulator's number.

@@ -1,6 +1,6 @@
 //! What a user implements: a replica, and properties of their own.
 
-pub use seaworthy_protocol::{host, machine, process_end};
+pub use seaworthy_protocol::{host, process_end};
 
 pub mod replica;
 mod faults;

@@ -44,7 +44,7 @@ use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::engine::report::RunReport;
 use crate::engine::trace::{Recording, RecordingExt};
-use crate::interface::machine::{ADVICE_ON_DATE, CERTIFICATE_OUT_OF_DATE};
+use crate::interface::host::machine::{ADVICE_ON_DATE, CERTIFICATE_OUT_OF_DATE};
 use seaworthy_core::types::NodeId;
 use selection::Rank;
 use std::time::Duration;

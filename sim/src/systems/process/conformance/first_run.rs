@@ -9,7 +9,7 @@ use crate::base::time::Span;
 use crate::engine::report::{ReachedExt, RunReportExt};
 use crate::engine::run::Settings;
 use crate::interface::host::HostId;
-use crate::interface::machine::{ADVICE_ON_DATE, CERTIFICATE_OUT_OF_DATE};
+use crate::interface::host::machine::{ADVICE_ON_DATE, CERTIFICATE_OUT_OF_DATE};
 use crate::scenarios::Scenario;
 use crate::scenarios::model::{Action, TimelineEvent};
 use crate::scenarios::scalar::Target;

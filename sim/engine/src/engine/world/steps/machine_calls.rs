@@ -5,7 +5,7 @@ use super::{Stop, World};
 use crate::engine::host::position;
 use crate::interface::host::HostId;
 use crate::interface::replica::Replica;
-use seaworthy_protocol::machine::MachineChange;
+use seaworthy_protocol::host::machine::MachineChange;
 
 impl<R: Replica> World<'_, R> {
     #[deny(clippy::wildcard_enum_match_arm)]

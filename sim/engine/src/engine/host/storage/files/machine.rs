@@ -3,7 +3,7 @@
 use super::{ROOT, ServerFiles};
 use crate::base::time::Time;
 use crate::interface::host::Call;
-use seaworthy_protocol::machine::MachineStart;
+use seaworthy_protocol::host::machine::MachineStart;
 use std::collections::BTreeMap;
 
 #[derive(Clone, Debug, Default)]

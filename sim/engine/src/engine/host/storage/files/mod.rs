@@ -21,7 +21,7 @@ use crate::base::time::Time;
 use crate::interface::host::{Call, FileKind, ROOT, StoredFile, StoredFileExt};
 use content::{Content, SECTOR, Sector};
 use machine::Machine;
-use seaworthy_protocol::machine::FileAttributes;
+use seaworthy_protocol::host::machine::FileAttributes;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Range;
 

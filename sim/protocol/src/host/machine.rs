@@ -1,6 +1,6 @@
 //! What the simulator keeps of a node's machine between two starts of its program, from revision 4 on.
 
-use crate::host::StoredFile;
+use super::{Call, StoredFile};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -31,7 +31,7 @@ pub struct FileAttributes {
     pub times: [i64; 4],
 }
 
-/// A part of [`Call::Machine`](crate::host::Call::Machine). No fault aims at one, and the trace has no line for it.
+/// A part of [`Call::Machine`]. No fault aims at one, and the trace has no line for it.
 #[allow(missing_docs)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -49,7 +49,7 @@ pub enum MachineChange {
     },
     /// A change of a file or a name in the file system in memory at `mount`, which begins with only a root directory. New files
     /// have higher numbers than those of the start.
-    InMemory { mount: String, call: Box<crate::host::Call> },
+    InMemory { mount: String, call: Box<Call> },
     /// The program has met the host fault of this name, which it carries out itself.
     MetFault(String),
     /// A further open file has got the error of a sync that has failed.
