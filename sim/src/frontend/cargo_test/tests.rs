@@ -1,6 +1,6 @@
 use super::failure_message::failure_message;
 use super::*;
-use crate::engine::report::Verdict;
+use crate::engine::report::{ReachedExt, Verdict, evidence_in_old_text};
 use crate::engine::trace::Recording;
 use crate::scenarios::{Scenario, parse};
 use crate::search::generators::GENERATORS;
@@ -62,6 +62,8 @@ fn a_broken_rule_names_the_command_that_follows_it_with_the_checks_of_the_test()
         let simulator = Simulator::new(system, |_, _, _| {
             let mut report = sample(5, Verdict::Violation);
             report.violation.iter_mut().for_each(|found| found.detail += " [election_safety.one_leader]");
+            report.reached.internal_mut().evidence =
+                report.violation.as_ref().map(evidence_in_old_text).map(Box::new);
             (report, Recording::default())
         });
         let out = tempfile::tempdir().unwrap();

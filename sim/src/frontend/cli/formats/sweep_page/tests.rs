@@ -1,7 +1,7 @@
 use super::*;
 use crate::base::excuse::Excuse;
 use crate::base::property::Property;
-use crate::engine::report::{NotJudged, ReachedExt, RunReport, Verdict};
+use crate::engine::report::{NotJudged, ReachedExt, RunReport, Verdict, evidence_in_old_text};
 use crate::scenarios::{Scenario, SystemDescription};
 use crate::search::sweep::{Batch, Outcome, Panic, Source};
 use seaworthy_engine::testing::sample;
@@ -34,7 +34,10 @@ fn run(verdict: Verdict, excuses: &[(&'static str, Excuse)]) -> RunReport {
 fn violating(verdict: Verdict, property: Property, detail: &str) -> Outcome {
     let mut violation = sample(0, Verdict::Violation).violation;
     violation.iter_mut().for_each(|found| (found.property, found.detail) = (property, detail.to_owned()));
-    Outcome::Finished(RunReport { violation, ..run(verdict, &[]) })
+    let mut report = RunReport { violation, ..run(verdict, &[]) };
+    report.reached.internal_mut().evidence =
+        report.violation.as_ref().map(evidence_in_old_text).map(Box::new);
+    Outcome::Finished(report)
 }
 
 /// The text of the cells after the name and its statement.
