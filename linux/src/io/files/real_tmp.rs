@@ -74,10 +74,11 @@ impl RealTmp {
             return true;
         }
         let note = format!(
-            "the real {} is hidden; if it is an input, move it beside the system file",
+            "seaworthy: the real {} is hidden; if it is an input, move it beside the system file",
             path.display()
         );
-        kernel.output.record("notes", &note);
+        // In the log, it stands beside the error that it causes, which reports quote.
+        kernel.output.log(&note);
         self.hidden.borrow_mut().insert(path);
         false
     }
