@@ -29,8 +29,9 @@ pub(crate) struct Command {
 }
 
 impl Process {
-    fn new(pid: Pid, space: SpaceId) -> Self {
+    fn new(pid: Pid, space: SpaceId, started: u64) -> Self {
         Self {
+            started,
             parent: INIT,
             job: pid,
             group: pid,
@@ -65,7 +66,7 @@ impl Kernel {
         let program =
             execution::open(self, pid, libc::AT_FDCWD, command.path, command.arguments, command.environment)
                 .inspect_err(|_| io::exit(self, pid))?;
-        let mut process = Process::new(pid, self.memory.new_space());
+        let mut process = Process::new(pid, self.memory.new_space(), self.clock.uptime());
         process.limits[libc::RLIMIT_NOFILE as usize] = self.machine.descriptor_limit;
         self.processes.insert(pid, Box::new(process));
         let mut thread = Thread::new(pid, Context::new(0, 0));
@@ -105,7 +106,7 @@ impl Kernel {
             holds_parent: flags & CLONE_VFORK != 0,
             niceness: parent.niceness,
             settings: parent.settings,
-            ..Process::new(pid, space)
+            ..Process::new(pid, space, self.clock.uptime())
         };
         self.processes.insert(pid, Box::new(child));
         io::fork(self, parent_pid, pid);

@@ -36,6 +36,8 @@ const INIT: Pid = 1;
 
 #[derive(Debug)]
 pub(crate) struct Process {
+    /// The uptime at which it was created.
+    pub(crate) started: u64,
     pub(crate) parent: Pid,
     /// The process that the driver has started, and from which this one descends.
     pub(crate) job: Pid,

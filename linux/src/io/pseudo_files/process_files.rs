@@ -200,8 +200,8 @@ fn statistics(kernel: &Kernel, id: Pid, process: &Process) -> Vec<u8> {
     let (name, state) = (thread_name(kernel, id), &state(kernel, id, process)[..1]);
     let (ticks, threads) = (kernel.cpu_time(process) / (SECOND / 100), process.threads.len());
     let (size, resident, rest) = (mapped_size(kernel, id), RESIDENT_SIZE / PAGE, " 0".repeat(27));
-    let unlimited = u64::MAX;
-    format!("{id} ({name}) {state} {parent} {group} {session} 0 -1 0 0 0 0 0 {ticks} 0 0 0 20 0 {threads} 0 1 {size} {resident} {unlimited}{rest}\n")
+    let (started, unlimited) = (process.started / (SECOND / 100), u64::MAX);
+    format!("{id} ({name}) {state} {parent} {group} {session} 0 -1 0 0 0 0 0 {ticks} 0 0 0 20 0 {threads} 0 {started} {size} {resident} {unlimited}{rest}\n")
         .into_bytes()
 }
 
