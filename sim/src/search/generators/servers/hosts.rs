@@ -18,12 +18,15 @@ impl Script<'_> {
         let mut of_machine = Draw::seeded(!self.seed);
         // Each is off in some runs, so that the first mistake of a server does not hide the others.
         for fault in HostFault::ALL.iter().filter(|fault| self.system.supports(fault.kind())) {
-            let draw = if fault.kind().first_revision() == FaultKind::RealMachine.first_revision() {
-                &mut of_machine
+            let is_on = if *fault == HostFault::KeepAliveProbes || fault.prevents_false_alarms() {
+                true
+            } else if fault.kind().first_revision() == FaultKind::RealMachine.first_revision() {
+                // All runs of a shared start have the same ones, and a short sweep has few starts.
+                !of_machine.one_in(4)
             } else {
-                &mut self.draw
+                self.draw.one_in(2)
             };
-            if *fault == HostFault::KeepAliveProbes || fault.prevents_false_alarms() || draw.one_in(2) {
+            if is_on {
                 self.scenario.host_faults.push(*fault);
             }
         }
