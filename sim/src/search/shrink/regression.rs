@@ -3,11 +3,15 @@
 use super::name_and_claim::{labelled, regression_claim, regression_name};
 use super::{Failure, ShrunkScenario, Size};
 use crate::base::catch_panic::catch_panic;
+use crate::base::fault::FaultKind;
 use crate::base::interruption::has_ended_a_run;
+use crate::base::property::Property;
+use crate::base::time::Span;
 use crate::engine::report::{RunReport, RunReportExt};
 use crate::engine::trace::{RecordingExt, RecordingLimit};
 use crate::scenarios::Scenario;
 use crate::scenarios::model::Expectation;
+use crate::scenarios::scalar::MAX_SPAN;
 use crate::search::similar_runs::with_places;
 use crate::simulator::Simulator;
 use seaworthy_protocol::commands::STALL;
@@ -17,6 +21,9 @@ const TRIED: u64 = 200;
 
 /// The most seeds that a regression test lists.
 const KEPT: usize = 5;
+
+/// By so much, the test of a Linux program that ends outlasts the shrunk run.
+const SPARE_TIME: Span = Span::seconds(5);
 
 impl ShrunkScenario {
     /// `scenario` as the result of shrinking, if it is one: the shrinker would give its run this very claim.
@@ -58,6 +65,16 @@ impl ShrunkScenario {
         }
         if scenario.injected.is_empty() {
             scenario.name = regression_name(&scenario, property);
+        }
+        // A shrunk run ends right after its process does. A changed program may need longer to get there.
+        if property == Property::NoPanic && simulator.system().declaration.supports(FaultKind::RealMachine) {
+            let longer = Scenario {
+                duration: Span(scenario.duration.0 + SPARE_TIME.0).min(MAX_SPAN),
+                ..scenario.clone()
+            };
+            if fails_like(&report, simulator, &longer, self.seed) {
+                scenario = longer;
+            }
         }
         // The place of a stall outlasts a change of the program, which the choice of a seed does not.
         if scenario.fault_points.iter().any(|rule| rule.name == STALL) {

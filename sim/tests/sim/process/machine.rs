@@ -77,6 +77,16 @@ fn a_report_names_the_setting_that_decides_a_failure() {
 }
 
 #[test]
+fn a_kept_test_still_fails_if_the_program_needs_longer_to_get_to_its_bug() {
+    let directory = script("[ ! -e /run/lock ] || { sleep $(cat delay); exit 1; }; : >/run/lock");
+    std::fs::write(directory.path("delay"), "0").unwrap();
+    report(&directory, &restarts(&["real_machine", "leftovers"])).expect(1, "no_panic");
+    directory.run("keep").expect(0, "kept as");
+    std::fs::write(directory.path("delay"), "3").unwrap();
+    directory.run("run scenarios/regressions").expect(1, "no_panic");
+}
+
+#[test]
 fn files_in_memory_outlast_a_kill_but_no_power_loss() {
     for folder in ["/run", "/tmp", "/var/tmp", "/dev/shm"] {
         let directory = script(&format!(
@@ -126,6 +136,12 @@ fn the_uptime_starts_again_only_after_a_power_loss() {
     assert_eq!(numbers(&of_four_starts(&directory, &[])), [1_000, 1_002, 1_004, 1_006]);
     let seconds = numbers(&of_four_starts(&directory, &["uptime_reset"]));
     assert!(seconds[2] == 1_004 && (5..=30).contains(&seconds[3]), "{seconds:?}");
+}
+
+#[test]
+fn a_process_knows_the_uptime_of_its_start() {
+    let directory = script("sleep 1; echo = $(cut -d' ' -f22 /proc/$$/stat /proc/self/stat)");
+    assert_eq!(results(run(&directory, "", "")), ["100000 100100"]);
 }
 
 #[test]
