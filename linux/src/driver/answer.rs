@@ -1,15 +1,18 @@
 //! One attempt at an operation, and the reply for each way in which it can end.
 
 use super::assertions::truth;
+use super::requests::{Expected, Outcome, Question};
 use super::shell::{Job, Shell};
 use crate::kernel::Kernel;
 use crate::output::Ending;
 use crate::process::Exit;
 use crate::protocol::Request;
 use seaworthy_protocol::commands::{Commands, Guarantee};
-use seaworthy_protocol::workloads::{Access, OperationType};
+use seaworthy_protocol::requests;
+use seaworthy_protocol::workloads::{Access, AnswerKind, OperationType};
 use serde::Deserialize;
 use serde_json::{Value, json};
+use std::collections::BTreeMap;
 
 /// The exit code with which a command says that its operation has had no effect. It is the number of `ECONNREFUSED`.
 const REFUSED: u8 = 111;
@@ -89,6 +92,43 @@ impl Attempt {
         })
     }
 
+    /// What a request must know of it. `keys` are those of that request.
+    pub(super) fn question(&self, keys: &requests::Request) -> Question {
+        let expected = match (self.operation().map(|it| it.row().answer), &self.origin, self.kind()) {
+            (_, Origin::User, _) if keys.equals.is_some() => Expected::Done,
+            (_, Origin::User, kind) if kind == "read" || keys.missing.is_some() => Expected::OptionalValue,
+            (_, Origin::User, _) | (Some(AnswerKind::Lists | AnswerKind::Position), ..) => Expected::Value,
+            (.., "cas") => Expected::Swapped,
+            (.., "delete") => Expected::Deleted,
+            (.., "read") | (Some(AnswerKind::Value | AnswerKind::Sum | AnswerKind::OptionalPosition), ..) => {
+                Expected::OptionalValue
+            }
+            _ => Expected::Done,
+        };
+        let Request { to, client, sequence, .. } = self.request;
+        let mut variables =
+            BTreeMap::from_iter(self.fields().map(|(name, value)| (name.to_uppercase(), value)));
+        variables.extend([("CLIENT".into(), client.into()), ("SEQUENCE".into(), sequence.into())]);
+        // To Redis, a wait of 0 has no end.
+        if let Some(wait) = variables.get("WAIT_MS").and_then(Value::as_u64).map(|wait| wait.max(1)) {
+            variables.insert("WAIT_SECONDS".into(), format!("{}.{:03}", wait / 1_000, wait % 1_000).into());
+        }
+        let accesses = self.accesses().unwrap_or_default().to_vec();
+        Question { node: to, expected, only_reads: self.only_reads(), variables, accesses }
+    }
+
+    /// Replies for a request that has ended.
+    pub(super) fn conclude(&self, kernel: &mut Kernel, outcome: Outcome) {
+        match outcome {
+            Outcome::Answer(answer) => self.answer(kernel, answer, None),
+            Outcome::Mistake(mistake) => self.blame(kernel, &mistake),
+            Outcome::Refused(ref cause) | Outcome::Unknown(ref cause) => {
+                kernel.output.print(format!("{} has failed: {cause}\n", self.name()).as_bytes());
+                self.end_without_answer(kernel, matches!(outcome, Outcome::Refused(_)));
+            }
+        }
+    }
+
     /// The simulator converts and checks the answers of a workload.
     pub(super) fn answer(&self, kernel: &mut Kernel, answer: Value, versions: Option<Value>) {
         let answer = match (&self.origin, self.kind(), answer) {
@@ -133,14 +173,17 @@ impl Attempt {
         self.end_without_answer(kernel, was_never_sent || matches!(exit, Some(Exit::Code(REFUSED))));
     }
 
-    pub(super) fn end_without_answer(&self, kernel: &mut Kernel, is_refused: bool) {
-        let only_reads = match self.operation() {
+    fn only_reads(&self) -> bool {
+        match self.operation() {
             // It may have taken entries from its subscription.
             Some(OperationType::Receive) => false,
             Some(operation) => operation.row().only_reads,
             None => self.kind() == "read",
-        };
-        let has_no_effect = is_refused || only_reads;
+        }
+    }
+
+    pub(super) fn end_without_answer(&self, kernel: &mut Kernel, is_refused: bool) {
+        let has_no_effect = is_refused || self.only_reads();
         self.reply(kernel, if has_no_effect { json!({"refused": true}) } else { json!({"unknown": true}) });
     }
 

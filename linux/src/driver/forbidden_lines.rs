@@ -3,7 +3,7 @@
 use super::assertions::Assertion;
 use crate::kernel::Kernel;
 use seaworthy_protocol::commands::Commands;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Of a line that is still open, at least so many bytes are kept.
 const KEPT_LENGTH: usize = 16 << 10;
@@ -15,6 +15,8 @@ pub(super) struct ForbiddenLines {
     patterns: BTreeMap<String, String>,
     /// The patterns of their paths.
     log_files: Vec<String>,
+    /// The ids of files that were no logs at their first write. Empty if there are patterns, which must follow each rename.
+    other_files: BTreeSet<u64>,
     /// By the id of a file or an output stream.
     open_lines: BTreeMap<u64, OpenLine>,
     has_seen_line: bool,
@@ -42,8 +44,14 @@ impl ForbiddenLines {
         }
     }
 
-    pub(super) fn is_log_file(&self, path: &[u8]) -> bool {
-        self.log_files.iter().any(|pattern| matches(pattern, path))
+    /// `None` unless the file is a log.
+    pub(super) fn path_of_log(&mut self, file: u64, path: &dyn Fn() -> Vec<u8>) -> Option<Vec<u8>> {
+        let path = (!self.other_files.contains(&file)).then(path)?;
+        let is_log = self.log_files.iter().any(|pattern| matches(pattern, &path));
+        if !is_log && self.patterns.is_empty() {
+            self.other_files.insert(file);
+        }
+        is_log.then_some(path)
     }
 
     pub(super) fn on_log_write(&mut self, kernel: &mut Kernel, file: u64, path: &[u8], bytes: &[u8]) {
@@ -94,7 +102,7 @@ impl OpenLine {
 }
 
 /// Whether the whole text fits the pattern, in which `*` stands for any bytes.
-fn matches(pattern: &str, text: &[u8]) -> bool {
+pub(super) fn matches(pattern: &str, text: &[u8]) -> bool {
     let mut parts = pattern.split('*').map(str::as_bytes);
     let Some(rest) = parts.next().and_then(|first| text.strip_prefix(first)) else { return false };
     let Some(last) = parts.next_back() else { return rest.is_empty() };

@@ -4,6 +4,7 @@
 
 mod launch;
 mod shell;
+mod requests;
 mod node;
 mod watches;
 mod assertions;
@@ -118,8 +119,8 @@ impl Hooks for Driver {
     }
 
     fn on_file_write(&self, kernel: &mut Kernel, file: u64, path: &dyn Fn() -> Vec<u8>, bytes: &[u8]) {
-        let (path, mut forbidden_lines) = (path(), self.forbidden_lines.borrow_mut());
-        if forbidden_lines.is_log_file(&path) {
+        let mut forbidden_lines = self.forbidden_lines.borrow_mut();
+        if let Some(path) = forbidden_lines.path_of_log(file, path) {
             forbidden_lines.on_log_write(kernel, file, &path, bytes);
             certificates::on_logged(kernel, bytes);
         }

@@ -1,6 +1,7 @@
-//! A client that runs one command for each operation.
+//! A client that runs a command or sends a request for each operation.
 
 use super::answer::Attempt;
+use super::requests::{Action, Exchange, Links};
 use super::shell::{self, Job, Shell, Variables};
 use super::subscription::Subscription;
 use crate::io::{DriverPipe, Stdio};
@@ -8,8 +9,9 @@ use crate::kernel::Kernel;
 use crate::process::Exit;
 use crate::protocol::Request;
 use seaworthy_protocol::commands::Commands;
+use seaworthy_protocol::requests::as_text;
 use seaworthy_protocol::workloads::{Access, OperationType};
-use serde_json::Value;
+use std::collections::BTreeMap;
 
 /// Lets a shell pass on an unquoted `$VALUE` as one word, with its spaces and wildcards.
 const AS_ONE_WORD: &str = "set -f; IFS=; ";
@@ -21,7 +23,10 @@ pub(super) struct Operations {
     commands: Commands,
     shell: Shell,
     timeout: u64,
+    actions: BTreeMap<String, Action>,
     running: Vec<Operation>,
+    exchanges: Vec<(Attempt, Exchange)>,
+    links: Links,
     subscription: Option<Subscription>,
 }
 
@@ -33,7 +38,18 @@ struct Operation {
 
 impl Operations {
     pub(super) fn new(commands: Commands, shell: Shell, timeout: u64) -> Self {
-        Self { commands, shell, timeout, running: Vec::new(), subscription: None }
+        let actions = Action::by_name(&commands.operations, &commands.connection);
+        let links = Links::new(&commands.connection);
+        Self {
+            commands,
+            shell,
+            timeout,
+            actions,
+            running: Vec::new(),
+            exchanges: Vec::new(),
+            links,
+            subscription: None,
+        }
     }
 
     pub(super) fn perform(&mut self, kernel: &mut Kernel, request: Request) {
@@ -44,7 +60,15 @@ impl Operations {
                 None => attempt.answer_ended(kernel),
             };
         }
-        let (script, variables) = match self.command(&attempt) {
+        let command = match self.actions.get(attempt.kind()) {
+            Some(Action::Request(script)) => {
+                let exchange = Exchange::new(script, attempt.question(&script.request));
+                return self.exchanges.push((attempt, exchange));
+            }
+            Some(Action::Command(script)) => Self::command(script, &attempt),
+            None => Err("`operations` has no command for it"),
+        };
+        let (script, variables) = match command {
             Ok(command) => command,
             Err(mistake) => return attempt.blame(kernel, mistake),
         };
@@ -60,13 +84,11 @@ impl Operations {
     }
 
     /// The script of an operation, and its variables.
-    fn command(&self, attempt: &Attempt) -> Result<(String, Variables), &'static str> {
-        let script =
-            self.commands.operations.get(attempt.kind()).ok_or("`operations` has no command for it")?;
+    fn command(script: &str, attempt: &Attempt) -> Result<(String, Variables), &'static str> {
         let fields = attempt.fields().filter(|(name, _)| *name != "type");
         let mut variables = match attempt.accesses() {
             Some(accesses) => Variables::from([("ACCESSES".into(), lines(accesses))]),
-            None => fields.map(|(name, value)| (name.to_uppercase(), text(&value))).collect(),
+            None => fields.map(|(name, value)| (name.to_uppercase(), as_text(value))).collect(),
         };
         if variables.iter().any(|(name, value)| {
             name.contains(['=', '\0']) || value.contains('\0') || VARIABLE_MAX <= name.len() + value.len()
@@ -86,6 +108,12 @@ impl Operations {
     }
 
     pub(super) fn advance(&mut self, kernel: &mut Kernel) -> Option<u64> {
+        self.links.close_stale(kernel);
+        self.exchanges.retain_mut(|(attempt, exchange)| {
+            let is_overdue = attempt.deadline <= kernel.clock.now();
+            let outcome = exchange.advance(kernel, &mut self.links, &self.shell, is_overdue);
+            outcome.map(|outcome| attempt.conclude(kernel, outcome)).is_none()
+        });
         // An operation may have handed its request to a process of the subscription, such as a shared connection.
         let is_alone =
             self.subscription.as_ref().is_none_or(|subscription| !subscription.has_processes(kernel));
@@ -111,15 +139,13 @@ impl Operations {
         });
         let of_subscription =
             self.subscription.as_mut().and_then(|subscription| subscription.advance(kernel, &self.shell));
-        self.running.iter().map(|operation| operation.attempt.deadline).chain(of_subscription).min()
-    }
-}
-
-fn text(field: &Value) -> String {
-    match field {
-        Value::String(text) => text.clone(),
-        Value::Null => String::new(),
-        other => other.to_string(),
+        let of_requests = self.exchanges.iter().map(|(attempt, _)| attempt.deadline);
+        self.running
+            .iter()
+            .map(|operation| operation.attempt.deadline)
+            .chain(of_requests)
+            .chain(of_subscription)
+            .min()
     }
 }
 

@@ -1,5 +1,6 @@
 //! The commands of the operator. They run side by side, and as long as they need. Only a change of the members has a timeout.
 
+use super::requests::{Action, Exchange, Expected, Links, Outcome, Question};
 use super::shell::{self, Job, Shell};
 use crate::clock::SECOND;
 use crate::io::Stdio;
@@ -17,6 +18,9 @@ pub(super) struct Operator {
     shell: Shell,
     timeout: u64,
     running: Vec<Task>,
+    /// Those of `operator_commands` that are requests, each with its name and its node.
+    exchanges: Vec<(String, u64, Exchange)>,
+    links: Links,
     /// The nodes for which `after_faults` has failed, each with the time of the next attempt.
     repetitions: Vec<(u64, u64)>,
 }
@@ -57,11 +61,27 @@ impl Purpose {
 
 impl Operator {
     pub(super) fn new(commands: Commands, shell: Shell, timeout: u64) -> Self {
-        Self { commands, shell, timeout, running: Vec::new(), repetitions: Vec::new() }
+        let links = Links::new(&commands.connection);
+        Self {
+            commands,
+            shell,
+            timeout,
+            running: Vec::new(),
+            exchanges: Vec::new(),
+            links,
+            repetitions: Vec::new(),
+        }
     }
 
     pub(super) fn operate(&mut self, kernel: &mut Kernel, name: &str, to: u64) {
-        let script = self.commands.operator_commands.get(name).expect("`hello` has declared it");
+        let task = self.commands.operator_commands.get(name).expect("`hello` has declared it");
+        let script = &match Action::new(task, &self.commands.connection) {
+            Action::Command(script) => script,
+            Action::Request(script) => {
+                let exchange = Exchange::new(&script, Question::new(to, Expected::Done));
+                return self.exchanges.push((name.to_owned(), to, exchange));
+            }
+        };
         let job = self.shell.run(kernel, script, shell::of_node(to), [Stdio::Null, Stdio::Log, Stdio::Log]);
         self.running.push(Task {
             what: format!("{name} at n{to}"),
@@ -114,7 +134,31 @@ impl Operator {
         });
     }
 
+    fn advance_requests(&mut self, kernel: &mut Kernel) {
+        self.exchanges.retain_mut(|(name, to, exchange)| {
+            let Some(outcome) = exchange.advance(kernel, &mut self.links, &self.shell, false) else {
+                return true;
+            };
+            match &outcome {
+                Outcome::Answer(_) => {}
+                Outcome::Refused(cause) | Outcome::Unknown(cause) => {
+                    kernel.output.print(format!("{name} at n{to} has failed: {cause}\n").as_bytes())
+                }
+                Outcome::Mistake(cause) => {
+                    kernel.output.end(Ending::Error(format!("{name} at n{to} cannot be performed: {cause}")))
+                }
+            }
+            kernel
+                .output
+                .call(&Call::Operated { command: name.clone(), done: matches!(outcome, Outcome::Answer(_)) });
+            false
+        });
+        // They are rare, so a kept connection would often be stale.
+        self.links.close_all(kernel);
+    }
+
     pub(super) fn advance(&mut self, kernel: &mut Kernel) -> Option<u64> {
+        self.advance_requests(kernel);
         let now = kernel.clock.now();
         for (node, _) in Vec::from_iter(self.repetitions.extract_if(.., |(_, due)| *due <= now)) {
             self.after_faults(kernel, node);

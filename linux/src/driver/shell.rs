@@ -9,6 +9,8 @@ use crate::process::{Command, Exit, Pid};
 use crate::protocol::Start;
 use seaworthy_protocol::commands::Commands;
 use seaworthy_protocol::host::{HostId, HostIdExt};
+use seaworthy_protocol::requests::as_text;
+use serde_json::Value;
 use std::collections::BTreeMap;
 
 const SHELL: &str = "/bin/sh";
@@ -100,6 +102,15 @@ impl Shell {
                 Job { pid: 0, exit: Some(Exit::Code(NOT_RUN[0])) }
             }
         }
+    }
+
+    /// The value that a variable would have in a command for this node, with these fields of an operation.
+    pub(super) fn variable(&self, name: &str, node: u64, fields: &BTreeMap<String, Value>) -> Option<String> {
+        let mut all = self.given.clone();
+        all.extend(of_node(node));
+        let Some(declared) = self.declared.get(name) else { return all.remove(name) };
+        all.extend(fields.iter().map(|(name, value)| (name.clone(), as_text(value.clone()))));
+        Some(expand(declared, &all))
     }
 
     /// The shell's complaint with its remedy, if the exit code says that a command could not be run.

@@ -1,6 +1,7 @@
 //! The commands that look at a node from time to time: whether it leads, its value, and the properties of the file.
 
 use super::assertions::Assertion;
+use super::requests::{Action, Exchange, Expected, Links, Outcome, Question};
 use super::shell::{Job, Shell, Variables, printed};
 use crate::clock::SECOND;
 use crate::io::{DriverPipe, Stdio};
@@ -15,14 +16,17 @@ const PERIOD_MIN: u64 = SECOND / 4;
 
 pub(super) struct Watches {
     all: Vec<Watch>,
+    links: Links,
     period: u64,
     timeout: u64,
 }
 
 struct Watch {
-    script: String,
+    action: Action,
     subject: Subject,
     look: Option<Look>,
+    /// In place of a look, if the action is a request.
+    exchange: Option<Exchange>,
     /// The time of the next look, or at which the current one is given up. `None` before the server has started.
     due: Option<u64>,
     /// Only a new complaint goes into the log.
@@ -46,19 +50,31 @@ impl Watches {
     pub(super) fn new(commands: &Commands, election_timeout: u64, timeout: u64) -> Self {
         let properties = commands.properties.iter().map(|property| {
             let unmet = property.is_eventual().then(|| "its check has not succeeded yet".into());
-            (property.check.clone(), Subject::Property { name: property.name.clone(), unmet })
+            (
+                Action::Command(property.check.clone()),
+                Subject::Property { name: property.name.clone(), unmet },
+            )
         });
-        let leads = commands.leads.clone().map(|script| (script, Subject::Leads(false)));
-        let value = commands.value.clone().map(|script| (script, Subject::Value));
-        let watch = |(script, subject)| Watch {
-            script,
+        let leads = commands
+            .leads
+            .as_ref()
+            .map(|task| (Action::new(task, &commands.connection), Subject::Leads(false)));
+        let value = commands.value.clone().map(|script| (Action::Command(script), Subject::Value));
+        let watch = |(action, subject)| Watch {
+            action,
+            exchange: None,
             subject,
             look: None,
             due: None,
             last_complaint: String::new(),
         };
         let all = leads.into_iter().chain(value).chain(properties).map(watch).collect();
-        Self { all, period: election_timeout.max(PERIOD_MIN), timeout }
+        Self {
+            all,
+            links: Links::new(&commands.connection),
+            period: election_timeout.max(PERIOD_MIN),
+            timeout,
+        }
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -73,11 +89,16 @@ impl Watches {
             if let Some(look) = watch.look.take_if(|_| is_due || exit.is_some()) {
                 watch.finish(kernel, shell, &look, exit);
                 watch.due = Some(now + self.period);
-            } else if is_due {
-                let [stdout, stderr] = [(); 2].map(|()| DriverPipe::new(kernel));
-                let stdio = [Stdio::Null, Stdio::Pipe(stdout.clone()), Stdio::Pipe(stderr.clone())];
-                let job = shell.run(kernel, &watch.script, Variables::new(), stdio);
-                (watch.look, watch.due) = (Some(Look { job, stdout, stderr }), Some(now + self.timeout));
+            } else if is_due && watch.exchange.is_none() {
+                watch.begin(kernel, shell);
+                watch.due = Some(now + self.timeout);
+            }
+            if let Some(exchange) = &mut watch.exchange
+                && let Some(outcome) =
+                    exchange.advance(kernel, &mut self.links, shell, watch.due <= Some(now))
+            {
+                watch.finish_request(kernel, outcome);
+                (watch.exchange, watch.due) = (None, Some(now + self.period));
             }
         }
         self.all.iter().filter_map(|watch| watch.due).min()
@@ -87,6 +108,10 @@ impl Watches {
         for look in self.all.iter_mut().filter_map(|watch| watch.look.take()) {
             look.job.signal(kernel, libc::SIGKILL);
         }
+        for mut exchange in self.all.iter_mut().filter_map(|watch| watch.exchange.take()) {
+            exchange.end(kernel, &mut self.links);
+        }
+        self.links.close_all(kernel);
     }
 
     /// Each output must repeat these findings.
@@ -109,10 +134,34 @@ impl Watches {
 }
 
 impl Watch {
-    /// `exit` is `None` if the command has taken too long.
-    fn finish(&mut self, kernel: &mut Kernel, shell: &Shell, look: &Look, exit: Option<Exit>) {
-        look.job.signal(kernel, libc::SIGKILL);
-        let (text, complaint) = (printed(kernel, &look.stdout), printed(kernel, &look.stderr));
+    fn begin(&mut self, kernel: &mut Kernel, shell: &Shell) {
+        match &self.action {
+            Action::Command(script) => {
+                let [stdout, stderr] = [(); 2].map(|()| DriverPipe::new(kernel));
+                let stdio = [Stdio::Null, Stdio::Pipe(stdout.clone()), Stdio::Pipe(stderr.clone())];
+                self.look =
+                    Some(Look { job: shell.run(kernel, script, Variables::new(), stdio), stdout, stderr });
+            }
+            Action::Request(script) => {
+                self.exchange =
+                    Some(Exchange::new(script, Question::new(kernel.machine.host, Expected::Leads)));
+            }
+        }
+    }
+
+    /// Only `leads` can be a request.
+    fn finish_request(&mut self, kernel: &mut Kernel, outcome: Outcome) {
+        self.subject = Subject::Leads(matches!(outcome, Outcome::Answer(Value::Bool(true))));
+        match outcome {
+            Outcome::Answer(_) => self.last_complaint.clear(),
+            Outcome::Refused(cause) | Outcome::Unknown(cause) => self.complain(kernel, cause),
+            Outcome::Mistake(cause) => {
+                kernel.output.end(Ending::Error(format!("`leads` cannot be performed: {cause}")))
+            }
+        }
+    }
+
+    fn complain(&mut self, kernel: &mut Kernel, complaint: String) {
         let key = match self.subject {
             Subject::Leads(_) => "leads",
             Subject::Value => "value",
@@ -121,6 +170,14 @@ impl Watch {
         if !complaint.is_empty() && complaint != self.last_complaint {
             kernel.output.print(format!("`{key}`: {complaint}\n").as_bytes());
         }
+        self.last_complaint = complaint;
+    }
+
+    /// `exit` is `None` if the command has taken too long.
+    fn finish(&mut self, kernel: &mut Kernel, shell: &Shell, look: &Look, exit: Option<Exit>) {
+        look.job.signal(kernel, libc::SIGKILL);
+        let (text, complaint) = (printed(kernel, &look.stdout), printed(kernel, &look.stderr));
+        self.complain(kernel, complaint);
         if let (Subject::Property { name, .. }, Some(Exit::Code(0 | 1))) = (&self.subject, exit) {
             // This only says that it was reached. The simulator judges it by `unmet`.
             Assertion { name: name.clone(), holds: true, text: String::new() }.state(kernel);
@@ -137,6 +194,5 @@ impl Watch {
             }
             (Subject::Value | Subject::Property { .. }, _) => {}
         }
-        self.last_complaint = complaint;
     }
 }

@@ -11,6 +11,7 @@ mod stalls;
 mod failing;
 mod own_files;
 mod workloads;
+mod requests;
 mod assertions;
 mod members;
 

@@ -2,6 +2,7 @@
 //!
 //! The comment of a key is its description in the schema of system files, and its example is the remedy for a mistake.
 
+use crate::requests::{Connection, Task};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -72,26 +73,28 @@ pub struct Commands {
     #[schemars(range(min = 16, max = 1_048_576), extend("examples" = [100_000]))]
     pub max_descriptors: Option<u64>,
 
-    /// A command for each type of operation. It has $IP and $ID of the node to ask, and the fields of the operation, such as $KEY
-    /// and $VALUE. It prints the answer. The exit code 111 means refused, and any other failure an unknown outcome.
-    #[schemars(extend("minProperties" = 1, "additionalProperties" = {"type": "string", "minLength": 1}))]
+    /// A command or a request for each type of operation. It has $IP and $ID of the node to ask, and the fields of the operation,
+    /// such as $KEY and $VALUE. A command prints the answer. Its exit code 111 means refused, and any other failure an unknown outcome.
+    #[schemars(extend("minProperties" = 1))]
     #[schemars(extend("examples" = [{"read": "my-client $IP get $KEY", "write": "my-client $IP set $KEY $VALUE"}]))]
-    pub operations: BTreeMap<String, String>,
+    pub operations: BTreeMap<String, Task>,
+    /// What all requests share. They do not support TLS.
+    #[schemars(extend("examples" = [{"port": 8080, "refused": [503]}]))]
+    pub connection: Connection,
     /// In place of `operations`: the command of a program that answers each line of JSON with one line.
     #[schemars(length(min = 1), extend("examples" = ["python3 client.py"]))]
     pub client: Option<String>,
-    /// After this time, the command of an operation, or the client, is killed. The default is twice `election_timeout_max`, and at
-    /// least 1s.
+    /// After this time, the command of an operation, or the client, is killed, and a request is given up. The default is twice
+    /// `election_timeout_max`, and at least 1s.
     #[schemars(with = "String", extend("format" = "time", "examples" = ["5s"]))]
     pub client_timeout: Option<u64>,
     /// What the system promises. With clients and without workloads, the default is `linearizability`.
     #[schemars(extend("examples" = ["convergence"]))]
     pub guarantee: Option<Guarantee>,
 
-    /// What an operator may do at any time. Each command has $IP and $ID of the chosen node.
-    #[schemars(extend("additionalProperties" = {"type": "string", "minLength": 1}))]
+    /// What an operator may do at any time. Each command or request has $IP and $ID of the chosen node.
     #[schemars(extend("examples" = [{"compact": "my-client $IP compact"}]))]
-    pub operator_commands: BTreeMap<String, String>,
+    pub operator_commands: BTreeMap<String, Task>,
     /// What the operator does for each running member once the faults have ended, such as a repair. It has $IP and $ID of that
     /// node. It is repeated until it exits with 0.
     #[schemars(length(min = 1), extend("examples" = ["my-admin $IP rejoin"]))]
@@ -101,9 +104,10 @@ pub struct Commands {
     #[schemars(extend("examples" = [{"add": "my-admin $IP add $NODE_IP", "remove": "my-admin $IP remove $NODE_IP"}]))]
     pub members: Option<Members>,
 
-    /// A command that runs on each node from time to time. The exit code 0 means that the node leads.
-    #[schemars(length(min = 1), extend("examples" = ["my-client $IP status | grep -q leader"]))]
-    pub leads: Option<String>,
+    /// A command that runs on each node from time to time. The exit code 0 means that the node leads. So does the answer true to a
+    /// request.
+    #[schemars(extend("examples" = ["my-client $IP status | grep -q leader"]))]
+    pub leads: Option<Task>,
     /// With the guarantee `convergence`: a command that runs on each node from time to time, and prints what must become equal.
     #[schemars(length(min = 1), extend("examples" = ["my-client $IP list | sort"]))]
     pub value: Option<String>,

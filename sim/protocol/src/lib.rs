@@ -10,6 +10,7 @@
 pub mod process_end;
 pub mod host;
 pub mod workloads;
+pub mod requests;
 pub mod commands;
 pub mod inputs;
 pub mod stalls;

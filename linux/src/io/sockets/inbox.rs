@@ -66,6 +66,10 @@ impl Inbox {
         self.messages.push_back(Message { bytes, start: 0, envelope });
     }
 
+    pub(super) fn append_to(self, bytes: &mut Vec<u8>) {
+        self.messages.iter().for_each(|message| bytes.extend_from_slice(&message.bytes[message.start..]));
+    }
+
     /// Reads across messages, but not beyond one that has descriptions.
     pub(super) fn read_stream(
         &mut self,

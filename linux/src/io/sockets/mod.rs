@@ -12,6 +12,7 @@ mod connections;
 pub(super) mod interfaces;
 mod datagrams;
 mod endpoint;
+pub(super) mod driver_stream;
 pub(super) mod events;
 pub(super) mod listing;
 pub(crate) mod setup_calls;

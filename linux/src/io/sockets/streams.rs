@@ -74,7 +74,7 @@ impl Socket {
     }
 
     /// Gives the peer room for `count` more bytes.
-    fn confirm(&self, kernel: &mut Kernel, count: usize, unread_before: usize) {
+    pub(super) fn confirm(&self, kernel: &mut Kernel, count: usize, unread_before: usize) {
         let window = kernel.io.network.window;
         if let Some(stream) = self.stream() {
             self.unreported.update(|unreported| unreported + count);

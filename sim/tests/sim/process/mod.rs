@@ -22,6 +22,7 @@ mod same_commands;
 mod signals;
 mod user_timeout;
 mod system_files;
+mod requests;
 mod machine;
 mod upgrades;
 

@@ -1,7 +1,7 @@
 //! Checks a document against the JSON Schema of system files, and turns it into JSON. The remedies are the schema's examples.
 
 use super::Mistake;
-use super::schema::{SCHEMA, example, is_of_top};
+use super::schema::{SCHEMA, example, is_of_top, takes_text};
 use serde_json::{Map, Value};
 use std::ops::Range;
 use toml::Spanned;
@@ -106,6 +106,9 @@ impl Converter {
                 Some(time) => time.into(),
                 None => self.wrong(span, path, "needs a day from 1971 to 2099, as year-month-day"),
             },
+            Some("json-pointer") if !text.is_empty() && !text.starts_with('/') => {
+                self.wrong(span, path, "needs a JSON Pointer, which has `/` before each name or position")
+            }
             Some("word") if text.is_empty() || text.contains(char::is_whitespace) => {
                 self.wrong(span, path, "takes single words")
             }
@@ -123,10 +126,14 @@ impl Converter {
             let name: &str = key.get_ref();
             let of_value = schema["properties"].get(name).unwrap_or(&schema["additionalProperties"]);
             let is_of_top = !path.is_empty() && is_of_top(name);
-            let is_no_text = of_value["type"] == "string" && !value.get_ref().is_str();
+            let is_no_text = takes_text(of_value) && !value.get_ref().is_str();
             if *of_value == false || is_of_top && is_no_text && !known.contains(&name) {
                 misspelled.extend(closest(name, &known));
                 let help = match closest(name, &known) {
+                    _ if ["tls", "ssl", "https"].iter().any(|start| name.starts_with(start)) => {
+                        "requests do not support TLS; switch it off in the server, or use commands or a `client`".into()
+                    }
+                    _ if name == "value" && known.contains(&"answer") => "write `answer`".into(),
                     _ if is_of_top => move_up(name),
                     Some(right) => format!("write `{right}`"),
                     None => format!("the keys are: {}", known.join(", ")),
@@ -149,7 +156,7 @@ impl Converter {
     }
 
     fn wrong(&mut self, span: Range<usize>, path: &str, how: &str) -> Value {
-        let help = format!("write it as in: {}", example(path.split('.').next().unwrap_or(path)));
+        let help = format!("write it as in: {}", example(path));
         self.mistakes.push(Mistake::at(span, format!("`{path}` {how}"), help));
         Value::Null
     }

@@ -2,7 +2,7 @@
 
 use super::keys::Keys;
 use super::workloads;
-use seaworthy_protocol::commands::{Commands, Property, Role, STALL};
+use seaworthy_protocol::commands::{Commands, Guarantee, Property, Role, STALL};
 use seaworthy_protocol::process_end::FINISHED;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -49,7 +49,7 @@ fn server(keys: &Keys) -> Value {
     server["revision"] = REVISION.into();
     server["copies"] = true.into();
     server["mount"] = "/data".into();
-    server["costly_operations"] = host.client.is_none().into();
+    server["costly_operations"] = (!host.has_clients() || starts_processes(host)).into();
     server["operator_commands"] = host.operator_commands.keys().cloned().collect();
     if host.has_workloads {
         server["workloads"] = workloads::declared(&keys.workloads, host).into();
@@ -67,6 +67,36 @@ fn server(keys: &Keys) -> Value {
         }
     }
     server
+}
+
+/// Whether an operation starts a process each time. That of `subscribe` serves many.
+pub(super) fn starts_processes(host: &Commands) -> bool {
+    host.operations
+        .iter()
+        .any(|(name, task)| task.command().is_some() && !(host.has_workloads && name == "subscribe"))
+}
+
+/// The variables for the fields of an operation, and those of them without which it cannot do its job.
+pub(super) fn fields_of(keys: &Keys, name: &str) -> (Vec<String>, Vec<String>) {
+    let row =
+        workloads::operation_named(name).filter(|_| keys.host.guarantee != Some(Guarantee::Convergence));
+    let mut fields = Vec::from_iter(row.iter().flat_map(|row| row.fields).map(|field| field.to_uppercase()));
+    // The key of an append only spreads the entries, a client may know what it has taken, and `commands` may fix the key.
+    let is_required = |field: &&String| match (name, field.as_str()) {
+        (_, "WAIT_MS") | ("append", "KEY") | ("confirm", _) => false,
+        (_, "KEY") => keys.commands.is_none(),
+        _ => true,
+    };
+    let required = fields.iter().filter(is_required).cloned().collect();
+    if !keys.host.has_workloads {
+        for template in templates(keys).iter().filter(|template| template["type"] == name) {
+            let own = template.as_object().into_iter().flatten().filter(|(field, _)| *field != "type");
+            let own =
+                Vec::from_iter(own.map(|(field, _)| field.to_uppercase()).filter(|it| !fields.contains(it)));
+            fields.extend(own);
+        }
+    }
+    (fields, required)
 }
 
 fn without_nulls(mut object: Value) -> Value {
@@ -109,7 +139,7 @@ pub(super) fn command_types(keys: &Keys) -> Vec<String> {
 }
 
 /// The commands that clients choose from, with placeholders.
-pub(super) fn templates(keys: &Keys) -> Vec<Value> {
+fn templates(keys: &Keys) -> Vec<Value> {
     let types = command_types(keys);
     let template = |(position, name): (usize, &String)| {
         let listed = keys.commands.as_ref().map(|listed| &listed[position]);

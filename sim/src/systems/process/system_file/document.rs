@@ -36,7 +36,11 @@ impl<'a> Document<'a> {
 
     /// Whether the file has this key at its top level, even if the value is the default.
     pub(super) fn has(&self, key: &str) -> bool {
-        self.find(&[key]).is_some()
+        self.has_path(&[key])
+    }
+
+    pub(super) fn has_path(&self, path: &[&str]) -> bool {
+        self.find(path).is_some()
     }
 
     /// The bytes of the last key of a path; the start of the file if there is no such key.

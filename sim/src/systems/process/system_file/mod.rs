@@ -10,6 +10,7 @@ mod conversion;
 mod document;
 mod declaration;
 mod rules;
+mod requests;
 mod shell_text;
 mod warnings;
 
@@ -191,6 +192,10 @@ impl Content {
         if !mistakes.is_empty() {
             return Err(mistakes);
         }
+        let of_requests = requests::check(&document);
+        if !of_requests.mistakes.is_empty() {
+            return Err(of_requests.mistakes);
+        }
         let hello = declaration::of(&document.keys);
         // A field of `hello` has the name of its key.
         if let Err(InvalidField { field, message }) = Hello::read(&hello.to_string()) {
@@ -201,8 +206,9 @@ impl Content {
             )]);
         }
         // They rest on the real scripts beside the file.
-        let warnings =
+        let mut warnings =
             if document.keys.host.packed_inputs.is_none() { warnings::check(&document) } else { Vec::new() };
+        warnings.extend(of_requests.warnings);
         Ok(Self { text: text.to_owned(), hello, commands: document.keys.host, warnings })
     }
 

@@ -2,10 +2,10 @@
 
 use super::Mistake;
 use super::conversion::{closest, move_up};
-use super::declaration::{BUILT_IN, command_types};
+use super::declaration::{BUILT_IN, command_types, starts_processes};
 use super::document::Document;
 use super::keys::Keys;
-use super::schema::{example, is_of_top};
+use super::schema::{SCHEMA, example, is_of_top, takes_text};
 use super::workloads::{declared, operation_named, with_commands};
 use crate::base::fault::FAULT_KINDS;
 use crate::systems::process::hello::check_unchecked;
@@ -106,7 +106,7 @@ impl Rules<'_> {
         if operations.is_empty() {
             return;
         }
-        if Some(VALUE_SIZE_MAX) < self.keys.server.max_value_size {
+        if Some(VALUE_SIZE_MAX) < self.keys.server.max_value_size && starts_processes(self.commands) {
             let help = format!("write at most {VALUE_SIZE_MAX}, or use a `client`");
             self.add(self.key("max_value_size"), "a variable cannot hold so long a value", help);
         }
@@ -224,12 +224,12 @@ impl Rules<'_> {
         }
         // Such a line would silently become a variable, a command of the operator or a forbidden line.
         let tables = [
-            ("variables", &self.commands.variables),
-            ("operator_commands", &self.commands.operator_commands),
-            ("forbidden_lines", &self.commands.forbidden_lines),
+            ("variables", Vec::from_iter(self.commands.variables.keys())),
+            ("operator_commands", Vec::from_iter(self.commands.operator_commands.keys())),
+            ("forbidden_lines", Vec::from_iter(self.commands.forbidden_lines.keys())),
         ];
-        for (table, entries) in tables {
-            for name in entries.keys().filter(|name| is_of_top(name)) {
+        for (table, names) in tables {
+            for name in names.into_iter().filter(|name| takes_text(&SCHEMA["properties"][name])) {
                 let message = format!("`{name}` is a key of the whole file, but stands in `{table}`");
                 self.add(
                     self.inner_key(table, name),

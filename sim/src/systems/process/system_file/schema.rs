@@ -17,9 +17,21 @@ pub(super) fn is_of_top(key: &str) -> bool {
     SCHEMA["properties"].get(key).is_some()
 }
 
-/// A line with a key of the top level and its example.
-pub(super) fn example(key: &str) -> String {
-    format!("{key} = {}", as_toml(&SCHEMA["properties"][key]["examples"][0]))
+/// Whether the value with this schema may be a string.
+pub(super) fn takes_text(schema: &Value) -> bool {
+    schema["type"] == "string" || schema["type"][0] == "string"
+}
+
+/// A line with a key and its example: the innermost key of the path that has one. A path has dots between its keys.
+pub(super) fn example(path: &str) -> String {
+    let (mut schema, mut line) = (&*SCHEMA, String::new());
+    for key in path.split('.') {
+        schema = schema["properties"].get(key).unwrap_or(&schema["additionalProperties"]);
+        if let Some(example) = schema["examples"].get(0) {
+            line = format!("{key} = {}", as_toml(example));
+        }
+    }
+    line
 }
 
 /// TOML has no null, the descriptions state the defaults, and a table has no keys but those that are listed.
@@ -45,7 +57,9 @@ fn fit_to_toml(schema: &mut Value) {
         properties.values_mut().for_each(fit_to_toml);
         keywords.entry("additionalProperties").or_insert(false.into());
     }
-    keywords.get_mut("items").into_iter().for_each(fit_to_toml);
+    for inner in ["items", "additionalProperties"] {
+        keywords.get_mut(inner).into_iter().for_each(fit_to_toml);
+    }
 }
 
 fn as_toml(value: &Value) -> String {
@@ -56,6 +70,7 @@ fn as_toml(value: &Value) -> String {
                 Vec::from_iter(fields.iter().map(|(key, value)| format!("{key} = {}", as_toml(value))));
             format!("{{ {} }}", fields.join(", "))
         }
+        Value::String(text) if text.contains('"') => format!("'{text}'"),
         other => other.to_string(),
     }
 }

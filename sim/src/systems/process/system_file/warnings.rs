@@ -2,11 +2,11 @@
 
 use super::Mistake;
 use super::conversion::closest;
-use super::declaration::templates;
+use super::declaration::fields_of;
 use super::document::Document;
 use super::shell_text::{NamedFile, named_files, needed_variables, words};
-use super::workloads::operation_named;
-use seaworthy_protocol::commands::{Commands, Guarantee};
+use seaworthy_protocol::commands::Commands;
+use seaworthy_protocol::requests::Task;
 use std::ops::Range;
 
 /// The variables that a host gives to each command, and those that a shell sets itself.
@@ -128,11 +128,10 @@ fn commands<'a>(document: &'a Document<'_>) -> Vec<Command<'a>> {
         let (span, given) = (document.value(path), given.to_owned());
         all.extend(script.map(|script| Command { span, script, given, required: Vec::new() }));
     };
-    for (key, script) in
-        [("start", &host.start), ("install", &host.install), ("leads", &host.leads), ("value", &host.value)]
-    {
+    for (key, script) in [("start", &host.start), ("install", &host.install), ("value", &host.value)] {
         add(&[key], script.as_ref(), &of_node);
     }
+    add(&["leads"], host.leads.as_ref().and_then(Task::command), &of_node);
     for (position, role) in host.roles.iter().enumerate() {
         add(&["roles", &position.to_string(), "start"], role.start.as_ref(), &of_node);
         add(&["roles", &position.to_string(), "install"], role.install.as_ref(), &of_node);
@@ -142,8 +141,8 @@ fn commands<'a>(document: &'a Document<'_>) -> Vec<Command<'a>> {
     }
     add(&["client"], host.client.as_ref(), "CLIENT");
     add(&["after_faults"], host.after_faults.as_ref(), "ID IP");
-    for (name, script) in &host.operator_commands {
-        add(&["operator_commands", name], Some(script), "ID IP");
+    for (name, task) in &host.operator_commands {
+        add(&["operator_commands", name], task.command(), "ID IP");
     }
     if let Some(members) = &host.members {
         for (step, script) in [
@@ -154,29 +153,14 @@ fn commands<'a>(document: &'a Document<'_>) -> Vec<Command<'a>> {
             add(&["members", step], script, "ID IP NODE_ID NODE_IP MEMBER_IDS MEMBER_IPS");
         }
     }
-    all.extend(host.operations.iter().map(|(name, script)| operation(document, name, script)));
+    all.extend(
+        host.operations.iter().filter_map(|(name, task)| Some(operation(document, name, task.command()?))),
+    );
     all
 }
 
 fn operation<'a>(document: &Document<'_>, name: &str, script: &'a str) -> Command<'a> {
-    let keys = &document.keys;
-    let row = operation_named(name).filter(|_| keys.host.guarantee != Some(Guarantee::Convergence));
-    let mut fields = Vec::from_iter(row.iter().flat_map(|row| row.fields).map(|field| field.to_uppercase()));
-    // The key of an append only spreads the entries, a client may know what it has taken, and `commands` may fix the key.
-    let is_required = |field: &&String| match (name, field.as_str()) {
-        (_, "WAIT_MS") | ("append", "KEY") | ("confirm", _) => false,
-        (_, "KEY") => keys.commands.is_none(),
-        _ => true,
-    };
-    let required = fields.iter().filter(is_required).cloned().collect();
-    if !keys.host.has_workloads {
-        for template in templates(keys).iter().filter(|template| template["type"] == name) {
-            let own = template.as_object().into_iter().flatten().filter(|(field, _)| *field != "type");
-            let own =
-                Vec::from_iter(own.map(|(field, _)| field.to_uppercase()).filter(|it| !fields.contains(it)));
-            fields.extend(own);
-        }
-    }
+    let (fields, required) = fields_of(&document.keys, name);
     let given = format!("{} ID IP CLIENT SEQUENCE", fields.join(" "));
     Command { span: document.value(&["operations", name]), script, given, required }
 }

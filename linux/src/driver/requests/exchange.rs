@@ -1,0 +1,262 @@
+//! One use of a request: its statements in turn, until its outcome is known.
+
+use super::link::{Link, Links};
+use super::meaning::{Expected, Meaning, Outcome};
+use super::script::{Script, Step, default_port};
+use super::wire::{Content, Failure, Redirect, Reply, ServerError};
+use super::{http, postgresql, redis};
+use crate::driver::shell::Shell;
+use crate::io::address_of;
+use crate::kernel::Kernel;
+use seaworthy_protocol::requests::{Connection, Statement, Template};
+use seaworthy_protocol::workloads::Access;
+use serde_json::Value;
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::rc::Rc;
+
+/// How often a request begins again: after a redirect, or as a read whose kept connection was stale.
+const RESTARTS_MAX: u32 = 5;
+
+/// What a request is sent for.
+pub(in crate::driver) struct Question {
+    pub(in crate::driver) node: u64,
+    pub(in crate::driver) expected: Expected,
+    pub(in crate::driver) only_reads: bool,
+    /// Besides those of the node and of the shell.
+    pub(in crate::driver) variables: BTreeMap<String, Value>,
+    pub(in crate::driver) accesses: Vec<Access>,
+}
+
+pub(in crate::driver) struct Exchange {
+    script: Rc<Script>,
+    question: Question,
+    steps: Vec<Step>,
+    address: SocketAddr,
+    /// That of the last redirect.
+    path: Option<String>,
+    restarts: u32,
+    /// `None` before the first statement, and after the end.
+    link: Option<Link>,
+    /// One for each step that has succeeded.
+    results: Vec<Content>,
+    /// Whether one of those steps may have changed data.
+    has_effect: bool,
+    /// The outcome of a failed transaction, during the rollback that saves its connection.
+    decided: Option<Outcome>,
+}
+
+impl Question {
+    pub(in crate::driver) fn new(node: u64, expected: Expected) -> Self {
+        let only_reads = expected == Expected::Leads;
+        Self { node, expected, only_reads, variables: BTreeMap::new(), accesses: Vec::new() }
+    }
+}
+
+impl Exchange {
+    pub(in crate::driver) fn new(script: &Rc<Script>, question: Question) -> Self {
+        Self {
+            steps: script
+                .steps(&question.accesses, question.variables.get("FROM").is_none_or(Value::is_null)),
+            address: (address_of(question.node), script.port).into(),
+            script: Rc::clone(script),
+            question,
+            path: None,
+            restarts: 0,
+            link: None,
+            results: Vec::new(),
+            has_effect: false,
+            decided: None,
+        }
+    }
+
+    /// `None` while it waits. If it `is_overdue`, it waits no longer.
+    pub(in crate::driver) fn advance(
+        &mut self,
+        kernel: &mut Kernel,
+        links: &mut Links,
+        shell: &Shell,
+        is_overdue: bool,
+    ) -> Option<Outcome> {
+        let outcome = loop {
+            match self.take_step(kernel, links, shell) {
+                Ok(None) => {}
+                Ok(Some(outcome)) => break outcome,
+                Err(Failure::Incomplete) if is_overdue => {
+                    break self.failed("no answer within `client_timeout`".into());
+                }
+                Err(Failure::Incomplete) => return None,
+                Err(Failure::Broken(_))
+                    if self.question.only_reads
+                        && self.restarts < RESTARTS_MAX
+                        && self.link.as_ref().is_some_and(|link| link.is_reused) =>
+                {
+                    self.restart(kernel, links)
+                }
+                Err(Failure::Broken(cause)) => break self.failed(cause),
+                Err(Failure::Mistake(mistake)) => break Outcome::Mistake(mistake),
+            }
+        };
+        self.end(kernel, links);
+        Some(self.decided.take().unwrap_or(outcome))
+    }
+
+    pub(in crate::driver) fn end(&mut self, kernel: &mut Kernel, links: &mut Links) {
+        if let Some(link) = self.link.take() {
+            links.give_back(kernel, link);
+        }
+    }
+
+    fn restart(&mut self, kernel: &mut Kernel, links: &mut Links) {
+        self.end(kernel, links);
+        self.results.clear();
+        self.decided = None;
+        self.restarts += 1;
+    }
+
+    fn failed(&self, cause: String) -> Outcome {
+        let is_unheard = !self.has_effect && !self.link.as_ref().is_some_and(Link::has_sent_statement);
+        if is_unheard { Outcome::Refused(cause) } else { Outcome::Unknown(cause) }
+    }
+
+    /// Takes the reply to the current statement, and enqueues the next one.
+    fn take_step(
+        &mut self,
+        kernel: &mut Kernel,
+        links: &mut Links,
+        shell: &Shell,
+    ) -> Result<Option<Outcome>, Failure> {
+        if let Some(link) = &mut self.link {
+            let Reply { content, is_in_transaction, .. } =
+                link.reply(kernel, &self.steps[self.results.len()].statement, &links.connection)?;
+            if self.decided.is_some() {
+                return Ok(self.decided.take());
+            }
+            match content {
+                Err(error) => return Ok(self.on_error(kernel, links, error)),
+                Ok(Content::Value(value))
+                    if let Some(error) = self.meaning(&links.connection).error_within(&value) =>
+                {
+                    return Ok(self.on_error(kernel, links, error));
+                }
+                Ok(content) => self.add_result(content),
+            }
+            self.has_effect |= !is_in_transaction;
+            if is_in_transaction && self.results.len() == self.steps.len() {
+                return Err(Failure::Mistake("its last statement leaves a transaction open".into()));
+            }
+        }
+        let Some(step) = self.steps.get(self.results.len()) else {
+            return Ok(Some(self.answer(&links.connection).map_or_else(Outcome::Unknown, Outcome::Answer)));
+        };
+        let bytes = self.encode(step, &links.connection, shell)?;
+        self.link
+            .get_or_insert_with(|| links.take(kernel, self.script.protocol, self.address))
+            .enqueue(bytes);
+        Ok(None)
+    }
+
+    fn add_result(&mut self, content: Content) {
+        if let Content::Executed(values) = &content {
+            let queued = self.results.iter_mut().filter(|result| matches!(result, Content::Queued));
+            queued.zip(values).for_each(|(result, value)| *result = Content::Value(value.clone()));
+        }
+        self.results.push(content);
+    }
+
+    /// `None` if the exchange goes on.
+    fn on_error(&mut self, kernel: &mut Kernel, links: &mut Links, error: ServerError) -> Option<Outcome> {
+        let outcome = match self.meaning(&links.connection).of_error(&error) {
+            Outcome::Refused(cause) => self.failed(cause),
+            Outcome::Unknown(cause) if error.redirect.is_some() && !self.question.only_reads => {
+                Outcome::Unknown(format!("{cause} (an update follows a redirect only if `refused` lists it)"))
+            }
+            other => other,
+        };
+        let may_repeat = self.question.only_reads || matches!(outcome, Outcome::Refused(_));
+        // The answer of another node does not say whether this one leads.
+        if let Some(redirect) =
+            error.redirect.filter(|_| may_repeat && self.question.expected != Expected::Leads)
+            && let Some(address) =
+                self.destination(kernel, &redirect).filter(|_| self.restarts < RESTARTS_MAX)
+        {
+            (self.address, self.path) = (address, redirect.path);
+            self.restart(kernel, links);
+            return None;
+        }
+        // Only PostgreSQL keeps such a connection. A new one would cost it a process.
+        let Some(link) = self.link.as_mut().filter(|link| link.is_in_transaction && !link.is_spent) else {
+            return Some(outcome);
+        };
+        link.enqueue(postgresql::encode("rollback", &[]));
+        self.decided = Some(outcome);
+        None
+    }
+
+    /// `None` unless it is a node.
+    fn destination(&self, kernel: &Kernel, redirect: &Redirect) -> Option<SocketAddr> {
+        let Some(authority) = &redirect.authority else { return Some(self.address) };
+        let (host, port) = match authority.split_once(':') {
+            Some((host, port)) => (host, port.parse().ok()?),
+            None => (authority.as_str(), default_port(self.script.protocol)),
+        };
+        let is_named = |node: &&u64| host == format!("n{node}") || host.parse() == Ok(address_of(**node));
+        Some((address_of(*kernel.machine.nodes.iter().find(is_named)?), port).into())
+    }
+
+    fn encode(&self, step: &Step, connection: &Connection, shell: &Shell) -> Result<Vec<u8>, Failure> {
+        let Question { node, variables, .. } = &self.question;
+        let values = &|name: &str| match (name, &step.access) {
+            ("KEY", Some(Access::Read { key } | Access::Append { key, .. })) => key.as_str().into(),
+            ("VALUE", Some(Access::Append { value, .. })) => value.as_str().into(),
+            _ => {
+                variables.get(name).cloned().unwrap_or_else(|| shell.variable(name, *node, variables).into())
+            }
+        };
+        Ok(match &*step.statement {
+            Statement::Http(request) => {
+                http::encode(request, values, connection, (self.address, self.path.as_deref()))?
+            }
+            Statement::Redis(words) => {
+                redis::encode(&Vec::from_iter(words.iter().map(|word| word.text(values))))
+            }
+            Statement::Sql { text, parameters } => {
+                let is_null = |it: &Template| it.only_variable().is_some_and(|name| values(name).is_null());
+                let parameters = parameters.iter().map(|it| (!is_null(it)).then(|| it.text(values)));
+                postgresql::encode(text, &Vec::from_iter(parameters))
+            }
+            Statement::Accesses => unreachable!("each access has its own steps"),
+        })
+    }
+
+    fn answer(&mut self, connection: &Connection) -> Result<Value, String> {
+        let (results, meaning) = (std::mem::take(&mut self.results), self.meaning(connection));
+        if self.script.request.read.is_some() {
+            let reads = self
+                .steps
+                .iter()
+                .zip(results)
+                .filter(|(step, _)| matches!(step.access, Some(Access::Read { .. })));
+            let list = |(_, result)| match result {
+                Content::Value(list) => meaning.of_reply(list),
+                _ => Err("its `read` has no result".into()),
+            };
+            return reads.map(list).collect();
+        }
+        let (mut last_value, mut last_count) = (None, None);
+        for result in results {
+            match result {
+                Content::Value(value) => last_value = Some(value),
+                Content::Executed(values) => last_value = Some(values.into()),
+                Content::Count(count) => last_count = Some(count.into()),
+                Content::Nothing | Content::Queued => {}
+            }
+        }
+        meaning.of_reply(last_value.or(last_count).unwrap_or_default())
+    }
+
+    fn meaning<'a>(&'a self, connection: &'a Connection) -> Meaning<'a> {
+        let Script { protocol, request, .. } = &*self.script;
+        Meaning { protocol: *protocol, request, connection, expected: self.question.expected }
+    }
+}

@@ -1,0 +1,166 @@
+//! HTTP/1.1 (RFC 9112).
+
+use super::wire::{Content, Failure, Parsed, Redirect, Reply, ServerError, take, take_line, text};
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use httparse::Status;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use seaworthy_protocol::requests::{Body, Connection, HttpRequest, Values};
+use std::net::SocketAddr;
+
+/// With the dot, because `..` is no data in a path.
+const ENCODED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'~');
+
+const HEADERS_MAX: usize = 100;
+
+/// `path` is that of a redirect.
+pub(super) fn encode(
+    request: &HttpRequest,
+    values: Values<'_>,
+    connection: &Connection,
+    (address, path): (SocketAddr, Option<&str>),
+) -> Result<Vec<u8>, Failure> {
+    let percent_encoded = |text: String| utf8_percent_encode(&text, ENCODED).to_string();
+    let (content_type, body) = match &request.body {
+        None => (None, String::new()),
+        Some((Body::Text, body)) => (Some("text/plain"), body.text(values)),
+        Some((Body::Json, body)) => (Some("application/json"), body.json(values)),
+        Some((Body::Form, body)) => {
+            (Some("application/x-www-form-urlencoded"), body.escaped(values, percent_encoded))
+        }
+    };
+    let has_length = request.body.is_some() || !["GET", "HEAD"].contains(&request.method.as_str());
+    let user = connection.user.as_deref().unwrap_or_default();
+    let basic = |password| format!("Basic {}", STANDARD.encode(format!("{user}:{password}")));
+    let defaults = [
+        ("Host", Some(address.to_string())),
+        ("Authorization", connection.password.as_ref().map(basic)),
+        ("Content-Type", content_type.map(str::to_owned)),
+        ("Content-Length", has_length.then(|| body.len().to_string())),
+    ];
+    let is_given = |name: &str| request.headers.iter().any(|(given, _)| given.eq_ignore_ascii_case(name));
+    let defaults =
+        defaults.into_iter().filter_map(|(name, value)| Some((name, value.filter(|_| !is_given(name))?)));
+    let given = request.headers.iter().map(|(name, value)| (name.as_str(), value.text(values)));
+
+    let path = path.map_or_else(|| request.path.escaped(values, percent_encoded), str::to_owned);
+    let mut head = format!("{} {path} HTTP/1.1\r\n", request.method);
+    for (name, value) in defaults.chain(given) {
+        if value.contains(['\r', '\n', '\0']) {
+            return Err(Failure::Mistake(format!(
+                "the header {name} cannot hold a line break or a null character"
+            )));
+        }
+        head.extend([name, ": ", &value, "\r\n"]);
+    }
+    Ok((head + "\r\n" + &body).into_bytes())
+}
+
+/// `has_ended` says that the server has closed the connection in order, which ends a body without a length.
+pub(super) fn parse(bytes: &[u8], request: &HttpRequest, has_ended: bool) -> Parsed {
+    let mut rest = bytes;
+    let head = loop {
+        let head = Head::take(&mut rest)?;
+        if 200 <= head.status {
+            break head;
+        }
+    };
+    let body = if request.method == "HEAD" || matches!(head.status, 204 | 304) {
+        None
+    } else if head.lists("transfer-encoding", "chunked") {
+        Some(text(&take_chunks(&mut rest)?))
+    } else if let Some(length) = head.get("content-length") {
+        Some(text(take(&mut rest, length.parse().map_err(|_| Failure::not_in("HTTP", bytes))?)?))
+    } else if has_ended {
+        Some(text(std::mem::take(&mut rest)))
+    } else {
+        return Err(Failure::Incomplete);
+    };
+    if let Some(encoding) = head.get("content-encoding").filter(|name| !name.eq_ignore_ascii_case("identity"))
+    {
+        return Err(Failure::Mistake(format!(
+            "the reply has the encoding {encoding}, which requests do not support"
+        )));
+    }
+    let body = body.map(|body| body.trim_end_matches(['\r', '\n']).to_owned());
+    let content = if head.status < 300 {
+        Ok(Content::Value(body.into()))
+    } else {
+        // 303 points to the result of a request, and not to a place for the same request.
+        let repeats =
+            matches!(head.status, 301 | 302 | 307 | 308) || head.status == 303 && request.method == "GET";
+        let redirect = head.get("location").filter(|_| repeats).map(redirect).transpose()?.flatten();
+        Err(ServerError { code: head.status.to_string(), message: body.unwrap_or_default(), redirect })
+    };
+    let asks_to_close = request.headers.iter().any(|(name, value)| {
+        name.eq_ignore_ascii_case("connection")
+            && value.literal().is_some_and(|it| it.eq_ignore_ascii_case("close"))
+    });
+    let is_last = asks_to_close
+        || head.lists("connection", "close")
+        || head.minor_version == 0 && !head.lists("connection", "keep-alive");
+    Ok((Reply { content, is_in_transaction: false, is_last }, bytes.len() - rest.len()))
+}
+
+struct Head<'a> {
+    status: u16,
+    minor_version: u8,
+    headers: Vec<httparse::Header<'a>>,
+}
+
+impl<'a> Head<'a> {
+    fn take(rest: &mut &'a [u8]) -> Result<Self, Failure> {
+        let mut headers = [httparse::EMPTY_HEADER; HEADERS_MAX];
+        let mut response = httparse::Response::new(&mut headers);
+        match (response.parse(rest), response.code, response.version) {
+            (Ok(Status::Complete(length)), Some(status), Some(minor_version)) => {
+                *rest = &rest[length..];
+                Ok(Self { status, minor_version, headers: response.headers.to_vec() })
+            }
+            (Ok(_), ..) => Err(Failure::Incomplete),
+            (Err(_), ..) => Err(Failure::not_in("HTTP/1", rest)),
+        }
+    }
+
+    fn get(&self, name: &str) -> Option<&'a str> {
+        let header = self.headers.iter().find(|header| header.name.eq_ignore_ascii_case(name))?;
+        str::from_utf8(header.value).ok()
+    }
+
+    fn lists(&self, name: &str, word: &str) -> bool {
+        self.get(name).is_some_and(|list| list.split(',').any(|item| item.trim().eq_ignore_ascii_case(word)))
+    }
+}
+
+fn take_chunks(rest: &mut &[u8]) -> Result<Vec<u8>, Failure> {
+    let mut chunks = Vec::new();
+    loop {
+        let status = httparse::parse_chunk_size(rest).map_err(|_| Failure::not_in("chunks", rest))?;
+        let Status::Complete((start, length)) = status else { return Err(Failure::Incomplete) };
+        *rest = &rest[start..];
+        if length == 0 {
+            while !take_line(rest)?.is_empty() {}
+            return Ok(chunks.concat());
+        }
+        chunks.push(take(rest, length as usize)?);
+        if take(rest, 2)? != b"\r\n" {
+            return Err(Failure::Broken("a chunk is longer than it says".into()));
+        }
+    }
+}
+
+/// `None` for a relative path.
+fn redirect(location: &str) -> Result<Option<Redirect>, Failure> {
+    if location.starts_with("https:") {
+        return Err(Failure::Mistake(format!(
+            "it is redirected to {location}, and requests do not support TLS"
+        )));
+    }
+    let Some(rest) = location.strip_prefix("http:").unwrap_or(location).strip_prefix("//") else {
+        return Ok(location
+            .starts_with('/')
+            .then(|| Redirect { authority: None, path: Some(location.into()) }));
+    };
+    let (authority, path) = rest.split_once('/').unwrap_or((rest, ""));
+    Ok(Some(Redirect { authority: Some(authority.into()), path: Some(format!("/{path}")) }))
+}

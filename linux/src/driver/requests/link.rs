@@ -1,0 +1,165 @@
+//! A connection to a server with its login, and the connections that a host keeps.
+
+use super::wire::{Failure, Parsed, Reply, ServerError};
+use super::{http, postgresql, redis};
+use crate::io::DriverStream;
+use crate::kernel::Kernel;
+use seaworthy_protocol::requests::{Connection, Protocol, Statement};
+use std::collections::{BTreeMap, VecDeque};
+use std::net::SocketAddr;
+
+/// The longest value has 8 MiB.
+const REPLY_MAX: usize = 64 << 20;
+
+pub(in crate::driver) struct Links {
+    pub(super) connection: Connection,
+    idle: BTreeMap<(Protocol, SocketAddr), Link>,
+}
+
+pub(super) struct Link {
+    protocol: Protocol,
+    pub(super) address: SocketAddr,
+    stream: DriverStream,
+    /// Those without a reply. The last one is the statement, and all others belong to the login.
+    messages: VecDeque<Vec<u8>>,
+    /// The bytes of the first message that are sent.
+    sent: usize,
+    received: Vec<u8>,
+    /// Whether it has served an earlier request, so that the server may have forgotten it.
+    pub(super) is_reused: bool,
+    pub(super) is_in_transaction: bool,
+    /// Whether it takes no further statement.
+    pub(super) is_spent: bool,
+}
+
+impl Links {
+    pub(in crate::driver) fn new(connection: &Connection) -> Self {
+        Self { connection: connection.clone(), idle: BTreeMap::new() }
+    }
+
+    /// Closes each idle connection that its server has ended, or on which it has sent something unasked. A server that
+    /// stops may wait for that.
+    pub(in crate::driver) fn close_stale(&mut self, kernel: &mut Kernel) {
+        self.idle.retain(|_, link| {
+            link.stream.receive(kernel, &mut link.received);
+            let is_usable = link.is_usable();
+            if !is_usable {
+                link.stream.close(kernel);
+            }
+            is_usable
+        });
+    }
+
+    pub(in crate::driver) fn close_all(&mut self, kernel: &mut Kernel) {
+        std::mem::take(&mut self.idle).values().for_each(|link| link.stream.close(kernel));
+    }
+
+    pub(super) fn take(&mut self, kernel: &mut Kernel, protocol: Protocol, address: SocketAddr) -> Link {
+        self.close_stale(kernel);
+        self.idle.remove(&(protocol, address)).unwrap_or_else(|| Link {
+            protocol,
+            address,
+            stream: DriverStream::connect(kernel, address),
+            messages: match protocol {
+                Protocol::Http => VecDeque::new(),
+                Protocol::Redis => redis::login(&self.connection).into(),
+                Protocol::Postgresql => [postgresql::startup(&self.connection)].into(),
+            },
+            sent: 0,
+            received: Vec::new(),
+            is_reused: false,
+            is_in_transaction: false,
+            is_spent: false,
+        })
+    }
+
+    pub(super) fn give_back(&mut self, kernel: &mut Kernel, link: Link) {
+        let unneeded = match link.is_usable() {
+            true => self.idle.insert((link.protocol, link.address), Link { is_reused: true, ..link }),
+            false => Some(link),
+        };
+        unneeded.inspect(|link| link.stream.close(kernel));
+    }
+}
+
+impl Link {
+    pub(super) fn enqueue(&mut self, statement: Vec<u8>) {
+        self.messages.push_back(statement);
+    }
+
+    /// Whether the server may have heard of a statement that has no reply.
+    pub(super) fn has_sent_statement(&self) -> bool {
+        self.messages.len() == 1 && 0 < self.sent
+    }
+
+    /// Sends what it can, and returns the reply to the statement that is enqueued.
+    pub(super) fn reply(
+        &mut self,
+        kernel: &mut Kernel,
+        statement: &Statement,
+        connection: &Connection,
+    ) -> Result<Reply, Failure> {
+        while 1 < self.messages.len() {
+            match self.next_reply(kernel, None) {
+                _ if self.received == postgresql::ASKS_FOR_PASSWORD => {
+                    (self.messages[0], self.sent) = (postgresql::password(connection)?, 0);
+                    self.received.clear();
+                }
+                Ok(Reply { content: Err(ServerError { code, message, .. }), .. }) => {
+                    return Err(Failure::Broken(format!("the login is rejected: {code} {message}")));
+                }
+                other => drop(other?),
+            }
+        }
+        self.next_reply(kernel, Some(statement))
+    }
+
+    fn next_reply(&mut self, kernel: &mut Kernel, statement: Option<&Statement>) -> Result<Reply, Failure> {
+        self.stream.receive(kernel, &mut self.received);
+        if self.sent == 0 && !self.received.is_empty() {
+            let start = self.received[..self.received.len().min(200)].escape_ascii();
+            return Err(Failure::Broken(format!("the server has sent this unasked: {start}")));
+        }
+        self.sent += self.stream.send(kernel, &self.messages[0][self.sent..]);
+        let (reply, length) =
+            self.parse(statement).map_err(|failure| match (failure, self.stream.end()) {
+                (Failure::Incomplete, Some(Ok(()))) => {
+                    Failure::Broken("the server has closed the connection".into())
+                }
+                (Failure::Incomplete, Some(Err(error))) => {
+                    Failure::Broken(format!("{} at {}", error.kind(), self.address))
+                }
+                (Failure::Incomplete, None) if REPLY_MAX < self.received.len() => {
+                    Failure::Broken("the reply is longer than 64 MiB".into())
+                }
+                (failure, _) => failure,
+            })?;
+        self.received.drain(..length);
+        // A server may reject a statement before it has read all of it.
+        self.is_spent |= reply.is_last || self.sent < self.messages[0].len();
+        self.messages.pop_front();
+        (self.sent, self.is_in_transaction) = (0, reply.is_in_transaction);
+        Ok(reply)
+    }
+
+    fn parse(&self, statement: Option<&Statement>) -> Parsed {
+        let bytes = &self.received;
+        match statement {
+            _ if bytes.is_empty() => Err(Failure::Incomplete),
+            Some(Statement::Http(request)) => http::parse(bytes, request, self.stream.end() == Some(Ok(()))),
+            Some(Statement::Redis(words)) => {
+                redis::parse(bytes, words[0].literal().unwrap_or_default(), self.is_in_transaction)
+            }
+            _ if self.protocol == Protocol::Redis => redis::parse(bytes, "", false),
+            _ => postgresql::parse(bytes),
+        }
+    }
+
+    fn is_usable(&self) -> bool {
+        self.messages.is_empty()
+            && self.received.is_empty()
+            && !self.is_in_transaction
+            && !self.is_spent
+            && self.stream.end().is_none()
+    }
+}

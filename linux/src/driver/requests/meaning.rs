@@ -1,0 +1,142 @@
+//! What a reply means, by the keys of its request.
+
+use super::wire::ServerError;
+use crate::driver::assertions::truth;
+use crate::driver::forbidden_lines::matches;
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use seaworthy_protocol::requests::{Connection, Encoding, ErrorPattern, Protocol, Request, as_text};
+use serde_json::Value;
+
+/// The kind of answer that a request is sent for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(in crate::driver) enum Expected {
+    /// Only the success counts.
+    Done,
+    /// The same, and a missing key is a success too.
+    Deleted,
+    Value,
+    OptionalValue,
+    Swapped,
+    Leads,
+}
+
+/// How a request has ended. Each text is the cause.
+pub(in crate::driver) enum Outcome {
+    Answer(Value),
+    Refused(String),
+    Unknown(String),
+    /// The system file must change.
+    Mistake(String),
+}
+
+pub(super) struct Meaning<'a> {
+    pub(super) protocol: Protocol,
+    pub(super) request: &'a Request,
+    pub(super) connection: &'a Connection,
+    pub(super) expected: Expected,
+}
+
+impl Meaning<'_> {
+    /// The error that a successful reply has at the place `error`.
+    pub(super) fn error_within(&self, reply: &Value) -> Option<ServerError> {
+        let pointer = self.request.error.as_ref().or(self.connection.error.as_ref())?;
+        let error = part(reply.clone(), pointer).ok()?;
+        let is_empty = ["null", "false", "0", "\"\"", "[]", "{}"].contains(&error.to_string().as_str());
+        let code = if error.is_number() { error.to_string() } else { "error".into() };
+        (!is_empty).then(|| ServerError { code, message: as_text(error), redirect: None })
+    }
+
+    /// `Refused` holds only for the statement that has failed.
+    pub(super) fn of_error(&self, error: &ServerError) -> Outcome {
+        let is_in = |patterns: &[ErrorPattern]| patterns.iter().any(|pattern| self.fits(pattern, error));
+        let is_missing = self.request.missing.as_deref().map_or(error.code == "404", is_in);
+        let cause = format!("{} {}", error.code, shortened(&error.message));
+        match self.expected {
+            _ if is_in(&self.request.refused) => Outcome::Refused(cause),
+            Expected::Swapped if is_in(&self.request.mismatch) => Outcome::Answer(false.into()),
+            _ if is_in(&self.connection.refused) => Outcome::Refused(cause),
+            Expected::OptionalValue | Expected::Deleted if is_missing => Outcome::Answer(Value::Null),
+            _ => Outcome::Unknown(cause),
+        }
+    }
+
+    /// A code is never searched in the message, which may quote a value.
+    fn fits(&self, pattern: &ErrorPattern, ServerError { code, message, .. }: &ServerError) -> bool {
+        let is_of_code =
+            |byte: u8| byte.is_ascii_digit() || self.protocol != Protocol::Http && byte.is_ascii_uppercase();
+        match pattern {
+            ErrorPattern::Number(number) => number.to_string() == *code,
+            ErrorPattern::Text(text) if text.bytes().all(is_of_code) => text == code,
+            ErrorPattern::Text(text) => {
+                let start = if text.starts_with(|first: char| first.is_ascii_digit()) { "" } else { "*" };
+                matches(&format!("{start}{text}*"), format!("{code} {message}").as_bytes())
+            }
+        }
+    }
+
+    /// The answer in a successful reply. An error leaves the outcome unknown.
+    pub(super) fn of_reply(&self, reply: Value) -> Result<Value, String> {
+        let Request { answer: pointer, decode, equals, mismatch, .. } = self.request;
+        let answer = match pointer {
+            Some(pointer) => part(reply, pointer)?,
+            None => reply,
+        };
+        let answer = match decode {
+            Some(Encoding::Base64) => decoded(answer)?,
+            None => answer,
+        };
+        if matches!(self.expected, Expected::Value | Expected::OptionalValue) {
+            return Ok(answer);
+        }
+        let text = as_text(answer.clone());
+        let is_told_by_status = pointer.is_none()
+            && (!mismatch.is_empty() || self.protocol == Protocol::Http && self.expected == Expected::Leads);
+        let is_true = match (equals, truth(&text)) {
+            (Some(right), _) => Some(*right == text),
+            (_, Some(truth)) => Some(truth),
+            _ if is_told_by_status && self.protocol == Protocol::Http => Some(true),
+            // A status without a body does not say that a comparison has failed.
+            _ if answer.is_null() => (pointer.is_some() || self.protocol != Protocol::Http).then_some(false),
+            _ => (is_told_by_status || text == "OK" && self.protocol == Protocol::Redis).then_some(true),
+        };
+        let wrong = || format!("its answer is {}", shortened(&answer.to_string()));
+        match self.expected {
+            Expected::Swapped | Expected::Leads => is_true.map(Value::Bool).ok_or_else(|| {
+                format!(
+                    "{}, which is neither true nor false; see the keys `answer`, `equals` and `mismatch`",
+                    wrong()
+                )
+            }),
+            _ if (equals.is_some() || pointer.is_some()) && is_true == Some(false) => Err(wrong()),
+            _ => Ok(answer),
+        }
+    }
+}
+
+/// A text is read as JSON. Null if it has nothing at that place.
+fn part(reply: Value, pointer: &str) -> Result<Value, String> {
+    let mut whole = match reply {
+        Value::String(text) => {
+            serde_json::from_str(&text).map_err(|_| format!("the reply is not JSON: {}", shortened(&text)))?
+        }
+        other => other,
+    };
+    Ok(whole.pointer_mut(pointer).map(Value::take).unwrap_or_default())
+}
+
+fn decoded(answer: Value) -> Result<Value, String> {
+    match answer {
+        Value::String(text) => match STANDARD.decode(&text) {
+            Ok(bytes) => Ok(String::from_utf8_lossy(&bytes).into()),
+            Err(_) => Err(format!("its answer is not Base64: {}", shortened(&text))),
+        },
+        Value::Array(items) => items.into_iter().map(decoded).collect(),
+        other => Ok(other),
+    }
+}
+
+/// For one line of the log.
+fn shortened(text: &str) -> String {
+    text[..text.floor_char_boundary(300)].replace(['\r', '\n'], " ")
+}

@@ -1,0 +1,96 @@
+//! A request of the system file, parsed once for all its uses.
+
+use seaworthy_protocol::requests::{Connection, Protocol, Request, Statement, Task};
+use seaworthy_protocol::workloads::Access;
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+const CHECKED: &str = "the simulator has checked each request";
+
+/// A [`Task`] that is ready for use.
+pub(in crate::driver) enum Action {
+    Command(String),
+    Request(Rc<Script>),
+}
+
+pub(in crate::driver) struct Script {
+    pub(in crate::driver) request: Request,
+    pub(super) protocol: Protocol,
+    pub(super) port: u16,
+    statements: Vec<Rc<Statement>>,
+    if_missing: Option<Vec<Rc<Statement>>>,
+    read: Vec<Rc<Statement>>,
+    append: Vec<Rc<Statement>>,
+}
+
+/// A statement to send, with the access of a transaction that it performs.
+pub(super) struct Step {
+    pub(super) statement: Rc<Statement>,
+    pub(super) access: Option<Access>,
+}
+
+impl Action {
+    pub(in crate::driver) fn new(task: &Task, connection: &Connection) -> Self {
+        match task {
+            Task::Command(script) => Self::Command(script.clone()),
+            Task::Request(request) => Self::Request(Rc::new(Script::new(request, connection))),
+        }
+    }
+
+    pub(in crate::driver) fn by_name(
+        tasks: &BTreeMap<String, Task>,
+        connection: &Connection,
+    ) -> BTreeMap<String, Self> {
+        tasks.iter().map(|(name, task)| (name.clone(), Self::new(task, connection))).collect()
+    }
+}
+
+impl Script {
+    fn new(request: &Request, connection: &Connection) -> Self {
+        let (protocol, _) = request.message.texts().next().expect(CHECKED);
+        let shared = |statements: Vec<Statement>| Vec::from_iter(statements.into_iter().map(Rc::new));
+        let [read, append] = [&request.read, &request.append].map(|text| {
+            text.as_ref().map_or_else(Vec::new, |text| shared(protocol.statements(text).expect(CHECKED)))
+        });
+        Self {
+            request: request.clone(),
+            protocol,
+            port: request.port.or(connection.port).unwrap_or(default_port(protocol)),
+            statements: shared(request.message.statements(connection).expect(CHECKED)),
+            if_missing: request
+                .if_missing
+                .as_ref()
+                .map(|it| shared(it.statements(connection).expect(CHECKED))),
+            read,
+            append,
+        }
+    }
+
+    pub(super) fn steps(&self, accesses: &[Access], expects_no_value: bool) -> Vec<Step> {
+        let step = |statement, access: Option<&Access>| Step {
+            statement: Rc::clone(statement),
+            access: access.cloned(),
+        };
+        let mut steps = Vec::new();
+        for statement in self.if_missing.as_ref().filter(|_| expects_no_value).unwrap_or(&self.statements) {
+            if !matches!(**statement, Statement::Accesses) {
+                steps.push(step(statement, None));
+                continue;
+            }
+            for access in accesses {
+                let statements =
+                    if matches!(access, Access::Read { .. }) { &self.read } else { &self.append };
+                steps.extend(statements.iter().map(|statement| step(statement, Some(access))));
+            }
+        }
+        steps
+    }
+}
+
+pub(super) fn default_port(protocol: Protocol) -> u16 {
+    match protocol {
+        Protocol::Http => 80,
+        Protocol::Redis => 6379,
+        Protocol::Postgresql => 5432,
+    }
+}

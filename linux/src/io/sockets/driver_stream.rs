@@ -1,0 +1,56 @@
+//! A TCP connection of the driver. It belongs to no process, and never blocks.
+
+use super::address::Family;
+use super::inbox::Envelope;
+use super::socket::{Kind, Socket, State};
+use crate::kernel::Kernel;
+use crate::outcome::Errno;
+use seaworthy_protocol::host::Call;
+use std::net::SocketAddr;
+use std::rc::Rc;
+
+/// It keeps its port until [`DriverStream::close`].
+pub(crate) struct DriverStream(Rc<Socket>);
+
+impl DriverStream {
+    pub(crate) fn connect(kernel: &mut Kernel, to: SocketAddr) -> Self {
+        let socket = Socket::new(kernel, Family::Ipv4, Kind::Stream);
+        if socket.begin_connecting(kernel, to).is_err() {
+            socket.fail(kernel, Errno::HOSTUNREACH);
+        }
+        Self(socket)
+    }
+
+    /// Returns how many of the bytes it has sent.
+    pub(crate) fn send(&self, kernel: &mut Kernel, bytes: &[u8]) -> usize {
+        let socket = &self.0;
+        let count = bytes.len().min(socket.room(kernel));
+        if count == 0 || socket.state.get() != State::Connected || self.end().is_some() {
+            return 0;
+        }
+        let data = bytes[..count].to_vec();
+        if let Some(stream) = socket.stream() {
+            socket.unconfirmed.update(|unconfirmed| unconfirmed + count);
+            kernel.output.call(&Call::Send { stream, data });
+        } else if let Some(peer) = socket.local_peer() {
+            peer.deliver(kernel, data, Envelope::default());
+        }
+        count
+    }
+
+    /// Appends all that has arrived.
+    pub(crate) fn receive(&self, kernel: &mut Kernel, bytes: &mut Vec<u8>) {
+        let inbox = self.0.inbox.take();
+        self.0.confirm(kernel, inbox.unread(), inbox.unread());
+        inbox.append_to(bytes);
+    }
+
+    /// `None` while more can arrive, and `Ok` if the peer has ended it in order.
+    pub(crate) fn end(&self) -> Option<Result<(), Errno>> {
+        if self.0.peer_has_ended.get() { Some(Ok(())) } else { self.0.error.get().map(Err) }
+    }
+
+    pub(crate) fn close(&self, kernel: &mut Kernel) {
+        self.0.end(kernel, false);
+    }
+}

@@ -1,0 +1,260 @@
+//! Divides the text of a request into statements, and these into their fixed parts and their data.
+
+use super::keys::{Connection, Message};
+use super::template::Template;
+
+/// The language of a request.
+#[allow(missing_docs)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Protocol {
+    Http,
+    Redis,
+    Postgresql,
+}
+
+/// A part of a request that gets one reply.
+#[allow(missing_docs)]
+#[derive(Debug)]
+pub enum Statement {
+    Http(HttpRequest),
+    /// The name of a command, and its arguments.
+    Redis(Vec<Template>),
+    /// The text has `$1` in place of the first parameter.
+    Sql {
+        text: String,
+        parameters: Vec<Template>,
+    },
+    /// `$ACCESSES` alone, which stands for the statements of the reads and appends of a transaction.
+    Accesses,
+}
+
+/// A request in HTTP, with the headers of the connection.
+#[allow(missing_docs)]
+#[derive(Debug)]
+pub struct HttpRequest {
+    pub method: String,
+    pub path: Template,
+    pub headers: Vec<(String, Template)>,
+    pub body: Option<(Body, Template)>,
+}
+
+/// The format of a body.
+#[allow(missing_docs)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Body {
+    Text,
+    Json,
+    Form,
+}
+
+/// Why a message cannot be parsed.
+#[derive(Debug)]
+pub struct SyntaxError {
+    /// The key with the mistake.
+    pub key: &'static str,
+    /// What is wrong.
+    pub message: String,
+}
+
+impl Message {
+    /// Each protocol that it names, with its text. A valid message has one.
+    pub fn texts(&self) -> impl Iterator<Item = (Protocol, &str)> {
+        [
+            (Protocol::Http, &self.http),
+            (Protocol::Redis, &self.redis),
+            (Protocol::Postgresql, &self.postgresql),
+        ]
+        .into_iter()
+        .filter_map(|(protocol, text)| Some((protocol, text.as_deref()?)))
+    }
+
+    /// The same for its bodies. A valid message has at most one.
+    pub fn bodies(&self) -> impl Iterator<Item = (Body, &str)> {
+        [(Body::Text, &self.body), (Body::Json, &self.json), (Body::Form, &self.form)]
+            .into_iter()
+            .filter_map(|(body, text)| Some((body, text.as_deref()?)))
+    }
+
+    /// Parses its first text, with its first body and all headers.
+    pub fn statements(&self, connection: &Connection) -> Result<Vec<Statement>, SyntaxError> {
+        let at = |key| move |message| SyntaxError { key, message };
+        let Some((protocol, text)) = self.texts().next() else { return Ok(Vec::new()) };
+        let mut statements = protocol.statements(text).map_err(at(protocol.key()))?;
+        if let [Statement::Http(request)] = &mut statements[..] {
+            for (name, value) in connection.headers.iter().chain(&self.headers) {
+                request.headers.retain(|(earlier, _)| !earlier.eq_ignore_ascii_case(name));
+                request.headers.push((name.clone(), Template::parse(value).map_err(at("headers"))?));
+            }
+            if let Some((body, text)) = self.bodies().next() {
+                request.body = Some((body, Template::parse(text).map_err(at(body.key()))?));
+            }
+        }
+        Ok(statements)
+    }
+}
+
+impl Protocol {
+    /// Its key in a request.
+    pub fn key(self) -> &'static str {
+        match self {
+            Self::Http => "http",
+            Self::Redis => "redis",
+            Self::Postgresql => "postgresql",
+        }
+    }
+
+    /// At least one statement.
+    pub fn statements(self, text: &str) -> Result<Vec<Statement>, String> {
+        let (mut rest, mut statements) = (text.trim(), Vec::new());
+        while !rest.is_empty() {
+            statements.extend(match self {
+                Self::Http => Some(http(std::mem::take(&mut rest))?),
+                Self::Redis => redis(&mut rest)?,
+                Self::Postgresql => sql(&mut rest)?,
+            });
+            rest = rest.strip_prefix(';').unwrap_or(rest).trim_start();
+        }
+        if statements.is_empty() { Err("this request has no statement".into()) } else { Ok(statements) }
+    }
+}
+
+impl Body {
+    /// Its key in a request.
+    pub fn key(self) -> &'static str {
+        match self {
+            Self::Text => "body",
+            Self::Json => "json",
+            Self::Form => "form",
+        }
+    }
+}
+
+fn http(text: &str) -> Result<Statement, String> {
+    let (method, path) =
+        text.split_once(' ').map_or(("", text), |(method, path)| (method, path.trim_start()));
+    let mistake = if path.starts_with("https:") {
+        "requests do not support TLS, so this needs a command or a `client`"
+    } else if method.is_empty() || !method.bytes().all(|byte| byte.is_ascii_uppercase()) {
+        "this request does not begin with a method in capitals and a path"
+    } else if !path.starts_with('/') {
+        "the path must begin with `/`: Seaworthy chooses the node, and `connection.port` is its port"
+    } else if !path.bytes().all(|byte| byte.is_ascii_graphic()) {
+        "the path has a character that must be percent-encoded, such as `%20` for a space"
+    } else {
+        let path = Template::parse(path)?;
+        return Ok(Statement::Http(HttpRequest {
+            method: method.into(),
+            path,
+            headers: Vec::new(),
+            body: None,
+        }));
+    };
+    Err(mistake.into())
+}
+
+/// Takes the words up to a semicolon or a line break. Quotes of either kind keep these, and spaces, within a word.
+fn redis(rest: &mut &str) -> Result<Option<Statement>, String> {
+    let (mut words, mut word, mut quote) = (Vec::new(), None::<Template>, None);
+    while let Some(next) = rest.chars().next() {
+        match (quote, next) {
+            (None, ';' | '\n') => break,
+            (None, ' ' | '\t' | '\r') => words.extend(word.take()),
+            (None, '"' | '\'') => (quote, word) = (Some(next), Some(word.unwrap_or_default())),
+            _ if quote == Some(next) => quote = None,
+            _ => {
+                let escaped =
+                    rest.strip_prefix('\\').filter(|it| quote.is_some_and(|quote| it.starts_with(quote)));
+                *rest = word.get_or_insert_default().take(escaped.unwrap_or(rest))?;
+                continue;
+            }
+        }
+        *rest = &rest[1..];
+    }
+    if let Some(quote) = quote {
+        return Err(format!("a {quote} is not closed"));
+    }
+    words.extend(word);
+    Ok(if are_accesses(&words) {
+        Some(Statement::Accesses)
+    } else {
+        (!words.is_empty()).then_some(Statement::Redis(words))
+    })
+}
+
+/// Takes the text up to a semicolon. Each variable becomes a parameter, and so does each string that has variables.
+fn sql(rest: &mut &str) -> Result<Option<Statement>, String> {
+    let (mut text, mut parameters) = (String::new(), Vec::new());
+    while !rest.is_empty() && !rest.starts_with(';') {
+        let mut piece = Template::default();
+        if let Some((_, end)) = [("--", "\n"), ("/*", "*/")].iter().find(|(start, _)| rest.starts_with(start))
+        {
+            *rest = rest.split_once(end).map_or("", |(_, rest)| rest);
+            text.push(' ');
+            continue;
+        } else if let Some(quote) = opening_quote(rest) {
+            let is_extended = quote == "'"
+                && text
+                    .rsplit(|it: char| !it.is_alphanumeric())
+                    .next()
+                    .is_some_and(|it| it.eq_ignore_ascii_case("e"));
+            let content = quoted(rest, quote, is_extended)?;
+            if let Some(literal) = Template::parse(content)?.literal() {
+                text.extend([quote, literal, quote]);
+                continue;
+            } else if quote != "'" || is_extended {
+                return Err(format!(
+                    "a variable is a parameter, so it cannot stand within {quote}{content}{quote}"
+                ));
+            }
+            piece = Template::parse(&content.replace("''", "'"))?;
+        } else if rest.strip_prefix('$').is_some_and(|it| it.starts_with(|next: char| next.is_ascii_digit()))
+        {
+            return Err("a parameter has a name, and no number".into());
+        } else {
+            *rest = piece.take(rest)?;
+        }
+        if let Some(literal) = piece.literal() {
+            text += literal;
+        } else if text.ends_with(|last: char| last.is_alphanumeric() || last == '_') {
+            return Err("a variable is a parameter, so it cannot be a part of a name".into());
+        } else {
+            parameters.push(piece);
+            text += &format!("${} ", parameters.len());
+        }
+    }
+    Ok(match text.trim() {
+        "" => None,
+        "$1" if are_accesses(&parameters) => Some(Statement::Accesses),
+        text => Some(Statement::Sql { text: text.into(), parameters }),
+    })
+}
+
+/// `'`, `"`, `$$` or `$tag$`.
+fn opening_quote(text: &str) -> Option<&str> {
+    let Some(tagged) = text.strip_prefix('$') else {
+        return text.starts_with(['\'', '"']).then(|| &text[..1]);
+    };
+    let rest =
+        tagged.trim_start_matches(|next: char| next.is_ascii_lowercase() || next == '_').strip_prefix('$')?;
+    Some(&text[..text.len() - rest.len()])
+}
+
+/// Takes a text with its quotes, and returns it without them. In an extended string, a backslash escapes a quote too.
+fn quoted<'a>(rest: &mut &'a str, quote: &str, is_extended: bool) -> Result<&'a str, String> {
+    let (content, mut length) = (&rest[quote.len()..], 0);
+    loop {
+        length += match &content.as_bytes()[length..] {
+            [] => return Err(format!("a {quote} is not closed")),
+            [b'\'', b'\'', ..] if quote == "'" => 2,
+            [b'\\', _, ..] if is_extended => 2,
+            next if next.starts_with(quote.as_bytes()) => break,
+            _ => 1,
+        };
+    }
+    *rest = &content[length + quote.len()..];
+    Ok(&content[..length])
+}
+
+fn are_accesses(templates: &[Template]) -> bool {
+    matches!(templates, [only] if only.only_variable() == Some("ACCESSES"))
+}

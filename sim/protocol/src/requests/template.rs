@@ -1,0 +1,144 @@
+//! A text with variables: `$NAME`, `${NAME}` and `$base64(TEXT)`. `${$}` is a dollar sign, and so is one that begins none of these.
+
+use crate::workloads::values::to_json;
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use serde_json::Value;
+
+const BASE64: &str = "$base64(";
+
+/// The value of each variable by its name; null if it has none.
+pub type Values<'a> = &'a dyn Fn(&str) -> Value;
+
+/// A parsed text. The value of a variable is never parsed.
+#[derive(Clone, Debug, Default)]
+pub struct Template(Vec<Part>);
+
+#[derive(Clone, Debug)]
+enum Part {
+    Text(String),
+    Variable(String),
+    Base64(Template),
+}
+
+impl Template {
+    pub(super) fn parse(mut text: &str) -> Result<Self, String> {
+        let mut template = Self::default();
+        while !text.is_empty() {
+            text = template.take(text)?;
+        }
+        Ok(template)
+    }
+
+    /// Appends the variable or the character with which a text begins, and returns the rest.
+    pub(super) fn take<'a>(&mut self, text: &'a str) -> Result<&'a str, String> {
+        let is_of_name = |next: char| next.is_ascii_alphanumeric() || next == '_';
+        let (part, rest) = if let Some(rest) = text.strip_prefix(BASE64) {
+            let (inner, rest) = rest.split_once(')').ok_or("`$base64(` has no `)`")?;
+            if inner.contains(BASE64) {
+                return Err("`$base64(` cannot be nested".into());
+            }
+            (Part::Base64(Self::parse(inner)?), rest)
+        } else if let Some(rest) = text.strip_prefix("${") {
+            match rest.split_once('}').ok_or("`${` has no `}`")? {
+                ("$", rest) => (Part::Text("$".into()), rest),
+                (name, rest) => (Part::Variable(name.into()), rest),
+            }
+        } else if text.starts_with("$(") {
+            return Err("no shell reads a request, so `$(` cannot run a command".into());
+        } else if let Some(rest) = text.strip_prefix('$')
+            && rest.starts_with(|next: char| next.is_ascii_uppercase())
+        {
+            let (name, rest) = rest.split_at(rest.find(|next| !is_of_name(next)).unwrap_or(rest.len()));
+            (Part::Variable(name.into()), rest)
+        } else {
+            let (first, rest) = text.split_at(text.ceil_char_boundary(1));
+            (Part::Text(first.into()), rest)
+        };
+        match (self.0.last_mut(), part) {
+            (Some(Part::Text(last)), Part::Text(more)) => last.push_str(&more),
+            (_, part) => self.0.push(part),
+        }
+        Ok(rest)
+    }
+
+    /// `None` if it has variables.
+    pub fn literal(&self) -> Option<&str> {
+        match &self.0[..] {
+            [] => Some(""),
+            [Part::Text(text)] => Some(text),
+            _ => None,
+        }
+    }
+
+    /// The name of the variable, if it consists of one.
+    pub fn only_variable(&self) -> Option<&str> {
+        if let [Part::Variable(name)] = &self.0[..] { Some(name) } else { None }
+    }
+
+    /// The names of its variables.
+    pub fn variables(&self) -> Vec<&str> {
+        let names = self.0.iter().flat_map(|part| match part {
+            Part::Text(_) => Vec::new(),
+            Part::Variable(name) => vec![name.as_str()],
+            Part::Base64(inner) => inner.variables(),
+        });
+        names.collect()
+    }
+
+    /// With each value as it is.
+    pub fn text(&self, values: Values<'_>) -> String {
+        self.escaped(values, |text| text)
+    }
+
+    /// With each value as `escape` writes it.
+    pub fn escaped(&self, values: Values<'_>, escape: fn(String) -> String) -> String {
+        let piece = |part: &Part| match part {
+            Part::Text(text) => text.clone(),
+            _ => escape(as_text(part.value(values))),
+        };
+        self.0.iter().map(piece).collect()
+    }
+
+    /// With each value as a part of the string in which it stands, or else as a whole value of JSON.
+    pub fn json(&self, values: Values<'_>) -> String {
+        let (mut json, mut is_in_string, mut is_escaped) = (String::new(), false, false);
+        for part in &self.0 {
+            match (part, part.value(values)) {
+                (Part::Text(text), _) => {
+                    for byte in text.bytes() {
+                        is_in_string ^= byte == b'"' && !is_escaped;
+                        is_escaped = byte == b'\\' && !is_escaped;
+                    }
+                    json += text;
+                }
+                (_, value) if is_in_string => {
+                    let quoted = Value::String(as_text(value)).to_string();
+                    json += &quoted[1..quoted.len() - 1];
+                }
+                (Part::Variable(_), Value::String(text)) => json += &to_json(&text).to_string(),
+                (_, value) => json += &value.to_string(),
+            }
+        }
+        json
+    }
+}
+
+impl Part {
+    fn value(&self, values: Values<'_>) -> Value {
+        match self {
+            Self::Text(text) => text.as_str().into(),
+            Self::Variable(name) => values(name),
+            Self::Base64(inner) => STANDARD.encode(inner.text(values)).into(),
+        }
+    }
+}
+
+/// A string without its quotes, nothing for null, and any other value as JSON.
+pub fn as_text(value: Value) -> String {
+    match value {
+        Value::String(text) => text,
+        Value::Null => String::new(),
+        other => other.to_string(),
+    }
+}

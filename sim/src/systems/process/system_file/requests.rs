@@ -1,0 +1,285 @@
+//! What the requests of a system file must keep besides its schema.
+
+use super::Mistake;
+use super::conversion::closest;
+use super::declaration::fields_of;
+use super::document::Document;
+use super::schema::example;
+use seaworthy_protocol::commands::Guarantee;
+use seaworthy_protocol::requests::{Body, Message, Protocol, Request, Statement, SyntaxError, Template};
+use serde_json::Value;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The variables that each request has.
+const OF_ALL: [&str; 5] = ["ID", "IP", "IDS", "IPS", "BUGS"];
+
+/// The keys that only some operations can have.
+const OWNERS: [(&str, &[&str]); 6] = [
+    ("if_missing", &["cas"]),
+    ("mismatch", &["cas"]),
+    ("read", &["transaction"]),
+    ("append", &["transaction"]),
+    ("missing", &["read", "read_counter", "delete", "tombstone", "take"]),
+    ("equals", &["cas", "write", "delete", "add", "put", "confirm", "leads", "operator_commands"]),
+];
+
+#[derive(Default)]
+pub(super) struct Findings {
+    pub(super) mistakes: Vec<Mistake>,
+    pub(super) warnings: Vec<Mistake>,
+}
+
+pub(super) fn check(document: &Document<'_>) -> Findings {
+    let host = &document.keys.host;
+    let tables = [("operations", &host.operations), ("operator_commands", &host.operator_commands)];
+    let named = tables
+        .into_iter()
+        .flat_map(|(key, tasks)| tasks.iter().map(move |(name, task)| (vec![key, name], task)));
+    let tasks = named.chain(host.leads.iter().map(|task| (vec!["leads"], task)));
+    let requests = Vec::from_iter(tasks.filter_map(|(path, task)| Some((path, task.request()?))));
+
+    let mut checker =
+        Checker { document, findings: Findings::default(), given: Vec::new(), used: BTreeSet::new() };
+    if requests.is_empty() && document.has("connection") {
+        let help = "remove it, or write an operation as a request, as in: read.http = \"GET /keys/$KEY\"";
+        checker.at_key(&["connection"], "`connection` is only for requests, and the file has none", help);
+    }
+    checker.headers(&["connection", "headers"], &host.connection.headers);
+    requests.iter().for_each(|(path, request)| checker.request(path, request));
+    checker.findings
+}
+
+struct Checker<'a> {
+    document: &'a Document<'a>,
+    findings: Findings,
+    /// The variables of the current request besides [`OF_ALL`], and those that it uses.
+    given: Vec<String>,
+    used: BTreeSet<String>,
+}
+
+impl Checker<'_> {
+    fn request(&mut self, path: &[&str], request: &Request) {
+        let keys = &self.document.keys;
+        let (name, (fields, required)) = match *path {
+            ["operations", name] => (name, fields_of(keys, name)),
+            _ => (path[0], Default::default()),
+        };
+        if name == "subscribe" && keys.host.has_workloads {
+            let help = "write a command that runs on, and prints a line for each entry";
+            return self.at_key(path, "`subscribe` cannot be a request", help);
+        }
+        let is_of_user = path[0] == "operations"
+            && !keys.host.has_workloads
+            && keys.host.guarantee == Some(Guarantee::Convergence);
+        for (key, owners) in OWNERS {
+            let is_allowed =
+                if is_of_user { ["missing", "equals"].contains(&key) } else { owners.contains(&name) };
+            if !is_allowed && self.document.has_path(&below(path, key)) {
+                let help = format!("remove it; it is for: {}", owners.join(", "));
+                self.at_key(&below(path, key), format!("`{name}` has no use for `{key}`"), help);
+            }
+        }
+        self.given = fields;
+        if path[0] == "operations" {
+            self.given.extend(["CLIENT".into(), "SEQUENCE".into()]);
+        }
+        self.given.extend((name == "take").then(|| "WAIT_SECONDS".into()));
+        let Some((protocol, statements)) = self.message(path, &request.message) else { return };
+        self.unused(path, &required);
+        if let Some(message) = &request.if_missing
+            && self.message(&below(path, "if_missing"), message).is_some_and(|(other, _)| other != protocol)
+        {
+            let help = format!("write `{}` in both", protocol.key());
+            self.at_key(
+                &below(path, "if_missing"),
+                "`if_missing` has another protocol than its request",
+                help,
+            );
+        }
+        let has_accesses = statements.iter().any(|statement| matches!(statement, Statement::Accesses));
+        if name == "transaction" {
+            self.accesses(path, request, protocol, has_accesses);
+        }
+    }
+
+    fn accesses(&mut self, path: &[&str], request: &Request, protocol: Protocol, has_accesses: bool) {
+        for (key, text, fields) in
+            [("read", &request.read, &["KEY"][..]), ("append", &request.append, &["KEY", "VALUE"])]
+        {
+            let own = below(path, key);
+            let required = Vec::from_iter(fields.iter().map(|name| (*name).to_owned()));
+            self.given = [&required[..], &["CLIENT".into(), "SEQUENCE".into()]].concat();
+            match (text.as_ref().map(|text| protocol.statements(text)), has_accesses) {
+                (None, false) => {}
+                (None, true) => {
+                    let help = format!("add the statement for one {key}, with ${}", fields.join(" and $"));
+                    self.at_key(path, format!("this transaction has no `{key}`"), help);
+                }
+                (Some(_), false) => {
+                    let help = match protocol {
+                        Protocol::Http => {
+                            "remove it, and send the whole list, as in: json = '{\"accesses\": $ACCESSES}'"
+                        }
+                        Protocol::Redis => "write: redis = \"MULTI; $ACCESSES; EXEC\"",
+                        Protocol::Postgresql => "write: postgresql = \"begin; $ACCESSES; commit\"",
+                    };
+                    self.at_key(&own, format!("`{key}` needs `$ACCESSES` as a statement of its own"), help);
+                }
+                (Some(Err(message)), true) => {
+                    self.at_value(&own, message, "docs/requests.md describes statements")
+                }
+                (Some(Ok(statements)), true) if key == "read" && 1 < statements.len() => {
+                    self.at_value(&own, "`read` has several statements", "write one, which returns the list")
+                }
+                (Some(Ok(statements)), true) => {
+                    self.statements(path, key, &statements);
+                    self.unused(&own, &required);
+                }
+            }
+        }
+    }
+
+    fn message(&mut self, path: &[&str], message: &Message) -> Option<(Protocol, Vec<Statement>)> {
+        let [(protocol, _)] = Vec::from_iter(message.texts())[..] else {
+            let help = "write it as in: { http = \"GET /keys/$KEY\" }";
+            self.at_key(path, "a request needs exactly one of `http`, `redis` and `postgresql`", help);
+            return None;
+        };
+        let bodies = Vec::from_iter(message.bodies().map(|(body, _)| body.key()));
+        if protocol != Protocol::Http {
+            for key in bodies.into_iter().chain((!message.headers.is_empty()).then_some("headers")) {
+                self.at_key(&below(path, key), format!("`{key}` is only for `http`"), "remove it");
+            }
+        } else if let [first, second, ..] = bodies[..] {
+            self.at_key(
+                &below(path, second),
+                format!("this request has both `{first}` and `{second}`"),
+                "remove one of them",
+            );
+        }
+        self.headers(&below(path, "headers"), &message.headers);
+        match message.statements(&self.document.keys.host.connection) {
+            Ok(statements) => {
+                self.statements(path, protocol.key(), &statements);
+                Some((protocol, statements))
+            }
+            Err(SyntaxError { key, message }) => {
+                let help = format!("write it as in: {}", example(&format!("leads.{key}")));
+                self.at_value(&self.own_or_shared(path, &[key]), message, help);
+                None
+            }
+        }
+    }
+
+    /// `key` has their text.
+    fn statements(&mut self, path: &[&str], key: &str, statements: &[Statement]) {
+        self.used.clear();
+        for statement in statements {
+            let names = match statement {
+                Statement::Accesses => vec!["ACCESSES"],
+                Statement::Redis(templates) | Statement::Sql { parameters: templates, .. } => {
+                    templates.iter().flat_map(Template::variables).collect()
+                }
+                Statement::Http(request) => {
+                    for (name, value) in &request.headers {
+                        self.variables(&self.own_or_shared(path, &["headers", name]), value.variables());
+                    }
+                    if let Some((body, template)) = &request.body {
+                        self.body(&below(path, body.key()), *body, template);
+                    }
+                    request.path.variables()
+                }
+            };
+            self.variables(&below(path, key), names);
+        }
+    }
+
+    fn body(&mut self, path: &[&str], body: Body, template: &Template) {
+        self.variables(path, template.variables());
+        // Unlike a number, a word is valid only as a whole value or within a string.
+        match (body, serde_json::from_str::<Value>(&template.json(&|_| "x".into()))) {
+            (Body::Json, Err(error)) => self.at_value(
+                path,
+                format!("this is not JSON: {error}"),
+                "write it as in: json = '{\"value\": \"$VALUE\"}'",
+            ),
+            (Body::Text, Ok(Value::Object(_) | Value::Array(_))) if template.literal().is_none() => {
+                self.at_key(path, "this is JSON, and `body` does not escape its variables", "write `json`")
+            }
+            _ => {}
+        }
+    }
+
+    fn headers(&mut self, path: &[&str], headers: &BTreeMap<String, String>) {
+        for (name, value) in headers {
+            let path = below(path, name);
+            if name.is_empty() || !name.bytes().all(|byte| byte.is_ascii_graphic() && byte != b':') {
+                self.at_key(
+                    &path,
+                    format!("{name:?} is no name for a header"),
+                    "use letters, digits and hyphens",
+                );
+            } else if ["content-length", "transfer-encoding"].contains(&name.to_lowercase().as_str()) {
+                self.at_key(&path, "Seaworthy states the length of a body itself", "remove this header");
+            } else if value.contains(['\r', '\n']) {
+                self.at_value(&path, "this header has a line break", "write one line");
+            }
+        }
+    }
+
+    fn variables(&mut self, path: &[&str], names: Vec<&str>) {
+        for name in names {
+            let declared = self.document.keys.host.variables.keys();
+            let known = Vec::from_iter(self.given.iter().chain(declared).map(String::as_str).chain(OF_ALL));
+            if self.used.insert(name.to_owned()) && !known.contains(&name) {
+                let help = match closest(name, &known) {
+                    Some(meant) => format!("write `${meant}`"),
+                    None => format!("`${{$}}` is a dollar sign. This request has: {}", known.join(", ")),
+                };
+                self.at_value(path, format!("this request has no variable `${name}`"), help);
+            }
+        }
+    }
+
+    fn unused(&mut self, path: &[&str], required: &[String]) {
+        let declared =
+            Vec::from_iter(self.used.iter().filter_map(|name| self.document.keys.host.variables.get(name)));
+        let is_used =
+            |name: &String| self.used.contains(name) || declared.iter().any(|text| text.contains(name));
+        if let Some(name) = required.iter().find(|name| !is_used(name)) {
+            let message = format!("this operation does not use `${name}`");
+            self.findings.warnings.push(Mistake::at(
+                self.document.key(path),
+                message,
+                "send it to the server",
+            ));
+        }
+    }
+
+    /// The path of keys that stand in a request, or else in `connection`.
+    fn own_or_shared<'k>(&self, path: &[&'k str], keys: &[&'k str]) -> Vec<&'k str> {
+        let own = [path, keys].concat();
+        if self.document.has_path(&own) { own } else { [&["connection"], keys].concat() }
+    }
+
+    fn at_key(&mut self, path: &[&str], message: impl Into<String>, help: impl Into<String>) {
+        self.findings.mistakes.push(Mistake::at(self.document.key(path), message, help));
+    }
+
+    /// Many requests may share one mistake of `connection`.
+    fn at_value(&mut self, path: &[&str], message: impl Into<String>, help: impl Into<String>) {
+        let mistake = Mistake::at(self.document.value(path), message, help);
+        if self
+            .findings
+            .mistakes
+            .iter()
+            .all(|it| (&it.span, &it.message) != (&mistake.span, &mistake.message))
+        {
+            self.findings.mistakes.push(mistake);
+        }
+    }
+}
+
+fn below<'k>(path: &[&'k str], key: &'k str) -> Vec<&'k str> {
+    [path, &[key]].concat()
+}

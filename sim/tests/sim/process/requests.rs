@@ -1,0 +1,38 @@
+//! The mistakes in the requests of a system file. The tests of the host show what valid ones do.
+
+#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
+
+use super::system_files::system;
+
+#[test]
+fn a_mistake_in_a_request_is_named_at_its_line() {
+    for (line, text) in [
+        ("operations.write.htp = 'PUT /'", "write `http`"),
+        ("operations.write = { http = 'PUT /', redis = 'SET' }", "exactly one of"),
+        ("operations.write.http = '/$KEY'", "does not begin with a method"),
+        ("operations.write.http = 'PUT https://$IP/'", "do not support TLS"),
+        ("connection.tls = true", "do not support TLS"),
+        ("operations.write.http = 'PUT http://$IP:81/'", "`connection.port`"),
+        ("operations.write.redis = 'SET $KEY $VALEU'", "write `$VALUE`"),
+        ("operations.write.redis = 'SET \"$KEY'", "is not closed"),
+        ("operations.write = { redis = 'SET', json = '1' }", "only for `http`"),
+        ("operations.write = { http = 'PUT /', json = '{v: $VALUE}' }", "is not JSON"),
+        ("operations.write = { http = 'PUT /', body = '[\"$VALUE\"]' }", "write `json`"),
+        ("operations.write = { http = 'PUT /', answer = '.v' }", "answer = \"/items/0/value\""),
+        ("operations.write = { http = 'PUT /', mismatch = [412] }", "it is for: cas"),
+        ("operations.write.postgresql = 'insert into t_$KEY'", "a part of a name"),
+        ("operations.write.postgresql = 'do $$ $KEY $$'", "cannot stand within"),
+        ("operations.write.postgresql = 'select $1'", "no number"),
+        ("connection.headers.Token = '$TOKEN'", "no variable `$TOKEN`"),
+        ("leads.redis = '$ACCESSES'", "no variable `$ACCESSES`"),
+    ] {
+        let keys = format!("{line}\ncluster_sizes = [1]\nstart = 'true'\noperations.read.http = 'GET /$KEY'");
+        let printed = system(&keys).run("sweep").text();
+        assert!(printed.contains(text) && printed.contains("seaworthy.toml:2:"), "{printed}");
+    }
+}
+
+#[test]
+fn an_assertion_may_have_the_name_of_a_key_that_takes_no_text() {
+    system("start = 'true'\nforbidden_lines.connection = 'lost'").run("list properties").expect(0, "");
+}
