@@ -8,6 +8,7 @@ use crate::real::turns::Handover;
 use crate::trace::Trace;
 use rustix::fs::{Mode, OFlags};
 use rustix::io::Errno;
+use rustix::thread::{CpuSet, sched_setaffinity};
 use serde_json::json;
 use std::collections::{BTreeMap, VecDeque};
 use std::os::fd::OwnedFd;
@@ -44,6 +45,7 @@ impl Kernel {
             self.copy = Some(copy);
             return None;
         }
+        move_to(&copy.request.cores);
         self.connection.free_buffers();
         self.output.free_buffers();
         let streams = imaged.and_then(|_| open_streams(&copy.request));
@@ -63,6 +65,14 @@ impl Kernel {
             Err(_) => self.connection.send_value(&json!({"copied": false})),
         }
     }
+}
+
+/// A copy inherits the cores of the real process that makes it.
+fn move_to(cores: &[usize]) {
+    let mut set = CpuSet::new();
+    cores.iter().for_each(|core| set.set(*core));
+    // On other cores, the host is only slower.
+    let _ = sched_setaffinity(None, &set);
 }
 
 fn open_streams(CopyRequest { stdin, stdout, stderr, .. }: &CopyRequest) -> Result<[OwnedFd; 3], Errno> {

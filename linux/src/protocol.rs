@@ -73,6 +73,9 @@ pub(crate) struct CopyRequest {
     pub(crate) stdout: String,
     pub(crate) stderr: String,
     pub(crate) group: u32,
+    /// The real cores on which it should run.
+    #[serde(default)]
+    pub(crate) cores: Vec<usize>,
 }
 
 /// A process of a node that may have failed. The simulator decides that.

@@ -61,6 +61,8 @@ pub(crate) struct Io {
     last_description: u64,
     /// The most bytes of data in the files of one volume.
     max_data: u64,
+    /// The file of the simulator that has the bytes with which the disk has started.
+    extent_store: Option<Rc<std::os::fd::OwnedFd>>,
     real_files: RealFiles,
     wanted_in_tmp: Wanted,
     mappings: Mappings,

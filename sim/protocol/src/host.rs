@@ -2,11 +2,13 @@
 //! The documentation for users is at `seaworthy_sim::host`.
 
 pub mod machine;
+pub mod shared_extents;
 
 use super::process_end::ProcessReport;
 use machine::{FileAttributes, MachineChange, MachineStart};
 use seaworthy_core::types::NodeId;
 use serde::{Deserialize, Deserializer, Serialize};
+use shared_extents::SharedExtent;
 use std::collections::BTreeMap;
 use std::fmt;
 
@@ -192,6 +194,10 @@ pub struct StoredFile {
     /// Its bytes, ascending. All others are zeros.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub extents: Vec<Extent>,
+    /// In place of `extents`, for a process that declares them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[doc(hidden)]
+    pub shared_extents: Vec<SharedExtent>,
     /// The names in a directory.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub entries: BTreeMap<String, u64>,
@@ -211,6 +217,7 @@ pub impl StoredFile {
             mode,
             size: 0,
             extents: Vec::new(),
+            shared_extents: Vec::new(),
             entries: BTreeMap::new(),
             attributes: None,
         }

@@ -1,8 +1,10 @@
 //! The bytes of a file that can be written. They are in a memfd, so a program can map them, and a kill leaves nothing behind.
+//! Those that the file had at the start stay in the store of the simulator, unless it is mapped.
 
 use crate::outcome::{Errno, Result, Stop, unsupported};
-use rangemap::RangeSet;
+use rangemap::{RangeMap, RangeSet};
 use rustix::fs::{FallocateFlags, MemfdFlags};
+use seaworthy_protocol::host::shared_extents::{SLOT_SIZE, SharedExtent};
 use std::cell::Cell;
 use std::ops::Range;
 use std::os::fd::OwnedFd;
@@ -21,8 +23,11 @@ pub(in crate::io) struct Usage {
 
 pub(in crate::io) struct Content {
     size: u64,
-    /// `None` while the file has only zeros. Otherwise it has the size of the file.
+    /// `None` while the file has only zeros and shared bytes. Otherwise it has the size of the file.
     memory: Option<Rc<OwnedFd>>,
+    /// The bytes that are in the `store`, with what their position there adds to their offset.
+    shared: RangeMap<u64, u64>,
+    store: Option<Rc<OwnedFd>>,
     /// The numbers of the blocks that take space.
     allocated: RangeSet<u64>,
     /// Those of them to which anything has been written. To `lseek`, the others are holes.
@@ -53,13 +58,17 @@ fn refused(error: Errno) -> Stop {
 /// Reads up to `length` bytes, which the real file must have.
 pub(in crate::io) fn read_exactly(real: &OwnedFd, offset: u64, length: usize) -> Option<Vec<u8>> {
     let mut bytes = vec![0; length];
+    read_into(real, offset, &mut bytes).map(|()| bytes)
+}
+
+fn read_into(real: &OwnedFd, offset: u64, bytes: &mut [u8]) -> Option<()> {
     let mut done = 0;
-    while done < length {
+    while done < bytes.len() {
         done += rustix::io::pread(real, &mut bytes[done..], offset + done as u64)
             .ok()
             .filter(|read| *read > 0)?;
     }
-    Some(bytes)
+    Some(())
 }
 
 impl Content {
@@ -68,6 +77,8 @@ impl Content {
         Self {
             size: 0,
             memory: None,
+            shared: RangeMap::new(),
+            store: None,
             allocated,
             filled: RangeSet::new(),
             written,
@@ -87,10 +98,17 @@ impl Content {
 
     pub(in crate::io) fn read(&self, offset: u64, most: usize) -> Result<Vec<u8>> {
         let length = self.size.saturating_sub(offset).min(most as u64) as usize;
-        match &self.memory {
-            Some(memory) => read_exactly(memory, offset, length).ok_or_else(|| refused(Errno::IO)),
-            None => Ok(vec![0; length]),
+        let (wanted, mut bytes) = (offset..offset + length as u64, vec![0; length]);
+        let own = self.shared.gaps(&wanted).map(|gap| (gap, &self.memory, 0));
+        let shared =
+            self.shared.overlapping(&wanted).map(|(part, shift)| (part.clone(), &self.store, *shift));
+        for (part, source, shift) in own.chain(shared) {
+            let Some(source) = source else { continue };
+            let (start, end) = (part.start.max(wanted.start), part.end.min(wanted.end));
+            let target = &mut bytes[(start - offset) as usize..(end - offset) as usize];
+            read_into(source, start.wrapping_add(shift), target).ok_or_else(|| refused(Errno::IO))?;
         }
+        Ok(bytes)
     }
 
     /// Returns the parts of `data` that may have changed a byte: all but whole blocks of zeros over zeros.
@@ -109,12 +127,7 @@ impl Content {
             }
         }
         for part in &changed {
-            let memory = self.memory()?;
-            let mut rest = part.clone();
-            while !rest.is_empty() {
-                let position = offset + rest.start as u64;
-                rest.start += rustix::io::pwrite(&memory, &data[rest.clone()], position).map_err(refused)?;
-            }
+            self.put(offset + part.start as u64, &data[part.clone()])?;
             self.size = self.size.max(offset + part.end as u64);
             self.written.insert(blocks_of(&(offset + part.start as u64..offset + part.end as u64)));
         }
@@ -125,11 +138,35 @@ impl Content {
         Ok(changed)
     }
 
+    fn put(&mut self, offset: u64, data: &[u8]) -> Result<()> {
+        let (memory, mut done) = (self.memory()?, 0);
+        while done < data.len() {
+            done += rustix::io::pwrite(&memory, &data[done..], offset + done as u64).map_err(refused)?;
+        }
+        self.unshare(offset..offset + data.len() as u64);
+        Ok(())
+    }
+
+    /// Takes bytes by reference. The file must be large enough for them.
+    pub(super) fn add_shared(&mut self, store: &Rc<OwnedFd>, extent: &SharedExtent) {
+        let bytes = extent.offset..extent.offset + extent.length;
+        self.store = Some(Rc::clone(store));
+        self.mark_written(&bytes);
+        self.shared.insert(bytes, (extent.slot * SLOT_SIZE).wrapping_sub(extent.offset));
+    }
+
+    fn unshare(&mut self, bytes: Range<u64>) {
+        if !self.shared.is_empty() && !bytes.is_empty() {
+            self.shared.remove(bytes);
+        }
+    }
+
     pub(in crate::io) fn resize(&mut self, size: u64) -> Result<()> {
         if let Some(memory) = &self.memory {
             rustix::fs::ftruncate(memory, size).map_err(refused)?;
         }
         if size <= self.size {
+            self.unshare(size..self.size);
             self.allocated.remove(size.div_ceil(BLOCK)..u64::MAX);
             self.filled.remove(size.div_ceil(BLOCK)..u64::MAX);
             self.written.remove(size.div_ceil(BLOCK)..u64::MAX);
@@ -176,6 +213,7 @@ impl Content {
             let flags = FallocateFlags::PUNCH_HOLE | FallocateFlags::KEEP_SIZE;
             rustix::fs::fallocate(memory, flags, bytes.start, bytes.end - bytes.start).map_err(refused)?;
         }
+        self.unshare(bytes.clone());
         let whole = bytes.start.div_ceil(BLOCK)..bytes.end / BLOCK;
         if !whole.is_empty() {
             self.allocated.remove(whole.clone());
@@ -210,6 +248,9 @@ impl Content {
 
     pub(in crate::io) fn memory_to_map(&mut self) -> Result<Rc<OwnedFd>> {
         self.is_mapped = true;
+        while let Some((bytes, _)) = self.shared.first_range_value() {
+            self.put(bytes.start, &self.read(bytes.start, (bytes.end - bytes.start) as usize)?)?;
+        }
         self.memory()
     }
 

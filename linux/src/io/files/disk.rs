@@ -7,10 +7,12 @@ use super::times::file_time;
 use super::volume::{DISK_DEVICE, Volume, VolumeKind};
 use crate::io::pipe::Pipe;
 use crate::kernel::Kernel;
-use crate::outcome::Result;
+use crate::outcome::{Result, unsupported};
+use seaworthy_protocol::host::shared_extents::STORE_VARIABLE;
 use seaworthy_protocol::host::{Call, FileKind, HostStart, ROOT, StoredFile};
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
+use std::os::fd::OwnedFd;
 use std::rc::Rc;
 
 /// Returns the directory `/data`.
@@ -84,10 +86,22 @@ fn load_file(kernel: &mut Kernel, volume: &Rc<Volume>, stored: &StoredFile) -> R
         if content.size() != stored.size {
             content.resize(stored.size)?;
         }
+        for extent in &stored.shared_extents {
+            content.add_shared(&extent_store(kernel)?, extent);
+        }
     }
     let inode = Inode::new(volume, stored.file, kind | stored.mode, body);
     inode.stored.set(Some(stored.file));
     Ok(inode)
+}
+
+fn extent_store(kernel: &mut Kernel) -> Result<Rc<OwnedFd>> {
+    if let Some(store) = &kernel.io.extent_store {
+        return Ok(Rc::clone(store));
+    }
+    let store = std::fs::File::open(std::env::var_os(STORE_VARIABLE).unwrap_or_default())
+        .map_err(|error| unsupported(format!("the host cannot read its disk from the simulator: {error}")))?;
+    Ok(Rc::clone(kernel.io.extent_store.insert(Rc::new(store.into()))))
 }
 
 /// From now on, the blank disk `top` is only in memory.

@@ -31,6 +31,8 @@ pub struct DeclaredServer {
     pub operates_after_faults: bool,
     /// Whether its hosts are processes that handle `copy` and `reseed`.
     pub can_be_copied: bool,
+    /// Whether its hosts take the bytes of their files by reference.
+    pub has_shared_extents: bool,
     /// Whether a client needs much more real time for an operation than the server does.
     pub has_costly_operations: bool,
     /// The path at which its programs see the root of the disk; empty for `/`.
@@ -54,6 +56,7 @@ impl Default for DeclaredServer {
             changes_members: false,
             operates_after_faults: false,
             can_be_copied: false,
+            has_shared_extents: false,
             has_costly_operations: false,
             mount: String::new(),
         }

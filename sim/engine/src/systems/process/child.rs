@@ -5,12 +5,15 @@ use super::hello::{Hello, ReadHello};
 use super::input::{HELLO, RESET};
 use super::last_panic::last_panic;
 use super::line::{QUOTED_MAX, invalid, quote, quote_line};
+use super::own_core;
 use super::pipes::{Allowance, NoLine, Pipes};
 use super::stopwatch::{Stopwatch, TimeLimit, Timeout};
 use crate::base::property::{About, Property, Quoted, Violation};
 use crate::base::short_text::printable;
 use crate::engine::breakpoint::NextStep;
 use crate::engine::host::limits::ServerLimits;
+use crate::engine::host::storage::files::extent_store;
+use seaworthy_protocol::host::shared_extents::STORE_VARIABLE;
 use serde_json::{Map, Value, json};
 use std::time::Duration;
 
@@ -54,7 +57,7 @@ impl Child {
         read_hello: ReadHello,
     ) -> Result<(Self, Hello), Violation> {
         let allowance = Allowance { line: LINE_BYTES_MAX, memory: None, launcher: None };
-        let mut child = Self::spawn(command, None, timeout, allowance)?;
+        let mut child = Self::spawn(command, Vec::new(), timeout, allowance)?;
         let hello = child.greet(read_hello).map_err(|violation| child.with_stderr(violation))?;
         Ok((child, hello))
     }
@@ -73,7 +76,9 @@ impl Child {
             memory: Some(limits.memory.bytes),
             launcher: Some(launcher),
         };
-        let child = Self::spawn(command, Some((START_SEED, seed.to_string())), timeout, allowance)?;
+        let mut variables = vec![(START_SEED, seed.to_string())];
+        variables.extend(extent_store::path().map(|path| (STORE_VARIABLE, path)));
+        let child = Self::spawn(command, variables, timeout, allowance)?;
         Ok(Self { limits: Some(limits), ..child })
     }
 
@@ -81,7 +86,7 @@ impl Child {
     pub(super) fn copy(&mut self) -> Option<(Self, u64)> {
         let (pipes, ends) = Pipes::for_copy(self.pipes.allowance).ok()?;
         let [stdin, stdout, stderr] = ends.paths();
-        let input = json!({"type": "copy", "stdin": stdin, "stdout": stdout, "stderr": stderr, "group": pipes.group()});
+        let input = json!({"type": "copy", "stdin": stdin, "stdout": stdout, "stderr": stderr, "group": pipes.group(), "cores": own_core::allowed()});
         // A copy is no step, and may take as long as a start.
         let slow_outputs_left = std::mem::replace(&mut self.slow_outputs_left, 1);
         let line = self.exchange(&input.to_string());
@@ -93,11 +98,11 @@ impl Child {
 
     fn spawn(
         command: &str,
-        variable: Option<(&str, String)>,
+        variables: Vec<(&str, String)>,
         timeout: Duration,
         allowance: Allowance,
     ) -> Result<Self, Violation> {
-        let pipes = Pipes::spawn(command, variable, allowance).map_err(|error| {
+        let pipes = Pipes::spawn(command, variables, allowance).map_err(|error| {
             Violation::new(Property::ProcessProtocol, format!("cannot start the process: {error}"))
         })?;
         let timeout = if debugger::is_enabled() { Duration::MAX } else { timeout };

@@ -7,6 +7,7 @@ use super::hello::Hello;
 use super::input::InputLine;
 use super::kept_outputs::OutputLog;
 use super::line::internal_error_in;
+use super::own_core::OwnCore;
 use super::pool::Pool;
 use super::shared_fields::NodeCount;
 use crate::base::property::{Property, Violation};
@@ -87,6 +88,8 @@ pub struct Connection {
     transcript: Vec<Exchange>,
     transcribed: Version,
     transcript_bytes_left: usize,
+    /// Only for hosts that can be copied. A fork keeps one thread, so they have no use for a second core.
+    _core: Option<OwnCore>,
 }
 
 impl Program {
@@ -145,6 +148,11 @@ impl Connection {
             transcript: Vec::new(),
             transcribed: Version::New,
             transcript_bytes_left: 0,
+            _core: hello
+                .server
+                .as_ref()
+                .filter(|server| server.copies == Some(true))
+                .and_then(|_| OwnCore::claim()),
         }
     }
 

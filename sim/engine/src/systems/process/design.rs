@@ -62,7 +62,8 @@ pub struct ServerJson {
     assertions: Option<Vec<String>>,
     members: Option<bool>,
     after_faults: Option<bool>,
-    copies: Option<bool>,
+    pub(super) copies: Option<bool>,
+    shared_extents: Option<bool>,
     costly_operations: Option<bool>,
     mount: Option<String>,
     /// The shell command for the process of a start.
@@ -80,6 +81,7 @@ impl ServerJson {
             survives_lost_disk: self.survives_lost_disk.unwrap_or(false),
             nodes_losing_power: self.nodes_losing_power.map(NonZeroU64::get),
             can_be_copied: self.copies.unwrap_or(false),
+            has_shared_extents: self.shared_extents.unwrap_or(false),
             has_costly_operations: self.costly_operations.unwrap_or(false),
             mount: self.mount.as_deref().unwrap_or_default().trim_end_matches('/').to_owned(),
             workloads: self.workloads.clone(),

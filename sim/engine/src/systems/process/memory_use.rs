@@ -30,12 +30,18 @@ fn bytes_of_files_in_memory(_: &[u32]) -> u64 {
 
 #[cfg(unix)]
 fn bytes_of_files_in_memory(processes: &[u32]) -> u64 {
+    use crate::engine::host::storage::files::extent_store;
     use std::os::unix::fs::MetadataExt;
     let descriptors =
         processes.iter().flat_map(|id| fs::read_dir(format!("/proc/{id}/fd"))).flatten().flatten();
     let mut by_inode = std::collections::BTreeMap::new();
     for path in descriptors.map(|entry| entry.path()) {
-        if path.read_link().is_ok_and(|target| target.as_os_str().as_encoded_bytes().starts_with(b"/memfd:"))
+        // The store belongs to the simulator, and has the disks of all runs.
+        if let Ok(target) = path.read_link()
+            && target
+                .to_string_lossy()
+                .strip_prefix("/memfd:")
+                .is_some_and(|name| !name.starts_with(extent_store::NAME))
             && let Ok(file) = path.metadata()
         {
             by_inode.insert(file.ino(), file.blocks() * 512);

@@ -29,5 +29,6 @@ pub mod pipes;
 pub mod stopwatch;
 pub mod usage;
 mod memory_use;
+mod own_core;
 pub mod debugger;
 pub mod kind;

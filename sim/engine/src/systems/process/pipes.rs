@@ -84,11 +84,11 @@ pub(super) enum NoLine {
 impl Pipes {
     pub(super) fn spawn(
         command: &str,
-        variable: Option<(&str, String)>,
+        variables: Vec<(&str, String)>,
         allowance: Allowance,
     ) -> io::Result<Self> {
         let mut shell = Command::new("sh");
-        shell.envs(variable);
+        shell.envs(variables);
         shell.args(["-c", command]).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         shell.envs(debugger::is_enabled().then_some((debugger::VARIABLE, "1")));
         let (mut child, watchdog) = system::spawn(&mut shell)?;
@@ -343,8 +343,18 @@ mod system {
             .spawn()
     }
 
+    /// So [`Usage`](super::Usage) finds them, and their ids become free also where the first process of a container waits for
+    /// no child. Each copy of a host is an orphan.
+    fn adopt_orphans() -> io::Result<()> {
+        #[cfg(target_os = "linux")]
+        rustix::process::set_child_subreaper(Some(rustix::process::getpid()))?;
+        Ok(())
+    }
+
     /// The process and its watchdog.
     pub(super) fn spawn(command: &mut Command) -> io::Result<(Child, Child)> {
+        // An emulator may refuse. Then an orphan only escapes the limits.
+        let _ = adopt_orphans();
         let watchdog = spawn_watchdog()?;
         let child = command.process_group(watchdog.id().cast_signed()).spawn()?;
         rustix::io::ioctl_fionbio(child.stdin.as_ref().expect("it is a pipe"), true)?;
@@ -352,9 +362,7 @@ mod system {
     }
 
     pub(super) fn prepare_copy() -> io::Result<(Child, Streams, Ends)> {
-        // A copy has no parent. The first process of a container would not wait for it, so that it would keep its id forever.
-        #[cfg(target_os = "linux")]
-        rustix::process::set_child_subreaper(Some(rustix::process::getpid()))?;
+        adopt_orphans()?;
         let ((input, stdin), (stdout, output), (stderr, errors)) = (io::pipe()?, io::pipe()?, io::pipe()?);
         let [stdin, stdout, stderr]: [OwnedFd; 3] = [stdin.into(), stdout.into(), stderr.into()];
         rustix::io::ioctl_fionbio(&stdin, true)?;

@@ -3,7 +3,7 @@
 use super::usage::Usage;
 use std::time::Duration;
 
-/// The real time between two samples, unless the limit is very short or long. A sample reads all processes of the machine.
+/// The real time between two samples, unless the limit is very short or long.
 const PERIOD: Duration = Duration::from_millis(100);
 const PERIOD_MAX: Duration = Duration::from_millis(500);
 

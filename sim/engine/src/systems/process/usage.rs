@@ -22,8 +22,9 @@ impl Usage {
     /// A `launcher` may have to run before the group can. It serves other groups too, so only its activity counts.
     pub(super) fn of_group(group: u32, launcher: Option<u32>) -> Self {
         let mut usage = Self::default();
+        let related = processes_below(&[group, launcher.unwrap_or(group)]);
         let mut others =
-            Vec::from_iter(numbers_in("/proc").filter_map(|id| Status::parse(id, &read(id, "stat"))));
+            Vec::from_iter(related.into_iter().filter_map(|id| Status::parse(id, &read(id, "stat"))));
         let mut members = Vec::from_iter(others.extract_if(.., |process| process.group == group));
         while let Some(member) = members.pop() {
             usage.cpu += member.cpu;
@@ -35,6 +36,29 @@ impl Usage {
         usage.is_active = usage.is_active || of_launcher.any(|process| has_active_thread(process.id));
         usage
     }
+}
+
+/// The simulator's children in these groups, and their descendants. Where Linux lists no children, all processes of the machine.
+fn processes_below(groups: &[u32]) -> Vec<u32> {
+    if !fs::exists("/proc/thread-self/children").unwrap_or(false) {
+        return numbers_in("/proc").collect();
+    }
+    let (mut found, mut searched) = (children_of(std::process::id()), 0);
+    found.retain(|child| {
+        Status::parse(*child, &read(*child, "stat")).is_some_and(|it| groups.contains(&it.group))
+    });
+    while let Some(parent) = found.get(searched) {
+        found.extend(children_of(*parent));
+        searched += 1;
+    }
+    found
+}
+
+fn children_of(process: u32) -> Vec<u32> {
+    let threads = numbers_in(&format!("/proc/{process}/task"));
+    // Each number ends with a space.
+    let lists = String::from_iter(threads.map(|thread| read(process, &format!("task/{thread}/children"))));
+    lists.split_ascii_whitespace().filter_map(|number| number.parse().ok()).collect()
 }
 
 /// A part of the file `stat` of a process.
@@ -82,6 +106,25 @@ fn fields(stat: &str) -> impl Iterator<Item = &str> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[cfg(target_os = "linux")]
+    #[test]
+    fn a_group_includes_the_descendants_of_its_members_and_no_other_process() {
+        use std::io::{BufRead, BufReader};
+        use std::os::unix::process::CommandExt;
+        use std::process::{Command, Stdio};
+        let shells = [(); 2].map(|()| {
+            let mut shell = Command::new("sh");
+            shell.args(["-c", "sh -c 'echo $$; read -r line'; true"]).process_group(0);
+            shell.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap()
+        });
+        for mut shell in shells {
+            let inner = BufReader::new(shell.stdout.take().unwrap()).lines().next().unwrap().unwrap();
+            let found = std::collections::BTreeSet::from_iter(Usage::of_group(shell.id(), None).processes);
+            assert_eq!(found, [shell.id(), inner.parse().unwrap()].into());
+            shell.wait().unwrap();
+        }
+    }
 
     #[test]
     fn the_time_of_a_process_includes_that_of_its_ended_children() {

@@ -48,6 +48,7 @@ fn server(keys: &Keys) -> Value {
     let mut server = without_nulls(json!(keys.server));
     server["revision"] = REVISION.into();
     server["copies"] = true.into();
+    server["shared_extents"] = true.into();
     server["mount"] = "/data".into();
     server["costly_operations"] = (!host.has_clients() || starts_processes(host)).into();
     server["operator_commands"] = host.operator_commands.keys().cloned().collect();

@@ -117,24 +117,26 @@ impl<R: Replica> World<'_, R> {
         let node = id.node().filter(|_| has_machine);
         let machine =
             node.map(|node| self.files(position(node)).machine.start_program(seed, local.0 / 1_000));
+        let (shares, mut blank) =
+            (self.declaration.server.as_ref()?.has_shared_extents, ServerFiles::new(false, &[]));
+        let files =
+            id.node().and_then(|node| self.hosts[position(node)].disk.files.as_mut()).unwrap_or(&mut blank);
+        let (next_file, listed) = (files.next_file(), files.list(shares));
         let (Servers { limits, streams, members, .. }, design) =
             (self.servers.as_ref()?, self.declaration.server.as_ref()?);
         let host = id.node().map(|node| &self.hosts[position(node)]);
         let faults = self.scenario.host_faults.iter().filter(|_| 1 < design.revision);
         // Runs that differ only in the other faults can share a start.
         let faults = faults.filter(|fault| !design.can_be_copied || fault.can_reach_a_running_host());
-        let (disk, blank) = (host.map(|host| &host.disk), ServerFiles::new(false, &[]));
-        let files = disk.and_then(|disk| disk.files.as_ref()).unwrap_or(&blank);
-        let listed = files.list();
         let mut start = blank_start();
         start.id = id;
         start.is_blank = listed.iter().all(|stored| stored.file == ROOT);
         start.keeps_log = self.options.record;
         start.disk_size = design.disk_size;
         (start.max_data, start.max_log) = (limits.data.bytes, limits.log.bytes);
-        start.is_full = disk.is_some_and(|disk| disk.faults.is_full);
+        start.is_full = host.is_some_and(|host| host.disk.faults.is_full);
         start.window = WINDOW;
-        (start.next_file, start.files) = (files.next_file(), listed);
+        (start.next_file, start.files) = (next_file, listed);
         start.faults = faults.map(|fault| fault.kind().name()).collect();
         start.wall_offset = host.map_or(0, |host| host.wall_offset);
         start.lingering = streams.lingering_ports(self.now, id);

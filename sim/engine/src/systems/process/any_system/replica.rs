@@ -5,7 +5,7 @@ use crate::base::capabilities::{Capabilities, Shows};
 use crate::base::observation::View;
 use crate::base::property::{Property, Violation};
 use crate::base::version::Version;
-use crate::interface::host::{Call, HostEvent, HostId};
+use crate::interface::host::{Call, HostEvent, HostId, HostStart};
 use crate::interface::replica::guarantees::{ClientCommand, CommandAndAnswer, Guarantees};
 use crate::interface::replica::{Boot, Effects, Input, InputOf, MessageFacts, Replica, ReplyOf};
 use crate::systems::process::annotations::{Annotator, state_facts, take_stall};
@@ -49,6 +49,15 @@ pub struct AnyReplica {
     /// For each record that is not durable yet, the write that contains it.
     pending_records: VecDeque<WriteSeq>,
     durable_records: u64,
+}
+
+/// The first input. A host may have thousands of files, which would be slow as a `Value`.
+#[derive(serde::Serialize)]
+struct Start<'a> {
+    #[serde(flatten)]
+    fields: Value,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    host: Option<&'a HostStart>,
 }
 
 /// What must become equal on all nodes.
@@ -112,15 +121,15 @@ impl Replica for AnyReplica {
             "bugs": boot.injected, "settings": Settings::of(boot.config), "nodes": Value::from_iter(1..=nodes),
             "role": boot.role(), "roles": Value::from_iter(roles), "disk": disk,
         });
-        if let Some(host) = boot.host() {
-            start["host"] = json!(host);
-            if let Err(violation) = connection.borrow_mut().start_process(node.id, seed(boot.config)) {
-                effects.violation = Some(violation);
-                return node;
-            }
+        if boot.host().is_some()
+            && let Err(violation) = connection.borrow_mut().start_process(node.id, seed(boot.config))
+        {
+            effects.violation = Some(violation);
+            return node;
         }
         start.sort_all_objects();
-        node.exchange(&|line| line.extend(start.to_string().bytes()), effects);
+        let start = Start { fields: start, host: boot.host() };
+        node.exchange(&|line| serde_json::to_writer(line, &start).expect("all keys are strings"), effects);
         let (is_missing, mistake) = match node.promises().has_clients() {
             true => (node.versions.is_none(), "`start` needs `versions`, which is {} on a blank disk"),
             false => (node.value.is_none(), "with `convergence` and without clients, `start` needs `value`"),

@@ -1,6 +1,9 @@
 //! The bytes of a file, as sparse sectors.
 
+use super::PAGE;
+use super::extent_store::Slot;
 use crate::interface::host::{Extent, ExtentExt};
+use seaworthy_protocol::host::shared_extents::{SLOT_SIZE, SharedExtent};
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::rc::Rc;
@@ -11,11 +14,19 @@ pub(super) const SECTOR: u64 = 512;
 /// `None` stands for zeros. The cache, the disk and the writes between them share sectors.
 pub(super) type Sector = Option<Rc<[u8; SECTOR as usize]>>;
 
+/// A *part* of a file is as large as a slot of the store.
+const SECTORS_PER_PART: u64 = SLOT_SIZE / SECTOR;
+
+/// The extents of a part, in the store.
+pub(super) type SharedPart = Rc<[(SharedExtent, Slot)]>;
+
 /// Invariant: all bytes from `size` on are zeros.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Content {
     pub(super) size: u64,
     sectors: BTreeMap<u64, Rc<[u8; SECTOR as usize]>>,
+    /// The parts that have not changed since they were shared, by their numbers.
+    shared: BTreeMap<u64, SharedPart>,
 }
 
 impl Content {
@@ -41,6 +52,7 @@ impl Content {
 
     /// Replaces a sector, and grows the file to `end` if it is shorter.
     pub(super) fn put(&mut self, number: u64, sector: Sector, end: u64) {
+        self.shared.remove(&(number / SECTORS_PER_PART));
         match sector {
             Some(bytes) => self.sectors.insert(number, bytes),
             None => self.sectors.remove(&number),
@@ -49,11 +61,59 @@ impl Content {
     }
 
     pub(super) fn resize(&mut self, size: u64) {
+        self.shared.split_off(&(size / SLOT_SIZE));
         self.sectors.split_off(&size.div_ceil(SECTOR));
         if let Some(last) = self.sectors.get_mut(&(size / SECTOR)) {
             cut(last, size);
         }
         self.size = size;
+    }
+
+    /// Becomes equal to `other`. The parts that are equal already stay shared.
+    pub(super) fn revert_to(&mut self, other: &Self) {
+        let is_same = |numbers: Range<u64>| {
+            let [own, others] = [&self.sectors, &other.sectors].map(|sectors| {
+                sectors.range(numbers.clone()).map(|(number, bytes)| (*number, Rc::as_ptr(bytes)))
+            });
+            own.eq(others)
+        };
+        if !is_same(0..u64::MAX) {
+            self.shared.retain(|part, _| is_same(sectors_of(*part)));
+            self.sectors = other.sectors.clone();
+        }
+        self.size = other.size;
+    }
+
+    /// Puts the parts that have changed into the store, and returns all. An extent may end with zeros beyond the size.
+    pub(super) fn share(&mut self) -> Option<impl Iterator<Item = &SharedPart>> {
+        let mut next = 0;
+        while let Some((number, _)) = self.sectors.range(next..).next() {
+            let part = number / SECTORS_PER_PART;
+            if !self.shared.contains_key(&part) {
+                self.shared.insert(part, self.store_part(part)?);
+            }
+            next = sectors_of(part).end;
+        }
+        Some(self.shared.values())
+    }
+
+    /// Only a whole page of zeros ends an extent, so that there are few, and a host still sees the holes.
+    fn store_part(&self, part: u64) -> Option<SharedPart> {
+        let sectors = Vec::from_iter(self.sectors.range(sectors_of(part)));
+        let extents =
+            sectors.chunk_by(|(one, _), (next, _)| *next * SECTOR / PAGE <= *one * SECTOR / PAGE + 1);
+        let stored = extents.map(|sectors| {
+            let mut bytes = Vec::with_capacity(sectors.len() * SECTOR as usize);
+            for (number, sector) in sectors {
+                bytes.resize(((*number - sectors[0].0) * SECTOR) as usize, 0);
+                bytes.extend_from_slice(&sector[..]);
+            }
+            let (slot, mut extent) = (Slot::with(&bytes)?, SharedExtent::default());
+            (extent.offset, extent.length, extent.slot) =
+                (sectors[0].0 * SECTOR, bytes.len() as u64, slot.number());
+            Some((extent, slot))
+        });
+        stored.collect()
     }
 
     /// The numbers of the sectors that are not all zeros.
@@ -77,6 +137,10 @@ impl Content {
         }
         extents
     }
+}
+
+fn sectors_of(part: u64) -> Range<u64> {
+    part * SECTORS_PER_PART..(part + 1) * SECTORS_PER_PART
 }
 
 /// Zeroes the end of the sector in which a file of this `size` ends.

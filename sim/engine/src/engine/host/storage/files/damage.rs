@@ -46,7 +46,7 @@ impl ServerFiles {
             }
             _ => DamageKind::Deleted,
         };
-        inode.cached = inode.durable.clone();
+        inode.forget_cache();
         if kind == DamageKind::Deleted {
             let (directory, name) = inode.place.clone();
             let directory = self.known(directory);

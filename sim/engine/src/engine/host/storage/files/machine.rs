@@ -32,7 +32,7 @@ impl Machine {
         for (mount, files) in &mut self.memory {
             files.forget_unnamed();
             files.next_file = files.inodes.keys().next_back().unwrap_or(&ROOT) + 1;
-            start.memory.insert(mount.clone(), files.list());
+            start.memory.insert(mount.clone(), files.list(false));
         }
         start
     }

@@ -4,6 +4,7 @@
 //! changes before its start, and each sync ends separately. `power_loss` decides about the rest.
 
 mod content;
+pub(crate) mod extent_store;
 mod syncs;
 pub(crate) mod loss;
 mod power_loss;
@@ -19,7 +20,7 @@ use crate::base::host_fault::HostFault;
 use crate::base::shared_sort::tree_of;
 use crate::base::time::Time;
 use crate::interface::host::{Call, FileKind, ROOT, StoredFile, StoredFileExt};
-use content::{Content, SECTOR, Sector};
+use content::{Content, SECTOR, Sector, SharedPart};
 use machine::Machine;
 use seaworthy_protocol::host::machine::FileAttributes;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -54,6 +55,8 @@ pub(crate) struct ServerFiles {
     pub(crate) attributes: BTreeMap<u64, FileAttributes>,
     /// The machine that has this disk.
     pub(crate) machine: Machine,
+    /// What its process may read from the store, whatever it has written since its start.
+    lent: Vec<SharedPart>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -126,6 +129,7 @@ impl ServerFiles {
             early_renames: Vec::new(),
             attributes: BTreeMap::new(),
             machine: Machine::default(),
+            lent: Vec::new(),
         }
     }
 
@@ -210,17 +214,33 @@ impl ServerFiles {
         self.next_file
     }
 
-    /// What a new process sees.
-    pub(crate) fn list(&self) -> Vec<StoredFile> {
+    /// What a new process sees. With `shares`, it gets the bytes of regular files by reference, until the next call.
+    pub(crate) fn list(&mut self, shares: bool) -> Vec<StoredFile> {
+        let (named, mut lent) = (self.named_files(), Vec::new());
         let stored = |file: u64| {
-            let Inode { kind, mode, cached: Version { content, entries }, .. } = &self.inodes[&file];
-            let (kind, mode, size) = (*kind, *mode, content.size);
-            let mut stored = StoredFile::empty(file, kind, mode);
-            (stored.size, stored.extents, stored.entries) = (size, content.extents(), entries.clone());
-            stored.attributes = self.attributes.get(&file).copied();
+            let attributes = self.attributes.get(&file).copied();
+            let Inode { kind, mode, cached: Version { content, entries }, .. } = self.known(file);
+            let mut stored = StoredFile::empty(file, *kind, *mode);
+            (stored.size, stored.entries, stored.attributes) = (content.size, entries.clone(), attributes);
+            if shares
+                && *kind == FileKind::File
+                && let Some(parts) = content.share()
+            {
+                for part in parts {
+                    stored.shared_extents.extend(part.iter().map(|(extent, _)| *extent));
+                    lent.push(part.clone());
+                }
+                if let Some(last) = stored.shared_extents.last_mut() {
+                    last.length = last.length.min(stored.size - last.offset);
+                }
+            } else {
+                stored.extents = content.extents();
+            }
             stored
         };
-        self.named_files().into_iter().map(stored).collect()
+        let listed = named.into_iter().map(stored).collect();
+        self.lent = lent;
+        listed
     }
 
     /// The last path of a file, for reports.

@@ -37,7 +37,7 @@ impl ServerFiles {
             let (lost, is_torn) = inode.decide_data(now, lost_sizes.get(&file).copied(), draw);
             let has_zero_tail = inode.durable.content.size < new_size;
             inode.durable.content.size = inode.durable.content.size.max(new_size);
-            inode.cached = inode.durable.clone();
+            inode.forget_cache();
             if let Some((first, end)) = lost.filter(|_| named.contains(&file)) {
                 let was_renamed = early_renames.iter().any(|rename| rename.file == file);
                 let zeros = was_renamed.then_some(Zeros::Renamed).or(has_zero_tail.then_some(Zeros::Tail));
@@ -100,6 +100,11 @@ impl ServerFiles {
 }
 
 impl Inode {
+    pub(super) fn forget_cache(&mut self) {
+        self.cached.content.revert_to(&self.durable.content);
+        self.cached.entries.clone_from(&self.durable.entries);
+    }
+
     /// The size after one of its unsynced writes, in half of the cases; otherwise 0.
     fn draw_size(&self, draw: Draw<'_>) -> u64 {
         let grows = self.dirty.iter().any(|sector| self.durable.content.size < sector.end);

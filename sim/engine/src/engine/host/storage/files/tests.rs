@@ -45,7 +45,7 @@ fn carry_out(mut files: ServerFiles, calls: &[Call]) -> ServerFiles {
 
 /// The files of the root directory, by their names.
 fn contents(files: &ServerFiles) -> BTreeMap<String, Vec<u8>> {
-    let all = files.list();
+    let all = files.clone().list(false);
     let content = |file: &u64| {
         let stored = all.iter().find(|stored| stored.file == *file).expect("it is listed");
         let mut bytes = vec![0; stored.size as usize];
@@ -286,4 +286,40 @@ fn a_tail_of_zeros_ends_where_a_write_has_ended() {
     let [kind, hard] = outcomes_by_fault(HostFault::ZeroTail, &[&start], Span::ZERO);
     assert_eq!(Vec::from_iter(hard.iter().filter(|outcome| !kind.contains(outcome))), ["a=100", "a=120"]);
     assert_eq!(outcomes_by_fault(HostFault::ZeroTail, &[&start, &[sync(A)]], Span::ZERO), [["a=122"]; 2]);
+}
+
+#[cfg(all(target_os = "linux", feature = "process"))]
+#[test]
+fn shared_extents_have_the_bytes_of_their_start_until_the_next_one() {
+    use seaworthy_protocol::host::shared_extents::SLOT_SIZE;
+    use std::os::unix::fs::FileExt;
+    let store = std::fs::File::open(extent_store::path().unwrap()).unwrap();
+    let read = |stored: &StoredFile| {
+        let mut bytes = vec![0; stored.size as usize];
+        for extent in &stored.shared_extents {
+            let part = &mut bytes[extent.offset as usize..][..extent.length as usize];
+            store.read_exact_at(part, extent.slot * SLOT_SIZE).unwrap();
+        }
+        bytes
+    };
+    let (mut files, mut random) = (after(false, &[create(A, "a"), sync(0)]), Randomness::seeded(1));
+    let mut draw = |bound| random.below(Stream::Swarm, bound);
+    for _ in 0..300 {
+        let (listed, expected) = (files.list(true), contents(&files));
+        for _ in 0..draw(4) {
+            let offset = (draw(3) * SLOT_SIZE + draw(20_000)).saturating_sub(10_000);
+            let call = match draw(6) {
+                0 => Call::Resize { file: A, size: offset },
+                1 => sync(A),
+                _ => write(A, offset, &vec![draw(3) as u8; 1 + draw(9_000) as usize]),
+            };
+            files = carry_out(files, &[call]);
+        }
+        if draw(2) == 0 {
+            files.lose_power(Time::ZERO, &mut draw);
+        }
+        assert!(read(&listed[1]) == expected["a"]);
+    }
+    let last = carry_out(files, &[write(A, 0, b"only here")]).list(true);
+    assert!(read(&last[1]).iter().all(|byte| *byte == 0), "the store forgets a disk that is gone");
 }

@@ -1,0 +1,108 @@
+//! One sparse file in memory, from which the hosts of all runs read the bytes of their disks.
+//!
+//! The slot of an extent follows from the hash of its bytes. So equal disks give equal inputs in every run, and take memory once.
+
+use seaworthy_protocol::host::shared_extents::SLOT_SIZE;
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::{Seek, SeekFrom, Write};
+use std::sync::{LazyLock, Mutex, MutexGuard};
+
+/// The name under which `/proc` shows the file.
+#[cfg(all(unix, feature = "process"))]
+pub(crate) const NAME: &str = "seaworthy-extents";
+
+/// The last slot still begins at a position that a file can have.
+const SLOT_BITS: u32 = 44;
+
+/// `None` on a machine that has no such files.
+static STORE: LazyLock<Option<Mutex<Store>>> = LazyLock::new(|| {
+    system::create().map(|(file, path)| Mutex::new(Store { file, path, slots: BTreeMap::new() }))
+});
+
+struct Store {
+    file: File,
+    path: String,
+    /// The hash of the bytes in each, and the number of its users.
+    slots: BTreeMap<u64, (u128, usize)>,
+}
+
+/// The bytes stay in the store while this exists.
+#[derive(Debug)]
+pub(super) struct Slot(u64);
+
+fn store() -> Option<MutexGuard<'static, Store>> {
+    Some(STORE.as_ref()?.lock().expect("nothing panics while it holds the lock"))
+}
+
+/// The path by which another process opens the store.
+#[cfg_attr(not(feature = "process"), expect(dead_code))]
+pub(crate) fn path() -> Option<String> {
+    Some(store()?.path.clone())
+}
+
+impl Slot {
+    /// `None` if the store cannot take the bytes.
+    pub(super) fn with(bytes: &[u8]) -> Option<Self> {
+        let hash = xxhash_rust::xxh3::xxh3_128(bytes);
+        let Store { file, slots, .. } = &mut *store()?;
+        let first = hash as u64 % (1 << SLOT_BITS);
+        let number = (first..).find(|number| slots.get(number).is_none_or(|(other, _)| *other == hash))?;
+        if !slots.contains_key(&number) {
+            file.seek(SeekFrom::Start(number * SLOT_SIZE)).and_then(|_| file.write_all(bytes)).ok()?;
+        }
+        slots.entry(number).or_insert((hash, 0)).1 += 1;
+        Some(Self(number))
+    }
+
+    pub(super) fn number(&self) -> u64 {
+        self.0
+    }
+}
+
+impl Drop for Slot {
+    fn drop(&mut self) {
+        let Store { file, slots, .. } = &mut *store().expect("it has made the slot");
+        let (_, users) = slots.get_mut(&self.0).expect("a slot stays while it has users");
+        *users -= 1;
+        if *users == 0 {
+            slots.remove(&self.0);
+            system::free(file, self.0);
+        }
+    }
+}
+
+#[cfg(all(target_os = "linux", feature = "process"))]
+mod system {
+    use super::{File, NAME, SLOT_SIZE};
+    use rustix::fs::{FallocateFlags, MemfdFlags};
+    use rustix::process::{Resource, getrlimit};
+    use std::os::fd::AsRawFd;
+
+    pub(super) fn create() -> Option<(File, String)> {
+        // A write beyond this limit would kill the simulator.
+        if getrlimit(Resource::Fsize).current.is_some() {
+            return None;
+        }
+        let file = rustix::fs::memfd_create(NAME, MemfdFlags::CLOEXEC).ok()?;
+        let path = format!("/proc/{}/fd/{}", std::process::id(), file.as_raw_fd());
+        Some((file.into(), path))
+    }
+
+    pub(super) fn free(file: &File, slot: u64) {
+        // If it fails, the bytes only take memory.
+        let flags = FallocateFlags::PUNCH_HOLE | FallocateFlags::KEEP_SIZE;
+        let _ = rustix::fs::fallocate(file, flags, slot * SLOT_SIZE, SLOT_SIZE);
+    }
+}
+
+#[cfg(not(all(target_os = "linux", feature = "process")))]
+mod system {
+    use super::File;
+
+    pub(super) fn create() -> Option<(File, String)> {
+        None
+    }
+
+    pub(super) fn free(_: &File, _: u64) {}
+}
