@@ -3,8 +3,8 @@
 use crate::cpuid_sites::{CPUID, REPLACED_CPUID};
 use crate::kernel::{Kernel, TRAP_TIME};
 use crate::processor_model::Model;
-use crate::real::confinement;
 use crate::real::cpu::Fault;
+use crate::real::{confinement, pages};
 use crate::replaced_instructions::Sites;
 
 /// The time stamp counter runs at 2 GHz.
@@ -12,6 +12,9 @@ const CYCLES_PER_NANOSECOND: u64 = 2;
 // The numbers of two exceptions.
 const INVALID_OPCODE: u64 = 6;
 const GENERAL_PROTECTION: u64 = 13;
+
+/// `SEGV_MAPERR`.
+const NOT_MAPPED: i32 = 1;
 
 #[derive(Debug)]
 pub(crate) struct Processor {
@@ -34,8 +37,15 @@ impl Processor {
 impl Kernel {
     /// Carries out a failed instruction if it is the host's doing, and otherwise sends its signal.
     pub(crate) fn on_fault(&mut self, mut fault: Fault) {
-        if self.on_breakpoint_fault(&fault) {
+        if self.end_linking() || self.on_breakpoint_fault(&fault) {
             return;
+        }
+        // The real process may have spare zeros there.
+        if fault.is_of_page()
+            && pages::is_mappable(&(fault.address..fault.address.saturating_add(1)))
+            && self.memory.mapping_at(fault.address).is_none()
+        {
+            fault.code = NOT_MAPPED;
         }
         if fault.is_write() && self.memory.is_watched_and_writable(fault.address) {
             if self.memory.allow_watched_write(fault.address) {

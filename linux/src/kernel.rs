@@ -14,6 +14,7 @@ use crate::memory::Memory;
 use crate::outcome::{Errno, OnSignal, PendingCall, Stop};
 use crate::output::{Ending, Output};
 use crate::process::failures::Failures;
+use crate::process::linked::LinkedPrograms;
 use crate::process::{Exit, Pid, Process, Table, Thread};
 use crate::protocol::Start;
 use crate::random::Random;
@@ -56,6 +57,7 @@ pub(crate) struct Kernel {
     /// How the first process of each job has ended, until its owner asks.
     pub(crate) job_exits: BTreeMap<Pid, Exit>,
     pub(crate) memory: Memory,
+    pub(crate) linked: LinkedPrograms,
     pub(crate) futexes: Futexes,
     pub(crate) processor: Processor,
     pub(crate) spin_search: SpinSearch,
@@ -101,6 +103,7 @@ impl Kernel {
             boot,
             job_exits: BTreeMap::new(),
             memory: Memory::new(),
+            linked: LinkedPrograms::default(),
             futexes: Futexes::default(),
             spin_search: SpinSearch::default(),
             stalls: Stalls::new(start, allows_stalls),
@@ -259,6 +262,7 @@ impl Kernel {
         let (tid, registers) = (self.tid(), self.thread().context.registers);
         let call = calls::SystemCall::of(&registers);
         let description = self.describe_call(&call);
+        self.io.has_used_changeable_path = false;
         let result = match call.perform(self) {
             Ok(value) => Some(value),
             Err(Stop::Error(error)) => Some(calls::encode(error)),
@@ -286,6 +290,7 @@ impl Kernel {
             Some(value) => thread.context.registers.rax = value,
             None => thread.context.registers.rip -= calls::INSTRUCTION_LENGTH,
         }
+        self.check_linker_call(call.number);
         if result.is_none_or(|value| value == calls::encode(Errno::INTR)) {
             // At once, or another thread could take the signal that has interrupted the call.
             self.deliver_signals();

@@ -64,6 +64,8 @@ pub(crate) struct Io {
     /// The file of the simulator that has the bytes with which the disk has started.
     extent_store: Option<Rc<std::os::fd::OwnedFd>>,
     real_files: RealFiles,
+    /// Whether the current call has used a path that may lead to another file next time.
+    pub(crate) has_used_changeable_path: bool,
     wanted_in_tmp: Wanted,
     mappings: Mappings,
     syncs: Syncs,

@@ -44,23 +44,23 @@ pub(crate) struct CodePage {
 impl Memory {
     /// The number of the last firing for which this space has closed its pages.
     pub(crate) fn last_firing(&self) -> u64 {
-        self.space().breakpoints.last_firing
+        self.space().layout.breakpoints.last_firing
     }
 
     pub(crate) fn set_last_firing(&mut self, number: u64) {
-        self.space_mut().breakpoints.last_firing = number;
+        self.space_mut().layout.breakpoints.last_firing = number;
     }
 
     pub(crate) fn has_new_code(&self) -> bool {
-        self.space().breakpoints.has_new_code
+        self.space().layout.breakpoints.has_new_code
     }
 
     /// Closes the code that is not guarded yet.
     pub(crate) fn guard_code(&mut self) {
         let space = self.space_mut();
-        let Breakpoints { guarded, page_count, has_new_code, .. } = &mut space.breakpoints;
+        let Breakpoints { guarded, page_count, has_new_code, .. } = &mut space.layout.breakpoints;
         let is_code = |map: &Mapping| map.protection == CODE && !map.is_shared && map.file.is_some();
-        for (start, mapping) in space.map.iter().filter(|(_, mapping)| is_code(mapping)) {
+        for (start, mapping) in space.layout.map.iter().filter(|(_, mapping)| is_code(mapping)) {
             guarded.gaps(&(start..mapping.end)).for_each(|gap| protect(gap, PROT_READ));
             guarded.insert(start..mapping.end);
         }
@@ -70,7 +70,7 @@ impl Memory {
 
     /// The guarded page that has this address.
     pub(crate) fn code_page(&self, address: Address) -> Option<CodePage> {
-        let Breakpoints { guarded, page_count, .. } = &self.space().breakpoints;
+        let Breakpoints { guarded, page_count, .. } = &self.space().layout.breakpoints;
         let (start, mapping) = guarded.get(&address).and_then(|_| self.mapping_at(address))?;
         let (address, of_mapping) = (address - address % PAGE, (mapping.end - start) / PAGE);
         let (file, offset) = (mapping.file.clone()?, mapping.offset + address - start);
@@ -78,17 +78,17 @@ impl Memory {
     }
 
     pub(crate) fn open_pages(&self) -> impl Iterator<Item = CodePage> {
-        self.space().breakpoints.open.keys().filter_map(|page| self.code_page(*page))
+        self.space().layout.breakpoints.open.keys().filter_map(|page| self.code_page(*page))
     }
 
     /// `None` if the page is not open.
     pub(crate) fn breakpoints_in(&self, page: Address) -> Option<impl Iterator<Item = Address>> {
-        Some(self.space().breakpoints.open.get(&page)?.iter().map(|(address, _)| *address))
+        Some(self.space().layout.breakpoints.open.get(&page)?.iter().map(|(address, _)| *address))
     }
 
     /// Makes a guarded page executable, with breakpoints at these addresses only.
     pub(crate) fn open_page(&mut self, page: Address, addresses: &[Address]) {
-        self.space_mut().breakpoints.remove_from(page);
+        self.space_mut().layout.breakpoints.remove_from(page);
         if !addresses.is_empty() {
             protect(page..page + PAGE, PROT_READ | PROT_WRITE);
         }
@@ -98,12 +98,12 @@ impl Memory {
             pages::write(*address, &[INT3]);
             (*address, byte[0])
         };
-        self.space_mut().breakpoints.open.insert(page, addresses.iter().map(replace).collect());
+        self.space_mut().layout.breakpoints.open.insert(page, addresses.iter().map(replace).collect());
         protect(page..page + PAGE, if addresses.is_empty() { CODE } else { PROT_EXEC });
     }
 
     pub(crate) fn close_page(&mut self, page: Address) {
-        self.space_mut().breakpoints.remove_from(page);
+        self.space_mut().layout.breakpoints.remove_from(page);
         protect(page..page + PAGE, PROT_READ);
     }
 }
@@ -133,6 +133,15 @@ impl Breakpoints {
         for (page, replaced) in self.open.range(range.clone()) {
             protect(*page..page + PAGE, if replaced.is_empty() { CODE } else { PROT_EXEC });
         }
+    }
+
+    /// Puts them into a real process whose code may have none.
+    pub(super) fn set_again(&self) {
+        for (page, replaced) in self.open.iter().filter(|(_, replaced)| !replaced.is_empty()) {
+            protect(*page..page + PAGE, PROT_READ | PROT_WRITE);
+            replaced.iter().for_each(|(address, _)| _ = pages::write(*address, &[INT3]));
+        }
+        self.protect_again(&pages::MAPPABLE[0]);
     }
 
     fn guarded_in(&self, range: &Range<Address>) -> Vec<Range<Address>> {

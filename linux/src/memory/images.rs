@@ -4,14 +4,15 @@
 //! forked. Each other space leaves an image in the heap, from which a new real process builds it when it is first needed.
 
 use super::map::Mapping;
+use super::reuse::SpareZeros;
 use super::spaces::Holder;
 use super::{Address, Memory, PAGE, SpaceId};
-use crate::real::{copying, pages};
-use libc::{PROT_READ, PROT_WRITE};
+use crate::real::pages;
+use libc::PROT_READ;
 use rustix::io::Errno;
 use std::collections::BTreeMap;
 use std::fs::File;
-use std::os::fd::AsFd;
+use std::ops::Range;
 use std::os::unix::fs::FileExt;
 
 /// A search for written pages in a larger space would take longer than most starts.
@@ -28,34 +29,45 @@ impl Memory {
     /// `None` if no copy would behave like the original.
     pub(crate) fn spaces_to_copy(&self) -> Option<Vec<SpaceId>> {
         let held = self.spaces.iter().filter(|(id, space)| {
-            matches!(space.holder, Holder::Process) && (0 < space.users || **id == self.first)
+            !matches!(space.holder, Holder::Nothing(_)) && (0 < space.users || **id == self.first)
         });
         let mut ids = Vec::from_iter(held.map(|(id, _)| *id));
         ids.sort_by_key(|id| self.mapped_size(*id));
         let is_small = ids.iter().rev().skip(1).all(|id| self.mapped_size(*id) <= LARGEST_SEARCH);
-        (is_small && !self.spaces.values().any(|space| space.is_wiped_on_fork)).then_some(ids)
+        (is_small && !self.spaces.values().any(|space| space.layout.is_wiped_on_fork)).then_some(ids)
     }
 
     /// That of the current space. If it will be forked, only the pages that the copy must map again.
     pub(crate) fn take_image(&self, is_forked: bool) -> Result<Image, Errno> {
-        let table = File::open("/proc/self/pagemap").map_err(|_| Errno::NOENT)?;
-        let mut image = Image::new();
-        for (start, mapping) in self.mappings() {
-            if mapping.is_shared || is_forked && !has_file_in_memory(mapping) {
-                continue;
+        let parts = self.space().layout.map.parts();
+        self.image_of(parts.filter(|(_, mapping)| !is_forked || has_file_in_memory(mapping)), usize::MAX)
+    }
+
+    /// That of these parts of mappings. It fails if they have more than `most` written pages.
+    pub(super) fn image_of<'a>(
+        &self,
+        parts: impl Iterator<Item = (Range<Address>, &'a Mapping)>,
+        most: usize,
+    ) -> Result<Image, Errno> {
+        let (table, mut image) = (PageTable::open()?, Image::new());
+        for (range, mapping) in parts.filter(|(_, mapping)| !mapping.is_shared) {
+            let written = table.written_pages(&range)?;
+            if most < image.len() + written.len() {
+                return Err(Errno::NOMEM);
             }
-            let written = written_pages(&table, start, mapping.end)?;
-            if written.is_empty() {
-                continue;
+            let may_be_hidden = !written.is_empty() && !mapping.is_own() && mapping.protection != PROT_READ;
+            if may_be_hidden {
+                pages::protect(&range, mapping.protection | PROT_READ)?;
             }
-            pages::protect(&(start..mapping.end), mapping.real_protection() | PROT_READ)?;
             for page in written {
                 let mut bytes = vec![0; PAGE as usize].into_boxed_slice();
                 pages::read(page, &mut bytes);
                 image.insert(page, bytes);
             }
-            pages::protect(&(start..mapping.end), mapping.real_protection())?;
-            self.space().breakpoints.protect_again(&(start..mapping.end));
+            if may_be_hidden {
+                pages::protect(&range, mapping.protection)?;
+                self.space().layout.breakpoints.protect_again(&range);
+            }
         }
         Ok(image)
     }
@@ -63,48 +75,52 @@ impl Memory {
     /// In the one real process of a new copy, with the images of [`spaces_to_copy`](Self::spaces_to_copy).
     pub(crate) fn begin_copy(&mut self, mut images: BTreeMap<SpaceId, Image>) {
         self.first = self.current;
-        self.build(&images.remove(&self.current).unwrap_or_default(), has_file_in_memory);
-        for (id, space) in &mut self.spaces {
-            if *id != self.current && matches!(space.holder, Holder::Process) {
-                space.holder = Holder::Nothing(images.remove(id).unwrap_or_default());
-            }
+        // Remains may have mappings of the original's files.
+        if self.space().remains.is_some() {
+            self.clear();
         }
-    }
-
-    /// Makes the chosen mappings of the current space anew.
-    pub(super) fn build(&self, image: &Image, is_chosen: fn(&Mapping) -> bool) {
-        const WHY: &str = "the real machine has allowed the same mapping before";
-        for (start, mapping) in self.mappings().filter(|(_, mapping)| is_chosen(mapping)) {
-            let range = start..mapping.end;
-            let file = mapping.file.as_ref().map(|file| (file.real.as_fd(), mapping.offset));
-            pages::map(&range, mapping.real_protection(), mapping.is_shared, file).expect(WHY);
-            if image.range(range.clone()).next().is_some() {
-                pages::protect(&range, PROT_READ | PROT_WRITE).expect(WHY);
-                for (page, bytes) in image.range(range.clone()) {
-                    pages::write(*page, bytes);
+        for (id, space) in &mut self.spaces {
+            let image = images.remove(id).unwrap_or_default();
+            if *id == self.current {
+                for (range, mapping) in space.layout.map.parts().filter(|(_, it)| has_file_in_memory(it)) {
+                    space
+                        .spare
+                        .map_with(range.start, mapping, &image)
+                        .expect("the original has the same mapping");
+                    space.layout.breakpoints.protect_again(&range);
                 }
-                pages::protect(&range, mapping.real_protection()).expect(WHY);
+            } else if !matches!(space.holder, Holder::Nothing(_)) {
+                (space.holder, space.remains, space.spare) =
+                    (Holder::Nothing(image), None, SpareZeros::default());
             }
-            self.space().breakpoints.protect_again(&range);
         }
     }
 }
 
 fn has_file_in_memory(mapping: &Mapping) -> bool {
-    mapping.file.as_ref().is_some_and(|file| copying::is_in_memory(file.real.as_fd()))
+    mapping.file.as_ref().is_some_and(|file| !file.is_input)
 }
 
-/// `table` has a word for each page of this real process.
-fn written_pages(table: &File, start: Address, end: Address) -> Result<Vec<Address>, Errno> {
-    const PRESENT_OR_SWAPPED: u64 = 3 << 62;
-    const OF_FILE: u64 = 1 << 61;
-    let mut written = Vec::new();
-    for first in (start / PAGE..end / PAGE).step_by(PAGES_PER_READ as usize) {
-        let mut words = vec![0_u64; (end / PAGE - first).min(PAGES_PER_READ) as usize];
-        table.read_exact_at(bytemuck::cast_slice_mut(&mut words), first * 8).map_err(|_| Errno::IO)?;
-        let own =
-            (first..).zip(words).filter(|(_, word)| word & PRESENT_OR_SWAPPED != 0 && word & OF_FILE == 0);
-        written.extend(own.map(|(number, _)| number * PAGE));
+/// A file with a word for each page of this real process.
+pub(super) struct PageTable(File);
+
+impl PageTable {
+    pub(super) fn open() -> Result<Self, Errno> {
+        File::open("/proc/self/pagemap").map(Self).map_err(|_| Errno::NOENT)
     }
-    Ok(written)
+
+    pub(super) fn written_pages(&self, range: &Range<Address>) -> Result<Vec<Address>, Errno> {
+        const PRESENT_OR_SWAPPED: u64 = 3 << 62;
+        const OF_FILE: u64 = 1 << 61;
+        let (mut written, end) = (Vec::new(), range.end / PAGE);
+        for first in (range.start / PAGE..end).step_by(PAGES_PER_READ as usize) {
+            let mut words = vec![0_u64; (end - first).min(PAGES_PER_READ) as usize];
+            self.0.read_exact_at(bytemuck::cast_slice_mut(&mut words), first * 8).map_err(|_| Errno::IO)?;
+            let own = (first..)
+                .zip(words)
+                .filter(|(_, word)| word & PRESENT_OR_SWAPPED != 0 && word & OF_FILE == 0);
+            written.extend(own.map(|(number, _)| number * PAGE));
+        }
+        Ok(written)
+    }
 }

@@ -15,6 +15,8 @@ pub(crate) struct MappedFile {
     pub(crate) path: Vec<u8>,
     /// Unique on the host.
     pub(crate) inode: u64,
+    /// Whether it is a file of the real machine, which never changes.
+    pub(crate) is_input: bool,
     /// Whether [`take_written_pages`](super::Memory::take_written_pages) reports writes to its shared mappings.
     pub(crate) watches_writes: bool,
     /// The id of the description from which it was mapped.
@@ -39,6 +41,11 @@ pub(crate) struct Mapping {
 impl Mapping {
     pub(crate) fn zeros(end: Address, protection: i32) -> Self {
         Self { end, protection, is_shared: false, file: None, offset: 0 }
+    }
+
+    /// Whether it is private and writable.
+    pub(super) fn is_own(&self) -> bool {
+        !self.is_shared && self.protection & libc::PROT_WRITE != 0
     }
 
     pub(crate) fn is_watched(&self) -> bool {
@@ -75,6 +82,10 @@ pub(crate) struct Map(BTreeMap<Address, Mapping>);
 impl Map {
     pub(crate) fn iter(&self) -> impl Iterator<Item = (Address, &Mapping)> {
         self.0.iter().map(|(start, mapping)| (*start, mapping))
+    }
+
+    pub(super) fn parts(&self) -> impl Iterator<Item = (Range<Address>, &Mapping)> {
+        self.0.iter().map(|(start, mapping)| (*start..mapping.end, mapping))
     }
 
     pub(crate) fn at(&self, address: Address) -> Option<(Address, &Mapping)> {

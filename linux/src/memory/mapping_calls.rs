@@ -37,7 +37,7 @@ fn check_address_limit(kernel: &Kernel, growth: u64) -> Result<()> {
 }
 
 pub(crate) fn brk(kernel: &mut Kernel, address: Address) -> Outcome {
-    let current = kernel.memory.space().heap_end;
+    let current = kernel.memory.space().layout.heap_end;
     if !(HEAP_START..HEAP_START + (1 << 40)).contains(&address)
         || check_address_limit(kernel, address.saturating_sub(current)).is_err()
     {
@@ -47,12 +47,12 @@ pub(crate) fn brk(kernel: &mut Kernel, address: Address) -> Outcome {
     let (old, new) = (whole(current)?, whole(address)?);
     if new <= old {
         memory.unmap(new..old)?;
-    } else if memory.space().map.is_free(&(old..new)) {
+    } else if memory.space().layout.map.is_free(&(old..new)) {
         memory.map(old, Mapping::zeros(new, PROT_READ | PROT_WRITE))?;
     } else {
         return Ok(current);
     }
-    memory.space_mut().heap_end = address;
+    memory.space_mut().layout.heap_end = address;
     Ok(address)
 }
 
@@ -88,7 +88,7 @@ pub(crate) fn mmap(
     let length = whole(length)?;
     let start =
         place(&mut kernel.memory, address, length, flags).map_err(|stop| kernel.blame_sanitizer(stop))?;
-    let replaced = kernel.memory.space().map.within(&(start..start + length));
+    let replaced = kernel.memory.space().layout.map.within(&(start..start + length));
     let replaced: u64 = replaced.map(|(first, old)| old.end.min(start + length) - first.max(start)).sum();
     check_address_limit(kernel, length - replaced)?;
     // Linux would refuse it, but the defaults of a program may be meant for a larger machine.
@@ -115,7 +115,7 @@ pub(crate) fn mmap(
 pub(super) fn place(memory: &mut Memory, hint: Address, length: u64, flags: i32) -> Result<Address> {
     if flags & (libc::MAP_FIXED | libc::MAP_FIXED_NOREPLACE) != 0 {
         let range = pages_from(hint, length)?;
-        if flags & libc::MAP_FIXED_NOREPLACE != 0 && !memory.space().map.is_free(&range) {
+        if flags & libc::MAP_FIXED_NOREPLACE != 0 && !memory.space().layout.map.is_free(&range) {
             return Err(Errno::EXIST.into());
         } else if flags & libc::MAP_FIXED_NOREPLACE == 0
             && (MAPPABLE[0].end..LINUX_END).contains(&range.end)
@@ -127,10 +127,13 @@ pub(super) fn place(memory: &mut Memory, hint: Address, length: u64, flags: i32)
     }
     let hint = hint - hint % PAGE;
     let wanted = hint..hint.saturating_add(length);
-    if MAPPABLE[0].start <= hint && wanted.end <= MAPPABLE[0].end && memory.space().map.is_free(&wanted) {
+    if MAPPABLE[0].start <= hint
+        && wanted.end <= MAPPABLE[0].end
+        && memory.space().layout.map.is_free(&wanted)
+    {
         Ok(hint)
     } else if flags & libc::MAP_32BIT != 0 {
-        Ok(memory.space().map.find_gap(1 << 30..1 << 31, length, PAGE).ok_or(Errno::NOMEM)?)
+        Ok(memory.space().layout.map.find_gap(1 << 30..1 << 31, length, PAGE).ok_or(Errno::NOMEM)?)
     } else {
         memory.find_gap(length, PAGE)
     }
@@ -186,7 +189,7 @@ pub(crate) fn mremap(
     }
     let new = if is_fixed {
         pages_from(new_address, new_length)?
-    } else if pages::is_mappable(&in_place) && memory.space().map.is_free(&(old.end..in_place.end)) {
+    } else if pages::is_mappable(&in_place) && memory.space().layout.map.is_free(&(old.end..in_place.end)) {
         in_place
     } else if may_move {
         memory.find_gap(new_length, PAGE).map(|start| start..start + new_length)?
@@ -196,19 +199,47 @@ pub(crate) fn mremap(
     if is_fixed && new.start < old.end && old.start < new.end {
         return Err(Errno::INVAL.into());
     }
-    memory.space_mut().breakpoints.release(&old);
-    memory.space_mut().breakpoints.before_change(&new, mapping.protection);
-    // Linux moves only what is one mapping to it, and the written pages of a watched file are not.
-    pages::protect(&old, mapping.real_protection()).map_err(refused)?;
-    pages::remap(&old, &new, mapping.protection).map_err(refused)?;
-    memory.space_mut().map.remove(&old);
-    memory.space_mut().map.insert(new.start, Mapping { end: new.end, ..mapping });
+    move_mapping(memory, old, new.start, Mapping { end: new.end, ..mapping }).map_err(refused)?;
     Ok(new.start)
+}
+
+fn move_mapping(
+    memory: &mut Memory,
+    old: Range<Address>,
+    start: Address,
+    mapping: Mapping,
+) -> rustix::io::Result<()> {
+    let new = start..mapping.end;
+    memory.space_mut().layout.breakpoints.release(&old);
+    memory.space_mut().layout.breakpoints.before_change(&new, mapping.protection);
+    [&old, &new].into_iter().for_each(|range| memory.space_mut().spare.forget(range));
+    if start == old.start {
+        // Spare zeros may be in the way.
+        pages::unmap(&(old.end..new.end))?;
+    }
+    // Linux moves only what is one mapping to it, and the written pages of a watched file are not.
+    pages::protect(&old, mapping.real_protection())?;
+    match pages::remap(&old, &new, mapping.protection) {
+        // Nor is one that was put together from the remains of another program.
+        Err(Errno::FAULT) => {
+            let image = memory.image_of([(old.clone(), &mapping)].into_iter(), usize::MAX)?;
+            let moved = image.into_iter().map(|(page, bytes)| (page - old.start + start, bytes)).collect();
+            pages::unmap(&old)?;
+            memory.space_mut().spare.map_with(start, &mapping, &moved)?;
+        }
+        result => result?,
+    }
+    let layout = &mut memory.space_mut().layout;
+    layout.map.remove(&old);
+    layout.changes.remove(old);
+    layout.map.insert(start, mapping);
+    memory.note_change(&new);
+    Ok(())
 }
 
 pub(crate) fn madvise(kernel: &mut Kernel, address: Address, length: u64, advice: i32) -> Outcome {
     let range = pages_from(address, length).map_err(|_| Errno::INVAL)?;
-    let map = &kernel.memory.space().map;
+    let map = &kernel.memory.space().layout.map;
     let real_advice = match advice {
         // When Linux would free the pages depends on the real machine.
         libc::MADV_DONTNEED | libc::MADV_FREE => Some(libc::MADV_DONTNEED),
@@ -223,9 +254,11 @@ pub(crate) fn madvise(kernel: &mut Kernel, address: Address, length: u64, advice
         return Err(Errno::NOMEM.into());
     }
     if let Some(advice) = real_advice.filter(|_| !range.is_empty()) {
-        kernel.memory.space_mut().breakpoints.release(&range);
+        kernel.memory.space_mut().layout.breakpoints.release(&range);
+        kernel.memory.note_change(&range);
+        kernel.memory.space_mut().spare.forget(&range);
         pages::advise(&range, advice).map_err(refused)?;
-        kernel.memory.space_mut().is_wiped_on_fork |= advice == libc::MADV_WIPEONFORK;
+        kernel.memory.space_mut().layout.is_wiped_on_fork |= advice == libc::MADV_WIPEONFORK;
     }
     Ok(0)
 }
@@ -233,13 +266,13 @@ pub(crate) fn madvise(kernel: &mut Kernel, address: Address, length: u64, advice
 /// No page is ever swapped out, so locking and unlocking only check their range.
 pub(crate) fn mlock(kernel: &mut Kernel, address: Address, length: u64) -> Outcome {
     let range = pages_from(address - address % PAGE, length.saturating_add(address % PAGE))?;
-    if kernel.memory.space().map.covers(&range) { Ok(0) } else { Err(Errno::NOMEM.into()) }
+    if kernel.memory.space().layout.map.covers(&range) { Ok(0) } else { Err(Errno::NOMEM.into()) }
 }
 
 /// All pages are in memory.
 pub(crate) fn mincore(kernel: &mut Kernel, address: Address, length: u64, vector: Address) -> Outcome {
     let range = pages_from(address, length)?;
-    if !kernel.memory.space().map.covers(&range) {
+    if !kernel.memory.space().layout.map.covers(&range) {
         return Err(Errno::NOMEM.into());
     }
     kernel.memory.write_bytes(vector, &vec![1; ((range.end - range.start) / PAGE) as usize])?;

@@ -3,6 +3,7 @@
 mod map;
 mod spaces;
 mod images;
+mod reuse;
 mod watching;
 mod breakpoints;
 pub(crate) mod mapping_calls;
@@ -11,7 +12,8 @@ pub(crate) mod segments;
 pub(crate) use breakpoints::CodePage;
 pub(crate) use images::Image;
 pub(crate) use map::{MappedFile, Mapping};
-pub(crate) use spaces::SpaceId;
+pub(crate) use reuse::Snapshot;
+pub(crate) use spaces::{STACK_TOP, SpaceId};
 
 use crate::outcome::{Errno, Result};
 use crate::random::Fingerprint;
@@ -44,6 +46,8 @@ pub(crate) struct Memory {
     /// That of the real process which never ends.
     first: SpaceId,
     last_space: SpaceId,
+    /// The last number that a change of a mapping or a family has got.
+    last_change: u64,
     /// Copies of the current space whose real processes do not exist yet.
     unforked: Vec<SpaceId>,
     /// The pages of watched files that were written, by inode and offset.
@@ -69,7 +73,7 @@ impl Memory {
     pub(crate) fn read_array<T: Pod>(&mut self, address: Address, count: usize) -> Result<Vec<T>> {
         // A wild count must not exhaust the kernel's heap.
         let length = (count as u64).saturating_mul(size_of::<T>() as u64);
-        if 1 << 20 < length && !self.space().map.covers(&(address..address.saturating_add(length))) {
+        if 1 << 20 < length && !self.space().layout.map.covers(&(address..address.saturating_add(length))) {
             return Err(Errno::FAULT.into());
         }
         let mut items = vec![T::zeroed(); count];
@@ -100,7 +104,7 @@ impl Memory {
 
     /// Reads without a trace in the fingerprint.
     pub(crate) fn peek_into(&self, address: Address, bytes: &mut [u8]) -> Result<()> {
-        let count = self.space().breakpoints.read(address, bytes);
+        let count = self.space().layout.breakpoints.read(address, bytes);
         if count == bytes.len() { Ok(()) } else { Err(Errno::FAULT.into()) }
     }
 

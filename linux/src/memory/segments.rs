@@ -22,8 +22,11 @@ pub(super) struct Segment {
 
 impl Memory {
     fn attachments(&self, segment: &Segment) -> u64 {
-        let files =
-            self.spaces.values().flat_map(|space| space.map.iter()).flat_map(|(_, mapping)| &mapping.file);
+        let files = self
+            .spaces
+            .values()
+            .flat_map(|space| space.layout.map.iter())
+            .flat_map(|(_, mapping)| &mapping.file);
         files.filter(|file| file.inode == segment.file.inode).count() as u64
     }
 }

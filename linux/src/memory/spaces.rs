@@ -2,6 +2,7 @@
 
 use super::breakpoints::Breakpoints;
 use super::map::{Map, MappedFile, Mapping};
+use super::reuse::{Changes, Family, Remains, SpareZeros};
 use super::{Address, Image, Memory, PAGE};
 use crate::outcome::{Errno, Result, Stop, unsupported};
 use crate::random::Fingerprint;
@@ -10,7 +11,6 @@ use crate::real::turns::{Handover, Turn};
 use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::ops::Range;
-use std::os::fd::AsFd;
 use std::rc::Rc;
 
 /// Where `brk` begins.
@@ -18,39 +18,63 @@ pub(super) const HEAP_START: Address = 0x3000_0000_0000;
 /// Where mappings go whose addresses the program leaves open.
 const MAPPING_AREA: Range<Address> = 0x4000_0000_0000..0x4f00_0000_0000;
 /// The end of the first thread's stack. Some versions of AddressSanitizer have their heap from `0x5000_0000_0000` on.
-const STACK_TOP: Address = 0x4f80_0000_0000;
+pub(crate) const STACK_TOP: Address = 0x4f80_0000_0000;
 /// How many unused real processes stay for later programs.
-const MOST_UNUSED: usize = 3;
+const MOST_UNUSED: usize = 12;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct SpaceId(u64);
 
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub(super) struct Space {
     turn: Turn,
     pub(super) holder: Holder,
     /// The processes that run in it. After `vfork` there are two.
     pub(super) users: u32,
-    pub(super) map: Map,
-    /// The search for a gap begins here, so that an address is seldom used twice.
-    cursor: Address,
-    pub(super) heap_end: Address,
+    pub(super) layout: Layout,
     /// The watched pages that are writable, because their first write is recorded.
     pub(super) unprotected: Vec<Address>,
     /// The value of [`Memory::generation`] at which they were written.
     pub(super) generation: u64,
+    pub(super) remains: Option<Remains>,
+    pub(super) spare: SpareZeros,
+}
+
+/// All of a space that does not depend on its real process, except for the bytes.
+#[derive(Clone, Debug)]
+pub(super) struct Layout {
+    pub(super) map: Map,
+    /// The search for a gap begins here, so that an address is seldom used twice.
+    cursor: Address,
+    pub(super) heap_end: Address,
     pub(super) breakpoints: Breakpoints,
     /// Whether it may have pages that a real fork turns into zeros.
     pub(super) is_wiped_on_fork: bool,
+    pub(super) family: Option<Family>,
+    pub(super) changes: Changes,
 }
 
 /// What holds the memory of a space.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub(super) enum Holder {
     Nothing(Image),
-    /// A real process that has not had a turn yet.
-    EmptyProcess(Image),
+    /// A real process that is empty or has remains, until its next turn.
+    Unprepared(Image),
     Process,
+}
+
+impl Layout {
+    fn empty() -> Self {
+        Self {
+            map: Map::default(),
+            cursor: MAPPING_AREA.start,
+            heap_end: HEAP_START,
+            breakpoints: Breakpoints::default(),
+            is_wiped_on_fork: false,
+            family: None,
+            changes: Changes::new(),
+        }
+    }
 }
 
 impl Space {
@@ -59,13 +83,11 @@ impl Space {
             turn,
             holder: Holder::Process,
             users,
-            map: Map::default(),
-            cursor: MAPPING_AREA.start,
-            heap_end: HEAP_START,
+            layout: Layout::empty(),
             unprotected: Vec::new(),
             generation: 0,
-            breakpoints: Breakpoints::default(),
-            is_wiped_on_fork: false,
+            remains: None,
+            spare: SpareZeros::default(),
         }
     }
 }
@@ -79,6 +101,7 @@ impl Memory {
             current: first,
             first,
             last_space: first,
+            last_change: 0,
             unforked: Vec::new(),
             written: BTreeMap::new(),
             generation: 0,
@@ -95,25 +118,46 @@ impl Memory {
         self.spaces.get_mut(&self.current).expect("the running process has a space")
     }
 
-    /// A space for a new program, which must [`clear`](Self::clear) it first.
-    pub(crate) fn new_space(&mut self) -> SpaceId {
-        // The current one needs no handover.
-        let unused = self.spaces.iter_mut().filter(|(_, space)| space.users == 0);
-        match unused.min_by_key(|(id, _)| **id != self.current) {
-            Some((id, space)) => {
-                space.users = 1;
-                *id
+    /// A space for a new program, which must [`clear`](Self::clear) it first, or restore a snapshot of this family.
+    pub(crate) fn new_space(&mut self, family: Option<Family>) -> SpaceId {
+        let oldest = || self.unused().next().filter(|_| MOST_UNUSED <= self.unused().count());
+        match self.unused_space(family).or_else(|| self.unused_space(None)).or_else(oldest) {
+            Some(id) => {
+                self.spaces.get_mut(&id).expect("it was just found").users = 1;
+                id
             }
             None => self
                 .add_space(Space { holder: Holder::Nothing(Image::new()), ..Space::empty(Turn::new(), 1) }),
         }
     }
 
-    /// A copy of the current space, as it is when the current call returns.
+    fn unused(&self) -> impl Iterator<Item = SpaceId> {
+        self.spaces.iter().filter(|(_, space)| space.users == 0).map(|(id, _)| *id)
+    }
+
+    /// One with the remains of this family, or an empty one.
+    pub(super) fn unused_space(&self, family: Option<Family>) -> Option<SpaceId> {
+        let fitting =
+            self.unused().filter(|id| self.spaces[id].remains.as_ref().map(|it| it.family) == family);
+        // The current one needs no handover.
+        fitting.min_by_key(|id| *id != self.current)
+    }
+
+    /// A copy of the current space, which must not change before the current call returns.
     pub(crate) fn copy_space(&mut self) -> SpaceId {
-        let id = self.add_space(Space { turn: Turn::new(), users: 1, ..self.space().clone() });
-        self.unforked.push(id);
-        id
+        self.copy_into_remains().unwrap_or_else(|| {
+            let Space { layout, unprotected, generation, spare, .. } = self.space();
+            let (layout, unprotected, spare) = (layout.clone(), unprotected.clone(), spare.clone());
+            let id = self.add_space(Space {
+                layout,
+                unprotected,
+                generation: *generation,
+                spare,
+                ..Space::empty(Turn::new(), 1)
+            });
+            self.unforked.push(id);
+            id
+        })
     }
 
     fn add_space(&mut self, space: Space) -> SpaceId {
@@ -132,7 +176,10 @@ impl Memory {
     pub(crate) fn leave_space(&mut self) {
         self.space_mut().users -= 1;
         if self.space().users == 0 {
-            self.clear();
+            let Some(remains) = self.find_remains() else { return self.clear() };
+            let space = self.space_mut();
+            *space =
+                Space { remains: Some(remains), generation: space.generation, ..Space::empty(space.turn, 0) };
         }
     }
 
@@ -149,9 +196,8 @@ impl Memory {
 
     /// Must come first whenever a real process gets the turn.
     pub(crate) fn begin_turn(&mut self) {
-        if let Holder::EmptyProcess(image) = std::mem::replace(&mut self.space_mut().holder, Holder::Process)
-        {
-            self.build(&image, |_| true);
+        if let Holder::Unprepared(image) = std::mem::replace(&mut self.space_mut().holder, Holder::Process) {
+            self.realize(&image);
         }
         self.protect_taken_pages();
     }
@@ -163,13 +209,12 @@ impl Memory {
         }
         let space = self.spaces.get_mut(&id).expect("a space lasts while it is used");
         if let Holder::Nothing(image) = &mut space.holder {
-            space.holder = Holder::EmptyProcess(std::mem::take(image));
+            space.holder = Holder::Unprepared(std::mem::take(image));
             return Some(Handover::ForkEmpty(space.turn));
         }
         let (own, next) = (self.space().turn, self.spaces[&id].turn);
-        let is_spare = self.space().users == 0
-            && self.current != self.first
-            && MOST_UNUSED < self.spaces.values().filter(|space| space.users == 0).count();
+        let is_spare =
+            self.space().users == 0 && self.current != self.first && MOST_UNUSED < self.unused().count();
         let previous = std::mem::replace(&mut self.current, id);
         if is_spare {
             self.spaces.remove(&previous);
@@ -179,19 +224,19 @@ impl Memory {
     }
 
     pub(crate) fn mapping_at(&self, address: Address) -> Option<(Address, &Mapping)> {
-        self.space().map.at(address)
+        self.space().layout.map.at(address)
     }
 
     pub(crate) fn mappings(&self) -> impl Iterator<Item = (Address, &Mapping)> {
-        self.space().map.iter()
+        self.space().layout.map.iter()
     }
 
     /// Chooses where to map `length` bytes.
     pub(crate) fn find_gap(&mut self, length: u64, alignment: u64) -> Result<Address> {
         let space = self.space_mut();
-        let from = |start| space.map.find_gap(start..MAPPING_AREA.end, length, alignment);
-        let start = from(space.cursor).or_else(|| from(MAPPING_AREA.start)).ok_or(Errno::NOMEM)?;
-        space.cursor = start + length;
+        let from = |start| space.layout.map.find_gap(start..MAPPING_AREA.end, length, alignment);
+        let start = from(space.layout.cursor).or_else(|| from(MAPPING_AREA.start)).ok_or(Errno::NOMEM)?;
+        space.layout.cursor = start + length;
         Ok(start)
     }
 
@@ -200,27 +245,29 @@ impl Memory {
         if !pages::is_mappable(&(start..mapping.end)) {
             return Err(if start < MAPPABLE[0].start { Errno::PERM } else { Errno::NOMEM }.into());
         }
-        self.space_mut().breakpoints.before_change(&(start..mapping.end), mapping.protection);
-        let file = mapping.file.as_ref().map(|file| (file.real.as_fd(), mapping.offset));
-        pages::map(&(start..mapping.end), mapping.real_protection(), mapping.is_shared, file)
-            .map_err(refused)?;
-        self.space_mut().map.insert(start, mapping);
+        self.space_mut().layout.breakpoints.before_change(&(start..mapping.end), mapping.protection);
+        self.note_change(&(start..mapping.end));
+        self.space_mut().spare.map(start, &mapping).map_err(refused)?;
+        self.space_mut().layout.map.insert(start, mapping);
         Ok(())
     }
 
     pub(super) fn unmap(&mut self, range: Range<Address>) -> Result<()> {
         let parts = MAPPABLE.map(|area| range.start.max(area.start)..range.end.min(area.end));
         for range in parts.into_iter().filter(|part| !part.is_empty()) {
-            self.space_mut().breakpoints.release(&range);
+            self.space_mut().layout.breakpoints.release(&range);
             pages::unmap(&range).map_err(refused)?;
-            self.space_mut().map.remove(&range);
+            let Space { layout, spare, .. } = self.space_mut();
+            spare.forget(&range);
+            layout.map.remove(&range);
+            layout.changes.remove(range);
         }
         Ok(())
     }
 
     pub(crate) fn protect(&mut self, range: Range<Address>, protection: i32) -> Result<()> {
-        self.space_mut().breakpoints.before_change(&range, protection);
-        let map = &mut self.space_mut().map;
+        self.space_mut().layout.breakpoints.before_change(&range, protection);
+        let map = &mut self.space_mut().layout.map;
         if !map.covers(&range) {
             return Err(Errno::NOMEM.into());
         }
@@ -236,13 +283,14 @@ impl Memory {
             result = result.and_then(|()| pages::protect(&(start..new.end), new.real_protection()));
             map.insert(start, if result.is_ok() { new } else { old });
         }
+        self.space_mut().spare.forget(&range);
+        self.note_change(&range);
         result.map_err(refused)
     }
 
-    /// Maps the stack of a new program, and returns its end.
-    pub(crate) fn map_stack(&mut self, size: u64, protection: i32) -> Result<Address> {
-        self.map(STACK_TOP - size.next_multiple_of(PAGE), Mapping::zeros(STACK_TOP, protection))?;
-        Ok(STACK_TOP)
+    /// Maps the stack of a new program.
+    pub(crate) fn map_stack(&mut self, size: u64, protection: i32) -> Result<()> {
+        self.map(STACK_TOP - size.next_multiple_of(PAGE), Mapping::zeros(STACK_TOP, protection))
     }
 
     /// Zeros that processes can share.
@@ -257,6 +305,7 @@ impl Memory {
             real: Rc::new(real),
             path: path.into(),
             inode,
+            is_input: false,
             watches_writes: false,
             description: None,
             is_read_only: false,
@@ -266,10 +315,10 @@ impl Memory {
     /// The files that are mapped as shared in a range, each with the offset and the length of that part.
     pub(crate) fn files_in(&self, address: Address, length: u64) -> Result<Vec<(Rc<MappedFile>, u64, u64)>> {
         let range = super::mapping_calls::pages_from(address, length)?;
-        if !self.space().map.covers(&range) {
+        if !self.space().layout.map.covers(&range) {
             return Err(Errno::NOMEM.into());
         }
-        let parts = self.space().map.within(&range).filter_map(|(start, mapping)| {
+        let parts = self.space().layout.map.within(&range).filter_map(|(start, mapping)| {
             let part = start.max(range.start)..mapping.end.min(range.end);
             let file = mapping.file.clone().filter(|_| mapping.is_shared)?;
             Some((file, mapping.offset + part.start - start, part.end - part.start))
@@ -280,7 +329,7 @@ impl Memory {
     /// The file `maps` of `/proc`.
     pub(crate) fn maps_text(&self, id: SpaceId) -> String {
         let mut text = String::new();
-        for (start, mapping) in self.spaces.get(&id).iter().flat_map(|space| space.map.iter()) {
+        for (start, mapping) in self.spaces.get(&id).iter().flat_map(|space| space.layout.map.iter()) {
             let Mapping { end, protection, offset, .. } = *mapping;
             let letters = [(libc::PROT_READ, 'r'), (libc::PROT_WRITE, 'w'), (libc::PROT_EXEC, 'x')];
             let access = String::from_iter(
@@ -300,13 +349,13 @@ impl Memory {
     }
 
     pub(crate) fn mapped_size(&self, id: SpaceId) -> u64 {
-        let mappings = self.spaces.get(&id).into_iter().flat_map(|space| space.map.iter());
+        let mappings = self.spaces.get(&id).into_iter().flat_map(|space| space.layout.map.iter());
         mappings.map(|(start, mapping)| mapping.end - start).sum()
     }
 
     /// Whether any process has a mapping that was made from the description with this id.
     pub(crate) fn has_mapping_of(&self, description: u64) -> bool {
-        let mut mappings = self.spaces.values().flat_map(|space| space.map.iter());
+        let mut mappings = self.spaces.values().flat_map(|space| space.layout.map.iter());
         mappings.any(|(_, mapping)| {
             mapping.file.as_ref().is_some_and(|file| file.description == Some(description))
         })

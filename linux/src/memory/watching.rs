@@ -26,7 +26,7 @@ impl Memory {
         space.unprotected.sort_unstable();
         for run in space.unprotected.chunk_by(|page, next| page + PAGE == *next) {
             let range = run[0]..run[run.len() - 1] + PAGE;
-            for (start, mapping) in space.map.within(&range) {
+            for (start, mapping) in space.layout.map.within(&range) {
                 let part = start.max(range.start)..mapping.end.min(range.end);
                 pages::protect(&part, mapping.real_protection()).expect("it only joins mappings");
             }

@@ -63,11 +63,15 @@ impl Kernel {
     pub(crate) fn spawn(&mut self, command: Command) -> Result<Pid> {
         let pid = self.new_id();
         io::spawn(self, pid, &command.directory, command.stdio)?;
-        let program =
+        let mut program =
             execution::open(self, pid, libc::AT_FDCWD, command.path, command.arguments, command.environment)
                 .inspect_err(|_| io::exit(self, pid))?;
-        let mut process = Process::new(pid, self.memory.new_space(), self.clock.uptime());
-        process.limits[libc::RLIMIT_NOFILE as usize] = self.machine.descriptor_limit;
+        let mut limits = attributes::initial_limits();
+        limits[libc::RLIMIT_NOFILE as usize] = self.machine.descriptor_limit;
+        let process = Process {
+            limits,
+            ..Process::new(pid, self.space_for(&mut program, &limits), self.clock.uptime())
+        };
         self.processes.insert(pid, Box::new(process));
         let mut thread = Thread::new(pid, Context::new(0, 0));
         thread.preparation = Some(Preparation::Load(program));

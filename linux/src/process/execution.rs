@@ -39,7 +39,7 @@ pub(crate) fn execveat(
     let arguments = read_strings(kernel, arguments, &mut room)?;
     let environment = read_strings(kernel, environment, &mut room)?;
     let (pid, tid) = (kernel.pid(), kernel.tid());
-    let program = open(kernel, pid, at, path, arguments, environment)?;
+    let mut program = open(kernel, pid, at, path, arguments, environment)?;
 
     for other in kernel.process().threads.clone().into_iter().filter(|other| *other != tid) {
         kernel.remove_thread(other);
@@ -47,13 +47,14 @@ pub(crate) fn execveat(
     // The thread takes the id of its process.
     let mut thread = kernel.remove_thread(tid);
     thread.signals.forget_stacks();
-    thread.preparation = Some(Preparation::Load(program));
-    (thread.call, thread.cpu_time) = (None, 0);
+    (thread.call, thread.linking, thread.cpu_time) = (None, None, 0);
     kernel.add_thread(pid, thread);
     kernel.scheduler.current = pid;
     io::exec(kernel, pid);
     kernel.memory.leave_space();
-    let space = kernel.memory.new_space();
+    let limits = kernel.process().limits;
+    let space = kernel.space_for(&mut program, &limits);
+    kernel.thread_mut().preparation = Some(Preparation::Load(program));
     let process = kernel.process_mut();
     (process.space, process.holds_parent) = (space, false);
     process.signals.forget_handlers();
@@ -99,7 +100,14 @@ pub(super) fn open(
                 Some(path) => Some(Executable::read(io::open_program(kernel, pid, libc::AT_FDCWD, path)?)?),
                 None => None,
             };
-            return Ok(Box::new(Program { path, executable, interpreter, arguments, environment }));
+            return Ok(Box::new(Program {
+                path,
+                executable,
+                interpreter,
+                arguments,
+                environment,
+                key: None,
+            }));
         };
         let words = interpreter_words(line);
         if words.last().is_some_and(|word| word.ends_with(b"\r")) {

@@ -1,9 +1,10 @@
 //! Loads an ELF program into an empty address space, as Linux does, but always at the same addresses.
 
 use super::Exit;
+use super::linked::Key;
 use crate::kernel::Kernel;
 use crate::machine::USER;
-use crate::memory::{Address, MappedFile, Mapping, PAGE};
+use crate::memory::{Address, MappedFile, Mapping, PAGE, STACK_TOP};
 use crate::outcome::{Errno, Result, Stop, unsupported};
 use crate::real::cpu::Context;
 use crate::real::{PROGRAM_END, vdso};
@@ -25,11 +26,28 @@ pub(crate) struct Program {
     pub(super) interpreter: Option<Executable>,
     pub(super) arguments: Vec<Vec<u8>>,
     pub(super) environment: Vec<Vec<u8>>,
+    /// `None` if it gets no snapshot.
+    pub(super) key: Option<Key>,
+}
+
+/// The entries of the auxiliary vector that do not point into the stack.
+pub(super) type Facts = Vec<[u64; 2]>;
+
+impl Program {
+    /// Those at the top of its stack, each of which ends with a zero.
+    fn strings<'a>(&'a self, random: &'a [u8; 16]) -> impl Iterator<Item = &'a [u8]> {
+        let own = self.arguments.iter().chain(&self.environment).chain([&self.path]);
+        [&random[..], b"x86_64"].into_iter().chain(own.map(Vec::as_slice))
+    }
+
+    pub(super) fn text_length(&self) -> usize {
+        self.strings(&[0; 16]).map(|string| string.len() + 1).sum()
+    }
 }
 
 /// An ELF file whose headers make sense.
 pub(super) struct Executable {
-    file: Rc<MappedFile>,
+    pub(super) file: Rc<MappedFile>,
     header: FileHeader<LittleEndian>,
     segments: Vec<ProgramHeader>,
     pub(super) interpreter: Option<Vec<u8>>,
@@ -85,7 +103,6 @@ impl Executable {
 impl Kernel {
     /// Gives the current thread its new program. As on Linux, a failure at this point ends the process.
     pub(super) fn load(&mut self, program: &Program) {
-        self.memory.clear();
         let process = self.process_mut();
         process.program.clone_from(&program.executable.file.path);
         process.arguments.clone_from(&program.arguments);
@@ -93,13 +110,17 @@ impl Kernel {
         let name = program.path.rsplit(|byte| *byte == b'/').next().unwrap_or_default();
         self.thread_mut().name = super::attributes::thread_name(name);
         match self.map_program(program) {
-            Ok(context) => self.thread_mut().context = context,
+            Ok(()) => {}
             Err(Stop::Unsupported(what)) => self.give_up(&what),
             Err(_) => self.end_process(Exit::Signal(libc::SIGSEGV)),
         }
     }
 
-    fn map_program(&mut self, program: &Program) -> Result<Context> {
+    fn map_program(&mut self, program: &Program) -> Result<()> {
+        if self.resume_linked(program)? {
+            return Ok(());
+        }
+        self.memory.clear();
         let Program { executable, interpreter, .. } = program;
         let base = self.map_executable(executable)?;
         let interpreter_base =
@@ -107,7 +128,7 @@ impl Kernel {
         let entry = base.wrapping_add(executable.header.e_entry);
         let first =
             interpreter.as_ref().map_or(entry, |file| interpreter_base.wrapping_add(file.header.e_entry));
-        let facts = [
+        let facts = vec![
             [libc::AT_SYSINFO_EHDR, vdso::ADDRESS],
             [libc::AT_PHDR, base + executable.table_address()],
             [libc::AT_PHENT, SEGMENT_HEADER_SIZE],
@@ -124,7 +145,9 @@ impl Kernel {
             [libc::AT_HWCAP2, 0],
             [libc::AT_MINSIGSTKSZ, crate::signals::frame::LEAST_STACK],
         ];
-        Ok(Context::new(first, self.fill_stack(program, &facts)?))
+        self.map_stack(program)?;
+        self.thread_mut().context = Context::new(first, self.fill_stack(program, &facts)?);
+        self.begin_linking(program, facts)
     }
 
     /// Returns what is added to the file's addresses.
@@ -159,26 +182,25 @@ impl Kernel {
         Ok(base)
     }
 
-    /// Maps the stack, with the arguments, the variables and the auxiliary vector. Returns the stack pointer.
-    fn fill_stack(&mut self, program: &Program, facts: &[[u64; 2]]) -> Result<Address> {
+    fn map_stack(&mut self, program: &Program) -> Result<()> {
         let size = self.process().limits[libc::RLIMIT_STACK as usize].soft.clamp(4 << 20, 1 << 30);
         let mut segments = program.executable.segments.iter();
         let is_executable =
             segments.any(|segment| segment.p_type == PT_GNU_STACK && segment.p_flags & PF_X != 0);
-        let top = self
-            .memory
-            .map_stack(size, PROT_READ | PROT_WRITE | if is_executable { PROT_EXEC } else { 0 })?;
+        self.memory.map_stack(size, PROT_READ | PROT_WRITE | if is_executable { PROT_EXEC } else { 0 })
+    }
 
-        let mut random = vec![0; 16];
+    /// Writes the arguments, the variables and the auxiliary vector. Returns the stack pointer.
+    pub(super) fn fill_stack(&mut self, program: &Program, facts: &[[u64; 2]]) -> Result<Address> {
+        let mut random = [0; 16];
         self.random.fill(&mut random);
-        let platform = b"x86_64".to_vec();
-        let strings = [&random, &platform].into_iter().chain(&program.arguments).chain(&program.environment);
         let (mut text, mut offsets) = (Vec::new(), Vec::new());
-        for string in strings.chain([&program.path]) {
+        for string in program.strings(&random) {
             offsets.push(text.len() as u64);
             text.extend(string.iter().chain(&[0]));
         }
-        let text_start = top - 8 - text.len() as u64;
+        text.resize(program.key.as_ref().map_or(text.len(), |key| key.room), 0);
+        let text_start = STACK_TOP - 8 - text.len() as u64;
         self.memory.write_bytes(text_start, &text)?;
 
         let addresses = Vec::from_iter(offsets.iter().map(|offset| text_start + offset));

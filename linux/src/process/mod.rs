@@ -3,6 +3,7 @@
 pub(crate) mod creation;
 pub(crate) mod execution;
 mod loader;
+pub(crate) mod linked;
 pub(crate) mod ending;
 pub(crate) mod failures;
 pub(crate) mod deadlock;
@@ -76,6 +77,7 @@ pub(crate) struct Thread {
     pub(crate) context: Context,
     /// What must happen in its own address space before it runs.
     pub(crate) preparation: Option<Preparation>,
+    linking: Option<Box<linked::Linking>>,
     pub(crate) call: Option<PendingCall>,
     pub(crate) signals: ThreadSignals,
     /// It ends with a zero.
@@ -121,6 +123,7 @@ impl Thread {
             pid,
             context,
             preparation: None,
+            linking: None,
             call: None,
             signals: ThreadSignals::default(),
             name: [0; 16],

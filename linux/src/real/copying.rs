@@ -16,7 +16,7 @@ pub(crate) enum Side {
 }
 
 /// Whether a copy gets a file of its own in place of this one. Inputs are open only for reading.
-pub(crate) fn is_in_memory(file: BorrowedFd<'_>) -> bool {
+fn is_in_memory(file: BorrowedFd<'_>) -> bool {
     rustix::fs::fcntl_getfl(file).is_ok_and(|flags| flags.contains(OFlags::RDWR))
         && rustix::fs::fcntl_get_seals(file).is_ok()
 }

@@ -37,6 +37,25 @@ fn a_copy_at_each_step_ends_like_the_original() {
     assert_eq!(host.run, expected);
 }
 
+/// A copy has the snapshots of the original, but not the remains of its programs.
+#[test]
+fn a_copy_between_the_starts_of_a_program_ends_like_the_original() {
+    let cases = "new_bytes forks_of_a_changing_parent moved_and_grown";
+    let command = format!(
+        "for round in 1 2 3; do for case in {cases}; do ROUND=$round '{}' $case; sleep 1; done; done",
+        compile("reuse", &[])
+    );
+    let (mut host, mut copies) = (Host::start(&command, 1, &[]), 0);
+    host.receive();
+    while let Some(copy) = host.copy() {
+        (host, copies) = (copy, copies + 1);
+        assert!(host.answer());
+        host.receive();
+    }
+    assert!(9 <= copies, "{copies}");
+    assert_eq!(host.run, run(&command, 1));
+}
+
 #[test]
 fn a_new_seed_gives_a_copy_other_random_numbers() {
     let mut original = asleep("chance");

@@ -12,13 +12,22 @@ fn lines_on_linux(command: &str) -> Vec<String> {
 }
 
 fn compare(name: &str) {
+    compare_in_rounds(name, 1);
+}
+
+fn compare_in_rounds(name: &str, rounds: usize) {
     for program in [compile(name, &[]), compile(name, &["-static"])] {
         let cases = lines_on_linux(&format!("'{program}'"));
         assert!(!cases.is_empty());
         for case in cases {
             // The shell's own words about a signal go nowhere.
-            let command =
-                format!("exec 2>/dev/null; set +e; ulimit -c 0; '{program}' {case}; echo status $?");
+            let mut command = "exec 2>/dev/null; set +e; ulimit -c 0".to_owned();
+            for round in 0..rounds {
+                command += &format!(
+                    "; ROUND={round} '{program}' {case} {}; echo status $?",
+                    "x".repeat(2 * (rounds - 1) - round)
+                );
+            }
             let expected = lines_on_linux(&command);
             for seed in 1..=3 {
                 let run = run(&command, seed);
@@ -54,6 +63,23 @@ fn signals_and_clocks() {
 #[test]
 fn memory() {
     compare("memory");
+}
+
+#[test]
+fn a_program_that_starts_again_finds_nothing_of_its_last_start() {
+    compare_in_rounds("reuse", 6);
+}
+
+#[test]
+fn a_program_is_linked_again_only_if_a_library_can_have_changed() {
+    let snapshots_used = |variables: &str| {
+        let command = format!("for round in 1 2 3 4 5; do {variables} /bin/true; done");
+        let log = Host::start(&command, 1, &[("SEAWORTHY_TRACE_CALLS", "1")]).finish().log;
+        log.iter().filter(|line| line.contains("goes on after the dynamic linker")).count()
+    };
+    assert_eq!(["KEY=$round", "LD_LIBRARY_PATH=/usr"].map(snapshots_used), [3; 2]);
+    let changeable = ["/tmp", "/data/lib", ".", "/proc/self/cwd", "/usr/$round", "/usr LD_PRELOAD=/missing"];
+    assert_eq!(changeable.map(|path| snapshots_used(&format!("LD_LIBRARY_PATH={path}"))), [0; 6]);
 }
 
 #[test]

@@ -39,6 +39,7 @@ pub(in crate::io) fn map(
         real,
         path: inode.path(),
         inode: inode.id(),
+        is_input: matches!(inode.body, Body::Input(_)),
         watches_writes,
         description,
         is_read_only,

@@ -3,6 +3,7 @@
 use super::inode::{Body, Inode, Name};
 use super::own_folder::on_real_path;
 use super::real_tmp::refuse_leftover;
+use super::volume::VolumeKind;
 use crate::io::errors::require;
 use crate::kernel::Kernel;
 use crate::outcome::{Errno, Result};
@@ -62,6 +63,7 @@ pub(in crate::io) fn resolve(
     path: &[u8],
     lookup: Lookup,
 ) -> Result<Place> {
+    kernel.io.has_used_changeable_path |= !path.starts_with(b"/");
     let place = walk(kernel, start, path, lookup, &mut 0)?;
     if lookup.creates {
         refuse_leftover(kernel, place.inode.as_ref().unwrap_or(&place.directory))?;
@@ -97,6 +99,8 @@ fn step(
     links: &mut u32,
 ) -> Result<Place> {
     let entries = &directory.directory()?.entries;
+    kernel.io.has_used_changeable_path |= directory.volume.is_writable()
+        || directory.volume.kind == VolumeKind::Proc && matches!(name, b"fd" | b"cwd");
     directory.check_access(libc::X_OK)?;
     require(name.len() <= NAME_MAX, Errno::NAMETOOLONG)?;
     let mut inode = match name {

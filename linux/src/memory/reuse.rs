@@ -1,0 +1,235 @@
+//! A real process keeps the memory of a program that has ended, and turns it into that of the next one of its [`Family`].
+//!
+//! Copying a page costs a tenth of a page fault, and code that stays mapped has no faults at all. A program cannot tell whether
+//! its memory was made in this way, so the choices here may depend on the real machine.
+
+use super::images::PageTable;
+use super::map::Mapping;
+use super::spaces::{Holder, Layout};
+use super::{Address, Image, Memory, PAGE, SpaceId};
+use crate::real::pages::{self, MAPPABLE};
+use libc::PROT_NONE;
+use rangemap::{RangeMap, RangeSet};
+use rustix::io::Errno;
+use std::ops::Range;
+use std::os::fd::AsFd;
+
+/// A search for the written pages among more bytes would cost more than it saves.
+const MOST_WRITABLE: u64 = 512 << 20;
+/// The most written pages in all remains of a host, and in a space that is copied in place of a fork.
+const MOST_KEPT_PAGES: usize = 16 << 10;
+const MOST_COPIED_PAGES: usize = 2 << 10;
+
+const ALLOWED: &str = "the real machine has allowed the same mapping before";
+
+/// The spaces that descend from one loading of a program, by forks and snapshots.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Family(u64);
+
+/// For each mapped address, the number of the last change of its mapping. Where two spaces agree, they have the same mapping,
+/// and the same bytes unless it is writable.
+pub(super) type Changes = RangeMap<Address, u64>;
+
+/// What a real process still has of its last program.
+#[derive(Debug)]
+pub(super) struct Remains {
+    pub(super) family: Family,
+    changes: Changes,
+    /// The writable pages without a file.
+    anonymous: RangeSet<Address>,
+    /// The private, writable pages that may differ from their files, or from zeros.
+    written: Vec<Address>,
+}
+
+/// An address space that can be restored many times.
+pub(crate) struct Snapshot {
+    layout: Layout,
+    image: Image,
+}
+
+impl Snapshot {
+    pub(crate) fn family(&self) -> Option<Family> {
+        self.layout.family
+    }
+}
+
+impl Remains {
+    /// The addresses at which the real process has the mappings of a layout already.
+    fn in_common_with(&self, layout: &Layout) -> RangeSet<Address> {
+        let mut common = RangeSet::new();
+        for (range, change) in layout.changes.iter() {
+            let same = self.changes.overlapping(range).filter(|(_, own)| *own == change);
+            common.extend(same.map(|(own, _)| overlap(own, range)));
+        }
+        common
+    }
+}
+
+impl Memory {
+    pub(super) fn note_change(&mut self, range: &Range<Address>) {
+        self.last_change += 1;
+        let change = self.last_change;
+        self.space_mut().layout.changes.insert(range.clone(), change);
+    }
+
+    /// That of the current space, which founds one if it has none.
+    pub(super) fn family(&mut self) -> Family {
+        self.last_change += 1;
+        let new = Family(self.last_change);
+        *self.space_mut().layout.family.get_or_insert(new)
+    }
+
+    /// `None` if the real machine does not show which pages are written.
+    pub(crate) fn take_snapshot(&mut self) -> Option<Snapshot> {
+        self.family();
+        let image = self.image_of(self.space().layout.map.parts(), usize::MAX).ok()?;
+        Some(Snapshot { layout: self.space().layout.clone(), image })
+    }
+
+    /// Replaces all of the current space.
+    pub(crate) fn restore(&mut self, snapshot: &Snapshot) {
+        self.space_mut().layout = snapshot.layout.clone();
+        self.realize(&snapshot.image);
+    }
+
+    /// Makes an unused space a copy of the current one, if that is cheaper than a fork.
+    pub(super) fn copy_into_remains(&mut self) -> Option<SpaceId> {
+        let family = self.family();
+        let layout = &self.space().layout;
+        let id = self.unused_space(Some(family)).filter(|_| can_be_reused(layout))?;
+        let common = self.spaces[&id].remains.as_ref()?.in_common_with(layout);
+        let parts = layout.map.parts().flat_map(|(range, mapping)| {
+            let parts = if mapping.is_own() { vec![range] } else { common.gaps(&range).collect() };
+            parts.into_iter().map(move |part| (part, mapping))
+        });
+        let (image, layout) = (self.image_of(parts, MOST_COPIED_PAGES).ok()?, layout.clone());
+        let space = self.spaces.get_mut(&id)?;
+        (space.users, space.layout, space.holder) = (1, layout, Holder::Unprepared(image));
+        Some(id)
+    }
+
+    /// What is worth keeping of the current space, whose last user has left.
+    pub(super) fn find_remains(&mut self) -> Option<Remains> {
+        let kept: usize =
+            self.spaces.values().flat_map(|space| &space.remains).map(|it| it.written.len()).sum();
+        let layout = &mut self.space_mut().layout;
+        let family = layout.family.filter(|_| can_be_reused(layout))?;
+        layout.breakpoints.release(&MAPPABLE[0]);
+        let changes = std::mem::take(&mut layout.changes);
+        let mut remains = Remains { family, changes, anonymous: RangeSet::new(), written: Vec::new() };
+        let table = PageTable::open().ok()?;
+        for (range, mapping) in layout.map.parts() {
+            if mapping.is_watched() {
+                remains.changes.remove(range);
+            } else if mapping.is_own() {
+                remains.written.extend(table.written_pages(&range).ok()?);
+                remains.anonymous.extend(mapping.file.is_none().then_some(range));
+            }
+        }
+        (kept + remains.written.len() <= MOST_KEPT_PAGES).then_some(remains)
+    }
+
+    /// Gives the real process the layout of the current space, with the pages of an image.
+    pub(super) fn realize(&mut self, image: &Image) {
+        let common =
+            self.space_mut().remains.take().map(|remains| self.clean(remains, image)).unwrap_or_default();
+        let space = self.space_mut();
+        for (range, mapping) in space.layout.map.parts() {
+            for part in common.gaps(&range) {
+                let mapping = Mapping { end: part.end, ..mapping.after(part.start - range.start) };
+                space.spare.map_with(part.start, &mapping, image).expect(ALLOWED);
+            }
+            for part in common.overlapping(&range).filter(|_| mapping.is_own()) {
+                image.range(overlap(part, &range)).for_each(|(page, bytes)| _ = pages::write(*page, bytes));
+            }
+        }
+        space.layout.breakpoints.set_again();
+    }
+
+    /// Removes all traces of the last program, except in pages that the image will replace. Returns the mappings that stay.
+    fn clean(&mut self, remains: Remains, image: &Image) -> RangeSet<Address> {
+        let space = self.space_mut();
+        let common = remains.in_common_with(&space.layout);
+        let spare = RangeSet::from_iter(remains.anonymous.iter().flat_map(|range| common.gaps(range)));
+        for page in remains.written {
+            if spare.contains(&page) {
+                pages::write(page, &[0; PAGE as usize]);
+            } else if common.contains(&page) && !image.contains_key(&page) {
+                let (start, mapping) = space.layout.map.at(page).expect("it has a change");
+                undo_writes(page, &mapping.after(page - start));
+            }
+        }
+        for range in MAPPABLE.iter().flat_map(|area| common.gaps(area)) {
+            spare.gaps(&range).for_each(|gap| pages::unmap(&gap).expect(ALLOWED));
+        }
+        spare.iter().for_each(|range| pages::protect(range, PROT_NONE).expect(ALLOWED));
+        space.spare = SpareZeros(spare);
+        common
+    }
+}
+
+/// Pages of zeros that a real process has, and that no program can access. A later program tends to map the same addresses.
+#[derive(Clone, Debug, Default)]
+pub(super) struct SpareZeros(RangeSet<Address>);
+
+impl SpareZeros {
+    /// Makes a real mapping, from these pages as far as they fit.
+    pub(super) fn map(&mut self, start: Address, mapping: &Mapping) -> Result<(), Errno> {
+        let (range, protection) = (start..mapping.end, mapping.real_protection());
+        if let Some(file) = &mapping.file {
+            self.forget(&range);
+            return pages::map(
+                &range,
+                protection,
+                mapping.is_shared,
+                Some((file.real.as_fd(), mapping.offset)),
+            );
+        }
+        self.0.gaps(&range).try_for_each(|gap| pages::map(&gap, protection, false, None))?;
+        if protection != PROT_NONE && self.0.overlaps(&range) {
+            self.forget(&range);
+            pages::protect(&range, protection)?;
+        }
+        Ok(())
+    }
+
+    /// The same, with the pages that an image has there.
+    pub(super) fn map_with(&mut self, start: Address, mapping: &Mapping, image: &Image) -> Result<(), Errno> {
+        let (range, protection) = (start..mapping.end, libc::PROT_READ | libc::PROT_WRITE);
+        if image.range(range.clone()).next().is_none() {
+            return self.map(start, mapping);
+        }
+        self.map(start, &Mapping { protection, ..mapping.clone() })?;
+        image.range(range.clone()).for_each(|(page, bytes)| _ = pages::write(*page, bytes));
+        if mapping.protection == protection { Ok(()) } else { pages::protect(&range, mapping.protection) }
+    }
+
+    /// Must come with each other change of real mappings.
+    pub(super) fn forget(&mut self, range: &Range<Address>) {
+        self.0.remove(range.clone());
+    }
+}
+
+fn can_be_reused(layout: &Layout) -> bool {
+    let writable = layout.map.parts().filter(|(_, mapping)| mapping.is_own());
+    !layout.is_wiped_on_fork
+        && writable.map(|(range, _)| range.end - range.start).sum::<u64>() <= MOST_WRITABLE
+}
+
+/// Of the first page of a mapping.
+fn undo_writes(page: Address, mapping: &Mapping) {
+    let mut bytes = [0; PAGE as usize];
+    match &mapping.file {
+        // The page must show later changes of the file again.
+        Some(file)
+            if !file.is_input || rustix::io::pread(&file.real, &mut bytes, mapping.offset).is_err() =>
+        {
+            pages::advise(&(page..page + PAGE), libc::MADV_DONTNEED).expect(ALLOWED);
+        }
+        _ => _ = pages::write(page, &bytes),
+    }
+}
+
+fn overlap(one: &Range<Address>, other: &Range<Address>) -> Range<Address> {
+    one.start.max(other.start)..one.end.min(other.end)
+}

@@ -1,0 +1,200 @@
+//! A program that starts again goes on from a snapshot, which was taken when the dynamic linker had relocated it.
+//!
+//! At that moment no constructor has run. The memory depends only on the files that the linker has read, on its own variables, on the
+//! places of the tables on the stack, and on the id of the thread. The snapshot is kept only if none of those files can change.
+//! Each start gets its own arguments, variables and random bytes; only the stack's canary and the guard of pointers repeat.
+
+use super::loader::{Facts, Program};
+use super::{Pid, attributes::Limit};
+use crate::kernel::Kernel;
+use crate::memory::{Address, Snapshot, SpaceId};
+use crate::outcome::Result;
+use crate::real::cpu::Context;
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+use syscalls::Sysno;
+
+/// Of one host. Further programs are linked at each start.
+const MOST_SNAPSHOTS: usize = 24;
+
+/// The linker returns to this address, at which nothing can be mapped.
+const RETURN_TRAP: Address = 0x10;
+
+/// The entry of glibc's linker: `mov rdi, rsp` and `call _dl_start`. The constructors run after that call.
+const GLIBC_ENTRY: [u8; 4] = [0x48, 0x89, 0xe7, 0xe8];
+
+/// How the names of the linker's variables begin.
+const LINKER_VARIABLES: [&[u8]; 3] = [b"LD_", b"MALLOC_", b"GLIBC_TUNABLES="];
+/// With the others from `LD_`, it runs code of the user or keeps a pointer to their text.
+const PLAIN_VARIABLES: [&[u8]; 3] = [b"LD_LIBRARY_PATH=", b"LD_PRELOAD=", b"LD_BIND_NOW="];
+
+/// The calls of the linker whose effects are all in a [`Linked`].
+const PLAIN_CALLS: &[Sysno] = {
+    use Sysno::*;
+    &[
+        open,
+        openat,
+        close,
+        read,
+        pread64,
+        lseek,
+        access,
+        stat,
+        fstat,
+        newfstatat,
+        readlink,
+        readlinkat,
+        brk,
+        mmap,
+        mprotect,
+        munmap,
+        arch_prctl,
+        set_tid_address,
+        set_robust_list,
+        rseq,
+        prlimit64,
+        uname,
+        getrandom,
+    ]
+};
+
+#[derive(Default)]
+pub(crate) struct LinkedPrograms {
+    /// The inodes of executables. Most programs of a node start only once, and need no snapshot.
+    started: BTreeSet<u64>,
+    snapshots: BTreeMap<Key, Rc<Linked>>,
+}
+
+/// Starts with equal keys can share a snapshot.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Key {
+    inodes: Vec<u64>,
+    /// The numbers of arguments and of variables.
+    counts: [usize; 2],
+    /// The bytes that the stack has for their text.
+    pub(super) room: usize,
+    linker_variables: Vec<Vec<u8>>,
+    limits: [u64; 16],
+}
+
+struct Linked {
+    memory: Snapshot,
+    context: Context,
+    facts: Facts,
+    clear_tid: Address,
+    robust_list: Address,
+    /// The virtual nanoseconds that linking has taken.
+    time: u64,
+}
+
+/// A thread on its way to a snapshot.
+pub(crate) struct Linking {
+    /// `None` once it has done what a snapshot cannot repeat.
+    key: Option<Key>,
+    facts: Facts,
+    resumes_at: Address,
+}
+
+impl Key {
+    fn of(program: &Program, limits: &[Limit; 16]) -> Option<Self> {
+        let has_start = |text: &[u8], starts: &[&[u8]]| starts.iter().any(|start| text.starts_with(start));
+        let variables = program.environment.iter().filter(|text| has_start(text, &LINKER_VARIABLES));
+        let is_plain =
+            variables.clone().all(|text| !text.starts_with(b"LD_") || has_start(text, &PLAIN_VARIABLES));
+        let files =
+            program.interpreter.iter().chain([&program.executable]).map(|executable| &executable.file);
+        let room = program.text_length().next_power_of_two().max(4 << 10);
+        (is_plain && room <= 256 << 10 && files.clone().all(|file| file.is_input)).then(|| Self {
+            inodes: files.map(|file| file.inode).collect(),
+            counts: [program.arguments.len(), program.environment.len()],
+            room,
+            linker_variables: variables.cloned().collect(),
+            limits: limits.map(|limit| limit.soft),
+        })
+    }
+}
+
+impl Kernel {
+    /// Gives a program its key, and chooses the space in which it will be loaded.
+    pub(super) fn space_for(&mut self, program: &mut Program, limits: &[Limit; 16]) -> SpaceId {
+        let is_first = self.linked.started.insert(program.executable.file.inode);
+        program.key = Key::of(program, limits).filter(|_| !is_first);
+        self.memory.new_space(self.snapshot_of(program).and_then(|linked| linked.memory.family()))
+    }
+
+    fn snapshot_of(&self, program: &Program) -> Option<Rc<Linked>> {
+        self.linked.snapshots.get(program.key.as_ref()?).cloned()
+    }
+
+    /// Returns whether there is a snapshot of the program, from which the current thread then goes on.
+    pub(super) fn resume_linked(&mut self, program: &Program) -> Result<bool> {
+        let Some(linked) = self.snapshot_of(program) else { return Ok(false) };
+        self.trace_line(self.tid(), || "goes on after the dynamic linker of an earlier start".into());
+        self.memory.restore(&linked.memory);
+        self.fill_stack(program, &linked.facts)?;
+        self.memory.write_optional(linked.clear_tid, &self.tid())?;
+        self.clock.spend(linked.time);
+        let thread = self.thread_mut();
+        (thread.clear_tid, thread.robust_list) = (linked.clear_tid, linked.robust_list);
+        (thread.context, thread.cpu_time) = (linked.context.clone(), linked.time);
+        Ok(true)
+    }
+
+    /// For a program that has just been mapped. Without glibc's linker, the snapshot is taken at once.
+    pub(super) fn begin_linking(&mut self, program: &Program, facts: Facts) -> Result<()> {
+        let Some(key) = program.key.clone() else { return Ok(()) };
+        let mut registers = self.thread().context.registers;
+        match self.memory.peek::<[[u8; 4]; 2]>(registers.rip) {
+            Ok([GLIBC_ENTRY, distance]) if program.interpreter.is_some() => {
+                let resumes_at = registers.rip + 8;
+                registers.rip = resumes_at.wrapping_add_signed(i32::from_le_bytes(distance).into());
+                (registers.rdi, registers.rsp) = (registers.rsp, registers.rsp - 8);
+                self.memory.write(registers.rsp, &RETURN_TRAP)?;
+                self.thread_mut().context.registers = registers;
+                self.thread_mut().linking = Some(Box::new(Linking { key: Some(key), facts, resumes_at }));
+            }
+            _ => self.keep_linked(key, facts),
+        }
+        Ok(())
+    }
+
+    /// Comes after each call of the current thread.
+    pub(crate) fn check_linker_call(&mut self, number: u64) {
+        let is_changeable = self.io.has_used_changeable_path;
+        if let Some(linking) = &mut self.thread_mut().linking
+            && (is_changeable || !PLAIN_CALLS.iter().any(|call| call.id() as u64 == number))
+        {
+            linking.key = None;
+        }
+    }
+
+    /// Returns whether the fault of the current thread is the return of the linker.
+    pub(crate) fn end_linking(&mut self) -> bool {
+        let thread = self.thread_mut();
+        let has_returned = thread.context.registers.rip == RETURN_TRAP;
+        let Some(linking) = thread.linking.take_if(|_| has_returned) else { return false };
+        thread.context.registers.rip = linking.resumes_at;
+        if let Some(key) = linking.key {
+            self.keep_linked(key, linking.facts);
+        }
+        true
+    }
+
+    fn keep_linked(&mut self, key: Key, facts: Facts) {
+        let thread = self.thread();
+        let (clear_tid, robust_list, time) = (thread.clear_tid, thread.robust_list, thread.cpu_time);
+        // Otherwise the C library keeps the id in a place that the host does not know.
+        let shows_id = clear_tid == 0 || self.memory.peek::<Pid>(clear_tid).is_ok_and(|id| id == self.tid());
+        let snapshots = &self.linked.snapshots;
+        if shows_id
+            && snapshots.len() < MOST_SNAPSHOTS
+            && !snapshots.contains_key(&key)
+            && let Some(memory) = self.memory.take_snapshot()
+        {
+            let context = self.thread().context.clone();
+            self.linked
+                .snapshots
+                .insert(key, Rc::new(Linked { memory, context, facts, clear_tid, robust_list, time }));
+        }
+    }
+}
