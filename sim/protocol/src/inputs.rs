@@ -5,7 +5,6 @@
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::ffi::OsString;
-use std::fmt;
 use std::fs::{File, Metadata};
 use std::io::Read;
 use std::path::{Component, Path, PathBuf};
@@ -75,20 +74,6 @@ impl Entry {
                 Self::File { mode, size: real.len(), time: time_in_bytecode(path, &real) }
             }
             _ => Self::Missing,
-        }
-    }
-}
-
-impl fmt::Display for Entry {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Missing => f.write_str("missing"),
-            Self::Folder => f.write_str("folder"),
-            Self::Link(target) => write!(f, "link to {}", target.display()),
-            Self::File { mode, size, time: None } => write!(f, "file, mode {mode:o}, size {size}"),
-            Self::File { mode, size, time: Some(time) } => {
-                write!(f, "file, mode {mode:o}, size {size}, time {time}")
-            }
         }
     }
 }

@@ -35,8 +35,8 @@ pub(super) struct Inputs {
 #[derive(Serialize, Deserialize)]
 struct SystemInputs {
     file: String,
-    /// What was at each path, in words. A relative one begins at the folder of `file`.
-    entries: BTreeMap<String, String>,
+    /// What was at each path. A relative one begins at the folder of `file`.
+    entries: BTreeMap<String, Entry>,
 }
 
 impl Inputs {
@@ -94,10 +94,10 @@ impl Inputs {
         // A listing looks at all its entries, whose sizes rarely matter.
         for (saved, file) in self.systems(repetition).filter(|_| is_other_run) {
             for (path, before) in saved.entries.iter().map(|(path, before)| (beside(file, path), before)) {
-                match Entry::at(Path::new(&path)) {
-                    now if now.to_string() == *before => continue,
+                match stored_entry(&path) {
+                    now if now == *before => continue,
                     Entry::Missing => gone.insert(path),
-                    _ if *before == Entry::Missing.to_string() => new.insert(path),
+                    _ if *before == Entry::Missing => new.insert(path),
                     _ => changed.insert(path),
                 };
             }
@@ -121,7 +121,7 @@ impl SystemInputs {
         let file = system_file(recording, version)?;
         let entries = recording.internal().lookups.iter().filter_map(|(other, lookup)| match lookup {
             Lookup::Entry(path) | Lookup::Listing(path) if *other == version => {
-                Some((path.clone(), Entry::at(Path::new(&beside(file, path))).to_string()))
+                Some((path.clone(), stored_entry(&beside(file, path))))
             }
             _ => None,
         });
@@ -160,6 +160,14 @@ impl Artifact {
         serde_json::from_reader(io::BufReader::new(File::open(&path).map_err(at(&path))?)).map(Some).map_err(
             |error| ArtifactError::Malformed { path, line: error.line() as u64, reason: error.to_string() },
         )
+    }
+}
+
+/// What is at a path. JSON has no form for the target of a link that is not UTF-8.
+fn stored_entry(path: &str) -> Entry {
+    match Entry::at(Path::new(path)) {
+        Entry::Link(target) => Entry::Link(target.to_string_lossy().into_owned().into()),
+        other => other,
     }
 }
 

@@ -68,7 +68,7 @@ impl Collection {
         let mut names = BTreeMap::new();
         for PackedSystem { path, inputs, .. } in self.index.systems() {
             let real = |name: &String| real_path(path.parent().unwrap_or(path), name.as_ref());
-            names.extend(inputs.entries.iter().map(|(name, entry)| (real(name), entry.to_string())));
+            names.extend(inputs.entries.iter().map(|(name, entry)| (real(name), words_for(entry))));
             names.extend(
                 inputs.listings.keys().map(|name| (real(name), "folder, with all its names".to_owned())),
             );
@@ -120,5 +120,17 @@ impl PackedSystem {
             }
         }
         Ok(Self { path, text, inputs })
+    }
+}
+
+fn words_for(entry: &Entry) -> String {
+    match entry {
+        Entry::Missing => "missing".to_owned(),
+        Entry::Folder => "folder".to_owned(),
+        Entry::Link(target) => format!("link to {}", target.display()),
+        Entry::File { mode, size, time: None } => format!("file, mode {mode:o}, size {size}"),
+        Entry::File { mode, size, time: Some(time) } => {
+            format!("file, mode {mode:o}, size {size}, time {time}")
+        }
     }
 }
