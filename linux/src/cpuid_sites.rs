@@ -32,7 +32,7 @@ pub(crate) fn in_functions(bytes: &[u8], code: &Code<'_>, part: &Range<usize>) -
 
 /// The virtual machine of Java generates the code with which it asks the processor. This makes it generate the replacement.
 pub(crate) fn in_hotspot(bytes: &[u8], code: &Code<'_>) -> Option<Vec<(usize, u8)>> {
-    let function = code.function_named("_ZN9Assembler5cpuidEv")?;
+    let function = code.functions_named("Assembler::cpuid").pop()?;
     Decoder::with_ip(64, code.bytes_in(&function), function.start, DecoderOptions::NONE).into_iter().find_map(
         |instruction| {
             let (start, end) =

@@ -67,15 +67,6 @@ impl<'a> Code<'a> {
         })
     }
 
-    /// The function with this symbol.
-    pub(crate) fn function_named(&self, name: &str) -> Option<Range<Address>> {
-        let position =
-            memchr::memmem::find(self.section(".strtab")?.1, format!("\0{name}\0").as_bytes())? + 1;
-        let (symbols, _) = self.file.symbol_table().ok()??;
-        let symbol = symbols.iter().find(|symbol| symbol.st_name as usize == position)?;
-        Some(symbol.st_value..symbol.st_value.saturating_add(symbol.st_size))
-    }
-
     /// The address of a page of code. Its segment may begin after its first byte.
     pub(crate) fn page_address(&self, offset: u64) -> Option<Address> {
         let (segment, _) = self.segments.iter().find(|(segment, _)| {
