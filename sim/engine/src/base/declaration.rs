@@ -6,6 +6,7 @@ use crate::base::capabilities::{Capabilities, CapabilitiesExt, Feature, Shows};
 use crate::base::design::DeclaredDesign;
 use crate::base::excuse::Excuse;
 use crate::base::fault::{FAULT_KINDS, FaultKind};
+use crate::base::host_fault::MACHINE_REVISION;
 use crate::base::node_role::NodeRoles;
 use crate::base::property::{Need, Property, PropertyExt, Unchecked};
 use crate::base::server_design::DeclaredServer;
@@ -197,6 +198,11 @@ impl Declaration {
         self.server
             .as_ref()
             .is_some_and(|server| FaultKind::WallClockBack.first_revision() <= Some(server.revision))
+    }
+
+    /// Whether it is a server whose hosts have a machine, as those of a system file do.
+    pub fn has_machine(&self) -> bool {
+        self.server.as_ref().is_some_and(|server| MACHINE_REVISION <= server.revision)
     }
 
     /// The operator commands of a server; none for another system.

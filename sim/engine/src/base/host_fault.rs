@@ -54,7 +54,15 @@ host_faults! {
     ReusedInodes: "A new file can get the inode number of a removed one.",
 }
 
+/// The revision of the protocol of servers that adds the machine of a host. Only Linux programs have one.
+pub(crate) const MACHINE_REVISION: u32 = 4;
+
 impl HostFault {
+    /// Whether only a host with a machine has it.
+    pub const fn needs_machine(self) -> bool {
+        matches!(self.kind().first_revision(), Some(MACHINE_REVISION))
+    }
+
     /// Whether a host without it can fail a correct program. Then no search for a simpler scenario takes it away.
     pub const fn prevents_false_alarms(self) -> bool {
         matches!(self, Self::RealMachine)
@@ -97,7 +105,7 @@ impl FaultKind {
             | Self::DistinctHosts
             | Self::SmallBuffers
             | Self::CoarseFileTimes
-            | Self::ReusedInodes => Some(4),
+            | Self::ReusedInodes => Some(MACHINE_REVISION),
             _ => None,
         }
     }

@@ -21,6 +21,7 @@ use super::restrictions::{Need, remove_unsupported};
 use super::scalar::MAX_SPAN;
 use crate::base::capabilities::Feature;
 use crate::base::fault::FaultKind;
+use crate::base::host_fault::HostFault;
 pub(crate) use crate::base::quorums::MAX_NODES;
 use crate::base::time::Span;
 use std::collections::BTreeSet;
@@ -178,8 +179,8 @@ impl Validator<'_> {
                 (format!("the fault `{}`, which is only for servers", kind.name()), help)
             }
             Need::Fault(kind)
-                if kind.first_revision() == FaultKind::RealMachine.first_revision()
-                    && kind.first_revision() > server.map(|server| server.revision) =>
+                if !self.system.declaration.has_machine()
+                    && HostFault::ALL.iter().any(|fault| fault.kind() == kind && fault.needs_machine()) =>
             {
                 (format!("the fault `{}`, which is only for a system file", kind.name()), "remove this")
             }

@@ -20,7 +20,7 @@ impl Script<'_> {
         for fault in HostFault::ALL.iter().filter(|fault| self.system.supports(fault.kind())) {
             let is_on = if *fault == HostFault::KeepAliveProbes || fault.prevents_false_alarms() {
                 true
-            } else if fault.kind().first_revision() == FaultKind::RealMachine.first_revision() {
+            } else if fault.needs_machine() {
                 // All runs of a shared start have the same ones, and a short sweep has few starts.
                 !of_machine.one_in(4)
             } else {

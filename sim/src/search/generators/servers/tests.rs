@@ -116,19 +116,23 @@ fn every_fault_occurs_and_a_run_has_few() {
 }
 
 #[test]
-fn the_last_revision_gets_each_host_fault_and_no_jump_of_its_monotonic_clock() {
-    let all = scenarios(&server_with(ServerDesign::new().revision(4).without_fault("zero_tail")));
-    for fault in HostFault::ALL {
-        let count = all.iter().filter(|scenario| scenario.host_faults.contains(fault)).count();
-        assert!(if *fault == HostFault::ZeroTail { count == 0 } else { 400 < count }, "{fault:?}: {count}");
+fn a_revision_gets_each_of_its_host_faults_and_no_jump_of_its_monotonic_clock() {
+    for revision in [2, 4] {
+        let all = scenarios(&server_with(ServerDesign::new().revision(revision).without_fault("zero_tail")));
+        for fault in HostFault::ALL {
+            let count = all.iter().filter(|scenario| scenario.host_faults.contains(fault)).count();
+            let is_absent =
+                *fault == HostFault::ZeroTail || revision == 2 && HostFault::RealMachine <= *fault;
+            assert!(if is_absent { count == 0 } else { 400 < count }, "{fault:?}: {count}");
+        }
+        let count = |kind| all.iter().filter(|scenario| scenario.enabled_faults().contains(&kind)).count();
+        assert!(
+            count(FaultKind::ClockJump) == 0
+                && 100 < count(FaultKind::WallClockForward)
+                && 200 < count(FaultKind::WallClockBack)
+        );
+        assert!(100 < all.iter().filter(|scenario| !scenario.clocks.is_empty()).count());
     }
-    let count = |kind| all.iter().filter(|scenario| scenario.enabled_faults().contains(&kind)).count();
-    assert!(
-        count(FaultKind::ClockJump) == 0
-            && 100 < count(FaultKind::WallClockForward)
-            && 200 < count(FaultKind::WallClockBack)
-    );
-    assert!(100 < all.iter().filter(|scenario| !scenario.clocks.is_empty()).count());
 }
 
 #[test]

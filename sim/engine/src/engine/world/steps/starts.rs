@@ -112,9 +112,7 @@ impl<R: Replica> World<'_, R> {
 
     /// What a new process finds; `None` if the system is no server.
     fn host_start(&mut self, id: HostId, seed: u64, local: Instant) -> Option<HostStart> {
-        let has_machine =
-            FaultKind::RealMachine.first_revision() <= Some(self.declaration.server.as_ref()?.revision);
-        let node = id.node().filter(|_| has_machine);
+        let node = id.node().filter(|_| self.declaration.has_machine());
         let machine =
             node.map(|node| self.files(position(node)).machine.start_program(seed, local.0 / 1_000));
         let (shares, mut blank) =
