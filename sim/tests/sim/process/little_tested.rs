@@ -123,10 +123,15 @@ fn a_fault_that_no_generator_has_chosen_is_untested() {
             0,
         )
     };
-    has(&sweep("", ""), &["corrupt_disk (never generated)"]);
+    has(&sweep("", ""), &["corrupt_disk (never generated)", "leftovers (", "reused_inodes ("]);
     assert!(!sweep("unsupported_faults = ['corrupt_disk']", "").contains("corrupt_disk"));
     let unplanned = json(&sweep("", " --format json"))["activity"]["unplanned_faults"].clone();
     assert!(unplanned.as_array().unwrap().contains(&"corrupt_disk".into()), "{unplanned}");
+    let of_hosts = ["zero_tail", "split_read", "short_write", "time_wait", "range_sync"];
+    assert!(
+        of_hosts.iter().any(|name| unplanned.as_array().unwrap().contains(&(*name).into())),
+        "{unplanned}"
+    );
 }
 
 #[test]

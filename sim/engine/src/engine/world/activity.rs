@@ -2,6 +2,7 @@
 
 use super::World;
 use crate::base::fault::FaultKind;
+use crate::base::host_fault::HostFault;
 use crate::base::service::Attendance;
 use crate::base::shared_sort::tree_of;
 use crate::engine::report::Activity;
@@ -38,7 +39,9 @@ impl<R: Replica> World<'_, R> {
                 && !planned.contains(kind)
                 && !counts.faults.contains_key(kind)
         };
-        let unplanned = MAIN_FAULTS.into_iter().filter(is_unplanned).map(|(kind, _)| kind.name().to_owned());
+        let of_hosts = HostFault::ALL.iter().filter(|fault| !self.scenario.host_faults.contains(fault));
+        let faults = MAIN_FAULTS.into_iter().chain(of_hosts.map(|fault| (fault.kind(), 1)));
+        let unplanned = faults.filter(is_unplanned).map(|(kind, _)| kind.name().to_owned());
         let mut activity = Activity {
             operations: self.clients.tries(),
             operator_commands: tree_of(

@@ -98,7 +98,11 @@ impl<R: Replica> World<'_, R> {
         let unsupported = self.servers.as_mut().and_then(|servers| servers.unsupported.take());
         let cutoff_detail =
             cutoff.filter(|_| unsupported.is_none()).and_then(|cutoff| self.frequent_events(cutoff));
-        let added_faults = enabled.iter().copied().filter(|kind| kind.frozen().is_none()).collect();
+        // The other host faults need calls that most servers never make, so that each sweep would list them as untested.
+        let of_machine =
+            self.scenario.host_faults.iter().filter(|fault| fault.needs_machine()).map(|fault| fault.kind());
+        let added_faults =
+            enabled.iter().copied().filter(|kind| kind.frozen().is_none()).chain(of_machine).collect();
         let mut reached = self.take_reached();
         reached.internal = InternalReached {
             cutoff_detail,
