@@ -155,7 +155,6 @@ fn report_failures(kernel: &mut Kernel) {
         for (_, failure) in std::mem::take(&mut kernel.failures.unreported) {
             kernel.output.push("failures", &failure);
         }
-        kernel.output.set("met_full_disk", io::has_met_full_disk(kernel).into());
     }
 }
 

@@ -48,6 +48,7 @@ use pseudo_files::{DATA, NAMELESS_DEVICE, SEGMENTS_DEVICE};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use seaworthy_protocol::commands::Commands;
 use seaworthy_protocol::host::HostEvent;
+use seaworthy_protocol::host::machine::MachineChange;
 use seaworthy_protocol::inputs::Lookup;
 use sockets::socket::Network;
 use std::collections::BTreeMap;
@@ -131,11 +132,6 @@ pub(crate) fn on_event(kernel: &mut Kernel, event: HostEvent) {
     }
 }
 
-/// Whether a call has met a full disk since the start.
-pub(crate) fn has_met_full_disk(kernel: &Kernel) -> bool {
-    kernel.io.fixed().data.volume.has_lacked_space.get()
-}
-
 pub(crate) fn is_syncing(kernel: &Kernel) -> bool {
     kernel.io.syncs.are_under_way()
 }
@@ -149,6 +145,9 @@ pub(crate) fn is_reachable(kernel: &Kernel) -> bool {
 pub(crate) fn before_output(kernel: &mut Kernel) {
     report_lookups(kernel);
     let result = report_mapped_writes(kernel);
+    if kernel.io.fixed.as_ref().is_some_and(|fixed| fixed.data.volume.has_lacked_space.take()) {
+        kernel.report(MachineChange::MetFullDisk);
+    }
     end_if_unsupported(kernel, result);
 }
 

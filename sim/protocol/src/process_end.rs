@@ -28,8 +28,8 @@ pub struct ProcessEnd {
     pub place: String,
     /// The file and the line at which it has ended, if they are known.
     pub source_line: Option<String>,
-    /// Whether a call of its host has met a full disk; `None` if the kernel does not say.
-    pub met_full_disk: Option<bool>,
+    /// Its exit code, if the kernel says.
+    pub code: Option<i64>,
 }
 
 /// How far an end was the choice of the program.

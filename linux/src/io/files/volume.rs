@@ -34,7 +34,7 @@ pub(in crate::io) struct Volume {
     pub(in crate::io) kept_as: Cell<Option<&'static str>>,
     /// The fault `fill_disk`.
     pub(in crate::io) is_full: Cell<bool>,
-    /// Whether a call has found less space than it asked for, or none.
+    /// Whether a call of this step has found less space than it asked for, or none.
     pub(in crate::io) has_lacked_space: Cell<bool>,
 }
 

@@ -74,7 +74,7 @@ pub(crate) impl ProcessEnd {
     /// An exit, of which only its text is known.
     fn of_exit(text: String) -> ProcessEnd {
         let place = common_words(text.lines().next().unwrap_or_default(), None);
-        Self { kind: EndKind::Exit, source_line: place_of_panic(&text), text, place, met_full_disk: None }
+        Self { kind: EndKind::Exit, source_line: place_of_panic(&text), text, place, code: None }
     }
 
     /// A panic, of which only its message and its stack are known.
@@ -83,13 +83,7 @@ pub(crate) impl ProcessEnd {
         let message =
             place.as_ref().and_then(|place| line.strip_suffix(&format!(" ({place})"))).unwrap_or(line);
         let kind = if is_crash(message) { EndKind::Crash } else { EndKind::Panic };
-        Self {
-            kind,
-            place: common_words(message, place.as_deref()),
-            source_line: place,
-            text,
-            met_full_disk: None,
-        }
+        Self { kind, place: common_words(message, place.as_deref()), source_line: place, text, code: None }
     }
 }
 

@@ -54,6 +54,8 @@ pub enum MachineChange {
     MetFault(String),
     /// A further open file has got the error of a sync that has failed.
     SyncErrorReported,
+    /// A call of this step has found less space on the disk than it needs, or none.
+    MetFullDisk,
 }
 
 /// The mark of a run in which a program has logged that a certificate is not valid at the date of its host.

@@ -250,3 +250,11 @@ fn only_a_node_that_is_down_for_good_excuses_the_exit_loop_of_another() {
     run(DAMAGE, &format!("{PANIC}; exit 101")).expect(1, "n2 has ended: exit code 101");
     run(r#"{"at": "1s", "do": {"kill": 1}}"#, gives_up).expect(1, "keeps starting a node again, and n2");
 }
+
+#[test]
+fn only_a_process_that_has_met_a_full_disk_is_restarted() {
+    let server = Server(TestDirectory::new());
+    // Only a restart ends the wait.
+    server.run(&format!("{MEET_FULL_DISK}; sleep 999"), FULL_DISK, "").expect(0, "the program has finished");
+    server.run("sleep 4; echo x >/data/file; sleep 30; exit 1", FULL_DISK, "").expect(1, "n1 has ended");
+}

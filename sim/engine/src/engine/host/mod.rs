@@ -162,6 +162,13 @@ impl<R: Replica> Host<R> {
         log.entries
     }
 
+    /// Its process has lacked space. That excuses nothing if the process has filled the disk by itself.
+    pub(crate) fn meet_full_disk(&mut self) {
+        if self.process.disk_fault.is_some() {
+            (self.process.has_met_full_disk, self.has_had_disk_fault) = (true, true);
+        }
+    }
+
     /// Stops the replica. The disk keeps its content, and faults that were to happen in the next step are cancelled.
     pub(crate) fn go_down(&mut self) {
         (self.replica, self.process) = (None, Process::default());

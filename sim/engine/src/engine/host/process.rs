@@ -16,6 +16,8 @@ pub(crate) struct Process {
     pub(crate) syncs: Vec<PendingSync>,
     /// A fault of its disk since its start.
     pub(crate) disk_fault: Option<DiskFailure>,
+    /// Whether a call has met its full disk. A kernel without a machine does not say, so there it is assumed.
+    pub(crate) has_met_full_disk: bool,
     pub(crate) fault_times: FaultTimes,
     /// Whether it has got SIGTERM.
     pub(crate) is_stopping: bool,

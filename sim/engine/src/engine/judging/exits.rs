@@ -50,13 +50,13 @@ enum Explanation {
     None,
 }
 
-fn explain<R: Replica>(run: &Situation<'_, R>, host: &Host<R>, end: &ProcessEnd) -> Explanation {
+fn explain<R: Replica>(run: &Situation<'_, R>, host: &Host<R>) -> Explanation {
     let (process, faults) = (&host.process, &host.disk.faults);
     let recent = |time: Option<Span>| time.filter(|time| *time <= REACTION_TIME);
     let since_sync = recent(process.fault_times.since_failed_sync(run.now));
     let since_full =
         faults.is_full.then_some(Span::ZERO).or(recent(process.fault_times.since_freed_space(run.now)));
-    let since_met = since_full.filter(|_| end.met_full_disk != Some(false));
+    let since_met = since_full.filter(|_| process.has_met_full_disk);
     // Damage lasts, and a server may read the damaged block at any time.
     let explains_any_end = faults.is_damaged || run.declaration.unchecked.names(rule::EXIT_FOLLOWS_FAULT);
     Explanation::Fault(match process.disk_fault {
@@ -118,7 +118,7 @@ impl<R: Replica> Judge<R> {
             _ => None,
         };
         let is_supervised = supervisor.is_some() && *kind == EndKind::Exit;
-        let (exit, reason, excuse) = match (explain(run, host, end), supervisor) {
+        let (exit, reason, excuse) = match (explain(run, host), supervisor) {
             (Explanation::Fault(fault), _) if is_forbidden_crash(run, end) => {
                 let what = format!("{id} has crashed {}", fault.words());
                 return Err(violation_by(end, Some(rule::NO_CRASH_AFTER_FAULT), id, &what));
@@ -168,7 +168,7 @@ impl<R: Replica> Judge<R> {
         id: HostId,
         end: &ProcessEnd,
     ) -> Result<(), Violation> {
-        match id.node().map(|node| explain(run, &run.hosts[position(node)], end)) {
+        match id.node().map(|node| explain(run, &run.hosts[position(node)])) {
             Some(Explanation::Fault(fault)) if !is_forbidden_crash(run, end) => {
                 self.exits.excused.count(fault, &end.place, 1);
                 Ok(())

@@ -80,7 +80,9 @@ impl<R: Replica> World<'_, R> {
             if !is_full {
                 process.fault_times.on_freed_space(self.now);
             }
-            self.hosts[position(node)].has_had_disk_fault |= is_full;
+            if is_full && !self.declaration.has_machine() {
+                self.hosts[position(node)].meet_full_disk();
+            }
             self.count_fault_if(FaultKind::FillDisk, is_full);
             self.tell(node.into(), HostEvent::Disk { is_full });
         }
@@ -151,10 +153,11 @@ impl<R: Replica> World<'_, R> {
         if self.hosts[node].disk.fill(false) && self.servers.is_some() {
             self.on_change_of_space(id, false);
         }
+        let process = &self.hosts[node].process;
         if Self::MAY_BE_SERVER
             && self.servers.is_some()
             && self.is_up(id)
-            && self.hosts[node].process.disk_fault.is_some()
+            && (process.has_met_full_disk || process.disk_fault == Some(DiskFailure::Sync))
         {
             self.end_process(node, Ending::KilledAfterDiskFault)?;
         }

@@ -31,6 +31,11 @@ impl<R: Replica> World<'_, R> {
                 self.counts
                     .fault(kind.ok_or_else(|| mistake(host, format!("the run has no host fault {name:?}")))?);
             }
+            MachineChange::MetFullDisk => {
+                if let Some(node) = host.node() {
+                    self.hosts[position(node)].meet_full_disk();
+                }
+            }
             MachineChange::SyncErrorReported => {
                 let times = &mut self.hosts[node()?].process.fault_times;
                 times

@@ -50,6 +50,7 @@ impl<R: Replica> World<'_, R> {
         let seed = drawn ^ (host.id.get() << 32 | u64::from(host.incarnation));
         (host.has_power, host.process.started_at) = (true, self.now);
         host.process.disk_fault = host.disk.faults.is_full.then_some(DiskFailure::Full);
+        host.process.has_met_full_disk = host.disk.faults.is_full && !self.declaration.has_machine();
         host.process.fault_times = FaultTimes::default();
         self.log.clear();
         let (hard_state, snapshot) = R::describe_durable(host.disk.durable(), &mut self.log);

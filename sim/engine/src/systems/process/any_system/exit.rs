@@ -19,7 +19,6 @@ pub(super) struct Ends {
     pub(super) is_setup_error: bool,
     pub(super) exit: Option<ExitJson>,
     pub(super) failures: Vec<FailureJson>,
-    pub(super) met_full_disk: Option<bool>,
     pub(super) deadlock: Vec<String>,
 }
 
@@ -65,7 +64,7 @@ const LAST_LINES: usize = 30;
 impl Ends {
     /// The last calls of the step.
     pub(super) fn into_calls(self) -> Vec<Call> {
-        let Self { unsupported, error, is_setup_error, exit, failures, met_full_disk, deadlock } = self;
+        let Self { unsupported, error, is_setup_error, exit, failures, deadlock } = self;
         if let Some(text) = unsupported {
             return vec![Call::Unsupported { text: printable(&text, 1_000) }];
         }
@@ -73,14 +72,13 @@ impl Ends {
             let end = ProcessEnd::of_panic(message_and_stack(&error));
             ProcessEnd { kind: if is_setup_error { EndKind::SetupError } else { end.kind }, ..end }
         });
-        let with_disk = |end| ProcessEnd { met_full_disk, ..end };
         if let Some(end) = of_error.or_else(|| exit.map(|exit| exit.end(&failures))) {
-            return vec![Call::Report(ProcessReport::End(with_disk(end)))];
+            return vec![Call::Report(ProcessReport::End(end))];
         }
         let of_children = failures.iter().filter_map(|failure| failure.end(None));
         let stacks = Vec::from_iter(deadlock.iter().map(|stack| message_and_stack(stack)));
         let deadlock = (!stacks.is_empty()).then_some(ProcessReport::Deadlock { stacks });
-        let reports = of_children.map(with_disk).map(ProcessReport::ChildEnd).chain(deadlock);
+        let reports = of_children.map(ProcessReport::ChildEnd).chain(deadlock);
         reports.map(Call::Report).collect()
     }
 }
@@ -101,7 +99,7 @@ impl ExitJson {
                 _ => EndKind::Exit,
             };
             // The log before an exit names places that have nothing to do with it.
-            ProcessEnd { kind, source_line: place_of_panic(last), ..end }
+            ProcessEnd { kind, source_line: place_of_panic(last), code: Some(self.code), ..end }
         })
     }
 }
@@ -145,7 +143,7 @@ impl FailureJson {
                 (EndKind::Crash, message_and_stack(&self.text), place)
             }
         };
-        Some(ProcessEnd { kind, text, place, source_line, met_full_disk: None })
+        Some(ProcessEnd { kind, text, place, source_line, code: Some(self.code) })
     }
 
     fn with_stack(&self, last_lines: &str) -> String {

@@ -65,7 +65,6 @@ pub struct NodeOutput {
     is_setup_error: bool,
     #[serde(default, deserialize_with = "or_default")]
     failures: Vec<FailureJson>,
-    met_full_disk: Option<bool>,
     #[serde(default, deserialize_with = "or_default")]
     deadlock: Vec<String>,
     unsupported: Option<String>,
@@ -147,7 +146,6 @@ impl NodeOutput {
             is_setup_error: self.is_setup_error,
             exit: self.exit.take(),
             failures: std::mem::take(&mut self.failures),
-            met_full_disk: self.met_full_disk,
             deadlock: std::mem::take(&mut self.deadlock),
         }
     }
