@@ -1,6 +1,7 @@
 //! Runs one scenario with one seed, on any system.
 
 mod standbys;
+pub(crate) mod futile_starts;
 
 #[cfg(feature = "system-cli")]
 use crate::base::property::{Property, broken_rules::BrokenRules};
@@ -201,12 +202,12 @@ impl Simulator {
     fn run_with_settings(
         &self,
         scenario: &Scenario,
-        mut random: Randomness,
+        random: Randomness,
         seed: u64,
         settings: Settings<'_>,
     ) -> (RunReport, Recording) {
         let _noted = journal::begin(|| NotedRun::Whole(Box::new(Cow::Borrowed(scenario)), seed));
-        let (report, recording) = self.run_knowing_standbys(scenario, &mut random, settings);
+        let (report, recording) = self.run_knowing_standbys(scenario, &random, settings);
         (RunReport { seed, system: self.system.name.clone(), ..report }, recording)
     }
 }

@@ -4,6 +4,7 @@
 //! on an answer. So the result of a run is the same whether or not another one has needed this knowledge before.
 
 use super::Simulator;
+use super::futile_starts::skipping_futile_starts;
 use crate::base::randomness::Randomness;
 use crate::base::service::{CalmCluster, Service};
 use crate::engine::breakpoint::{self, Handover};
@@ -17,16 +18,19 @@ impl Simulator {
     pub(super) fn run_knowing_standbys(
         &self,
         scenario: &Scenario,
-        random: &mut Randomness,
+        random: &Randomness,
         settings: Settings<'_>,
     ) -> (RunReport, Recording) {
+        let run = || {
+            skipping_futile_starts(settings, &|settings| (self.run)(scenario, &mut random.clone(), settings))
+        };
         let known = &settings.declaration.calm_services;
         if !scenario.read_back || known.of(&scenario.calm_cluster()).is_some() {
-            return (self.run)(scenario, random, settings);
+            return run();
         }
         let breakpoint = Handover::take();
         breakpoint.put();
-        let first = (self.run)(scenario, &mut random.clone(), settings);
+        let first = run();
         let doubted = &first.0.reached.internal().attendance.doubted;
         if doubted.is_empty() || first.0.is_interrupted() {
             return first;
@@ -44,7 +48,7 @@ impl Simulator {
         if !breakpoint::was_reached() {
             breakpoint.put();
         }
-        (self.run)(scenario, random, settings)
+        run()
     }
 
     /// The services that every node gives without faults. The error is the report of a run that a signal has ended.

@@ -57,6 +57,8 @@ pub struct Declaration {
     pub is_linked: bool,
     /// What a server cannot declare, and runs without faults have shown.
     pub calm_services: CalmServices,
+    /// Whether a supervisor may skip futile starts. The caller must then repeat a run whose report `doubts_skipped_starts`.
+    pub skips_futile_starts: bool,
 }
 
 impl Declaration {
@@ -75,6 +77,7 @@ impl Declaration {
             unavailable: &[],
             is_linked: false,
             calm_services: CalmServices::default(),
+            skips_futile_starts: false,
             unchecked: Unchecked { by_system: capabilities.unchecked, ..Unchecked::default() },
         }
     }

@@ -258,3 +258,34 @@ fn only_a_process_that_has_met_a_full_disk_is_restarted() {
     server.run(&format!("{MEET_FULL_DISK}; sleep 999"), FULL_DISK, "").expect(0, "the program has finished");
     server.run("sleep 4; echo x >/data/file; sleep 30; exit 1", FULL_DISK, "").expect(1, "n1 has ended");
 }
+
+#[test]
+fn a_supervisor_skips_only_starts_that_would_have_failed() {
+    let directory = TestDirectory::new();
+    let scenario = r#"{"name": "x", "claim": "It works.", "duration": "1s", "cluster": {"nodes": 1},
+        "liveness": {"within": "60s"}, "workload": {"clients": 1}}"#;
+    fs::write(directory.path("x.json"), scenario).unwrap();
+    let run = |script: &str, operations: &str, code| {
+        let keys = format!(
+            "name = 'test'\ncluster_sizes = [1]\nsupervised = true\nstart = '{script}'\n{operations}"
+        );
+        fs::write(directory.path("seaworthy.toml"), keys).unwrap();
+        let result = directory.run("run x.json --format json").expect(code, "");
+        json(&result.stdout)
+    };
+    let never =
+        run("exit 1", "workloads = ['register']\noperations = { read = 'exit 1', write = 'exit 1' }", 1);
+    assert!(never["violation"]["detail"].as_str().unwrap().contains("keeps starting"), "{never}");
+    assert!(
+        never["faults"]["restart"].as_u64().unwrap() < 14 && never["steps"].as_u64().unwrap() < 400,
+        "{never}"
+    );
+    fs::write(directory.path("x.json"), scenario.replace(r#", "workload": {"clients": 1}"#, "")).unwrap();
+    // These wait for the clock, and count their starts.
+    for script in [
+        "IFS=. read now rest </proc/uptime; [ $now -ge 1054 ]",
+        "printf x >>/data/n; read n </data/n || [ ${#n} = 25 ]",
+    ] {
+        assert!(22 < run(script, "", 0)["faults"]["restart"].as_u64().unwrap());
+    }
+}

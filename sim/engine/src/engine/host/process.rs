@@ -19,6 +19,8 @@ pub(crate) struct Process {
     /// Whether a call has met its full disk. A kernel without a machine does not say, so there it is assumed.
     pub(crate) has_met_full_disk: bool,
     pub(crate) fault_times: FaultTimes,
+    /// Whether it has changed a file or used the network.
+    pub(crate) has_had_effect: bool,
     /// Whether it has got SIGTERM.
     pub(crate) is_stopping: bool,
     /// Whether a restart waits for its end.
@@ -78,12 +80,53 @@ pub(crate) struct PendingSync {
 /// Starts a process again after its exit. Like Docker, it waits twice as long after each exit that follows another soon.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Supervisor {
-    /// The number of exits in a row, and the time of the last one.
+    /// The number of exits in a row, and the time of the last one, which may be that of a skipped start.
     exits: u32,
     last_exit: Time,
     /// When the process starts after that exit, and how long it had lived before it.
     next_start: Time,
     last_life: Span,
+    pub(crate) futile: FutileStarts,
+}
+
+/// A start is futile if it has no effect, and ends like the one before. Each costs as much as any other, so a supervisor skips most of
+/// a long row. That rests on a guess, which the next start confirms by being futile too.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct FutileStarts {
+    /// The time by which the node must stay up; `None` while no start may be skipped.
+    pub(crate) deadline: Option<Time>,
+    /// A hash of how the last start has ended; `None` if it has had an effect.
+    last_end: Option<u64>,
+    in_row: u32,
+    /// The number of starts that were skipped since the last exit.
+    skipped: u64,
+    is_refuted: bool,
+}
+
+impl FutileStarts {
+    /// So many in a row come before the first that is skipped.
+    const ROW_MIN: u32 = 3;
+
+    /// Whether a skipped start might have succeeded.
+    pub(crate) fn are_in_doubt(&self) -> bool {
+        self.is_refuted || 0 < self.skipped
+    }
+
+    /// Returns how many of the following starts are skipped. An exit comes once per `period`, which is `None` outside a loop.
+    fn on_exit(&mut self, now: Time, end: Option<u64>, period: Option<Span>) -> u64 {
+        let is_futile = end.is_some() && end == self.last_end;
+        (self.last_end, self.in_row) = (end, if is_futile { self.in_row + 1 } else { 0 });
+        self.is_refuted |= 0 < self.skipped && !(is_futile && period.is_some());
+        self.skipped = match self.deadline.zip(period) {
+            Some((deadline, period)) if Self::ROW_MIN <= self.in_row && !self.is_refuted => {
+                // The last start that ends before the deadline is always made.
+                let left = deadline.0.saturating_sub(now.0) / period.0;
+                (3 * (self.skipped + 1)).min(left.saturating_sub(1))
+            }
+            _ => 0,
+        };
+        self.skipped
+    }
 }
 
 impl Supervisor {
@@ -99,17 +142,21 @@ impl Supervisor {
     /// The slowest loop shows within this time.
     pub(crate) const LOOP_TIME: Span = Span(Self::EXITS_OF_LOOP as u64 * Self::ROW.0);
 
-    /// Returns the time of the next start.
-    pub(crate) fn on_exit(&mut self, now: Time) -> Time {
+    /// Returns the time of the next start. `end` is a hash of how the process has ended; `None` if it has had an effect.
+    pub(crate) fn on_exit(&mut self, now: Time, end: Option<u64>) -> Time {
         let earlier = if self.is_in_row(now) { self.exits } else { 0 };
-        let next_start = now + Span(Self::FIRST_DELAY.0 << earlier.min(16)).min(Self::DELAY_MAX);
-        *self = Self {
-            exits: earlier + 1,
-            last_exit: now,
-            next_start,
-            last_life: now - self.next_start.min(now),
-        };
-        next_start
+        let delay = Span(Self::FIRST_DELAY.0 << earlier.min(16)).min(Self::DELAY_MAX);
+        (self.exits, self.last_life) = (earlier + 1, now - self.next_start.min(now));
+        let period = Span(delay.0 + self.last_life.0);
+        let skipped = self.futile.on_exit(now, end, (Self::EXITS_OF_LOOP <= self.exits).then_some(period));
+        self.last_exit = now + Span(skipped * period.0);
+        self.next_start = self.last_exit + delay;
+        self.next_start
+    }
+
+    /// The time of the next start, if some are skipped before it.
+    pub(crate) fn skips_until(&self) -> Option<Time> {
+        (0 < self.futile.skipped).then_some(self.next_start)
     }
 
     /// Faults have ended, so their exits count as one.
@@ -146,7 +193,7 @@ mod tests {
         let (mut supervisor, mut start, life) = (Supervisor::default(), Time::ZERO, Span::seconds(2));
         for _ in 0..Supervisor::EXITS_OF_LOOP {
             assert!(!supervisor.is_in_loop(start));
-            start = supervisor.on_exit(start + life);
+            start = supervisor.on_exit(start + life, None);
         }
         assert!(supervisor.is_in_loop(start + life) && !supervisor.is_in_loop(start + Span::seconds(5)));
         supervisor.begin_anew();

@@ -54,7 +54,10 @@ pub struct InternalReached {
     /// Empty for a sweep.
     #[serde(skip)]
     pub attendance: Attendance,
-    /// What the violation of a run rests on. `None` for a sweep.
+    /// Whether a supervisor has skipped a start that might have succeeded.
+    #[serde(skip)]
+    pub doubts_skipped_starts: bool,
+    /// What the failure of a run rests on. `None` for a sweep.
     #[serde(skip)]
     pub evidence: Option<Box<Evidence>>,
     /// The parts of the scenario that had no effect in a run. Empty for a sweep.

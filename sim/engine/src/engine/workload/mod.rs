@@ -90,6 +90,8 @@ struct Shared<A: Application> {
     nodes: Vec<NodeId>,
     /// The nodes that never start again. Clients do not know that, until [`Clients::leave_dead_nodes`].
     dead: Nodes,
+    /// No node runs before this time, so no client begins an attempt.
+    rests_until: Time,
     has_sessions: bool,
     /// Whether a write is sent again only after a refusal.
     at_most_once: bool,
@@ -138,6 +140,7 @@ impl<A: Application> Clients<A> {
         let shared = Shared {
             nodes: (1..=scenario.cluster.servers()).map(NodeId::new).collect(),
             dead: 0,
+            rests_until: Time::ZERO,
             has_sessions: true,
             at_most_once: false,
             probes: true,
@@ -189,6 +192,11 @@ impl<A: Application> Clients<A> {
         self.shared.at_most_once = declaration.requests == Requests::AtMostOnce;
         self.shared.roll_call = RollCall::new(declaration, scenario);
         Self { converges: declaration.converges, ..self }
+    }
+
+    /// No node runs before this time.
+    pub(crate) fn rest_until(&mut self, time: Time) {
+        self.shared.rests_until = time;
     }
 
     pub(crate) fn end_shared_start(&mut self) {

@@ -112,6 +112,7 @@ impl<R: Replica> World<'_, R> {
             evidence,
             activity,
             attendance,
+            doubts_skipped_starts: self.hosts.iter().any(|host| host.supervisor.futile.are_in_doubt()),
             ..reached.internal
         };
         let report = RunReport {

@@ -153,6 +153,9 @@ impl<A: Application> Client<A> {
         if self.wake_at != Some(context.now) {
             return;
         }
+        if context.now < context.shared.rests_until {
+            return self.sleep(context.shared.rests_until, context.effects);
+        }
         self.wake_at = None;
         match &mut self.open {
             None => self.begin_next(context),

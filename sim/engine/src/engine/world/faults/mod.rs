@@ -326,10 +326,14 @@ impl<R: Replica> World<'_, R> {
         if self.scenario.liveness.surviving_quorum && !may_change {
             self.shut_down_all_but_a_quorum()?;
         }
+        let skips_starts =
+            self.declaration.skips_futile_starts && self.scenario.liveness.check && !may_change;
         for node in 0..self.hosts.len() {
             let id = self.hosts[node].id;
             self.hosts[node].crash_mid_step = false;
             self.hosts[node].supervisor.begin_anew();
+            self.hosts[node].supervisor.futile.deadline =
+                skips_starts.then(|| self.now + self.scenario.liveness.within);
             self.heal_disk(node)?;
             self.resume(id);
             self.restart(id)?;

@@ -6,7 +6,7 @@ use crate::base::observation::Fact;
 use crate::base::randomness::Stream;
 use crate::base::time::Span;
 use crate::engine::agenda::ServerEvent;
-use crate::engine::host::position;
+use crate::engine::host::{Standing, position};
 use crate::engine::judging::Exit;
 use crate::engine::trace::{Detail, Ending, Loss, Record, TraceEvent, logged_text};
 use crate::engine::world::recording::data_flow::Scope;
@@ -15,6 +15,7 @@ use crate::interface::host::{HostEvent, HostId};
 use crate::interface::process_end::ProcessEnd;
 use crate::interface::replica::Replica;
 use seaworthy_core::types::NodeId;
+use xxhash_rust::xxh3::xxh3_64;
 
 /// The time from SIGTERM to a kill: the default of Kubernetes.
 const STOP_TIME: Span = Span::seconds(30);
@@ -144,13 +145,19 @@ impl<R: Replica> World<'_, R> {
             }
         };
         let reason = logged_text(end.text.lines().next().unwrap_or_default());
+        let way = (!self.hosts[position(id)].process.has_had_effect).then(|| xxh3_64(end.place.as_bytes()));
         self.end_process(position(id), Ending::Exit { excuse, reason })?;
         let host = &mut self.hosts[position(id)];
         match exit {
             Exit::OnDamagedDisk => self.give_up_disk(position(id)),
             Exit::Supervised => {
                 let start = ServerEvent::Supervision { node: position(id), incarnation: host.incarnation };
-                self.queue.schedule_for_server(host.supervisor.on_exit(self.now), start);
+                self.queue.schedule_for_server(host.supervisor.on_exit(self.now, way), start);
+                let living =
+                    self.hosts.iter().filter(|host| !host.shut_down && host.standing != Standing::Outside);
+                if let Some(first_start) = living.map(|host| host.supervisor.skips_until()).min().flatten() {
+                    self.clients.rest_until(first_start);
+                }
                 Ok(())
             }
             _ if self.phase == Phase::Healed => self.restart(id),

@@ -232,6 +232,8 @@ impl<R: Replica> World<'_, R> {
             )
         };
         let count = calls.iter().filter(|call| has_effect(call)).count() as u64;
+        self.hosts[node].process.has_had_effect |=
+            calls.iter().any(|call| has_effect(call) && !matches!(call, Call::Report(_)));
         let crashes = self.hosts[node].crash_mid_step && 0 < count;
         if crashes {
             let mut left = self.random.below(Stream::Disk(id), count + 1);

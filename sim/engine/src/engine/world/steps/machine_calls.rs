@@ -23,6 +23,7 @@ impl<R: Replica> World<'_, R> {
                 files.attributes.insert(file, attributes);
             }
             MachineChange::InMemory { mount, call } => {
+                self.hosts[node()?].process.has_had_effect = true;
                 self.files(node()?).machine.change(mount, &call).map_err(|text| mistake(host, text))?;
             }
             MachineChange::MetFault(name) => {
