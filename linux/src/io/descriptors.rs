@@ -7,6 +7,7 @@ use super::files::locks::{Owner, WHOLE_FILE};
 use crate::kernel::Kernel;
 use crate::outcome::{Errno, OnSignal, Outcome, Result, Stop};
 use crate::process::Pid;
+use seaworthy_protocol::host::machine::OUT_OF_DESCRIPTORS;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
@@ -98,8 +99,12 @@ pub(super) fn keeping(
 pub(super) fn free_number(kernel: &mut Kernel, lowest: i32) -> Result<i32> {
     let limit = kernel.descriptor_limit();
     let table = table(kernel);
-    let free = (lowest..).find(|fd| table.get(*fd).is_none());
-    Ok(free.filter(|fd| (*fd as u64) < limit).ok_or(Errno::MFILE)?)
+    let free = (lowest..).find(|fd| table.get(*fd).is_none()).filter(|fd| (*fd as u64) < limit);
+    // No key helps a program that has lowered its own limit.
+    if free.is_none() && kernel.machine.descriptor_limit.soft <= limit {
+        kernel.output.push("marks", &OUT_OF_DESCRIPTORS);
+    }
+    Ok(free.ok_or(Errno::MFILE)?)
 }
 
 /// Gives a description the lowest free number. Of `flags`, it takes `O_CLOEXEC`.

@@ -25,6 +25,8 @@ pub enum Lookup {
     Listing(String),
     /// It has tried to open this file.
     Content(String),
+    /// It has hidden this entry of the real `/tmp` or `/var/tmp` from a program.
+    Hidden(String),
 }
 
 /// What a program can learn about a real path without opening it.

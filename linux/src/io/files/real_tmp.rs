@@ -8,7 +8,7 @@ use crate::kernel::Kernel;
 use crate::outcome::{Result, unsupported};
 use crate::shown_folder::is_tmp;
 use seaworthy_protocol::commands::Commands;
-use seaworthy_protocol::inputs::names_in;
+use seaworthy_protocol::inputs::{Lookup, names_in};
 use std::cell::RefCell;
 use std::collections::{BTreeSet, VecDeque};
 use std::ffi::OsStr;
@@ -79,6 +79,7 @@ impl RealTmp {
         );
         // In the log, it stands beside the error that it causes, which reports quote.
         kernel.output.log(&note);
+        kernel.io.real_files.unreported.push(Lookup::Hidden(path.to_string_lossy().into_owned()));
         self.hidden.borrow_mut().insert(path);
         false
     }

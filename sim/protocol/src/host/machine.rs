@@ -61,6 +61,30 @@ pub enum MachineChange {
 /// The mark of a run in which a program has logged that a certificate is not valid at the date of its host.
 pub const CERTIFICATE_OUT_OF_DATE: &str = "a certificate is not valid at the `date` of its host";
 
-/// What a report says about that mark.
-pub const ADVICE_ON_DATE: &str = "A program has logged that a certificate has expired, or is not valid yet. A host does not have today's \
-    date: it is 2030-07-23 there, unless the key `date` of the system file names another day.";
+/// The same if it has logged that a certificate is refused, and has named no date as the reason.
+pub const CERTIFICATE_REFUSED: &str = "a certificate could not be verified";
+
+/// The mark of a run in which a call has failed with `EMFILE` at the limit of its host.
+pub const OUT_OF_DESCRIPTORS: &str = "a process has reached `max_descriptors`";
+
+/// For each of these marks, the key of the system file that may help, and what a report says.
+pub const ADVICE_ON_MARKS: [(&str, &str, &str); 3] = [
+    (
+        CERTIFICATE_OUT_OF_DATE,
+        "date",
+        "A program has logged that a certificate has expired, or is not valid yet. A host does not have today's \
+         date: it is 2030-07-23 there, unless the key `date` of the system file names another day.",
+    ),
+    (
+        CERTIFICATE_REFUSED,
+        "date",
+        "A program has logged that it cannot verify a certificate. One possible cause is the date of its host: it is \
+         2030-07-23 there, unless the key `date` of the system file names another day.",
+    ),
+    (
+        OUT_OF_DESCRIPTORS,
+        "max_descriptors",
+        "A call has failed because its process has too many open files. Unless the program leaks them, raise the \
+         limit with the key `max_descriptors` of the system file.",
+    ),
+];

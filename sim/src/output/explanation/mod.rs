@@ -44,7 +44,7 @@ use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::engine::report::RunReport;
 use crate::engine::trace::{Recording, RecordingExt};
-use crate::interface::host::machine::{ADVICE_ON_DATE, CERTIFICATE_OUT_OF_DATE};
+use crate::interface::host::machine::ADVICE_ON_MARKS;
 use seaworthy_core::types::NodeId;
 use selection::Rank;
 use std::time::Duration;
@@ -123,8 +123,9 @@ impl Explanation {
         let subjects = subjects_of(report, recording);
         notes.extend(versions::notes(report, recording));
         if recording.is_of_server() {
-            notes
-                .extend(report.reached.marks.get(CERTIFICATE_OUT_OF_DATE).map(|_| ADVICE_ON_DATE.to_owned()));
+            let advised =
+                ADVICE_ON_MARKS.iter().filter(|(mark, ..)| report.reached.marks.contains_key(*mark));
+            notes.extend(advised.map(|(.., advice)| (*advice).to_owned()));
             notes.extend(servers::client_errors::note(report, recording));
             notes.extend(recording.internal().needed_faults.iter().cloned().chain(omission(recording)));
             return servers::explain(

@@ -201,9 +201,31 @@ fn the_date_and_the_limit_of_descriptors_have_keys() {
 }
 
 #[test]
+fn the_limit_of_descriptors_and_a_hidden_input_get_a_hint() {
+    let opens = format!("paste{}", " /dev/null".repeat(20));
+    let limited = system(&format!("max_descriptors = 16\nstart = '{opens}'"));
+    report(&limited, "").expect(1, "the key `max_descriptors`");
+    limited.run("process check seaworthy.toml").expect(1, "the key `max_descriptors`");
+    assert!(
+        !report(&script(&format!("ulimit -n 16; {opens}")), "")
+            .expect(1, "open files")
+            .text()
+            .contains("max_descriptors")
+    );
+    let input = tempfile::NamedTempFile::new_in("/tmp").unwrap();
+    let path = input.path().display();
+    script(&format!("cat {path}"))
+        .run("process check seaworthy.toml")
+        .expect(1, &format!("does not show the real {path}"));
+}
+
+#[test]
 fn a_certificate_that_has_expired_gets_a_hint() {
-    for complaint in ["'x509: certificate has expired' >&2", "CertificateExpiredException >/data/server.log"]
-    {
+    for complaint in [
+        "'x509: certificate has expired' >&2",
+        "CertificateExpiredException >/data/server.log",
+        "SSL routines::certificate verify failed",
+    ] {
         let directory = script(&format!("echo {complaint}; exit 1"));
         report(&directory, "").expect(1, "2030-07-23");
         directory.run("process check seaworthy.toml").expect(1, "2030-07-23");

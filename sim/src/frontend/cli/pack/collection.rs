@@ -97,7 +97,7 @@ impl PackedSystem {
         let mut inputs = PackedInputs::default();
         for lookup in lookups {
             match lookup {
-                Lookup::SystemFile(_) => {}
+                Lookup::SystemFile(_) | Lookup::Hidden(_) => {}
                 Lookup::Entry(name) => {
                     inputs.entries.insert(name.clone(), Entry::at(&real(name)));
                 }

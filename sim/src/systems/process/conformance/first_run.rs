@@ -9,7 +9,7 @@ use crate::base::time::Span;
 use crate::engine::report::{ReachedExt, RunReportExt};
 use crate::engine::run::Settings;
 use crate::interface::host::HostId;
-use crate::interface::host::machine::{ADVICE_ON_DATE, CERTIFICATE_OUT_OF_DATE};
+use crate::interface::host::machine::ADVICE_ON_MARKS;
 use crate::scenarios::Scenario;
 use crate::scenarios::model::{Action, TimelineEvent};
 use crate::scenarios::scalar::Target;
@@ -42,8 +42,18 @@ pub(super) fn check(
         scenario.duration = Span(run.report.virtual_time.0 + 4 * scenario.duration.0);
         run = Run::new(system, &scenario);
     }
-    if run.report.reached.marks.contains_key(CERTIFICATE_OUT_OF_DATE) {
-        report("date", CheckResult::Warning(ADVICE_ON_DATE.into()));
+    for (mark, key, advice) in ADVICE_ON_MARKS {
+        if run.report.reached.marks.contains_key(mark) {
+            report(key, CheckResult::Warning(advice.into()));
+        }
+    }
+    if let Some(paths) = run.hidden_paths().filter(|_| run.report.fails()) {
+        report(
+            "hidden files",
+            CheckResult::Warning(format!(
+                "a host does not show the real {paths}; move an input beside the system file"
+            )),
+        );
     }
     let first = FirstRun { system, scenario: &scenario, run: &run };
     let checks: [(&str, &dyn Fn() -> CheckResult); 7] = [

@@ -1,7 +1,7 @@
 //! A run of a system file with the lines that its hosts have got and given, in which a check looks for the cause of a mistake.
 
 use crate::base::property::Property;
-use crate::base::short_text::without_colors;
+use crate::base::short_text::{printable, without_colors};
 use crate::base::time::Span;
 use crate::base::version::Version;
 use crate::base::workloads::WorkloadExt;
@@ -12,6 +12,7 @@ use crate::scenarios::Scenario;
 use crate::simulator::futile_starts::skipping_futile_starts;
 use crate::systems::process::line::quote;
 use crate::systems::process::{ProcessSystem, TRANSCRIPT_BYTES_MAX};
+use seaworthy_protocol::inputs::Lookup;
 use serde::Deserialize;
 use serde_json::Value;
 use std::collections::BTreeSet;
@@ -49,6 +50,16 @@ impl Run {
             output: json(&lines.output.unwrap_or_default()),
         });
         Self { report, steps: steps.collect() }
+    }
+
+    /// The first entries of the real `/tmp` that programs have looked for and that are hidden; `None` if there are none.
+    pub(super) fn hidden_paths(&self) -> Option<String> {
+        let lookups = self.steps.iter().flat_map(|step| step.list("lookups"));
+        let paths = BTreeSet::from_iter(lookups.filter_map(|lookup| match Lookup::deserialize(lookup) {
+            Ok(Lookup::Hidden(path)) => Some(printable(&path, 300)),
+            _ => None,
+        }));
+        (!paths.is_empty()).then(|| Vec::from_iter(paths.into_iter().take(LINES_SHOWN)).join(", "))
     }
 
     /// Why a host has ended the run, if one has.
