@@ -182,7 +182,7 @@ impl Socket {
             _ => kernel.pid() as u32,
         };
         self.local.replace(SocketAddress::Netlink { port });
-        for answer in answer_netlink(kernel, &request, port) {
+        for answer in answer_netlink(kernel, self.netlink_protocol.get(), &request, port) {
             self.deliver(
                 kernel,
                 answer,

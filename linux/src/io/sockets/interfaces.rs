@@ -122,7 +122,7 @@ struct Header {
 }
 
 /// The datagrams with which netlink answers a request of the socket at `port`. It only lists links, addresses and routes.
-pub(super) fn answer_netlink(kernel: &mut Kernel, request: &[u8], port: u32) -> Vec<Vec<u8>> {
+pub(super) fn answer_netlink(kernel: &mut Kernel, protocol: i32, request: &[u8], port: u32) -> Vec<Vec<u8>> {
     let Some((raw_header, body)) = request.split_at_checked(size_of::<Header>()) else { return Vec::new() };
     let header: Header = bytemuck::pod_read_unaligned(raw_header);
     let message = |kind: u16, flags: i32, body: &[u8]| {
@@ -130,6 +130,13 @@ pub(super) fn answer_netlink(kernel: &mut Kernel, request: &[u8], port: u32) -> 
         [bytes_of(&Header { length, kind, flags: flags as u16, sequence: header.sequence, port }), body]
             .concat()
     };
+    let refusal =
+        |error: i32| vec![message(libc::NLMSG_ERROR as u16, 0, &[bytes_of(&-error), raw_header].concat())];
+    // As a Linux without the modules that list sockets. `ss` then reads `/proc/net`.
+    if protocol == libc::NETLINK_SOCK_DIAG {
+        kernel.does_without("the list of sockets by netlink");
+        return refusal(libc::ENOENT);
+    }
     let all = interfaces(kernel);
     let with_ipv4 = || all.iter().filter(|_| body.first() != Some(&(libc::AF_INET6 as u8)));
     let is_dump = i32::from(header.flags) & libc::NLM_F_DUMP != 0;
@@ -145,11 +152,7 @@ pub(super) fn answer_netlink(kernel: &mut Kernel, request: &[u8], port: u32) -> 
         }
         other => {
             kernel.lacks(&format!("the netlink request {other}"), Errno::OPNOTSUPP);
-            return vec![message(
-                libc::NLMSG_ERROR as u16,
-                0,
-                &[bytes_of(&-libc::EOPNOTSUPP), raw_header].concat(),
-            )];
+            return refusal(libc::EOPNOTSUPP);
         }
     };
     let listed: Vec<u8> = bodies.iter().flat_map(|body| message(kind, libc::NLM_F_MULTI, body)).collect();

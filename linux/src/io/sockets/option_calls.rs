@@ -183,7 +183,7 @@ fn encode(socket: &Socket, option: OptionName) -> Option<Vec<u8>> {
             if socket.family.is_internet() {
                 libc::IPPROTO_UDP
             } else {
-                0
+                socket.netlink_protocol.get()
             }
         }
         (SOL_SOCKET, libc::SO_ACCEPTCONN) => (socket.state.get() == State::Listening).into(),

@@ -28,7 +28,8 @@ fn family_and_kind(kernel: &mut Kernel, family: i32, flags: i32, protocol: i32) 
         _ => return Err(kernel.lacks(&format!("sockets of the family {family}"), Errno::AFNOSUPPORT)),
     };
     let (kind, own_protocol) = match (family, flags & KIND_MASK) {
-        (Family::Netlink, libc::SOCK_RAW | libc::SOCK_DGRAM) => (Kind::Datagrams, libc::NETLINK_ROUTE),
+        // `NETLINK_ROUTE` is 0.
+        (Family::Netlink, libc::SOCK_RAW | libc::SOCK_DGRAM) => (Kind::Datagrams, libc::NETLINK_SOCK_DIAG),
         (Family::Unix, libc::SOCK_STREAM) => (Kind::Stream, libc::AF_UNIX),
         (Family::Unix, libc::SOCK_DGRAM | libc::SOCK_RAW) => (Kind::Datagrams, libc::AF_UNIX),
         (Family::Unix, libc::SOCK_SEQPACKET) => (Kind::Packets, libc::AF_UNIX),
@@ -45,7 +46,11 @@ fn family_and_kind(kernel: &mut Kernel, family: i32, flags: i32, protocol: i32) 
 
 pub(crate) fn socket(kernel: &mut Kernel, family: i32, flags: i32, protocol: i32) -> Outcome {
     let (family, kind) = family_and_kind(kernel, family, flags, protocol)?;
-    let description = Socket::new(kernel, family, kind).open(kernel, flags);
+    let socket = Socket::new(kernel, family, kind);
+    if family == Family::Netlink {
+        socket.netlink_protocol.set(protocol);
+    }
+    let description = socket.open(kernel, flags);
     install(kernel, description, flags)
 }
 

@@ -118,6 +118,8 @@ pub(in crate::io) struct Socket {
     pub(super) blocked_senders: RefCell<Vec<Weak<Self>>>,
     /// The process that has made it listen, or that is at the other end of a Unix connection.
     pub(super) peer_pid: Cell<Pid>,
+    /// 0 unless it is a socket of netlink.
+    pub(super) netlink_protocol: Cell<i32>,
 }
 
 impl Network {
@@ -179,6 +181,7 @@ impl Socket {
             unreported: Cell::default(),
             blocked_senders: RefCell::default(),
             peer_pid: Cell::default(),
+            netlink_protocol: Cell::default(),
         })
     }
 

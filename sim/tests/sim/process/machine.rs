@@ -204,8 +204,8 @@ fn the_date_and_the_limit_of_descriptors_have_keys() {
 fn the_limit_of_descriptors_and_a_hidden_input_get_a_hint() {
     let opens = format!("paste{}", " /dev/null".repeat(20));
     let limited = system(&format!("max_descriptors = 16\nstart = '{opens}'"));
-    report(&limited, "").expect(1, "the key `max_descriptors`");
-    limited.run("process check seaworthy.toml").expect(1, "the key `max_descriptors`");
+    report(&limited, "").expect(1, "Unless the program leaks them");
+    limited.run("process check seaworthy.toml").expect(1, "Unless the program leaks them");
     assert!(
         !report(&script(&format!("ulimit -n 16; {opens}")), "")
             .expect(1, "open files")
@@ -269,4 +269,13 @@ fn a_finding_of_address_sanitizer_is_a_crash_with_its_stack() {
 #[test]
 fn thread_sanitizer_is_named_as_a_limit() {
     run(&with_program("./machine none", "-fsanitize=thread"), "", "").expect(3, "ThreadSanitizer, which");
+}
+
+#[test]
+fn ss_lists_sockets_without_a_complaint() {
+    let directory = script("echo = $(ss -Htuxan 2>&1)end");
+    if directory.shell("command -v ss").code != 0 {
+        return crate::skip::needs("ss");
+    }
+    assert_eq!(results(run(&directory, "", "")), ["end"]);
 }
