@@ -3,7 +3,6 @@
 use super::name_and_claim::{labelled, regression_claim, regression_name};
 use super::{Failure, ShrunkScenario, Size};
 use crate::base::catch_panic::catch_panic;
-use crate::base::fault::FaultKind;
 use crate::base::interruption::has_ended_a_run;
 use crate::base::property::Property;
 use crate::base::time::Span;
@@ -53,6 +52,19 @@ impl ShrunkScenario {
     /// The scenario as a regression test: it must hold, and so fails until the bug is fixed. If it fails only at some seeds,
     /// it lists a few of them.
     pub(crate) fn regression(&self, simulator: &Simulator) -> Scenario {
+        let mut test = self.exact_regression(simulator);
+        if simulator.system().declaration.has_machine() && !test.timeline.is_empty() && test.expect.is_empty()
+        {
+            test.varied_times = true;
+            if test.seeds.is_empty() {
+                test.seeds.push(self.seed);
+            }
+        }
+        test
+    }
+
+    /// The same with the times of the shrunk run at every seed.
+    fn exact_regression(&self, simulator: &Simulator) -> Scenario {
         let mut scenario = self.scenario.clone();
         let Some(property) = self.failure.property() else { return scenario };
         scenario.expect.retain(|expectation| !expectation.is_violation());
@@ -67,7 +79,7 @@ impl ShrunkScenario {
             scenario.name = regression_name(&scenario, property);
         }
         // A shrunk run ends right after its process does. A changed program may need longer to get there.
-        if property == Property::NoPanic && simulator.system().declaration.supports(FaultKind::RealMachine) {
+        if property == Property::NoPanic && simulator.system().declaration.has_machine() {
             let longer = Scenario {
                 duration: Span(scenario.duration.0 + SPARE_TIME.0).min(MAX_SPAN),
                 ..scenario.clone()

@@ -4,6 +4,7 @@ use super::selection::{Origin, RandomSelection, inject};
 use crate::scenarios::model::Expectation;
 use crate::scenarios::{Diagnostics, Scenario, SystemDescription, line_of_expectation};
 use crate::search::generators::{self, Generator};
+use crate::search::moved_times::with_varied_times;
 use std::borrow::Cow;
 
 /// The argument that selects the swarm.
@@ -21,7 +22,7 @@ pub(crate) const INJECT: &str = "#inject=";
 /// The scenario for each seed.
 #[derive(Clone, Debug)]
 pub(crate) enum Source {
-    /// The same for every seed.
+    /// The same for every seed, except for `varied_times`.
     Fixed {
         /// The argument that selects it: a path, or the name of a bundled scenario.
         argument: String,
@@ -162,6 +163,12 @@ impl Source {
     /// The scenario for `seed`.
     pub(crate) fn scenario(&self, seed: u64) -> Cow<'_, Scenario> {
         match self {
+            Self::Fixed { scenario, .. } if scenario.varied_times => {
+                Cow::Owned(match scenario.seeds.contains(&seed) {
+                    true => Scenario { varied_times: false, ..(**scenario).clone() },
+                    false => with_varied_times(scenario, seed),
+                })
+            }
             Self::Fixed { scenario, .. } => Cow::Borrowed(scenario),
             Self::Generated(random) => Cow::Owned(random.scenario(seed)),
         }

@@ -83,3 +83,20 @@ fn a_kept_stall_follows_its_function_and_says_when_that_is_gone() {
     build("-DLOG=0 -DFIXED=1 -Dadd=increase");
     run("run kept.json").expect(0, "is gone: no program has the function `add`");
 }
+
+#[test]
+fn a_kept_fault_finds_a_window_that_has_moved() {
+    let start = "start = 'read delay <delay; [ ! -e /data/lock ]; sleep $delay; : >/data/lock; sleep 2; rm /data/lock'";
+    let directory = checkout("/tmp", "echo 0 >delay", start);
+    let run = |arguments| directory.run(&format!("{SYSTEM} {arguments}"));
+    let scenario = r#"{"name": "x", "claim": "It starts.", "duration": "1s", "cluster": {"nodes": 1},
+        "timeline": [{"at": "100ms", "do": {"kill": [1]}}, {"at": "200ms", "do": {"restart": [1]}}]}"#;
+    fs::write(directory.path("x.json"), scenario).unwrap();
+    run("run x.json").expect(1, "VIOLATION");
+    run("keep -o kept.json --candidates 10").expect(0, "kept as");
+    fs::write(directory.path("checkout/test/delay"), "0.5\n").unwrap();
+    run("run kept.json").expect(0, "to try all, and similar runs");
+    run("replay").expect(1, "same violation, found in");
+    run("sweep kept.json --max-failures 1").expect(1, "VIOLATION");
+    run("replay").expect(1, "same fingerprint");
+}

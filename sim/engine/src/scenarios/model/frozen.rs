@@ -43,7 +43,8 @@ pub impl Scenario {
                 host_faults: Vec::new(),
                 operations: Default::default(),
                 read_back: false,
-                last_updates: false
+                last_updates: false,
+                varied_times: false
             }
         )
     }
@@ -61,6 +62,7 @@ impl super::Scenario {
             ("operations", !self.operations.is_default()),
             ("read_back", self.read_back),
             ("last_updates", self.last_updates),
+            ("varied_times", self.varied_times),
         ];
         if let Some((field, _)) = added.into_iter().find(|(_, is_set)| *is_set) {
             return Err(field.into());

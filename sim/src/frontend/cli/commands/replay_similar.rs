@@ -8,6 +8,7 @@ use crate::frontend::cli::terminal::output::note;
 use crate::frontend::cli::{Error, threads};
 use crate::output::artifact::Artifact;
 use crate::scenarios::Scenario;
+use crate::search::moved_times::with_varied_times;
 use crate::search::similar_runs::similar_run;
 use crate::search::sweep::{catch_panic, run_parallel_ordered};
 use crate::simulator::Simulator;
@@ -63,7 +64,10 @@ impl SimilarRuns {
         ));
         let stalls = artifact.stalls()?;
         let run = |number| {
-            let (scenario, seed) = similar_run(&artifact.scenario, saved.seed, &stalls, number);
+            let (mut scenario, seed) = similar_run(&artifact.scenario, saved.seed, &stalls, number);
+            if simulator.system().declaration.has_machine() && 2 <= number % 4 {
+                scenario = with_varied_times(&scenario, seed);
+            }
             (catch_panic(|| simulator.simulate(&scenario, seed)), (scenario, seed))
         };
         let (mut result, interrupted) = (Self::default(), interrupt::watch_and_end_long_runs());

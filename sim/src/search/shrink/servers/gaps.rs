@@ -5,6 +5,7 @@ use super::removal::{EVEN, chance_among, remove_parts};
 use crate::base::shared_sort::SharedSort;
 use crate::base::time::Span;
 use crate::scenarios::model::{Action, Scenario};
+use crate::search::moved_times::with_times;
 use crate::search::shrink::candidate_runs::has_last_phase;
 use crate::search::shrink::search::Search;
 use std::ops::Range;
@@ -85,22 +86,6 @@ pub(super) fn round_times(search: &mut Search<'_>) {
     search.take(count, &|best, number| {
         Some(with_times(best, &|at| Span(at.0.next_multiple_of(GRAINS[number].0))))
     });
-}
-
-/// `moved` must keep the order of times. A rule is dropped if no time is left for it.
-fn with_times(scenario: &Scenario, moved: &dyn Fn(Span) -> Span) -> Scenario {
-    let mut changed = Scenario { duration: moved(scenario.duration), ..scenario.clone() };
-    changed.timeline.iter_mut().for_each(|event| event.at = moved(event.at));
-    if let Some(workload) = &mut changed.workload {
-        (workload.start, workload.stop) = (moved(workload.start), workload.stop.map(moved));
-    }
-    let move_window = |after: &mut Option<Span>, before: &mut Option<Span>| {
-        (*after, *before) = (after.map(moved), before.map(moved));
-        before.is_none_or(|before| after.unwrap_or_default() < before)
-    };
-    changed.rules.retain_mut(|rule| move_window(&mut rule.after, &mut rule.before));
-    changed.fault_points.retain_mut(|rule| move_window(&mut rule.after, &mut rule.before));
-    changed
 }
 
 #[cfg(test)]
