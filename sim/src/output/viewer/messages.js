@@ -62,9 +62,7 @@ function drawArrow(c, { x1, y1, x2, y2 }, colour, outcome, dash = outcome === "a
 function captionArrow(c, arrow, { x1, y1, x2, y2 }) {
   if (arrow[OUTCOME] !== "arrived") return;
   const kind = arrow[MESSAGE_KIND];
-  const line = run.lines[arrow[LINE]][TEXT];
-  const isCommon = ["AppendEntries", "AppendReply", "RequestVote", "VoteReply"].includes(kind);
-  const text = line.slice(line.indexOf(` ${kind}`) + 1 + (isCommon ? kind.length : 0)).trim();
+  const text = run.lines[arrow[LINE]][TEXT].slice(arrow[CAPTION]).trim();
   const colour = messageInk(kind) === ink.vote ? ink.vote : ink.append;
   [0.5, 0.68, 0.32, 0.8, 0.2].some((share) => {
     const x = x1 + (x2 - x1) * share;

@@ -15,7 +15,8 @@ const canvas = byId("canvas"),
   list = byId("trace"),
   rows = byId("rows");
 
-// Lines are [at, step, node, kind, text]; arrows are [from, to, sent, arrival, line, end line, outcome, message kind].
+// Lines are [at, step, node, kind, text]; arrows are [from, to, sent, arrival, line, end line, outcome, message kind,
+// start of the caption in the line].
 const AT = 0,
   STEP = 1,
   NODE = 2,
@@ -28,7 +29,8 @@ const FROM = 0,
   LINE = 4,
   END = 5,
   OUTCOME = 6,
-  MESSAGE_KIND = 7;
+  MESSAGE_KIND = 7,
+  CAPTION = 8;
 const KINDS = ["message", "role", "timer", "log", "disk", "client", "fault", "repair"];
 const KIND_WORDS = ["messages", "roles", "timers", "log", "disk", "clients", "faults", "repairs"];
 // The kinds of lines that share the filter of another kind.

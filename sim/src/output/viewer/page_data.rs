@@ -12,7 +12,7 @@ use crate::base::workloads::{answer_words, command_words};
 use crate::engine::report::{
     Fingerprint, RunReport, RunReportExt, SCHEMA_VERSION, VERSION, Verdict, headline,
 };
-use crate::engine::trace::arrows::{Arrow, arrows};
+use crate::engine::trace::arrows::{DrawnArrow, arrows};
 use crate::engine::trace::cut_links::{CutPeriod, cut_periods};
 use crate::engine::trace::{EventLine, Record, Recording, RecordingExt, TraceEvent, TraceLine};
 use crate::output::artifact::{HistoryKind, HistoryRecord};
@@ -61,7 +61,7 @@ pub(super) struct PageData {
     pub(super) is_of_server: bool,
     pub(super) absences: Vec<Absence>,
     pub(super) cuts: Vec<CutPeriod>,
-    pub(super) arrows: Vec<Arrow>,
+    pub(super) arrows: Vec<DrawnArrow>,
     pub(super) calls: Vec<Call>,
     /// The lines at nodes that come from a client or go to one, each with that client. Left out if there are none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -215,7 +215,10 @@ impl PageData {
             is_of_server: recording.is_of_server(),
             absences,
             cuts: cut_periods(&recording.trace, end),
-            arrows: arrows(&recording.trace),
+            arrows: arrows(&recording.trace)
+                .iter()
+                .map(|arrow| arrow.drawn(recording.internal().has_own_words))
+                .collect(),
             calls,
             client_lines,
             operations,

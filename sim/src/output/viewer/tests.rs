@@ -98,6 +98,11 @@ fn the_report_counts_as_many_messages_as_there_are_arrows() {
     let all = report.messages.sent + report.messages.duplicated;
     assert_eq!(array(&data, "arrows").len() as u64, all);
     for arrow in array(&data, "arrows") {
+        if arrow[7] == "RequestVote" {
+            let line = data["lines"][arrow[4].as_u64().unwrap() as usize][4].as_str().unwrap();
+            let caption = String::from_iter(line.chars().skip(arrow[8].as_u64().unwrap() as usize));
+            assert!(caption.starts_with(" last "), "{line}");
+        }
         assert!(arrow[2].as_u64() <= arrow[3].as_u64(), "{arrow} arrived before it was sent");
     }
 }
@@ -216,7 +221,8 @@ fn the_data_has_the_documented_fields() {
               0,
               0,
               "arrived",
-              "PreVote"
+              "PreVote",
+              0
             ]
           ],
           "bands": [

@@ -1,12 +1,13 @@
 //! Messages between nodes, as arrows of the timeline. Combines the line of the trace at which a message is sent with
 //! the line at which it arrives or is lost.
 
+use super::record::route;
 use super::waiting_messages::WaitingMessages;
 use super::{Record, TraceLine};
 use crate::base::time::Time;
 use crate::engine::network::LossCause;
-use crate::interface::replica::MessageFacts;
-use serde::{Serialize, Serializer};
+use crate::interface::replica::{MessageFacts, MessageKind};
+use serde::Serialize;
 
 /// The outcome of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -36,13 +37,21 @@ pub struct Arrow {
     outcome: MessageOutcome,
 }
 
-/// Serializes as an array, since a run has many messages: sender, receiver, time of sending, time of arrival, the two
-/// lines, the outcome and the kind of message.
-impl Serialize for Arrow {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let Self { message, sent, arrival, line, end, outcome } = self;
-        let (from, to) = (message.from.get(), message.to.get());
-        (from, to, sent.0, arrival.0, line, end, outcome, message.kind.to_string()).serialize(serializer)
+/// An arrow as an array, since a run has many: sender, receiver, time of sending, time of arrival, the two lines, the outcome, the
+/// kind of message, and the position in its first line at which its caption begins.
+#[derive(Debug, Serialize)]
+pub struct DrawnArrow(u64, u64, u64, u64, usize, Option<usize>, MessageOutcome, String, usize);
+
+impl Arrow {
+    pub fn drawn(&self, has_own_words: bool) -> DrawnArrow {
+        use MessageKind::{AppendEntries, AppendReply, RequestVote, VoteReply};
+        let Self { message, sent, arrival, line, end, outcome } = *self;
+        let kind = message.kind.to_string();
+        // The colour of the arrow shows the most common kinds.
+        let is_common = matches!(message.kind, AppendEntries | AppendReply | RequestVote | VoteReply);
+        let caption = route(&message, '→', has_own_words).to_string().encode_utf16().count()
+            + if is_common { kind.len() } else { 0 };
+        DrawnArrow(message.from.get(), message.to.get(), sent.0, arrival.0, line, end, outcome, kind, caption)
     }
 }
 

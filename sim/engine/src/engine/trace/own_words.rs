@@ -84,15 +84,8 @@ pub(super) fn record_text(record: &Record) -> String {
         Record::Applied { node, id, .. } => format!("{node} applied {}", id.index),
         Record::Committed { node, commit, .. } => format!("{node} committed {commit}"),
         Record::Became { node, term: Term::ZERO, role } => format!("{node} ⇨ {}", role.name()),
-        Record::Sent { message, .. }
-        | Record::Duplicated { message, .. }
-        | Record::Lost { message, .. }
-        | Record::Delivered { message }
-            if message.term == Term::ZERO =>
-        {
-            record.to_string().replacen("@0", "", 1)
-        }
-        _ => record.to_string(),
+        // This form leaves out the term 0 of a sender.
+        _ => format!("{record:#}"),
     }
 }
 

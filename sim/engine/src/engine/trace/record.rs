@@ -290,7 +290,7 @@ impl fmt::Display for Record {
                 write!(f, " ({})", cause.name())
             }
             Self::Delivered { message } => {
-                write!(f, "{} ← {} ", message.to, sender(&message))?;
+                write!(f, "{} ← {} ", message.to, sender(&message, f.alternate()))?;
                 write_content(f, &message)
             }
             Self::Timeout { node } => write!(f, "{node} timeout"),
@@ -356,15 +356,21 @@ impl fmt::Display for Record {
 }
 
 fn write_message(f: &mut fmt::Formatter<'_>, message: &MessageFacts, arrow: char) -> fmt::Result {
-    write!(f, "{} {arrow} {} ", sender(message), message.to)?;
+    write!(f, "{}", route(message, arrow, f.alternate()))?;
     write_content(f, message)
 }
 
+/// What the line of a message has before its content: `n1@3 → n2 `.
+pub(super) fn route(message: &MessageFacts, arrow: char, has_own_words: bool) -> impl fmt::Display {
+    fmt::from_fn(move |f| write!(f, "{} {arrow} {} ", sender(message, has_own_words), message.to))
+}
+
 /// `n1@3`. A message that Raft does not have may carry no term.
-fn sender(message: &MessageFacts) -> impl fmt::Display {
-    fmt::from_fn(|f| match (message.kind, message.term) {
-        (MessageKind::Other(_), Term::ZERO) => write!(f, "{}", message.from),
-        (_, term) => write!(f, "{}@{term}", message.from),
+fn sender(message: &MessageFacts, has_own_words: bool) -> impl fmt::Display {
+    let is_optional = has_own_words || matches!(message.kind, MessageKind::Other(_));
+    fmt::from_fn(move |f| match message.term {
+        Term::ZERO if is_optional => write!(f, "{}", message.from),
+        term => write!(f, "{}@{term}", message.from),
     })
 }
 
