@@ -44,6 +44,10 @@ pub(super) mod artifact {
                 dir: self.dir.clone(),
                 scenario: self.scenario.current(),
                 result: self.result.clone(),
+                evidence: crate::engine::report::evidence_in_old_run(
+                    self.result.run.violation.as_ref(),
+                    self.result.run.missed.as_deref(),
+                ),
             }
         }
     }
@@ -51,7 +55,7 @@ pub(super) mod artifact {
     /// Reads the scenario and the result of the artifact in `dir`. [`Artifact::trace`] and [`Artifact::history`] read the
     /// rest.
     pub fn read(dir: &Path, system: &SystemDescription) -> Result<Artifact, ArtifactError> {
-        let current::Artifact { dir, scenario, result } = current::read(dir, system)?;
+        let current::Artifact { dir, scenario, result, .. } = current::read(dir, system)?;
         let refuse = |part: String| inexpressible(&dir.join(current::SCENARIO).to_string_lossy(), &part);
         Ok(Artifact { scenario: scenario.try_frozen().map_err(refuse)?, dir, result })
     }

@@ -4,12 +4,12 @@
 use super::model::Predicate;
 use crate::base::history::{ClientId, Completion};
 use crate::base::observation::View;
-use crate::base::property::Property;
+use crate::base::property::{About, Evidence, Property, Quoted, Sentence, Subjects};
 use crate::base::safe_text::in_one_line;
 use crate::base::shared_sort::SharedSort;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::role::Role;
-use seaworthy_core::types::{NodeId, Term};
+use seaworthy_core::types::{LogIndex, NodeId, Term};
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
@@ -29,11 +29,43 @@ pub struct RunState<'a> {
     pub violated: Option<Property>,
 }
 
+/// An expectation that was not met.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Missed {
+    pub(crate) text: String,
+    pub(crate) evidence: Box<Evidence>,
+}
+
+impl Missed {
+    pub(crate) fn new(expected: impl Into<Sentence>, found: impl Into<Sentence>) -> Self {
+        let (expected, found) = (expected.into(), found.into());
+        let whole = Self::whole(format!("expected {expected}").about(&[&expected, &found]));
+        Self { text: format!("{}; {found}", whole.text), ..whole }
+    }
+
+    /// For a sentence that has no separate part for what was found.
+    pub(crate) fn whole(Sentence { text, subjects }: Sentence) -> Self {
+        Self {
+            evidence: Box::new(Evidence {
+                subjects: *subjects,
+                expected: Some(text.clone()),
+                ..Evidence::default()
+            }),
+            text,
+        }
+    }
+}
+
 /// Checks that `predicate` holds.
 ///
 /// # Errors
 /// What was expected and what was found, in the notation (`n1@3`, `7@2`).
 pub fn holds(predicate: &Predicate, state: &RunState<'_>) -> Result<(), String> {
+    check(predicate, state).map_err(|missed| missed.text)
+}
+
+/// The same with the evidence.
+pub(crate) fn check(predicate: &Predicate, state: &RunState<'_>) -> Result<(), Missed> {
     match predicate {
         Predicate::LeaderExists(wanted) => leader_exists(*wanted, state),
         Predicate::Leads(node) => role(*node, true, state),
@@ -65,7 +97,7 @@ pub fn holds(predicate: &Predicate, state: &RunState<'_>) -> Result<(), String> 
         // The world has checked these at every step, and would have stopped.
         Predicate::AnsweredWithin(_) | Predicate::LeaderlessAtMost(_) => Ok(()),
         Predicate::Marked(_) | Predicate::Delivered(_) | Predicate::InstalledSnapshot(_) => {
-            Err("only the world knows what has occurred in a run".into())
+            Err(Missed::whole("only the world knows what has occurred in a run".into()))
         }
         Predicate::Violated(property) => {
             let found = || state.violated.map_or("nothing is".to_owned(), |found| format!("{found} is"));
@@ -109,11 +141,12 @@ impl RunState<'_> {
     }
 
     /// Every node and its role: `n1@3 leader, n2@3 follower, n3 down`.
-    fn roles(&self) -> String {
-        let mut words = String::new();
+    fn roles(&self) -> Sentence {
+        let (mut words, mut subjects) = (String::new(), Subjects::default());
         for (position, (up, view)) in self.nodes.iter().enumerate() {
             let comma = if position > 0 { ", " } else { "" };
             let node = view.node;
+            subjects.add(&[&node, &up.then_some((node, view.term))]);
             if *up {
                 write!(words, "{comma}{node}@{} {}", view.term, view.role.name())
             } else {
@@ -121,22 +154,23 @@ impl RunState<'_> {
             }
             .expect("a string takes all text");
         }
-        words
+        words.about(&[&subjects])
     }
 }
 
 /// What is expected where replicas must differ.
 const NOT_CONVERGED: &str = "replicas that have not converged";
 
-fn leader_exists(wanted: bool, state: &RunState<'_>) -> Result<(), String> {
+fn leader_exists(wanted: bool, state: &RunState<'_>) -> Result<(), Missed> {
     let newest = state.running().map(|view| view.term).max();
     let found = state.running().any(|view| view.role == Role::Leader && Some(view.term) == newest);
     let expected = if wanted { "a leader of the newest term" } else { "no leader of the newest term" };
     verdict(found == wanted, || expected.to_owned(), || state.roles())
 }
 
-fn role(node: u64, leads: bool, state: &RunState<'_>) -> Result<(), String> {
-    let expected = || format!("n{node} {}to lead", if leads { "" } else { "not " });
+fn role(node: u64, leads: bool, state: &RunState<'_>) -> Result<(), Missed> {
+    let expected =
+        || format!("n{node} {}to lead", if leads { "" } else { "not " }).about(&[&NodeId::try_new(node)]);
     match state.node(node) {
         Ok(view) => verdict((view.role == Role::Leader) == leads, expected, || state.roles()),
         // A node that is down is no leader.
@@ -144,24 +178,31 @@ fn role(node: u64, leads: bool, state: &RunState<'_>) -> Result<(), String> {
     }
 }
 
-fn voted_for(node: u64, candidate: u64, state: &RunState<'_>) -> Result<(), String> {
-    let expected = || format!("n{node} to have voted for n{candidate}");
+fn voted_for(node: u64, candidate: u64, state: &RunState<'_>) -> Result<(), Missed> {
+    let expected = || {
+        format!("n{node} to have voted for n{candidate}")
+            .about(&[&NodeId::try_new(node), &NodeId::try_new(candidate)])
+    };
     match state.node(node) {
         Ok(view) => verdict(view.vote.is_some_and(|vote| vote.get() == candidate), expected, || {
             let vote = view.vote.map_or("has not voted".to_owned(), |vote| format!("voted for {vote}"));
-            format!("n{node}@{} {vote}", view.term)
+            format!("n{node}@{} {vote}", view.term).about(&[&(view.node, view.term), &view.vote])
         }),
         Err(why) => verdict(false, expected, || why),
     }
 }
 
-fn log(node: u64, terms: &[u64], state: &RunState<'_>) -> Result<(), String> {
+fn log(node: u64, terms: &[u64], state: &RunState<'_>) -> Result<(), Missed> {
     let found = NodeId::try_new(node).map(|node| (state.log_terms)(node)).unwrap_or_default();
     let right = found.iter().map(|term| term.0).eq(terms.iter().copied());
-    verdict(right, || format!("n{node}'s log of terms {terms:?}"), || format!("it is {found:?}"))
+    verdict(
+        right,
+        || format!("n{node}'s log of terms {terms:?}").about(&[&NodeId::try_new(node)]),
+        || format!("it is {found:?}"),
+    )
 }
 
-fn converged(wanted: bool, state: &RunState<'_>) -> Result<(), String> {
+fn converged(wanted: bool, state: &RunState<'_>) -> Result<(), Missed> {
     let members: Vec<&View> = state.members().collect();
     let Some(first) = members.first() else {
         return verdict(wanted, || NOT_CONVERGED.to_owned(), || "no member runs".to_owned());
@@ -181,7 +222,11 @@ fn converged(wanted: bool, state: &RunState<'_>) -> Result<(), String> {
                 }
                 _ => format!("{} ends at {}, applied {}", view.node, view.last, view.applied),
             };
-            members.iter().map(word).collect::<Vec<_>>().join(", ")
+            let mut subjects = Subjects::default();
+            members.iter().for_each(|view| {
+                subjects.add(&[&view.node, &(view.last.term != Term::ZERO).then_some(view.last)])
+            });
+            members.iter().map(word).collect::<Vec<_>>().join(", ").about(&[&subjects])
         },
     )
 }
@@ -193,7 +238,7 @@ fn membership(
     wanted: &[u64],
     state: &RunState<'_>,
     of: impl Fn(&Membership) -> &[NodeId],
-) -> Result<(), String> {
+) -> Result<(), Missed> {
     let expected = || format!("the {what} to be {wanted:?}");
     let Some(view) = state.leader() else { return verdict(false, expected, || state.roles()) };
     let mut wanted = wanted.to_vec();
@@ -205,8 +250,11 @@ fn membership(
     })
 }
 
-fn snapshot(node: u64, entries: u64, state: &RunState<'_>) -> Result<(), String> {
-    let expected = || format!("n{node}'s snapshot to reach index {entries}");
+fn snapshot(node: u64, entries: u64, state: &RunState<'_>) -> Result<(), Missed> {
+    let expected = || {
+        format!("n{node}'s snapshot to reach index {entries}")
+            .about(&[&NodeId::try_new(node), &LogIndex(entries)])
+    };
     match state.node(node) {
         Ok(view) => {
             let found = view.snapshot.map_or(0, |last| last.index.0);
@@ -216,47 +264,43 @@ fn snapshot(node: u64, entries: u64, state: &RunState<'_>) -> Result<(), String>
     }
 }
 
-fn answered(client: u32, with: &str, state: &RunState<'_>) -> Result<(), String> {
+fn answered(client: u32, with: &str, state: &RunState<'_>) -> Result<(), Missed> {
+    let expected = || format!("client {client} to be answered {}", in_one_line(with)).about(&[&Quoted(with)]);
     let found = match state.last_completions.get(&ClientId(client)) {
         Some(Completion::Ok(answer)) => answer.clone(),
         Some(Completion::Unknown) => "(unknown)".to_owned(),
         Some(Completion::Failed) => "(failed)".to_owned(),
         None => {
             let found = || format!("no operation of client {client} has ended");
-            return verdict(false, || format!("client {client} to be answered {}", in_one_line(with)), found);
+            return verdict(false, expected, found);
         }
     };
-    verdict(
-        found == with,
-        || format!("client {client} to be answered {}", in_one_line(with)),
-        || format!("it was {}", in_one_line(&found)),
-    )
+    verdict(found == with, expected, || format!("it was {}", in_one_line(&found)).about(&[&Quoted(&found)]))
 }
 
-fn at_least(least: u64, what: &str, found: u64) -> Result<(), String> {
+fn at_least(least: u64, what: &str, found: u64) -> Result<(), Missed> {
     verdict(least <= found, || format!("the {what} to be at least {least}"), || format!("it is {found}"))
 }
 
-fn at_most(most: u64, what: &str, found: u64) -> Result<(), String> {
+fn at_most(most: u64, what: &str, found: u64) -> Result<(), Missed> {
     verdict(found <= most, || format!("the {what} to be at most {most}"), || format!("it is {found}"))
 }
 
 /// An error with both texts, unless `right`.
-fn verdict(
+fn verdict<E: Into<Sentence>, F: Into<Sentence>>(
     right: bool,
-    expected: impl FnOnce() -> String,
-    found: impl FnOnce() -> String,
-) -> Result<(), String> {
-    if right { Ok(()) } else { Err(format!("expected {}; {}", expected(), found())) }
+    expected: impl FnOnce() -> E,
+    found: impl FnOnce() -> F,
+) -> Result<(), Missed> {
+    if right { Ok(()) } else { Err(Missed::new(expected(), found())) }
 }
 
-/// The name of `property` in scenario files.
 #[cfg(test)]
 mod tests {
     use super::*;
     use seaworthy_core::config::Usage;
     use seaworthy_core::membership::Membership;
-    use seaworthy_core::types::{EntryId, LogIndex};
+    use seaworthy_core::types::EntryId;
 
     /// A node in `term` that has applied all of its log.
     fn view(node: u64, role: Role, term: u64, last: EntryId) -> View {

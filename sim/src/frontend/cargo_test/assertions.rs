@@ -6,7 +6,7 @@ use super::failure_message::failure_message;
 use crate::base::program::test_name;
 use crate::base::property::Property;
 use crate::base::safe_text::safe_text;
-use crate::engine::report::{FoundViolation, ReachedExt, RunReport, Verdict};
+use crate::engine::report::{FoundViolation, ReachedExt, RunReport, RunReportExt, Verdict};
 use crate::output::artifact::out_of_environment;
 use crate::scenarios::Scenario;
 use crate::search::sweep::{Batch, Options, Outcome, RunsInTurns, Source, Summary, runs};
@@ -75,7 +75,7 @@ pub(super) fn find_violation(
     let mut other = String::new();
     let violates = |report: &RunReport| report.violated() == Some(property);
     let first = first_run(simulator, batches, violates, |_, report| {
-        if let Some(found) = &report.violation {
+        if let Some(found) = report.violation_with_evidence() {
             other = format!("; seed {} violates {found}", report.seed);
         }
     })?;

@@ -38,8 +38,7 @@ use crate::base::property::Property;
 use crate::base::safe_text::path_argument;
 pub use crate::base::safe_text::shell_quoted;
 use crate::engine::report::{
-    Fingerprint, FoundViolation, FoundViolationExt, RunRecord, RunReport, RunReportExt, VERSION, headline,
-    run_identity,
+    Fingerprint, RunRecord, RunReport, RunReportExt, VERSION, WithEvidence, headline, run_identity,
 };
 use crate::engine::trace::{Recording, RecordingExt};
 use crate::output::explanation::explain;
@@ -249,8 +248,8 @@ fn contents(
     recording: Option<&Recording>,
 ) -> io::Result<Vec<(&'static str, Vec<u8>)>> {
     let program = test_command(report.seed).unwrap_or_else(|| program().to_owned());
-    let result = ResultRecord { version: VERSION.to_owned(), program, run: RunRecord::new(report, None) };
-    let result = SavedResult { result, evidence: report.evidence() };
+    let run = &report.record_with_evidence();
+    let result = SavedResult { version: VERSION, program, run, evidence: &run.evidence };
     let mut files = Vec::new();
     if let Some(recording) = recording {
         let (trace, omitted) = (&recording.trace, &recording.internal().omitted);
@@ -270,11 +269,13 @@ fn contents(
     Ok(files)
 }
 
-/// The content of `result.json`. The released record has no field for the evidence.
+/// The content of `result.json`. It is a [`ResultRecord`] with its evidence.
 #[derive(Serialize)]
 struct SavedResult<'a> {
+    version: &'static str,
+    program: String,
     #[serde(flatten)]
-    result: ResultRecord,
+    run: &'a WithEvidence<RunRecord>,
     evidence: &'a Evidence,
 }
 
@@ -332,7 +333,7 @@ pub fn next_commands(artifact: &Path, report: &RunReport) -> Vec<(&'static str, 
         return vec![("Replay:", test)];
     }
     let fails = report.violation.is_some() || report.missed.is_some();
-    commands_for(program(), &path_argument(artifact), fails, report.violation.as_ref())
+    commands_for(program(), &path_argument(artifact), fails, &report.stated_or_old_evidence())
 }
 
 /// The same for the run that the words of `target` name: a folder, or a scenario with its seed.
@@ -340,11 +341,10 @@ pub(crate) fn commands_for(
     program: &str,
     target: &str,
     fails: bool,
-    violation: Option<&FoundViolation>,
+    evidence: &Evidence,
 ) -> Vec<(&'static str, String)> {
     let shrink = fails.then(|| ("Shrink:", format!("{program} shrink {target}")));
-    let breaks_rule = violation.is_some_and(FoundViolation::can_be_followed);
-    let harm = breaks_rule.then(|| ("Harm:", format!("{program} harm {target}")));
+    let harm = evidence.can_be_followed().then(|| ("Harm:", format!("{program} harm {target}")));
     let others = [
         ("View:", format!("{program} replay {target} --html run.html")),
         ("Keep:", format!("{program} keep {target}")),

@@ -3,8 +3,9 @@
 use super::{
     ArtifactError, HISTORY, HistoryRecord, JsonLines, RESULT, ResultRecord, SCENARIO, TRACE, TraceRecord, at,
 };
+use crate::base::property::Evidence;
 use crate::base::short_text::printable;
-use crate::engine::report::{VERSION, check_schema_version};
+use crate::engine::report::{VERSION, check_schema_version, evidence_in_old_run};
 use crate::scenarios::{Scenario, SystemDescription};
 use std::fs::File;
 use std::io::Read;
@@ -22,6 +23,7 @@ pub(crate) struct Artifact {
     pub(crate) scenario: Scenario,
     /// Its seed, verdict and counts.
     pub(crate) result: ResultRecord,
+    pub(crate) evidence: Evidence,
 }
 
 /// The folder of the artifact at `path`, which may be that folder or the scenario file in it; `None` if there is none.
@@ -53,6 +55,9 @@ pub(crate) fn read(dir: &Path, system: &SystemDescription) -> Result<Artifact, A
     }
     let result: ResultRecord = serde_json::from_slice(&bytes).map_err(malformed)?;
     check_program(dir, &result, system)?;
+    let Stored { evidence } = serde_json::from_slice(&bytes).map_err(malformed)?;
+    let evidence = evidence
+        .unwrap_or_else(|| evidence_in_old_run(result.run.violation.as_ref(), result.run.missed.as_deref()));
     let path = dir.join(SCENARIO);
     if !system.declaration.design.upgrades && has_old_nodes(&path) {
         return Err(other_program(dir, &result, "needs an old version of the system".into()));
@@ -64,7 +69,7 @@ pub(crate) fn read(dir: &Path, system: &SystemDescription) -> Result<Artifact, A
         let line = 1 + valid.iter().filter(|byte| **byte == b'\n').count() as u64;
         return Err(ArtifactError::Malformed { path, line, reason: "a byte is not UTF-8".to_owned() });
     }
-    Ok(Artifact { dir: dir.to_owned(), scenario, result })
+    Ok(Artifact { dir: dir.to_owned(), scenario, result, evidence })
 }
 
 /// Refuses a run that this program cannot repeat, or cannot judge.
@@ -97,6 +102,12 @@ fn other_program(dir: &Path, result: &ResultRecord, what: String) -> ArtifactErr
 #[derive(serde::Deserialize)]
 struct Schema {
     schema_version: u64,
+}
+
+/// The releases up to 0.1.4 have saved no evidence.
+#[derive(serde::Deserialize)]
+struct Stored {
+    evidence: Option<Evidence>,
 }
 
 fn bounded(path: &Path) -> Result<Vec<u8>, ArtifactError> {

@@ -2,7 +2,7 @@
 
 use super::{Artifact, ArtifactError, TraceRecord};
 use crate::base::property::Property;
-use crate::engine::report::{RunRecord, RunReport, Verdict};
+use crate::engine::report::{RunRecord, RunReport, RunReportExt, Verdict};
 use crate::engine::trace::TraceLine;
 use std::convert::Infallible;
 
@@ -22,7 +22,7 @@ pub enum ReplayOutcome {
     Same,
     /// The same property is violated or the same expectation is missed, but the fingerprint differs.
     SameFailure,
-    /// Another property is violated, or another expectation is missed.
+    /// Another property is violated, a process ends in another way, or another expectation is missed.
     OtherFailure,
     /// The run does not fail any more, and this version of the simulator saved it.
     Fixed,
@@ -58,6 +58,7 @@ pub(crate) fn compare(
 ) -> Result<Comparison, ArtifactError> {
     let outcome = match outcome(&artifact.result.run, report) {
         ReplayOutcome::Fixed if artifact.is_of_another_version() => ReplayOutcome::NotRepeated,
+        ReplayOutcome::SameFailure if artifact.has_other_end_than(report) => ReplayOutcome::OtherFailure,
         outcome => outcome,
     };
     let same_run = artifact.result.run.fingerprint.0 == report.fingerprint;
@@ -66,6 +67,32 @@ pub(crate) fn compare(
         _ => None,
     };
     Ok(Comparison { outcome, difference })
+}
+
+impl Artifact {
+    /// Whether a panic or an exit in `report` is unrelated to the saved one. An edit moves lines and changes numbers, so the same place
+    /// is enough, and so are the same words with the same exit code.
+    pub(crate) fn has_other_end_than(&self, report: &RunReport) -> bool {
+        let (saved, new) = (&self.evidence, report.evidence());
+        let Some(found) =
+            self.result.run.violation.as_ref().filter(|found| found.property == Property::NoPanic)
+        else {
+            return false;
+        };
+        let has_same_words = match (&saved.message, &new.message) {
+            (Some(saved), Some(new)) => lasting_words(saved).eq(lasting_words(new)),
+            // A release up to 0.1.4 has saved only a text, which has the message somewhere.
+            (None, Some(new)) => lasting_words(new).all(|word| found.detail.contains(word)),
+            (saved, None) => saved.is_none(),
+        };
+        let has_same_code = saved.exit_code.zip(new.exit_code).is_none_or(|(saved, new)| saved == new);
+        !(saved.place.is_some() && saved.place == new.place || has_same_words && has_same_code)
+    }
+}
+
+/// The words of a message without those that have a number or are a path, which differ between runs and machines.
+fn lasting_words(message: &str) -> impl Iterator<Item = &str> {
+    message.split_whitespace().filter(|word| !word.contains(['#', '/']))
 }
 
 fn outcome(saved: &RunRecord, report: &RunReport) -> ReplayOutcome {

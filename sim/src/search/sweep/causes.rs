@@ -1,12 +1,10 @@
 //! Groups the failures of a sweep by their cause, so that a bug which many runs hit is reported once.
 
-use super::{Failure, FailureCause, Outcome, Summary};
+use super::{Failure, FailureCause, FailureWithEvidence, Outcome, Summary};
 use crate::base::property::{Evidence, Property};
 use crate::base::shared_sort::SharedSort;
-use crate::engine::panic_place::{message_pattern, place_in_violation};
-use crate::engine::report::{
-    FoundViolationExt, ReachedExt, RunReport, evidence_in_old_panic, evidence_in_old_text, evidence_of_panic,
-};
+use crate::engine::panic_place::message_pattern;
+use crate::engine::report::{FoundViolationExt, RunReportExt, evidence_of_panic};
 use serde::Serialize;
 use std::borrow::Cow;
 
@@ -42,14 +40,6 @@ impl CauseGroup {
 }
 
 impl Failure {
-    /// The file and the line of a panic, for the JSON of this released type, which has no evidence.
-    pub(super) fn place(&self) -> Option<String> {
-        match &self.cause {
-            FailureCause::Panic(text) => place_in_violation(text),
-            other => other.violation()?.place(),
-        }
-    }
-
     /// What tells its run from the others of a sweep.
     pub(super) fn run_key(&self) -> (String, u64) {
         (self.argument.clone(), self.seed)
@@ -65,7 +55,7 @@ impl Failure {
     /// What failures with the same cause have in common: what shrinking keeps of a violation and the circumstances of a wrong
     /// answer, the place of a panic, or the missed expectation with its scenario.
     pub(crate) fn cause_name(&self, evidence: &Evidence) -> String {
-        let (name, detail) = (self.short_name(), self.cause.detail());
+        let name = self.short_name();
         match &self.cause {
             FailureCause::Violation(found) => {
                 Vec::from_iter([found.cause(evidence)].into_iter().chain(evidence.circumstances())).join(" ")
@@ -73,8 +63,7 @@ impl Failure {
             FailureCause::NotDeterministic(_) => name,
             FailureCause::Panic(_) => format!("{name}: {}", evidence.cause_of_panic()),
             FailureCause::Expectation(_) => {
-                let expected = detail.split_once("; ").map_or(detail, |(expected, _)| expected);
-                format!("{}: {expected}", self.argument)
+                format!("{}: {}", self.argument, evidence.expected.as_deref().unwrap_or_default())
             }
         }
     }
@@ -83,15 +72,9 @@ impl Failure {
 impl Outcome {
     pub(crate) fn evidence(&self) -> Cow<'_, Evidence> {
         match self {
-            // A user may have made the report.
-            Self::Finished(RunReport { violation: Some(found), reached, .. }) => {
-                match &reached.internal().evidence {
-                    Some(evidence) => Cow::Borrowed(evidence),
-                    None => Cow::Owned(evidence_in_old_text(found)),
-                }
-            }
+            Self::Finished(report) => report.stated_or_old_evidence(),
             Self::Panicked(panic) => Cow::Owned(evidence_of_panic(panic)),
-            _ => Cow::Borrowed(Evidence::NONE),
+            Self::Differed { .. } => Cow::Borrowed(Evidence::NONE),
         }
     }
 }
@@ -100,13 +83,14 @@ impl Summary {
     /// A summary of a user or of an old shard has only the texts of its failures.
     pub(super) fn evidence_of(&self, failure: &Failure) -> Cow<'_, Evidence> {
         match (&failure.cause, self.evidence.get(&failure.run_key())) {
-            (FailureCause::Expectation(_) | FailureCause::NotDeterministic(_), _) => {
-                Cow::Borrowed(Evidence::NONE)
-            }
+            (FailureCause::NotDeterministic(_), _) => Cow::Borrowed(Evidence::NONE),
             (_, Some(evidence)) => Cow::Borrowed(evidence),
-            (FailureCause::Violation(found), None) => Cow::Owned(evidence_in_old_text(found)),
-            (FailureCause::Panic(text), None) => Cow::Owned(evidence_in_old_panic(text)),
+            (cause, None) => Cow::Owned(cause.evidence_in_text()),
         }
+    }
+
+    pub(crate) fn with_evidence(&self, failure: &Failure) -> FailureWithEvidence {
+        failure.with_evidence(&self.evidence_of(failure))
     }
 
     /// The number of steps after which a run failed; `None` if it did not end, or an older version made its shard.
@@ -169,7 +153,7 @@ impl Summary {
 mod tests {
     use super::super::{Batch, Panic, Source};
     use super::*;
-    use crate::engine::report::Verdict;
+    use crate::engine::report::{ReachedExt, RunReport, Verdict};
     use crate::scenarios::Scenario;
     use seaworthy_engine::testing::sample;
 

@@ -2,8 +2,8 @@
 //! explained, and the commands to examine it are listed.
 
 use super::{
-    Failure, Outcome, Panic, Source, catch_panic, compare_with_controls, difference, replay_command,
-    verify_command,
+    Failure, FailureWithEvidence, Outcome, Panic, Source, catch_panic, compare_with_controls, difference,
+    replay_command, verify_command,
 };
 use crate::base::program::{program, test_command};
 use crate::base::safe_text::path_argument;
@@ -32,7 +32,7 @@ pub(crate) struct ExaminedRun<'a> {
     pub(crate) recording: Option<Recording>,
     /// The folder of a failing run, or why it could not be saved.
     pub(crate) artifact: Option<Result<PathBuf, ArtifactError>>,
-    failure: Option<Failure>,
+    failure: Option<FailureWithEvidence>,
     /// Whether the repetition differed, and the failure was kept because the system [shares state](shares_state).
     has_differed: bool,
     /// Whether the recording lacks what [`add_controls`](Self::add_controls) adds.
@@ -73,7 +73,7 @@ impl<'a> ExaminedRun<'a> {
         (source, seed): (&'a Source, u64),
         outcome: Outcome,
     ) -> Self {
-        let failure = Failure::of(source.name(), source.argument(), seed, &outcome);
+        let failure = Failure::of_run(source, seed, &outcome);
         Self {
             simulator,
             source,
@@ -144,7 +144,7 @@ impl<'a> ExaminedRun<'a> {
         let input = self.source.file().map(Path::new);
         match catch_panic(|| write_sparing(input, out, &self.source.scenario(self.seed), report, recording)) {
             Ok(artifact) => {
-                failure.artifact = artifact.as_ref().ok().cloned();
+                failure.failure.artifact = artifact.as_ref().ok().cloned();
                 self.artifact = Some(artifact);
             }
             Err(panic) => self.replace_outcome(Outcome::Panicked(panic)),
@@ -157,7 +157,7 @@ impl<'a> ExaminedRun<'a> {
 
     /// How the run failed; `None` if it did not.
     #[cfg(feature = "system-cli")]
-    pub(crate) fn failure(&self) -> Option<&Failure> {
+    pub(crate) fn failure(&self) -> Option<&FailureWithEvidence> {
         self.failure.as_ref()
     }
 

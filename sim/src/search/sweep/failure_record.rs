@@ -1,11 +1,71 @@
-//! A [`Failure`] as JSON.
+//! A [`Failure`] with its evidence, as a headline and as JSON.
 
-use super::{Failure, FailureCause};
-use crate::base::property::Property;
+use super::{Failure, FailureCause, Outcome, Source};
+use crate::base::property::{Evidence, Property, PropertyRule};
 use crate::base::time::Time;
-use crate::engine::report::{Fingerprint, FoundViolation};
+use crate::engine::report::{
+    Fingerprint, FoundViolation, WithEvidence, evidence_in_old_miss, evidence_in_old_panic,
+    evidence_in_old_text,
+};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use std::ops::Deref;
 use std::path::PathBuf;
+
+/// A failure with the evidence for which the released type has no field.
+#[derive(Clone, Debug)]
+pub(crate) struct FailureWithEvidence {
+    pub(crate) failure: Failure,
+    pub(crate) evidence: Evidence,
+}
+
+impl Failure {
+    /// As [`Failure::of`], with the evidence of the outcome.
+    pub(crate) fn of_run(source: &Source, seed: u64, outcome: &Outcome) -> Option<FailureWithEvidence> {
+        Some(Self::of(source.name(), source.argument(), seed, outcome)?.with_evidence(&outcome.evidence()))
+    }
+
+    pub(crate) fn with_evidence(&self, evidence: &Evidence) -> FailureWithEvidence {
+        FailureWithEvidence { failure: self.clone(), evidence: evidence.clone() }
+    }
+}
+
+impl FailureCause {
+    /// For a failure that a user has passed in, or that a release up to 0.1.4 has written.
+    pub(super) fn evidence_in_text(&self) -> Evidence {
+        match self {
+            Self::Violation(found) => evidence_in_old_text(found),
+            Self::Expectation(text) => evidence_in_old_miss(text),
+            Self::Panic(text) => evidence_in_old_panic(text),
+            Self::NotDeterministic(_) => Evidence::default(),
+        }
+    }
+}
+
+impl FailureWithEvidence {
+    /// See [`Failure::headline`].
+    pub(crate) fn headline(&self) -> String {
+        match &self.cause {
+            FailureCause::Violation(found) => {
+                WithEvidence { value: found.clone(), evidence: Box::new(self.evidence.clone()) }.to_string()
+            }
+            other => format!("{}: {}", other.name(), other.detail()),
+        }
+    }
+
+    /// The supervisor reads this as a [`Failure`] and its evidence.
+    pub(crate) fn journal_entry(self) -> (Self, Evidence) {
+        let evidence = self.evidence.clone();
+        (self, evidence)
+    }
+}
+
+impl Deref for FailureWithEvidence {
+    type Target = Failure;
+
+    fn deref(&self) -> &Failure {
+        &self.failure
+    }
+}
 
 /// One flat object, in which `property`, `rule`, `harm`, `at` and `step` are null unless a property was violated.
 #[derive(Serialize, Deserialize)]
@@ -28,7 +88,13 @@ struct FailureRecord {
 
 impl Serialize for Failure {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let Self { scenario, argument, seed, cause, fingerprint, artifact } = self.clone();
+        self.with_evidence(&self.cause.evidence_in_text()).serialize(serializer)
+    }
+}
+
+impl Serialize for FailureWithEvidence {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let Failure { scenario, argument, seed, cause, fingerprint, artifact } = self.failure.clone();
         let found = cause.violation();
         let record = FailureRecord {
             scenario,
@@ -36,9 +102,9 @@ impl Serialize for Failure {
             seed,
             cause: cause.name().to_owned(),
             property: found.map(|found| found.property),
-            rule: found.map(|found| found.rule().to_owned()),
-            harm: found.map(FoundViolation::is_harm),
-            place: self.place(),
+            rule: found.map(|found| self.evidence.rule_name(found.property).to_owned()),
+            harm: found.map(|found| PropertyRule::is_harm(found.property, self.evidence.rule)),
+            place: self.evidence.place.clone(),
             at: found.map(|found| found.at),
             step: found.map(|found| found.step),
             detail: cause.detail().to_owned(),

@@ -1,6 +1,6 @@
 //! Collects the failures of a sweep while it runs, and chooses the run that explains each cause.
 
-use super::{CauseGroup, ExaminedRun, Failure, Outcome, Summary};
+use super::{CauseGroup, ExaminedRun, Outcome, Summary};
 use std::collections::BTreeSet;
 
 #[derive(Default)]
@@ -41,7 +41,11 @@ impl<'a> FailuresByCause<'a> {
         record: impl Fn(&ExaminedRun<'a>) -> Option<ExaminedRun<'a>>,
     ) {
         loop {
-            summary.failures = self.runs.iter().filter_map(|(_, run)| run.failure().cloned()).collect();
+            summary.failures = self
+                .runs
+                .iter()
+                .filter_map(|(_, run)| run.failure().map(|found| found.failure.clone()))
+                .collect();
             let mut smallest = summary.causes().into_iter().map(|cause| cause.failures[0]);
             let Some(place) = smallest.find(|place| !self.can_explain(*place)) else { break };
             let (position, run) = &mut self.runs[place];
@@ -54,7 +58,9 @@ impl<'a> FailuresByCause<'a> {
         }
         for cause in summary.causes() {
             let (_, run) = &self.runs[cause.failures[0]];
-            summary.explanations.extend(run.failure().map(Failure::run_key).zip(run.explanation()));
+            summary
+                .explanations
+                .extend(run.failure().map(|failure| failure.run_key()).zip(run.explanation()));
         }
     }
 

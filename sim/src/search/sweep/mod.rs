@@ -28,6 +28,7 @@ mod checks;
 mod check_results;
 mod undecided;
 mod failure_record;
+mod summary_record;
 mod causes;
 #[cfg(feature = "system-cli")]
 mod failures_by_cause;
@@ -48,6 +49,7 @@ pub(crate) use crash_points::CRASH_POINT;
 #[cfg(feature = "system-cli")]
 pub(crate) use failing_run::panic_report;
 pub(crate) use failing_run::{ExaminedRun, explanation, shares_state};
+pub(crate) use failure_record::FailureWithEvidence;
 #[cfg(feature = "system-cli")]
 pub(crate) use failures_by_cause::FailuresByCause;
 #[cfg(feature = "system-cli")]
@@ -226,7 +228,7 @@ pub(crate) fn run_seed(
         Err(panic) => Outcome::Panicked(panic),
     };
     // The consumer may be far behind when another run ends the process.
-    journal::add_failure(|| Failure::of(source.name(), source.argument(), seed, &outcome));
+    journal::add_failure(|| Failure::of_run(source, seed, &outcome).map(FailureWithEvidence::journal_entry));
     outcome
 }
 

@@ -19,7 +19,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 /// A sweep as one JSON object. Everything except [`Summary::speed`] is a function of the batches.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Deserialize)]
 pub struct Summary {
     /// [`SCHEMA_VERSION`].
     pub schema_version: u32,
@@ -44,7 +44,6 @@ pub struct Summary {
     #[serde(flatten)]
     pub speed: Speed,
     /// What the runs covered; `None` unless it was requested.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub coverage: Option<Coverage>,
     /// The counts of each scenario, in the order of the batches.
     pub scenarios: Vec<ScenarioFigures>,
@@ -53,10 +52,10 @@ pub struct Summary {
     /// The first ten undecided runs, in the same order.
     pub undecided: Vec<UndecidedRun>,
     /// The numbers of bundled scenarios that need another design, by the part of the declaration that differs.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[serde(default)]
     pub skipped_scenarios: BTreeMap<String, u64>,
     /// Whether it has ended early because its runs were all undecided for one cause.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[serde(default)]
     pub(super) stopped_undecided: bool,
     /// The text `unsupported` of each of the listed undecided runs that has one, by its argument and seed.
     #[serde(skip)]
@@ -64,7 +63,7 @@ pub struct Summary {
     /// The steps of the runs that missed an expectation, by their fingerprints.
     #[serde(skip)]
     pub(super) steps_of_missed_expectations: BTreeMap<u64, u64>,
-    /// That of the violations that have any, by the arguments and seeds of their runs.
+    /// That of the failures, by the arguments and seeds of their runs.
     #[serde(skip)]
     pub(super) evidence: BTreeMap<(String, u64), Evidence>,
     /// The explanation of the smallest run of each cause, by its argument and seed.
@@ -263,7 +262,7 @@ impl Summary {
         if let Some(report) = report.filter(|report| report.verdict == Verdict::Expectation) {
             self.steps_of_missed_expectations.insert(report.fingerprint, report.steps);
         }
-        if report.is_none_or(|report| report.verdict == Verdict::Violation) {
+        if report.is_none_or(RunReport::fails) {
             self.evidence
                 .insert((self.scenarios[position].argument.clone(), seed), outcome.evidence().into_owned());
         }
@@ -423,10 +422,7 @@ impl Failure {
 
     /// The cause in one sentence: `election_safety at 3.39s (step 1247): n1@3 and n2@3 both lead`.
     pub fn headline(&self) -> String {
-        match &self.cause {
-            FailureCause::Violation(found) => found.to_string(),
-            other => format!("{}: {}", other.name(), other.detail()),
-        }
+        self.with_evidence(&self.cause.evidence_in_text()).headline()
     }
 
     /// The command that repeats the run.

@@ -100,3 +100,35 @@ fn a_kept_fault_finds_a_window_that_has_moved() {
     run("sweep kept.json --max-failures 1").expect(1, "VIOLATION");
     run("replay").expect(1, "same fingerprint");
 }
+
+#[test]
+fn an_unrelated_exit_is_not_the_saved_failure() {
+    let directory = checkout("/tmp", "echo 'echo lock 17 exists; exit 1' >script", "start = '. ./script'");
+    directory.run(RUN).expect(1, "VIOLATION");
+    for (script, summary) in [
+        ("echo starting; echo lock 2f exists; exit 1", "same violation"),
+        ("./missing", "different failure"),
+        ("echo no such option; exit 1", "different failure"),
+        ("echo lock 17 exists; exit 3", "different failure"),
+    ] {
+        fs::write(directory.path("checkout/test/script"), script).unwrap();
+        directory.run(&format!("{SYSTEM} replay")).expect(1, summary);
+    }
+}
+
+#[test]
+fn a_program_that_prints_the_name_of_a_rule_has_not_broken_it() {
+    let directory = checkout("/tmp", "true", "start = 'echo \"see [no_panic.child]\"; exit 1'");
+    let object =
+        |command: &str| json(&directory.run(&format!("{command} --format json")).expect(1, "").stdout);
+    assert_eq!(object(RUN)["violation"]["rule"], "no_panic");
+    let saved = directory.artifact();
+    assert_eq!(
+        json(&fs::read_to_string(directory.path(&format!("{}/result.json", saved.display()))).unwrap())["violation"]
+            ["rule"],
+        "no_panic"
+    );
+    let sweep = object(&format!("{SYSTEM} sweep {}/scenario.json --seeds 1", saved.display()));
+    assert_eq!(sweep["failures"][0]["rule"], "no_panic");
+    directory.run(&format!("{SYSTEM} replay --without no_panic.child")).expect(1, "same violation");
+}

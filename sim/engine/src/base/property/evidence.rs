@@ -1,6 +1,6 @@
 //! What a violation rests on, as data. Its text, its cause, its report and its page are made from this, and the text is never read back.
 
-use super::{PropertyRule, Subjects};
+use super::{Property, PropertyExt, PropertyRule, Subjects};
 use crate::base::fault::FaultKind;
 use crate::base::history::{ClientId, OperationId};
 use crate::base::time::Time;
@@ -23,6 +23,14 @@ pub struct Evidence {
     /// The message of a panic without a place, with `#` for each number.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub kind_of_panic: Option<String>,
+    /// How a process has ended, or the message of a panic, with `#` for each number. It has no words of the violation around it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub message: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub exit_code: Option<i64>,
+    /// What a missed expectation has asked for, without what was found.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub expected: Option<String>,
     /// The operations whose answers contradict each other. The first one has the wrong answer.
     #[serde(skip)]
     pub operations: Vec<OperationId>,
@@ -73,6 +81,9 @@ impl Evidence {
         subjects: Subjects::NONE,
         place: None,
         kind_of_panic: None,
+        message: None,
+        exit_code: None,
+        expected: None,
         operations: Vec::new(),
         unanswered: None,
         orders: Vec::new(),
@@ -88,6 +99,11 @@ impl Evidence {
     /// Whether a rule is broken after which a run can go on, so that the command `harm` takes it.
     pub fn can_be_followed(&self) -> bool {
         self.rule.is_some_and(PropertyRule::can_be_followed)
+    }
+
+    /// The name of the broken rule, or else of the violated property.
+    pub fn rule_name(&self, property: Property) -> &'static str {
+        self.rule.map_or(property.name(), |rule| rule.name)
     }
 
     /// What the panics of one cause have in common.

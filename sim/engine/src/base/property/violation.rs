@@ -46,6 +46,12 @@ impl Violation {
         self
     }
 
+    /// Adds the message of a panic or an exit, with `#` for each number.
+    pub(crate) fn with_message(mut self, pattern: String) -> Self {
+        self.evidence.message = Some(pattern);
+        self
+    }
+
     /// Adds a fault that came before it, to its evidence and to its text.
     pub(crate) fn add_disk_fault(&mut self, fault: DiskFault) {
         self.evidence.disk_fault = Some(fault);

@@ -4,7 +4,7 @@ use super::{Answer, ClientEvent, Judge, Situation};
 use crate::base::declaration::Declaration;
 use crate::base::excuse::Excuse;
 use crate::base::node_role::NodeRoles;
-use crate::base::property::{Property, Violation};
+use crate::base::property::{Property, Sentence, Violation};
 use crate::base::time::Time;
 use crate::checking::convergent::{
     ConvergentHistory, Replicas, SessionGuarantees, Text, difference, unequal,
@@ -100,9 +100,9 @@ impl<R: Replica> Judge<R> {
     }
 
     /// Two values that differ, in words; `None` if all are equal, or the system is not a convergent one.
-    pub(super) fn difference_of_values(&self, run: &Situation<'_, R>) -> Option<String> {
+    pub(super) fn difference_of_values(&self, run: &Situation<'_, R>) -> Option<Sentence> {
         let (_, nodes) = self.convergent(run)?;
-        Some(difference(&nodes, unequal(&nodes, &nodes.running())?).text)
+        Some(difference(&nodes, unequal(&nodes, &nodes.running())?))
     }
 
     /// For each running node of a convergent system, a hash that is equal for equal values.

@@ -11,7 +11,7 @@ use crate::base::time::{Span, Time};
 use crate::engine::host::process::Supervisor;
 use crate::engine::host::storage::DiskFailure;
 use crate::engine::host::{Host, Standing, position};
-use crate::engine::panic_place::place_of_panic;
+use crate::engine::panic_place::{message_pattern, place_of_panic};
 use crate::engine::report::excused_ends::{EndExcuse, ExcusedEnds};
 use crate::interface::host::HostId;
 use crate::interface::process_end::{EndKind, ProcessEnd};
@@ -90,10 +90,12 @@ fn is_loop_excused<R: Replica>(run: &Situation<'_, R>) -> bool {
 
 fn violation_by(end: &ProcessEnd, rule: Option<&'static PropertyRule>, id: HostId, what: &str) -> Violation {
     let detail = format!("{what}: {}", end.text).about(&[&Quoted(&end.text)]);
-    let violation = match rule {
+    let mut violation = match rule {
         Some(rule) => rule.violation(None, detail),
         None => Violation::new(Property::NoPanic, detail),
     };
+    (violation.evidence.message, violation.evidence.exit_code) =
+        (Some(message_pattern(&end.place)), end.code);
     Violation { node: id.node(), ..violation }.at_place(end.source_line.clone())
 }
 

@@ -2,10 +2,11 @@
 
 use super::time_limits::Waits;
 use super::{Judge, Situation, Stop};
+use crate::base::property::About;
 use crate::base::shared_sort::tree_of;
 use crate::engine::host::position;
 use crate::interface::replica::Replica;
-use crate::scenarios::evaluate_expectations::{RunState, holds};
+use crate::scenarios::evaluate_expectations::{Missed, RunState, check};
 use crate::scenarios::model::{Expectation, Predicate, Scenario};
 
 /// How far the expectations of a scenario are checked.
@@ -46,11 +47,17 @@ impl<R: Replica> Judge<R> {
         verdict.map_err(|what| {
             self.expectations.missed = Some(position);
             let difference = self.difference_of_values(run).filter(|_| *that == Predicate::Converged(true));
-            Stop::Missed(difference.map_or(what, |difference| format!("expected equal values: {difference}")))
+            Stop::Missed(
+                difference
+                    .map_or(what, |difference| {
+                        Missed::whole(format!("expected equal values: {difference}").about(&[&difference]))
+                    })
+                    .into(),
+            )
         })
     }
 
-    fn holds(&self, run: &Situation<'_, R>, that: &Predicate) -> Result<(), String> {
+    fn holds(&self, run: &Situation<'_, R>, that: &Predicate) -> Result<(), Missed> {
         // A node without state counts as down, so that it need not converge.
         let counts =
             |node| !matches!(that, Predicate::Converged(_)) || run.declaration.roles.of(node).has_state;
@@ -68,6 +75,6 @@ impl<R: Replica> Judge<R> {
             last_completions: &tree_of(as_text),
             violated: None,
         };
-        holds(that, &state)
+        check(that, &state)
     }
 }

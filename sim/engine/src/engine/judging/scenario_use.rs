@@ -6,10 +6,11 @@ use crate::base::capabilities::{CapabilitiesExt, Shows};
 use crate::base::fault::FaultKind;
 use crate::base::nearest_name::nearest;
 use crate::base::observation::LogFacts;
-use crate::base::property::Property;
+use crate::base::property::{About, Property};
 use crate::base::time::Time;
 use crate::engine::host::position;
 use crate::interface::replica::{MessageKind, Replica, WriteFacts};
+use crate::scenarios::evaluate_expectations::Missed;
 use crate::scenarios::message_wording::quoted;
 use crate::scenarios::model::Workload;
 use crate::scenarios::model::{Predicate, Scenario};
@@ -89,7 +90,7 @@ impl ScenarioUse {
         &self,
         run: &Situation<'_, R>,
         that: &Predicate,
-    ) -> Option<Result<(), String>> {
+    ) -> Option<Result<(), Missed>> {
         let ScenarioUse { unused, kinds_delivered, installed, .. } = self;
         let missed = match that {
             Predicate::Marked(name) => {
@@ -100,7 +101,7 @@ impl ScenarioUse {
                         Some(near) => format!("; did you mean {}?", quoted(near)),
                         None => format!("; {}", instead_of(name, "reached", &reached)),
                     };
-                    format!("expected the mark {}; no node has reached it{hint}", quoted(name))
+                    Missed::new(format!("the mark {}", quoted(name)), format!("no node has reached it{hint}"))
                 })
             }
             Predicate::Delivered(kind) => (!kinds_delivered.contains(kind)).then(|| {
@@ -112,14 +113,17 @@ impl ScenarioUse {
                     }
                     _ => "none was sent".to_owned(),
                 };
-                format!("expected a message {kind} to be delivered; {found}")
+                Missed::new(format!("a message {kind} to be delivered"), found)
             }),
             Predicate::InstalledSnapshot(number) => {
                 let node = NodeId::new(*number);
                 (!installed.contains(&node)).then(|| {
                     let own = run.hosts[position(node)].view.snapshot.is_some_and(|last| 0 < last.index.0);
                     let found = if own { "it has only taken its own" } else { "it has none" };
-                    format!("expected {node} to install a snapshot from another node; {found}")
+                    Missed::new(
+                        format!("{node} to install a snapshot from another node").about(&[&node]),
+                        found,
+                    )
                 })
             }
             _ => return None,

@@ -2,11 +2,13 @@
 
 use super::{Judge, Situation, Stop};
 use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
+use crate::base::property::About;
 use crate::base::quorums::Quorum;
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::engine::host::{Host, position};
 use crate::interface::replica::Replica;
+use crate::scenarios::evaluate_expectations::Missed;
 use crate::scenarios::model::Predicate;
 use seaworthy_core::role::Role;
 
@@ -40,7 +42,7 @@ impl Waits {
     }
 
     /// If `predicate` is a time limit that is exceeded: since when, and what was expected and found.
-    fn exceeded(&self, predicate: &Predicate, now: Time) -> Option<(Time, String)> {
+    fn exceeded(&self, predicate: &Predicate, now: Time) -> Option<(Time, Missed)> {
         match *predicate {
             Predicate::AnsweredWithin(limit) => {
                 let late = self.unanswered.iter().next().filter(|(_, (_, began))| limit < now - *began);
@@ -48,20 +50,18 @@ impl Waits {
                     self.given_up.or(late.map(|(operation, (_, began))| (*operation, *began + limit)))?;
                 let (client, began) = self.unanswered[&operation];
                 let outcome = if self.given_up.is_some() { "ended without one" } else { "has none yet" };
-                Some((
-                    at,
-                    format!(
-                        "expected each answer within {limit}; operation {} of client {} began at {} and {outcome}",
-                        operation.0,
-                        client.0,
-                        began - Time::ZERO
-                    ),
-                ))
+                let found = format!(
+                    "operation {} of client {} began at {} and {outcome}",
+                    operation.0,
+                    client.0,
+                    began - Time::ZERO
+                );
+                Some((at, Missed::new(format!("each answer within {limit}"), found.about(&[&operation]))))
             }
             Predicate::LeaderlessAtMost(limit) => {
                 let since = self.leaderless_since.filter(|since| limit < now - *since)?;
                 let found = format!("none has had a majority since {}", since - Time::ZERO);
-                Some((since + limit, format!("expected at most {limit} without a leader; {found}")))
+                Some((since + limit, Missed::new(format!("at most {limit} without a leader"), found)))
             }
             _ => None,
         }
@@ -89,9 +89,9 @@ impl<R: Replica> Judge<R> {
         let exceeded = open.filter_map(|(position, expectation)| {
             Some((waits.exceeded(&expectation.that, run.now)?, position))
         });
-        let Some(((at, what), position)) = exceeded.min() else { return Ok(()) };
+        let Some(((at, what), position)) = exceeded.min_by_key(|((at, _), _)| *at) else { return Ok(()) };
         self.expectations.missed = Some(position);
-        Err((at, Stop::Missed(what)))
+        Err((at, Stop::Missed(Box::new(what))))
     }
 }
 

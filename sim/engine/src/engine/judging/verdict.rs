@@ -5,9 +5,10 @@ use crate::base::catch_panic::catch_panic;
 use crate::base::observation::Fact;
 use crate::base::property::Violation;
 use crate::checking::Observation;
-use crate::engine::report::{Cutoff, Verdict, violation_by_panic, violation_in_text};
+use crate::engine::report::{Cutoff, Verdict, evidence_in_old_miss, violation_by_panic, violation_in_text};
 use crate::interface::custom_property::When;
 use crate::interface::replica::Replica;
+use crate::scenarios::evaluate_expectations::Missed;
 use crate::scenarios::model::Scenario;
 
 /// Why a run ended.
@@ -15,7 +16,7 @@ use crate::scenarios::model::Scenario;
 pub(crate) enum Stop {
     Ended,
     Violation(Box<Violation>),
-    Missed(String),
+    Missed(Box<Missed>),
     Cutoff(Cutoff),
 }
 
@@ -56,7 +57,7 @@ impl Stop {
         match self {
             Self::Ended => frozen::Stop::Ended,
             Self::Violation(violation) => frozen::Stop::Violation((*violation).into()),
-            Self::Missed(what) => frozen::Stop::Missed(what),
+            Self::Missed(what) => frozen::Stop::Missed(what.text),
             Self::Cutoff(cutoff) => frozen::Stop::Cutoff(cutoff),
         }
     }
@@ -65,7 +66,9 @@ impl Stop {
         match stop {
             frozen::Stop::Ended => Self::Ended,
             frozen::Stop::Violation(violation) => violation_in_text(violation).into(),
-            frozen::Stop::Missed(what) => Self::Missed(what),
+            frozen::Stop::Missed(text) => {
+                Self::Missed(Box::new(Missed { evidence: Box::new(evidence_in_old_miss(&text)), text }))
+            }
             frozen::Stop::Cutoff(cutoff) => Self::Cutoff(cutoff),
         }
     }

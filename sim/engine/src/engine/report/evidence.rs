@@ -3,6 +3,22 @@
 use crate::base::catch_panic::{Panic, UNKNOWN_LOCATION};
 use crate::base::property::{About, Evidence, Property, PropertyRule, Quoted, Subjects, Violation, reported};
 use crate::engine::panic_place::{message_pattern, place_of_panic};
+use std::ops::Deref;
+
+/// A released value with the evidence for which it has no field. Its text and its JSON are made from both.
+#[derive(Clone, Debug)]
+pub struct WithEvidence<T> {
+    pub value: T,
+    pub evidence: Box<Evidence>,
+}
+
+impl<T> Deref for WithEvidence<T> {
+    type Target = T;
+
+    fn deref(&self) -> &T {
+        &self.value
+    }
+}
 
 pub fn with_evidence(mut violation: Violation) -> (reported::Violation, Box<Evidence>) {
     let (property, mut evidence) = (violation.property, std::mem::take(&mut violation.evidence));
@@ -18,7 +34,9 @@ pub fn with_evidence(mut violation: Violation) -> (reported::Violation, Box<Evid
 pub(crate) fn violation_by_panic(panic: &Panic) -> Violation {
     let Panic { message, location } = panic;
     let place = if location == UNKNOWN_LOCATION { place_of_panic(message) } else { Some(location.clone()) };
-    Violation::new(Property::NoPanic, panic.to_string().about(&[&Quoted(message)])).at_place(place)
+    Violation::new(Property::NoPanic, panic.to_string().about(&[&Quoted(message)]))
+        .at_place(place)
+        .with_message(message_pattern(message))
 }
 
 /// For a panic that has left a run without a report.

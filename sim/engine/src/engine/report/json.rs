@@ -1,8 +1,9 @@
 //! A run as a JSON object.
 
-use super::{Cutoff, FoundViolation, MessageCounts, OperationCounts, RunReport, Verdict};
+use super::old_evidence::{evidence_in_old_run, with_old_evidence};
+use super::{Cutoff, FoundViolation, MessageCounts, OperationCounts, RunReport, Verdict, WithEvidence};
+use crate::base::property::PropertyRule;
 use crate::base::shared_sort::tree_of;
-use crate::engine::report::FoundViolationExt;
 use serde::ser::SerializeStruct;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -17,7 +18,7 @@ pub const SCHEMA_VERSION: u32 = 1;
 pub const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// A run as one JSON object.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Deserialize)]
 pub struct RunRecord {
     /// [`SCHEMA_VERSION`].
     pub schema_version: u32,
@@ -43,7 +44,7 @@ pub struct RunRecord {
     /// Virtual time, in seconds.
     pub virtual_seconds: f64,
     /// Real time, in seconds, if it was measured. The only field that differs between equal runs.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default)]
     pub wall_seconds: Option<f64>,
     /// The messages between nodes.
     pub messages: MessageCounts,
@@ -52,7 +53,6 @@ pub struct RunRecord {
     /// The number of elections that a node won.
     pub elections: u64,
     /// How often each kind of fault happened.
-    #[serde(serialize_with = "crate::base::fault_counts::write_faults")]
     #[serde(deserialize_with = "crate::base::fault_counts::read_faults")]
     pub faults: BTreeMap<String, u64>,
 }
@@ -81,18 +81,66 @@ impl RunRecord {
     }
 }
 
+impl Serialize for RunRecord {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let evidence = Box::new(evidence_in_old_run(self.violation.as_ref(), None));
+        WithEvidence { value: self.clone(), evidence }.serialize(serializer)
+    }
+}
+
+impl Serialize for WithEvidence<RunRecord> {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        #[derive(Serialize)]
+        #[serde(transparent)]
+        struct Faults<'a>(
+            #[serde(serialize_with = "crate::base::fault_counts::write_faults")] &'a BTreeMap<String, u64>,
+        );
+
+        let mut object =
+            serializer.serialize_struct("RunRecord", 15 + usize::from(self.wall_seconds.is_some()))?;
+        object.serialize_field("schema_version", &self.schema_version)?;
+        object.serialize_field("system", &self.system)?;
+        object.serialize_field("scenario", &self.scenario)?;
+        object.serialize_field("seed", &self.seed)?;
+        object.serialize_field("verdict", &self.verdict)?;
+        object.serialize_field(
+            "violation",
+            &self.violation.clone().map(|value| WithEvidence { value, evidence: self.evidence.clone() }),
+        )?;
+        object.serialize_field("missed", &self.missed)?;
+        object.serialize_field("cutoff", &self.cutoff)?;
+        object.serialize_field("fingerprint", &self.fingerprint)?;
+        object.serialize_field("steps", &self.steps)?;
+        object.serialize_field("virtual_seconds", &self.virtual_seconds)?;
+        if let Some(seconds) = self.wall_seconds {
+            object.serialize_field("wall_seconds", &seconds)?;
+        }
+        object.serialize_field("messages", &self.messages)?;
+        object.serialize_field("operations", &self.operations)?;
+        object.serialize_field("elections", &self.elections)?;
+        object.serialize_field("faults", &Faults(&self.faults))?;
+        object.end()
+    }
+}
+
 impl Serialize for FoundViolation {
     /// Its fields, the results of `rule` and `is_harm`, and the place of a panic.
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let place = self.place();
+        with_old_evidence(self).serialize(serializer)
+    }
+}
+
+impl Serialize for WithEvidence<FoundViolation> {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let place = &self.evidence.place;
         let mut object = serializer.serialize_struct("FoundViolation", 7 + usize::from(place.is_some()))?;
         object.serialize_field("property", &self.property)?;
         object.serialize_field("at", &self.at)?;
         object.serialize_field("step", &self.step)?;
         object.serialize_field("node", &self.node)?;
         object.serialize_field("detail", &self.detail)?;
-        object.serialize_field("rule", self.rule())?;
-        object.serialize_field("harm", &self.is_harm())?;
+        object.serialize_field("rule", self.evidence.rule_name(self.property))?;
+        object.serialize_field("harm", &PropertyRule::is_harm(self.property, self.evidence.rule))?;
         if let Some(place) = place {
             object.serialize_field("place", &place)?;
         }

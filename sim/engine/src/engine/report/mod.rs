@@ -13,21 +13,23 @@ mod text;
 mod tests;
 
 use crate::base::fault::frozen::FaultKind;
-use crate::base::property::reported::{Violation, rule_in, without_rule};
-use crate::base::property::{Evidence, Property, PropertyExt, PropertyRule};
+use crate::base::property::reported::Violation;
+use crate::base::property::{Evidence, Property, PropertyRule};
 use crate::base::time::{Span, Time};
-use crate::engine::panic_place::place_in_violation;
 pub use activity::Activity;
 pub(crate) use evidence::violation_by_panic;
-pub use evidence::{evidence_of_panic, with_evidence};
+pub use evidence::{WithEvidence, evidence_of_panic, with_evidence};
 pub use json::check_schema_version;
 pub use json::{Fingerprint, RunRecord, SCHEMA_VERSION, VERSION};
 pub use not_judged::{Gap, NotJudged};
 pub(crate) use old_evidence::violation_in_text;
-pub use old_evidence::{evidence_in_old_panic, evidence_in_old_text};
+pub use old_evidence::{
+    evidence_in_old_miss, evidence_in_old_panic, evidence_in_old_run, evidence_in_old_text,
+};
 pub use reached::{InternalReached, Reached, ReachedExt};
 use seaworthy_core::types::NodeId;
 use serde::{Deserialize, Serialize};
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 pub use text::{headline, property_name, run_identity};
 
@@ -162,9 +164,29 @@ pub impl RunReport {
         self.violation.as_ref().map(|found| found.cause(self.evidence()))
     }
 
-    /// What its violation rests on.
+    /// What its failure rests on.
     fn evidence(&self) -> &Evidence {
         self.reached.internal.evidence.as_deref().unwrap_or(Evidence::NONE)
+    }
+
+    /// The same for a report that a user may have made, which then has only its texts.
+    fn stated_or_old_evidence(&self) -> Cow<'_, Evidence> {
+        let in_text = || Cow::Owned(evidence_in_old_run(self.violation.as_ref(), self.missed.as_deref()));
+        self.reached.internal.evidence.as_deref().map_or_else(in_text, Cow::Borrowed)
+    }
+
+    fn violation_with_evidence(&self) -> Option<WithEvidence<FoundViolation>> {
+        Some(WithEvidence {
+            value: self.violation.clone()?,
+            evidence: Box::new(self.stated_or_old_evidence().into_owned()),
+        })
+    }
+
+    fn record_with_evidence(&self) -> WithEvidence<RunRecord> {
+        WithEvidence {
+            value: RunRecord::new(self, None),
+            evidence: Box::new(self.stated_or_old_evidence().into_owned()),
+        }
     }
 }
 
@@ -193,29 +215,19 @@ impl FoundViolation {
     /// The name of the condition that does not hold, such as `monotonicity.vote`. That of the property if it has only one,
     /// or if a saved violation names none.
     pub fn rule(&self) -> &'static str {
-        self.broken_rule().map_or(self.property.name(), |rule| rule.name)
+        evidence_in_old_text(self).rule_name(self.property)
     }
 
     /// Whether it shows a harm, such as a wrong answer, lost data or a standstill. Otherwise it shows a broken rule of the
     /// protocol, which usually leads to one.
     pub fn is_harm(&self) -> bool {
-        PropertyRule::is_harm(self.property, self.broken_rule())
+        PropertyRule::is_harm(self.property, evidence_in_old_text(self).rule)
     }
 }
 
 #[doc(hidden)]
 #[easy_ext::ext(FoundViolationExt)]
 pub impl FoundViolation {
-    /// Whether it is a broken rule after which a run can go on, so that the command `harm` takes it.
-    fn can_be_followed(&self) -> bool {
-        self.broken_rule().is_some_and(PropertyRule::can_be_followed)
-    }
-
-    /// The file and the line of a panic, if its text has them.
-    fn place(&self) -> Option<String> {
-        (self.property == Property::NoPanic).then(|| place_in_violation(self.without_rule()))?
-    }
-
     /// What violations with the same cause have in common: the rule or the property, the place of a panic, and the kind of a
     /// fact. One bug often breaks a rule in many different words, so these do not count.
     fn cause(&self, evidence: &Evidence) -> String {
@@ -226,15 +238,6 @@ pub impl FoundViolation {
             }
             _ => evidence.rule.map_or_else(|| self.property.to_string(), |rule| rule.name.to_owned()),
         }
-    }
-
-    /// For a violation without its [`Evidence`]: one of a user, or from a file.
-    fn broken_rule(&self) -> Option<&'static PropertyRule> {
-        rule_in(self.property, &self.detail)
-    }
-
-    fn without_rule(&self) -> &str {
-        without_rule(self.property, &self.detail)
     }
 }
 

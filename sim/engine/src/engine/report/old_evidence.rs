@@ -1,8 +1,8 @@
 //! The evidence in the text of a violation that comes without any: one that a user has made, or one in a shard of a release up to
 //! 0.1.4. The words here are those of these releases, and never change.
 
-use super::{FoundViolation, FoundViolationExt, with_evidence};
-use crate::base::property::{DiskFault, Evidence, Property, Violation, reported};
+use super::{FoundViolation, WithEvidence, with_evidence};
+use crate::base::property::{DiskFault, Evidence, Property, Quoted, Subjects, Violation, reported};
 use crate::base::workloads::{Kind, KindExt};
 use crate::checking::kind_of_fact;
 use crate::engine::panic_place::place_in_violation;
@@ -27,13 +27,35 @@ pub fn evidence_in_old_panic(text: &str) -> Evidence {
     general_evidence(Property::NoPanic, text)
 }
 
+/// For a missed expectation.
+pub fn evidence_in_old_miss(text: &str) -> Evidence {
+    let expected = text.split_once("; ").map_or(text, |(expected, _)| expected);
+    Evidence {
+        subjects: Subjects::of(&[&Quoted(text)]),
+        expected: Some(expected.to_owned()),
+        ..Evidence::default()
+    }
+}
+
+/// For a run that has this violation or has missed this expectation.
+pub fn evidence_in_old_run(violation: Option<&FoundViolation>, missed: Option<&str>) -> Evidence {
+    violation.map(evidence_in_old_text).or_else(|| missed.map(evidence_in_old_miss)).unwrap_or_default()
+}
+
+pub(super) fn with_old_evidence(found: &FoundViolation) -> WithEvidence<FoundViolation> {
+    WithEvidence { value: found.clone(), evidence: Box::new(evidence_in_old_text(found)) }
+}
+
 fn general_evidence(property: Property, text: &str) -> Evidence {
     *with_evidence(violation_in_text(reported::Violation { property, node: None, detail: text.to_owned() })).1
 }
 
 /// What tells its cause from others.
 pub fn evidence_in_old_text(found: &FoundViolation) -> Evidence {
-    let (text, mut evidence) = (found.without_rule(), general_evidence(found.property, &found.detail));
+    let (text, mut evidence) = (
+        reported::without_rule(found.property, &found.detail),
+        general_evidence(found.property, &found.detail),
+    );
     if found.property == Property::FACTS_AGREE {
         let statement = text.split_once(" stated that ").map_or("", |(_, statement)| statement);
         evidence.kind_of_fact = statement.split(" is ").next().map(kind_of_fact);
@@ -49,6 +71,7 @@ pub fn evidence_in_old_text(found: &FoundViolation) -> Evidence {
 mod tests {
     use super::*;
     use crate::base::time::Time;
+    use crate::engine::report::FoundViolationExt;
 
     #[test]
     fn an_old_text_gives_the_cause_that_its_release_has_given() {

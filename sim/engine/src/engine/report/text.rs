@@ -1,15 +1,16 @@
 //! The result of a run as text.
 
+use super::old_evidence::with_old_evidence;
 use super::{Fingerprint, FoundViolation, RunReport, VERSION, Verdict};
 use crate::base::property::Property;
-use crate::engine::report::{FoundViolationExt, ReachedExt};
+use crate::engine::report::{ReachedExt, RunReportExt, WithEvidence};
 use std::fmt;
 
 /// The line that says how a run ended, as its first word and the rest, so that the word can be coloured: `VIOLATION`
 /// and `election_safety at 3.39s (step 1247): …`. Further lines of the rest are indented.
 pub fn headline(report: &RunReport) -> (&'static str, String) {
-    let violation = |found: &FoundViolation| found.to_string().replace('\n', "\n  ");
-    match (report.verdict, &report.violation, &report.missed) {
+    let violation = |found: &WithEvidence<FoundViolation>| found.to_string().replace('\n', "\n  ");
+    match (report.verdict, &report.violation_with_evidence(), &report.missed) {
         (Verdict::Ok, Some(found), _) => ("ok", format!("expected violation: {}", violation(found))),
         (Verdict::Ok, None, _) => match report.reached.why_unchecked() {
             Some(why) => ("UNCHECKED", why.to_owned()),
@@ -39,9 +40,15 @@ pub fn headline(report: &RunReport) -> (&'static str, String) {
 impl fmt::Display for FoundViolation {
     /// `election_safety at 3.39s (step 1247): n1@3 and n2@3 both lead`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { property, at, step, detail, .. } = self;
+        with_old_evidence(self).fmt(f)
+    }
+}
+
+impl fmt::Display for WithEvidence<FoundViolation> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let FoundViolation { property, at, step, detail, .. } = &self.value;
         let first = detail.lines().next().unwrap_or_default();
-        let place = self.place().filter(|place| !first.contains(place));
+        let place = self.evidence.place.as_ref().filter(|place| !first.contains(*place));
         let place = place.map_or(String::new(), |place| format!(" in {place}"));
         write!(f, "{property} at {} (step {step}){place}: {detail}", at.since_start())
     }

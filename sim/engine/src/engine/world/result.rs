@@ -93,6 +93,8 @@ impl<R: Replica> World<'_, R> {
             violation.as_ref().and_then(|violation| violation.rule.and(violation.declaration));
         let missing_declaration = missing_declaration.filter(|name| !self.declaration.design.has(name));
         let (violation, evidence) = violation.map(with_evidence).unzip();
+        let (missed, of_missed) = missed.map(|missed| (missed.text, missed.evidence)).unzip();
+        let evidence = evidence.or(of_missed);
         let found = violation.map(|violation| FoundViolation::new(violation, at, step));
         let enabled = self.scenario.enabled_faults();
         let unsupported = self.servers.as_mut().and_then(|servers| servers.unsupported.take());

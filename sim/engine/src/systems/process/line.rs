@@ -3,7 +3,7 @@
 use super::opaque::without_payloads;
 use crate::base::property::{About, Property, Quoted, Violation};
 use crate::base::short_text::printable;
-use crate::engine::panic_place::place_of_panic;
+use crate::engine::panic_place::{message_pattern, place_of_panic};
 use memchr::memmem::Finder;
 use serde::de::{DeserializeOwned, IgnoredAny};
 use serde_json::Value;
@@ -38,7 +38,9 @@ pub(super) fn error_or_invalid(mistake: &str, input: &str, line: &str) -> Violat
             let (error, input) = (message_and_stack(error), quote_line("input", input));
             let detail = format!("the process reported an error: {error}{input}")
                 .about(&[&Quoted(&error), &Quoted(&input)]);
-            Violation::new(Property::NoPanic, detail).at_place(place_of_panic(&error))
+            Violation::new(Property::NoPanic, detail)
+                .at_place(place_of_panic(&error))
+                .with_message(message_pattern(&error))
         }
         None => invalid(mistake, input, line),
     }

@@ -8,7 +8,7 @@ use crate::base::interruption::sparing_runs;
 use crate::base::program::program;
 use crate::base::property::PropertyRule;
 use crate::base::safe_text::path_argument;
-use crate::engine::report::{FoundViolation, FoundViolationExt, Verdict};
+use crate::engine::report::{FoundViolation, RunReportExt, Verdict, WithEvidence};
 use crate::frontend::cli::arguments::{HarmArguments, HumanOrJson, ShrinkLimits};
 use crate::frontend::cli::formats::human_output::counted;
 use crate::frontend::cli::formats::json_output::{self, HarmObject};
@@ -110,8 +110,8 @@ fn refusal(why: NoBrokenRule, seed: u64) -> Error {
 }
 
 /// That of the rule, or else that of the property, which is quoted if it is a custom one.
-fn name(found: &FoundViolation) -> String {
-    found.broken_rule().map_or_else(|| found.property.to_string(), |rule| rule.name.to_owned())
+fn name(found: &WithEvidence<FoundViolation>) -> String {
+    found.evidence.rule.map_or_else(|| found.property.to_string(), |rule| rule.name.to_owned())
 }
 
 fn write_none(
@@ -153,7 +153,7 @@ fn write_harm(
         let harm = Some(run.object(&failed, file.as_deref()));
         return Ok(json_output::harm(output, &HarmObject { harm, ..object })?);
     }
-    let harm = run.report.violation.as_ref().map_or_else(|| "a harm".to_owned(), name);
+    let harm = run.report.violation_with_evidence().as_ref().map_or_else(|| "a harm".to_owned(), name);
     let (rule, runs) = (object.rule, counted(object.runs, "run"));
     output.line(format_args!("{BAD}HARM{BAD:#} found in {runs}: {rule} → {harm}"))?;
     run.print_size(output)?;

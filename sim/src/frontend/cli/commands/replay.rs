@@ -5,7 +5,8 @@ use super::replayed_run::{panicked, show};
 use super::run::{recording_limit, sources_to_run, write_page};
 use crate::base::program::program;
 use crate::base::safe_text::path_argument;
-use crate::engine::report::{FoundViolationExt, RunReport, Verdict};
+use crate::base::short_text::printable;
+use crate::engine::report::{RunReport, Verdict};
 use crate::engine::trace::{Recording, RecordingExt};
 use crate::frontend::cli::arguments::{HumanOrJson, ReplayArguments};
 use crate::frontend::cli::formats::failure::announce_controls;
@@ -121,8 +122,9 @@ fn open(simulator: &Simulator, dir: &Path) -> Result<Artifact, Error> {
     {
         return Err(Error::Input(format!("this run violates {property}, which is switched off")));
     }
-    let broken = artifact.result.run.violation.as_ref().and_then(|violation| violation.broken_rule());
-    if let Some(rule) = broken.filter(|rule| simulator.system().declaration.unchecked.names(rule)) {
+    if let Some(rule) =
+        artifact.evidence.rule.filter(|rule| simulator.system().declaration.unchecked.names(rule))
+    {
         return Err(Error::Input(format!("this run violates {}, which is switched off", rule.name)));
     }
     Ok(artifact)
@@ -201,7 +203,7 @@ fn is_lost(artifact: &Artifact, outcome: ReplayOutcome, report: &RunReport) -> b
         && (outcome == ReplayOutcome::Fixed
             || artifact.is_of_another_version()
                 && is_other_run
-                && Likeness::of(saved, report) != Likeness::Rule)
+                && Likeness::of(artifact, report) != Likeness::Rule)
 }
 
 /// Prints and saves the similar run that has the saved failure.
@@ -291,6 +293,9 @@ fn replay_summary(artifact: &Artifact, outcome: ReplayOutcome, report: &RunRepor
                 "{BAD}same {what}{BAD:#}, but in a different run: the fingerprint was {}",
                 saved.fingerprint
             )
+        }
+        ReplayOutcome::OtherFailure if let Some(message) = &artifact.evidence.message => {
+            format!("{BAD}different failure{BAD:#}: the saved one is {before}: {}", printable(message, 300))
         }
         ReplayOutcome::OtherFailure => format!("{BAD}different failure{BAD:#}: the saved one is {before}"),
         ReplayOutcome::Fixed => format!(

@@ -1,6 +1,6 @@
 //! Looks for a saved failure in similar runs, when its own seed does not show it any more.
 
-use crate::engine::report::{FoundViolation, FoundViolationExt, RunRecord, RunReport, Verdict};
+use crate::engine::report::{RunReport, RunReportExt, Verdict};
 use crate::frontend::cli::arguments::ReplayArguments;
 use crate::frontend::cli::formats::human_output::counted;
 use crate::frontend::cli::terminal::interrupt;
@@ -36,14 +36,14 @@ pub(super) enum Likeness {
 }
 
 impl Likeness {
-    pub(super) fn of(saved: &RunRecord, report: &RunReport) -> Self {
-        let violations = [&saved.violation, &report.violation].map(Option::as_ref);
-        let [property, other_property] = violations.map(|found| found.map(|found| found.property));
-        let [rule, other_rule] =
-            violations.map(|found| found.and_then(FoundViolation::broken_rule).map(|rule| rule.name));
-        if (saved.verdict, property, &saved.missed) != (report.verdict, other_property, &report.missed) {
+    pub(super) fn of(artifact: &Artifact, report: &RunReport) -> Self {
+        let (saved, rule) = (&artifact.result.run, artifact.evidence.rule);
+        let property = saved.violation.as_ref().map(|found| found.property);
+        if (saved.verdict, property, &saved.missed) != (report.verdict, report.violated(), &report.missed)
+            || artifact.has_other_end_than(report)
+        {
             Self::Nothing
-        } else if rule.is_none() || rule == other_rule {
+        } else if rule.is_none() || rule == report.evidence().rule {
             Self::Rule
         } else {
             Self::Property
@@ -73,7 +73,7 @@ impl SimilarRuns {
         let (mut result, interrupted) = (Self::default(), interrupt::watch_and_end_long_runs());
         run_parallel_ordered(most, threads(arguments.jobs), interrupted, &run, &mut |_, (report, run)| {
             result.tried += 1;
-            match report.map(|report| (Likeness::of(saved, &report), report.verdict)) {
+            match report.map(|report| (Likeness::of(artifact, &report), report.verdict)) {
                 Ok((Likeness::Rule, _)) => {
                     result.found = Some(run);
                     return ControlFlow::Break(());

@@ -39,8 +39,7 @@ pub(super) fn panicked(
 ) -> Result<Exit, Error> {
     if arguments.format == HumanOrJson::Human {
         failure::panicked(output, source, seed, &panic)?;
-    } else if let Some(found) = Failure::of(source.name(), source.argument(), seed, &Outcome::Panicked(panic))
-    {
+    } else if let Some(found) = Failure::of_run(source, seed, &Outcome::Panicked(panic)) {
         json_output::failure(output, &found)?;
     }
     Ok(Exit::Internal)

@@ -146,7 +146,7 @@ fn run_one(
         output.flush()?;
         note_single_run(source, report);
     }
-    summary.failures.extend(run.failure().cloned());
+    summary.failures.extend(run.failure().map(|found| found.failure.clone()));
     Ok(())
 }
 

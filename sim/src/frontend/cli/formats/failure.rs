@@ -13,7 +13,7 @@ use std::path::Path;
 /// Saves a run if it has failed. If it cannot be saved, the reason is printed to stderr.
 pub(crate) fn save(run: &mut ExaminedRun<'_>, out: &Path) {
     run.save(out);
-    journal::add_failure(|| run.failure());
+    journal::add_failure(|| Some(run.failure()?.clone().journal_entry()));
     if let Some(Err(error)) = &run.artifact {
         stderr_line!("{BAD}warning:{BAD:#} the failing run could not be saved: {error}");
     }

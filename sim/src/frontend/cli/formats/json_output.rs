@@ -3,7 +3,9 @@
 #[cfg(feature = "cli")]
 use super::check_output::{CheckedHistory, HistoryRecord};
 use super::shrink_output::ShownSize;
-use crate::engine::report::{FoundViolation, Reached, ReachedExt, RunRecord, RunReport, SCHEMA_VERSION};
+use crate::engine::report::{
+    FoundViolation, Reached, ReachedExt, RunRecord, RunReport, RunReportExt, SCHEMA_VERSION, WithEvidence,
+};
 use crate::engine::trace::TraceLine;
 use crate::frontend::cli::Output;
 use crate::output::artifact::TraceRecord;
@@ -11,7 +13,7 @@ use crate::search::injected_bug_search::detection_study::Study;
 use crate::search::injected_bug_search::results::BugsReport;
 use crate::search::shrink::ShrunkScenario;
 use crate::search::sweep::ExaminedRun;
-use crate::search::sweep::{CauseGroup, Failure, Outcome, ShardResult, Summary};
+use crate::search::sweep::{CauseGroup, FailureWithEvidence, Outcome, ShardResult, Summary};
 use serde::Serialize;
 use serde_json::Value;
 use std::io;
@@ -36,7 +38,7 @@ enum Line<'a> {
     /// The results of `seaworthy bugs --harm`.
     Harms { schema_version: u32, interrupted: bool, bugs: &'a [BugHarm] },
     /// A run that panicked or was not deterministic.
-    Failure(Versioned<&'a Failure>),
+    Failure(Versioned<&'a FailureWithEvidence>),
     /// A whole sweep.
     Sweep {
         #[serde(flatten)]
@@ -62,7 +64,7 @@ enum Line<'a> {
 #[derive(Serialize)]
 pub(crate) struct RunObject<'a> {
     #[serde(flatten)]
-    record: RunRecord,
+    record: WithEvidence<RunRecord>,
     #[serde(flatten)]
     reached: &'a Reached,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -81,7 +83,7 @@ impl<'a> RunObject<'a> {
     pub(crate) fn new(report: &'a RunReport, explanation: Option<String>, folder: Option<&Path>) -> Self {
         let artifact = folder.map(|folder| folder.display().to_string());
         Self {
-            record: RunRecord::new(report, None),
+            record: report.record_with_evidence(),
             reached: &report.reached,
             explanation,
             artifact,
@@ -143,7 +145,7 @@ impl<'a> ShrinkObject<'a> {
 pub(crate) struct HarmObject<'a> {
     pub(crate) rule: &'static str,
     /// Its violation in the run with the harm, or else in the given run.
-    pub(crate) broken: &'a FoundViolation,
+    pub(crate) broken: &'a WithEvidence<FoundViolation>,
     /// All rules that the run with the harm breaks, in their order.
     pub(crate) rules: Vec<&'static str>,
     pub(crate) runs: u64,
@@ -217,7 +219,7 @@ pub(crate) fn timed_run(
     match (&run.outcome, run.failure()) {
         (Outcome::Finished(report), _) => {
             let mut object = RunObject::new(report, run.explanation(), run.folder());
-            object.record.wall_seconds = wall.map(|wall| wall.as_secs_f64());
+            object.record.value.wall_seconds = wall.map(|wall| wall.as_secs_f64());
             object.print(output)?;
         }
         (_, Some(found)) => failure(output, found)?,
@@ -227,7 +229,7 @@ pub(crate) fn timed_run(
 }
 
 /// Prints a failure whose run has no report.
-pub(crate) fn failure(output: &mut Output, failure: &Failure) -> io::Result<()> {
+pub(crate) fn failure(output: &mut Output, failure: &FailureWithEvidence) -> io::Result<()> {
     output.json(&Line::Failure(Versioned::new(failure)))
 }
 

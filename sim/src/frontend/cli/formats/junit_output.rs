@@ -8,7 +8,9 @@ use super::human_output;
 use crate::base::serialized_name::serialized_name;
 use crate::engine::report::{NotJudged, ReachedExt};
 use crate::frontend::cli::Output;
-use crate::search::sweep::{Failure, FailureCause, ScenarioFigures, Summary, UndecidedRun};
+use crate::search::sweep::{
+    Failure, FailureCause, FailureWithEvidence, ScenarioFigures, Summary, UndecidedRun,
+};
 use seaworthy_history::safe_text::with_escapes;
 use std::fmt::{self, Write};
 use std::io;
@@ -76,7 +78,7 @@ pub(crate) fn write(output: &mut Output, summary: &Summary) -> io::Result<()> {
 
 /// Writes the document of a command that has ended without a summary.
 #[cfg(unix)]
-pub(crate) fn write_failures(output: &mut Output, failures: &[Failure]) -> io::Result<()> {
+pub(crate) fn write_failures(output: &mut Output, failures: &[FailureWithEvidence]) -> io::Result<()> {
     let (mut all, mut suite) = (Suite::default(), Suite::default());
     failures.iter().for_each(|failure| suite.failure(&failure.argument, failure));
     let suite = all.enclose("sweep", suite);
@@ -98,7 +100,7 @@ fn of_scenario<'a>(
     let class = &figures.argument;
     let tally = &figures.tally;
     for failure in failures {
-        suite.failure(class, failure);
+        suite.failure(class, &summary.with_evidence(failure));
     }
     if tally.cutoffs > 0 {
         let mut text = format!("{} of {} runs exceeded a limit", tally.cutoffs, tally.runs);
@@ -131,7 +133,7 @@ fn of_excuses(not_judged: &NotJudged) -> Suite {
 }
 
 impl Suite {
-    fn failure(&mut self, class: &str, failure: &Failure) {
+    fn failure(&mut self, class: &str, failure: &FailureWithEvidence) {
         let case = match failure.cause {
             FailureCause::Violation(_) | FailureCause::Expectation(_) => Case::Failure,
             FailureCause::NotDeterministic(_) | FailureCause::Panic(_) => Case::Error,

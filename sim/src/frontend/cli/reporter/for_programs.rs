@@ -85,7 +85,11 @@ impl Reporter for Github {
     fn merged_failures(&self, output: &mut Output, plan: &Plan, summary: &Summary) -> io::Result<()> {
         summary.failures.iter().try_for_each(|failure| {
             let batch = plan.batches.iter().find(|batch| batch.argument == failure.argument);
-            github_output::error(output, batch.and_then(|batch| batch.file.as_deref()), failure)
+            github_output::error(
+                output,
+                batch.and_then(|batch| batch.file.as_deref()),
+                &summary.with_evidence(failure),
+            )
         })
     }
 

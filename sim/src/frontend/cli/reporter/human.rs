@@ -81,7 +81,12 @@ impl Reporter for Human {
     fn merged_failures(&self, output: &mut Output, _: &Plan, summary: &Summary) -> io::Result<()> {
         for cause in summary.causes() {
             let failure = &summary.failures[cause.failures[0]];
-            let what = format!("{} seed {}: {}", failure.argument, failure.seed, failure.headline());
+            let what = format!(
+                "{} seed {}: {}",
+                failure.argument,
+                failure.seed,
+                summary.with_evidence(failure).headline()
+            );
             let first_line = printable(what.lines().next().unwrap_or_default(), LINE_MAX);
             output.line(format_args!("{BAD}FAILED{BAD:#} {first_line}"))?;
             output.line(format_args!("Replay:  {}", failure.replay_command()))?;

@@ -1,6 +1,7 @@
 //! Prints the runs that a worker has not finished, and the failures that it had found.
 
 use super::SINGLE_PROCESS;
+use crate::base::property::Evidence;
 use crate::base::short_text::printable;
 use crate::engine::report::Fingerprint;
 use crate::frontend::cli::arguments::Format;
@@ -9,7 +10,7 @@ use crate::frontend::cli::formats::{github_output, json_output, junit_output};
 use crate::frontend::cli::terminal::output::{BAD, Output, UNSURE, stderr_line};
 use crate::scenarios::Scenario;
 use crate::scenarios::journal::NotedRun;
-use crate::search::sweep::{Failure, FailureCause};
+use crate::search::sweep::{Failure, FailureCause, FailureWithEvidence};
 use std::os::unix::process::ExitStatusExt;
 use std::path::PathBuf;
 use std::process::ExitStatus;
@@ -22,7 +23,7 @@ pub(super) struct CrashReport {
     format: Option<Format>,
     /// The output for people.
     text: Output,
-    printed: Vec<Failure>,
+    printed: Vec<FailureWithEvidence>,
 }
 
 impl CrashReport {
@@ -32,9 +33,11 @@ impl CrashReport {
     }
 
     /// Prints each failure once. The journal has it a second time after it was saved.
-    pub(super) fn failures(&mut self, noted: Vec<Failure>) -> io::Result<()> {
+    pub(super) fn failures(&mut self, noted: Vec<FailureWithEvidence>) -> io::Result<()> {
         for failure in &noted {
-            let is_same = |other: &&Failure| other.seed == failure.seed && other.argument == failure.argument;
+            let is_same = |other: &&FailureWithEvidence| {
+                other.seed == failure.seed && other.argument == failure.argument
+            };
             if !self.printed.iter().any(|other| is_same(&other)) {
                 let latest = noted.iter().rfind(is_same).unwrap_or(failure);
                 let word = if latest.cause.violation().is_some() { "VIOLATION" } else { "FAILED" };
@@ -101,7 +104,7 @@ impl CrashReport {
         output.flush()
     }
 
-    fn print(&mut self, word: &str, failure: &Failure, what: &str) -> io::Result<()> {
+    fn print(&mut self, word: &str, failure: &FailureWithEvidence, what: &str) -> io::Result<()> {
         let what = printable(what.lines().next().unwrap_or_default(), LINE_MAX);
         self.text.line(format_args!(
             "{} seed {}: {word} {what}",
@@ -112,19 +115,20 @@ impl CrashReport {
         self.text.flush()
     }
 
-    fn failure_of(&self, run: &NotedRun<'_>, what: String) -> Failure {
+    fn failure_of(&self, run: &NotedRun<'_>, what: String) -> FailureWithEvidence {
         let (scenario, argument, seed) = match run {
             NotedRun::Named(argument, seed) => (argument.to_string(), argument.to_string(), *seed),
             NotedRun::Whole(scenario, seed) => (scenario.name.clone(), self.save(scenario), *seed),
         };
-        Failure {
+        let failure = Failure {
             scenario,
             argument,
             seed,
             cause: FailureCause::Panic(what),
             fingerprint: None,
             artifact: None,
-        }
+        };
+        failure.with_evidence(Evidence::NONE)
     }
 
     /// Saves a scenario that no argument selects, and returns its path. If that fails, it is printed for the standard input.

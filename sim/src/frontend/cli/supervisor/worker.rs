@@ -1,8 +1,9 @@
 //! The worker process: how it is started, how it knows its role, and how signals reach it.
 
+use crate::base::property::Evidence;
 use crate::frontend::cli::terminal::interrupt::{HAS_SUPERVISOR, SAME_INTERRUPT, TICK};
 use crate::scenarios::journal::{self, NotedRun};
-use crate::search::sweep::Failure;
+use crate::search::sweep::{Failure, FailureWithEvidence};
 use rustix::process::{Pid, Signal, kill_process};
 use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::flag;
@@ -28,7 +29,7 @@ pub(super) struct EndedWorker {
     pub(super) id: u32,
     pub(super) status: ExitStatus,
     pub(super) unfinished: Vec<NotedRun<'static>>,
-    pub(super) failures: Vec<Failure>,
+    pub(super) failures: Vec<FailureWithEvidence>,
 }
 
 /// Starts workers, one at a time, and passes Ctrl-C and SIGTERM on to them.
@@ -56,8 +57,9 @@ impl Workers {
             let _ = flag::register_usize(signal, Arc::clone(&self.received), signal as usize);
         }
         let status = self.wait(&mut child);
-        let (unfinished, failures) =
-            (journal::unfinished_runs(folder.path()), journal::failures(folder.path()));
+        let unfinished = journal::unfinished_runs(folder.path());
+        let noted: Vec<(Failure, Evidence)> = journal::failures(folder.path());
+        let failures = noted.iter().map(|(failure, evidence)| failure.with_evidence(evidence)).collect();
         Ok(EndedWorker { id: child.id(), status, unfinished, failures })
     }
 

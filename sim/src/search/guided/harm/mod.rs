@@ -11,7 +11,7 @@ mod leads;
 use crate::base::catch_panic::catch_panic;
 use crate::base::property::{Property, PropertyRule};
 use crate::base::time::Span;
-use crate::engine::report::{FoundViolation, RunReportExt, Verdict};
+use crate::engine::report::{FoundViolation, RunReportExt, Verdict, WithEvidence};
 use crate::engine::trace::RecordingExt;
 use crate::scenarios::Scenario;
 use crate::scenarios::scalar::MAX_SPAN;
@@ -53,7 +53,7 @@ const PANICS_AND_STANDSTILLS: [Property; 8] = [
 pub(crate) enum NoBrokenRule {
     /// It has no violation.
     Passes(Verdict),
-    IsHarm(FoundViolation),
+    IsHarm(WithEvidence<FoundViolation>),
     /// No run can go on after this rule is broken.
     EndsRun(&'static PropertyRule),
     Panics(Panic),
@@ -64,7 +64,7 @@ pub(crate) struct HarmSearch<'a> {
     simulator: &'a Simulator,
     scenario: Scenario,
     seed: u64,
-    pub(crate) broken: FoundViolation,
+    pub(crate) broken: WithEvidence<FoundViolation>,
     pub(crate) rule: &'static PropertyRule,
     /// The rules that another bug breaks. A run counts only until it breaks one of them.
     pub(crate) avoided: Vec<&'static str>,
@@ -74,14 +74,14 @@ pub(crate) struct HarmSearch<'a> {
 pub(crate) struct Followed {
     pub(crate) runs: u64,
     /// The scenario, and its violation if it is judged by harms alone.
-    pub(crate) harm: Option<(Scenario, FoundViolation)>,
+    pub(crate) harm: Option<(Scenario, WithEvidence<FoundViolation>)>,
     /// The number of runs at which the search ends by itself.
     last_run: u64,
 }
 
 /// What one run has shown.
 enum Outcome {
-    Harm(Box<Scenario>, FoundViolation),
+    Harm(Box<Scenario>, WithEvidence<FoundViolation>),
     Leads(Vec<Lead>),
 }
 
@@ -95,7 +95,7 @@ impl<'a> HarmSearch<'a> {
         let mut scenario = Scenario { expect: Vec::new(), seeds: Vec::new(), ..scenario.clone() };
         let report = catch_panic(|| simulator.simulate(&scenario, seed)).map_err(NoBrokenRule::Panics)?;
         let rule = report.evidence().rule;
-        let broken = report.violation.ok_or(NoBrokenRule::Passes(report.verdict))?;
+        let broken = report.violation_with_evidence().ok_or(NoBrokenRule::Passes(report.verdict))?;
         let own = simulator.system().declaration.design.timeouts.map_or(Span::ZERO, |own| own.election_max);
         let least =
             Span(TIMEOUTS_TO_RECOVER * own.max(scenario.cluster.election_timeout_max).0).min(MAX_SPAN);
@@ -176,9 +176,13 @@ impl<'a> HarmSearch<'a> {
     }
 
     /// The first violation in a run of `scenario` with all checks, if it breaks the rule that is followed.
-    pub(crate) fn same_rule_in(&self, scenario: &Scenario, seed: u64) -> Option<FoundViolation> {
+    pub(crate) fn same_rule_in(
+        &self,
+        scenario: &Scenario,
+        seed: u64,
+    ) -> Option<WithEvidence<FoundViolation>> {
         let report = self.simulator.simulate(&Scenario { expect: Vec::new(), ..scenario.clone() }, seed);
-        (report.evidence().rule == Some(self.rule)).then_some(report.violation)?
+        report.violation_with_evidence().filter(|found| found.evidence.rule == Some(self.rule))
     }
 
     fn first_lead(&self) -> Lead {
@@ -220,12 +224,12 @@ impl<'a> HarmSearch<'a> {
     }
 
     /// The harm in the run of `scenario`, if the rule is broken first, and the faults alone do not explain it.
-    fn harm_in(&self, scenario: &Scenario) -> Option<FoundViolation> {
+    fn harm_in(&self, scenario: &Scenario) -> Option<WithEvidence<FoundViolation>> {
         let by_harms = self.simulator.clone().harms_only();
         let run = |scenario: &Scenario| by_harms.simulate(scenario, self.seed);
-        let report = run(scenario);
-        let rule = report.evidence().rule;
-        let harm = report.violation.filter(|found| PropertyRule::is_harm(found.property, rule))?;
+        let harm = run(scenario)
+            .violation_with_evidence()
+            .filter(|found| PropertyRule::is_harm(found.property, found.evidence.rule))?;
         self.same_rule_in(scenario, self.seed)?;
         let passes_without_bugs =
             || scenario.injected.is_empty() || run(&scenario.without_bugs()).verdict == Verdict::Ok;

@@ -6,7 +6,7 @@ use crate::base::safe_text::path_argument;
 use crate::base::short_text::grouped;
 use crate::frontend::cli::formats::human_output::counted;
 use crate::output::artifact::commands_for;
-use crate::search::sweep::{Failure, FailureCause};
+use crate::search::sweep::{Failure, FailureCause, FailureWithEvidence};
 use std::ffi::OsStr;
 
 /// The most causes that are shown, and that get a page.
@@ -47,7 +47,7 @@ pub(super) fn section(page: &SweepPage<'_>, links: &[Link], numbers: Option<&[u6
 
 /// The body of the page of a cause without a timeline.
 pub(super) fn report(page: &SweepPage<'_>, position: usize) -> String {
-    let failure = &page.summary.failures[page.causes[position].failures[0]];
+    let failure = &page.summary.with_evidence(&page.summary.failures[page.causes[position].failures[0]]);
     let steps =
         page.summary.explanation_of(failure).map(|text| format!("<pre>{}</pre>\n", Text(text, usize::MAX)));
     let why = match failure.fingerprint {
@@ -104,9 +104,9 @@ fn article(page: &SweepPage<'_>, position: usize, link: Option<&Link>, numbers: 
          <dt>First run</dt><dd class=\"first\">{}{place}<pre>{}</pre></dd>\n</dl></article>\n",
         position + 1,
         title(page, position),
-        Text(&smallest.headline(), LINE_MAX),
+        Text(&summary.with_evidence(smallest).headline(), LINE_MAX),
         run_name(smallest),
-        commands(page.program, smallest),
+        commands(page.program, &summary.with_evidence(smallest)),
         run_name(first),
         Text(&command_by_seed(page.program, first), LINE_MAX),
     )
@@ -130,11 +130,11 @@ fn command_by_seed(program: &str, failure: &Failure) -> String {
     }
 }
 
-fn commands(program: &str, failure: &Failure) -> String {
+fn commands(program: &str, failure: &FailureWithEvidence) -> String {
     let target = failure.artifact.as_ref().map_or_else(|| seed_target(failure), path_argument);
     let commands = match failure.cause {
         FailureCause::Violation(_) | FailureCause::Expectation(_) => {
-            commands_for(program, &target, true, failure.cause.violation())
+            commands_for(program, &target, true, &failure.evidence)
         }
         FailureCause::NotDeterministic(_) | FailureCause::Panic(_) => {
             vec![("Replay:", command_by_seed(program, failure))]

@@ -180,7 +180,7 @@ fn each_harm_that_is_found_from_a_broken_rule_is_real() {
         let harm = first.and_then(|(scenario, seed, _)| {
             let search = HarmSearch::new(&simulator, &scenario, seed).ok()?;
             let (scenario, found) = search.run(NonZeroUsize::MIN, &mut |runs| runs < 64).harm?;
-            Some((scenario, seed, found))
+            Some((scenario, seed, found.value))
         });
         Vec::from_iter(harm)
     });

@@ -1,0 +1,56 @@
+//! A [`Summary`] as JSON. It is not derived, because each failure is written with its evidence, which is another field.
+
+use super::summary::Speed;
+use super::{FailureWithEvidence, ScenarioFigures, Shard, Summary, Tally, UndecidedRun};
+use crate::engine::report::{Fingerprint, Reached};
+use crate::search::protocol_coverage::Coverage;
+use serde::{Serialize, Serializer};
+use std::collections::BTreeMap;
+
+#[derive(Serialize)]
+struct SummaryRecord<'a> {
+    schema_version: u32,
+    planned: u64,
+    shard: Option<Shard>,
+    interrupted: bool,
+    #[serde(flatten)]
+    tally: &'a Tally,
+    #[serde(flatten)]
+    reached: &'a Reached,
+    distinct_fingerprints: usize,
+    fingerprint: Fingerprint,
+    #[serde(flatten)]
+    speed: Speed,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    coverage: &'a Option<Coverage>,
+    scenarios: &'a [ScenarioFigures],
+    failures: Vec<FailureWithEvidence>,
+    undecided: &'a [UndecidedRun],
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    skipped_scenarios: &'a BTreeMap<String, u64>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    stopped_undecided: bool,
+}
+
+impl Serialize for Summary {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let record = SummaryRecord {
+            schema_version: self.schema_version,
+            planned: self.planned,
+            shard: self.shard,
+            interrupted: self.interrupted,
+            tally: &self.tally,
+            reached: &self.reached,
+            distinct_fingerprints: self.distinct_fingerprints,
+            fingerprint: self.fingerprint,
+            speed: self.speed,
+            coverage: &self.coverage,
+            scenarios: &self.scenarios,
+            failures: self.failures.iter().map(|failure| self.with_evidence(failure)).collect(),
+            undecided: &self.undecided,
+            skipped_scenarios: &self.skipped_scenarios,
+            stopped_undecided: self.stopped_undecided,
+        };
+        record.serialize(serializer)
+    }
+}
