@@ -93,6 +93,7 @@ impl Kernel {
             return self.on_copy(self.connection.parse());
         }
         self.awaits_input = false;
+        self.output.keeps_log = input.keeps_log.unwrap_or(self.output.keeps_log);
         self.stalls.begin_step(self.step_began, &input);
         self.step_began = input.now * 1_000;
         self.clock.advance_to(self.step_began);

@@ -36,7 +36,7 @@ pub(crate) struct Output {
     lists: BTreeMap<&'static str, Vec<u8>>,
     fields: BTreeMap<String, Value>,
     ending: Option<Ending>,
-    keeps_log: bool,
+    pub(crate) keeps_log: bool,
     max_log: u64,
     printed: u64,
     open_line: Vec<u8>,

@@ -20,6 +20,8 @@ pub(crate) struct Input {
     pub(crate) fires: Vec<String>,
     /// That of the rule by which `stall` fires.
     pub(crate) place: Option<CodePlace>,
+    /// In place of that of the start.
+    pub(crate) keeps_log: Option<bool>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]

@@ -44,6 +44,8 @@ struct Look {
     job: Job,
     stdout: DriverPipe,
     stderr: DriverPipe,
+    /// The virtual CPU time of its processes at the end of the last step.
+    cpu_time: u64,
 }
 
 impl Watches {
@@ -85,6 +87,10 @@ impl Watches {
         let now = kernel.clock.now();
         for watch in &mut self.all {
             let is_due = *watch.due.get_or_insert(now + self.period) <= now;
+            // For the summary of a sweep. A command that only waits takes no time.
+            if watch.look.as_mut().is_some_and(|look| look.has_worked(kernel)) || is_due {
+                kernel.output.set("probed", true.into());
+            }
             let exit = watch.look.as_mut().and_then(|look| look.job.exit(kernel));
             if let Some(look) = watch.look.take_if(|_| is_due || exit.is_some()) {
                 watch.finish(kernel, shell, &look, exit);
@@ -133,14 +139,26 @@ impl Watches {
     }
 }
 
+impl Look {
+    fn has_worked(&mut self, kernel: &Kernel) -> bool {
+        let own = kernel.processes.values().filter(|process| process.job == self.job.pid);
+        let cpu_time = own.map(|process| kernel.cpu_time(process)).sum();
+        std::mem::replace(&mut self.cpu_time, cpu_time) != cpu_time
+    }
+}
+
 impl Watch {
     fn begin(&mut self, kernel: &mut Kernel, shell: &Shell) {
         match &self.action {
             Action::Command(script) => {
                 let [stdout, stderr] = [(); 2].map(|()| DriverPipe::new(kernel));
                 let stdio = [Stdio::Null, Stdio::Pipe(stdout.clone()), Stdio::Pipe(stderr.clone())];
-                self.look =
-                    Some(Look { job: shell.run(kernel, script, Variables::new(), stdio), stdout, stderr });
+                self.look = Some(Look {
+                    job: shell.run(kernel, script, Variables::new(), stdio),
+                    stdout,
+                    stderr,
+                    cpu_time: 0,
+                });
             }
             Action::Request(script) => {
                 self.exchange =

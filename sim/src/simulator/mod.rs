@@ -1,5 +1,6 @@
 //! Runs one scenario with one seed, on any system.
 
+pub(crate) mod cpu_part;
 mod standbys;
 pub(crate) mod futile_starts;
 

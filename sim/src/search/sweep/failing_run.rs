@@ -133,7 +133,31 @@ impl<'a> ExaminedRun<'a> {
         {
             let _noted = journal::begin_named(self.source.argument(), self.seed);
             compare_with_controls(self.simulator, &self.source.scenario(self.seed), report, recording);
+            self.explained = OnceLock::new();
         }
+    }
+
+    /// Whether it lacks controls that take so long that it should be saved and reported without them first.
+    #[cfg(feature = "system-cli")]
+    pub(crate) fn awaits_slow_controls(&self) -> bool {
+        let Outcome::Finished(report) = &self.outcome else { return false };
+        self.awaits_controls
+            && self.recording.is_some()
+            && !self.simulator.system().declaration.is_linked
+            && super::has_slow_controls(self.simulator, &self.source.scenario(self.seed), report)
+    }
+
+    /// Adds the controls, and returns the sentences that the explanation has gained. A control that was cut short proves
+    /// nothing, so all are dropped after an interruption.
+    #[cfg(feature = "system-cli")]
+    pub(crate) fn add_late_controls(&mut self, is_interrupted: fn() -> bool) -> Vec<String> {
+        self.add_controls();
+        let Some(added) = self.recording.as_mut().map(RecordingExt::internal_mut) else { return Vec::new() };
+        if is_interrupted() {
+            added.with_one_version.clear();
+            added.needed_faults.clear();
+        }
+        [&added.with_one_version[..], &added.needed_faults].concat()
     }
 
     /// Saves a failing run below `out`, also if its repetition has not ended. This computes its explanation, so print its verdict

@@ -56,8 +56,13 @@ impl<'a> FailuresByCause<'a> {
             **run = recorded;
             assert!(self.can_explain(place), "a repetition has a recording or another outcome");
         }
+    }
+
+    /// Lets `complete` add to the smallest run of each cause, and gives `summary` their explanations.
+    pub(crate) fn explain(&mut self, summary: &mut Summary, mut complete: impl FnMut(&mut ExaminedRun<'a>)) {
         for cause in summary.causes() {
-            let (_, run) = &self.runs[cause.failures[0]];
+            let (_, run) = &mut self.runs[cause.failures[0]];
+            complete(run);
             summary
                 .explanations
                 .extend(run.failure().map(|failure| failure.run_key()).zip(run.explanation()));

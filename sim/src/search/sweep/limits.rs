@@ -69,6 +69,10 @@ impl Limits<'_> {
         run_parallel_while(total, (jobs, one_job_for), &may_start, &work, &mut |_, run| {
             let Some(run) = run else { return ControlFlow::Continue(()) };
             failed += u64::from(R::has_failed(&run));
+            // Counting a failure repeats its run, and the later runs would take cores from that.
+            if failed == failures.get() {
+                end_started_runs();
+            }
             let is_last = count(run).is_break() || failed == failures.get();
             if is_last || is_time_up() {
                 end_started_runs();

@@ -19,6 +19,8 @@ mod failing_run;
 mod controls;
 mod one_version;
 mod needed_faults;
+#[cfg(feature = "system-cli")]
+mod start_check;
 mod turns;
 mod mix;
 mod summary;
@@ -67,6 +69,8 @@ pub(crate) use selection::{Origin, RandomSelection};
 pub use shard_result::ShardResult;
 pub use source_lookup::SourceError;
 pub(crate) use source_lookup::{bundled_name, bundled_sources, find_sources, refuse_topic, skipped_paths};
+#[cfg(feature = "system-cli")]
+pub(crate) use start_check::{difference_after_start, has_left_shared_start};
 pub use summary::{
     Failure, FailureCause, ScenarioFigures, Summary, Tally, UndecidedRun, difference, replay_command,
     verify_command,

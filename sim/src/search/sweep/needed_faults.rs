@@ -38,11 +38,8 @@ pub(super) fn suspects(failed: &RunReport) -> Vec<FaultKind> {
 pub(super) fn needed_faults(simulator: &Simulator, scenario: &Scenario, failed: &RunReport) -> Vec<String> {
     let mut needed = suspects(failed);
     let run = |kinds: &[FaultKind], seed| catch_panic(|| run_without(simulator, scenario, kinds, seed)).ok();
-    let passes = |kinds: &[FaultKind]| {
-        !kinds.is_empty()
-            && run(kinds, failed.seed)
-                .is_some_and(|report| report.violation.is_none() && report.verdict != Verdict::Cutoff)
-    };
+    let passes =
+        |kinds: &[FaultKind]| !kinds.is_empty() && run(kinds, failed.seed).as_ref().is_some_and(has_passed);
     // One run suffices for most failures.
     if !passes(&needed) {
         return Vec::new();
@@ -78,13 +75,18 @@ pub(super) fn missing_fault(
     let mut changed = lacks_real_machine(simulator, scenario, failed).then(|| scenario.clone())?;
     changed.host_faults.push(HostFault::RealMachine);
     let report = catch_panic(|| simulator.simulate(&changed, failed.seed)).ok()?;
-    (report.violation.is_none() && report.verdict != Verdict::Cutoff).then(|| {
+    has_passed(&report).then(|| {
         format!(
             "With `real_machine` among the `host_faults` of the scenario, this seed does not fail. {} If the server relies on that, \
              add it to the scenario.",
             HostFault::RealMachine.words()
         )
     })
+}
+
+/// A missed expectation does not count, because the scenario may expect the violation.
+fn has_passed(report: &RunReport) -> bool {
+    report.violation.is_none() && report.verdict != Verdict::Cutoff
 }
 
 /// A run in which no program meets these faults. If none has met them anyway, it must stay the same run.

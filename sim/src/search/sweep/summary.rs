@@ -13,6 +13,7 @@ use crate::engine::report::{
 use crate::engine::trace;
 use crate::scenarios::Unused;
 use crate::search::protocol_coverage::Coverage;
+use crate::simulator::cpu_part::CpuSeconds;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -69,6 +70,10 @@ pub struct Summary {
     /// The explanation of the smallest run of each cause, by its argument and seed.
     #[serde(skip)]
     pub(super) explanations: BTreeMap<(String, u64), String>,
+    /// It depends on the machine. Scripts rely on it that the JSON has no such part but the speed.
+    #[serde(skip)]
+    #[cfg_attr(not(feature = "system-cli"), allow(dead_code))]
+    pub(crate) cpu_seconds: CpuSeconds,
     /// `None` if no system is declared, or a release up to 0.1.3 made the shards.
     #[serde(skip)]
     pub(crate) checks: Option<Checks>,
@@ -216,6 +221,7 @@ impl Summary {
             distinct_fingerprints: 0,
             fingerprint: Fingerprint(running.value()),
             speed: Speed::default(),
+            cpu_seconds: CpuSeconds::new(),
             scenarios: scenarios.collect(),
             coverage: None,
             failures: Vec::new(),

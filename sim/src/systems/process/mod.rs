@@ -16,6 +16,7 @@
 
 mod pair;
 mod determinism;
+mod time_spent;
 pub(crate) mod system_file;
 pub mod conformance;
 
@@ -42,6 +43,7 @@ pub(crate) use input::HELLO;
 use kind::Kind;
 use pool::Pool;
 pub(crate) use seaworthy_engine::systems::process::debugger;
+use seaworthy_engine::systems::process::time_meter::TimeMeter;
 use seaworthy_engine::systems::process::{
     any_system, batch, child, connection, design, hello, input, kind, line, output, pool, promises,
     shared_fields, workloads,
@@ -53,6 +55,7 @@ use std::time::Duration;
 use system_file::SystemFile;
 #[doc(hidden)]
 pub use system_file::{HOST_ARGUMENT, give_host_its_commands, use_this_program_as_host};
+use time_spent::TimeSpent;
 
 /// The default for the time that a process may take for one output.
 pub const TIMEOUT: Duration = Duration::from_secs(5);
@@ -76,6 +79,7 @@ pub struct ProcessSystem {
     file: Option<SystemFile>,
     /// What is probably a mistake in that file.
     pub(crate) warnings: Option<Diagnostics>,
+    time_spent: Arc<TimeSpent>,
 }
 
 /// A program did not start, or gave no valid answer to `hello`.
@@ -103,7 +107,16 @@ impl ProcessSystem {
             .map_err(|Violation { detail, .. }| StartError { command: name.to_owned(), detail })?;
         let (description, kind) = Self::describe(&hello);
         let pool = Arc::new(Pool::new(name, command, timeout, Hello::parse, child));
-        Ok(Self { pool, hello: Arc::new(hello), description, kind, old: None, file: None, warnings: None })
+        Ok(Self {
+            pool,
+            hello: Arc::new(hello),
+            description,
+            kind,
+            old: None,
+            file: None,
+            warnings: None,
+            time_spent: Arc::default(),
+        })
     }
 
     /// This program as the new version of `old`. Scenarios then use what both support. `docs/upgrades.md` is the guide.
@@ -166,6 +179,11 @@ impl ProcessSystem {
         simulator.with_determinism_check(self.clone())
     }
 
+    #[cfg(feature = "system-cli")]
+    pub(crate) fn cpu_seconds(&self) -> crate::simulator::cpu_part::CpuSeconds {
+        self.time_spent.cpu_seconds()
+    }
+
     /// The lines of a run, without `hello` and `reset`. A transcript has no line of an old program.
     pub(crate) fn transcript_of(&self, scenario: &Scenario, seed: u64) -> Vec<Exchange> {
         let settings = Settings::of(&self.description.declaration);
@@ -180,6 +198,10 @@ impl ProcessSystem {
         seed: u64,
         settings: Settings<'_>,
     ) -> (RunReport, Recording, Vec<Exchange>) {
+        // A transcript outlasts its run, and the shared extents of its disks do not.
+        let mut declaration = settings.declaration.clone();
+        declaration.server.iter_mut().for_each(|server| server.has_shared_extents = false);
+        let settings = Settings { declaration: &declaration, ..settings };
         let connection = self.connect(scenario, Placement::OneProcess).with_transcript(version, bytes_max);
         let connection = Rc::new(RefCell::new(connection));
         let (report, recording) = self.run_on(&connection, scenario, &mut Randomness::seeded(seed), settings);
@@ -279,8 +301,13 @@ impl ProcessSystem {
         random: &mut Randomness,
         settings: Settings<'_>,
     ) -> (RunReport, Recording) {
+        connection.borrow_mut().meter = self.file.is_some().then(TimeMeter::begin);
         let (mut report, mut recording) = self.kind.run(connection, scenario, random, settings);
         let mut connection = connection.borrow_mut();
+        if let Some(meter) = &connection.meter {
+            // Only the search of a sweep keeps outputs.
+            self.time_spent.add(meter.times, !matches!(settings.process_use, ProcessUse::KeepOutputs { .. }));
+        }
         recording.internal_mut().inputs = std::mem::take(&mut connection.inputs);
         recording.internal_mut().lookups = std::mem::take(&mut connection.lookups);
         recording.internal_mut().stalls = std::mem::take(&mut connection.stalls);

@@ -23,6 +23,7 @@ mod signals;
 mod user_timeout;
 mod system_files;
 mod requests;
+mod search_first;
 mod machine;
 mod upgrades;
 

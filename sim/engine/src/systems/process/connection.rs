@@ -10,6 +10,7 @@ use super::line::internal_error_in;
 use super::own_core::OwnCore;
 use super::pool::Pool;
 use super::shared_fields::NodeCount;
+use super::time_meter::TimeMeter;
 use crate::base::property::{Property, Violation};
 use crate::base::sorted_map::{SortedMap, SortedSet};
 use crate::base::version::Version;
@@ -74,6 +75,7 @@ pub struct Connection {
     pub inputs: BTreeSet<String>,
     pub lookups: BTreeSet<(Version, Lookup)>,
     pub stalls: Vec<PlacedStall>,
+    pub meter: Option<TimeMeter>,
     placement: Placement,
     has_failed_in_batch: bool,
     /// A mistake that an SDK has reported of itself. It has stopped the run like a violation.
@@ -139,6 +141,7 @@ impl Connection {
             inputs: BTreeSet::new(),
             lookups: BTreeSet::new(),
             stalls: Vec::new(),
+            meter: None,
             placement: if hello.server.is_some() { Placement::ProcessPerStart } else { placement },
             has_failed_in_batch: false,
             internal_error: None,
@@ -184,6 +187,12 @@ impl Connection {
 
     pub fn has_diverged(&self) -> bool {
         self.old.iter().chain([&self.new]).flat_map(|program| &program.cached).any(|run| run.has_diverged)
+    }
+
+    /// Whether a host that starts now may be copied for a recorded run, and can be told later to keep no more log.
+    pub(super) fn shares_log_of(&mut self, host: NodeId) -> bool {
+        self.new.cached.as_ref().is_some_and(CachedRun::is_in_shared_start)
+            && self.program_of(host).hello.server.as_ref().is_some_and(|server| Some(4) <= server.revision)
     }
 
     /// Comes before any host gets an input that depends on the run's own seed.

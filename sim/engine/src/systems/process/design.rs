@@ -55,7 +55,7 @@ pub struct ServerJson {
     supervised: Option<bool>,
     survives_lost_disk: Option<bool>,
     nodes_losing_power: Option<NonZeroU64>,
-    revision: Option<u32>,
+    pub(super) revision: Option<u32>,
     #[serde(default, deserialize_with = "super::workloads::deserialize")]
     pub(super) workloads: Vec<Workload>,
     max_value_size: Option<u64>,

@@ -26,6 +26,7 @@ pub mod copies;
 pub mod pool;
 pub mod child;
 pub mod pipes;
+pub mod time_meter;
 pub mod stopwatch;
 pub mod usage;
 mod memory_use;

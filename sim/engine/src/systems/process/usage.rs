@@ -80,6 +80,12 @@ impl Status {
     }
 }
 
+/// That of this process, and of the children for which it has waited.
+pub fn cpu_time_with_children() -> Duration {
+    let id = std::process::id();
+    Status::parse(id, &read(id, "stat")).map_or(Duration::ZERO, |status| status.cpu)
+}
+
 /// Empty if the process has ended.
 pub(super) fn read(process: u32, file: &str) -> String {
     String::from_utf8_lossy(&fs::read(format!("/proc/{process}/{file}")).unwrap_or_default()).into_owned()

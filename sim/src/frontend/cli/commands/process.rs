@@ -102,7 +102,7 @@ fn result_line(name: &str, result: &CheckResult) -> String {
 }
 
 /// The system of `--system`, if `command` runs that. Checks first that it is deterministic, if failures are searched for. A
-/// sweep leaves a part of that for later.
+/// sweep leaves a part of that for later, and all of it if the hosts can be copied.
 pub(crate) fn simulator_for(
     system: &SystemArguments,
     command: &Command,
@@ -117,12 +117,24 @@ pub(crate) fn simulator_for(
     let Some(process) = process else { return Ok(None) };
     let simulator = process.simulator();
     let delay = (started.elapsed() * DELAY_IN_STARTS).min(DELAY_MAX);
-    let mut further = FurtherProcesses { delay, check: None };
+    let can_be_copied =
+        simulator.system().declaration.server.as_ref().is_some_and(|server| server.can_be_copied);
+    let measured = process.clone();
+    let mut further = FurtherProcesses {
+        delay,
+        has_copies: can_be_copied && process.programs().count() == 1,
+        cpu_seconds: Some(Box::new(move || measured.cpu_seconds())),
+        ..FurtherProcesses::default()
+    };
     let checks_determinism = match command {
         Command::Run(arguments) => arguments.outcome.verify_determinism,
         command => matches!(command, Command::Sweep(_) | Command::Bugs(_)),
     };
-    if checks_determinism {
+    if further.has_copies && matches!(command, Command::Sweep(_)) {
+        let check =
+            move || compare_each(&process, &[process.sample_transcript()], ProcessSystem::compare_in_place);
+        further.check = Some(Box::new(check));
+    } else if checks_determinism {
         let samples = Vec::from_iter(process.programs().map(ProcessSystem::sample_transcript));
         compare_each(&process, &samples, ProcessSystem::compare_in_place)?;
         let check = move || compare_each(&process, &samples, ProcessSystem::compare_with_new_process);

@@ -5,13 +5,13 @@ use crate::base::time::Time;
 use crate::engine::report::{ReachedExt, RunReport};
 use crate::engine::trace::{Recording, RecordingLimit, TraceLine};
 use crate::frontend::cli::arguments::{Format, RunArguments, TraceArguments};
-use crate::frontend::cli::formats::failure::{announce_controls, save, save_first};
+use crate::frontend::cli::formats::failure::{announce_controls, complete, print, save, save_first};
 use crate::frontend::cli::formats::kept_tests::note_single_run;
 use crate::frontend::cli::formats::marks_output::warn_of_unused;
 use crate::frontend::cli::output_file::OutputKind;
 use crate::frontend::cli::reporter::SingleRun;
 use crate::frontend::cli::terminal::interrupt;
-use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
+use crate::frontend::cli::terminal::output::{UNSURE, is_quiet, note, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output, print_skipped, print_warnings};
 use crate::output::artifact::long_runs::{WHOLE_HISTORY, WHOLE_TRACE, for_each_line};
 use crate::output::viewer;
@@ -125,13 +125,24 @@ fn run_one(
         print_trace(&arguments.trace, format, recording, output)?;
         output.flush()?;
     }
-    run.add_controls();
+    if !run.awaits_slow_controls() {
+        run.add_controls();
+    }
     if let Outcome::Finished(report) = &run.outcome {
         format.reporter().verdict_of_single_run(output, report)?;
     }
     save(&mut run, &arguments.outcome.out);
     summary.count(position, seed, &run.outcome);
+    // Only text for people can be continued.
+    if !format.reporter().explains_causes() {
+        complete(&mut run, &arguments.outcome.out);
+    }
     format.reporter().single_run(output, &run, SingleRun { is_traced, wall })?;
+    output.flush()?;
+    let added = complete(&mut run, &arguments.outcome.out);
+    if !is_quiet() {
+        print(output, added)?;
+    }
     if let (Outcome::Finished(report), Some(recording)) =
         (&run.outcome, whole.as_ref().or(run.recording.as_ref()))
     {

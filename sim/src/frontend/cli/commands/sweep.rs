@@ -8,8 +8,10 @@ use super::sweep_pages;
 use crate::base::program::program;
 use crate::engine::report::VERSION;
 use crate::frontend::cli::arguments::SweepArguments;
+use crate::frontend::cli::formats::cpu_time_output;
+use crate::frontend::cli::formats::failure::{complete, print};
 use crate::frontend::cli::formats::sweep_page::SweepPage;
-use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
+use crate::frontend::cli::terminal::output::{UNSURE, is_quiet, note, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output, print_skipped, print_warnings};
 use crate::output::viewer;
 use crate::search::sweep::{
@@ -42,7 +44,7 @@ const ALL_SEEDS: Range<u64> = 0..u64::MAX;
 pub(crate) fn sweep(
     simulator: &Simulator,
     arguments: &SweepArguments,
-    further: FurtherProcesses,
+    mut further: FurtherProcesses,
     output: &mut Output,
 ) -> Result<Exit, Error> {
     let reporter = arguments.outcome.format.reporter_of_sweep(arguments.all_rows);
@@ -57,7 +59,7 @@ pub(crate) fn sweep(
             return Ok(Exit::NothingRan);
         }
     }
-    let (mut summary, failures) = run_batches(simulator, arguments, &batches, further, output)?;
+    let (mut summary, mut failures) = run_batches(simulator, arguments, &batches, &mut further, output)?;
     if arguments.time_limit.is_some() && requested.iter().any(|(_, seeds)| *seeds == ALL_SEEDS) {
         // No number of runs was requested, but the verdict must show scenarios that had no turn.
         let planned =
@@ -65,11 +67,24 @@ pub(crate) fn sweep(
         summary.planned = summary.scenarios.iter().zip(&batches).map(planned).sum();
     }
     let exit = Exit::from(&summary);
+    for mut cause in summary.causes() {
+        reporter.cause_of_sweep(output, failures.explaining_run(&mut cause), &cause, &summary)?;
+    }
+    output.flush()?;
+    let mut added = Vec::new();
+    failures.explain(&mut summary, |run| added.extend(complete(run, &arguments.outcome.out)));
+    if reporter.explains_causes() && !is_quiet() {
+        print(output, added)?;
+    }
+    // A run that measures coverage cannot be told from a rerun.
+    if let Some(cpu_seconds) = further.cpu_seconds.filter(|_| !arguments.coverage) {
+        summary.cpu_seconds = cpu_seconds();
+    }
+    if !reporter.explains_causes() {
+        cpu_time_output::print_as_note(&summary.cpu_seconds);
+    }
     let mut causes = summary.causes();
     let explaining = Vec::from_iter(causes.iter_mut().map(|cause| failures.explaining_run(cause)));
-    for (cause, run) in causes.iter().zip(&explaining) {
-        reporter.cause_of_sweep(output, run, cause, &summary)?;
-    }
     let system = simulator.system().name_with_unchecked();
     let page = SweepPage {
         system: &system,

@@ -2,6 +2,7 @@
 
 use crate::engine::report::{RunReport, property_name};
 use crate::engine::trace::Recording;
+use crate::frontend::cli::terminal::interrupt::is_interrupted;
 use crate::frontend::cli::terminal::output::{BAD, Output, is_quiet, note, stderr_line};
 use crate::output::explanation::Explanation;
 use crate::scenarios::{Scenario, journal};
@@ -22,10 +23,14 @@ pub(crate) fn save(run: &mut ExaminedRun<'_>, out: &Path) {
 /// Saves the failure of a server before its repetition, which is slow enough for a user to give up. [`save`] completes the folder,
 /// and says if that is not possible.
 pub(crate) fn save_first(run: &mut ExaminedRun<'_>, out: &Path) {
-    let declaration = &run.simulator.system().declaration;
-    if declaration.server.is_some() && !declaration.is_linked {
+    if has_slow_runs(run.simulator) {
         run.save(out);
     }
+}
+
+pub(crate) fn has_slow_runs(simulator: &Simulator) -> bool {
+    let declaration = &simulator.system().declaration;
+    declaration.server.is_some() && !declaration.is_linked
 }
 
 /// Gives the result of a run at once, if its report has to wait for further runs.
@@ -38,6 +43,22 @@ pub(crate) fn announce_controls(simulator: &Simulator, scenario: &Scenario, repo
             found.at.since_start()
         ));
     }
+}
+
+/// Makes the controls of a run that is saved already, and saves it again. Returns the lines that its explanation has gained.
+pub(crate) fn complete(run: &mut ExaminedRun<'_>, out: &Path) -> Vec<String> {
+    if !run.awaits_slow_controls() || is_interrupted() {
+        return Vec::new();
+    }
+    let name = format!("{} seed {}", run.source.argument(), run.seed);
+    note(format_args!("{name} is saved; Ctrl-C skips the control runs that follow"));
+    let notes = run.add_late_controls(is_interrupted);
+    if notes.is_empty() {
+        return notes;
+    }
+    save(run, out);
+    let lines = Explanation { notes, ..Explanation::default() }.text_lines();
+    [vec![format!("More about {name}:")], lines, vec![String::new()]].concat()
 }
 
 /// Prints the explanation of a failing run between two empty lines.
@@ -67,7 +88,7 @@ pub(crate) fn panicked(output: &mut Output, source: &Source, seed: u64, panic: &
 }
 
 /// Prints lines. Verdicts and the marked steps of an explanation stand out.
-fn print(output: &mut Output, lines: Vec<String>) -> io::Result<()> {
+pub(crate) fn print(output: &mut Output, lines: Vec<String>) -> io::Result<()> {
     let stands_out =
         |line: &str| ["*", "PANIC", "NOT DETERMINISTIC"].iter().any(|start| line.starts_with(start));
     lines.into_iter().try_for_each(|line| {

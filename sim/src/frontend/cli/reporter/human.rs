@@ -8,7 +8,8 @@ use crate::frontend::cli::formats::failure::{advise, print_explanation};
 use crate::frontend::cli::formats::human_output::LINE_MAX;
 use crate::frontend::cli::formats::human_output::counted;
 use crate::frontend::cli::formats::{
-    excused_ends_output, human_output, marks_output, not_judged_output, sweep_coverage, sweep_table,
+    cpu_time_output, excused_ends_output, human_output, marks_output, not_judged_output, sweep_coverage,
+    sweep_table,
 };
 use crate::frontend::cli::terminal::output::{BAD, is_quiet};
 use crate::search::sweep::{CauseGroup, ExaminedRun, Outcome, Plan, Source, Summary};
@@ -111,6 +112,7 @@ impl Reporter for Human {
         human_output::undecided(output, summary)?;
         let [speed, verdict] = human_output::sweep_verdict(summary);
         if !is_quiet() {
+            cpu_time_output::print(output, &summary.cpu_seconds)?;
             output.line(speed)?;
         }
         output.line(verdict)

@@ -69,6 +69,8 @@ pub struct NodeOutput {
     deadlock: Vec<String>,
     unsupported: Option<String>,
     pub(super) hash: Option<Number>,
+    #[serde(default, deserialize_with = "or_default")]
+    pub(super) probed: bool,
 }
 
 /// Stores a value under a key, or removes the key.

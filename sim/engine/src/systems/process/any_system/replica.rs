@@ -49,6 +49,8 @@ pub struct AnyReplica {
     /// For each record that is not durable yet, the write that contains it.
     pending_records: VecDeque<WriteSeq>,
     durable_records: u64,
+    /// Whether its host keeps a log only so that a recorded run can share its start.
+    shares_log: bool,
 }
 
 /// The first input. A host may have thousands of files, which would be slow as a `Value`.
@@ -112,6 +114,7 @@ impl Replica for AnyReplica {
             durable: WriteSeq::ZERO,
             pending_records: VecDeque::new(),
             durable_records: 0,
+            shares_log: false,
         };
         let nodes = node.node_count().0;
         let roles =
@@ -128,8 +131,22 @@ impl Replica for AnyReplica {
             return node;
         }
         start.sort_all_objects();
-        let start = Start { fields: start, host: boot.host() };
-        node.exchange(&|line| serde_json::to_writer(line, &start).expect("all keys are strings"), effects);
+        let mut with_log = boot
+            .host()
+            .filter(|host| !host.keeps_log && connection.borrow_mut().shares_log_of(node.id))
+            .cloned();
+        if let Some(host) = &mut with_log {
+            (host.keeps_log, node.shares_log) = (true, true);
+        }
+        if let Some(meter) = &mut connection.borrow_mut().meter {
+            meter.on_start(node.id, now);
+        }
+        let start = Start { fields: start, host: with_log.as_ref().or(boot.host()) };
+        node.exchange(
+            now,
+            &|line| serde_json::to_writer(line, &start).expect("all keys are strings"),
+            effects,
+        );
         let (is_missing, mistake) = match node.promises().has_clients() {
             true => (node.versions.is_none(), "`start` needs `versions`, which is {} on a blank disk"),
             false => (node.value.is_none(), "with `convergence` and without clients, `start` needs `value`"),
@@ -143,10 +160,10 @@ impl Replica for AnyReplica {
     fn step(&mut self, now: Instant, input: InputOf<Self>, effects: &mut Effects<Self>) {
         let id = self.id;
         match input {
-            Input::Timeout => self.exchange(&|line| NodeInput::Timeout.write(line, id, now), effects),
+            Input::Timeout => self.exchange(now, &|line| NodeInput::Timeout.write(line, id, now), effects),
             Input::Message(Message { from, json, .. }) => {
                 let input = NodeInput::Message { from, message: json.get() };
-                self.exchange(&|line| input.write(line, id, now), effects);
+                self.exchange(now, &|line| input.write(line, id, now), effects);
             }
             Input::Request { token, request, .. } => self.request(now, None, token, request, effects),
             Input::Persisted { seq } => {
@@ -159,7 +176,7 @@ impl Replica for AnyReplica {
                     return;
                 }
                 let input = NodeInput::Persisted { count: self.durable_records };
-                self.exchange(&|line| input.write(line, id, now), effects);
+                self.exchange(now, &|line| input.write(line, id, now), effects);
             }
             Input::Instruct { token, .. } => effects.reply(token, Err(Refusal::Busy)),
             Input::Campaign | Input::WorkFinished(_) => {}
@@ -167,11 +184,20 @@ impl Replica for AnyReplica {
     }
 
     fn on_host_events(&mut self, now: Instant, events: Vec<HostEvent>, effects: &mut Effects<Self>) {
-        if events.iter().any(|event| matches!(event, HostEvent::Reseed { .. })) {
+        let ends_start = events.iter().any(|event| matches!(event, HostEvent::Reseed { .. }));
+        if ends_start {
             self.connection.borrow_mut().end_shared_start();
         }
-        let (id, input) = (self.id, NodeInput::Events { events: &events });
-        self.exchange(&|line| input.write(line, id, now), effects);
+        let (id, input, ends_log) =
+            (self.id, NodeInput::Events { events: &events }, ends_start && self.shares_log);
+        let write = |line: &mut Vec<u8>| {
+            input.write(line, id, now);
+            if ends_log {
+                line.pop();
+                line.extend_from_slice(br#","keeps_log":false}"#);
+            }
+        };
+        self.exchange(now, &write, effects);
     }
 
     fn perform(
@@ -241,10 +267,10 @@ impl AnyReplica {
         let input = NodeInput::Request { token: token.0, client, sequence, command: &json, to };
         let position = self.requests.partition_point(|(other, _)| *other < token);
         self.requests.insert(position, (token, command));
-        self.exchange(&|line| input.write(line, id, now), effects);
+        self.exchange(now, &|line| input.write(line, id, now), effects);
     }
 
-    fn exchange(&mut self, write: &dyn Fn(&mut Vec<u8>), effects: &mut Effects<Self>) {
+    fn exchange(&mut self, now: Instant, write: &dyn Fn(&mut Vec<u8>), effects: &mut Effects<Self>) {
         self.annotator.prepare(&self.hello, effects);
         let input = |line: &mut Vec<u8>| {
             write(line);
@@ -253,6 +279,10 @@ impl AnyReplica {
         let parse =
             if self.hello.server.is_some() { NodeOutput::parse_for_server } else { NodeOutput::parse };
         let output = self.connection.borrow_mut().exchange_with(self.id, &input, parse);
+        if let Some(meter) = &mut self.connection.borrow_mut().meter {
+            let (calls, has_probed) = output.as_ref().map_or((&[][..], false), |it| (&it.calls, it.probed));
+            meter.on_step(self.id, now, calls, has_probed);
+        }
         effects.logged.append(&mut self.connection.borrow_mut().stderr);
         let result = output
             .and_then(|output| self.take_output(output, effects).map_err(|mistake| self.invalid(&mistake)));

@@ -11,10 +11,16 @@ const RUNS_UNUSED_MAX: u64 = 16;
 
 const OUTPUT_BYTES_MAX: usize = 256 << 20;
 
+/// Beyond this, only the steps of shared starts are added. Without these, their copies would be useless.
+const UNSHARED_OUTPUT_BYTES_MAX: usize = 128 << 20;
+
 /// What a step takes besides its output.
 const STEP_BYTES: usize = 128;
 
 const COPY_BYTES_MAX: u64 = 2 << 30;
+
+/// Beyond this, only the copies stay that were used since the last run has ended, or by that run.
+const IDLE_COPY_BYTES_MAX: u64 = 640 << 20;
 
 /// Each takes four descriptors, of which a process often has only 1,024.
 const COPIES_MAX: usize = 64;
@@ -93,10 +99,11 @@ impl Cache {
         Some(Arc::clone(&entry.value))
     }
 
-    pub(super) fn add_step(&self, position: Position, step: Step) {
+    pub(super) fn add_step(&self, position: Position, step: Step, is_shared: bool) {
         let Entries { steps, output_bytes, ended_runs, .. } = &mut *self.entries();
         let bytes = *output_bytes + STEP_BYTES + step.output.len();
-        if bytes <= OUTPUT_BYTES_MAX && !steps.contains_key(&position) {
+        let most = if is_shared { OUTPUT_BYTES_MAX } else { UNSHARED_OUTPUT_BYTES_MAX };
+        if bytes <= most && !steps.contains_key(&position) {
             steps.insert(position, Entry { value: Arc::new(step), used: *ended_runs });
             *output_bytes = bytes;
         }
@@ -126,11 +133,14 @@ impl Cache {
         let Entries { copies, ended_runs, .. } = &mut *self.entries();
         let value = ParkedCopy { child: Arc::new(Mutex::new(child)), bytes };
         copies.insert(position, Entry { value, used: *ended_runs });
-        while COPIES_MAX < copies.len()
-            || COPY_BYTES_MAX < copies.values().fold(0, |sum, entry| entry.value.bytes.saturating_add(sum))
-        {
-            let oldest = copies.iter().min_by_key(|(_, entry)| entry.used).map(|(position, _)| *position);
-            copies.remove(&oldest.expect("there are too many"));
+        while let Some((oldest, entry)) = copies.iter().min_by_key(|(_, entry)| entry.used) {
+            let bytes = copies.values().fold(0, |sum, entry| entry.value.bytes.saturating_add(sum));
+            let most = if *ended_runs - entry.used <= 1 { COPY_BYTES_MAX } else { IDLE_COPY_BYTES_MAX };
+            if copies.len() <= COPIES_MAX && bytes <= most {
+                break;
+            }
+            let oldest = *oldest;
+            copies.remove(&oldest);
         }
     }
 
@@ -169,7 +179,7 @@ mod tests {
         let cache = Cache::default();
         let [used, unused] = ["a", "b"].map(|input| Position::START.after(input));
         for position in [used, unused] {
-            cache.add_step(position, Step { output: "{}".into(), time: Duration::ZERO });
+            cache.add_step(position, Step { output: "{}".into(), time: Duration::ZERO }, false);
         }
         for _ in 0..=RUNS_UNUSED_MAX {
             assert!(cache.step_to(used).is_some());

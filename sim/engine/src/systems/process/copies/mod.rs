@@ -32,6 +32,7 @@ pub(super) struct CachedRun {
     hosts: SortedMap<NodeId, CachedHost>,
     /// The seed of a shared start for which other runs wait.
     awaited_start: Option<u64>,
+    has_shared_start: bool,
     has_ended_start: bool,
     /// Whether a process has failed to repeat its steps. Nothing in such a run counts.
     pub(super) has_diverged: bool,
@@ -52,9 +53,14 @@ impl CachedRun {
             cache: Arc::clone(cache),
             hosts: SortedMap::new(),
             awaited_start: shared_start.filter(|seed| cache.claim_start(*seed)),
+            has_shared_start: shared_start.is_some(),
             has_ended_start: false,
             has_diverged: false,
         })
+    }
+
+    pub(super) fn is_in_shared_start(&self) -> bool {
+        self.has_shared_start && !self.has_ended_start
     }
 
     pub(super) fn start_host(&mut self, host: NodeId, seed: u32) {
@@ -113,12 +119,16 @@ impl CachedRun {
     }
 
     pub(super) fn end_step(&mut self, host: NodeId, input: &str, output: &str) {
+        let is_shared = self.is_in_shared_start();
         let host = self.hosts.get_mut(&host).expect("it has a process");
         host.position = host.position.after(input);
         // The real machine may be the cause of these.
         if !output.contains("\"unsupported\":") && !output.contains("\"internal_error\":") {
-            self.cache
-                .add_step(host.position, Step { output: output.to_owned(), time: host.step_began.elapsed() });
+            self.cache.add_step(
+                host.position,
+                Step { output: output.to_owned(), time: host.step_began.elapsed() },
+                is_shared,
+            );
         }
     }
 

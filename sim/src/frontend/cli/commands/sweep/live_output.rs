@@ -1,12 +1,14 @@
 //! What a sweep prints to stderr as its runs end, in any order: the progress, and the first failure of each cause.
 
+use crate::base::safe_text::path_argument;
 use crate::base::sorted_map::SortedMap;
 use crate::engine::report::headline;
 use crate::frontend::cli::arguments::SweepArguments;
 use crate::frontend::cli::formats::human_output::counted;
 use crate::frontend::cli::formats::progress::Progress;
 use crate::frontend::cli::terminal::output::{BAD, note};
-use crate::search::sweep::{Failure, Outcome, Summary, UndecidedRun};
+use crate::output::explanation::{Explanation, LEAD};
+use crate::search::sweep::{ExaminedRun, Failure, Outcome, Summary, UndecidedRun};
 
 pub(super) struct LiveOutput {
     progress: Progress,
@@ -14,6 +16,8 @@ pub(super) struct LiveOutput {
     announced: SortedMap<String, Failure>,
     /// Whether the report at the end says what has happened, so that a failure only needs to be named.
     is_explained_later: bool,
+    /// Whether its lines are shown before the report.
+    is_watched: bool,
     has_announced_wait: bool,
 }
 
@@ -30,6 +34,7 @@ impl LiveOutput {
             },
             announced: SortedMap::new(),
             is_explained_later,
+            is_watched: !arguments.test_defaults,
             has_announced_wait: false,
         }
     }
@@ -48,6 +53,20 @@ impl LiveOutput {
             });
             failure.clone()
         });
+    }
+
+    /// Says what has happened in a recorded failure, and where it is saved. The report may be many minutes away.
+    pub(super) fn announce_saved(&self, run: &ExaminedRun<'_>) {
+        let (true, Some(explained), Some(folder)) = (self.is_watched, run.explained(), run.folder()) else {
+            return;
+        };
+        let (name, seed) = (run.source.argument(), run.seed);
+        self.progress.print(&format!("{name} seed {seed} is saved in {}", path_argument(folder)));
+        let notes = explained.notes.iter().filter(|note| note.starts_with(LEAD)).cloned().collect();
+        Explanation { notes, ..Explanation::default() }
+            .text_lines()
+            .iter()
+            .for_each(|line| self.progress.print(line));
     }
 
     /// A run has failed that may be left out, so it is not named. The sweep fails either way, and an earlier run may take long.

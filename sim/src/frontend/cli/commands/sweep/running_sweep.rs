@@ -5,7 +5,7 @@ use super::live_output::LiveOutput;
 use crate::base::interruption::end_started_runs;
 use crate::engine::run::ProcessUse;
 use crate::frontend::cli::arguments::SweepArguments;
-use crate::frontend::cli::formats::failure::{save, save_first};
+use crate::frontend::cli::formats::failure::{has_slow_runs, save, save_first};
 use crate::frontend::cli::formats::kept_tests::note_sweep;
 use crate::frontend::cli::formats::marks_output::warn_of_unused;
 use crate::frontend::cli::terminal::interrupt;
@@ -34,7 +34,7 @@ pub(super) fn run_batches<'a>(
     simulator: &'a Simulator,
     arguments: &'a SweepArguments,
     batches: &'a [Batch],
-    mut further: FurtherProcesses,
+    further: &mut FurtherProcesses,
     output: &mut Output,
 ) -> Result<(Summary, FailuresByCause<'a>), Error> {
     let (total, started) = (runs(batches), Instant::now());
@@ -54,14 +54,18 @@ pub(super) fn run_batches<'a>(
     let sweep = RunningSweep { simulator, arguments, batches, turns: RunsInTurns::new(batches), live };
     let (mut failures, mut written) = (FailuresByCause::default(), Ok(()));
     // A signal may end the further process too.
-    let mut check = |summary: &Summary, failures: &FailuresByCause<'_>, has_ended| {
-        let is_interrupted = || limits.interrupt.load(Ordering::Relaxed);
-        let checked = further.check_if_due(summary, !failures.is_empty() || is_interrupted(), has_ended);
-        if is_interrupted() { Ok(()) } else { checked }
-    };
+    let check =
+        |further: &mut FurtherProcesses, summary: &Summary, failures: &FailuresByCause<'_>, has_ended| {
+            let is_interrupted = || limits.interrupt.load(Ordering::Relaxed);
+            let checked =
+                further.check_if_due(simulator, summary, !failures.is_empty() || is_interrupted(), has_ended);
+            if is_interrupted() { Ok(()) } else { checked }
+        };
     limits.sweep(&sweep, total, threads(arguments.jobs), &mut |run| {
-        written = (sweep.count(run, &mut summary, &mut failures, output).map_err(Error::from))
-            .and_then(|()| check(&summary, &failures, false));
+        let can_use_copies = further.note_run(&batches[run.position].source, run.seed, &run.outcome);
+        let recording = if can_use_copies { ProcessUse::Any } else { ProcessUse::NewToRecord };
+        written = (sweep.count(run, recording, &mut summary, &mut failures, output).map_err(Error::from))
+            .and_then(|()| check(further, &summary, &failures, false));
         if written.is_ok() && !summary.stop_if_undecided() {
             ControlFlow::Continue(())
         } else {
@@ -73,7 +77,7 @@ pub(super) fn run_batches<'a>(
             "--for was exceeded: a sweep waits for a run that has begun, and repeats a failure to explain it",
         );
     }
-    written.and_then(|()| check(&summary, &failures, true))?;
+    written.and_then(|()| check(further, &summary, &failures, true))?;
     failures.finish(&mut summary, |run| record_smallest(run, arguments));
     summary.hash_in_order();
     summary.interrupted = limits.interrupt.load(Ordering::Relaxed) && summary.tally.runs < total;
@@ -144,10 +148,11 @@ impl NumberedRuns for RunningSweep<'_> {
 }
 
 impl<'a> RunningSweep<'a> {
-    /// Counts a run. A failure is recorded and saved.
+    /// Counts a run. A failure is recorded and saved, and `recording` says how if its cause is new.
     fn count(
         &self,
         EndedRun { position, seed, outcome, coverage, .. }: EndedRun,
+        recording: ProcessUse,
         summary: &mut Summary,
         failures: &mut FailuresByCause<'a>,
         output: &mut Output,
@@ -158,7 +163,7 @@ impl<'a> RunningSweep<'a> {
         if let (Some(failure), Outcome::Finished(report)) = (run.failure(), &run.outcome) {
             self.live().announce(failure, &run.outcome);
             let process_use = if failures.has_new_cause(&run) {
-                ProcessUse::NewToRecord
+                recording
             } else {
                 ProcessUse::KeptOutputs { seed, fingerprint: report.fingerprint }
             };
@@ -175,6 +180,11 @@ impl<'a> RunningSweep<'a> {
         save(&mut run, &self.arguments.outcome.out);
         self.arguments.outcome.format.reporter().swept_run(output, &run)?;
         summary.count_run(position, seed, &run.outcome);
+        let goes_on = summary.tally.failed() < self.arguments.max_failures.get()
+            && summary.tally.runs < summary.planned;
+        if goes_on && failures.has_new_cause(&run) && has_slow_runs(self.simulator) {
+            self.live().announce_saved(&run);
+        }
         if let Some((all, own)) = summary.coverage.as_mut().zip(coverage) {
             all.add(own);
         }
@@ -207,7 +217,9 @@ fn record_smallest<'a>(run: &ExaminedRun<'a>, arguments: &SweepArguments) -> Opt
 fn repeated<'a>(run: &ExaminedRun<'a>, process_use: ProcessUse) -> ExaminedRun<'a> {
     let mut again = ExaminedRun::unrecorded(run.simulator, (run.source, run.seed), run.outcome.clone());
     again.record(process_use, WHOLE_HISTORY);
-    again.add_controls();
+    if !again.awaits_slow_controls() {
+        again.add_controls();
+    }
     again
 }
 

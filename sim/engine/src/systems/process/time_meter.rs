@@ -1,0 +1,64 @@
+//! Divides the real time of a server's run among the purposes of its steps. It reads the clock once per step.
+#![allow(clippy::disallowed_types, clippy::disallowed_methods, reason = "no run sees these times")]
+
+use crate::base::sorted_map::SortedMap;
+use crate::interface::host::{Call, HostId};
+use seaworthy_core::types::{self, NodeId};
+use std::time::{Duration, Instant};
+
+/// A node that serves nobody counts as started after so many virtual nanoseconds.
+const START_MAX: u64 = 3_000_000_000;
+
+/// The times of the steps, each with the simulator's work before it.
+#[derive(Clone, Copy, Default)]
+pub struct StepTimes {
+    pub nodes: Duration,
+    /// The first start of each node.
+    pub starts: Duration,
+    pub restarts: Duration,
+    /// With the operator.
+    pub clients: Duration,
+    pub probes: Duration,
+}
+
+pub struct TimeMeter {
+    pub times: StepTimes,
+    last_step: Instant,
+    /// The last one of each host.
+    starts: SortedMap<NodeId, Start>,
+}
+
+struct Start {
+    is_first: bool,
+    /// The time at which it ends at the latest; `None` once it has ended.
+    until: Option<u64>,
+}
+
+impl TimeMeter {
+    pub fn begin() -> Self {
+        Self { times: StepTimes::default(), last_step: Instant::now(), starts: SortedMap::new() }
+    }
+
+    pub(super) fn on_start(&mut self, host: NodeId, now: types::Instant) {
+        let is_first = !self.starts.contains_key(&host);
+        self.starts.insert(host, Start { is_first, until: Some(now.0.saturating_add(START_MAX)) });
+    }
+
+    /// A start ends when its node first sends something on a connection that it has accepted.
+    pub(super) fn on_step(&mut self, host: NodeId, now: types::Instant, calls: &[Call], has_probed: bool) {
+        let start = self.starts.get_mut(&host).expect("the first input of a host is `start`");
+        start.until.take_if(|until| *until < now.0);
+        let part = match start.until {
+            _ if HostId::from(host).node().is_none() => &mut self.times.clients,
+            _ if has_probed => &mut self.times.probes,
+            None => &mut self.times.nodes,
+            Some(_) if start.is_first => &mut self.times.starts,
+            Some(_) => &mut self.times.restarts,
+        };
+        let before = std::mem::replace(&mut self.last_step, Instant::now());
+        *part += self.last_step - before;
+        start.until.take_if(|_| {
+            calls.iter().any(|call| matches!(call, Call::Send { stream, .. } if stream % 2 == 0))
+        });
+    }
+}

@@ -1,0 +1,80 @@
+//! Where the CPU time of a sweep went, and what to change if one part has taken most of it.
+#![allow(clippy::float_arithmetic, reason = "no run sees these times")]
+
+use super::rows::wrapped_row;
+use crate::frontend::cli::terminal::output::{FAINT, Output, note};
+use crate::simulator::cpu_part::{CpuPart, CpuSeconds};
+use std::io;
+
+pub(crate) fn print(output: &mut Output, seconds: &CpuSeconds) -> io::Result<()> {
+    rows(seconds).iter().try_for_each(|(title, parts)| wrapped_row(output, FAINT, title, parts.iter()))
+}
+
+/// The same on stderr, beside a format for programs.
+pub(crate) fn print_as_note(seconds: &CpuSeconds) {
+    rows(seconds).iter().for_each(|(title, parts)| note(format_args!("{title} {}", parts.join(" "))));
+}
+
+/// Each as its title, and the parts between which a line may break.
+fn rows(seconds: &CpuSeconds) -> Vec<(String, Vec<String>)> {
+    let total: f64 = seconds.values().sum();
+    let share = |(part, own): (&CpuPart, &f64)| format!("{} {:.0}%,", words(*part).0, 100.0 * own / total);
+    let mut shares = Vec::from_iter(seconds.iter().filter(|(_, own)| 0.0 < **own).map(share));
+    let Some(last) = shares.last_mut() else { return Vec::new() };
+    last.pop();
+    let advice = seconds.iter().find(|(_, own)| total < 2.0 * **own).map(|(largest, _)| {
+        let (name, advice) = words(*largest);
+        (format!("  {name} take most:"), advice.split(' ').map(str::to_owned).collect())
+    });
+    [(format!("CPU time {total:.1}s:"), shares)].into_iter().chain(advice).collect()
+}
+
+/// The name of a part, and how to make it smaller.
+fn words(part: CpuPart) -> (&'static str, &'static str) {
+    match part {
+        CpuPart::Nodes => (
+            "nodes",
+            "that is the server's own work. Shorten its timeouts along with `timeouts`, and switch off its metrics, debug logs \
+             and busy waiting.",
+        ),
+        CpuPart::Starts => (
+            "starts",
+            "a longer sweep shares each start among more runs. Give your own scenarios a `shared_start`, and let `install` \
+             copy prepared files.",
+        ),
+        CpuPart::Restarts => (
+            "restarts",
+            "move work from `start` to `install`, make the server's caches and preallocated files smaller, and give a JVM an \
+             archive of classes.",
+        ),
+        CpuPart::Clients => (
+            "clients",
+            "replace commands in `operations` with requests (docs/requests.md), or with a `client` that starts quickly and keeps \
+             its connections.",
+        ),
+        CpuPart::Probes => (
+            "probes",
+            "write `leads` as a request (docs/requests.md), and use programs that start quickly in `value` and `properties`.",
+        ),
+        CpuPart::Reruns => (
+            "reruns",
+            "they explain failures, and check determinism. To search longer, rule out a known failure with `unsupported_faults` \
+             or --without, and leave out --verify-determinism.",
+        ),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::frontend::cli::terminal::output::tests::printed;
+
+    #[test]
+    fn only_a_part_with_more_than_half_gets_advice() {
+        let text = |clients| {
+            printed(|output| print(output, &[(CpuPart::Nodes, 1.0), (CpuPart::Clients, clients)].into()))
+        };
+        assert_eq!(text(1.0), "CPU time 2.0s: nodes 50%, clients 50%\n");
+        assert!(text(3.0).contains("clients 75%\n  clients take most: replace commands"));
+    }
+}

@@ -1,0 +1,22 @@
+//! The purposes for which a sweep of a system file uses CPU time.
+
+use std::collections::BTreeMap;
+
+/// Empty for any other system.
+pub(crate) type CpuSeconds = BTreeMap<CpuPart, f64>;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[cfg_attr(not(feature = "process"), allow(dead_code))]
+pub(crate) enum CpuPart {
+    /// Nodes that have started.
+    Nodes,
+    /// The first start of each node in a run, with its `install`.
+    Starts,
+    Restarts,
+    /// With the operator.
+    Clients,
+    /// `leads`, `value` and `properties`.
+    Probes,
+    /// All runs that do not search: recordings, controls and checks of determinism.
+    Reruns,
+}

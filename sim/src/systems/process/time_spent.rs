@@ -1,0 +1,39 @@
+//! The time that the runs of a system file have taken, by its purpose.
+
+use crate::simulator::cpu_part::{CpuPart, CpuSeconds};
+use seaworthy_engine::systems::process::time_meter::StepTimes;
+use seaworthy_engine::systems::process::usage::cpu_time_with_children;
+use std::sync::{Mutex, MutexGuard};
+
+/// Real seconds.
+#[derive(Default)]
+pub(super) struct TimeSpent(Mutex<CpuSeconds>);
+
+#[allow(clippy::float_arithmetic, reason = "no run sees these times")]
+impl TimeSpent {
+    pub(super) fn add(
+        &self,
+        StepTimes { nodes, starts, restarts, clients, probes }: StepTimes,
+        is_rerun: bool,
+    ) {
+        use CpuPart::{Clients, Nodes, Probes, Reruns, Restarts, Starts};
+        let mut all = self.seconds();
+        for (part, time) in
+            [(Nodes, nodes), (Starts, starts), (Restarts, restarts), (Clients, clients), (Probes, probes)]
+        {
+            *all.entry(if is_rerun { Reruns } else { part }).or_default() += time.as_secs_f64();
+        }
+    }
+
+    /// The CPU time of all processes so far, divided like the real time. Only one process of a run works at a time.
+    #[cfg_attr(not(feature = "system-cli"), allow(dead_code))]
+    pub(super) fn cpu_seconds(&self) -> CpuSeconds {
+        let real = self.seconds().clone();
+        let factor = cpu_time_with_children().as_secs_f64() / real.values().sum::<f64>().max(1e-9);
+        real.into_iter().map(|(part, seconds)| (part, seconds * factor)).collect()
+    }
+
+    fn seconds(&self) -> MutexGuard<'_, CpuSeconds> {
+        self.0.lock().expect("nothing panics while it holds the lock")
+    }
+}
