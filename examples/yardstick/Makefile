@@ -1,0 +1,13 @@
+# Static programs start faster, and their runs depend on no library of the machine.
+CFLAGS = -O2 -g -static
+REQUIRED = -std=c11 -D_GNU_SOURCE -Wall -Wextra -Werror -Iruntime
+
+all: bin/raft bin/paxos bin/client
+
+bin/raft: $(wildcard raft/*.[ch] runtime/*.[ch])
+bin/paxos: $(wildcard paxos/*.[ch] runtime/*.[ch])
+bin/client: client.c
+
+bin/raft bin/paxos bin/client: Makefile
+	mkdir -p bin
+	$(CC) $(REQUIRED) $(CFLAGS) -o $@ $(filter %.c,$^)
