@@ -4,7 +4,7 @@
 
 # The Debian package of each program.
 declare -A package_of=(
-    [git]=git [jq]=jq [python3]=python3 [c++]=g++ [strings]=binutils [valgrind]=valgrind
+    [git]=git [jq]=jq [python3]=python3 [c++]=g++ [make]=make [strings]=binutils [valgrind]=valgrind
     # For the tests of the command line.
     [redis-server]=redis-server [script]=bsdutils [kill]=procps [gdb]=gdb
     # For the disks and networks of real servers.
