@@ -133,16 +133,7 @@ fn run_one(
     }
     save(&mut run, &arguments.outcome.out);
     summary.count(position, seed, &run.outcome);
-    // Only text for people can be continued.
-    if !format.reporter().explains_causes() {
-        complete(&mut run, &arguments.outcome.out);
-    }
-    format.reporter().single_run(output, &run, SingleRun { is_traced, wall })?;
-    output.flush()?;
-    let added = complete(&mut run, &arguments.outcome.out);
-    if !is_quiet() {
-        print(output, added)?;
-    }
+    report_with_controls(&mut run, arguments, SingleRun { is_traced, wall }, output)?;
     if let (Outcome::Finished(report), Some(recording)) =
         (&run.outcome, whole.as_ref().or(run.recording.as_ref()))
     {
@@ -158,6 +149,26 @@ fn run_one(
         note_single_run(source, report);
     }
     summary.failures.extend(run.failure().map(|found| found.failure.clone()));
+    Ok(())
+}
+
+/// Only text for people can be continued, so any other format waits for the controls.
+fn report_with_controls(
+    run: &mut ExaminedRun<'_>,
+    arguments: &RunArguments,
+    how: SingleRun,
+    output: &mut Output,
+) -> Result<(), Error> {
+    let reporter = arguments.outcome.format.reporter();
+    if !reporter.explains_causes() {
+        complete(run, &arguments.outcome.out);
+    }
+    reporter.single_run(output, run, how)?;
+    output.flush()?;
+    let added = complete(run, &arguments.outcome.out);
+    if !is_quiet() {
+        print(output, added)?;
+    }
     Ok(())
 }
 
