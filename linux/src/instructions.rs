@@ -19,18 +19,21 @@ const NOT_MAPPED: i32 = 1;
 #[derive(Debug)]
 pub(crate) struct Processor {
     pub(crate) model: Model,
-    /// Otherwise that instruction is replaced.
-    pub(crate) traps_cpuid: bool,
+    /// `None` while the host has run no program.
+    traps_cpuid: Option<bool>,
     pub(crate) replaced_sites: Sites,
 }
 
 impl Processor {
     pub(crate) fn new(cores: u32) -> Self {
-        Self {
-            model: Model::new(cores),
-            traps_cpuid: confinement::trap_cpuid(),
-            replaced_sites: Sites::new(),
-        }
+        Self { model: Model::new(cores), traps_cpuid: None, replaced_sites: Sites::new() }
+    }
+
+    /// Must come before the first program. A host without any saves what the trap adds to each switch between real processes.
+    ///
+    /// Returns whether `cpuid` traps. Otherwise it must be replaced.
+    pub(crate) fn trap_cpuid(&mut self) -> bool {
+        *self.traps_cpuid.get_or_insert_with(confinement::trap_cpuid)
     }
 }
 

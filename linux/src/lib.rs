@@ -28,6 +28,7 @@ cfg_if::cfg_if! {
         mod random;
         mod instructions;
         mod replaced_instructions;
+        mod search_cache;
         mod cpuid_sites;
         mod processor_model;
         mod sanitizers;

@@ -5,12 +5,12 @@
 //! occurrence is checked by decoding its function.
 
 use crate::code::Code;
-use crate::cpuid_sites;
 use crate::kernel::Kernel;
 use crate::memory::{Address, MappedFile, Mapping, PAGE};
 use crate::outcome::Result;
 use crate::real::cpu::{ARITHMETIC_FLAGS, Registers};
 use crate::real::pages::FileView;
+use crate::{cpuid_sites, search_cache};
 use iced_x86::{Decoder, DecoderOptions, Mnemonic};
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -23,7 +23,7 @@ const LEAST_OPERAND: u8 = 0xf0;
 const INVALID: u8 = 0xb9;
 
 /// A byte of a file that is replaced in memory.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, serde::Serialize, serde::Deserialize)]
 pub(crate) struct Site {
     offset: u64,
     old: u8,
@@ -41,8 +41,14 @@ impl Kernel {
         self.memory.map(start, mapping)?;
         let Some(file) = code else { return Ok(()) };
         let part = offset..offset + (end - start);
+        let traps_cpuid = self.processor.trap_cpuid();
+        let question = [part.start, part.end, traps_cpuid.into()];
         let known = self.processor.replaced_sites.entry((file.inode, part.start, part.end));
-        let sites = known.or_insert_with(|| find_sites(&file, part, self.processor.traps_cpuid)).clone();
+        let sites = known
+            .or_insert_with(|| {
+                search_cache::remembered(&file, &question, || find_sites(&file, part, traps_cpuid))
+            })
+            .clone();
         for in_page in sites.chunk_by(|one, next| one.offset / PAGE == next.offset / PAGE) {
             let page = (start + in_page[0].offset - offset) / PAGE * PAGE;
             self.memory.protect(page..page + PAGE, libc::PROT_READ | libc::PROT_WRITE)?;

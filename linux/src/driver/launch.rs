@@ -3,6 +3,7 @@
 use crate::machine::Machine;
 use crate::process::attributes::Limit;
 use crate::protocol::Start;
+use crate::search_cache;
 use seaworthy_protocol::commands::{COMMANDS_VARIABLE, Commands, HELLO_VARIABLE, TRACE_VARIABLE};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -52,7 +53,8 @@ fn host_command(arguments: &[OsString]) -> String {
     let arguments = String::from_iter(
         arguments.iter().map(|argument| format!(" {}", quoted(&argument.to_string_lossy()))),
     );
-    format!("{variables}exec /proc/{}/exe{arguments}", std::process::id())
+    let cache = format!("{}={}", search_cache::VARIABLE, search_cache::create().unwrap_or_default());
+    format!("{variables}{cache} exec /proc/{}/exe{arguments}", std::process::id())
 }
 
 fn quoted(text: &str) -> String {

@@ -61,6 +61,7 @@ impl Process {
 impl Kernel {
     /// Starts a job: a process with a session of its own. `job_exits` shows when that process has ended.
     pub(crate) fn spawn(&mut self, command: Command) -> Result<Pid> {
+        self.processor.trap_cpuid();
         let pid = self.new_id();
         io::spawn(self, pid, &command.directory, command.stdio)?;
         let mut program =
