@@ -7,6 +7,7 @@
 use super::loader::{Facts, Program};
 use super::{Pid, attributes::Limit};
 use crate::kernel::Kernel;
+use crate::machine::OPERATOR;
 use crate::memory::{Address, Snapshot, SpaceId};
 use crate::outcome::Result;
 use crate::real::cpu::Context;
@@ -60,7 +61,7 @@ const PLAIN_CALLS: &[Sysno] = {
 
 #[derive(Default)]
 pub(crate) struct LinkedPrograms {
-    /// The inodes of executables. Most programs of a node start only once, and need no snapshot.
+    /// The inodes of executables. Except on a client, most start only once, and need no snapshot.
     started: BTreeSet<u64>,
     snapshots: BTreeMap<Key, Rc<Linked>>,
 }
@@ -117,8 +118,9 @@ impl Key {
 impl Kernel {
     /// Gives a program its key, and chooses the space in which it will be loaded.
     pub(super) fn space_for(&mut self, program: &mut Program, limits: &[Limit; 16]) -> SpaceId {
-        let is_first = self.linked.started.insert(program.executable.file.inode);
-        program.key = Key::of(program, limits).filter(|_| !is_first);
+        let will_repeat =
+            OPERATOR < self.machine.host || !self.linked.started.insert(program.executable.file.inode);
+        program.key = Key::of(program, limits).filter(|_| will_repeat);
         self.memory.new_space(self.snapshot_of(program).and_then(|linked| linked.memory.family()))
     }
 
