@@ -60,15 +60,7 @@ impl<R: Replica> World<'_, R> {
         }
         // A step that has panicked was not observed.
         self.observe_marks_and_firings();
-        let stop = until_panic(|| match stop {
-            Stop::Ended => self.end().err().unwrap_or_else(|| self.observers.judge.regular_end()),
-            Stop::Violation(violation) => self.observers.judge.cause_of(*violation),
-            // After Ctrl-C, the reads that would decide a doubt are missing.
-            Stop::Cutoff(_) if !self.is_interrupted && !self.declaration.workloads().is_empty() => {
-                self.observers.judge.doubt().unwrap_or(stop)
-            }
-            other => other,
-        });
+        let stop = self.final_stop(stop);
         self.describe_end();
         let last_requests = self.last_requests();
         let attendance = last_requests.attendance.clone();
@@ -137,6 +129,19 @@ impl<R: Replica> World<'_, R> {
         };
         let recording = self.into_recording(missing_declaration);
         (report, recording)
+    }
+
+    /// Makes the checks that belong to the end of a run.
+    fn final_stop(&mut self, stop: Stop) -> Stop {
+        until_panic(|| match stop {
+            Stop::Ended => self.end().err().unwrap_or_else(|| self.observers.judge.regular_end()),
+            Stop::Violation(violation) => self.observers.judge.cause_of(*violation),
+            // After Ctrl-C, the reads that would decide a doubt are missing.
+            Stop::Cutoff(_) if !self.is_interrupted && !self.declaration.workloads().is_empty() => {
+                self.observers.judge.doubt().unwrap_or(stop)
+            }
+            other => other,
+        })
     }
 
     fn into_recording(mut self, missing_declaration: Option<&'static str>) -> Recording {
