@@ -56,7 +56,7 @@ pub(crate) fn compare(
     report: &RunReport,
     trace: &[TraceLine],
 ) -> Result<Comparison, ArtifactError> {
-    let outcome = match outcome(&artifact.result.run, report) {
+    let outcome = match outcome(&artifact.result.run, report, artifact.misses_the_same_as(report)) {
         ReplayOutcome::Fixed if artifact.is_of_another_version() => ReplayOutcome::NotRepeated,
         ReplayOutcome::SameFailure if artifact.has_other_end_than(report) => ReplayOutcome::OtherFailure,
         outcome => outcome,
@@ -70,6 +70,15 @@ pub(crate) fn compare(
 }
 
 impl Artifact {
+    /// Whether both runs miss the same expectation, whatever they have found instead, or neither misses one.
+    pub(crate) fn misses_the_same_as(&self, report: &RunReport) -> bool {
+        // Releases differ in whether they write a term of 0.
+        let lasting = |text: Option<&str>| text.map(|text| text.replace("@0", ""));
+        lasting(self.evidence.expected.as_deref()) == lasting(report.stated_or_old_evidence().expected.as_deref())
+            // A release up to 0.1.4 has saved only a text, in which a user's value can hide the end of what was expected.
+            || self.result.run.missed == report.missed
+    }
+
     /// Whether a panic or an exit in `report` is unrelated to the saved one. An edit moves lines and changes numbers, so the same place
     /// is enough, and so are the same words with the same exit code.
     pub(crate) fn has_other_end_than(&self, report: &RunReport) -> bool {
@@ -95,16 +104,15 @@ fn lasting_words(message: &str) -> impl Iterator<Item = &str> {
     message.split_whitespace().filter(|word| !word.contains(['#', '/']))
 }
 
-fn outcome(saved: &RunRecord, report: &RunReport) -> ReplayOutcome {
+fn outcome(saved: &RunRecord, report: &RunReport, misses_the_same: bool) -> ReplayOutcome {
     let now = RunRecord::new(report, None);
     let property = |run: &RunRecord| run.violation.as_ref().map(|violation| violation.property);
     // Another version may have other words for the same failure.
     let place = |run: &RunRecord| run.violation.as_ref().map(|violation| violation.step);
-    let missed = |run: &RunRecord| run.missed.as_ref().map(|text| text.replace("@0", ""));
     if now.verdict == saved.verdict
         && now.fingerprint == saved.fingerprint
         && (property(&now), place(&now)) == (property(saved), place(saved))
-        && missed(&now) == missed(saved)
+        && misses_the_same
     {
         return ReplayOutcome::Same;
     }
@@ -117,11 +125,7 @@ fn outcome(saved: &RunRecord, report: &RunReport) -> ReplayOutcome {
         }
         Verdict::Ok => ReplayOutcome::Fixed,
         Verdict::Cutoff => ReplayOutcome::Undecided,
-        verdict
-            if verdict == saved.verdict
-                && property(&now) == property(saved)
-                && missed(&now) == missed(saved) =>
-        {
+        verdict if verdict == saved.verdict && property(&now) == property(saved) && misses_the_same => {
             ReplayOutcome::SameFailure
         }
         Verdict::Violation | Verdict::Expectation => ReplayOutcome::OtherFailure,
@@ -167,6 +171,7 @@ mod tests {
 
     #[test]
     fn runs_are_compared_by_verdict_reason_and_fingerprint() {
+        let outcome = |saved: &RunRecord, report: &RunReport| outcome(saved, report, true);
         let failing = sample(7, Verdict::Violation);
         let saved = RunRecord::new(&failing, None);
         assert_eq!(outcome(&saved, &failing), ReplayOutcome::Same);

@@ -37,6 +37,18 @@ fn a_failing_run_exits_with_1_and_is_saved_and_can_be_replayed() {
 }
 
 #[test]
+fn a_missed_expectation_is_known_by_what_it_asks_for() {
+    let directory = TestDirectory::new();
+    directory.run("run failing.json");
+    directory.edit_artifact("result.json", r#""missed": "expected"#, r#""missed": "wanted"#);
+    directory.replay().expect(1, "same missed expectation, same fingerprint");
+    directory.edit_artifact("scenario.json", r#""400ms""#, r#""1ms""#);
+    directory.replay().expect(1, "same missed expectation, but in a different run");
+    directory.edit_artifact("scenario.json", r#"least": 1000000"#, r#"least": 999"#);
+    directory.replay().expect(1, "different failure");
+}
+
+#[test]
 fn a_replay_reports_that_a_failure_is_fixed() {
     let directory = TestDirectory::new();
     directory.run("run failing.json");

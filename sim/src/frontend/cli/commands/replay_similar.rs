@@ -39,7 +39,8 @@ impl Likeness {
     pub(super) fn of(artifact: &Artifact, report: &RunReport) -> Self {
         let (saved, rule) = (&artifact.result.run, artifact.evidence.rule);
         let property = saved.violation.as_ref().map(|found| found.property);
-        if (saved.verdict, property, &saved.missed) != (report.verdict, report.violated(), &report.missed)
+        if (saved.verdict, property) != (report.verdict, report.violated())
+            || !artifact.misses_the_same_as(report)
             || artifact.has_other_end_than(report)
         {
             Self::Nothing
