@@ -122,7 +122,7 @@ func withDefaultSweep(arguments []string) []string {
 		return arguments
 	}
 	sweep := []string{"sweep"}
-	if !has("--for", "--seeds", "--swarm-seeds") {
+	if !has("--for", "--runs", "--seeds", "--swarm-seeds") {
 		sweep = append(sweep, "--for", "1min")
 	}
 	if !has("--max-failures") {

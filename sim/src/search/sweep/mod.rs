@@ -35,6 +35,8 @@ mod causes;
 #[cfg(feature = "system-cli")]
 mod failures_by_cause;
 mod plan;
+#[cfg(feature = "system-cli")]
+mod planned_runs;
 mod shard_result;
 mod merge_shards;
 
@@ -61,6 +63,8 @@ pub(crate) use mix::Mix;
 pub use parallel::run_parallel_ordered;
 pub(crate) use parallel::spawn_for_runs;
 pub use plan::{Plan, PlannedBatch};
+#[cfg(feature = "system-cli")]
+pub(crate) use planned_runs::PlannedRuns;
 pub use scenario_names::built_in_names;
 pub(crate) use scenario_source::{INJECT, Source};
 pub use scenario_source::{MESSAGE_ORDERS, SWARM};

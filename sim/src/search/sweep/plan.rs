@@ -33,8 +33,11 @@ pub struct PlannedBatch {
     pub file: Option<String>,
     /// A hash of the scenario; `None` for random ones.
     content: Option<Fingerprint>,
-    listed_seeds: Vec<u64>,
-    seeds: Range<u64>,
+    pub(super) listed_seeds: Vec<u64>,
+    pub(super) seeds: Range<u64>,
+    /// If the shards take turns across the batches, the turn of the first of `seeds`. Otherwise each seed is its own turn.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) first_turn: Option<u64>,
 }
 
 impl Plan {
@@ -52,6 +55,9 @@ impl Plan {
             }
             Some((ours, theirs)) if ours.seeds != theirs.seeds => {
                 format!("its seeds are {:?}, not {:?}", theirs.seeds, ours.seeds)
+            }
+            Some((ours, theirs)) if ours.first_turn != theirs.first_turn => {
+                "it differs in --runs or --crash-points".into()
             }
             Some((ours, _)) => format!("its {} has another content", ours.argument),
             None if self.batches.len() != other.batches.len() => "it has another number of scenarios".into(),
@@ -77,10 +83,12 @@ impl PlannedBatch {
                 .filter(|seed| !seeds.contains(seed))
                 .collect(),
             seeds: seeds.clone(),
+            first_turn: None,
         }
     }
 
     pub(super) fn seeds_of(&self, shard: Shard) -> Seeds {
+        let shard = self.first_turn.map_or(shard, |turn| shard.by_seed(turn, self.seeds.start));
         Seeds::of_shard(&self.seeds, shard).after(&self.listed_seeds, Some(shard))
     }
 

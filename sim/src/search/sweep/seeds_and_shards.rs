@@ -16,6 +16,14 @@ pub struct Shard {
     pub(super) of: NonZeroU64,
 }
 
+impl Shard {
+    /// The shard whose seeds this one runs, if `seed` has this turn and each further seed has the next.
+    pub(super) fn by_seed(self, turn: u64, seed: u64) -> Self {
+        let [own, turn, seed, of] = [self.number.get() - 1, turn, seed, self.of.get()].map(i128::from);
+        Self { number: NonZeroU64::MIN.saturating_add((own + seed - turn).rem_euclid(of) as u64), ..self }
+    }
+}
+
 /// Why a text is not a shard.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ShardError {

@@ -111,9 +111,28 @@ fn in_turns(sources: &[(usize, Range<u64>)]) -> Vec<usize> {
 }
 
 impl FiniteTurns {
+    /// How many of the first `runs` runs each source has. `lengths` are those that [`Turns::within`] has got.
+    #[cfg(feature = "system-cli")]
+    pub(super) fn counts(&self, runs: u64, lengths: &[u64]) -> Vec<u64> {
+        let stage = self.stage_of(runs);
+        let (offset, length) = (runs - stage.first_index, stage.round.len() as u64);
+        let Some(rounds) = offset.checked_div(length) else { return lengths.to_vec() };
+        let done =
+            |(share, most): (&u64, &u64)| (stage.first_round + rounds).saturating_mul(*share).min(*most);
+        let mut counts = Vec::from_iter(self.turns.shares.iter().zip(lengths).map(done));
+        for (source, _) in &stage.round[..(offset % length) as usize] {
+            counts[*source] += 1;
+        }
+        counts
+    }
+
+    fn stage_of(&self, index: u64) -> &Stage {
+        &self.stages[self.stages.partition_point(|stage| stage.first_index <= index) - 1]
+    }
+
     /// As [`Turns::locate`]. `index` must be below the number of all runs.
     pub(super) fn locate(&self, index: u64) -> (usize, u64) {
-        let stage = &self.stages[self.stages.partition_point(|stage| stage.first_index <= index) - 1];
+        let stage = self.stage_of(index);
         let (offset, length) = (index - stage.first_index, stage.round.len() as u64);
         self.turns.in_round(stage.first_round + offset / length, stage.round[(offset % length) as usize])
     }

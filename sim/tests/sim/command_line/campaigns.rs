@@ -5,6 +5,7 @@
 use crate::program::{CommandResult, shell};
 use crate::test_directory::{TestDirectory, json};
 use serde_json::Value;
+use std::collections::BTreeSet;
 use std::fs;
 use std::io::{BufRead, BufReader};
 use std::process::Command;
@@ -93,6 +94,92 @@ fn merged_shards_equal_the_whole_sweep() {
     directory.run("merge results --format junit").expect(1, "failures=\"11\"");
     fs::remove_dir_all(directory.path("results/failures")).unwrap();
     directory.run("merge results").expect(1, "seaworthy replay bug.json --seed ");
+}
+
+#[test]
+fn a_number_of_runs_is_spread_and_a_larger_one_only_adds_runs() {
+    let directory = TestDirectory::new();
+    let kept = r#"{"name": "kept", "claim": "It holds.", "duration": "1s", "seeds": [900, 1]}"#;
+    fs::write(directory.path("kept.json"), kept).unwrap();
+    let runs = |options: &str| {
+        let result = directory.run(&format!("sweep {options} --format jsonl"));
+        let runs = result.stdout.lines().map(json).filter(|line| line["type"] == "run");
+        BTreeSet::from_iter(
+            runs.map(|run| format!("{}{}", &run["scenario"].as_str().unwrap()[..3], run["seed"])),
+        )
+    };
+    let all = "calm.json kept.json message-orders";
+    let mut fewer = BTreeSet::new();
+    for number in [1, 2, 3, 4, 9, 10, 11, 25] {
+        let more = runs(&format!("{all} --runs {number} --jobs {}", number % 3 + 1));
+        assert!(more.len() == number && more.is_superset(&fewer), "{number}: {more:?}");
+        fewer = more;
+    }
+    assert_eq!(Vec::from_iter(runs(&format!("{all} --runs 3"))), ["cal0", "kep900", "mes0"]);
+    assert_eq!(Vec::from_iter(runs("kept.json --runs 4")), ["kep0", "kep1", "kep2", "kep900"]);
+    assert_eq!(
+        runs(&format!("{all} --seeds 5..7 --runs {}", u64::MAX)),
+        runs(&format!("{all} --seeds 5..7"))
+    );
+    directory.run(&format!("sweep {all} --runs 1")).expect(0, "leaves out 2 of 3 scenarios");
+    directory.run("sweep calm.json --runs 500 --for 0s").expect(0, "499 runs not started");
+    directory.run("sweep --runs 0").expect(2, "--runs");
+}
+
+/// Checks that three shards have equal parts of a sweep, and that they merge to the whole. Returns its number of runs.
+fn runs_of_even_shards(directory: &TestDirectory, sweep: &str) -> u64 {
+    let whole = summary(&directory.run(sweep));
+    let runs = whole["runs"].as_u64().unwrap();
+    run_shards(directory, sweep, 3);
+    for number in 1..=3 {
+        let shard = json(&fs::read_to_string(directory.path(&format!("results/{number}.json"))).unwrap());
+        assert_eq!(shard["runs"], (runs + 3 - number) / 3, "shard {number}");
+    }
+    let merged = summary(&directory.run("merge results --format json"));
+    for key in ["runs", "planned", "fingerprint", "failures", "scenarios"] {
+        assert_eq!(merged.get(key).expect(key), &whole[key]);
+    }
+    runs
+}
+
+#[test]
+fn shards_divide_a_number_of_runs() {
+    let directory = TestDirectory::new();
+    for runs in [2, 13] {
+        let sweep =
+            format!("sweep calm.json failing.json message-orders --seeds 4..99 --runs {runs} --format json");
+        assert_eq!(runs_of_even_shards(&directory, &sweep), runs);
+    }
+}
+
+#[cfg(all(target_os = "linux", target_arch = "x86_64", feature = "process"))]
+#[test]
+fn shards_divide_crash_points() {
+    let directory = TestDirectory::new();
+    let system = "name = 'test'\nstart = 'for name in a b c; do echo 1 >/data/$name; done'";
+    fs::write(directory.path("seaworthy.toml"), system).unwrap();
+    let scenario = r#"{"name": "x", "claim": "It works.", "duration": "2s", "cluster": {"nodes": 1}}"#;
+    fs::write(directory.path("x.json"), scenario).unwrap();
+    assert!(3 < runs_of_even_shards(&directory, "sweep x.json --crash-points --format json"));
+}
+
+#[cfg(all(target_os = "linux", target_arch = "x86_64", feature = "process"))]
+#[test]
+fn a_long_sweep_of_a_server_names_the_budgets_before_its_first_run() {
+    let directory = TestDirectory::new();
+    fs::write(directory.path("seaworthy.toml"), "name = 'test'\nstart = 'sleep 0.1; exit 1'").unwrap();
+    let notes = |options: &str| {
+        directory.run(&format!("sweep --max-failures 1{options}")).expect(1, "fails: ").stderr
+    };
+    let plain = notes("");
+    let (before, _) = plain.split_once("fails: ").unwrap();
+    assert!(
+        before.contains("can take days for a server: limit it with --runs 100 or --for 10min"),
+        "{plain}"
+    );
+    for options in [" --runs 100000", " --for 1h", " --swarm-seeds 1"] {
+        assert!(!notes(options).contains("can take days"), "{options}");
+    }
 }
 
 #[test]

@@ -81,7 +81,7 @@ A scenario that expects an injected bug to be found is also run without the bug,
 as NAME#without-bugs: then nothing may be found. With --inject, each scenario is
 run as NAME#inject=BUG, which all commands accept.
 A failing run is saved below --out, with all that `seaworthy replay` needs.
-With --shard, each seed belongs to exactly one of the N parts. With auto/N, K
+With --shard, each run belongs to exactly one of the N parts. With auto/N, K
 is taken from a Slurm array, a Kubernetes Indexed Job or GNU parallel.
 
 Formats:
@@ -310,6 +310,9 @@ pub(crate) struct SweepArguments {
     /// Run seed after seed for this real time, such as 10min, or until --seeds ends
     #[arg(long = "for", value_name = "T")]
     pub(crate) time_limit: Option<Span>,
+    /// Make N runs, spread over all scenarios and generators, or fewer if --seeds ends
+    #[arg(long, value_name = "N", value_parser = positive::<NonZeroU64>)]
+    pub(crate) runs: Option<NonZeroU64>,
     /// Run part K of N, to split the sweep among N machines
     #[arg(long, value_name = "K/N", value_parser = shard, allow_hyphen_values = true)]
     pub(crate) shard: Option<Shard>,
@@ -342,6 +345,13 @@ pub(crate) struct SweepArguments {
     pub(crate) inject: InjectArguments,
     #[command(flatten)]
     pub(crate) outcome: OutcomeArguments,
+}
+
+impl SweepArguments {
+    /// Whether a time or a number of runs ends the sweep.
+    pub(crate) fn has_budget(&self) -> bool {
+        self.time_limit.is_some() || self.runs.is_some()
+    }
 }
 
 #[derive(Debug, Args)]

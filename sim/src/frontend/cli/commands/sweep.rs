@@ -2,6 +2,7 @@
 
 mod running_sweep;
 mod live_output;
+mod length_notice;
 mod further_processes;
 
 use super::sweep_pages;
@@ -10,12 +11,13 @@ use crate::engine::report::VERSION;
 use crate::frontend::cli::arguments::SweepArguments;
 use crate::frontend::cli::formats::cpu_time_output;
 use crate::frontend::cli::formats::failure::{complete, print};
+use crate::frontend::cli::formats::human_output::grouped;
 use crate::frontend::cli::formats::sweep_page::SweepPage;
 use crate::frontend::cli::terminal::output::{UNSURE, is_quiet, note, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output, print_skipped, print_warnings};
 use crate::output::viewer;
 use crate::search::sweep::{
-    Batch, ExaminedRun, Mix, Outcome, Plan, PlannedBatch, ScenarioFigures, Source, bundled_sources,
+    Batch, ExaminedRun, Mix, Outcome, Plan, PlannedRuns, ScenarioFigures, Source, bundled_sources,
     find_sources, runs,
 };
 use crate::simulator::Simulator;
@@ -37,7 +39,7 @@ const SEEDS: DefaultSeeds = DefaultSeeds { bundled: 20, named: 100, mix: 1000 };
 const SEEDS_OF_TEST: DefaultSeeds = DefaultSeeds { bundled: 1, named: 20, mix: 2 };
 /// Each is run before the sweep begins, to count its points.
 const CRASH_POINT_SEEDS_MAX: u64 = 100;
-/// Default seeds of everything with `--for`.
+/// Default seeds of everything with `--for` or `--runs`.
 const ALL_SEEDS: Range<u64> = 0..u64::MAX;
 
 /// Runs all seeds of all scenarios, and prints a table and a verdict.
@@ -49,8 +51,9 @@ pub(crate) fn sweep(
 ) -> Result<Exit, Error> {
     let reporter = arguments.outcome.format.reporter_of_sweep(arguments.all_rows);
     let requested = requested(simulator, arguments)?;
-    let batch = |(source, seeds): &(Source, _)| Batch::new(source.clone(), seeds, arguments.shard);
-    let batches: Vec<Batch> = requested.iter().map(batch).collect();
+    let is_endless = arguments.runs.is_none() && requested.iter().any(|(_, seeds)| *seeds == ALL_SEEDS);
+    let planned_runs = planned_runs(arguments, requested);
+    let batches = planned_runs.batches(arguments.shard);
     if runs(&batches) == 0 {
         let shard = arguments.shard.map_or_else(String::new, |shard| format!(" of shard {shard}"));
         stderr_line!("{UNSURE}nothing was run{UNSURE:#}: the range of seeds{shard} is empty");
@@ -60,7 +63,7 @@ pub(crate) fn sweep(
         }
     }
     let (mut summary, mut failures) = run_batches(simulator, arguments, &batches, &mut further, output)?;
-    if arguments.time_limit.is_some() && requested.iter().any(|(_, seeds)| *seeds == ALL_SEEDS) {
+    if arguments.time_limit.is_some() && is_endless {
         // No number of runs was requested, but the verdict must show scenarios that had no turn.
         let planned =
             |(figures, batch): (&ScenarioFigures, &Batch)| figures.tally.runs.max(1).min(batch.seeds.len());
@@ -99,7 +102,7 @@ pub(crate) fn sweep(
         .as_ref()
         .map(|path| sweep_pages::write(path, &page, &|cause| timeline(explaining[cause])));
     match arguments.shard {
-        Some(shard) => reporter.shard(output, plan(simulator, arguments, &requested), shard, summary)?,
+        Some(shard) => reporter.shard(output, plan(simulator, arguments, planned_runs), shard, summary)?,
         None => reporter.sweep(output, &summary)?,
     }
     output.flush()?;
@@ -133,7 +136,7 @@ fn requested(simulator: &Simulator, arguments: &SweepArguments) -> Result<Vec<(S
             .map(|argument| find(argument, simulator.system()).inspect(|_| print_skipped(argument)));
         (found.collect::<Result<Vec<_>, _>>()?.concat(), defaults.named)
     };
-    let default = |seeds| if arguments.time_limit.is_some() { ALL_SEEDS } else { 0..seeds };
+    let default = |seeds| if arguments.has_budget() { ALL_SEEDS } else { 0..seeds };
     let seeds = arguments.seeds.clone().unwrap_or(if arguments.crash_points { 0..1 } else { default(seeds) });
     let mut all: Vec<_> =
         sources.into_iter().inspect(print_warnings).map(|source| (source, seeds.clone())).collect();
@@ -170,13 +173,30 @@ fn with_crash_points(
     Ok(requested)
 }
 
-fn plan(simulator: &Simulator, arguments: &SweepArguments, requested: &[(Source, Range<u64>)]) -> Plan {
+fn planned_runs(arguments: &SweepArguments, requested: Vec<(Source, Range<u64>)>) -> PlannedRuns {
+    let (sources, mut planned) = (requested.len() as u64, PlannedRuns::new(requested));
+    if let Some(runs) = arguments.runs
+        && let left_out @ 1.. = planned.limit(runs.get())
+    {
+        note(format_args!(
+            "--runs {runs} leaves out {} of {} scenarios and generators",
+            grouped(left_out),
+            grouped(sources)
+        ));
+    }
+    if arguments.runs.is_some() || arguments.crash_points {
+        planned.balance_shards();
+    }
+    planned
+}
+
+fn plan(simulator: &Simulator, arguments: &SweepArguments, runs: PlannedRuns) -> Plan {
     Plan {
         version: VERSION.to_owned(),
         system: simulator.system().name_with_unchecked(),
         verify_determinism: arguments.outcome.verify_determinism,
         coverage: arguments.coverage,
         time_limit: arguments.time_limit,
-        batches: requested.iter().map(|(source, seeds)| PlannedBatch::of(source, seeds)).collect(),
+        batches: runs.into_plan(),
     }
 }

@@ -68,6 +68,11 @@ impl Progress {
         }
     }
 
+    /// The units that are done, and the time that they have taken.
+    pub(crate) fn pace(&self) -> (u64, Duration) {
+        (self.done, self.started.elapsed())
+    }
+
     /// The most units that a line has shown. The bar leaves no line.
     pub(crate) fn logged(&self) -> u64 {
         self.logged

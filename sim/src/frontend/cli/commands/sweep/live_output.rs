@@ -1,5 +1,6 @@
 //! What a sweep prints to stderr as its runs end, in any order: the progress, and the first failure of each cause.
 
+use super::length_notice;
 use crate::base::safe_text::path_argument;
 use crate::base::sorted_map::SortedMap;
 use crate::engine::report::headline;
@@ -7,6 +8,7 @@ use crate::frontend::cli::arguments::SweepArguments;
 use crate::frontend::cli::formats::human_output::counted;
 use crate::frontend::cli::formats::progress::Progress;
 use crate::frontend::cli::terminal::output::{BAD, note};
+use crate::frontend::cli::threads;
 use crate::output::explanation::{Explanation, LEAD};
 use crate::search::sweep::{ExaminedRun, Failure, Outcome, Summary, UndecidedRun};
 
@@ -19,11 +21,20 @@ pub(super) struct LiveOutput {
     /// Whether its lines are shown before the report.
     is_watched: bool,
     has_announced_wait: bool,
+    /// The number of all runs; `None` with a time limit, and once a line has said how long they take.
+    runs_to_estimate: Option<u64>,
+    jobs: u64,
 }
 
 impl LiveOutput {
-    pub(super) fn new(arguments: &SweepArguments, total: u64) -> Self {
-        let progress = Progress::new(arguments.time_limit.is_none().then_some(total), "runs");
+    pub(super) fn new(arguments: &SweepArguments, total: u64, is_server: bool) -> Self {
+        if let Some(line) =
+            length_notice::before_first_run(total).filter(|_| is_server && !arguments.has_budget())
+        {
+            note(line);
+        }
+        let total = arguments.time_limit.is_none().then_some(total);
+        let progress = Progress::new(total, "runs");
         let is_explained_later = arguments.outcome.format.reporter().explains_causes();
         Self {
             // A test shows all output at the end, where progress would only stand before the report.
@@ -36,12 +47,22 @@ impl LiveOutput {
             is_explained_later,
             is_watched: !arguments.test_defaults,
             has_announced_wait: false,
+            runs_to_estimate: total,
+            jobs: threads(arguments.jobs).get() as u64,
         }
     }
 
     /// Counts one more run. `failed` is the number of failures so far.
     pub(super) fn advance(&mut self, failed: u64) {
         self.progress.advance(failed);
+        let (done, elapsed) = self.progress.pace();
+        // Until each job has ended a run, most of the work is in runs that are not counted.
+        if let Some(total) = self.runs_to_estimate.filter(|_| self.jobs <= done)
+            && let Some(line) = length_notice::by_pace(done, total, elapsed)
+        {
+            self.progress.print(&line);
+            self.runs_to_estimate = None;
+        }
     }
 
     /// Prints one line about a failure that the limit of failures cannot leave out, if its cause is new.

@@ -50,7 +50,7 @@ pub(super) fn run_batches<'a>(
     summary.coverage = arguments.coverage.then(Coverage::default);
     summary.declare(simulator.system());
     summary.skipped_scenarios = skipped_scenarios(simulator.system(), &arguments.scenarios, batches);
-    let live = Mutex::new(LiveOutput::new(arguments, total));
+    let live = Mutex::new(LiveOutput::new(arguments, total, simulator.system().declaration.server.is_some()));
     let sweep = RunningSweep { simulator, arguments, batches, turns: RunsInTurns::new(batches), live };
     let (mut failures, mut written) = (FailuresByCause::default(), Ok(()));
     // A signal may end the further process too.

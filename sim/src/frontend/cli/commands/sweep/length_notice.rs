@@ -1,0 +1,40 @@
+//! Says that a sweep would take days, and how to make it shorter.
+
+use crate::frontend::cli::formats::human_output::{counted, grouped};
+use crate::frontend::cli::formats::progress::LOG_INTERVAL;
+use std::time::Duration;
+
+const SECONDS_PER_DAY: u64 = 24 * 60 * 60;
+
+/// A run of a cluster often takes ten seconds, so that this many take a day.
+const MANY_RUNS_OF_SERVER: u64 = SECONDS_PER_DAY / 10;
+
+const ADVICE: &str = "limit it with --runs 100 or --for 10min";
+
+/// For a server, whose first run alone may take minutes.
+pub(super) fn before_first_run(total: u64) -> Option<String> {
+    (MANY_RUNS_OF_SERVER <= total).then(|| {
+        format!("this sweep has {} runs, which can take days for a server: {ADVICE}", grouped(total))
+    })
+}
+
+/// By the pace of the runs that are done. That of the first seconds says little.
+pub(super) fn by_pace(done: u64, total: u64, elapsed: Duration) -> Option<String> {
+    let days =
+        elapsed.as_secs_f64() / done as f64 * total.saturating_sub(done) as f64 / SECONDS_PER_DAY as f64;
+    (LOG_INTERVAL <= elapsed && 1.0 <= days).then(|| {
+        format!("at this pace, the sweep takes about {}: {ADVICE}", counted(days.round() as u64, "day"))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_pace_is_reported_once_it_is_known_and_leaves_a_day() {
+        let notice = |done, seconds| by_pace(done, 100_000, Duration::from_secs(seconds));
+        assert!(notice(2, 60).unwrap().contains("about 35 days: "));
+        assert_eq!([notice(1, 2), notice(100, 60), notice(99_999, 900_000)], [None, None, None]);
+    }
+}
