@@ -123,8 +123,10 @@ impl Attempt {
             Outcome::Answer(answer) => self.answer(kernel, answer, None),
             Outcome::Mistake(mistake) => self.blame(kernel, &mistake),
             Outcome::Refused(ref cause) | Outcome::Unknown(ref cause) => {
-                kernel.output.print(format!("{} has failed: {cause}\n", self.name()).as_bytes());
-                self.end_without_answer(kernel, matches!(outcome, Outcome::Refused(_)));
+                let is_refused = matches!(outcome, Outcome::Refused(_));
+                let how = if is_refused { "is refused" } else { "has failed" };
+                kernel.output.print(format!("{} {how}: {cause}\n", self.name()).as_bytes());
+                self.end_without_answer(kernel, is_refused);
             }
         }
     }

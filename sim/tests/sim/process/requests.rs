@@ -36,3 +36,10 @@ fn a_mistake_in_a_request_is_named_at_its_line() {
 fn an_assertion_may_have_the_name_of_a_key_that_takes_no_text() {
     system("start = 'true'\nforbidden_lines.connection = 'lost'").run("list properties").expect(0, "");
 }
+
+#[test]
+fn the_check_suspects_a_read_that_never_finds_a_value() {
+    let keys = "cluster_sizes = [1]\nworkloads = ['register']\nstart = 'sleep 1000'\noperations = { read = 'true', write = 'true' }";
+    let printed = system(keys).run("process check").text();
+    assert!(printed.contains("No read has found any value"), "{printed}");
+}

@@ -132,21 +132,34 @@ impl FirstRun<'_> {
             ));
         }
         match (violation, run.report.cutoff) {
-            (Some(found), _) => {
-                let is_phantom = run.report.evidence().anomaly == Some(Rule::RegisterPhantom);
-                let hint =
-                    "\n  A read must give the value alone, as it was written, and nothing if there is none.";
-                CheckResult::Failed(format!(
-                    "a run without faults violates {}: {}{}{}",
-                    found.property,
-                    found.detail,
-                    run.last_answers(),
-                    if is_phantom { hint } else { "" }
-                ))
-            }
+            (Some(found), _) => CheckResult::Failed(format!(
+                "a run without faults violates {}: {}{}{}",
+                found.property,
+                found.detail,
+                run.last_answers(),
+                self.hint_on_reads()
+            )),
             (None, Some(cutoff)) => CheckResult::Failed(format!("the run is undecided: {}", cutoff.words())),
             (None, None) if system.description.declaration.has_clients => CheckResult::Passed,
             (None, None) => CheckResult::Skipped("the file has none".into()),
+        }
+    }
+
+    /// For a violation that a wrong `read` in the file would explain.
+    fn hint_on_reads(&self) -> &'static str {
+        let mut reads = self.run.answers().filter(|(command, _)| command["type"] == "read").peekable();
+        match self.run.report.evidence().anomaly {
+            Some(Rule::RegisterPhantom) => {
+                "\n  A read must give the value alone, as it was written, and nothing if there is none. In a request, `answer` \
+                 takes the value out of JSON."
+            }
+            Some(_)
+                if reads.peek().is_some() && reads.all(|(_, answer)| answer.is_null() || answer == "") =>
+            {
+                "\n  No read has found any value, so `read` may look in another place than `write`. In a request, a wrong path \
+                 (404) and a wrong `answer` both count as no value."
+            }
+            _ => "",
         }
     }
 
