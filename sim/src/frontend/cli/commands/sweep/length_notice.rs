@@ -19,6 +19,7 @@ pub(super) fn before_first_run(total: u64) -> Option<String> {
 }
 
 /// By the pace of the runs that are done. That of the first seconds says little.
+#[allow(clippy::float_arithmetic, reason = "no run sees this time")]
 pub(super) fn by_pace(done: u64, total: u64, elapsed: Duration) -> Option<String> {
     let days =
         elapsed.as_secs_f64() / done as f64 * total.saturating_sub(done) as f64 / SECONDS_PER_DAY as f64;
