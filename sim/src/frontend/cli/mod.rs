@@ -63,7 +63,6 @@ pub(crate) enum Error {
     #[error(transparent)]
     SystemFile(#[from] FileError),
     /// That process is not deterministic, so that no failure could be repeated.
-    #[cfg(feature = "process")]
     #[error("the system is not deterministic: {0}")]
     NotDeterministic(String),
     /// That process has ended, hung or broken the protocol outside of a run.
@@ -245,7 +244,6 @@ fn report_error(error: &Error) -> Exit {
         Error::Input(_) | Error::Source(_) | Error::Artifact(_) => Exit::BadInput,
         #[cfg(feature = "process")]
         Error::Process(_) | Error::SystemFile(_) => Exit::BadInput,
-        #[cfg(feature = "process")]
         Error::NotDeterministic(_) => Exit::NotDeterministic,
         #[cfg(feature = "process")]
         Error::ProcessFailed(_) => Exit::Failed,
