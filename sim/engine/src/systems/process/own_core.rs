@@ -18,7 +18,7 @@ mod system {
     impl OwnCore {
         /// Prefers the core that Linux has chosen for the thread. `None` if other jobs have all.
         pub(crate) fn claim() -> Option<Self> {
-            // Linux wakes a thread on an idle core. Without that, jobs in two containers could share one core for ever.
+            // Linux wakes a thread on an idle core. Without that, jobs in two containers could keep sharing one core.
             #[allow(clippy::disallowed_methods, reason = "no run sees this time")]
             std::thread::sleep(std::time::Duration::from_micros(100));
             let before = sched_getaffinity(None).ok()?;
