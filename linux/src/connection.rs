@@ -97,7 +97,7 @@ impl Kernel {
         self.stalls.begin_step(self.step_began, &input);
         self.step_began = input.now * 1_000;
         self.clock.advance_to(self.step_began);
-        self.holds_timers = false;
+        (self.holds_timers, self.has_made_awaited_call) = (false, false);
         if input.kind == InputKind::Request {
             self.hooks.on_request(self, self.connection.parse());
         }

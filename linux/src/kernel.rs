@@ -27,6 +27,7 @@ use crate::shown_folder::append_with_real_paths;
 use crate::spin::SpinSearch;
 use crate::stalls::Stalls;
 use crate::trace::Trace;
+use seaworthy_protocol::host::machine::AwaitedCall;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The virtual nanoseconds that a trap takes, so that a loop which polls ends.
@@ -62,6 +63,12 @@ pub(crate) struct Kernel {
     pub(crate) processor: Processor,
     pub(crate) spin_search: SpinSearch,
     pub(crate) stalls: Stalls,
+    /// The job of the command `start`. The other commands only prepare the node, or look at it.
+    pub(crate) server_job: Pid,
+    /// Its number counts down.
+    pub(crate) awaited_call: Option<AwaitedCall>,
+    /// Whether that has ended this step.
+    pub(crate) has_made_awaited_call: bool,
     pub(crate) io: Io,
     pub(crate) hooks: &'static dyn Hooks,
     pub(crate) output: Output,
@@ -107,6 +114,9 @@ impl Kernel {
             futexes: Futexes::default(),
             spin_search: SpinSearch::default(),
             stalls: Stalls::new(start, allows_stalls),
+            server_job: 0,
+            awaited_call: start.host.machine.as_ref().and_then(|machine| machine.awaited_call),
+            has_made_awaited_call: false,
             io: Io::default(),
             hooks,
             output: Output::new(&start.host),
@@ -163,6 +173,7 @@ impl Kernel {
             || LARGEST_STEP < self.output.size()
             || self.output.has_ended()
             || self.stalls.asks_again()
+            || self.has_made_awaited_call
     }
 
     /// Ends the step if no thread can run in it.
@@ -262,7 +273,7 @@ impl Kernel {
         let (tid, registers) = (self.tid(), self.thread().context.registers);
         let call = calls::SystemCall::of(&registers);
         let description = self.describe_call(&call);
-        self.io.has_used_changeable_path = false;
+        (self.io.has_used_changeable_path, self.io.has_used_disk) = (false, false);
         let result = match call.perform(self) {
             Ok(value) => Some(value),
             Err(Stop::Error(error)) => Some(calls::encode(error)),
@@ -290,6 +301,7 @@ impl Kernel {
             Some(value) => thread.context.registers.rax = value,
             None => thread.context.registers.rip -= calls::INSTRUCTION_LENGTH,
         }
+        self.count_for_awaited_call();
         self.check_linker_call(call.number);
         if result.is_none_or(|value| value == calls::encode(Errno::INTR)) {
             // At once, or another thread could take the signal that has interrupted the call.

@@ -15,6 +15,7 @@ cfg_if::cfg_if! {
         mod copies;
         mod kernel;
         mod calls;
+        mod awaited_call;
         mod outcome;
         mod scheduler;
         mod process;

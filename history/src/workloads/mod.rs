@@ -88,6 +88,11 @@ impl Checker {
         self
     }
 
+    /// From here on, it finds no anomaly of this rule, also not among the earlier operations.
+    pub fn switch_off(&mut self, rule: Rule) {
+        self.record.switch_off(rule);
+    }
+
     /// A process calls an operation. Returns its number, which counts from 0.
     pub fn call(&mut self, process: u64, command: Command) -> usize {
         let operation = self.record.add_call(process, command);

@@ -142,6 +142,12 @@ impl Record {
         !self.has_anomaly() && !self.is_off(rule)
     }
 
+    pub(super) fn switch_off(&mut self, rule: Rule) {
+        if !self.is_off(rule) {
+            self.off.push(rule);
+        }
+    }
+
     pub(super) fn is_off(&self, rule: Rule) -> bool {
         self.off.contains(&rule)
     }

@@ -160,7 +160,7 @@ fn report_failures(kernel: &mut Kernel) {
 
 fn run_server(kernel: &mut Kernel, shell: &Shell, script: &str) -> Job {
     let job = run(kernel, shell, script);
-    kernel.stalls.job = job.pid;
+    kernel.server_job = job.pid;
     job
 }
 

@@ -56,7 +56,9 @@ pub(super) fn table_of(kernel: &mut Kernel, pid: Pid) -> &mut Table {
 
 /// Also a description with `O_PATH`, which only stands for the place of a file.
 pub(super) fn any_description(kernel: &mut Kernel, fd: i32) -> Result<Rc<Description>> {
-    Ok(Rc::clone(&table(kernel).get(fd).ok_or(Errno::BADF)?.description))
+    let description = Rc::clone(&table(kernel).get(fd).ok_or(Errno::BADF)?.description);
+    kernel.io.has_used_disk |= description.inode.on_disk().is_some();
+    Ok(description)
 }
 
 pub(super) fn description(kernel: &mut Kernel, fd: i32) -> Result<Rc<Description>> {

@@ -67,6 +67,8 @@ pub(crate) struct Io {
     real_files: RealFiles,
     /// Whether the current call has used a path that may lead to another file next time.
     pub(crate) has_used_changeable_path: bool,
+    /// Whether it has used a path or a descriptor of the disk.
+    pub(crate) has_used_disk: bool,
     wanted_in_tmp: Wanted,
     mappings: Mappings,
     syncs: Syncs,

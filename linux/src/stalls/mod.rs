@@ -12,7 +12,6 @@ use crate::kernel::Kernel;
 use crate::machine::OPERATOR;
 use crate::memory::{Address, CodePage};
 use crate::outcome::Wait;
-use crate::process::Pid;
 use crate::protocol::{Input, Start};
 use crate::real::cpu::{Fault, Trap};
 use firing::Firing;
@@ -32,8 +31,6 @@ const MOST_READS: u32 = 16;
 #[derive(Default)]
 pub(crate) struct Stalls {
     pub(crate) seed: u64,
-    /// The job of the command `start`. The other commands only prepare the node, or look at it.
-    pub(crate) job: Pid,
     /// The longest election timeout, in nanoseconds.
     timeout: u64,
     is_on: bool,
@@ -141,7 +138,7 @@ impl Kernel {
     fn can_stall(&self) -> bool {
         let process = self.process();
         let mut mappings = self.memory.mappings().map(|(_, mapping)| mapping);
-        process.job == self.stalls.job
+        process.job == self.server_job
             && (1 < process.threads.len()
                 || mappings.any(|mapping| mapping.is_shared && mapping.protection & libc::PROT_WRITE != 0))
     }

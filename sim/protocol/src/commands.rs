@@ -20,6 +20,9 @@ pub const TRACE_VARIABLE: &str = "SEAWORTHY_TRACE_CALLS";
 /// The fault point at which a host stalls threads. `unsupported_faults` can name it.
 pub const STALL: &str = "stall";
 
+/// The fault point that holds up a thread only until the other threads have done some work.
+pub const SHORT_STALL: &str = "short_stall";
+
 /// What the simulator demands of the name of an assertion or a mark.
 pub const NAME_RULE: &str = "a name is one line of 1 to 100 bytes";
 

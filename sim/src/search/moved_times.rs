@@ -51,7 +51,9 @@ pub(crate) fn with_varied_times(scenario: &Scenario, seed: u64) -> Scenario {
         varied.duration = varied.duration.max(scenario.duration);
     }
     for event in &mut varied.timeline {
-        if let Action::FileFault { nth, .. } = &mut event.action
+        if let Action::FileFault { nth, .. }
+        | Action::TearWrite { nth, .. }
+        | Action::InterruptStart { nth, .. } = &mut event.action
             && draw.one_in(2)
         {
             *nth = nth.saturating_add(draw.between(0, 6) as u32).saturating_sub(3).max(1);

@@ -101,6 +101,7 @@ fn step(
     let entries = &directory.directory()?.entries;
     kernel.io.has_used_changeable_path |= directory.volume.is_writable()
         || directory.volume.kind == VolumeKind::Proc && matches!(name, b"fd" | b"cwd");
+    kernel.io.has_used_disk |= directory.volume.kind == VolumeKind::Disk;
     directory.check_access(libc::X_OK)?;
     require(name.len() <= NAME_MAX, Errno::NAMETOOLONG)?;
     let mut inode = match name {

@@ -173,6 +173,14 @@ impl Declaration {
             // These are the same loss of power or of the process, at a chosen moment.
             FaultKind::CrashAt | FaultKind::CrashMidStep => self.supports(FaultKind::Crash),
             FaultKind::KillAt => self.supports(FaultKind::Kill),
+            FaultKind::TearWrite => self.supports(FaultKind::CrashAt) && self.supports(FaultKind::TornWrite),
+            FaultKind::InterruptStart => self.has_machine(),
+            FaultKind::HangSync => self.supports(FaultKind::SlowDisk),
+            FaultKind::ResetConnection => self.supports(FaultKind::ResetConnections),
+            // A large write arrives late, and in parts.
+            FaultKind::LimitBandwidth => {
+                self.supports(FaultKind::Latency) && self.supports(FaultKind::SplitRead)
+            }
             // Every server has files.
             FaultKind::FailSync | FaultKind::FillDisk | FaultKind::CorruptDisk => true,
             FaultKind::Wipe => server.survives_lost_disk || server.changes_members,
@@ -206,6 +214,11 @@ impl Declaration {
     /// Whether it is a server whose hosts have a machine, as those of a system file do.
     pub fn has_machine(&self) -> bool {
         self.server.as_ref().is_some_and(|server| MACHINE_REVISION <= server.revision)
+    }
+
+    /// Whether it is a server that claims to notice damage to its files.
+    pub fn detects_damage(&self) -> bool {
+        self.server.as_ref().is_some_and(|server| server.detects_damage)
     }
 
     /// The operator commands of a server; none for another system.

@@ -124,6 +124,9 @@ excuses! {
     AwaitsOperator = "a node may await its operator",
         "A node has not answered at the end, and its disk has failed, been full or been damaged.",
         "Run scenarios without faults of the disk, too.";
+    Damage = "a damaged disk that the cluster cannot spare",
+        "The server declares `detects_damage`, so it may stop answering, and lack updates that the damage has destroyed.",
+        "Run scenarios without `corrupt_disk`, too.";
 }
 
 impl Excuse {

@@ -361,12 +361,30 @@ fault_kinds! {
     CoarseFileTimes = "coarse_file_times",
     /// A new file has got the inode number of a removed one.
     ReusedInodes = "reused_inodes",
+    /// A sync has hung for a given time.
+    HangSync = "hang_sync",
+    /// A power loss has waited for a write, and has torn it between two sectors.
+    TearWrite = "tear_write",
+    /// The bandwidth of the connections of a node was limited.
+    LimitBandwidth = "limit_bandwidth",
+    /// One connection between two nodes was reset.
+    ResetConnection = "reset_connection",
+    /// A fault has happened at a system call of a start.
+    InterruptStart = "interrupt_start",
 }
 
 impl FaultKind {
     /// Whether it needs a process with sockets of its own, which only a server has.
     pub const fn needs_server(self) -> bool {
         matches!(self, Self::Kill | Self::Stop | Self::ResetConnections | Self::CutClient | Self::Operate)
+            || matches!(
+                self,
+                Self::HangSync
+                    | Self::TearWrite
+                    | Self::LimitBandwidth
+                    | Self::ResetConnection
+                    | Self::InterruptStart
+            )
             || self.first_revision().is_some()
     }
 }

@@ -17,6 +17,7 @@ pub struct DeclaredServer {
     /// The names of the kinds of faults that it does not claim to survive.
     pub unsupported_faults: Vec<String>,
     pub disk_size: u64,
+    pub detects_damage: bool,
     pub posix_names: bool,
     pub is_supervised: bool,
     pub survives_lost_disk: bool,
@@ -45,6 +46,7 @@ impl Default for DeclaredServer {
             operator_commands: Vec::new(),
             unsupported_faults: Vec::new(),
             disk_size: 8 << 30,
+            detects_damage: false,
             posix_names: false,
             is_supervised: false,
             survives_lost_disk: false,

@@ -38,6 +38,12 @@ pub(crate) enum ServerEvent {
     MemberStep {
         after: u64,
     },
+    /// The time of an `interrupt_start` is over. `pause` is the number of its pause, if it is one.
+    InterruptionOver {
+        node: usize,
+        incarnation: u32,
+        pause: Option<u32>,
+    },
     /// The time for an orderly stop is over.
     StopDeadline {
         node: usize,

@@ -19,6 +19,19 @@ pub struct MachineStart {
     pub last_process_id: Option<i32>,
     /// The files of each file system in memory, as [`MachineChange::InMemory`] has left them.
     pub memory: BTreeMap<String, Vec<StoredFile>>,
+    /// The system call after which the step ends with [`MachineChange::MadeAwaitedCall`].
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub awaited_call: Option<AwaitedCall>,
+}
+
+/// A system call of a server, by its number from 1.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum AwaitedCall {
+    /// All calls count.
+    Any(u32),
+    /// Only those count that use a path or a descriptor of the disk.
+    OnDisk(u32),
 }
 
 /// What `stat` shows of a file besides its kind, permissions and size. The simulator only stores it.
@@ -56,6 +69,8 @@ pub enum MachineChange {
     SyncErrorReported,
     /// A call of this step has found less space on the disk than it needs, or none.
     MetFullDisk,
+    /// See [`MachineStart::awaited_call`].
+    MadeAwaitedCall,
 }
 
 /// The mark of a run in which a program has logged that a certificate is not valid at the date of its host.

@@ -24,6 +24,17 @@ pub(super) fn action_text(action: &Action) -> Option<String> {
         Action::FileFault { node, fault, nth, .. } => {
             format!("{} will get the fault {} at file operation {nth}", name(node), serialized_name(fault))
         }
+        Action::InterruptStart { node, fault, .. } => {
+            format!("{} will get the fault {} in its next start", name(node), serialized_name(fault))
+        }
+        Action::TearWrite { node, .. } => format!("{} will lose power in the middle of a write", name(node)),
+        Action::HangSync { node, duration } => {
+            format!("the next sync of {} will hang for {duration}", name(node))
+        }
+        Action::LimitBandwidth { node, bytes_per_second, duration } => {
+            format!("{} limited to {bytes_per_second} bytes per second for {duration}", name(node))
+        }
+        Action::ResetConnection { node, .. } => format!("one connection of {} reset", name(node)),
         Action::FailSync(node) => format!("{} will fail its next sync", name(node)),
         Action::SlowDisk { node, sync } => format!("{} syncs take {}", name(node), durations(sync)),
         Action::Loss(share) => format!("message loss {}", percent(*share)),

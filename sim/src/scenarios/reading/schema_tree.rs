@@ -251,7 +251,7 @@ fn noun(name: &str) -> String {
         "Predicate" => "a statement".into(),
         "Verdict" => "a verdict".into(),
         "Distribution" => "a distribution of durations".into(),
-        "Fault" | "FileFault" => "a fault".into(),
+        "Fault" | "FileFault" | "StartFault" => "a fault".into(),
         "CrashPoint" => "a crash point".into(),
         "MessageKind" => "a kind of message".into(),
         "Duration" => "a duration".into(),

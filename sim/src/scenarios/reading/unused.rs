@@ -121,6 +121,7 @@ fn why_no_change(action: &Action) -> &'static str {
         Action::Pause(_) | Action::PauseFor { .. } => "the node was down, or paused already",
         Action::Resume(_) => "the node was not paused; a role can stand for another node than at the `pause`",
         Action::ResetConnections(_) => "the node had no connection",
+        Action::ResetConnection { .. } => "the node had no connection with these peers",
         Action::FillDisk(_) => "the disk was full already",
         Action::FreeDisk(_) => "the disk was not full",
         Action::Wipe(_) => "the node was shut down, or the cluster could not spare it for a replacement",

@@ -30,10 +30,18 @@ impl Validator<'_> {
             Action::Isolate(target) => self.target(&path.key("isolate"), *target),
             Action::CrashMidStep(target) => self.target(&path.key("crash_mid_step"), *target),
             Action::Pause(target) => self.target(&path.key("pause"), *target),
-            Action::PauseFor { node, duration } => {
-                let path = path.key("pause_for");
-                self.target(&path.key("node"), *node);
-                self.positive(&path.key("for"), *duration);
+            Action::PauseFor { node, duration } => self.timed(&path.key("pause_for"), *node, *duration),
+            Action::TearWrite { node, nth, .. } => self.counted(&path.key("tear_write"), *node, *nth),
+            Action::HangSync { node, duration } => self.timed(&path.key("hang_sync"), *node, *duration),
+            Action::LimitBandwidth { node, bytes_per_second, duration } => {
+                self.limit_bandwidth(&path.key("limit_bandwidth"), *node, *bytes_per_second, *duration)
+            }
+            Action::ResetConnection { node, peers, nth } => {
+                self.reset_connection(&path.key("reset_connection"), *node, peers, *nth)
+            }
+            Action::InterruptStart { node, nth, duration, .. } => {
+                self.counted(&path.key("interrupt_start"), *node, *nth);
+                self.positive(&path.key("interrupt_start").key("for"), *duration);
             }
             Action::Resume(target) => self.target(&path.key("resume"), *target),
             Action::Campaign(target) => self.target(&path.key("campaign"), *target),
@@ -70,26 +78,14 @@ impl Validator<'_> {
                 self.files(path);
                 self.target(&path.key("kill_at").key("node"), *node);
             }
-            Action::FileFault { node, nth, .. } => {
-                let path = path.key("file_fault");
-                self.target(&path.key("node"), *node);
-                self.range(&path.key("nth"), (*nth).into(), 1, u32::MAX.into());
-            }
+            Action::FileFault { node, nth, .. } => self.counted(&path.key("file_fault"), *node, *nth),
             Action::FailSync(target) => self.disk_fault(path, "fail_sync", *target),
             Action::FillDisk(target) => self.disk_fault(path, "fill_disk", *target),
             Action::FreeDisk(target) => self.disk_fault(path, "free_disk", *target),
             Action::CorruptDisk(target) => self.disk_fault(path, "corrupt_disk", *target),
             Action::Latency(distribution) => self.distribution(&path.key("latency"), distribution),
             Action::Invoke { client, command, node, read, .. } => {
-                let path = path.key("invoke");
-                if *read == Some(ReadModeName::Lease) {
-                    self.leases(&path.key("read"));
-                }
-                self.client(&path.key("client"), *client);
-                if let Some(node) = node {
-                    self.target(&path.key("node"), *node);
-                }
-                self.command(&path.key("command"), command);
+                self.invoke(&path.key("invoke"), *client, command, *node, *read)
             }
             Action::Kill(targets) => self.targets(&path.key("kill"), targets),
             Action::Stop(target) => self.target(&path.key("stop"), *target),
@@ -99,6 +95,44 @@ impl Validator<'_> {
             Action::Upgrade(targets) => self.targets(&path.key("upgrade"), targets),
             Action::Downgrade(targets) => self.targets(&path.key("downgrade"), targets),
         }
+    }
+
+    fn invoke(
+        &mut self,
+        path: &Path<'_>,
+        client: u32,
+        command: &str,
+        node: Option<Target>,
+        read: Option<ReadModeName>,
+    ) {
+        if read == Some(ReadModeName::Lease) {
+            self.leases(&path.key("read"));
+        }
+        self.client(&path.key("client"), client);
+        if let Some(node) = node {
+            self.target(&path.key("node"), node);
+        }
+        self.command(&path.key("command"), command);
+    }
+
+    fn timed(&mut self, path: &Path<'_>, node: Target, duration: Span) {
+        self.target(&path.key("node"), node);
+        self.positive(&path.key("for"), duration);
+    }
+
+    fn counted(&mut self, path: &Path<'_>, node: Target, nth: u32) {
+        self.target(&path.key("node"), node);
+        self.range(&path.key("nth"), nth.into(), 1, u32::MAX.into());
+    }
+
+    fn limit_bandwidth(&mut self, path: &Path<'_>, node: Target, bytes_per_second: u64, duration: Span) {
+        self.timed(path, node, duration);
+        self.range(&path.key("bytes_per_second"), bytes_per_second, 1_000, 1_000_000_000);
+    }
+
+    fn reset_connection(&mut self, path: &Path<'_>, node: Target, peers: &[Target], nth: Option<u32>) {
+        self.counted(path, node, nth.unwrap_or(1));
+        self.targets(&path.key("peers"), peers);
     }
 
     fn clock_step(&mut self, path: &Path<'_>, node: Target, by: Span) {

@@ -180,7 +180,10 @@ impl Validator<'_> {
             }
             Need::Fault(kind)
                 if !self.system.declaration.has_machine()
-                    && HostFault::ALL.iter().any(|fault| fault.kind() == kind && fault.needs_machine()) =>
+                    && (kind == FaultKind::InterruptStart
+                        || HostFault::ALL
+                            .iter()
+                            .any(|fault| fault.kind() == kind && fault.needs_machine())) =>
             {
                 (format!("the fault `{}`, which is only for a system file", kind.name()), "remove this")
             }

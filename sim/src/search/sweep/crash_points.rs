@@ -41,7 +41,9 @@ impl Source {
         // The operations of the scenario may all come before the crash, or find the node down.
         scenario.read_back |= system.declaration.can_read_back(scenario.liveness.check);
         let action = Action::FileFault { node: Target::All, fault, nth, counts_all: true };
-        scenario.timeline.retain(|event| !matches!(event.action, Action::FileFault { .. }));
+        scenario
+            .timeline
+            .retain(|event| !matches!(event.action, Action::FileFault { .. } | Action::TearWrite { .. }));
         scenario.timeline.insert(0, TimelineEvent { at: Span::ZERO, action });
         // The places in its text no longer fit the timeline.
         *diagnostics = None;

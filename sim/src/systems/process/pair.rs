@@ -19,7 +19,7 @@ enum Rule {
     Either,
 }
 
-const RULES: [(&str, Rule); 31] = [
+const RULES: [(&str, Rule); 32] = [
     ("/guarantee", Rule::Equal("null")),
     ("/clients", Rule::Equal("true")),
     ("/activation", Rule::Equal("\"when_appended\"")),
@@ -39,6 +39,7 @@ const RULES: [(&str, Rule); 31] = [
     ("/answers_every_request", Rule::Both),
     ("/names_current_leader", Rule::Both),
     ("/recovers_answer_rate", Rule::Both),
+    ("/server/detects_damage", Rule::Both),
     ("/server/survives_lost_disk", Rule::Both),
     ("/server/members", Rule::Both),
     ("/server/after_faults", Rule::Both),

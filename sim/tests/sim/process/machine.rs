@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 
 const SOURCE: &str = include_str!("machine.c");
 
-fn script(text: &str) -> TestDirectory {
+pub(super) fn script(text: &str) -> TestDirectory {
     system(&format!("cluster_sizes = [1, 3]\nstart = '''\n{text}\n'''"))
 }
 
@@ -23,7 +23,7 @@ fn with_program(text: &str, flags: &str) -> TestDirectory {
 
 /// The lines after `= ` that the programs of a passing run have printed.
 #[track_caller]
-fn results(run: CommandResult) -> Vec<String> {
+pub(super) fn results(run: CommandResult) -> Vec<String> {
     run.expect(0, "").stdout.lines().filter_map(|line| Some(line.split_once(" = ")?.1.to_owned())).collect()
 }
 

@@ -25,6 +25,7 @@ mod system_files;
 mod requests;
 mod search_first;
 mod machine;
+mod aimed_faults;
 mod upgrades;
 
 use crate::amount::short_or_full;

@@ -4,6 +4,7 @@ use crate::base::history::{HistoryEvent, OperationId};
 use crate::base::property::{Property, Violation};
 use seaworthy_core::Application;
 use seaworthy_core::types::{Bytes, LogIndex};
+use seaworthy_history::workloads::Rule;
 use seaworthy_history::{Effect, Model};
 
 /// Checks the operations of one run.
@@ -29,6 +30,9 @@ pub trait ApplicationChecker<A: Application> {
 
     /// An operation without an answer can no longer take effect.
     fn on_expired(&mut self, _: OperationId) {}
+
+    /// A rule of a workload need not hold for the rest of the run.
+    fn waive(&mut self, _: Rule) {}
 
     /// The run is over, regularly or with a violation of this property. An error is the cause of that violation, and replaces it.
     fn on_end(&mut self, _: Option<Property>) -> Result<(), Violation> {

@@ -105,6 +105,10 @@ impl<A: Application> ApplicationChecker<A> for WorkloadChecker<A> {
         self.checker.expire(operation.0 as usize);
     }
 
+    fn waive(&mut self, rule: Rule) {
+        self.checker.switch_off(rule);
+    }
+
     fn may_have_swallowed(&self) -> bool {
         self.checker.may_have_swallowed()
     }

@@ -3,6 +3,7 @@
 use super::storage::DiskFailure;
 use crate::base::time::{Span, Time};
 use crate::interface::host::HostEvent;
+use crate::scenarios::model::StartFault;
 use std::ops::Range;
 
 /// What ends with the process of a node.
@@ -14,6 +15,10 @@ pub(crate) struct Process {
     /// Whether they have waited during a pause.
     pub(crate) has_backlog: bool,
     pub(crate) syncs: Vec<PendingSync>,
+    /// For how long, after the action `hang_sync`.
+    pub(crate) next_sync_hangs: Option<Span>,
+    /// No sync ends before this time.
+    pub(crate) syncs_hang_until: Time,
     /// A fault of its disk since its start.
     pub(crate) disk_fault: Option<DiskFailure>,
     /// Whether a call has met its full disk. A kernel without a machine does not say, so there it is assumed.
@@ -25,6 +30,17 @@ pub(crate) struct Process {
     pub(crate) is_stopping: bool,
     /// Whether a restart waits for its end.
     pub(crate) is_awaited: bool,
+    /// The fault that waits for one of its system calls.
+    pub(crate) interruption: Option<Interruption>,
+}
+
+/// The fields of the action `interrupt_start`.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Interruption {
+    pub(crate) fault: StartFault,
+    pub(crate) nth: u32,
+    pub(crate) counts_all: bool,
+    pub(crate) duration: Span,
 }
 
 /// When the faults of a disk have ended. The time stands still while the process is paused, because it cannot react then.

@@ -7,6 +7,7 @@ use crate::checking::ApplicationChecker;
 use seaworthy_core::Application;
 use seaworthy_core::state_machine::{Operation, Request};
 use seaworthy_core::types::{Bytes, LogIndex, SessionId};
+use seaworthy_history::workloads::Rule;
 use std::collections::BTreeMap;
 
 /// The operations of a run, and their checkers.
@@ -107,6 +108,10 @@ impl<A: Application> ClientOperations<A> {
     /// An operation without an answer can no longer take effect.
     pub(crate) fn on_expired(&mut self, operation: OperationId) {
         self.checkers.iter_mut().for_each(|checker| checker.on_expired(operation));
+    }
+
+    pub(super) fn waive(&mut self, rule: Rule) {
+        self.checkers.iter_mut().for_each(|checker| checker.waive(rule));
     }
 
     pub(super) fn was_fed(&self, property: Property) -> bool {

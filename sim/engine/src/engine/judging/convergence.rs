@@ -63,7 +63,9 @@ impl<R: Replica> Judge<R> {
         run: &Situation<'_, R>,
         event: &ClientEvent<R::Application>,
     ) -> Result<(), Violation> {
-        let Some(convergence) = self.convergence.as_mut().filter(|_| self.checkers.is_some()) else {
+        let Some(convergence) =
+            self.convergence.as_mut().filter(|_| self.checkers.is_some() && !self.has_lost_needed_data)
+        else {
             return Ok(());
         };
         convergence.history.on_client(event, &Nodes { hosts: run.hosts, states: &convergence.states })

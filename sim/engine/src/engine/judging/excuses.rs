@@ -50,6 +50,7 @@ impl<R: Replica> Judge<R> {
         let mut results =
             Vec::from_iter(abandoned.map(|property| (property.name(), Err(Excuse::BrokenRule))));
         // The first excuse of a name counts, and a rule may have the name of its property.
+        results.extend(self.excused_by_damage(run));
         results.extend(ending.rules());
         for row in TABLE.iter().filter(|row| run.declaration.has_all(row.needs)) {
             results.push((row.name, ending.built_in(row)));
@@ -123,6 +124,9 @@ impl<R: Replica> Ending<'_, R> {
     fn recovery(&self) -> Judged {
         match self.stop {
             _ if !self.run.scenario.liveness.check => Err(Excuse::Settings),
+            _ if self.judge.cannot_recover && self.judge.is_held_up_by_damage(self.run) => {
+                Err(Excuse::Damage)
+            }
             _ if self.judge.cannot_recover => Err(Excuse::NoQuorum),
             Stop::Ended | Stop::Missed(_) if self.run.is_healed => Ok(()),
             _ => Err(self.early_end()),

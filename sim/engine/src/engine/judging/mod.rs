@@ -13,6 +13,7 @@ mod faults_in_force;
 mod grading;
 mod stuck_nodes;
 mod exits;
+mod damage;
 mod expectations;
 mod time_limits;
 mod scenario_use;
@@ -77,6 +78,8 @@ pub(crate) struct Judge<R: Replica> {
     exits: Exits,
     /// Whether the cluster has stood still after the last fault, because faults have destroyed too many disks.
     cannot_recover: bool,
+    /// Whether a server that detects damage has had some that its other nodes cannot make up for.
+    has_lost_needed_data: bool,
     /// Whether the properties of the end were checked.
     has_checked_end: bool,
     pub(crate) text: TextForm<R::Application>,
@@ -115,6 +118,7 @@ impl<R: Replica> Judge<R> {
             was_asked: false,
             exits: Exits::default(),
             cannot_recover: false,
+            has_lost_needed_data: false,
             has_checked_end: false,
             text: specification.text.clone(),
             timeouts: vec![RepeatedTimeouts::default(); nodes],

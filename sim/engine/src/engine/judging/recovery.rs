@@ -68,7 +68,9 @@ impl<R: Replica> Judge<R> {
             true => declaration.design.quorums.is_reached(Quorum::Both, voters, is_left),
             false => run.hosts.iter().all(|host| is_left(host.id) || !voters.contains(host.id)),
         };
-        let suffices = are_enough_left && !self.checkers.as_ref().is_some_and(Checkers::has_lost_quorum);
+        let suffices = are_enough_left
+            && !self.is_held_up_by_damage(run)
+            && !self.checkers.as_ref().is_some_and(Checkers::has_lost_quorum);
         self.cannot_recover = !suffices && !run.scenario.expects_violation_of(Property::Liveness);
         self.cannot_recover
     }

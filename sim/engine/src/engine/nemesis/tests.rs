@@ -154,6 +154,11 @@ impl World {
                 panic!("a nemesis injects only faults that Raft tolerates")
             }
             Action::PauseFor { .. } => panic!("a nemesis ends its pauses itself"),
+            Action::HangSync { .. }
+            | Action::LimitBandwidth { .. }
+            | Action::ResetConnection { .. }
+            | Action::TearWrite { .. }
+            | Action::InterruptStart { .. } => panic!("only a timeline has this fault"),
             Action::FileFault { .. } => panic!("a nemesis aims at no file"),
             Action::Invoke { .. } => panic!("a nemesis sends no requests"),
             Action::WallClockForward { .. }

@@ -57,9 +57,12 @@ impl<R: Replica> World<'_, R> {
         Ok(self.clients.are_reading_back())
     }
 
-    /// None does if the operator has had a command for it.
+    /// None does if the operator has had a command for it, unless it may refuse its damaged disk.
     fn nodes_that_may_await_operator(&self) -> Nodes {
-        let hosts = self.hosts.iter().filter(|_| !self.declaration.operates_after_faults());
+        let hosts = self.hosts.iter().filter(|host| {
+            !self.declaration.operates_after_faults()
+                || self.declaration.detects_damage() && host.disk.faults.is_damaged
+        });
         hosts.filter(|host| host.has_had_disk_fault).map(|host| only(host.id)).sum()
     }
 
@@ -123,7 +126,8 @@ impl<R: Replica> World<'_, R> {
             self.queue.schedule_last(self.now + Span::seconds(1), Event::LivenessDeadline);
             return Ok(());
         };
-        if violation.property != Property::Liveness {
+        let may_follow_damage = violation.property != Property::NoPanic && judge.is_held_up_by_damage(&run);
+        if violation.property != Property::Liveness && !may_follow_damage {
             return Err(violation.into());
         }
         if judge.excuses_standstill(&run) {

@@ -154,9 +154,13 @@ impl<'a, R: Replica> World<'a, R> {
 
     /// Schedules the timeline, the expectations and the end of the run.
     fn schedule_scenario(&mut self) {
-        // A fault that waits for a file operation must not miss those of the first step.
+        // A fault that waits for a call must not miss those of the first step.
         let is_before_start = |event: &&TimelineEvent| {
-            event.at == Span::ZERO && matches!(event.action, Action::FileFault { .. })
+            event.at == Span::ZERO
+                && matches!(
+                    event.action,
+                    Action::FileFault { .. } | Action::TearWrite { .. } | Action::InterruptStart { .. }
+                )
         };
         let early = self.scenario.timeline.iter().take_while(is_before_start).count();
         (0..early).for_each(|position| self.queue.schedule(Time::ZERO, Event::TimelineEvent { position }));

@@ -1,6 +1,6 @@
 //! The table of actions. The rows before `added:` are also the variants of the [`frozen::Action`], which is released.
 
-use super::{CrashPoint, Distribution, FileFault, ReadModeName};
+use super::{CrashPoint, Distribution, FileFault, ReadModeName, StartFault};
 use crate::base::time::Span;
 use crate::scenarios::scalar::{Ppm, Target};
 use schemars::JsonSchema;
@@ -67,7 +67,7 @@ actions! {
         /// The groups.
         groups: Vec<Vec<Target>>,
     },
-    /// Cuts links in one direction.
+    /// Cuts links in one direction. The TCP connections of a server stall in both, because acknowledgements are lost too.
     Cut {
         /// The nodes whose messages are lost.
         from: Vec<Target>,
@@ -258,5 +258,64 @@ actions! {
         /// Counts every repetition of an operation too, and goes on counting after a restart.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         counts_all: bool,
+    },
+    /// The next sync of a running node hangs, and then succeeds. Syncs that begin meanwhile wait for it. Only for a server.
+    HangSync {
+        /// The node.
+        node: Target,
+        /// How long it hangs, at most until `slow_disk`, or the end of the process or of all faults.
+        #[serde(rename = "for")]
+        duration: Span,
+    },
+    /// Cuts the power of a node at a write, which its file keeps only up to a boundary between two sectors of 512 bytes. It waits like
+    /// a `file_fault`, and replaces one. Only for a server.
+    TearWrite {
+        /// The node.
+        node: Target,
+        /// The number of the write, from 1, among those that change bytes on both sides of a boundary. Only the first of each file counts.
+        #[schemars(range(min = 1))]
+        nth: u32,
+        /// Counts the later ones of a file too, and goes on counting after a restart.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        counts_all: bool,
+    },
+    /// Slows down the TCP connections between a node and other nodes, so that a fault can break a transfer off. Only for a server.
+    LimitBandwidth {
+        /// The node.
+        node: Target,
+        /// What each connection carries in each direction.
+        #[schemars(range(min = 1_000, max = 1_000_000_000))]
+        bytes_per_second: u64,
+        /// How long the limit lasts, at most until the next one of the node, or the end of all faults.
+        #[serde(rename = "for")]
+        duration: Span,
+    },
+    /// Resets one connection between a node and other nodes, and leaves the rest. Only for a server.
+    ResetConnection {
+        /// The node.
+        node: Target,
+        /// The nodes that its other end may have.
+        peers: Vec<Target>,
+        /// The number of the connection, from 1 for the oldest. After the newest, the count goes on with the oldest. By default it is the
+        /// connection with the most bytes on their way, and the seed chooses among equal ones.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[schemars(range(min = 1))]
+        nth: Option<u32>,
+    },
+    /// Lets a fault wait for a system call of the next start of a node. Only for a system file.
+    InterruptStart {
+        /// The node.
+        node: Target,
+        /// What happens after the call.
+        fault: StartFault,
+        /// The number of the call, from 1, among those of the command `start` that use a path or a descriptor in `/data`.
+        #[schemars(range(min = 1))]
+        nth: u32,
+        /// Counts all other system calls of that command too.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        counts_all: bool,
+        /// The time from the fault until the node is resumed, or started again.
+        #[serde(rename = "for")]
+        duration: Span,
     },
 }

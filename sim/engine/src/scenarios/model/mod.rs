@@ -15,6 +15,7 @@ mod disk_crash_point;
 mod environment;
 mod fault_points;
 mod file_fault;
+mod start_fault;
 mod operations;
 mod shared_start;
 
@@ -28,6 +29,7 @@ pub use file_fault::FileFault;
 pub use operations::Operations;
 pub use scenario::Scenario;
 pub use shared_start::SharedStart;
+pub use start_fault::StartFault;
 
 use super::scalar::Ppm;
 pub use crate::base::fault::Fault;

@@ -78,6 +78,11 @@ impl Action {
             Self::WallClockForward { .. } => FaultKind::WallClockForward,
             Self::WallClockBack { .. } => FaultKind::WallClockBack,
             Self::FileFault { fault, .. } => fault.kind(),
+            Self::HangSync { .. } => FaultKind::HangSync,
+            Self::TearWrite { .. } => FaultKind::TearWrite,
+            Self::LimitBandwidth { .. } => FaultKind::LimitBandwidth,
+            Self::ResetConnection { .. } => FaultKind::ResetConnection,
+            Self::InterruptStart { .. } => FaultKind::InterruptStart,
         }
     }
 }

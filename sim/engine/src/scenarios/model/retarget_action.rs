@@ -63,6 +63,10 @@ impl Action {
             | Self::CrashAt { node, .. }
             | Self::KillAt { node, .. }
             | Self::FileFault { node, .. }
+            | Self::TearWrite { node, .. }
+            | Self::HangSync { node, .. }
+            | Self::LimitBandwidth { node, .. }
+            | Self::InterruptStart { node, .. }
             | Self::FailSync(node)
             | Self::FillDisk(node)
             | Self::FreeDisk(node)
@@ -90,6 +94,7 @@ impl Action {
             | Self::Upgrade(nodes)
             | Self::Downgrade(nodes)
             | Self::CutClient { from: nodes, .. } => (vec![nodes], None),
+            Self::ResetConnection { node, peers, .. } => (vec![peers], Some(node)),
             Self::Cut { from, to } => (vec![from, to], None),
             Self::Sever { between, and } => (vec![between, and], None),
             Self::Partition { groups } => (groups.iter_mut().collect(), None),

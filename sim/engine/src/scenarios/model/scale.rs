@@ -47,6 +47,9 @@ impl Scenario {
                 Action::JumpClock { by: span, .. }
                 | Action::WallClockForward { by: span, .. }
                 | Action::WallClockBack { by: span, .. }
+                | Action::HangSync { duration: span, .. }
+                | Action::LimitBandwidth { duration: span, .. }
+                | Action::InterruptStart { duration: span, .. }
                 | Action::PauseFor { duration: span, .. } => spans.push(span),
                 Action::SlowDisk { sync: time, .. } | Action::Latency(time) => random.push(time),
                 _ => {}

@@ -51,6 +51,7 @@ struct TimeoutsJson {
 pub struct ServerJson {
     operator_commands: Option<Vec<String>>,
     disk_size: Option<u64>,
+    detects_damage: Option<bool>,
     posix_names: Option<bool>,
     supervised: Option<bool>,
     survives_lost_disk: Option<bool>,
@@ -76,6 +77,7 @@ impl ServerJson {
         DeclaredServer {
             operator_commands: self.operator_commands.clone().unwrap_or_default(),
             disk_size: self.disk_size.unwrap_or(defaults.disk_size),
+            detects_damage: self.detects_damage.unwrap_or(false),
             posix_names: self.posix_names.unwrap_or(false),
             is_supervised: self.supervised.unwrap_or(false),
             survives_lost_disk: self.survives_lost_disk.unwrap_or(false),

@@ -161,6 +161,8 @@ enum Lasting<'a> {
     Latency,
     Loss,
     Duplication,
+    /// It ends without a further action.
+    Timed,
     /// Nothing undoes it.
     Permanent,
 }
@@ -177,7 +179,7 @@ impl<'a> Lasting<'a> {
             FillDisk(node) | FileFault { node, fault: model::FileFault::FillDisk, .. } => {
                 Self::FullDisk(*node)
             }
-            FileFault { node, .. } => Self::Down(std::slice::from_ref(node)),
+            FileFault { node, .. } | TearWrite { node, .. } => Self::Down(std::slice::from_ref(node)),
             SlowDisk { node, sync } if *sync != scenario.disk.sync => Self::SlowDisk(*node),
             Partition { .. } | Cut { .. } | Sever { .. } | Isolate(_) | CutClient { .. } => Self::Cut,
             Clog(_) => Self::Clogged,
@@ -185,6 +187,7 @@ impl<'a> Lasting<'a> {
             Loss(loss) if *loss != scenario.network.loss => Self::Loss,
             Duplicate(duplicate) if *duplicate != scenario.network.duplicate => Self::Duplication,
             Upgrade(_) | Downgrade(_) | ChangeMembership { .. } => Self::Permanent,
+            HangSync { .. } | LimitBandwidth { .. } | InterruptStart { .. } => Self::Timed,
             _ => return None,
         })
     }

@@ -94,6 +94,9 @@ pub(super) struct ServerKeys {
     /// A supervisor starts a node again after it has exited. A crash stays a violation.
     #[schemars(example = true)]
     supervised: Option<bool>,
+    /// A node with a damaged file may refuse to start or to answer, but invents nothing. A sweep then damages disks in any cluster.
+    #[schemars(example = true)]
+    detects_damage: Option<bool>,
     /// A node may start again with a blank disk.
     #[schemars(example = true)]
     survives_lost_disk: Option<bool>,

@@ -5,6 +5,8 @@
 
 pub(crate) mod packet;
 pub(crate) mod backlog;
+pub(crate) mod bandwidth;
+mod resets;
 mod keep_alive;
 mod time_wait;
 
@@ -41,6 +43,7 @@ pub(crate) struct Streams {
     /// The ends that programs have open, by their numbers there.
     open: BTreeMap<(HostId, u64), EndId>,
     listeners: SortedSet<(HostId, u16)>,
+    limits: BTreeMap<HostId, bandwidth::Limit>,
     /// What the caller has to do next, in order.
     pub(crate) outputs: VecDeque<Output>,
 }
@@ -59,6 +62,8 @@ pub(crate) enum Output {
 pub(crate) enum Alarm {
     Retry(EndId),
     KeepAlive(EndId),
+    /// The limit of the bandwidth allows the next packet.
+    Turn(EndId),
 }
 
 #[derive(Debug)]
@@ -70,6 +75,8 @@ struct End {
     /// What it has sent and its peer has not got, and the number of items before that.
     queue: VecDeque<Item>,
     delivered: u64,
+    /// What follows the queue, and waits for bandwidth.
+    waiting: VecDeque<Item>,
     has_shut_down: bool,
     /// `None` while packets get through.
     stall: Option<Stall>,
@@ -152,7 +159,7 @@ impl Streams {
             Call::Send { .. } if end.state != State::Open || end.has_shut_down => {
                 return Err(format!("stream {stream} is not open for sending"));
             }
-            Call::Send { data, .. } => self.send(id, Item::Data(data)),
+            Call::Send { data, .. } => self.send_in_turn(now, id, Item::Data(data)),
             Call::Consume { bytes, .. } => self.send(id, Item::Window(bytes)),
             Call::Shutdown { .. } => self.shut_down(now, id),
             Call::Close { .. } => self.close(now, id),
@@ -192,6 +199,7 @@ impl Streams {
             match (end.state, peer.state) {
                 (State::Open, State::Gone) => end.host.node().is_some(),
                 (State::Gone, _) | (_, State::Gone) => false,
+                _ if !end.waiting.is_empty() => true,
                 _ => !end.queue.is_empty() && (end.stall.is_some() || time < end.last_arrival),
             }
         })
@@ -199,7 +207,7 @@ impl Streams {
 
     /// The memory that all connections take.
     pub(crate) fn held_bytes(&self) -> usize {
-        let items = self.ends.iter().flat_map(|end| &end.queue);
+        let items = self.ends.iter().flat_map(End::undelivered);
         self.ends.len() * ITEM_BYTES + items.map(|item| ITEM_BYTES + item.bytes()).sum::<usize>()
     }
 
@@ -252,7 +260,7 @@ impl Streams {
     fn shut_down(&mut self, now: Time, id: EndId) {
         if !std::mem::replace(&mut self.ends[id.0].has_shut_down, true) {
             self.begin_time_wait(now, id);
-            self.send(id, Item::Close);
+            self.send_in_turn(now, id, Item::Close);
         }
     }
 
@@ -322,10 +330,7 @@ impl Streams {
     pub(crate) fn arrive(&mut self, now: Time, packet: &Packet) {
         match packet.payload {
             Payload::Items { sender, first, end } => self.deliver(now, sender, first, end),
-            Payload::Reset { sender } => {
-                let is_new = self.ends[sender.peer().0].state == State::Connecting;
-                self.fail(sender.peer(), if is_new { StreamError::Refused } else { StreamError::Reset });
-            }
+            Payload::Reset { sender } => self.take_reset(sender.peer()),
             Payload::Datagram(_) | Payload::Refusal => unreachable!("it belongs to no connection"),
         }
     }
@@ -397,7 +402,7 @@ impl Streams {
 
     /// The host of the end that an alarm is for, and that of its peer.
     pub(crate) fn hosts_of(&self, alarm: Alarm) -> (HostId, HostId) {
-        let (Alarm::Retry(id) | Alarm::KeepAlive(id)) = alarm;
+        let (Alarm::Retry(id) | Alarm::KeepAlive(id) | Alarm::Turn(id)) = alarm;
         (self.ends[id.0].host, self.ends[id.peer().0].host)
     }
 
@@ -406,6 +411,7 @@ impl Streams {
         match alarm {
             Alarm::Retry(id) => self.retry(now, id, is_reachable),
             Alarm::KeepAlive(id) => self.keep_alive(now, id, is_reachable),
+            Alarm::Turn(id) => self.send_waiting(now, id),
         }
     }
 
@@ -451,17 +457,6 @@ impl Streams {
         }
     }
 
-    /// Resets the open connections of a host at both ends, as a firewall can. Returns their number.
-    pub(crate) fn reset_all(&mut self, host: HostId) -> usize {
-        let mut open = self.open_at(host);
-        open.retain(|id| self.ends[id.0].state == State::Open);
-        for id in &open {
-            self.fail(*id, StreamError::Reset);
-            self.reset(*id);
-        }
-        open.len()
-    }
-
     fn open_at(&self, host: HostId) -> Vec<EndId> {
         self.open.range((host, 0)..=(host, u64::MAX)).map(|(_, id)| *id).collect()
     }
@@ -476,6 +471,7 @@ impl End {
             state,
             queue: VecDeque::new(),
             delivered: 0,
+            waiting: VecDeque::new(),
             has_shut_down: false,
             stall: None,
             last_arrival: now,
@@ -489,6 +485,10 @@ impl End {
     /// A packet or an acknowledgement of its peer has arrived.
     fn hear(&mut self, now: Time) {
         (self.heard_at, self.keep_alive.unanswered) = (now, 0);
+    }
+
+    fn undelivered(&self) -> impl Iterator<Item = &Item> {
+        self.queue.iter().chain(&self.waiting)
     }
 
     /// Whether its program knows it.

@@ -5,6 +5,9 @@ use crate::engine::host::limits::ITEM_BYTES;
 use crate::interface::host::HostId;
 use crate::interface::replica::MessageFacts;
 
+/// The data in one packet of TCP on Ethernet. Linux splits no smaller write.
+pub(crate) const SEGMENT: usize = 1_448;
+
 /// The most characters that a line shows of the data.
 const TEXT_MAX: usize = 70;
 

@@ -11,6 +11,8 @@ const FILES_PER_SERIES: usize = 3;
 #[derive(Debug)]
 pub(crate) struct Countdown {
     pub(crate) fault: FileFault,
+    /// Whether its power loss tears a write.
+    pub(crate) tears: bool,
     nth: u32,
     pub(crate) counts_all: bool,
     pub(crate) count: u32,
@@ -21,7 +23,12 @@ pub(crate) struct Countdown {
 impl Countdown {
     /// The arguments are the fields of the action `file_fault`.
     pub(crate) fn new(fault: FileFault, nth: u32, counts_all: bool) -> Self {
-        Self { fault, nth, counts_all, count: 0, counted: SortedMap::new() }
+        Self { fault, tears: false, nth, counts_all, count: 0, counted: SortedMap::new() }
+    }
+
+    /// The same for the action `tear_write`.
+    pub(crate) fn to_tear(nth: u32, counts_all: bool) -> Self {
+        Self { tears: true, ..Self::new(FileFault::Crash, nth, counts_all) }
     }
 
     /// An operation on the file at `path` gets to a point. Returns whether the fault is due there.
@@ -30,6 +37,8 @@ impl Countdown {
         let can_happen = match self.fault {
             FileFault::HangSync => matches!(point, BeforeSync | BeforeDirectorySync),
             FileFault::FailSync => matches!(point, AfterSync | AfterDirectorySync),
+            // It depends on the bytes of a write, so its caller counts.
+            FileFault::Crash if self.tears => false,
             // At each other point, the files are as at one of these.
             FileFault::Crash | FileFault::Kill | FileFault::FillDisk => matches!(
                 point,
@@ -42,9 +51,11 @@ impl Countdown {
                     | AfterDelete
             ),
         };
-        if !can_happen {
-            return false;
-        }
+        can_happen && self.count(point, path)
+    }
+
+    /// The same for an operation at which the fault can happen.
+    pub(crate) fn count(&mut self, point: CrashPoint, path: &str) -> bool {
         let counts = self.counts_all || {
             let paths = self.counted.get_or_default((point, series(path)));
             paths.len() < FILES_PER_SERIES && paths.insert(path.to_owned())

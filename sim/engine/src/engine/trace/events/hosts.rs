@@ -29,6 +29,20 @@ pub enum HostFaultEvent {
     SigtermForVersion(Version),
     /// So many connections are reset.
     Reset(usize),
+    /// One connection is reset. The peer has a host and a port.
+    ResetOne {
+        port: u16,
+        peer: (HostId, u16),
+    },
+    BandwidthLimit {
+        bytes_per_second: u64,
+        duration: Span,
+    },
+    /// A start has made the call that `interrupt_start` has waited for.
+    StartInterrupted {
+        nth: u32,
+        counts_all: bool,
+    },
     CutOffFrom(HostId),
     OperatorCommand(String),
     WallClockForward(Span),
@@ -76,6 +90,17 @@ impl fmt::Display for HostFaultEvent {
             Self::Sigterm => f.write_str("SIGTERM"),
             Self::SigtermForVersion(version) => write!(f, "SIGTERM for a restart as {version}"),
             Self::Reset(count) => write!(f, "a reset ends each of its connections, {count} in all"),
+            Self::ResetOne { port, peer: (peer, to) } => {
+                write!(f, "a reset ends its connection from :{port} to {peer}:{to}")
+            }
+            Self::BandwidthLimit { bytes_per_second, duration } => write!(
+                f,
+                "its connections with nodes carry {bytes_per_second} bytes per second for {duration}"
+            ),
+            Self::StartInterrupted { nth, counts_all } => {
+                let among = if *counts_all { "" } else { " on its data" };
+                write!(f, "its start is interrupted after system call {nth}{among}")
+            }
             Self::CutOffFrom(client) => write!(f, "cut off from {client}"),
             Self::OperatorCommand(command) => write!(f, "the operator gives the command {command:?}"),
             Self::WallClockForward(by) => write!(f, "its wall clock is set forward by {by}"),

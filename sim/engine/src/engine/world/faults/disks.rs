@@ -17,7 +17,9 @@ use seaworthy_core::types::NodeId;
 
 impl<R: Replica> World<'_, R> {
     pub(super) fn apply_disk_action(&mut self, node: NodeId, action: &Action) -> Result<(), Stop> {
-        if action.fault_kind() == Some(FaultKind::CrashAt) && !self.may_lose_power(node) {
+        if matches!(action.fault_kind(), Some(FaultKind::CrashAt | FaultKind::TearWrite))
+            && !self.may_lose_power(node)
+        {
             return Ok(());
         }
         let (host, full) = (&mut self.hosts[position(node)], matches!(action, Action::FillDisk(_)));
@@ -31,6 +33,14 @@ impl<R: Replica> World<'_, R> {
             Action::FileFault { fault, nth, counts_all, .. } => {
                 host.disk.countdown = Some(Countdown::new(fault, nth, counts_all));
                 self.observers.trace.note_bytes(format!("{node} {} {nth}", fault.kind().name()).as_bytes());
+            }
+            Action::TearWrite { nth, counts_all, .. } => {
+                host.disk.countdown = Some(Countdown::to_tear(nth, counts_all));
+                self.observers.trace.note_bytes(format!("{node} tear_write {nth}").as_bytes());
+            }
+            Action::HangSync { duration, .. } if host.replica.is_some() => {
+                host.process.next_sync_hangs = Some(duration);
+                self.observers.trace.note_bytes(format!("{node} hang_sync {duration}").as_bytes());
             }
             Action::FailSync(_) if host.replica.is_some() && host.disk.fail_sync() => {
                 self.note(Record::SyncWillFail { node });
@@ -131,6 +141,8 @@ impl<R: Replica> World<'_, R> {
             self.observers.trace.add_event(logged_text(&damage), TraceEvent::Damage);
             self.follow_disk(position(node), &Scope::All);
             self.counts.fault(FaultKind::CorruptDisk);
+            let (judge, run) = self.judge();
+            judge.on_damage(&run);
         }
         self.restart(node)
     }
@@ -149,6 +161,7 @@ impl<R: Replica> World<'_, R> {
         let id = self.hosts[node].id;
         self.hosts[node].disk.disarm();
         self.hosts[node].disk.countdown = None;
+        self.hosts[node].process.next_sync_hangs = None;
         self.change_disk_latency(node, base_sync(&self.scenario, id));
         if self.hosts[node].disk.fill(false) && self.servers.is_some() {
             self.on_change_of_space(id, false);

@@ -5,6 +5,7 @@ mod links;
 mod processes;
 mod disks;
 mod servers;
+mod interrupted_starts;
 mod campaign;
 mod upgrades;
 mod first_answer;
@@ -210,6 +211,8 @@ impl<R: Replica> World<'_, R> {
             | Action::CrashAt { node: target, .. }
             | Action::KillAt { node: target, .. }
             | Action::FileFault { node: target, .. }
+            | Action::TearWrite { node: target, .. }
+            | Action::HangSync { node: target, .. }
             | Action::FailSync(target)
             | Action::FillDisk(target)
             | Action::FreeDisk(target)
@@ -243,6 +246,9 @@ impl<R: Replica> World<'_, R> {
             Action::Kill(_)
             | Action::Stop(_)
             | Action::ResetConnections(_)
+            | Action::ResetConnection { .. }
+            | Action::LimitBandwidth { .. }
+            | Action::InterruptStart { .. }
             | Action::CutClient { .. }
             | Action::WallClockForward { .. }
             | Action::WallClockBack { .. }
@@ -321,6 +327,9 @@ impl<R: Replica> World<'_, R> {
         self.observers.judge.note_change_of_links();
         self.release_clogged();
         self.heal_clients(Owner::Timeline);
+        if Self::MAY_BE_SERVER && self.servers.is_some() {
+            self.heal_servers()?;
+        }
         // A server does not show its members, so its quorum is known only if they never change.
         let may_change = self.declaration.changes_members() && self.scenario.may_change_members();
         if self.scenario.liveness.surviving_quorum && !may_change {

@@ -1,14 +1,18 @@
 //! Applies the actions that only a server has.
 
 use super::{Stop, World};
-use crate::base::time::Span;
+use crate::base::randomness::Stream;
+use crate::base::time::{Span, Time};
+use crate::engine::host::connections::bandwidth::Limit;
 use crate::engine::host::position;
+use crate::engine::host::process::Interruption;
 use crate::engine::network::Owner;
 use crate::engine::trace::{Ending, HostFaultEvent};
 use crate::interface::custom_property::ActiveFault;
 use crate::interface::host::{HostEvent, HostId};
 use crate::interface::replica::Replica;
 use crate::scenarios::model::Action;
+use crate::scenarios::scalar::Target;
 use seaworthy_core::types::NodeId;
 
 impl<R: Replica> World<'_, R> {
@@ -21,6 +25,9 @@ impl<R: Replica> World<'_, R> {
             Action::Kill(targets) | Action::CutClient { from: targets, .. } => &targets[..],
             Action::Stop(target)
             | Action::ResetConnections(target)
+            | Action::ResetConnection { node: target, .. }
+            | Action::LimitBandwidth { node: target, .. }
+            | Action::InterruptStart { node: target, .. }
             | Action::WallClockForward { node: target, .. }
             | Action::WallClockBack { node: target, .. }
             | Action::Operate { node: target, .. } => std::slice::from_ref(target),
@@ -43,13 +50,29 @@ impl<R: Replica> World<'_, R> {
                 return self.end_process(node, Ending::Killed).map(|()| true);
             }
             Action::Stop(_) if self.terminate(node) => (HostFaultEvent::Sigterm, "SIGTERM".to_owned()),
-            Action::ResetConnections(_) => match self.servers().streams.reset_all(id.into()) {
+            Action::ResetConnections(_) => match self.reset_connections(id) {
                 0 => return Ok(false),
                 count => (
                     HostFaultEvent::Reset(count),
                     format!("a reset ends each of its connections, {count} in all"),
                 ),
             },
+            Action::ResetConnection { peers, nth, .. } => match self.reset_connection(owner, id, peers, *nth)
+            {
+                None => return Ok(false),
+                Some([(_, port), peer]) => (HostFaultEvent::ResetOne { port, peer }, format!("reset {port}")),
+            },
+            &Action::LimitBandwidth { bytes_per_second, duration, .. } => {
+                self.limit_bandwidth(id, bytes_per_second, duration);
+                (
+                    HostFaultEvent::BandwidthLimit { bytes_per_second, duration },
+                    format!("bandwidth {bytes_per_second}"),
+                )
+            }
+            &Action::InterruptStart { fault, nth, counts_all, duration, .. } => {
+                self.await_start(id, Interruption { fault, nth, counts_all, duration });
+                return Ok(false);
+            }
             Action::CutClient { client, .. } => {
                 let cut = (owner, HostId::of_client(*client), id.into());
                 if self.servers().client_cuts.contains(&cut) {
@@ -80,6 +103,50 @@ impl<R: Replica> World<'_, R> {
         self.observers.trace.note_bytes(hashed.as_bytes());
         self.note_fault_of_host(id, event);
         self.follow_streams().map(|()| true)
+    }
+
+    /// Returns their number. A kernel without a machine keeps those that it is opening, on which its saved runs depend.
+    fn reset_connections(&mut self, id: NodeId) -> usize {
+        let (has_machine, streams) = (self.declaration.has_machine(), &mut self.servers().streams);
+        streams.reset_all(id.into()) + if has_machine { streams.reset_connecting(id.into()) } else { 0 }
+    }
+
+    fn reset_connection(
+        &mut self,
+        owner: Owner,
+        id: NodeId,
+        peers: &[Target],
+        nth: Option<u32>,
+    ) -> Option<[(HostId, u16); 2]> {
+        let peers = Vec::from_iter(self.resolve_targets(owner, peers).into_iter().map(HostId::from));
+        let draw = &mut |bound| self.random.below(Stream::Disk(id), bound);
+        self.servers.as_mut()?.streams.reset_one(id.into(), &peers, nth, draw)
+    }
+
+    fn limit_bandwidth(&mut self, id: NodeId, bytes_per_second: u64, duration: Span) {
+        let limit = Limit { bytes_per_second, until: self.now + duration };
+        self.servers().streams.limit_bandwidth(id.into(), limit);
+        for other in self.all_nodes_except(&[id]) {
+            self.note_fault_for(id, ActiveFault::SlowLink(id, other), duration);
+            self.note_fault_for(id, ActiveFault::SlowLink(other, id), duration);
+        }
+    }
+
+    /// Tells the judge of a fault that ends by itself, at the latest with all others.
+    pub(crate) fn note_fault_for(&mut self, id: NodeId, fault: ActiveFault, duration: Span) {
+        self.observers.touch(id);
+        self.observers
+            .judge
+            .note_fault(fault, (self.now + duration).min(Time::ZERO + self.scenario.duration));
+    }
+
+    /// Ends the limits of the bandwidth, and the faults that wait for a start.
+    pub(super) fn heal_servers(&mut self) -> Result<(), Stop> {
+        let now = self.now;
+        self.hosts.iter_mut().for_each(|host| host.process.interruption = None);
+        self.servers().interruptions.clear();
+        self.servers().streams.end_limits(now);
+        self.follow_streams()
     }
 
     fn set_wall_clock(&mut self, id: NodeId, by: Span, sign: i64) {

@@ -17,6 +17,7 @@ use crate::engine::host::connections::backlog;
 use crate::engine::host::connections::packet::Packet;
 use crate::engine::host::limits::ServerLimits;
 use crate::engine::host::position;
+use crate::engine::host::process::Interruption;
 use crate::engine::judging::Judge;
 use crate::engine::network::Owner;
 use crate::engine::panic_kind::ProcessEndExt;
@@ -30,6 +31,7 @@ use crate::interface::process_end::{ProcessEnd, ProcessReport};
 use crate::interface::replica::Replica;
 use crate::scenarios::Scenario;
 use seaworthy_core::types::NodeId;
+use seaworthy_protocol::host::machine::MachineChange;
 
 /// The time in which a process handles one part of its backlog.
 const BACKLOG_STEP: Span = Span::micros(20);
@@ -48,6 +50,8 @@ pub(crate) struct Servers<R: Replica> {
     pub(crate) client_cuts: Vec<(Owner, HostId, HostId)>,
     /// Packets that are held back, in the order of their arrival.
     pub(crate) clogged: Vec<Packet>,
+    /// The faults that wait for the next start of a node.
+    pub(crate) interruptions: SortedMap<NodeId, Interruption>,
     /// What a host needs that cannot be simulated, which has ended the run.
     pub(crate) unsupported: Option<String>,
     /// The random numbers of the run's own seed, while the world has those of its shared start.
@@ -73,6 +77,7 @@ impl<R: Replica> ServersIfAny<R> {
                 after_faults: CommandAfterFaults::default(),
                 client_cuts: Vec::new(),
                 clogged: Vec::new(),
+                interruptions: SortedMap::new(),
                 unsupported: None,
                 own_random: None,
                 hides_refusals: false,
@@ -134,6 +139,9 @@ impl<R: Replica> World<'_, R> {
             ServerEvent::SyncDue(node) => self.end_due_sync(node),
             ServerEvent::Supervision { node, incarnation } => self.supervise(node, incarnation),
             ServerEvent::MemberStep { after } => self.attempt_step(after),
+            ServerEvent::InterruptionOver { node, incarnation, pause } => {
+                self.end_interruption(node, incarnation, pause)
+            }
             ServerEvent::StopDeadline { node, incarnation } => self.on_stop_deadline(node, incarnation),
         }
     }
@@ -239,6 +247,7 @@ impl<R: Replica> World<'_, R> {
             let mut left = self.random.below(Stream::Disk(id), count + 1);
             calls.retain(|call| !has_effect(call) || left.checked_sub(1).map(|rest| left = rest).is_some());
         }
+        let is_interrupted = calls.contains(&Call::Machine { change: MachineChange::MadeAwaitedCall });
         if self.carry_out(id.into(), id, calls)? == Flow::ProcessEnded {
             return Ok(());
         }
@@ -247,7 +256,7 @@ impl<R: Replica> World<'_, R> {
             return self.crash(node);
         }
         self.arm_timer(node);
-        Ok(())
+        if is_interrupted { self.interrupt_start(id) } else { Ok(()) }
     }
 
     /// Carries out the calls of a program. The trace has those of a client's host `at` the node that it asks.

@@ -10,9 +10,10 @@ use crate::engine::agenda::ServerEvent;
 use crate::engine::host::position;
 use crate::engine::host::process::PendingSync;
 use crate::engine::host::storage::DiskFailure;
-use crate::engine::host::storage::files::{PAGE, ServerFiles};
+use crate::engine::host::storage::files::{PAGE, ServerFiles, Tear};
 use crate::engine::trace::{FileCall, HostFaultEvent, SyncTarget, TraceEvent};
 use crate::engine::world::recording::data_flow::Scope;
+use crate::interface::custom_property::ActiveFault;
 use crate::interface::host::{Call, HostEvent, HostId};
 use crate::interface::replica::Replica;
 use crate::scenarios::model::{CrashPoint, FileFault};
@@ -45,6 +46,7 @@ impl<R: Replica> World<'_, R> {
         };
         let (node, now) = (position(id), self.now);
         let (before, later) = points(&call, self.files(node));
+        let tear = self.due_tear(node, &call);
         let fault = self.count_down(node, before.iter().chain(later), |files| path(&call, files));
         if self.stop_at(node, before)? == Flow::ProcessEnded {
             return Ok(Flow::ProcessEnded);
@@ -71,7 +73,7 @@ impl<R: Replica> World<'_, R> {
                     TraceEvent::Fault(HostFaultEvent::SyncHangs(sync_target(file, world.files(node))))
                 });
             } else {
-                due = now + self.hosts[node].disk.sync.draw(self.random, Stream::Disk(id));
+                due = self.end_of_sync(node, file);
                 self.queue.schedule_for_server(due, ServerEvent::SyncDue(node));
             }
             self.hosts[node].process.syncs.push(PendingSync { due, id: number, file, last_change, bytes });
@@ -79,7 +81,45 @@ impl<R: Replica> World<'_, R> {
         }
         self.files(node).change(now, &call).map_err(|text| mistake(host, text))?;
         self.follow_file_call(node, &call);
+        if let Some(tear) = tear {
+            return self.tear_write(node, tear).map(|()| Flow::ProcessEnded);
+        }
         self.stop_at(node, later)
+    }
+
+    /// When a sync of this file ends that begins now.
+    fn end_of_sync(&mut self, node: usize, file: u64) -> Time {
+        let id = self.hosts[node].id;
+        if let Some(length) = self.hosts[node].process.next_sync_hangs.take() {
+            self.hosts[node].process.syncs_hang_until = self.now + length;
+            self.counts.fault(FaultKind::HangSync);
+            self.note_fault_for(id, ActiveFault::SlowDisk(id), length);
+            self.note_host(id, |world| {
+                TraceEvent::Fault(HostFaultEvent::SyncHangs(sync_target(file, world.files(node))))
+            });
+        }
+        let host = &self.hosts[node];
+        host.process.syncs_hang_until.max(self.now + host.disk.sync.draw(self.random, Stream::Disk(id)))
+    }
+
+    /// Counts a call for the fault `tear_write`. If that is due, returns where the write tears.
+    fn due_tear(&mut self, node: usize, call: &Call) -> Option<Tear> {
+        let (id, disk) = (self.hosts[node].id, &mut self.hosts[node].disk);
+        let countdown = disk.countdown.as_mut().filter(|it| it.tears)?;
+        let (Call::Write { file, offset, data }, Some(files)) = (call, &disk.files) else { return None };
+        let sectors = files.sectors_after_tears(*file, *offset, data)?;
+        if !countdown.count(CrashPoint::MidAppend, &files.path(*file)) {
+            return None;
+        }
+        disk.countdown = None;
+        let first_lost = self.random.between(Stream::Disk(id), *sectors.start(), *sectors.end());
+        Some(Tear { file: *file, first_lost })
+    }
+
+    fn tear_write(&mut self, node: usize, tear: Tear) -> Result<(), Stop> {
+        self.counts.fault(FaultKind::TearWrite);
+        self.files(node).tear = Some(tear);
+        self.crash(node)
     }
 
     /// Ends the first sync of a node whose time has come.

@@ -45,6 +45,8 @@ impl<R: Replica> World<'_, R> {
                 // The time in which the program may give up begins when it gets the error.
                 times.on_failed_sync(self.now);
             }
+            // Its fault follows the whole step.
+            MachineChange::MadeAwaitedCall => {}
             _ => unreachable!("the lint demands an arm for each variant"),
         }
         Ok(())

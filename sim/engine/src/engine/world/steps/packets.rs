@@ -7,16 +7,13 @@ use crate::base::host_fault::HostFault;
 use crate::base::randomness::Stream;
 use crate::base::time::Time;
 use crate::engine::agenda::ServerEvent;
-use crate::engine::host::connections::packet::{Packet, Payload};
+use crate::engine::host::connections::packet::{Packet, Payload, SEGMENT};
 use crate::engine::host::connections::{Alarm, Output};
 use crate::engine::host::position;
 use crate::engine::network::LossCause;
 use crate::engine::trace::{Record, TraceEvent};
 use crate::interface::host::{Call, HostEvent, HostId, HostIdExt, SEND_BUFFER};
 use crate::interface::replica::Replica;
-
-/// The data in one packet of TCP on Ethernet. Linux splits no smaller write.
-const SEGMENT: usize = 1_448;
 
 /// The first bytes of a packet, whose text its line shows.
 const SHOWN_BYTES: usize = 256;

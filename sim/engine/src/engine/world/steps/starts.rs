@@ -19,6 +19,7 @@ use crate::interface::replica::{Boot, Replica};
 use crate::scenarios::model::ClusterExt;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{Instant, NodeId};
+use seaworthy_protocol::host::machine::{AwaitedCall, MachineStart};
 
 impl<R: Replica> World<'_, R> {
     /// Starts a node from its disk. If recovery refuses the disk, the node stays down.
@@ -114,8 +115,7 @@ impl<R: Replica> World<'_, R> {
     /// What a new process finds; `None` if the system is no server.
     fn host_start(&mut self, id: HostId, seed: u64, local: Instant) -> Option<HostStart> {
         let node = id.node().filter(|_| self.declaration.has_machine());
-        let machine =
-            node.map(|node| self.files(position(node)).machine.start_program(seed, local.0 / 1_000));
+        let machine = node.map(|node| self.machine_start(node, seed, local));
         let (shares, mut blank) =
             (self.declaration.server.as_ref()?.has_shared_extents, ServerFiles::new(false, &[]));
         let files =
@@ -146,6 +146,15 @@ impl<R: Replica> World<'_, R> {
         start.joins = id.node().is_some_and(|node| members.joiners.contains(&node));
         start.machine = machine;
         Some(start)
+    }
+
+    fn machine_start(&mut self, node: NodeId, seed: u64, local: Instant) -> MachineStart {
+        let mut start = self.files(position(node)).machine.start_program(seed, local.0 / 1_000);
+        let interruption = self.servers().interruptions.remove(&node);
+        self.hosts[position(node)].process.interruption = interruption;
+        start.awaited_call = interruption
+            .map(|it| if it.counts_all { AwaitedCall::Any(it.nth) } else { AwaitedCall::OnDisk(it.nth) });
+        start
     }
 
     /// Starts a node that is down, unless it was shut down permanently. One that is still stopping starts when it has ended.

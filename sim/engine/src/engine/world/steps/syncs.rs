@@ -34,6 +34,7 @@ impl<R: Replica> World<'_, R> {
             let event = Event::Synced { node: host.id, incarnation: host.incarnation };
             self.queue.schedule(latest, event);
         }
+        host.process.syncs_hang_until = host.process.syncs_hang_until.min(latest);
         for sync in host.process.syncs.iter_mut().filter(|sync| latest < sync.due) {
             sync.due = latest;
             self.queue.schedule_for_server(latest, ServerEvent::SyncDue(node));

@@ -14,7 +14,7 @@ mod machine;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use power_loss::Losses;
+pub(crate) use power_loss::{Losses, Tear};
 
 use crate::base::host_fault::HostFault;
 use crate::base::shared_sort::tree_of;
@@ -51,6 +51,8 @@ pub(crate) struct ServerFiles {
     pub(crate) effects: Vec<HostFault>,
     /// Durable renamings whose files get their data only with the next commit of the journal.
     early_renames: Vec<Entry>,
+    /// What the power loss that follows does to the last write.
+    pub(crate) tear: Option<Tear>,
     /// By the number of a file, which need not exist yet.
     pub(crate) attributes: BTreeMap<u64, FileAttributes>,
     /// The machine that has this disk.
@@ -127,6 +129,7 @@ impl ServerFiles {
             faults: faults.to_vec(),
             effects: Vec::new(),
             early_renames: Vec::new(),
+            tear: None,
             attributes: BTreeMap::new(),
             machine: Machine::default(),
             lent: Vec::new(),

@@ -1,12 +1,15 @@
 //! What a power loss keeps of the changes that were not synced.
 
+use super::content::SECTOR;
 use super::loss::{Loss, Zeros};
 use super::{Change, Entry, Inode, ServerFiles};
 use crate::base::host_fault::HostFault;
 use crate::base::safe_text::printable_path;
 use crate::base::time::{Span, Time};
 use crate::engine::host::storage::file_system::{CrashLosses, Draw};
+use crate::interface::host::FileKind;
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
 
 /// Linux begins to write data back when it is 30 s old, and looks for such data every 5 s.
 const WRITEBACK: Span = Span::seconds(35);
@@ -21,11 +24,34 @@ pub(crate) struct Losses {
     pub(crate) changes: Vec<Loss>,
 }
 
+/// The place at which a write tears. All names, and all earlier writes to its file, survive.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Tear {
+    pub(crate) file: u64,
+    /// The number of a sector.
+    pub(crate) first_lost: u64,
+}
+
 impl ServerFiles {
+    /// The sectors before which a write can tear, so that the file has neither its old nor its new bytes. `None` if there are none.
+    pub(crate) fn sectors_after_tears(
+        &self,
+        file: u64,
+        offset: u64,
+        data: &[u8],
+    ) -> Option<RangeInclusive<u64>> {
+        let content = &self.inodes.get(&file).filter(|inode| inode.kind == FileKind::File)?.cached.content;
+        let bytes = data.iter().enumerate().map(|(index, byte)| (offset.saturating_add(index as u64), *byte));
+        let mut changed = bytes.filter(|(at, byte)| content.size <= *at || content.byte(*at) != *byte);
+        let (first, last) = (changed.next()?.0 / SECTOR, changed.next_back()?.0 / SECTOR);
+        (first < last).then_some(first + 1..=last)
+    }
+
     pub(crate) fn lose_power(&mut self, now: Time, draw: Draw<'_>) -> Losses {
         let mut losses = Losses::default();
         let named = self.named_files();
         let lost_sizes = self.decide_journal(now, draw, &mut losses);
+        let (tear, last_change) = (self.tear.take(), self.changes);
         let mut early_renames = std::mem::take(&mut self.early_renames);
         for rename in early_renames.extract_if(.., |rename| rename.at + COMMIT <= now) {
             self.known(rename.file).write_back(rename.change);
@@ -34,7 +60,10 @@ impl ServerFiles {
             let keeps_sizes = self.faults.contains(&HostFault::ZeroTail) && !lost_sizes.contains_key(&file);
             let inode = self.known(file);
             let new_size = if keeps_sizes { inode.draw_size(draw) } else { 0 };
-            let (lost, is_torn) = inode.decide_data(now, lost_sizes.get(&file).copied(), draw);
+            let (lost, is_torn) = match tear.filter(|tear| tear.file == file) {
+                Some(tear) => (inode.tear(last_change, tear.first_lost), true),
+                None => inode.decide_data(now, lost_sizes.get(&file).copied(), draw),
+            };
             let has_zero_tail = inode.durable.content.size < new_size;
             inode.durable.content.size = inode.durable.content.size.max(new_size);
             inode.forget_cache();
@@ -67,6 +96,7 @@ impl ServerFiles {
         let open = (journal.len() - old) as u64;
         let kept = match open {
             0 => journal.len(),
+            _ if self.tear.is_some() => journal.len(),
             _ if self.posix_names => old,
             _ => journal.len() - draw(open + 1) as usize,
         };
@@ -113,6 +143,15 @@ impl Inode {
         }
         let change = self.dirty[self.dirty.len() - 1 - draw(self.dirty.len() as u64) as usize].change;
         self.dirty.iter().filter(|sector| sector.change <= change).map(|sector| sector.end).max().unwrap_or(0)
+    }
+
+    /// Keeps all writes, and the last `change` up to a sector. Returns the range of its lost bytes.
+    fn tear(&mut self, change: u64, first_lost: u64) -> Option<(u64, u64)> {
+        while let Some(sector) = self.dirty.pop_front_if(|it| it.change < change || it.number < first_lost) {
+            self.store(sector);
+        }
+        let lost = std::mem::take(&mut self.dirty);
+        Some((lost.front()?.written.start, lost.back()?.written.end))
     }
 
     /// Keeps all, nothing, a prefix, or for each sector any of its versions. Nothing is kept after `lost_size`.

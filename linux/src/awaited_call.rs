@@ -1,0 +1,24 @@
+//! Ends a step after the system call at which the simulator wants to interrupt the server.
+
+use crate::kernel::Kernel;
+use seaworthy_protocol::host::Call;
+use seaworthy_protocol::host::machine::{AwaitedCall, MachineChange};
+
+impl Kernel {
+    /// The current thread has completed a call.
+    pub(crate) fn count_for_awaited_call(&mut self) {
+        if self.awaited_call.is_none() || self.process().job != self.server_job {
+            return;
+        }
+        let left = match &mut self.awaited_call {
+            Some(AwaitedCall::Any(left)) => left,
+            Some(AwaitedCall::OnDisk(left)) if self.io.has_used_disk => left,
+            _ => return,
+        };
+        *left = left.saturating_sub(1);
+        if *left == 0 {
+            (self.awaited_call, self.has_made_awaited_call) = (None, true);
+            self.output.call(&Call::Machine { change: MachineChange::MadeAwaitedCall });
+        }
+    }
+}

@@ -1,0 +1,68 @@
+//! Resets connections at both ends, as a firewall can.
+
+use super::packet::EndId;
+use super::{Item, State, Streams};
+use crate::interface::host::{HostId, StreamError};
+
+impl Streams {
+    /// Resets the established connections of a host. Returns their number.
+    pub(crate) fn reset_all(&mut self, host: HostId) -> usize {
+        self.reset_in_state(host, State::Open)
+    }
+
+    /// The same for those that it is still opening.
+    pub(crate) fn reset_connecting(&mut self, host: HostId) -> usize {
+        self.reset_in_state(host, State::Connecting)
+    }
+
+    fn reset_in_state(&mut self, host: HostId, state: State) -> usize {
+        let mut ends = self.open_at(host);
+        ends.retain(|id| self.ends[id.0].state == state);
+        ends.iter().for_each(|id| self.reset_both_ends(*id));
+        ends.len()
+    }
+
+    /// Carries out the action `reset_connection`. Returns the hosts and ports of both ends, first those of `host`.
+    pub(crate) fn reset_one(
+        &mut self,
+        host: HostId,
+        peers: &[HostId],
+        nth: Option<u32>,
+        draw: &mut dyn FnMut(u64) -> u64,
+    ) -> Option<[(HostId, u16); 2]> {
+        let is_candidate = |id: &EndId| {
+            let (end, peer) = (&self.ends[id.0], &self.ends[id.peer().0]);
+            // A program may close its socket long before its transfer has arrived.
+            let is_alive =
+                end.is_open() || end.state == State::Closed && peer.is_open() && 0 < self.bytes_on_way(*id);
+            end.host == host && peers.contains(&peer.host) && is_alive
+        };
+        let mut ends = Vec::from_iter((0..self.ends.len()).map(EndId).filter(is_candidate));
+        let most = ends.iter().map(|id| self.bytes_on_way(*id)).max()?;
+        let id = match nth {
+            Some(nth) => ends[(nth as usize - 1) % ends.len()],
+            None => {
+                ends.retain(|id| self.bytes_on_way(*id) == most);
+                ends[draw(ends.len() as u64) as usize]
+            }
+        };
+        self.reset_both_ends(id);
+        Some([id, id.peer()].map(|id| (self.ends[id.0].host, self.ends[id.0].port)))
+    }
+
+    /// In both directions.
+    fn bytes_on_way(&self, id: EndId) -> usize {
+        [id, id.peer()].iter().flat_map(|id| self.ends[id.0].undelivered()).map(Item::bytes).sum()
+    }
+
+    fn reset_both_ends(&mut self, id: EndId) {
+        self.take_reset(id);
+        self.reset(id);
+    }
+
+    /// A reset reaches this end.
+    pub(super) fn take_reset(&mut self, id: EndId) {
+        let is_new = self.ends[id.0].state == State::Connecting;
+        self.fail(id, if is_new { StreamError::Refused } else { StreamError::Reset });
+    }
+}

@@ -1,0 +1,31 @@
+//! The faults that can wait for a system call of a start.
+
+use crate::base::fault::FaultKind;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// A fault that happens in the middle of the start of a Linux program.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum StartFault {
+    /// The node gets `SIGTERM`.
+    Stop,
+    /// Its processes are killed.
+    Kill,
+    /// Its host loses power.
+    Crash,
+    /// It is frozen.
+    Pause,
+}
+
+impl StartFault {
+    /// The kind of the same fault at any other moment.
+    pub const fn kind(self) -> FaultKind {
+        match self {
+            Self::Stop => FaultKind::Stop,
+            Self::Kill => FaultKind::Kill,
+            Self::Crash => FaultKind::Crash,
+            Self::Pause => FaultKind::Pause,
+        }
+    }
+}
