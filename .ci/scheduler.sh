@@ -36,6 +36,7 @@ run_steps() {
         if $keep_going || ! is_in FAILED "${state_of[@]}"; then start_ready_steps; else stop_background_steps; fi
     done
     print_summary
+    repeat_failures
 }
 
 places_of() {
@@ -136,4 +137,15 @@ print_summary() {
         [[ ${state_of[$step]-} == ok ]] || remaining+=("$step")
     done
     printf '%-7s %14s%7s  %s\n' '' "$(clock $SECONDS)" "$(clock "$total_cpu_seconds")" total
+}
+
+# The output of other steps may follow that of a failure, and often only the end of a log is kept.
+repeat_failures() {
+    local step
+    for step in "${remaining[@]}"; do
+        if ! $is_serial && [[ ${state_of[$step]-} == FAILED ]]; then
+            heading "the end of $step"
+            print_log "$step" | tail -n 40
+        fi
+    done
 }
