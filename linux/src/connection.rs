@@ -2,11 +2,12 @@
 
 use crate::io;
 use crate::kernel::Kernel;
-use crate::protocol::{Input, InputKind};
+use crate::protocol::{Input, InputKind, Inspect};
 use crate::real::turns;
 use rustix::io::Errno;
 use seaworthy_protocol::commands::STALL;
 use seaworthy_protocol::host::HostEvent;
+use seaworthy_protocol::inspection::ACCEPTED;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -54,6 +55,11 @@ impl Connection {
         self.send();
     }
 
+    pub(crate) fn accept_order(&mut self) {
+        self.unsent = format!("{ACCEPTED}\n").into_bytes();
+        self.send();
+    }
+
     fn send(&mut self) {
         let [_, output] = turns::standard_streams();
         let mut sent = 0;
@@ -72,6 +78,7 @@ impl Kernel {
     /// The next step begins at `deadline` at the latest.
     pub(crate) fn end_step(&mut self, deadline: Option<u64>) {
         io::before_output(self);
+        self.inspect_step();
         if self.stalls.asks() {
             self.output.push("asked", &STALL);
         }
@@ -81,7 +88,7 @@ impl Kernel {
         self.awaits_input = true;
     }
 
-    /// Begins the next step, or a copy.
+    /// Begins the next step, a copy, or an order.
     pub(crate) fn take_input(&mut self) {
         self.connection.receive();
         while self.output.has_ended() {
@@ -91,6 +98,9 @@ impl Kernel {
         let input: Input = self.connection.parse();
         if input.kind == InputKind::Copy {
             return self.on_copy(self.connection.parse());
+        } else if input.kind == InputKind::Inspect {
+            self.inspection.owes_output = true;
+            return self.on_inspect(self.connection.parse::<Inspect>().order);
         }
         self.awaits_input = false;
         self.output.keeps_log = input.keeps_log.unwrap_or(self.output.keeps_log);

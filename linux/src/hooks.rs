@@ -15,6 +15,12 @@ pub(crate) trait Hooks {
     /// An event that asks to stop the node, or to run a command of the operator.
     fn on_order(&self, kernel: &mut Kernel, order: HostEvent);
 
+    /// The user wants to run a shell script on this node.
+    fn on_command(&self, kernel: &mut Kernel, script: &str);
+
+    /// For the stdin of that script. No bytes close it.
+    fn on_command_input(&self, kernel: &mut Kernel, bytes: &[u8]);
+
     /// A program has written to stdout or stderr. `stream` tells them apart.
     fn on_print(&self, kernel: &mut Kernel, stream: u64, bytes: &[u8]);
 

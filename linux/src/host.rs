@@ -6,8 +6,9 @@ use crate::io;
 use crate::kernel::Kernel;
 use crate::outcome::Stop;
 use crate::output::Ending;
-use crate::protocol::{Input, InputKind, Start};
+use crate::protocol::{Input, InputKind, Inspect, Start};
 use crate::real::{confinement, heap, turns, vdso};
+use seaworthy_protocol::inspection::Order;
 use serde_json::json;
 use std::process::ExitCode;
 
@@ -36,20 +37,29 @@ pub fn main() -> ExitCode {
         turns::abandon(format!("{}\n", json!({"internal_error": text})).as_bytes());
     }));
     let mut connection = Connection::default();
+    let (mut orders, mut script) = (Vec::new(), None);
     let start: Start = loop {
         connection.receive();
         match connection.parse::<Input>().kind {
             InputKind::Start => break connection.parse(),
             InputKind::Hello => connection.send_value(&launch.hello),
+            InputKind::Inspect => {
+                match connection.parse::<Inspect>().order {
+                    Order::Command(text) => script = Some(text),
+                    order => orders.push(order),
+                }
+                connection.accept_order();
+            }
             InputKind::Request | InputKind::Copy | InputKind::Other => connection.send_value(&json!({})),
         }
     };
     let driver: &Driver = Box::leak(Box::default());
     let (machine, allows_stalls) = (launch.machine(&start), launch.commands.allows_stalls());
     let mut kernel = Box::new(Kernel::new(&start, machine, allows_stalls, driver, clock, connection));
+    orders.into_iter().for_each(|order| kernel.on_inspect(order));
     kernel.meet_faults_of_start(&start);
     match io::locate_inputs(&mut kernel, &launch.commands).and_then(|()| io::start(&mut kernel, &start)) {
-        Ok(()) => driver.start(&mut kernel, &start, launch.commands),
+        Ok(()) => driver.start(&mut kernel, &start, launch.commands, script),
         Err(Stop::Unsupported(text)) => kernel.output.end(Ending::Unsupported(text)),
         Err(stop) => kernel.output.end(Ending::Unsupported(format!("the host cannot start: {stop:?}"))),
     }

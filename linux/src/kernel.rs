@@ -7,6 +7,7 @@ use crate::connection::Connection;
 use crate::copies::PendingCopy;
 use crate::futex::Futexes;
 use crate::hooks::Hooks;
+use crate::inspection::{Inspection, Pace};
 use crate::instructions::Processor;
 use crate::io::{Io, sockets};
 use crate::machine::Machine;
@@ -19,7 +20,7 @@ use crate::process::{Exit, Pid, Process, Table, Thread};
 use crate::protocol::Start;
 use crate::random::Random;
 use crate::real::copying::Side;
-use crate::real::cpu::{self, Trap};
+use crate::real::cpu::Trap;
 use crate::real::turns::Handover;
 use crate::real::vdso::ClockPage;
 use crate::scheduler::{Alarm, Scheduler};
@@ -69,6 +70,7 @@ pub(crate) struct Kernel {
     pub(crate) awaited_call: Option<AwaitedCall>,
     /// Whether that has ended this step.
     pub(crate) has_made_awaited_call: bool,
+    pub(crate) inspection: Inspection,
     pub(crate) io: Io,
     pub(crate) hooks: &'static dyn Hooks,
     pub(crate) output: Output,
@@ -117,6 +119,7 @@ impl Kernel {
             server_job: 0,
             awaited_call: start.host.machine.as_ref().and_then(|machine| machine.awaited_call),
             has_made_awaited_call: false,
+            inspection: Inspection::default(),
             io: Io::default(),
             hooks,
             output: Output::new(&start.host),
@@ -150,6 +153,11 @@ impl Kernel {
                 return fork;
             }
             if self.awaits_input {
+                if self.inspection.owes_output
+                    && let Some(handover) = self.finish_order()
+                {
+                    return handover;
+                }
                 match self.copy.take().map(|copy| self.continue_copy(copy)) {
                     Some(Some(handover)) => return handover,
                     Some(None) => {}
@@ -233,7 +241,7 @@ impl Kernel {
         let began = self.clock.now();
         let mut trap = if self.thread().spins == 0 { Some(Trap::Tick) } else { self.resume_spinning() };
         while let Some(Trap::Tick | Trap::Asked) = trap {
-            trap = match cpu::run(&mut self.thread_mut().context) {
+            trap = match self.execute(Pace::UntilTrap) {
                 Trap::Tick => self.on_tick(),
                 Trap::Asked => {
                     let mut place = Vec::new();

@@ -36,6 +36,7 @@ cfg_if::cfg_if! {
         mod spin;
         mod stalls;
         mod stack;
+        mod inspection;
         mod code;
         mod io;
         mod shown_folder;

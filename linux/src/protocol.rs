@@ -2,11 +2,12 @@
 //! The calls and events in them are those of `seaworthy_protocol::host`.
 
 use seaworthy_protocol::host::{HostEvent, HostStart};
+use seaworthy_protocol::inspection::Order;
 use seaworthy_protocol::stalls::CodePlace;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-/// Any input, without the fields of `start`, `request` and `copy`.
+/// Any input, without the fields of `start`, `request`, `copy` and `inspect`.
 #[derive(Debug, Deserialize)]
 pub(crate) struct Input {
     #[serde(rename = "type")]
@@ -31,6 +32,7 @@ pub(crate) enum InputKind {
     Start,
     Request,
     Copy,
+    Inspect,
     #[serde(other)]
     Other,
 }
@@ -66,6 +68,12 @@ pub(crate) struct Request {
     pub(crate) sequence: u64,
     pub(crate) command: Value,
     pub(crate) to: u64,
+}
+
+/// The input with which `replay` looks into a host.
+#[derive(Debug, Deserialize)]
+pub(crate) struct Inspect {
+    pub(crate) order: Order,
 }
 
 /// The paths of the pipes that a copy of the host gets, and its process group.

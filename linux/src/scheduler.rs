@@ -128,6 +128,14 @@ impl Scheduler {
         self.waiting.get(&tid).map_or(&[], |wait| &wait.channels)
     }
 
+    /// Whether a thread waits without a deadline, and on no other channel than these.
+    pub(crate) fn waits_only_on(&self, tid: Pid, channels: &[Channel]) -> bool {
+        let is_listed = |channel| channels.contains(channel);
+        self.waiting
+            .get(&tid)
+            .is_some_and(|wait| wait.deadline.is_none() && wait.channels.iter().all(is_listed))
+    }
+
     pub(crate) fn set_alarm(&mut self, time: u64, alarm: Alarm) {
         self.alarms.insert((time, alarm));
     }

@@ -15,6 +15,7 @@ mod operations;
 mod subscription;
 mod line_client;
 mod operator;
+mod user_command;
 
 pub(crate) use launch::Launch;
 
@@ -30,8 +31,10 @@ use operations::Operations;
 use operator::{MemberChange, Operator};
 use seaworthy_protocol::commands::Commands;
 use seaworthy_protocol::host::{HostEvent, HostIdExt};
+use seaworthy_protocol::inspection::Observed;
 use shell::Shell;
 use std::cell::{Cell, RefCell};
+use user_command::UserCommand;
 
 #[derive(Default)]
 pub(crate) struct Driver {
@@ -46,15 +49,27 @@ enum User {
     Operations(Box<Operations>),
     LineClient(Box<LineClient>),
     Operator(Box<Operator>),
+    /// It takes the place of a node, whose processes go on. So the host outlives its server.
+    Command(Box<UserCommand>),
 }
 
 impl Driver {
-    pub(crate) fn start(&self, kernel: &mut Kernel, start: &Start, commands: Commands) {
+    /// With a `script` of the user, a node starts no server.
+    pub(crate) fn start(
+        &self,
+        kernel: &mut Kernel,
+        start: &Start,
+        commands: Commands,
+        script: Option<String>,
+    ) {
         let shell = Shell::new(kernel, start, &commands);
         let setting = |name: &str| start.settings[name].as_u64().unwrap_or(0) * 1_000;
         let of_client = commands.client_timeout.map(|microseconds| microseconds * 1_000);
         let timeout = of_client.unwrap_or(SECOND.max(2 * setting("election_timeout_max")));
         let user = match (start.node, &commands.client) {
+            _ if let Some(script) = &script => {
+                User::Command(Box::new(UserCommand::start(kernel, &shell, script)))
+            }
             (..OPERATOR, _) => {
                 self.forbidden_lines.replace(ForbiddenLines::new(&commands));
                 let watches = watches::Watches::new(&commands, setting("election_timeout_min"), timeout);
@@ -84,6 +99,10 @@ impl Hooks for Driver {
             User::Operations(operations) => operations.advance(kernel),
             User::LineClient(client) => client.advance(kernel),
             User::Operator(operator) => operator.advance(kernel),
+            User::Command(command) => {
+                command.advance(kernel);
+                None
+            }
         });
         deadline.flatten()
     }
@@ -92,7 +111,9 @@ impl Hooks for Driver {
         self.act(kernel, |user, kernel| match user {
             User::Operations(operations) => operations.perform(kernel, request),
             User::LineClient(client) => client.enqueue(kernel, request),
-            User::Node(_) | User::Operator(_) => unreachable!("only a client gets requests"),
+            User::Node(_) | User::Operator(_) | User::Command(_) => {
+                unreachable!("only a client gets requests")
+            }
         });
     }
 
@@ -109,11 +130,29 @@ impl Hooks for Driver {
             (User::Operator(operator), HostEvent::AfterFaults { to }) => {
                 operator.after_faults(kernel, to.number())
             }
+            (User::Command(_), HostEvent::Terminate) => {}
             _ => unreachable!("only a node is stopped, and only the operator gets commands"),
         });
     }
 
+    fn on_command(&self, kernel: &mut Kernel, script: &str) {
+        self.act(kernel, |user, kernel| {
+            let User::Node(node) = user else { unreachable!("only a node gets a command, and only one") };
+            *user = User::Command(Box::new(UserCommand::start(kernel, &node.shell, script)));
+        });
+    }
+
+    fn on_command_input(&self, kernel: &mut Kernel, bytes: &[u8]) {
+        self.act(kernel, |user, kernel| {
+            let User::Command(command) = user else { unreachable!("the command comes before its input") };
+            command.give_input(kernel, bytes);
+        });
+    }
+
     fn on_print(&self, kernel: &mut Kernel, stream: u64, bytes: &[u8]) {
+        if kernel.inspection.reports_logs {
+            kernel.observe(&Observed::Printed(bytes.to_vec()));
+        }
         self.forbidden_lines.borrow_mut().on_print(kernel, stream, bytes);
         certificates::on_logged(kernel, bytes);
     }
@@ -121,6 +160,12 @@ impl Hooks for Driver {
     fn on_file_write(&self, kernel: &mut Kernel, file: u64, path: &dyn Fn() -> Vec<u8>, bytes: &[u8]) {
         let mut forbidden_lines = self.forbidden_lines.borrow_mut();
         if let Some(path) = forbidden_lines.path_of_log(file, path) {
+            if kernel.inspection.reports_logs {
+                kernel.observe(&Observed::Logged {
+                    path: String::from_utf8_lossy(&path).into_owned(),
+                    data: bytes.to_vec(),
+                });
+            }
             forbidden_lines.on_log_write(kernel, file, &path, bytes);
             certificates::on_logged(kernel, bytes);
         }

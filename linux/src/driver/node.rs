@@ -15,7 +15,7 @@ use serde_json::json;
 const PASSING_TIME: u64 = 10_000_000;
 
 pub(super) struct Node {
-    shell: Shell,
+    pub(super) shell: Shell,
     watches: Watches,
     start: String,
     tests_itself: bool,
@@ -137,10 +137,7 @@ impl Node {
     }
 
     fn end(&self, kernel: &mut Kernel, exit: Exit) {
-        let code = match exit {
-            Exit::Code(code) => code.into(),
-            Exit::Signal(signal) => 128 + signal,
-        };
+        let code = exit.shell_code();
         let text = self.shell.missing_command(kernel, exit).unwrap_or_else(|| kernel.output.last_lines());
         let place = if self.phase == Phase::Installing { " (in `install`)" } else { "" };
         kernel.output.end(Ending::Exit { code, text: text + place });

@@ -13,6 +13,7 @@ use crate::kernel::Kernel;
 use crate::memory::MappedFile;
 use crate::outcome::{Errno, Result};
 use crate::process::Pid;
+use crate::scheduler::Channel;
 use std::rc::Rc;
 
 /// Where a standard stream of a new process leads.
@@ -48,6 +49,21 @@ impl DriverPipe {
 
     pub(crate) fn write(&self, kernel: &mut Kernel, bytes: &[u8]) {
         self.pipe.push(kernel, bytes);
+    }
+
+    /// The driver writes no more.
+    pub(crate) fn close(self, kernel: &mut Kernel) {
+        self.pipe.close_end(kernel, &self.pipe.writers);
+    }
+
+    /// The one on which a reader waits, unless it uses epoll.
+    pub(crate) fn channel(&self) -> Channel {
+        self.pipe.queue.channel
+    }
+
+    /// Whether it is empty, and on the list of an epoll instance.
+    pub(crate) fn is_awaited_by_epoll(&self) -> bool {
+        self.pipe.len() == 0 && self.pipe.queue.has_triggers()
     }
 
     /// Removes all that processes have written.

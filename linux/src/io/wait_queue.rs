@@ -67,6 +67,10 @@ impl WaitQueue {
         }
     }
 
+    pub(super) fn has_triggers(&self) -> bool {
+        self.triggers.borrow().iter().any(|trigger| 0 < trigger.strong_count())
+    }
+
     /// The trigger works until it is dropped.
     pub(super) fn add_trigger(&self, key: WatchKey, list: &Rc<ReadyList>) -> Rc<Trigger> {
         let trigger = Rc::new(Trigger {

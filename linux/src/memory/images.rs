@@ -72,6 +72,11 @@ impl Memory {
         Ok(image)
     }
 
+    /// The pages in a private mapping of the current space that may differ from their file, or from zeros. `None` if Linux does not say.
+    pub(crate) fn written_pages(&self, range: &Range<Address>) -> Option<Vec<Address>> {
+        PageTable::open().ok()?.written_pages(range).ok()
+    }
+
     /// In the one real process of a new copy, with the images of [`spaces_to_copy`](Self::spaces_to_copy).
     pub(crate) fn begin_copy(&mut self, mut images: BTreeMap<SpaceId, Image>) {
         self.first = self.current;

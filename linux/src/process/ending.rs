@@ -28,6 +28,7 @@ impl Kernel {
 
     /// Ends the current process. Afterwards no thread is current.
     pub(crate) fn end_process(&mut self, exit: Exit) {
+        self.inspect_end(exit);
         let pid = self.pid();
         self.trace_line(pid, || format!("ends with {exit}"));
         let process = self.process_mut();

@@ -41,6 +41,7 @@ pub(crate) fn execveat(
     let (pid, tid) = (kernel.pid(), kernel.tid());
     let mut program = open(kernel, pid, at, path, arguments, environment)?;
 
+    kernel.inspect_exec();
     for other in kernel.process().threads.clone().into_iter().filter(|other| *other != tid) {
         kernel.remove_thread(other);
     }

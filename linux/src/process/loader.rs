@@ -192,6 +192,7 @@ impl Kernel {
 
     /// Writes the arguments, the variables and the auxiliary vector. Returns the stack pointer.
     pub(super) fn fill_stack(&mut self, program: &Program, facts: &[[u64; 2]]) -> Result<Address> {
+        self.process_mut().auxiliary = facts.to_vec();
         let mut random = [0; 16];
         self.random.fill(&mut random);
         let (mut text, mut offsets) = (Vec::new(), Vec::new());

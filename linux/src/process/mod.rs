@@ -50,6 +50,8 @@ pub(crate) struct Process {
     pub(crate) program: Vec<u8>,
     pub(crate) arguments: Vec<Vec<u8>>,
     pub(crate) environment: Vec<Vec<u8>>,
+    /// The entries of its auxiliary vector that do not point into the stack.
+    pub(crate) auxiliary: Vec<[u64; 2]>,
     pub(crate) limits: [Limit; 16],
     pub(crate) signals: ProcessSignals,
     pub(crate) timers: BTreeMap<i32, Timer>,
@@ -106,6 +108,16 @@ pub(crate) enum Preparation {
 pub(crate) enum Exit {
     Code(u8),
     Signal(i32),
+}
+
+impl Exit {
+    /// The code that a shell reports.
+    pub(crate) fn shell_code(self) -> i32 {
+        match self {
+            Self::Code(code) => code.into(),
+            Self::Signal(signal) => 128 + signal,
+        }
+    }
 }
 
 impl fmt::Display for Exit {

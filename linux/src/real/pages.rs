@@ -3,8 +3,11 @@
 use super::cpu::seaworthy_copy;
 use super::{HIGH_DATA, PROGRAM_END, call, vdso};
 use rustix::io::Errno;
+use std::fs::File;
+use std::io;
 use std::ops::{Deref, Range};
 use std::os::fd::{AsRawFd, BorrowedFd};
+use std::os::unix::fs::FileExt;
 
 /// The addresses at which a program can map memory.
 pub(crate) const MAPPABLE: [Range<u64>; 2] = [0x1_0000..vdso::ADDRESS, HIGH_DATA];
@@ -33,6 +36,23 @@ pub(crate) fn write(address: u64, from: &[u8]) -> usize {
     }
     // SAFETY: The target is the program's memory, and a fault there ends the copy.
     from.len() - unsafe { seaworthy_copy(address as *mut u8, from.as_ptr(), from.len()) }
+}
+
+/// Reads a page whatever its protection is, as a debugger does.
+pub(crate) fn read_protected(address: u64, to: &mut [u8]) -> io::Result<()> {
+    own_memory(address, to.len())?.read_exact_at(to, address)
+}
+
+/// Writes a private page whatever its protection is.
+pub(crate) fn write_protected(address: u64, from: &[u8]) -> io::Result<()> {
+    own_memory(address, from.len())?.write_all_at(from, address)
+}
+
+fn own_memory(address: u64, length: usize) -> io::Result<File> {
+    if !is_in_program(address, length) {
+        return Err(Errno::FAULT.into());
+    }
+    File::options().read(true).write(true).open("/proc/self/mem")
 }
 
 /// The start and the length.

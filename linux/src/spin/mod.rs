@@ -13,10 +13,11 @@
 
 mod counters;
 
+use crate::inspection::Pace;
 use crate::kernel::Kernel;
 use crate::memory::{Address, PAGE};
 use crate::outcome::Wait;
-use crate::real::cpu::{self, Registers, TRAP_FLAG, Trap};
+use crate::real::cpu::{Registers, TRAP_FLAG, Trap};
 use crate::real::{pages, turns};
 use counters::Uses;
 use iced_x86::{Decoder, DecoderOptions, Instruction, Mnemonic};
@@ -175,7 +176,7 @@ impl Kernel {
     }
 
     /// A `pushf` that is stepped stores the flag for stepping too. The program would get SIGTRAP when it loads that.
-    fn hide_trap_flag(&mut self, before: &Registers) {
+    pub(crate) fn hide_trap_flag(&mut self, before: &Registers) {
         let top = self.thread().context.registers.rsp;
         if top < before.rsp
             && let Ok(flags) = self.memory.peek::<u16>(top)
@@ -214,7 +215,7 @@ impl Kernel {
     fn step(&mut self, mut round: Option<&mut Round>) -> Search<()> {
         loop {
             let before = self.thread().context.registers;
-            match (cpu::step(&mut self.thread_mut().context), &mut round) {
+            match (self.execute(Pace::OneInstruction), &mut round) {
                 (Trap::Stepped, _) => {
                     self.hide_trap_flag(&before);
                     return Ok(());

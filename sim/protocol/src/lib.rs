@@ -13,4 +13,5 @@ pub mod workloads;
 pub mod requests;
 pub mod commands;
 pub mod inputs;
+pub mod inspection;
 pub mod stalls;

@@ -5,6 +5,7 @@ use crate::kernel::Kernel;
 use crate::machine::OPERATOR;
 use crate::memory::Address;
 use crate::outcome::{Errno, Result};
+pub(crate) use seaworthy_protocol::host::machine::address_of;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 /// The length of the prefix that all hosts share.
@@ -13,12 +14,6 @@ pub(in crate::io) const SUBNET_BROADCAST: Ipv4Addr = Ipv4Addr::new(10, 0, 255, 2
 
 const STORAGE_SIZE: usize = 128;
 const UNIX_SIZE: usize = 110;
-
-/// The IP address of a host.
-pub(crate) fn address_of(host: u64) -> Ipv4Addr {
-    let index = host.checked_sub(OPERATOR).map_or(host, |client| 256 + client);
-    Ipv4Addr::from_bits(0x0a00_0000 + index as u32)
-}
 
 /// The other host that has an address.
 pub(super) fn host_at(kernel: &Kernel, ip: IpAddr) -> Result<u64> {

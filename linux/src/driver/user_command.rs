@@ -1,0 +1,71 @@
+//! The command of `replay --exec` on a node. Its streams lead to the user.
+
+use super::shell::{Job, Shell, Variables};
+use crate::io::{DriverPipe, Stdio};
+use crate::kernel::Kernel;
+use crate::scheduler::Channel;
+use seaworthy_protocol::inspection::{InputNeed, Observed};
+
+pub(super) struct UserCommand {
+    /// `None` once its end is reported.
+    job: Option<Job>,
+    /// `None` once it is closed.
+    stdin: Option<DriverPipe>,
+    stdout: DriverPipe,
+    stderr: DriverPipe,
+    /// The one that the simulator knows.
+    need: InputNeed,
+}
+
+impl UserCommand {
+    pub(super) fn start(kernel: &mut Kernel, shell: &Shell, script: &str) -> Self {
+        let (stdin, stdout, stderr) =
+            (DriverPipe::new(kernel), DriverPipe::small(kernel), DriverPipe::small(kernel));
+        let stdio = [&stdin, &stdout, &stderr].map(|pipe| Stdio::Pipe(pipe.clone()));
+        // As at a prompt, the script goes on after a command that fails.
+        let job = shell.run(kernel, &format!("set +e; {script}"), Variables::new(), stdio);
+        Self { job: Some(job), stdin: Some(stdin), stdout, stderr, need: InputNeed::None }
+    }
+
+    /// No bytes close the input.
+    pub(super) fn give_input(&mut self, kernel: &mut Kernel, bytes: &[u8]) {
+        self.need = InputNeed::None;
+        if let Some(stdin) = self.stdin.take_if(|_| bytes.is_empty()) {
+            stdin.close(kernel);
+        } else if let Some(stdin) = &self.stdin {
+            stdin.write(kernel, bytes);
+        }
+    }
+
+    pub(super) fn advance(&mut self, kernel: &mut Kernel) {
+        let Some(job) = &mut self.job else { return };
+        let [stdout, stderr] =
+            [&self.stdout, &self.stderr].map(|pipe| Some(pipe.take(kernel)).filter(|it| !it.is_empty()));
+        for written in stdout.map(Observed::Stdout).into_iter().chain(stderr.map(Observed::Stderr)) {
+            // It counts, so that endless output ends the step.
+            kernel.output.push("observed", &written);
+        }
+        let need = self.stdin.as_ref().map_or(InputNeed::None, |stdin| need_of(kernel, job, stdin));
+        if std::mem::replace(&mut self.need, need) != need {
+            kernel.observe(&Observed::Needs(need));
+        }
+        if let Some(exit) = job.exit(kernel) {
+            kernel.observe(&Observed::Exited(exit.shell_code() as u8));
+            self.job = None;
+        }
+    }
+}
+
+fn need_of(kernel: &Kernel, job: &Job, stdin: &DriverPipe) -> InputNeed {
+    let processes = kernel.processes.values().filter(|process| process.job == job.pid);
+    let threads = Vec::from_iter(processes.flat_map(|process| process.threads.iter().copied()));
+    let reads = threads.iter().any(|tid| kernel.scheduler.channels_of(*tid).contains(&stdin.channel()));
+    let channels = [stdin.channel(), Channel::CHILDREN];
+    if reads && threads.iter().all(|tid| kernel.scheduler.waits_only_on(*tid, &channels)) {
+        InputNeed::Certain
+    } else if reads || stdin.is_awaited_by_epoll() {
+        InputNeed::Possible
+    } else {
+        InputNeed::None
+    }
+}

@@ -1,0 +1,186 @@
+//! Writes the current address space as an ELF core. Pages of zeros are holes in the file.
+
+use super::loaded_files::real_path;
+use super::registers;
+use crate::kernel::Kernel;
+use crate::memory::{Address, Mapping, PAGE};
+use crate::process::Pid;
+use crate::real::PROGRAM_END;
+use bytemuck::{Pod, Zeroable, bytes_of, cast_slice};
+use elf::abi::{EM_X86_64, ET_CORE, NT_AUXV, NT_FILE, NT_FPREGSET, NT_PRPSINFO, NT_PRSTATUS};
+use elf::abi::{PF_R, PF_W, PF_X, PT_LOAD, PT_NOTE};
+use std::fs::File;
+use std::io;
+use std::os::unix::ffi::OsStrExt;
+use std::os::unix::fs::FileExt;
+use std::path::{Path, PathBuf};
+
+/// Only the shadow memory of a sanitizer is larger.
+const LARGEST_MAPPING: u64 = 64 << 30;
+/// The core has the real paths of the libraries here, where no program has memory. gdb could not open those of the host.
+const REAL_PATHS: Address = PROGRAM_END;
+/// The place of the path in a `link_map`.
+const NAME_OFFSET: u64 = 8;
+const HEADER_SIZE: u64 = 64;
+
+/// ELF's program header.
+#[derive(Clone, Copy, Default, Pod, Zeroable)]
+#[repr(C)]
+struct Segment {
+    kind: u32,
+    flags: u32,
+    offset: u64,
+    address: Address,
+    physical_address: u64,
+    stored_size: u64,
+    size: u64,
+    alignment: u64,
+}
+
+struct Core {
+    file: File,
+    segments: Vec<Segment>,
+    length: u64,
+}
+
+impl Core {
+    /// Returns the offset of its bytes.
+    fn add(&mut self, segment: Segment) -> u64 {
+        let offset = self.length.next_multiple_of(PAGE);
+        self.segments.push(Segment { offset, ..segment });
+        self.length = offset + segment.stored_size;
+        offset
+    }
+
+    fn add_bytes(&mut self, kind: u32, address: Address, bytes: &[u8]) -> io::Result<()> {
+        let size = bytes.len() as u64;
+        let offset = self.add(Segment {
+            kind,
+            flags: PF_R,
+            address,
+            stored_size: size,
+            size,
+            alignment: 4,
+            ..Segment::default()
+        });
+        self.file.write_all_at(bytes, offset)
+    }
+
+    fn replace_word(&self, address: Address, word: u64) -> io::Result<()> {
+        let mut loaded = self.segments.iter().filter(|it| it.kind == PT_LOAD);
+        let holder = loaded.find(|it| (it.address..it.address + it.stored_size).contains(&address));
+        holder.map_or(Ok(()), |it| self.file.write_all_at(bytes_of(&word), it.offset + address - it.address))
+    }
+
+    fn finish(self) -> io::Result<()> {
+        let count =
+            u16::try_from(self.segments.len()).map_err(|_| io::Error::other("it has too many mappings"))?;
+        let mut header = b"\x7fELF\x02\x01\x01\0\0\0\0\0\0\0\0\0".to_vec();
+        header.extend(bytes_of(&[ET_CORE, EM_X86_64, 1, 0]));
+        header.extend(bytes_of(&[0, HEADER_SIZE, 0]));
+        header.extend(bytes_of(&[0, 0, HEADER_SIZE as u16, size_of::<Segment>() as u16, count, 0, 0, 0]));
+        header.extend_from_slice(cast_slice(&self.segments));
+        self.file.write_all_at(&header, 0)?;
+        self.file.set_len(self.length)
+    }
+}
+
+impl Kernel {
+    /// `tid` is the thread that has got the signal. Returns the real path of the program.
+    pub(super) fn write_core(&self, path: &Path, tid: Pid, signal: i32) -> io::Result<PathBuf> {
+        let (pid, copies) = (self.threads[&tid].pid, path.with_extension("files"));
+        let is_wanted =
+            |(start, it): &(Address, &Mapping)| it.protection != 0 && it.end - start <= LARGEST_MAPPING;
+        let mappings = Vec::from_iter(self.memory.mappings().filter(is_wanted));
+        let length = HEADER_SIZE + ((mappings.len() + 2) * size_of::<Segment>()) as u64;
+        let mut core = Core { file: File::create_new(path)?, segments: Vec::new(), length };
+        core.add_bytes(PT_NOTE, 0, &self.notes(tid, signal, &copies)?)?;
+        for (start, mapping) in mappings {
+            self.add_mapping(&mut core, start, mapping)?;
+        }
+        let mut paths = vec![0];
+        for module in self.modules_of(pid).into_iter().skip(1) {
+            core.replace_word(module.entry + NAME_OFFSET, REAL_PATHS + paths.len() as u64)?;
+            let path = module.file.map(|file| real_path(&file, &copies)).transpose()?.unwrap_or_default();
+            paths.extend(path.as_os_str().as_bytes().iter().chain(&[0]));
+        }
+        paths.resize(paths.len().next_multiple_of(PAGE as usize), 0);
+        core.add_bytes(PT_LOAD, REAL_PATHS, &paths)?;
+        core.finish()?;
+        real_path(&*self.executable_of(pid)?, &copies)
+    }
+
+    fn add_mapping(&self, core: &mut Core, start: Address, mapping: &Mapping) -> io::Result<()> {
+        let (size, written) = (mapping.end - start, self.memory.written_pages(&(start..mapping.end)));
+        let is_unchanged = mapping.protection == libc::PROT_READ | libc::PROT_EXEC
+            || written.as_ref().is_some_and(Vec::is_empty);
+        let stored_size = match &mapping.file {
+            // gdb reads it from the file. The first page has the id of the build, which gdb compares.
+            Some(file) if file.is_input && is_unchanged => {
+                if mapping.offset == 0 {
+                    PAGE
+                } else {
+                    0
+                }
+            }
+            _ => size,
+        };
+        let bits = [(libc::PROT_READ, PF_R), (libc::PROT_WRITE, PF_W), (libc::PROT_EXEC, PF_X)];
+        let flags = bits.iter().filter(|(bit, _)| mapping.protection & bit != 0).map(|(_, flag)| flag).sum();
+        let offset = core.add(Segment {
+            kind: PT_LOAD,
+            flags,
+            address: start,
+            stored_size,
+            size,
+            alignment: PAGE,
+            ..Segment::default()
+        });
+        let all = || (start..start + stored_size).step_by(PAGE as usize).collect();
+        for page in written.filter(|_| mapping.file.is_none()).unwrap_or_else(all) {
+            let mut bytes = [0; PAGE as usize];
+            if self.memory.peek_into(page, &mut bytes).is_ok() && bytes != [0; PAGE as usize] {
+                core.file.write_all_at(&bytes, offset + page - start)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn notes(&self, first: Pid, signal: i32, copies: &Path) -> io::Result<Vec<u8>> {
+        let pid = self.threads[&first].pid;
+        let process = &self.processes[&pid];
+        // Linux's `elf_prpsinfo`.
+        let mut summary =
+            [&[0; 24][..], bytes_of(&[pid, process.parent, process.group, process.session])].concat();
+        summary.extend(self.threads.get(&pid).unwrap_or(&self.threads[&first]).name);
+        summary.extend(process.arguments.join(&b' ').iter().take(79));
+        summary.resize(136, 0);
+        let mut notes = note(NT_PRPSINFO, &summary);
+        for tid in [&first].into_iter().chain(process.threads.iter().filter(|tid| **tid != first)) {
+            // Linux's `elf_prstatus`.
+            let (context, mut head) = (&self.threads[tid].context, [0; 28]);
+            (head[0], head[3], head[8]) = (signal, signal, *tid);
+            let status =
+                [bytes_of(&head), cast_slice(&registers::for_core(context)), bytes_of(&1_u64)].concat();
+            notes.extend(note(NT_PRSTATUS, &status));
+            notes.extend(note(NT_FPREGSET, &context.floats.to_bytes()[..512]));
+        }
+        let (mut words, mut paths) = (vec![0, PAGE], Vec::new());
+        for (start, mapping) in self.memory.mappings() {
+            if let Some(file) = mapping.file.as_ref().filter(|file| file.is_input) {
+                words[0] += 1;
+                words.extend([start, mapping.end, mapping.offset / PAGE]);
+                paths.extend(real_path(file, copies)?.as_os_str().as_bytes().iter().chain(&[0]));
+            }
+        }
+        notes.extend(note(NT_FILE, &[cast_slice(&words), &paths[..]].concat()));
+        notes.extend(note(NT_AUXV, &self.auxiliary_bytes(pid)));
+        Ok(notes)
+    }
+}
+
+fn note(kind: u64, content: &[u8]) -> Vec<u8> {
+    let mut note = [bytes_of(&[5, content.len() as u32, kind as u32]), b"CORE\0\0\0\0", content].concat();
+    note.resize(note.len().next_multiple_of(4), 0);
+    note
+}

@@ -1,0 +1,71 @@
+//! The packets of gdb's remote protocol, on a socket that neither loses nor damages one.
+
+use std::io::{BufRead, BufReader, Read, Write};
+use std::os::unix::net::UnixStream;
+
+/// gdb sends this byte for Ctrl-C.
+const INTERRUPT: u8 = 3;
+
+pub(super) struct Packets {
+    stream: BufReader<UnixStream>,
+    pub(super) acknowledges: bool,
+}
+
+impl Packets {
+    pub(super) fn new(stream: UnixStream) -> Self {
+        Self { stream: BufReader::new(stream), acknowledges: true }
+    }
+
+    /// `None` if gdb is gone.
+    pub(super) fn receive(&mut self) -> Option<String> {
+        let (mut packet, mut checksum) = (Vec::new(), [0; 2]);
+        self.stream.skip_until(b'$').ok()?;
+        self.stream.read_until(b'#', &mut packet).ok()?;
+        self.stream.read_exact(&mut checksum).ok()?;
+        packet.pop();
+        if self.acknowledges {
+            self.stream.get_mut().write_all(b"+").ok()?;
+        }
+        Some(String::from_utf8_lossy(&packet).into_owned())
+    }
+
+    pub(super) fn send(&mut self, content: impl AsRef<[u8]>) {
+        let mut packet = vec![b'$'];
+        for byte in content.as_ref() {
+            match byte {
+                b'$' | b'#' | b'}' | b'*' => packet.extend([b'}', byte ^ 0x20]),
+                _ => packet.push(*byte),
+            }
+        }
+        let checksum = packet[1..].iter().copied().fold(0, u8::wrapping_add);
+        packet.extend(format!("#{checksum:02x}").bytes());
+        // The next `receive` finds out that gdb is gone.
+        let _ = self.stream.get_mut().write_all(&packet);
+    }
+
+    /// Whether the user has pressed Ctrl-C. It does not wait.
+    pub(super) fn is_interrupted(&mut self) -> bool {
+        let mut byte = [0];
+        let has_byte =
+            self.stream.get_ref().set_nonblocking(true).is_ok() && self.stream.read_exact(&mut byte).is_ok();
+        self.stream.get_ref().set_nonblocking(false).is_ok() && has_byte && byte == [INTERRUPT]
+    }
+}
+
+pub(super) fn to_hex(bytes: &[u8]) -> String {
+    bytes
+        .iter()
+        .flat_map(|byte| [byte >> 4, byte & 15])
+        .filter_map(|digit| char::from_digit(digit.into(), 16))
+        .collect()
+}
+
+pub(super) fn from_hex(text: &str) -> Option<Vec<u8>> {
+    text.as_bytes().chunks(2).map(|pair| u8::from_str_radix(str::from_utf8(pair).ok()?, 16).ok()).collect()
+}
+
+/// Hexadecimal numbers with commas between them.
+pub(super) fn numbers<const COUNT: usize>(text: &str) -> Option<[u64; COUNT]> {
+    let all: Option<Vec<u64>> = text.split(',').map(|word| u64::from_str_radix(word, 16).ok()).collect();
+    all?.try_into().ok()
+}

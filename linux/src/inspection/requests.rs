@@ -1,0 +1,178 @@
+//! Answers the requests of gdb while its process stands still.
+
+use super::debugger::{Cause, Debugger};
+use super::packets::{from_hex, numbers, to_hex};
+use super::registers;
+use crate::kernel::Kernel;
+use crate::memory::{Address, PAGE};
+use crate::process::Pid;
+use crate::real::pages;
+use std::collections::BTreeSet;
+use std::os::unix::ffi::OsStringExt;
+
+const FEATURES: &str = "PacketSize=8000;QStartNoAckMode+;swbreak+;vContSupported+;qXfer:features:read+;\
+                        qXfer:exec-file:read+;qXfer:auxv:read+;qXfer:threads:read+;qXfer:libraries-svr4:read+";
+const TARGET: &str = "<target><architecture>i386:x86-64</architecture><osabi>GNU/Linux</osabi></target>";
+
+/// The bytes of a watchpoint are compared at each trap.
+const LARGEST_WATCHPOINT: u64 = 64 << 10;
+
+impl Kernel {
+    /// Returns when the process may go on. If gdb leaves, it goes on without one.
+    pub(super) fn serve(&mut self, mut debugger: Box<Debugger>) {
+        while let Some(request) = debugger.packets.receive() {
+            if let Some(actions) = request.strip_prefix("vCont;") {
+                self.resume(&mut debugger, actions);
+                self.inspection.debugger = Some(debugger);
+                return;
+            }
+            // To kill the process would change the run.
+            if request.starts_with(['D', 'k']) || request.starts_with("vKill") {
+                return debugger.packets.send("OK");
+            }
+            let answer = match request.strip_prefix("qXfer:") {
+                Some(transfer) => self.transfer(&debugger, transfer),
+                None => self.answer(&mut debugger, &request).map(String::into_bytes),
+            };
+            debugger.packets.send(answer.as_deref().unwrap_or(b"E01"));
+        }
+    }
+
+    /// A signal in an action is ignored: the kernel delivers those of the run by itself.
+    fn resume(&self, debugger: &mut Debugger, actions: &str) {
+        debugger.resumed = Some(BTreeSet::new());
+        debugger.stepping.clear();
+        for action in actions.split(';') {
+            let named = action.split_once(':').and_then(|(_, id)| self.thread_named(debugger, id));
+            match (named, &mut debugger.resumed) {
+                (Some(tid), Some(resumed)) => _ = resumed.insert(tid),
+                (_, resumed) => *resumed = None,
+            }
+            if action.starts_with(['s', 'S']) {
+                let tid = named.unwrap_or(debugger.stop.0);
+                debugger.stepping.insert(tid, Some(self.threads[&tid].context.registers.rip));
+            }
+        }
+    }
+
+    /// `None` is an error. An empty answer says that the request is unknown.
+    fn answer(&mut self, debugger: &mut Debugger, request: &str) -> Option<String> {
+        match request.split_at_checked(1)? {
+            ("?", _) => return Some(debugger.stop_packet()),
+            ("v", "Cont?") => return Some("vCont;c;C;s;S".into()),
+            ("q", query) => return self.query(debugger, query),
+            ("g", _) => return Some(to_hex(&registers::for_gdb(&self.threads[&debugger.selected].context))),
+            ("m", place) => {
+                let [address, length] = numbers(place)?;
+                // gdb asks again for the rest, which may not be mapped.
+                return Some(to_hex(&self.bytes_at(address, length.min(PAGE - address % PAGE))?));
+            }
+            ("Q", "StartNoAckMode") => debugger.packets.acknowledges = false,
+            ("H", choice) => {
+                let named = choice.strip_prefix('g').and_then(|id| self.thread_named(debugger, id));
+                debugger.selected = named.unwrap_or(debugger.selected);
+            }
+            ("T", id) => _ = self.thread_named(debugger, id)?,
+            ("G", bytes) => {
+                // The registers of any other thread hold the arguments of a call that the kernel has yet to carry out.
+                let (tid, cause) = debugger.stop;
+                let runs_next =
+                    tid == debugger.selected && !matches!(cause, Cause::BetweenSteps | Cause::End(_));
+                registers::set_from_gdb(
+                    &mut self.threads.get_mut(&tid).filter(|_| runs_next)?.context,
+                    &from_hex(bytes)?,
+                )?;
+            }
+            ("M", write) => {
+                let (place, bytes) = write.split_once(':')?;
+                let [address, _] = numbers(place)?;
+                self.memory.poke(address, &from_hex(bytes)?).ok()?;
+            }
+            (change @ ("Z" | "z"), point) => match (change, numbers(point)?) {
+                ("Z", [0, address, _]) => {
+                    let mut byte = [0];
+                    pages::read_protected(address, &mut byte)
+                        .and_then(|()| pages::write_protected(address, &byte))
+                        .ok()?;
+                    debugger.breakpoints.insert(address);
+                }
+                ("Z", [2, address, length]) => {
+                    (length <= LARGEST_WATCHPOINT && self.can_watch(address)).then_some(())?;
+                    debugger.watchpoints.insert((address, length), self.bytes_at(address, length)?);
+                }
+                (_, [0, address, _]) => _ = debugger.breakpoints.remove(&address),
+                (_, [2, address, length]) => _ = debugger.watchpoints.remove(&(address, length)),
+                _ => return Some(String::new()),
+            },
+            _ => return Some(String::new()),
+        }
+        Some("OK".into())
+    }
+
+    fn query(&self, debugger: &Debugger, query: &str) -> Option<String> {
+        Some(match query.split_once(':').unwrap_or((query, "")) {
+            ("Supported", _) => FEATURES.into(),
+            // So gdb detaches when it quits.
+            ("Attached", _) => "1".into(),
+            ("C", _) => format!("QC{:x}", debugger.stop.0),
+            ("GetTLSAddr", place) => {
+                let [tid, offset, module] = numbers(place)?;
+                format!("{:x}", self.local_storage(tid as Pid, module)?.wrapping_add(offset))
+            }
+            _ => String::new(),
+        })
+    }
+
+    /// A part of a document, for `OBJECT:read:ANNEX:OFFSET,LENGTH`.
+    fn transfer(&self, debugger: &Debugger, request: &str) -> Option<Vec<u8>> {
+        let Debugger { pid, folder, .. } = debugger;
+        let whole = match request.split_once(":read:")?.0 {
+            "features" => TARGET.into(),
+            "exec-file" => {
+                self.path_for_gdb(&*self.executable_of(*pid).ok()?, folder).ok()?.into_os_string().into_vec()
+            }
+            "auxv" => self.auxiliary_bytes(*pid),
+            "threads" => self.thread_list(*pid).into_bytes(),
+            "libraries-svr4" => self.library_list(debugger).into_bytes(),
+            _ => return Some(Vec::new()),
+        };
+        let [offset, length] = numbers(request.rsplit(':').next()?)?;
+        let rest = whole.get(offset as usize..)?;
+        Some(rest.get(..length as usize).map_or_else(|| [b"l", rest].concat(), |part| [b"m", part].concat()))
+    }
+
+    fn thread_list(&self, pid: Pid) -> String {
+        let items = self.processes[&pid].threads.iter().map(|tid| {
+            let thread = &self.threads[tid];
+            let name = escaped(String::from_utf8_lossy(&thread.name).trim_end_matches('\0'));
+            let state = if thread.stall.is_some() { "stalled" } else { "" };
+            format!(r#"<thread id="{tid:x}" name="{name}">{state}</thread>"#)
+        });
+        format!("<threads>{}</threads>", String::from_iter(items))
+    }
+
+    fn library_list(&self, debugger: &Debugger) -> String {
+        let mut modules = self.modules_of(debugger.pid).into_iter();
+        let main = modules.next().map(|main| format!(r#" main-lm="{:#x}""#, main.entry)).unwrap_or_default();
+        let items = modules.filter_map(|module| {
+            let path = escaped(&self.path_for_gdb(&*module.file?, &debugger.folder).ok()?.to_string_lossy());
+            let (entry, base, dynamic) = (module.entry, module.base, module.dynamic);
+            Some(format!(r#"<library name="{path}" lm="{entry:#x}" l_addr="{base:#x}" l_ld="{dynamic:#x}" lmid="0x0"/>"#))
+        });
+        format!(r#"<library-list-svr4 version="1.0"{main}>{}</library-list-svr4>"#, String::from_iter(items))
+    }
+
+    fn thread_named(&self, debugger: &Debugger, id: &str) -> Option<Pid> {
+        Pid::from_str_radix(id, 16).ok().filter(|tid| self.processes[&debugger.pid].threads.contains(tid))
+    }
+
+    fn bytes_at(&self, address: Address, length: u64) -> Option<Vec<u8>> {
+        let mut bytes = vec![0; length as usize];
+        self.memory.peek_into(address, &mut bytes).ok().map(|()| bytes)
+    }
+}
+
+/// For an attribute of XML.
+fn escaped(text: &str) -> String {
+    text.replace('&', "&amp;").replace('<', "&lt;").replace('"', "&quot;").replace(char::is_control, "?")
+}

@@ -1,0 +1,130 @@
+//! How `replay` looks into a host of Linux programs.
+//!
+//! The input `inspect` has one [`Order`]. It is no step, and may come before `start`. The field `observed` of later outputs has the
+//! [`Observed`] items. Only the orders of a command change a run.
+
+use crate::host::base64_text;
+use serde::{Deserialize, Serialize};
+use std::path::PathBuf;
+
+/// The output for an order. A host whose program has ended gives another one.
+pub const ACCEPTED: &str = r#"{"accepted":true}"#;
+
+/// In the folder of [`Purpose::Debug`]: the socket on which the host waits for gdb.
+pub const GDB_SOCKET: &str = "socket";
+/// The socket to which the host then connects.
+pub const READY_SOCKET: &str = "ready";
+/// The `sysroot` for gdb. The host makes it only if its programs have a root of their own.
+pub const SYSROOT: &str = "root";
+
+/// What a host is asked to do.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Order {
+    /// Asks for [`Observed::Ran`] and [`Observed::Ended`].
+    ReportProcesses,
+    /// Asks for [`Observed::Printed`] and [`Observed::Logged`].
+    ReportLogs,
+    /// If that is possible at once, the output comes when the process goes on.
+    Halt(Halt),
+    /// Tells gdb with this sentence that its process is gone.
+    EndDebugging(String),
+    /// Runs this shell script. Before `start`, it takes the place of the server.
+    Command(String),
+    /// For the command's stdin. No bytes close it.
+    Input(#[serde(with = "base64_text")] Vec<u8>),
+}
+
+/// A request to halt a process, which need not exist yet.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Halt {
+    /// Its id on the host.
+    pub pid: i32,
+    /// The path of the program that it must have loaded.
+    pub program: String,
+    /// A process that ends before this halts at its end.
+    pub trigger: Trigger,
+    /// What happens while it stands still.
+    pub purpose: Purpose,
+}
+
+/// When a process halts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Trigger {
+    /// As soon as possible, with this thread selected if it exists.
+    Now(i32),
+    /// When the runtime of Rust or Go acts on a panic. At the exit, the stack of that panic would be gone.
+    Panic,
+    /// Right before it ends.
+    End,
+}
+
+/// Why a process halts.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Purpose {
+    /// To serve gdb, through the sockets in this folder.
+    Debug(PathBuf),
+    /// To write a core to this new file.
+    Core(PathBuf),
+}
+
+/// What a host reports because of an [`Order`].
+#[allow(missing_docs)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Observed {
+    /// A process of `install` or `start` has run in this step.
+    Ran(Activity),
+    /// Such a process has ended, with a code as a shell reports it. `has_crashed` also holds for an abort.
+    Ended { pid: i32, code: i32, has_crashed: bool },
+    /// A write to stdout or stderr.
+    Printed(#[serde(with = "base64_text")] Vec<u8>),
+    /// A write to one of the `log_files`.
+    Logged {
+        path: String,
+        #[serde(with = "base64_text")]
+        data: Vec<u8>,
+    },
+    /// A core is complete. `program` is the real path of its executable.
+    Dumped { core: PathBuf, program: PathBuf },
+    /// Why a [`Halt`] has not served its purpose.
+    Error(String),
+    /// From the command.
+    Stdout(#[serde(with = "base64_text")] Vec<u8>),
+    /// From the command.
+    Stderr(#[serde(with = "base64_text")] Vec<u8>),
+    /// The command's need for input has changed.
+    Needs(InputNeed),
+    /// The command has ended, with a code as a shell reports it.
+    Exited(u8),
+}
+
+/// What a process has done with one program in one step.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Activity {
+    /// Its id on the host.
+    pub pid: i32,
+    /// The path of the program on the host.
+    pub program: String,
+    /// The thread that has run first.
+    pub thread: i32,
+    /// The number of its system calls.
+    pub calls: u64,
+    /// Whether it has bound a socket, as a server does.
+    pub has_bound: bool,
+}
+
+/// How much a command depends on more input.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum InputNeed {
+    /// It does not wait for any.
+    #[default]
+    None,
+    /// It waits for input, but a timer or the network may wake it too.
+    Possible,
+    /// Nothing else can wake it.
+    Certain,
+}
