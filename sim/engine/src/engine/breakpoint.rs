@@ -65,6 +65,9 @@ pub(crate) fn begin_run() -> u64 {
 #[cold]
 #[inline(never)]
 pub(crate) fn before_step<N, I>(number: u64, id: NodeId, node: &N, input: &I) {
+    if let Some(inspector) = super::inspection::current() {
+        inspector.before_step(number, id);
+    }
     let Some(breakpoint) = OF_THIS_RUN.get().filter(|_| !WAS_REACHED.get()) else { return };
     DUE.set(Some(NextStep { number, requested: breakpoint.step, node: id }));
     if let Some(stop) = breakpoint.stop {

@@ -16,6 +16,7 @@ pub mod trace;
 pub mod panic_place;
 pub(crate) mod panic_kind;
 pub mod report;
+pub mod inspection;
 pub mod breakpoint;
 pub mod call_watcher;
 pub mod run;

@@ -14,6 +14,7 @@ mod recording;
 mod result;
 mod expected_violation;
 mod interactive;
+mod inspected;
 
 #[cfg(test)]
 mod tests;

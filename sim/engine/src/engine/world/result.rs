@@ -31,8 +31,19 @@ impl<R: Replica> World<'_, R> {
 
     pub(super) fn run_to_first_stop(mut self) -> (RunReport, Recording) {
         let deadline = RunDeadline::from_now();
+        let inspector = if Self::MAY_BE_SERVER { self.begin_inspection() } else { None };
         let stop = until_panic(|| {
             loop {
+                if Self::MAY_BE_SERVER
+                    && let Some(inspector) = &inspector
+                {
+                    let next = self.queue.next_event_at();
+                    inspector.between_events(&mut self, next);
+                    if inspector.has_left_run() {
+                        self.is_interrupted = true;
+                        break Stop::Cutoff(Cutoff::Steps);
+                    }
+                }
                 if let Err(stop) = self.advance() {
                     break stop;
                 }
@@ -127,6 +138,9 @@ impl<R: Replica> World<'_, R> {
             enabled_faults: tree_of(enabled.iter().filter_map(|kind| kind.frozen())),
             reached,
         };
+        if Self::MAY_BE_SERVER {
+            self.show_end();
+        }
         let recording = self.into_recording(missing_declaration);
         (report, recording)
     }

@@ -87,10 +87,7 @@ impl Child {
         let (pipes, ends) = Pipes::for_copy(self.pipes.allowance).ok()?;
         let [stdin, stdout, stderr] = ends.paths();
         let input = json!({"type": "copy", "stdin": stdin, "stdout": stdout, "stderr": stderr, "group": pipes.group(), "cores": own_core::allowed()});
-        // A copy is no step, and may take as long as a start.
-        let slow_outputs_left = std::mem::replace(&mut self.slow_outputs_left, 1);
-        let line = self.exchange(&input.to_string());
-        self.slow_outputs_left = slow_outputs_left;
+        let line = self.exchange_outside_steps(&input.to_string());
         let output: Value = serde_json::from_str(&line.ok()?).ok()?;
         let copy = Self { pipes, overrun: None, ..*self };
         (output["copied"] == true).then(|| (copy, output["memory"].as_u64().unwrap_or(0)))
@@ -105,7 +102,6 @@ impl Child {
         let pipes = Pipes::spawn(command, variables, allowance).map_err(|error| {
             Violation::new(Property::ProcessProtocol, format!("cannot start the process: {error}"))
         })?;
-        let timeout = if debugger::is_enabled() { Duration::MAX } else { timeout };
         Ok(Self {
             pipes,
             timeout,
@@ -114,6 +110,10 @@ impl Child {
             limits: None,
             overrun: None,
         })
+    }
+
+    fn timeout(&self) -> Duration {
+        self.timeout.max(debugger::least_timeout())
     }
 
     fn greet(&mut self, read_hello: ReadHello) -> Result<Hello, Violation> {
@@ -130,7 +130,7 @@ impl Child {
     /// The first line that may be an output. Runtimes and libraries print text before a program can redirect it.
     fn skip_banner(&mut self, mut line: String) -> Option<String> {
         let limit =
-            TimeLimit { time: self.timeout.saturating_mul(START_TIMEOUT_FACTOR), allows_all_cores: true };
+            TimeLimit { time: self.timeout().saturating_mul(START_TIMEOUT_FACTOR), allows_all_cores: true };
         let mut stopwatch = Stopwatch::new(limit);
         for _ in 0..=BANNER_LINES_MAX {
             if line.trim_start().starts_with('{') || line.contains("\"protocol\":") {
@@ -166,6 +166,14 @@ impl Child {
         self.exchange_lines(&[input.as_bytes(), b"\n"].concat(), 1)
     }
 
+    /// The same for an input that is no step. It may take as long as a start.
+    pub(super) fn exchange_outside_steps(&mut self, input: &str) -> Result<String, Violation> {
+        let slow_outputs_left = std::mem::replace(&mut self.slow_outputs_left, 1);
+        let line = self.exchange(input);
+        self.slow_outputs_left = slow_outputs_left;
+        line
+    }
+
     /// The same at a breakpoint.
     pub(super) fn debug(&mut self, step: NextStep, input: &str, hello: &Hello) -> Result<String, Violation> {
         if !hello.has_debugger {
@@ -189,7 +197,7 @@ impl Child {
     pub(super) fn exchange_lines(&mut self, inputs: &[u8], count: usize) -> Result<String, Violation> {
         let is_starting = 0 < self.slow_outputs_left;
         let factor = if is_starting { START_TIMEOUT_FACTOR } else { 1 };
-        let timeout = self.timeout.saturating_mul(factor * count.div_ceil(INPUTS_PER_TIMEOUT) as u32);
+        let timeout = self.timeout().saturating_mul(factor * count.div_ceil(INPUTS_PER_TIMEOUT) as u32);
         self.slow_outputs_left = self.slow_outputs_left.saturating_sub(1);
         let limit = TimeLimit { time: timeout, allows_all_cores: is_starting };
         self.pipes.exchange(inputs, count, &mut Stopwatch::new(limit)).map_err(|cause| {

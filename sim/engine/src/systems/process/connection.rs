@@ -14,11 +14,12 @@ use super::time_meter::TimeMeter;
 use crate::base::property::{Property, Violation};
 use crate::base::sorted_map::{SortedMap, SortedSet};
 use crate::base::version::Version;
-use crate::engine::breakpoint;
 use crate::engine::trace::PlacedStall;
+use crate::engine::{breakpoint, inspection};
 use crate::interface::host::HostId;
 use seaworthy_core::types::NodeId;
 use seaworthy_protocol::inputs::Lookup;
+use seaworthy_protocol::inspection::{ACCEPTED, Order};
 use std::collections::BTreeSet;
 use std::mem;
 use std::sync::Arc;
@@ -231,7 +232,17 @@ impl Connection {
         } else {
             children.insert(Some(host), pool.start_for_host(hello, seed)?);
         }
+        for order in inspection::current().iter().flat_map(|inspector| inspector.before_start(host.into())) {
+            self.order(host, &order);
+        }
         Ok(())
+    }
+
+    /// Gives a host of Linux programs an order between two steps. Returns `false` if that host has ended.
+    pub fn order(&mut self, host: NodeId, order: &Order) -> bool {
+        let input = serde_json::json!({"type": "inspect", "order": order}).to_string();
+        let child = self.program_of(host).children.get_mut(&Some(host));
+        child.is_some_and(|child| child.exchange_outside_steps(&input).is_ok_and(|line| line == ACCEPTED))
     }
 
     /// Whether any output of the program of this node has had a `vote`.
@@ -303,6 +314,10 @@ impl Connection {
             run.begin_step(node);
         }
         if !children.contains_key(&key) {
+            // The host has failed, and has ended the run with that.
+            if inspection::current().is_some_and(|inspector| inspector.has_left_run()) {
+                return parse(input, r#"{"deadline":null}"#);
+            }
             let is_new = self.placement == Placement::NewProcess;
             children.insert(key, if is_new { pool.start_child()? } else { pool.take()? });
         }

@@ -3,17 +3,29 @@
 use crate::engine::breakpoint::NextStep;
 use std::io;
 use std::process::Command;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::time::Duration;
 use tempfile::TempDir;
 
 /// Tells a process that it may be debugged.
 pub(super) const VARIABLE: &str = "SEAWORTHY_BREAK";
 
 static IS_ENABLED: AtomicBool = AtomicBool::new(false);
+static LEAST_TIMEOUT_SECONDS: AtomicU64 = AtomicU64::new(0);
 
 /// Gives each process [`VARIABLE`], and any time for its outputs.
 pub fn enable() {
     IS_ENABLED.store(true, Ordering::Relaxed);
+    set_least_timeout(Duration::MAX);
+}
+
+/// Gives each process at least this time for each further output.
+pub fn set_least_timeout(timeout: Duration) {
+    LEAST_TIMEOUT_SECONDS.store(timeout.as_secs(), Ordering::Relaxed);
+}
+
+pub(super) fn least_timeout() -> Duration {
+    Duration::from_secs(LEAST_TIMEOUT_SECONDS.load(Ordering::Relaxed))
 }
 
 pub fn is_enabled() -> bool {

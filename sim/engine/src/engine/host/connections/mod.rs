@@ -4,6 +4,7 @@
 //! loss without an acknowledgement, waits as TCP would, and then sends all that is left in one packet.
 
 pub(crate) mod packet;
+pub(crate) mod arrivals;
 pub(crate) mod backlog;
 pub(crate) mod bandwidth;
 mod resets;

@@ -301,7 +301,7 @@ impl<R: Replica> World<'_, R> {
         self.apply_client_effects()
     }
 
-    fn resume(&mut self, node: NodeId) {
+    pub(super) fn resume(&mut self, node: NodeId) {
         let host = &mut self.hosts[position(node)];
         if host.paused {
             host.paused = false;

@@ -167,6 +167,7 @@ impl<R: Replica> World<'_, R> {
         }
         self.note_packet(&packet, facts.map(|message| Record::Delivered { message }), None);
         self.follow_packet(&packet, true);
+        self.show_arrival(&packet);
         if let (Some(node), Some(client)) = (from.node(), self.servers().clients.get_mut(&to)) {
             client.peer = node;
         }

@@ -4,7 +4,8 @@ use super::exit::{Ends, ExitJson, FailureJson};
 use crate::base::property::Violation;
 use crate::base::shared_sort::SharedSort;
 use crate::base::short_text::printable;
-use crate::interface::host::Call;
+use crate::engine::inspection::Inspector;
+use crate::interface::host::{Call, HostId};
 use crate::interface::replica::MessageName;
 use crate::systems::process::annotations::{Annotations, FactJson};
 use crate::systems::process::json_commands::Versions;
@@ -12,6 +13,7 @@ use crate::systems::process::line::{error_or_invalid, invalid, parse_fast};
 use crate::systems::process::own_properties::Unmet;
 use crate::systems::process::shared_fields::{Number, or_default};
 use seaworthy_protocol::inputs::Lookup;
+use seaworthy_protocol::inspection::Observed;
 use seaworthy_protocol::stalls::StallReport;
 use serde::de::Error;
 use serde::{Deserialize, Deserializer};
@@ -60,6 +62,8 @@ pub struct NodeOutput {
     pub(super) lookups: Vec<Lookup>,
     #[serde(default, deserialize_with = "or_default")]
     pub(super) stalls: Vec<StallReport>,
+    /// Only an inspector reads it, so any other process may have a field of this name.
+    observed: Option<Box<RawValue>>,
     exit: Option<ExitJson>,
     #[serde(default, deserialize_with = "or_default")]
     is_setup_error: bool,
@@ -120,6 +124,19 @@ pub(super) struct MessageFields {
 }
 
 impl NodeOutput {
+    /// Gives an inspector its part. Once that has left the run, all that a checker would judge is dropped.
+    pub(super) fn show_to(&mut self, inspector: &dyn Inspector, host: HostId) -> Result<(), String> {
+        let list = self.observed.as_ref().map_or("[]", |json| json.get());
+        let observed: Vec<Observed> = serde_json::from_str(list).map_err(|error| error.to_string())?;
+        observed.into_iter().for_each(|item| inspector.on_observed(host, item));
+        if inspector.has_left_run() {
+            self.calls.retain(|call| !matches!(call, Call::Assert { .. } | Call::MembersChanged { .. }));
+            (self.exit, self.error) = (None, None);
+            (self.facts, self.failures, self.deadlock, self.replies) = Default::default();
+        }
+        Ok(())
+    }
+
     /// The output on the `line` that answers `input`.
     pub fn parse(input: &str, line: &str) -> Result<Self, Violation> {
         let mistake = match parse_fast::<Self>(line) {

@@ -5,6 +5,7 @@ use crate::base::capabilities::{Capabilities, Shows};
 use crate::base::observation::View;
 use crate::base::property::{Property, Violation};
 use crate::base::version::Version;
+use crate::engine::inspection;
 use crate::interface::host::{Call, HostEvent, HostId, HostStart};
 use crate::interface::replica::guarantees::{ClientCommand, CommandAndAnswer, Guarantees};
 use crate::interface::replica::{Boot, Effects, Input, InputOf, MessageFacts, Replica, ReplyOf};
@@ -291,6 +292,9 @@ impl AnyReplica {
     }
 
     fn take_output(&mut self, mut output: NodeOutput, effects: &mut Effects<Self>) -> Result<(), String> {
+        if let Some(inspector) = inspection::current() {
+            output.show_to(&*inspector, self.id.into())?;
+        }
         self.annotator.take(output.annotations(), &self.hello, effects)?;
         self.deadline = output.deadline.map_or(Instant::NEVER, |deadline| Instant(deadline.0 * MICROSECOND));
         self.leads = output.leads;

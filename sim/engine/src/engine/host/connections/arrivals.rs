@@ -1,0 +1,55 @@
+//! What a packet brings to its host, for a capture.
+
+use super::packet::{Packet, Payload};
+use super::{Item, Streams};
+use crate::interface::host::HostId;
+
+/// One part of a packet that reaches its host in order.
+pub struct Arrival<'a> {
+    /// The host and the port.
+    pub from: (HostId, u16),
+    pub to: (HostId, u16),
+    /// The number of the end of a stream that has sent it. That of its peer differs in the lowest bit. 0 for a datagram.
+    pub sender: usize,
+    /// Its position among all that this end has sent. What a host refuses may come again.
+    pub position: u64,
+    pub content: Content<'a>,
+}
+
+pub enum Content<'a> {
+    Connect,
+    Accept,
+    Data(&'a [u8]),
+    /// The reader has made room.
+    Window,
+    Close,
+    Reset,
+    Datagram(&'a [u8]),
+    /// The answer to a datagram that has found no socket.
+    Refusal,
+}
+
+impl Streams {
+    /// Must come before [`Streams::arrive`].
+    pub(crate) fn arrivals<'a>(&'a self, packet: &'a Packet) -> Vec<Arrival<'a>> {
+        let (from, to, sender) = (packet.from, packet.to, packet.sender().map_or(0, |id| id.0));
+        let arrival = |(position, content)| Arrival { from, to, sender, position, content };
+        let content = match &packet.payload {
+            Payload::Items { first, .. } if self.ends[sender].delivered < *first => return Vec::new(),
+            Payload::Items { end, .. } => {
+                let contents = self.ends[sender].queue.iter().map(|item| match item {
+                    Item::Connect => Content::Connect,
+                    Item::Accept => Content::Accept,
+                    Item::Data(data) => Content::Data(data),
+                    Item::Window(_) => Content::Window,
+                    Item::Close => Content::Close,
+                });
+                return (self.ends[sender].delivered..*end).zip(contents).map(arrival).collect();
+            }
+            Payload::Reset { .. } => Content::Reset,
+            Payload::Datagram(data) => Content::Datagram(data),
+            Payload::Refusal => Content::Refusal,
+        };
+        vec![arrival((0, content))]
+    }
+}

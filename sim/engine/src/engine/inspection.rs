@@ -1,0 +1,97 @@
+//! How `replay` looks into the run of a server. An [`Inspector`] holds for the recorded runs that its thread makes.
+
+use crate::base::time::Time;
+pub use crate::engine::host::connections::arrivals::{Arrival, Content};
+use crate::interface::host::{HostId, StoredFile};
+use seaworthy_core::types::NodeId;
+use seaworthy_protocol::inspection::{Observed, Order};
+use std::any::Any;
+use std::cell::RefCell;
+use std::rc::Rc;
+
+/// Hears what happens in a run. While it lets a [`Cluster`] advance, its other methods are called too.
+pub trait Inspector {
+    /// Returns whether it wants to see this run. One result may take several runs, and the last one counts.
+    fn begin_run(&self) -> bool;
+
+    /// Comes before each event with its time, and with `None` when the report is made.
+    fn between_events(&self, cluster: &mut dyn Cluster, next: Option<Time>);
+
+    /// A node is about to take the step with this number.
+    fn before_step(&self, _step: u64, _node: NodeId) {}
+
+    /// The orders that a host gets before it starts.
+    fn before_start(&self, host: HostId) -> Vec<Order>;
+
+    fn on_observed(&self, host: HostId, observed: Observed);
+
+    fn on_arrival(&self, _arrival: &Arrival<'_>) {}
+
+    /// Whether it has called [`Cluster::leave_run`]. Nothing is judged from then on, and the report means nothing.
+    fn has_left_run(&self) -> bool {
+        false
+    }
+}
+
+/// A world between two events.
+pub trait Cluster {
+    fn time(&self) -> Time;
+
+    /// The number of the last step.
+    fn last_step(&self) -> u64;
+
+    fn node_ids(&self) -> Vec<NodeId>;
+
+    fn is_running(&self, node: NodeId) -> bool;
+
+    /// The disk of a node, as a process would see it.
+    fn disk(&self, node: NodeId) -> Vec<StoredFile>;
+
+    /// The connection to the processes of the hosts.
+    fn connection(&self) -> &dyn Any;
+
+    /// Ends the scenario at this time: no further fault or operation begins, and no fault ends. The methods below need that.
+    fn leave_run(&mut self, at: Time);
+
+    /// Gives a node a new host, with the same disk.
+    fn replace_host(&mut self, node: NodeId);
+
+    /// Lets a node take a step. Returns whether that has ended its pause.
+    fn wake(&mut self, node: NodeId) -> bool;
+
+    /// Handles the next event of a host, a disk or the network. Returns `false` if there is none.
+    ///
+    /// # Errors
+    /// With a sentence, if a host cannot go on.
+    fn advance_hosts(&mut self) -> Result<bool, String>;
+}
+
+thread_local! {
+    static REQUESTED: RefCell<Option<Rc<dyn Inspector>>> = const { RefCell::new(None) };
+    static OF_THIS_RUN: RefCell<Option<Rc<dyn Inspector>>> = const { RefCell::new(None) };
+}
+
+/// Shows an inspector the runs that `run` makes.
+pub fn inspect<T>(inspector: Rc<dyn Inspector>, run: impl FnOnce() -> T) -> T {
+    struct Removal;
+    impl Drop for Removal {
+        fn drop(&mut self) {
+            REQUESTED.set(None);
+            OF_THIS_RUN.set(None);
+        }
+    }
+    let _removal = Removal;
+    REQUESTED.set(Some(inspector));
+    run()
+}
+
+/// Returns the inspector of the new run.
+pub(crate) fn begin_run(is_recorded: bool) -> Option<Rc<dyn Inspector>> {
+    OF_THIS_RUN
+        .set(REQUESTED.with_borrow(Clone::clone).filter(|inspector| is_recorded && inspector.begin_run()));
+    current()
+}
+
+pub(crate) fn current() -> Option<Rc<dyn Inspector>> {
+    OF_THIS_RUN.with_borrow(Clone::clone)
+}
