@@ -10,6 +10,8 @@ declare -A package_of=(
     # For the disks and networks of real servers.
     [mkfs.ext4]=e2fsprogs [xfs_io]=xfsprogs [mount]=mount [unshare]=util-linux [ip]=iproute2
 )
+# It is large, and only a nightly step uses it.
+if ${needs_tshark:-false}; then package_of[tshark]=tshark; fi
 missing=()
 for program in "${!package_of[@]}"; do
     type -P "$program" >/dev/null || missing+=("${package_of[$program]}")

@@ -22,6 +22,9 @@ pub(crate) enum Exit {
     NotDeterministic,
     /// The simulator panicked outside of a run, or the output could not be written.
     Internal,
+    /// The command of `replay --exec` has ended with this code.
+    #[cfg(all(unix, feature = "process"))]
+    OfCommand(u8),
     /// The process received Ctrl-C or SIGTERM.
     Interrupted,
 }
@@ -37,6 +40,8 @@ impl Exit {
             Self::NothingRan => 4,
             Self::NotDeterministic => 5,
             Self::Internal => 70,
+            #[cfg(all(unix, feature = "process"))]
+            Self::OfCommand(code) => code,
             Self::Interrupted => super::terminal::interrupt::exit_code(),
         }
     }

@@ -17,6 +17,8 @@ mod inputs;
 #[cfg(unix)]
 mod supervisor;
 mod debugger;
+#[cfg(all(unix, feature = "process"))]
+mod inspection;
 mod commands;
 
 use crate::base::catch_panic::catch_panic;

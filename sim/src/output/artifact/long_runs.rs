@@ -24,7 +24,7 @@ pub(crate) const WHOLE_TRACE: RecordingLimit = RecordingLimit {
 };
 
 /// Writes the history, with the part that [`WHOLE_HISTORY`] has compressed.
-pub(super) fn write_history(recording: &Recording, file: &mut dyn Write) -> io::Result<()> {
+pub(crate) fn write_history(recording: &Recording, file: &mut dyn Write) -> io::Result<()> {
     for part in &recording.internal().omitted.history {
         io::copy(&mut platform::decompress(&part[..])?, file)?;
     }

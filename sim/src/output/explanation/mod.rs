@@ -210,9 +210,26 @@ impl Explanation {
     }
 
     /// The line that says how to stop at one of the steps. `replay` is the command that repeats the run.
-    pub(crate) fn debug_line(&self, replay: &str) -> Option<String> {
-        let step = self.steps.iter().filter(|step| step.node.is_some()).max_by_key(|step| step.is_fact)?;
-        Some(format!("Debug:   {replay} --break {}", step.number))
+    pub(crate) fn debug_line(
+        &self,
+        replay: &str,
+        report: &RunReport,
+        recording: &Recording,
+    ) -> Option<String> {
+        let step = self.steps.iter().filter(|step| step.node.is_some()).max_by_key(|step| step.is_fact);
+        // Only the hosts of Linux programs look up real files.
+        if recording.internal().lookups.is_empty() {
+            return Some(format!("Debug:   {replay} --break {}", step?.number));
+        }
+        let found = report.violation.as_ref();
+        let place = match (found.map(|found| found.property), found.and_then(|found| found.node)) {
+            // No node runs the command of a client.
+            (Some(Property::NoPanic), node) => node.map(|_| None)?,
+            (Some(property), Some(node)) if property.custom_name().is_some() => Some((report.steps, node)),
+            _ => step.and_then(|step| Some((step.number, step.node?))),
+        };
+        let options = place.map(|(step, node)| format!(" --at {step} --on {node}")).unwrap_or_default();
+        Some(format!("Debug:   {replay} --gdb{options}"))
     }
 }
 

@@ -213,7 +213,8 @@ impl<'a> ExaminedRun<'a> {
                 let commands = next_commands(folder, report).into_iter();
                 let replay = format!("{} replay {}", program(), path_argument(folder));
                 let explained = if test_command(self.seed).is_none() { self.explained() } else { None };
-                let debug = explained.and_then(|explained| explained.debug_line(&replay));
+                let debug = explained
+                    .and_then(|explained| explained.debug_line(&replay, report, self.recording.as_ref()?));
                 commands.map(|(what, command)| format!("{what:8} {command}")).chain(debug).collect()
             }
             (Outcome::Finished(_), None) => vec![replay_line(source, self.seed)],

@@ -42,12 +42,12 @@ use hello::Hello;
 pub(crate) use input::HELLO;
 use kind::Kind;
 use pool::Pool;
-pub(crate) use seaworthy_engine::systems::process::debugger;
 use seaworthy_engine::systems::process::time_meter::TimeMeter;
 use seaworthy_engine::systems::process::{
-    any_system, batch, child, connection, design, hello, input, kind, line, output, pool, promises,
-    shared_fields, workloads,
+    any_system, batch, child, design, hello, input, kind, line, output, pool, promises, shared_fields,
+    workloads,
 };
+pub(crate) use seaworthy_engine::systems::process::{connection, debugger};
 use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::Arc;

@@ -11,6 +11,7 @@ mod folders;
 mod changed_programs;
 mod packs;
 mod harm;
+mod inspection;
 mod known_causes;
 mod limits;
 mod little_tested;

@@ -12,6 +12,8 @@ pub(crate) mod check;
 pub(crate) mod process;
 #[cfg(feature = "process")]
 pub(crate) mod pack;
+#[cfg(all(unix, feature = "process"))]
+pub(crate) mod inspection;
 
 use crate::base::time::Span;
 use crate::output::artifact::DEFAULT_OUT;
@@ -317,6 +319,20 @@ pub(crate) struct ReplayArguments {
     /// Output format
     #[arg(long, default_value = "human")]
     pub(crate) format: HumanOrJson,
+    #[cfg(all(unix, feature = "process"))]
+    #[command(flatten)]
+    pub(crate) inspection: inspection::InspectionArguments,
+}
+
+impl ReplayArguments {
+    /// Whether the user looks into this very run, so that no other one is made.
+    pub(crate) fn stops(&self) -> bool {
+        #[cfg(all(unix, feature = "process"))]
+        if self.inspection.has_tool() {
+            return true;
+        }
+        self.break_at.is_some()
+    }
 }
 
 /// The run that failed.

@@ -170,7 +170,11 @@ fn write_harm(
     };
     // With all checks, the run would end at the rule.
     let program = format!("{} --harms-only", program());
-    let debug = run.explained.debug_line(&format!("{program} replay {file} --seed {}", shrunk.seed));
+    let debug = run.explained.debug_line(
+        &format!("{program} replay {file} --seed {}", shrunk.seed),
+        &run.report,
+        &run.recording,
+    );
     for line in next_commands(&program, &file, shrunk.seed).into_iter().chain(debug) {
         output.line(line)?;
     }

@@ -43,7 +43,6 @@ pub(super) fn dispatch(simulator: &Simulator, mut arguments: Arguments) -> Resul
     super::terminal::interrupt::keep_exit_statuses();
     check_output_file(&arguments.command)?;
     ServerLimits::of_environment().map_err(Error::Input)?;
-    let break_at = debugger::set_breakpoint(&arguments);
     let mut pack = None;
     #[cfg(feature = "process")]
     if let Some(unpacked) = arguments.system.unpack()? {
@@ -51,6 +50,9 @@ pub(super) fn dispatch(simulator: &Simulator, mut arguments: Arguments) -> Resul
         let folder = unpacked.folder.path().to_owned();
         pack = arguments.system.system.clone().map(|argument| replay::Pack { argument, folder });
     }
+    #[cfg(all(unix, feature = "process"))]
+    super::inspection::prepare(&mut arguments)?;
+    let break_at = debugger::set_breakpoint(&arguments);
     let system = (simulator.clone(), sweep::FurtherProcesses::default());
     #[cfg(feature = "process")]
     let system = process::simulator_for(&arguments.system, &arguments.command)?.unwrap_or(system);

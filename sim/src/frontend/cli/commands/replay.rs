@@ -1,7 +1,7 @@
 //! `seaworthy replay`: repeats a run, and compares it with the saved one.
 
 use super::replay_similar::{Likeness, SimilarRuns};
-use super::replayed_run::{panicked, show};
+use super::replayed_run::{panicked, repeat, show};
 use super::run::{recording_limit, sources_to_run, write_page};
 use crate::base::program::program;
 use crate::base::safe_text::path_argument;
@@ -26,6 +26,7 @@ use crate::scenarios::Scenario;
 use crate::scenarios::journal;
 use crate::search::sweep::{Source, catch_panic, compare_with_controls};
 use crate::simulator::Simulator;
+use std::ops::ControlFlow::{Break, Continue};
 use std::path::{Path, PathBuf};
 
 /// The pack that is the system.
@@ -48,6 +49,12 @@ pub(crate) fn replay(
             pack.filter(|pack| arguments.failure.target.as_ref() == Some(&pack.argument)) =>
         {
             replay_target(simulator, arguments, (&own.folder.join(SCENARIO).to_string_lossy(), pack), output)?
+        }
+        #[cfg(all(unix, feature = "process"))]
+        Some(_) if arguments.inspection.has_tool() => {
+            return Err(Error::Input(
+                "replay the input of the fuzzer first, and then look into the failure that this saves".into(),
+            ));
         }
         Some(path) => super::replay_fuzz_input::replay(simulator, arguments, path, output)?,
         None => replay_target(
@@ -91,10 +98,10 @@ fn by_seed(
     output: &mut Output,
 ) -> Result<Exit, Error> {
     let noted = journal::begin_named(source.argument(), seed);
-    let limit = recording_limit(&arguments.trace);
     let (report, mut recording) =
-        match catch_panic(|| simulator.run_recorded_within(limit, &source.scenario(seed), seed)) {
-            Ok(run) => run,
+        match catch_panic(|| repeat(simulator, arguments, (&source.scenario(seed), seed), None)) {
+            Ok(Continue(run)) => run,
+            Ok(Break(end)) => return end,
             Err(panic) => return panicked(arguments, source, seed, panic, output),
         };
     drop(noted);
@@ -139,9 +146,11 @@ fn by_artifact(
     let artifact = open(simulator, dir)?;
     let seed = artifact.result.run.seed;
     let limit = recording_limit(&arguments.trace);
+    let saved = Some(artifact.result.run.fingerprint.0);
     let (report, mut recording) =
-        match catch_panic(|| simulator.run_recorded_within(limit, &artifact.scenario, seed)) {
-            Ok(run) => run,
+        match catch_panic(|| repeat(simulator, arguments, (&artifact.scenario, seed), saved)) {
+            Ok(Continue(run)) => run,
+            Ok(Break(end)) => return end,
             Err(panic) => {
                 let source = Source::fixed(&dir.join("scenario.json").to_string_lossy(), artifact.scenario);
                 return panicked(arguments, &source, seed, panic, output);
@@ -151,9 +160,8 @@ fn by_artifact(
     let warn_of_changes =
         || changed_inputs.iter().for_each(|text| stderr_line!("{UNSURE}warning:{UNSURE:#} {text}"));
     let mut comparison = compare(&artifact, &report, &recording.trace)?;
-    let searches = 0 < arguments.similar
-        && arguments.break_at.is_none()
-        && is_lost(&artifact, comparison.outcome, &report);
+    let searches =
+        0 < arguments.similar && !arguments.stops() && is_lost(&artifact, comparison.outcome, &report);
     let similar = searches.then(|| SimilarRuns::search(simulator, &artifact, arguments)).transpose()?;
     if is_interrupted() {
         return Ok(Exit::Interrupted);
@@ -256,7 +264,7 @@ fn compare_versions(
 ) {
     let trace = &arguments.trace;
     let shows_only_trace = trace.trace && trace.html.is_none() && arguments.format == HumanOrJson::Human;
-    if arguments.break_at.is_none() && !shows_only_trace {
+    if !arguments.stops() && !shows_only_trace {
         announce_controls(simulator, scenario, report);
         compare_with_controls(simulator, scenario, report, recording);
     }

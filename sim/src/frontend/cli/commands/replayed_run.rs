@@ -1,13 +1,36 @@
-//! Prints a run that `replay` has repeated, whatever has named it.
+//! Repeats and prints a run for `replay`, whatever has named it.
 
-use super::run::print_trace;
+use super::run::{print_trace, recording_limit};
 use crate::engine::report::{RunReport, Verdict};
 use crate::engine::trace::Recording;
 use crate::frontend::cli::arguments::{HumanOrJson, ReplayArguments};
 use crate::frontend::cli::formats::{failure, human_output, json_output};
 use crate::frontend::cli::{Error, Exit, Output};
 use crate::output::explanation::Explanation;
+use crate::scenarios::Scenario;
 use crate::search::sweep::{Failure, Outcome, Panic, Source};
+use crate::simulator::Simulator;
+use std::ops::ControlFlow;
+
+/// Makes the run, unless a tool ends the command without a report. `saved` is the fingerprint of a saved failure.
+#[cfg_attr(
+    not(all(unix, feature = "process")),
+    allow(unused_variables, reason = "only a tool needs `saved`")
+)]
+pub(super) fn repeat(
+    simulator: &Simulator,
+    arguments: &ReplayArguments,
+    (scenario, seed): (&Scenario, u64),
+    saved: Option<u64>,
+) -> ControlFlow<Result<Exit, Error>, (RunReport, Recording)> {
+    let run = || simulator.run_recorded_within(recording_limit(&arguments.trace), scenario, seed);
+    #[cfg(all(unix, feature = "process"))]
+    if arguments.inspection.has_tool() {
+        let result = crate::frontend::cli::inspection::inspect(&arguments.inspection, saved, &run);
+        return result.map_or_else(|error| ControlFlow::Break(Err(error)), |flow| flow.map_break(Ok));
+    }
+    ControlFlow::Continue(run())
+}
 
 /// Prints the trace if it is wanted, and the report if the output is for people.
 pub(super) fn show(

@@ -176,7 +176,11 @@ fn write(
     if run.report.evidence().can_be_followed() {
         stderr.line(format_args!("Harm:    {} harm {file} --seed {seed}", program()))?;
     }
-    if let Some(line) = run.explained.debug_line(&format!("{} replay {file} --seed {seed}", program())) {
+    if let Some(line) = run.explained.debug_line(
+        &format!("{} replay {file} --seed {seed}", program()),
+        &run.report,
+        &run.recording,
+    ) {
         stderr.line(line)?;
     }
     Ok(stderr.flush()?)

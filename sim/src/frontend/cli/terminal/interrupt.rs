@@ -35,9 +35,12 @@ static IS_NEXT_INTERRUPT_NEW: LazyLock<Arc<AtomicBool>> = LazyLock::new(Arc::def
 /// Set by SIGTERM.
 static TERMINATED: LazyLock<Arc<AtomicBool>> = LazyLock::new(Arc::default);
 
+static INSTALLED: Once = Once::new();
+/// Whether a child process uses the terminal, and Ctrl-C is meant for that.
+static IS_LEFT_TO_CHILD: AtomicBool = AtomicBool::new(false);
+
 /// Installs the handlers. Both signals set the returned flag.
 pub(crate) fn watch() -> &'static AtomicBool {
-    static INSTALLED: Once = Once::new();
     // A signal without a handler ends the process at once.
     INSTALLED.call_once(|| drop(install()));
     &INTERRUPTED
@@ -49,6 +52,21 @@ pub(crate) fn watch_and_end_long_runs() -> &'static AtomicBool {
     watch()
 }
 
+/// Ignores Ctrl-C while `wait` waits for a child process that acts on it.
+#[cfg(all(unix, feature = "process"))]
+pub(crate) fn leave_to_child<T>(wait: impl FnOnce() -> io::Result<T>) -> io::Result<T> {
+    let has_ended = Arc::new(AtomicBool::new(false));
+    if !INSTALLED.is_completed() {
+        flag::register_conditional_default(SIGINT, Arc::clone(&has_ended))?;
+    }
+    IS_LEFT_TO_CHILD.store(true, Ordering::SeqCst);
+    let result = wait();
+    INTERRUPTED.store(is_terminated(), Ordering::SeqCst);
+    IS_LEFT_TO_CHILD.store(false, Ordering::SeqCst);
+    has_ended.store(true, Ordering::SeqCst);
+    result
+}
+
 /// Undoes a SIGCHLD that the parent has left ignored. The kernel would then discard the exit status of each child process.
 #[cfg(unix)]
 pub(crate) fn keep_exit_statuses() {
@@ -58,7 +76,7 @@ pub(crate) fn keep_exit_statuses() {
 
 /// Whether a signal has come since [`watch`].
 pub(crate) fn is_interrupted() -> bool {
-    INTERRUPTED.load(Ordering::SeqCst)
+    INTERRUPTED.load(Ordering::SeqCst) && (is_terminated() || !IS_LEFT_TO_CHILD.load(Ordering::SeqCst))
 }
 
 /// Whether the process has received SIGTERM.
@@ -87,7 +105,7 @@ fn keep_time() {
     let (mut since_interrupted, mut since_terminated) = (Duration::ZERO, Duration::ZERO);
     while since_terminated < GRACE_TIME {
         thread::sleep(TICK);
-        if !INTERRUPTED.load(Ordering::SeqCst) {
+        if !is_interrupted() {
             continue;
         }
         if ENDS_LONG_RUNS.load(Ordering::SeqCst) {

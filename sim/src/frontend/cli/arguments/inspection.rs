@@ -1,0 +1,69 @@
+//! The options with which `replay` looks into a run of Linux programs.
+
+use super::values::{node, positive};
+use crate::base::time::Span;
+use clap::{ArgGroup, Args};
+use seaworthy_core::types::NodeId;
+use std::num::NonZeroU64;
+use std::path::PathBuf;
+
+const HEADING: &str = "For a system file";
+
+#[derive(Clone, Debug, Args)]
+#[command(
+    group = ArgGroup::new("tool").args(["gdb", "exec", "shell", "export"]).conflicts_with("fuzz_input"),
+    group = ArgGroup::new("debugger").args(["gdb", "break_at"]).multiple(true),
+    group = ArgGroup::new("on_node").args(["gdb", "break_at", "exec", "shell"]).multiple(true),
+    group = ArgGroup::new("script").args(["exec", "shell"]).conflicts_with_all(["break_at", "trace", "html", "format"]),
+)]
+pub(crate) struct InspectionArguments {
+    /// Open gdb on a process of a node; COMMAND starts another gdb, or gives it options
+    #[arg(long, value_name = "COMMAND", num_args = 0..=1, require_equals = true, default_missing_value = "gdb", help_heading = HEADING)]
+    pub(crate) gdb: Option<String>,
+    /// Run a shell command on a node, and exit with its code
+    #[arg(long, value_name = "COMMAND", help_heading = HEADING)]
+    pub(crate) exec: Option<String>,
+    /// Open a shell on a node
+    #[arg(long, help_heading = HEADING)]
+    pub(crate) shell: bool,
+    /// Write the files, logs and cores of all nodes, the history and a packet capture to this new folder
+    #[arg(long, value_name = "DIR", conflicts_with = "break_at", help_heading = HEADING)]
+    pub(crate) export: Option<PathBuf>,
+    /// Do that right before this step or virtual time, such as 61 or 2.5s [default: at the failure, or at the end]
+    #[arg(long, value_name = "STEP|T", value_parser = moment, requires = "tool", conflicts_with = "break_at", help_heading = HEADING)]
+    pub(crate) at: Option<Moment>,
+    /// The node, such as 1 or n1 [default: that of the step or of the failure, or n1]
+    #[arg(long, value_name = "N", value_parser = node, requires = "on_node", help_heading = HEADING)]
+    pub(crate) on: Option<NodeId>,
+    /// The process for gdb [default: the one that fails, or the server that runs next]
+    #[arg(long, value_name = "NAME|PID", requires = "debugger", help_heading = HEADING)]
+    pub(crate) process: Option<String>,
+    /// Whether `--break` has become `at`, so that the user starts gdb unless `gdb` is given.
+    #[arg(skip)]
+    pub(crate) breaks: bool,
+}
+
+/// A point of a run, before all that happens there.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Moment {
+    Step(u64),
+    Time(Span),
+}
+
+impl InspectionArguments {
+    pub(crate) fn has_tool(&self) -> bool {
+        self.debugs() || self.exec.is_some() || self.shell || self.export.is_some()
+    }
+
+    pub(crate) fn debugs(&self) -> bool {
+        self.breaks || self.gdb.is_some()
+    }
+}
+
+fn moment(text: &str) -> Result<Moment, String> {
+    if text.bytes().all(|byte| byte.is_ascii_digit()) {
+        positive::<NonZeroU64>(text).map(|step| Moment::Step(step.get()))
+    } else {
+        text.parse().map(Moment::Time)
+    }
+}

@@ -1,0 +1,142 @@
+//! Runs a command of the user on a node, with the streams of this process.
+
+use super::repetition::{Tool, give_order};
+use crate::base::time::Time;
+use crate::engine::inspection::Cluster;
+use crate::engine::trace::Recording;
+use crate::frontend::cli::arguments::inspection::{InspectionArguments, Moment};
+use crate::frontend::cli::terminal::interrupt::{TICK, is_interrupted};
+use crate::frontend::cli::terminal::output::note;
+use crate::frontend::cli::{Error, Exit};
+use crate::interface::host::HostId;
+use crate::systems::process::debugger::set_least_timeout;
+use rustix::event::{PollFd, PollFlags, Timespec, poll};
+use seaworthy_core::types::NodeId;
+use seaworthy_protocol::inspection::{InputNeed, Observed, Order};
+use std::cell::{Cell, RefCell};
+use std::io::{self, IsTerminal, Write};
+use std::time::Duration;
+
+/// What a shell reports for a command whose reader has gone.
+const BROKEN_PIPE: u8 = 141;
+
+pub(super) struct UserCommand {
+    script: String,
+    node: NodeId,
+    /// Zero unless the moment is a time, which may lie between two events.
+    at: Time,
+    has_begun: Cell<bool>,
+    need: Cell<InputNeed>,
+    result: RefCell<Option<Result<Exit, Error>>>,
+}
+
+impl UserCommand {
+    pub(super) fn new(arguments: &InspectionArguments, node: NodeId) -> Self {
+        // A host has no terminal, and so no job control.
+        let shell = if io::stdin().is_terminal() {
+            format!("PS1='{node}$ ' exec /bin/sh -i +m")
+        } else {
+            "exec /bin/sh".into()
+        };
+        Self {
+            script: arguments.exec.clone().unwrap_or(shell),
+            node,
+            at: if let Some(Moment::Time(time)) = arguments.at { Time::ZERO + time } else { Time::ZERO },
+            has_begun: Cell::new(false),
+            need: Cell::default(),
+            result: RefCell::new(None),
+        }
+    }
+
+    fn run(&self, cluster: &mut dyn Cluster) -> Result<Exit, Error> {
+        let node = self.node;
+        if !give_order(cluster, node, &Order::Command(self.script.clone())) {
+            note(format_args!("{node} is down: the command sees its disk, and no server runs there"));
+            cluster.replace_host(node);
+        } else if cluster.wake(node) {
+            note(format_args!("{node} is paused: it goes on, so that the command can run"));
+        }
+        loop {
+            if let Some(result) = self.result.take() {
+                return result;
+            } else if is_interrupted() {
+                return Ok(Exit::Interrupted);
+            }
+            let before = cluster.time();
+            let has_advanced =
+                self.need.get() != InputNeed::Certain && cluster.advance_hosts().map_err(Error::Input)?;
+            if self.need.get() == InputNeed::None {
+                if !has_advanced {
+                    return Err(Error::Input(
+                        "the command waits, and nothing in the cluster can wake it".into(),
+                    ));
+                }
+                continue;
+            }
+            // Virtual time must not race ahead while the user types.
+            let patience = if has_advanced { TICK.min((cluster.time() - before).into()) } else { TICK };
+            if let Some(bytes) = read_input(patience) {
+                self.need.set(InputNeed::None);
+                give_order(cluster, node, &Order::Input(bytes));
+                cluster.wake(node);
+            }
+        }
+    }
+}
+
+/// `None` if nothing comes within this time, and no bytes at the end of the input.
+fn read_input(patience: Duration) -> Option<Vec<u8>> {
+    let (stdin, timeout) = (io::stdin(), Timespec::try_from(patience).ok());
+    poll(&mut [PollFd::new(&stdin, PollFlags::IN)], timeout.as_ref()).ok().filter(|ready| 0 < *ready)?;
+    let mut bytes = vec![0; 64 << 10];
+    let count = rustix::io::retry_on_intr(|| rustix::io::read(&stdin, &mut bytes[..])).unwrap_or(0);
+    bytes.truncate(count);
+    Some(bytes)
+}
+
+impl Tool for UserCommand {
+    fn order_at_start(&self) -> Option<Order> {
+        self.has_begun.get().then(|| Order::Command(self.script.clone()))
+    }
+
+    fn at_moment(&self, cluster: &mut dyn Cluster) {
+        self.has_begun.set(true);
+        set_least_timeout(Duration::MAX);
+        cluster.leave_run(self.at);
+        self.result.replace(Some(self.run(cluster)));
+    }
+
+    fn on_observed(&self, _: Time, _: HostId, observed: Observed) {
+        let pass = |stream: &mut dyn Write, bytes: &[u8]| match stream
+            .write_all(bytes)
+            .and_then(|()| stream.flush())
+        {
+            Ok(()) => None,
+            Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Some(Ok(Exit::OfCommand(BROKEN_PIPE))),
+            Err(error) => Some(Err(error.into())),
+        };
+        let result = match observed {
+            Observed::Stdout(bytes) => pass(&mut io::stdout(), &bytes),
+            Observed::Stderr(bytes) => pass(&mut io::stderr(), &bytes),
+            Observed::Exited(code) => Some(Ok(Exit::OfCommand(code))),
+            Observed::Needs(need) => return self.need.set(need),
+            _ => None,
+        };
+        self.result.replace_with(|first| first.take().or(result));
+    }
+
+    fn has_left_run(&self) -> bool {
+        self.has_begun.get()
+    }
+
+    fn finish(&self, _: &Recording) -> Result<Option<Exit>, Error> {
+        match self.result.take() {
+            Some(result) => result.map(Some),
+            None if is_interrupted() => Ok(Some(Exit::Interrupted)),
+            None if self.has_begun.get() => {
+                Err(Error::Internal("the simulator has panicked during the command".into()))
+            }
+            None => Err(Error::NotDeterministic("the repeated run has ended before the moment".into())),
+        }
+    }
+}

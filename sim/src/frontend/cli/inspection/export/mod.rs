@@ -1,0 +1,147 @@
+//! Writes what a run has produced up to a moment into a new folder.
+
+mod files;
+mod logs;
+mod capture;
+
+use super::repetition::Tool;
+use super::targets::Target;
+use crate::base::safe_text::path_argument;
+use crate::base::time::Time;
+use crate::engine::inspection::{Arrival, Cluster};
+use crate::engine::trace::Recording;
+use crate::frontend::cli::terminal::interrupt::is_interrupted;
+use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
+use crate::frontend::cli::{Error, Exit};
+use crate::interface::host::HostId;
+use crate::output::artifact::long_runs::write_history;
+use capture::Capture;
+use logs::Logs;
+use seaworthy_protocol::inspection::{Observed, Order, Purpose};
+use std::cell::RefCell;
+use std::fs::{self, File};
+use std::io::{self, BufWriter, Write};
+use std::path::{Path, PathBuf};
+
+pub(super) struct Export {
+    /// Absolute, because the hosts write the cores.
+    folder: PathBuf,
+    cores: Vec<(Target, Purpose)>,
+    /// `None` after the moment.
+    streams: RefCell<Option<(Logs, Capture)>>,
+    /// For each core, the command that opens it.
+    commands: RefCell<Vec<String>>,
+    /// The first one.
+    error: RefCell<Option<io::Error>>,
+}
+
+pub(super) fn check_folder(folder: &Path) -> Result<(), Error> {
+    let is_empty = fs::read_dir(folder).is_ok_and(|mut entries| entries.next().is_none());
+    if folder.symlink_metadata().is_ok() && !is_empty {
+        return Err(Error::Input(format!(
+            "{} exists: --export needs a new or an empty folder",
+            path_argument(folder)
+        )));
+    }
+    Ok(())
+}
+
+impl Export {
+    pub(super) fn new(folder: &Path, crashes: Vec<Target>) -> Result<Self, Error> {
+        check_folder(folder)?;
+        Self::create(folder, crashes)
+            .map_err(|error| Error::Input(format!("cannot create {}: {error}", path_argument(folder))))
+    }
+
+    fn create(folder: &Path, crashes: Vec<Target>) -> io::Result<Self> {
+        let (folder, mut cores) = (std::path::absolute(folder)?, Vec::new());
+        folder.to_str().ok_or_else(|| io::Error::other("its path is not UTF-8"))?;
+        fs::create_dir_all(&folder)?;
+        let streams = RefCell::new(Some((Logs::default(), Capture::create(&folder.join("packets.pcap"))?)));
+        for target in crashes {
+            let of_node = folder_of(&folder, target.node.into());
+            fs::create_dir_all(&of_node)?;
+            let core = of_node.join(format!("step-{}-pid-{}.core", target.step, target.pid));
+            cores.push((target, Purpose::Core(core)));
+        }
+        Ok(Self { folder, cores, streams, commands: RefCell::default(), error: RefCell::default() })
+    }
+
+    fn keep_error(&self, result: io::Result<()>) {
+        self.error.replace_with(|first| first.take().or(result.err()));
+    }
+
+    fn write_disks(&self, cluster: &dyn Cluster) -> io::Result<()> {
+        for node in cluster.node_ids() {
+            let folder = folder_of(&self.folder, node.into());
+            fs::create_dir_all(&folder)?;
+            let left_out = files::write(&cluster.disk(node), &folder.join("data"))?;
+            if !left_out.is_empty() {
+                let list = folder.join("left-out.txt");
+                writeln!(File::create_new(&list)?, "{}", left_out.join("\n"))?;
+                stderr_line!(
+                    "{UNSURE}warning:{UNSURE:#} some names of {node} are left out: see {}",
+                    path_argument(list)
+                );
+            }
+        }
+        Ok(())
+    }
+}
+
+fn folder_of(folder: &Path, host: HostId) -> PathBuf {
+    folder.join(if host == HostId::OPERATOR { "operator".to_owned() } else { host.to_string() })
+}
+
+impl Tool for Export {
+    fn halts(&self) -> &[(Target, Purpose)] {
+        &self.cores
+    }
+
+    fn order_at_start(&self) -> Option<Order> {
+        Some(Order::ReportLogs)
+    }
+
+    fn at_moment(&self, cluster: &mut dyn Cluster) {
+        let (_, capture) = self.streams.take().expect("a run has one moment");
+        self.keep_error(capture.finish().and(self.write_disks(cluster)));
+    }
+
+    fn on_observed(&self, now: Time, host: HostId, observed: Observed) {
+        let Some((logs, _)) = &mut *self.streams.borrow_mut() else { return };
+        let folder = folder_of(&self.folder, host);
+        match observed {
+            Observed::Printed(data) => self.keep_error(logs.append(folder, None, now, &data)),
+            Observed::Logged { path, data } => self.keep_error(logs.append(folder, Some(path), now, &data)),
+            Observed::Dumped { core, program } => {
+                self.commands.borrow_mut().push(format!(
+                    "gdb {} {}",
+                    path_argument(program),
+                    path_argument(core)
+                ));
+            }
+            Observed::Error(text) => self.keep_error(Err(io::Error::other(text))),
+            _ => {}
+        }
+    }
+
+    fn on_arrival(&self, now: Time, arrival: &Arrival<'_>) {
+        if let Some((_, capture)) = &mut *self.streams.borrow_mut() {
+            self.keep_error(capture.add(now, arrival));
+        }
+    }
+
+    fn finish(&self, recording: &Recording) -> Result<Option<Exit>, Error> {
+        if is_interrupted() {
+            return Ok(Some(Exit::Interrupted));
+        } else if self.streams.borrow().is_some() {
+            return Err(Error::NotDeterministic("the repeated run has ended before the moment".into()));
+        }
+        let mut history = BufWriter::new(File::create_new(self.folder.join("history.jsonl"))?);
+        write_history(recording, &mut history).and_then(|()| history.flush())?;
+        self.error.take().map_or(Ok(()), Err)?;
+        note(format_args!("wrote {}", path_argument(&self.folder)));
+        self.commands.take().iter().for_each(|command| note(format_args!("Core:    {command}")));
+        Ok(None)
+    }
+}

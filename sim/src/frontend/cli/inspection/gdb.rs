@@ -1,0 +1,135 @@
+//! Connects gdb with the host of a halted process. The run waits for that host meanwhile, so a thread deals with the user.
+
+use super::repetition::{Tool, give_last_host_order};
+use super::targets::Target;
+use crate::base::safe_text::path_argument;
+use crate::base::time::Time;
+use crate::engine::inspection::Cluster;
+use crate::engine::trace::Recording;
+use crate::frontend::cli::terminal::interrupt;
+use crate::frontend::cli::terminal::output::stderr_line;
+use crate::frontend::cli::{Error, Exit};
+use crate::interface::host::HostId;
+use seaworthy_protocol::inspection::{GDB_SOCKET, Observed, Order, Purpose, READY_SOCKET, SYSROOT};
+use std::cell::Cell;
+use std::os::unix::fs::PermissionsExt;
+use std::os::unix::net::{UnixListener, UnixStream};
+use std::path::Path;
+use std::process::Command;
+use std::thread::{self, JoinHandle};
+use std::{fs, io};
+use tempfile::TempDir;
+
+pub(super) struct Gdb {
+    halt: [(Target, Purpose); 1],
+    folder: TempDir,
+    /// `None` if the user starts gdb. That thread may wait for Enter beyond the end of the run.
+    session: Cell<Option<JoinHandle<io::Result<()>>>>,
+    is_over: Cell<bool>,
+    error: Cell<Option<String>>,
+}
+
+impl Gdb {
+    /// Without a `command`, the user starts gdb.
+    pub(super) fn new(command: Option<String>, target: Target) -> Result<Self, Error> {
+        let no_socket =
+            |error| Error::Input(format!("cannot make a socket for gdb in the temporary folder: {error}"));
+        // A process that reaches the socket can run code as this user.
+        let private = fs::Permissions::from_mode(0o700);
+        let folder = tempfile::Builder::new()
+            .prefix("seaworthy-")
+            .permissions(private)
+            .tempdir()
+            .map_err(no_socket)?;
+        let ready = UnixListener::bind(folder.path().join(READY_SOCKET)).map_err(no_socket)?;
+        let (path, text, starts_gdb) = (folder.path().to_owned(), target.text.clone(), command.is_some());
+        let session = thread::spawn(move || {
+            ready.accept()?;
+            if !path.join(GDB_SOCKET).exists() {
+                return Ok(());
+            }
+            stderr_line!("{text}");
+            let result = attend(command.as_deref(), &path);
+            // If gdb has not come, this ends the wait of the host.
+            let _ = UnixStream::connect(path.join(GDB_SOCKET));
+            result
+        });
+        let (halt, session) =
+            ([(target, Purpose::Debug(folder.path().to_owned()))], starts_gdb.then_some(session));
+        Ok(Self {
+            halt,
+            folder,
+            session: Cell::new(session),
+            is_over: Cell::new(false),
+            error: Cell::new(None),
+        })
+    }
+}
+
+/// Returns when gdb has ended, or when the user wants to go on.
+fn attend(command: Option<&str>, folder: &Path) -> io::Result<()> {
+    /// The codes of a shell that cannot run a command.
+    const NOT_RUN: [i32; 2] = [126, 127];
+    let (script, socket) = (folder.join("attach.gdb"), folder.join(GDB_SOCKET));
+    let sysroot = Some(folder.join(SYSROOT)).filter(|path| path.exists()).unwrap_or_default();
+    fs::write(
+        &script,
+        format!(
+            "set sysroot {}\nset remotetimeout 600\ntarget remote {}\n",
+            sysroot.display(),
+            socket.display()
+        ),
+    )?;
+    let Some(command) = command.map(str::trim) else {
+        stderr_line!("Attach a debugger in another terminal: gdb -x {}", path_argument(script));
+        stderr_line!("Or press Enter to go on without one. With --gdb, it opens here.");
+        return io::stdin().read_line(&mut String::new()).map(drop);
+    };
+    // gdb carries out its options in order, and those of the user need the process.
+    let (program, options) = command.split_once(' ').unwrap_or((command, ""));
+    let mut shell = Command::new("sh");
+    shell.args(["-c", &format!(r#"exec {program} -q -x "$1" {options}"#), "sh"]).arg(script);
+    match interrupt::leave_to_child(|| shell.status())?.code() {
+        Some(code) if NOT_RUN.contains(&code) => Err(io::Error::other(format!(
+            "cannot run {program:?}: install it, or name another gdb with --gdb=COMMAND"
+        ))),
+        _ => Ok(()),
+    }
+}
+
+impl Tool for Gdb {
+    fn halts(&self) -> &[(Target, Purpose)] {
+        &self.halt
+    }
+
+    fn between_events(&self, cluster: &mut dyn Cluster, event: u64, is_end: bool) {
+        let Target { node, start, .. } = self.halt[0].0;
+        if start < event && (is_end || !cluster.is_running(node)) && !self.is_over.replace(true) {
+            let what = if is_end { "The run has ended".to_owned() } else { format!("{node} has gone down") };
+            let text = format!("{what} at {} (step {}).", cluster.time().since_start(), cluster.last_step());
+            give_last_host_order(cluster, node, &Order::EndDebugging(text));
+        }
+    }
+
+    fn on_observed(&self, _: Time, _: HostId, observed: Observed) {
+        if let Observed::Error(text) = observed {
+            self.error.set(Some(text));
+        }
+    }
+
+    fn finish(&self, _: &Recording) -> Result<Option<Exit>, Error> {
+        // If the process has not halted, this ends the wait of the thread.
+        let _ = UnixStream::connect(self.folder.path().join(READY_SOCKET));
+        if let Some(session) = self.session.take() {
+            session
+                .join()
+                .expect("the thread does not panic")
+                .map_err(|error| Error::Input(error.to_string()))?;
+        }
+        if self.folder.path().join(GDB_SOCKET).exists() {
+            return Ok(None);
+        }
+        let gone = "the run has not stopped, because the process is gone at that moment: choose an earlier one with --at";
+        Err(Error::Input(self.error.take().unwrap_or_else(|| gone.into())))
+    }
+}

@@ -1,0 +1,86 @@
+//! `replay --gdb`, `--exec`, `--shell` and `--export`: looks into a run of Linux programs at one moment.
+//!
+//! The run is made twice. The first time gives its [`Outline`]: where the moment is, and which processes run and crash. The second
+//! time, a [`Tool`] acts.
+
+mod outline;
+mod targets;
+mod repetition;
+mod gdb;
+mod command;
+mod export;
+
+use super::arguments::inspection::{InspectionArguments, Moment};
+use super::arguments::{Arguments, Command};
+use super::terminal::interrupt::is_interrupted;
+use super::terminal::output::{UNSURE, stderr_line};
+use super::{Error, Exit};
+use crate::engine::report::RunReport;
+use crate::engine::trace::Recording;
+use crate::systems::process::debugger::set_least_timeout;
+use crate::systems::process::system_file::FILE_TIMEOUT;
+use outline::Outline;
+use repetition::{Tool, repeat};
+use std::ops::ControlFlow;
+use std::rc::Rc;
+
+type Run = (RunReport, Recording);
+
+/// Refuses what cannot work before any run is made, and takes over the `--break` of a system file.
+pub(super) fn prepare(arguments: &mut Arguments) -> Result<(), Error> {
+    let has_programs = arguments.system.files().is_some() || arguments.system.unpacked.is_some();
+    let Command::Replay(replay) = &mut arguments.command else { return Ok(()) };
+    let own = &mut replay.inspection;
+    if !has_programs && (own.has_tool() || own.on.is_some() || own.process.is_some()) {
+        return Err(Error::Input(
+            "--gdb, --exec, --shell, --export, --on and --process need a system file; --break STEP stops any other system for a debugger".into(),
+        ));
+    }
+    if let Some(step) = replay.break_at.take_if(|_| has_programs) {
+        (own.at, own.breaks) = (Some(Moment::Step(step.get())), true);
+    }
+    if own.has_tool() {
+        // The first run must end even if a program loops endlessly.
+        set_least_timeout(FILE_TIMEOUT);
+    }
+    own.export.as_deref().map_or(Ok(()), export::check_folder)
+}
+
+/// Returns the run for its report, or the exit code of a command. `saved` is the fingerprint that the user expects.
+pub(super) fn inspect(
+    arguments: &InspectionArguments,
+    saved: Option<u64>,
+    run: &dyn Fn() -> Run,
+) -> Result<ControlFlow<Exit, Run>, Error> {
+    let (outline, report) = Outline::of(arguments.at, run);
+    if is_interrupted() {
+        return Ok(ControlFlow::Break(Exit::Interrupted));
+    }
+    if saved.is_some_and(|saved| saved != report.fingerprint) {
+        stderr_line!(
+            "{UNSURE}warning:{UNSURE:#} this run differs from the saved one, and so may its steps and times"
+        );
+    }
+    let (event, node) = (outline.event_of_moment(&report)?, outline.node(arguments.on, &report)?);
+    let tool: Rc<dyn Tool> = if let Some(folder) = &arguments.export {
+        Rc::new(export::Export::new(folder, targets::crashes(&outline, &report, event))?)
+    } else if arguments.debugs() {
+        Rc::new(gdb::Gdb::new(
+            arguments.gdb.clone(),
+            targets::for_gdb(&outline, &report, (event, node), arguments)?,
+        )?)
+    } else {
+        Rc::new(command::UserCommand::new(arguments, node))
+    };
+    let again = repeat(&outline, event, Rc::clone(&tool), run);
+    if let Some(exit) = tool.finish(&again.1)? {
+        return Ok(ControlFlow::Break(exit));
+    }
+    if again.0.fingerprint != report.fingerprint {
+        let cause = if arguments.debugs() { "gdb has changed a process, or the" } else { "the" };
+        stderr_line!(
+            "{UNSURE}warning:{UNSURE:#} the run has not repeated: {cause} system is not deterministic"
+        );
+    }
+    Ok(ControlFlow::Continue(again))
+}

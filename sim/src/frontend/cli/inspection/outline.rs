@@ -1,0 +1,166 @@
+//! What the first of the two runs finds out. Events are numbered from 1, and the end of the run counts as the last one.
+
+use super::Run;
+use crate::base::time::Time;
+use crate::engine::inspection::{Cluster, Inspector, inspect};
+use crate::engine::report::RunReport;
+use crate::frontend::cli::Error;
+use crate::frontend::cli::arguments::inspection::Moment;
+use crate::interface::host::HostId;
+use seaworthy_core::types::NodeId;
+use seaworthy_protocol::inspection::{Activity, Observed, Order};
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+#[derive(Default)]
+pub(super) struct Outline {
+    /// How many runs the simulator makes for its result. All else is about the last one.
+    pub(super) runs: u32,
+    moment: Option<Moment>,
+    /// The event that follows the moment.
+    next_event: Option<u64>,
+    /// The first node that takes a step from the step of the moment on.
+    next_node: Option<NodeId>,
+    nodes: Vec<NodeId>,
+    now: Point,
+    /// The event of the last start of each node.
+    starts: BTreeMap<NodeId, u64>,
+    pub(super) processes: Vec<Process>,
+    /// The positions of those that have not ended, by node and id.
+    living: BTreeMap<(NodeId, i32), usize>,
+}
+
+/// A step of a node.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Point {
+    pub(super) event: u64,
+    pub(super) step: u64,
+    pub(super) at: Time,
+}
+
+/// A process for as long as it has one program.
+pub(super) struct Process {
+    pub(super) node: NodeId,
+    /// The event in which its host has started.
+    pub(super) start: u64,
+    pub(super) pid: i32,
+    pub(super) program: String,
+    /// The steps in which it runs, each with its first thread. Never empty.
+    pub(super) steps: Vec<(Point, i32)>,
+    pub(super) calls: u64,
+    pub(super) has_bound: bool,
+    pub(super) end: Option<Point>,
+    /// `None` if it has ended with its host, or has started another program.
+    pub(super) code: Option<i32>,
+    pub(super) has_crashed: bool,
+}
+
+struct Observer(RefCell<Outline>);
+
+impl Outline {
+    pub(super) fn of(moment: Option<Moment>, run: &dyn Fn() -> Run) -> (Self, RunReport) {
+        let once = || {
+            let observer = Rc::new(Observer(RefCell::new(Self { moment, ..Self::default() })));
+            let (report, _) = inspect(observer.clone(), run);
+            (observer.0.take(), report)
+        };
+        let first = once();
+        // The simulator remembers which nodes are standbys, and may need fewer runs from the second time on.
+        if first.0.runs <= 1 { first } else { once() }
+    }
+
+    pub(super) fn event_of_moment(&self, report: &RunReport) -> Result<u64, Error> {
+        self.next_event.or(self.moment.is_none().then_some(self.now.event)).ok_or_else(|| {
+            Error::Input(format!(
+                "the run has not stopped, because it ends at {} with step {}: choose an earlier step or time",
+                report.virtual_time, report.steps
+            ))
+        })
+    }
+
+    pub(super) fn node(&self, named: Option<NodeId>, report: &RunReport) -> Result<NodeId, Error> {
+        let of_failure = report.violation.as_ref().and_then(|found| found.node);
+        let node = named.or(self.next_node).or(of_failure).unwrap_or(NodeId::new(1));
+        let unknown =
+            || Error::Input(format!("this run has no {node}: its last node is n{}", self.nodes.len()));
+        self.nodes.contains(&node).then_some(node).ok_or_else(unknown)
+    }
+
+    fn end_where(&mut self, has_ended: impl Fn(NodeId) -> bool) {
+        for (_, position) in self.living.extract_if(.., |(node, _), _| has_ended(*node)) {
+            self.processes[position].end = Some(self.now);
+        }
+    }
+
+    fn add(&mut self, node: NodeId, Activity { pid, program, thread, calls, has_bound }: Activity) {
+        if self.living.get(&(node, pid)).is_none_or(|known| self.processes[*known].program != program) {
+            if let Some(replaced) = self.living.insert((node, pid), self.processes.len()) {
+                self.processes[replaced].end = Some(self.now);
+            }
+            let (start, steps) = (self.starts[&node], Vec::new());
+            self.processes.push(Process {
+                node,
+                start,
+                pid,
+                program,
+                steps,
+                calls: 0,
+                has_bound,
+                end: None,
+                code: None,
+                has_crashed: false,
+            });
+        }
+        let process = &mut self.processes[self.living[&(node, pid)]];
+        process.steps.push((self.now, thread));
+        process.calls += calls;
+        process.has_bound |= has_bound;
+    }
+}
+
+impl Inspector for Observer {
+    fn begin_run(&self) -> bool {
+        self.0.replace_with(|old| Outline { runs: old.runs + 1, moment: old.moment, ..Outline::default() });
+        true
+    }
+
+    fn between_events(&self, cluster: &mut dyn Cluster, next: Option<Time>) {
+        let outline = &mut *self.0.borrow_mut();
+        outline.end_where(|node| !cluster.is_running(node));
+        let (previous, at) = (outline.now.event, next.unwrap_or(cluster.time()));
+        (outline.now.event, outline.now.at, outline.nodes) = (previous + 1, at, cluster.node_ids());
+        outline.next_event = outline.next_event.or(match outline.moment {
+            Some(Moment::Step(step)) if step <= cluster.last_step() => Some(previous),
+            Some(Moment::Time(time)) if time <= at.since_start() => Some(previous + 1),
+            _ => None,
+        });
+    }
+
+    fn before_step(&self, step: u64, node: NodeId) {
+        let outline = &mut *self.0.borrow_mut();
+        outline.now.step = step;
+        if matches!(outline.moment, Some(Moment::Step(first)) if first <= step) {
+            outline.next_node.get_or_insert(node);
+        }
+    }
+
+    fn before_start(&self, host: HostId) -> Vec<Order> {
+        let (Some(node), outline) = (host.node(), &mut *self.0.borrow_mut()) else { return Vec::new() };
+        outline.end_where(|other| other == node);
+        outline.starts.insert(node, outline.now.event);
+        vec![Order::ReportProcesses]
+    }
+
+    fn on_observed(&self, host: HostId, observed: Observed) {
+        let (Some(node), outline) = (host.node(), &mut *self.0.borrow_mut()) else { return };
+        if let Observed::Ran(activity) = observed {
+            outline.add(node, activity);
+        } else if let Observed::Ended { pid, code, has_crashed } = observed
+            && let Some(position) = outline.living.remove(&(node, pid))
+        {
+            let process = &mut outline.processes[position];
+            (process.end, process.code, process.has_crashed) = (Some(outline.now), Some(code), has_crashed);
+        }
+    }
+}

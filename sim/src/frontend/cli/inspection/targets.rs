@@ -1,0 +1,168 @@
+//! Chooses the processes that halt, for gdb or for a core.
+
+use super::outline::{Outline, Process};
+use crate::base::property::{Property, rule};
+use crate::base::short_text::printable;
+use crate::base::time::{Span, Time};
+use crate::engine::report::{RunReport, RunReportExt};
+use crate::frontend::cli::Error;
+use crate::frontend::cli::arguments::inspection::InspectionArguments;
+use seaworthy_core::types::NodeId;
+use seaworthy_protocol::inspection::{Halt, Purpose, Trigger};
+use std::collections::BTreeSet;
+
+/// The longest time from a panic to the end of its process, and from that to the end of its node.
+const DYING_TIME: Span = Span::millis(100);
+/// These only pass on how another program has ended.
+const SHELLS: [&str; 4] = ["sh", "dash", "bash", "busybox"];
+const LISTED_MAX: usize = 12;
+
+/// A process, and when it halts.
+pub(super) struct Target {
+    pub(super) node: NodeId,
+    /// The event in which its host starts.
+    pub(super) start: u64,
+    /// The host gets its order before this event, or at its start if that is not earlier.
+    pub(super) event: u64,
+    /// That in which it ends, or else runs next; 0 if it does neither.
+    pub(super) step: u64,
+    pub(super) pid: i32,
+    program: String,
+    trigger: Trigger,
+    /// Sentences for the user of gdb.
+    pub(super) text: String,
+}
+
+impl Target {
+    pub(super) fn halt(&self, purpose: Purpose) -> Halt {
+        Halt { pid: self.pid, program: self.program.clone(), trigger: self.trigger, purpose }
+    }
+
+    fn new(process: &Process, (event, step): (u64, u64), trigger: Trigger, when: &str) -> Self {
+        let Process { node, start, pid, .. } = *process;
+        let text = format!("Stopped {when}. gdb gets process {} of {node}.", label(process));
+        Self { node, start, event, step, pid, program: process.program.clone(), trigger, text }
+    }
+
+    fn at_end(process: &Process) -> Option<Self> {
+        let end = process.end?;
+        let first =
+            process.steps.iter().map(|(point, _)| *point).find(|point| end.at <= point.at + DYING_TIME);
+        let trigger = if process.has_crashed { Trigger::End } else { Trigger::Panic };
+        let when = format!("right before the process ends, in step {} at {}", end.step, end.at.since_start());
+        Some(Self::new(process, (first.unwrap_or(end).event, end.step), trigger, &when))
+    }
+
+    fn at_event(process: &Process, event: u64) -> Self {
+        match process.steps.iter().find(|(point, _)| event <= point.event) {
+            Some((next, thread)) => {
+                let when = format!("before step {}, which {} takes", next.step, process.node);
+                Self::new(process, (event, next.step), Trigger::Now(*thread), &when)
+            }
+            None => Self::new(
+                process,
+                (event, 0),
+                Trigger::Now(process.pid),
+                "after the last step that the process completes",
+            ),
+        }
+    }
+}
+
+/// The processes that crash before an event, and the one that fails the run by its end.
+pub(super) fn crashes(outline: &Outline, report: &RunReport, event: u64) -> Vec<Target> {
+    let failed = failed_process(outline, report).filter(|it| !it.has_crashed && !is_shell(it));
+    let all = outline.processes.iter().filter(|it| it.has_crashed).chain(failed);
+    all.filter(|it| it.end.is_some_and(|end| end.event < event)).filter_map(Target::at_end).collect()
+}
+
+pub(super) fn for_gdb(
+    outline: &Outline,
+    report: &RunReport,
+    (event, node): (u64, NodeId),
+    arguments: &InspectionArguments,
+) -> Result<Target, Error> {
+    let named = arguments.process.as_deref();
+    let is_named = |it: &&Process| {
+        it.node == node && named.is_none_or(|word| word == name(it) || word == it.pid.to_string())
+    };
+    let at_end =
+        |process: Option<&Process>| process.filter(|_| arguments.at.is_none()).and_then(Target::at_end);
+    if let Some(target) = at_end(failed_process(outline, report).filter(is_named)) {
+        return Ok(target);
+    }
+    let remaining =
+        outline.processes.iter().filter(|it| it.node == node && it.end.is_none_or(|end| event <= end.event));
+    let servers = server_programs(outline, node);
+    let rank = |it: &&Process| {
+        let next =
+            it.steps.iter().find(|(point, _)| event <= point.event).map_or(u64::MAX, |(point, _)| point.step);
+        (!servers.contains(&*it.program), it.start, is_shell(it), next, std::cmp::Reverse(it.calls))
+    };
+    let Some(chosen) = remaining.clone().filter(is_named).min_by_key(rank) else {
+        return at_end(outline.processes.iter().filter(is_named).rfind(|it| it.has_crashed)).ok_or_else(|| {
+            Error::Input(match (named, list(remaining)) {
+                (Some(word), Some(all)) => format!("{node} has no process {word:?} from that moment on, but it has {all}"),
+                _ => format!("the run has not stopped, because no process of {node} runs from that moment on: choose an earlier one with --at"),
+            })
+        });
+    };
+    let mut target = Target::at_event(chosen, event);
+    if let Some(others) =
+        list(remaining.filter(|it| it.start == chosen.start && it.pid != chosen.pid && !is_shell(it)))
+    {
+        target.text += &format!("\n--process chooses another one: {others}.");
+    }
+    Ok(target)
+}
+
+/// The process whose end has failed the run.
+fn failed_process<'a>(outline: &'a Outline, report: &RunReport) -> Option<&'a Process> {
+    if report.evidence().rule == Some(rule::NO_DEADLOCK) {
+        return None;
+    }
+    let node = report.violation.as_ref().filter(|found| found.property == Property::NoPanic)?.node?;
+    let (servers, start) =
+        (server_programs(outline, node), outline.processes.iter().rfind(|it| it.node == node)?.start);
+    let is_late =
+        |it: &&Process| it.end.is_some_and(|end| Time::ZERO + report.virtual_time <= end.at + DYING_TIME);
+    let ended =
+        outline.processes.iter().filter(|it| (it.node, it.start) == (node, start) && it.code.is_some());
+    ended.filter(is_late).max_by_key(|it| {
+        (
+            it.has_crashed,
+            it.code != Some(0),
+            !is_shell(it),
+            servers.contains(&*it.program),
+            it.end.map(|end| end.step),
+        )
+    })
+}
+
+/// Those that bind a socket, or else the one that works longest. The others only prepare the node.
+fn server_programs(outline: &Outline, node: NodeId) -> BTreeSet<&str> {
+    let all = outline.processes.iter().filter(|it| it.node == node);
+    let longest = all.clone().max_by_key(|it| (it.has_bound, it.has_crashed, !is_shell(it), it.steps.len()));
+    all.filter(|it| it.has_bound).chain(longest).map(|it| &*it.program).collect()
+}
+
+fn name(process: &Process) -> &str {
+    process.program.rsplit('/').next().unwrap_or_default()
+}
+
+fn is_shell(process: &Process) -> bool {
+    SHELLS.contains(&name(process))
+}
+
+fn label(process: &Process) -> String {
+    format!("{} ({})", process.pid, printable(name(process), 40))
+}
+
+/// `None` if there are none.
+fn list<'a>(mut processes: impl Iterator<Item = &'a Process>) -> Option<String> {
+    let first = Vec::from_iter(processes.by_ref().take(LISTED_MAX).map(label)).join(", ");
+    match processes.count() {
+        0 => Some(first).filter(|text| !text.is_empty()),
+        more => Some(format!("{first} and {more} more")),
+    }
+}
