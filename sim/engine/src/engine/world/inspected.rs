@@ -75,9 +75,11 @@ impl<R: Replica> Cluster for World<'_, R> {
         self.effects.replies.clear();
         self.effects.fault_points.ended = true;
         self.servers().unsupported = None;
+        self.servers().interruptions.clear();
         for node in 0..self.hosts.len() {
             let host = &mut self.hosts[node];
             (host.crash_mid_step, host.process.is_awaited) = (false, false);
+            (host.process.interruption, host.process.next_sync_hangs) = (None, None);
             host.disk.disarm();
             self.arm_timer(node);
         }
