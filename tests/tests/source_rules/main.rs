@@ -102,6 +102,8 @@ fn core_history_and_simulator_use_no_outside_randomness() {
     let allowed = [
         // A breakpoint pauses a run, and does not change it.
         "sim/engine/src/engine/breakpoint.rs: thread_local!",
+        // An inspector changes nothing before a command of the user, after which the run has no report.
+        "sim/engine/src/engine/inspection.rs: thread_local!",
         // An injected bug, which the determinism tests must find.
         "core/src/node/injected_bugs/replication.rs: as_ptr() as usize",
         // Keeps the panic of a run for the thread on which the run happened.
