@@ -324,7 +324,7 @@ fn proof(property: Property) -> Proof {
         P::MONOTONIC_READS => Counter("every_second_read_is_empty"),
         P::REQUESTS_ANSWERED => Scenario("new-leader-drops-reads"),
         P::FACTS_AGREE => Counter("states_own_id"),
-        P::REGISTER | P::COUNTER | P::TRANSACTIONS | P::LOG | P::QUEUE => Proof::Rules,
+        P::REGISTER | P::COUNTER | P::TRANSACTIONS | P::LOG | P::QUEUE | P::LOCK => Proof::Rules,
         P::Custom(_) => panic!("{property} has no proof"),
     }
 }

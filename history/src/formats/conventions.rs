@@ -200,6 +200,7 @@ impl Conventions {
                 Mistake::new(event.places.time, "this time has another unit than the one before it", help);
             return Err(mistake.cut_if(time < last));
         }
+        let time = event.time;
         self.apply(event);
         event.is_nil_unknown &= self.may_nil_be_unknown;
         if matches!(event.value, Some(Data::Text(_) | Data::List(_)))
@@ -215,7 +216,7 @@ impl Conventions {
         }
         match &mut self.origins {
             None => visit(event)?,
-            Some(origins) => origins.pass(event, visit)?,
+            Some(origins) => origins.pass(event, time, visit)?,
         }
         self.observed.answered += usize::from(event.kind == EventKind::Ok);
         self.observed.has_failures |= event.kind.is_without_answer();

@@ -146,6 +146,8 @@ pub(crate) trait EventSource {
     /// See [`Events::read`]. Returns [`Events::cut_off`].
     fn read_all(&mut self, visit: &mut Visit<'_>) -> Result<Option<Box<FormatError>>, ReadError>;
     fn conventions(&self) -> &Conventions;
+    /// The time of an event that was read, in nanoseconds; `None` if the file states no unit.
+    fn nanoseconds(&self, time: u64) -> Option<u64>;
 }
 
 impl<R: Read> EventSource for Events<R> {
@@ -155,6 +157,10 @@ impl<R: Read> EventSource for Events<R> {
 
     fn conventions(&self) -> &Conventions {
         &self.conventions
+    }
+
+    fn nanoseconds(&self, time: u64) -> Option<u64> {
+        self.sources[0].reader.records.nanoseconds(time)
     }
 }
 

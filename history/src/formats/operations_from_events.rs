@@ -49,7 +49,12 @@ impl<C, A> History<C, A> {
         self.origins.as_ref().expect("they were kept").client_number(operation)
     }
 
-    /// Its line and its client, under the same condition.
+    /// The times that the file states for the call and the end of each operation, under the same condition.
+    pub(crate) fn stated_times(&self) -> &[[Option<u64>; 2]] {
+        &self.origins.as_ref().expect("they were kept").times
+    }
+
+    /// The line and the client of an operation, under the same condition.
     pub(crate) fn operation_name(&self, operation: usize) -> String {
         self.origins.as_ref().expect("they were kept").operation_name(operation)
     }

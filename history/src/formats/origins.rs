@@ -7,7 +7,7 @@ use super::unit::Unit;
 use crate::safe_text::is_unprintable;
 use indexmap::IndexSet;
 use memchr::memchr_iter;
-use rustc_hash::FxBuildHasher;
+use rustc_hash::{FxBuildHasher, FxHashMap};
 
 /// The times of two files have other units or origins if one starts and ends this many times as late as the other one ends.
 const OTHER_CLOCK_RATIOS: (u64, u64) = (50, 500);
@@ -26,6 +26,10 @@ pub(crate) struct Origins {
     clients: IndexSet<(usize, String), FxBuildHasher>,
     /// For each operation its client and its line.
     calls: Vec<(usize, u64)>,
+    /// The times of its call and its end as the file states them, also if the lines order the events. Without an answer, both are the first.
+    pub(super) times: Vec<[Option<u64>; 2]>,
+    /// The last operation of each client.
+    latest: FxHashMap<usize, usize>,
     /// The line on which the text of the current record begins, and where in that text an operation has started.
     line: u64,
     call_at: Option<u32>,
@@ -58,8 +62,13 @@ impl Origins {
         self.files.last().filter(|_| self.is_joined).map(|file| &*file.name)
     }
 
-    /// Passes an event to `visit`, with a process that no other file has.
-    pub(super) fn pass(&mut self, event: &mut Event<'_>, visit: &mut Visit<'_>) -> Result<(), Mistake> {
+    /// Passes an event to `visit`, with a process that no other file has. `stated` is its time in the file.
+    pub(super) fn pass(
+        &mut self,
+        event: &mut Event<'_>,
+        stated: Option<u64>,
+        visit: &mut Visit<'_>,
+    ) -> Result<(), Mistake> {
         if self.is_joined && event.time.is_none() && !event.kind.is_without_answer() {
             let help = "only times can order the events of several files; record them from one clock, or name their \
                         field with --column time=NAME";
@@ -82,8 +91,12 @@ impl Origins {
             file.times = Some((first.min(time), last.max(time)));
         }
         if event.kind == EventKind::Invoke {
+            self.latest.insert(client, self.calls.len());
+            self.times.push([stated; 2]);
             self.calls.push((client, self.line));
             self.call_at = Some(event.places.process.min(event.places.function));
+        } else if let (EventKind::Ok, Some(operation)) = (event.kind, self.latest.get(&client)) {
+            self.times[*operation][1] = stated;
         }
         Ok(())
     }

@@ -7,12 +7,13 @@ use super::parsed_value::Data;
 use crate::Value;
 use crate::models::ListAccess;
 use crate::workloads::{Answer, Command};
+use std::time::Duration;
 
 const COMMAND_HELP: &str =
     r#"write an object in the field `command`, such as {"type": "write", "key": "a", "value": 7}"#;
 
 const TYPE_HELP: &str = "the types are read, write, delete, cas, add, read_counter, transaction, append, tombstone, \
-                         subscribe, receive, put, take, confirm and settle";
+                         subscribe, receive, put, take, confirm, acquire, renew, release, use and settle";
 
 const ENTRIES: &str =
     r#"such as {"entries": [{"position": 7, "value": 12}]}, perhaps with `from`, `trimmed` or `ended`"#;
@@ -61,6 +62,10 @@ impl Interpreter for WorkloadCommands {
                 (given.and_then(|at| optional(at, number)).map(Answer::Position), "a position, or null")
             }
             Command::Subscribe | Command::Receive => (given.and_then(|given| entries(given, *from)), ENTRIES),
+            Command::Acquire { .. } => (given.and_then(grant), "a token from 1 on, true, or false"),
+            Command::Renew { .. } | Command::Use { .. } => {
+                (given.and_then(Data::to_flag).map(Answer::Accepted), "true or false")
+            }
             _ => return Ok(Some(Answer::Done)),
         };
         let wrong = |message: String, help: String| Err(Mistake::new(event.places.value, message, help));
@@ -119,9 +124,20 @@ impl Fields<'_> {
             "put" => Command::Put { value: self.value("value")? },
             "take" => Command::Take,
             "confirm" => Command::Confirm { value: field(self.object, "value").and_then(present_value) },
+            "acquire" => Command::Acquire { key: self.value("key")?, lease: self.lease()? },
+            "renew" => {
+                let lease = field(self.object, "lease_ms").map(|_| self.lease()).transpose()?;
+                Command::Renew { key: self.value("key")?, lease }
+            }
+            "release" => Command::Release { key: self.value("key")? },
+            "use" => Command::Use { key: self.value("key")? },
             "settle" => Command::Settle,
             _ => return Err(Mistake::new(self.at, "the command has an unknown `type`", TYPE_HELP)),
         })
+    }
+
+    fn lease(self) -> Result<Duration, Mistake> {
+        self.get("lease_ms", number, "a whole number of milliseconds").map(Duration::from_millis)
     }
 
     fn value(self, name: &str) -> Result<Value, Mistake> {
@@ -134,6 +150,15 @@ impl Fields<'_> {
             let problem = if given.is_some() { "is wrong" } else { "is missing" };
             Mistake::new(self.at, format!("`{name}` of the command {problem}"), format!("write {right}"))
         })
+    }
+}
+
+fn grant(answer: &Data<'_>) -> Option<Answer> {
+    match optional(answer, number) {
+        Some(None | Some(0)) => Some(Answer::Accepted(false)),
+        Some(Some(token)) => Some(Answer::Token(token)),
+        None if answer.word().eq_ignore_ascii_case("ok") => Some(Answer::Accepted(true)),
+        None => answer.to_flag().map(Answer::Accepted),
     }
 }
 

@@ -7,6 +7,7 @@ use crate::models::ListAccess;
 use crate::workloads::{Anomaly, Answer, Checker, Command, Rule, Workload};
 use crate::{Budget, CycleStep, Operation, Outcome};
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 /// The result for a history.
 pub(super) struct Judgement {
@@ -34,6 +35,8 @@ pub(super) struct Recording<'a, C, A> {
     pub(super) answer: fn(&A) -> Option<Answer>,
     /// Whether its format can state a [`Command::Settle`].
     pub(super) can_settle: bool,
+    /// The nanoseconds of the call and the end of each operation; `None` unless all are known.
+    pub(super) times: Option<Vec<[u64; 2]>>,
 }
 
 impl<C, A> Recording<'_, C, A> {
@@ -56,6 +59,9 @@ impl<C, A> Recording<'_, C, A> {
         // The index of each operation of the checker, and the opposite.
         let (mut indices, mut numbers) = (Vec::new(), vec![0; operations.len()]);
         for (_, is_end, index) in events {
+            if let Some(times) = &self.times {
+                checker.set_time(Duration::from_nanos(times[index][usize::from(is_end)]));
+            }
             if is_end {
                 checker.end(numbers[index], self.outcome(index));
             } else {
@@ -85,6 +91,8 @@ impl<C, A> Recording<'_, C, A> {
                     .then(|| format!("it has operations that are not judged without `--workload {name}`"))
             } else if passes && !checker.was_tested(workload) {
                 Some(format!("no answer has tested the workload `{name}`, so any system would pass"))
+            } else if passes && workload == Workload::Lock && self.times.is_none() {
+                Some("without times that have a unit, as with `--unit '*=ms'`, a grant during a lease goes unnoticed".to_owned())
             } else if passes && workload == Workload::Log && self.receives_without_subscribe() {
                 Some("a process has a `receive` but no `subscribe`, so its gaps and repetitions go unnoticed".to_owned())
             } else {

@@ -38,12 +38,22 @@ pub(super) fn judge_events(
                 &read_history_in_batches(&WorkloadCommands, events, usize::MAX, &mut |_| usize::MAX)?;
             let (command, answer) =
                 (|(command, _): &(Command, _)| command.clone(), |answer: &Answer| Some(answer.clone()));
-            return Ok(Recording { history, command, answer, can_settle: true }.judge(rules, budget));
+            // The clock of the file may have rounded an end down.
+            let convert = |&[call, end]: &[Option<u64>; 2]| {
+                Some([events.nanoseconds(call?)?, events.nanoseconds(end?.checked_add(1)?)?])
+            };
+            let times = history.stated_times().iter().map(convert).collect();
+            return Ok(Recording { history, command, answer, can_settle: true, times }.judge(rules, budget));
         }
         Some(FileModel::Standard(_)) => {
             let history = &read_history_in_batches(&WithoutAppends, events, usize::MAX, &mut |_| usize::MAX)?;
-            let recording =
-                Recording { history, command: of_register, answer: from_register, can_settle: false };
+            let recording = Recording {
+                history,
+                command: of_register,
+                answer: from_register,
+                can_settle: false,
+                times: None,
+            };
             return Ok(recording.judge(rules, budget));
         }
         Some(FileModel::Counter) => AnyModel::Counter(Counter::default()),
@@ -54,7 +64,7 @@ pub(super) fn judge_events(
         share_lists(&mut recorder.operations_mut()[count - BATCH..]);
         count + BATCH
     })?;
-    Ok(Recording { history, command: of_any_model, answer: from_any_model, can_settle: false }
+    Ok(Recording { history, command: of_any_model, answer: from_any_model, can_settle: false, times: None }
         .judge(rules, budget))
 }
 

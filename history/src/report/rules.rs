@@ -70,6 +70,7 @@ impl Rules {
             Workload::Counter => self.promises.stale_counter_reads,
             Workload::Transactions => self.promises.isolation != Isolation::StrictSerializable,
             Workload::Log | Workload::Queue => true,
+            Workload::Lock => false,
         }
     }
 }

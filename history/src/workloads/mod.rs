@@ -1,4 +1,4 @@
-//! Judges the operations of five workloads: registers, counters, transactions on lists, a log and a queue.
+//! Judges the operations of six workloads: registers, counters, transactions on lists, a log, a queue and locks.
 //!
 //! [`check`](crate::check) says whether a history is linearizable. A [`Checker`] also knows weaker [`Promises`], and names
 //! the [`Rule`] that a history breaks.
@@ -34,6 +34,7 @@ mod counter;
 mod transactions;
 mod log;
 mod queue;
+mod lock;
 
 pub use anomaly::Anomaly;
 pub use operation::{Answer, Command};
@@ -43,10 +44,12 @@ pub use rule::Rule;
 use crate::{Budget, Outcome};
 use counter::Counter;
 use keys::Keys;
+use lock::Locks;
 use log::Log;
 use queue::Queue;
 use record::{Ending, Record};
 use register::Register;
+use std::time::Duration;
 use transactions::Transactions;
 
 /// Judges a history while it happens.
@@ -61,6 +64,7 @@ pub struct Checker {
     transactions: Transactions,
     log: Log,
     queue: Queue,
+    locks: Locks,
     /// For each operation: see [`Checker::is_behind`].
     behind: Vec<bool>,
     tested: Vec<Workload>,
@@ -76,6 +80,7 @@ impl Checker {
             transactions: Transactions::default(),
             log: Log::default(),
             queue: Queue::default(),
+            locks: Locks::default(),
             behind: Vec::new(),
             tested: Vec::new(),
         }
@@ -93,6 +98,21 @@ impl Checker {
         self.record.switch_off(rule);
     }
 
+    /// The following calls and ends happen at this time, counted from any fixed moment. Without it, the length of a lease is not judged.
+    pub fn set_time(&mut self, time: Duration) {
+        self.locks.clock.now = Some(time);
+    }
+
+    /// From now on, a lease may end so much too early or too late, because clocks are wrong.
+    pub fn allow_clock_error(&mut self, error: Duration) {
+        self.locks.clock.error = error;
+    }
+
+    /// The rules that would have been broken without [that error](Self::allow_clock_error).
+    pub fn excused_by_clocks(&self) -> &[Rule] {
+        &self.locks.clock.excused
+    }
+
     /// A process calls an operation. Returns its number, which counts from 0.
     pub fn call(&mut self, process: u64, command: Command) -> usize {
         let operation = self.record.add_call(process, command);
@@ -104,6 +124,7 @@ impl Checker {
             Some(Workload::Transactions) => self.transactions.call(record, operation),
             Some(Workload::Log) => self.log.call(record, operation),
             Some(Workload::Queue) => self.queue.call(record, operation),
+            Some(Workload::Lock) => self.locks.call(record, operation),
             None => {}
         }
         operation
@@ -123,6 +144,7 @@ impl Checker {
             Workload::Transactions => self.transactions.end(record, operation),
             Workload::Log => self.log.end(record, operation),
             Workload::Queue => self.queue.end(record, operation),
+            Workload::Lock => self.locks.end(record, operation),
         };
         self.behind[operation] = is_behind;
         if is_test && !self.was_tested(workload) {
@@ -177,7 +199,8 @@ impl Checker {
 
     /// Whether the answer of this operation lacks something that was acknowledged, or read, before its call. For a take:
     /// whether an acknowledged message was still due after it, unless it found none and [that is
-    /// explained](Self::may_have_swallowed). This may be allowed, and needs no [`check`](Self::check).
+    /// explained](Self::may_have_swallowed). For an acquire: whether it was denied.
+    /// This may be allowed, and needs no [`check`](Self::check).
     pub fn is_behind(&self, operation: usize) -> bool {
         self.behind.get(operation) == Some(&true)
     }
@@ -199,7 +222,7 @@ impl Checker {
             Workload::Register => self.registers.is_undecided(),
             Workload::Counter => self.counters.is_undecided(),
             Workload::Transactions => self.transactions.is_undecided(),
-            Workload::Log | Workload::Queue => false,
+            Workload::Log | Workload::Queue | Workload::Lock => false,
         }
     }
 }

@@ -5,6 +5,7 @@ use crate::Value;
 use crate::models::ListAccess;
 use crate::safe_text::shortened;
 use std::fmt;
+use std::time::Duration;
 
 /// The most characters of a key or a value in a sentence.
 const VALUE_MAX: usize = 32;
@@ -82,6 +83,30 @@ pub enum Command {
     /// No request, but a statement: the system has had its time. Each later read must show all that was acknowledged
     /// before it, whatever the promise.
     Settle,
+    /// Take a lock if it is free. The answer is [`Answer::Token`] or [`Answer::Accepted`].
+    Acquire {
+        /// The lock.
+        key: Value,
+        /// The time after which it is free again, unless it is renewed.
+        lease: Duration,
+    },
+    /// Begin the lease anew, if the process has held the lock since its last grant. The answer is [`Answer::Accepted`].
+    Renew {
+        /// The lock.
+        key: Value,
+        /// `None` for the length that it had.
+        lease: Option<Duration>,
+    },
+    /// Free a lock, if the process has held it since its last grant.
+    Release {
+        /// The lock.
+        key: Value,
+    },
+    /// Access the resource that a lock protects, with the last grant of the process. The answer is [`Answer::Accepted`].
+    Use {
+        /// The lock.
+        key: Value,
+    },
 }
 
 /// What a client gets back.
@@ -111,6 +136,10 @@ pub enum Answer {
         /// Whether it has ended for another reason.
         has_ended: bool,
     },
+    /// A lock was granted with this fencing token.
+    Token(u64),
+    /// Whether a lock was granted without a token, a lease was renewed, or a resource was used.
+    Accepted(bool),
 }
 
 impl Command {
@@ -124,11 +153,14 @@ impl Command {
             Self::Transaction(_) => Workload::Transactions,
             Self::Append { .. } | Self::Tombstone | Self::Subscribe | Self::Receive => Workload::Log,
             Self::Put { .. } | Self::Take | Self::Confirm { .. } => Workload::Queue,
+            Self::Acquire { .. } | Self::Renew { .. } | Self::Release { .. } | Self::Use { .. } => {
+                Workload::Lock
+            }
             Self::Settle => return None,
         })
     }
 
-    /// The register or counter; nil for other commands.
+    /// The register, counter or lock; nil for other commands.
     pub(crate) fn key(&self) -> &Value {
         match self {
             Self::Read { key }
@@ -136,7 +168,11 @@ impl Command {
             | Self::Delete { key }
             | Self::Cas { key, .. }
             | Self::Add { key, .. }
-            | Self::ReadCounter { key } => key,
+            | Self::ReadCounter { key }
+            | Self::Acquire { key, .. }
+            | Self::Renew { key, .. }
+            | Self::Release { key }
+            | Self::Use { key } => key,
             _ => &Value::Nil,
         }
     }
@@ -170,6 +206,10 @@ impl fmt::Display for Command {
             Self::Confirm { value: None } => f.write_str("confirm"),
             Self::Confirm { value: Some(value) } => write!(f, "confirm {}", shown(value)),
             Self::Settle => f.write_str("settle"),
+            Self::Acquire { key, .. } => f.write_str(&on("acquire", key)),
+            Self::Renew { key, .. } => f.write_str(&on("renew", key)),
+            Self::Release { key } => f.write_str(&on("release", key)),
+            Self::Use { key } => f.write_str(&on("use", key)),
         }
     }
 }
@@ -180,7 +220,8 @@ impl fmt::Display for Answer {
         match self {
             Self::Done => f.write_str("ok"),
             Self::Value(value) => f.write_str(&shown(value)),
-            Self::Swapped(is_swapped) => is_swapped.fmt(f),
+            Self::Swapped(is_true) | Self::Accepted(is_true) => is_true.fmt(f),
+            Self::Token(token) => write!(f, "token {token}"),
             Self::Sum(sum) => sum.fmt(f),
             Self::Lists(lists) if lists.is_empty() => f.write_str("ok"),
             Self::Lists(lists) => f.write_str(&joined(lists, ", ", |list| shown_list(list))),

@@ -14,11 +14,14 @@ pub enum Workload {
     Log,
     /// Messages that are put, taken and confirmed.
     Queue,
+    /// Locks with leases, and perhaps with fencing tokens.
+    Lock,
 }
 
 impl Workload {
     /// All workloads.
-    pub const ALL: &[Self] = &[Self::Register, Self::Counter, Self::Transactions, Self::Log, Self::Queue];
+    pub const ALL: &[Self] =
+        &[Self::Register, Self::Counter, Self::Transactions, Self::Log, Self::Queue, Self::Lock];
 
     /// Its name in files and on the command line.
     pub const fn name(self) -> &'static str {
@@ -28,6 +31,7 @@ impl Workload {
             Self::Transactions => "transactions",
             Self::Log => "log",
             Self::Queue => "queue",
+            Self::Lock => "lock",
         }
     }
 }

@@ -77,6 +77,11 @@ rules! {
     QueuePhantom, Queue, "queue.phantom", "A take returns only a message that was put, and not refused.";
     QueueRepeated, Queue, "queue.repeated", "A message does not come again after it was removed.";
     RegisterDiverged, Register, "register.diverged", "Once the system has had its time to settle, stale reads of a key agree.";
+    LockTwoHolders, Lock, "lock.two_holders", "A lock is not granted during the lease of another holder, and not renewed after another has got it.";
+    LockLost, Lock, "lock.lost", "A holder can renew its lock during its lease.";
+    LockTokenOrder, Lock, "lock.token_order", "Each grant of a lock has a higher fencing token than those before it.";
+    LockUnfenced, Lock, "lock.unfenced", "The resource behind a lock accepts no holder after a later one.";
+    LockStuck, Lock, "lock.stuck", "In the end, a lock whose leases are over is granted again.";
 }
 
 impl Rule {

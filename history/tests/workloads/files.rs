@@ -106,7 +106,9 @@ fn each_command_is_read_from_plain_json_and_from_a_saved_failure() {
     ] {
         for is_saved in [false, true] {
             let file = lines(&[EACH_COMMAND, &[(command, answer)]].concat(), is_saved);
-            let report = checked(&file, Rules::new(Workload::ALL.iter().copied())).unwrap();
+            let report =
+                checked(&file, Rules::new(Workload::ALL.iter().copied().filter(|it| *it != Workload::Lock)))
+                    .unwrap();
             // Nothing reads the log after the `settle`.
             let warnings = usize::from(rule.is_none());
             assert_eq!(

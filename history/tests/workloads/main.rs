@@ -11,6 +11,7 @@ mod system;
 mod random_runs;
 mod isolation;
 mod files;
+mod locks;
 
 /// The seeds of a test, which has five times as many in the gate.
 fn seeds(short: u64) -> std::ops::Range<u64> {

@@ -28,9 +28,14 @@ fn drawn_promises(random: &mut Random) -> Promises {
     })
 }
 
+/// `locks.rs` has the random histories of locks, which need a clock.
+fn with_data() -> impl Iterator<Item = Workload> {
+    Workload::ALL.iter().copied().filter(|workload| *workload != Workload::Lock)
+}
+
 #[test]
 fn a_correct_system_with_faults_has_no_anomaly_and_no_doubt() {
-    for &workload in Workload::ALL {
+    for workload in with_data() {
         let mut tested = 0;
         for seed in seeds(200) {
             let promises = drawn_promises(&mut Random(!seed));
@@ -64,7 +69,7 @@ fn swap_outcomes(events: &mut [Event], random: &mut Random, count: usize) {
 
 #[test]
 fn no_answer_causes_a_panic_whichever_rules_are_off() {
-    for &workload in Workload::ALL {
+    for workload in with_data() {
         let mut anomalies = 0;
         for seed in seeds(200) {
             let random = &mut Random(!seed);

@@ -127,7 +127,8 @@ fn each_mistake_gets_its_own_rule_and_sentence() {
     // Only stale reads can diverge, so `promises.rs` has that rule.
     let has_row =
         |rule: &Rule| *rule == Rule::RegisterDiverged || WRONG.iter().any(|(name, _)| *name == rule.name());
-    assert!(Rule::ALL.iter().all(has_row));
+    // `locks.rs` has the rules that need a clock.
+    assert!(Rule::ALL.iter().filter(|rule| rule.workload() != Workload::Lock).all(has_row));
     assert!(Rule::ALL.iter().all(|rule| rule.name().starts_with(rule.workload().name())));
 }
 

@@ -81,7 +81,7 @@ impl Attempt {
         fields.map(|(name, value)| {
             let mut value = value.clone();
             match (self.operation(), name.as_str()) {
-                (Some(_), "wait_ms") | (Some(OperationType::Subscribe), _) => {}
+                (Some(_), "wait_ms" | "lease_ms") | (Some(OperationType::Subscribe), _) => {}
                 (Some(OperationType::Transaction), _) => {
                     let accesses = value.as_array_mut().into_iter().flatten();
                     accesses.filter_map(|access| access.get_mut("value")).for_each(number_to_text);
@@ -98,8 +98,9 @@ impl Attempt {
             (_, Origin::User, _) if keys.equals.is_some() => Expected::Done,
             (_, Origin::User, kind) if kind == "read" || keys.missing.is_some() => Expected::OptionalValue,
             (_, Origin::User, _) | (Some(AnswerKind::Lists | AnswerKind::Position), ..) => Expected::Value,
-            (.., "cas") => Expected::Swapped,
-            (.., "delete") => Expected::Deleted,
+            (.., "cas") | (Some(AnswerKind::Accepted), ..) => Expected::Swapped,
+            (Some(AnswerKind::Grant), ..) => Expected::Grant,
+            (.., "delete") | (Some(_), _, "release") => Expected::Deleted,
             (.., "read") | (Some(AnswerKind::Value | AnswerKind::Sum | AnswerKind::OptionalPosition), ..) => {
                 Expected::OptionalValue
             }

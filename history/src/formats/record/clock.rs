@@ -179,6 +179,12 @@ impl RecordReader {
         (u128::from(time) * times.billionths()).saturating_mul(unit.map_or(1, |unit| unit.nanoseconds.into()))
     }
 
+    /// The time of an event in nanoseconds; `None` if the file states no unit.
+    pub(in crate::formats) fn nanoseconds(&self, time: u64) -> Option<u64> {
+        let has_unit = self.clock.converts || self.clock.first_unit.is_some();
+        u64::try_from(self.comparable_time(time) / 1_000_000_000).ok().filter(|_| has_unit)
+    }
+
     /// The doubt that the starts and the ends have one unit.
     pub(in crate::formats) fn doubt_about_units(&self) -> Option<Doubt> {
         let [Some((start, first_start, last_start)), Some((end, first_end, last_end))] = self.clock.ranges

@@ -62,6 +62,10 @@ impl EventSource for Surveyed<'_> {
         })
     }
 
+    fn nanoseconds(&self, time: u64) -> Option<u64> {
+        self.0.nanoseconds(time)
+    }
+
     fn conventions(&self) -> &Conventions {
         self.0.conventions()
     }

@@ -18,6 +18,8 @@ pub(in crate::driver) enum Expected {
     Value,
     OptionalValue,
     Swapped,
+    /// A fencing token, or else the same as `Swapped`.
+    Grant,
     Leads,
 }
 
@@ -54,7 +56,9 @@ impl Meaning<'_> {
         let cause = format!("{} {}", error.code, shortened(&error.message));
         match self.expected {
             _ if is_in(&self.request.refused) => Outcome::Refused(cause),
-            Expected::Swapped if is_in(&self.request.mismatch) => Outcome::Answer(false.into()),
+            Expected::Swapped | Expected::Grant if is_in(&self.request.mismatch) => {
+                Outcome::Answer(false.into())
+            }
             _ if is_in(&self.connection.refused) => Outcome::Refused(cause),
             Expected::OptionalValue | Expected::Deleted if is_missing => Outcome::Answer(Value::Null),
             _ => Outcome::Unknown(cause),
@@ -102,12 +106,15 @@ impl Meaning<'_> {
         };
         let wrong = || format!("its answer is {}", shortened(&answer.to_string()));
         match self.expected {
-            Expected::Swapped | Expected::Leads => is_true.map(Value::Bool).ok_or_else(|| {
-                format!(
-                    "{}, which is neither true nor false; see the keys `answer`, `equals` and `mismatch`",
-                    wrong()
-                )
-            }),
+            Expected::Grant if equals.is_none() && text.parse::<u64>().is_ok() => Ok(answer),
+            Expected::Swapped | Expected::Grant | Expected::Leads => {
+                is_true.map(Value::Bool).ok_or_else(|| {
+                    format!(
+                        "{}, which is neither true nor false; see the keys `answer`, `equals` and `mismatch`",
+                        wrong()
+                    )
+                })
+            }
             _ if (equals.is_some() || pointer.is_some()) && is_true == Some(false) => Err(wrong()),
             _ => Ok(answer),
         }

@@ -234,9 +234,9 @@ impl Declaration {
         }
     }
 
-    /// Whether it is a server with a workload whose updates have keys.
+    /// Whether it is a server with a workload whose updates store data under keys.
     pub fn has_keys(&self) -> bool {
-        self.workloads().iter().any(|workload| workload.kind() != Kind::Queue)
+        self.workloads().iter().any(|workload| !matches!(workload.kind(), Kind::Queue | Kind::Lock))
     }
 
     /// The assertions that a server declares.

@@ -127,6 +127,9 @@ excuses! {
     Damage = "a damaged disk that the cluster cannot spare",
         "The server declares `detects_damage`, so it may stop answering, and lack updates that the damage has destroyed.",
         "Run scenarios without `corrupt_disk`, too.";
+    WrongClock = "a wrong clock",
+        "A lease has ended too early or too late, by no more than the clocks of the nodes were wrong.",
+        "Run scenarios without faults of clocks, too.";
 }
 
 impl Excuse {

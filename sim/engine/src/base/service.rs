@@ -40,6 +40,7 @@ impl fmt::Display for Service {
             (Some(Kind::Transactions), true) => "transaction that appends",
             (Some(Kind::Log), _) => "append",
             (Some(Kind::Queue), _) => "take",
+            (Some(Kind::Lock), _) => "acquire",
         })
     }
 }

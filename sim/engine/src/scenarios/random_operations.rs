@@ -134,6 +134,7 @@ impl RandomOperations {
             }
             Kind::Queue if self.settings.only_puts => self.update(workload, dice),
             Kind::Queue => Command::Take { wait_ms: WAIT_MS },
+            Kind::Lock => self.update(workload, dice),
         }
     }
 
@@ -176,6 +177,10 @@ impl RandomOperations {
                 Command::Append { key, value }
             }
             Kind::Queue => Command::Put { value: self.value(dice) },
+            // A holder does several operations, so clients meet only if there are few locks.
+            Kind::Lock => {
+                workload.acquire(format!("lock{}", 1 + dice.below(self.settings.keys.div_ceil(3).into())))
+            }
         }
     }
 
@@ -211,6 +216,7 @@ impl RandomOperations {
             },
             Kind::Log => Command::Append { key: self.fresh_key(Kind::Log, &value), value },
             Kind::Queue => Command::Put { value },
+            Kind::Lock => workload.acquire(self.key_for("lock", &value)),
         }
     }
 

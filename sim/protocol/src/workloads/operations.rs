@@ -18,6 +18,8 @@ pub enum Kind {
     Log,
     /// Messages that are put, taken and confirmed.
     Queue,
+    /// Locks with leases, which are acquired, renewed and released.
+    Lock,
 }
 
 /// A row of the table.
@@ -56,6 +58,10 @@ pub enum AnswerKind {
     OptionalPosition,
     /// The next entries of a subscription.
     Entries,
+    /// A fencing token, or whether a lock was granted.
+    Grant,
+    /// Whether the holder of a lock still counts as that.
+    Accepted,
 }
 
 macro_rules! operations {
@@ -98,6 +104,10 @@ operations! {
     Put { value }               = "put",          Queue,        required, Done,             updates;
     Take { wait_ms }            = "take",         Queue,        required, Value,            updates;
     Confirm { value }           = "confirm",      Queue,        optional, Done,             updates;
+
+    Acquire { key, owner, lease_ms }      = "acquire", Lock, required, Grant,    updates;
+    Renew { key, owner, token, lease_ms } = "renew",   Lock, optional, Accepted, updates;
+    Release { key, owner, token }         = "release", Lock, required, Done,     updates;
 }
 
 impl OperationType {
@@ -109,7 +119,8 @@ impl OperationType {
 
 impl Kind {
     /// All workloads.
-    pub const ALL: [Self; 5] = [Self::Register, Self::Counter, Self::Transactions, Self::Log, Self::Queue];
+    pub const ALL: [Self; 6] =
+        [Self::Register, Self::Counter, Self::Transactions, Self::Log, Self::Queue, Self::Lock];
 
     /// The name in declarations and scenarios.
     pub fn name(self) -> String {

@@ -106,6 +106,8 @@ fn the_default_sweep_finds_each_mistake_by_its_own_rule() {
     let planted = BTreeSet::from_iter(mistakes().into_iter().map(|(rule, ..)| rule));
     // Random runs seldom end with two concurrent writes. `recovery.rs` has a scenario for that.
     let rules = Rule::ALL.iter().filter(|rule| **rule != Rule::RegisterDiverged);
+    // Only a system file declares locks, so `process/promises.rs` has their mistakes.
+    let rules = rules.filter(|rule| rule.workload().name() != "lock");
     assert_eq!(planted, rules.map(|rule| rule.name()).collect());
 }
 

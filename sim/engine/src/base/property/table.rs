@@ -231,6 +231,8 @@ properties! {
         LOG = "log", needs [Workload(Name::Log)], judges_answers: true;
         /// Each acknowledged message is delivered, and nothing else.
         QUEUE = "queue", needs [Workload(Name::Queue)], judges_answers: true;
+        /// A lock has one holder during a lease, and its fencing tokens keep earlier holders from the resource.
+        LOCK = "lock", needs [Workload(Name::Lock)], judges_answers: true;
     }
 }
 

@@ -29,6 +29,10 @@ pub enum Answer {
     Position(Option<u64>),
     /// What a subscription has got since its last answer.
     Entries(Entries),
+    /// A lock was granted with this fencing token, which is at least 1.
+    Token(u64),
+    /// Whether a lock was granted without a token, a lease was renewed, or a resource was used.
+    Accepted(bool),
 }
 
 /// A part of a subscription.
@@ -65,7 +69,11 @@ impl Entry {
 impl Answer {
     /// Reads the answer to a command. Any number may be a text, and null may be an empty one.
     pub(crate) fn read(command: &Command, json: &Json) -> Result<Self, String> {
-        let (answer, right) = match command.operation().map_or(AnswerKind::Done, |row| row.answer) {
+        let kind = match command {
+            Command::Use { .. } => AnswerKind::Accepted,
+            _ => command.operation().map_or(AnswerKind::Done, |row| row.answer),
+        };
+        let (answer, right) = match kind {
             AnswerKind::Value => (optional(json, from_json).map(Self::Value), "a value, or null"),
             AnswerKind::Swapped => (truth(json).map(Self::Swapped), "true or false"),
             AnswerKind::Sum => {
@@ -84,6 +92,11 @@ impl Answer {
             AnswerKind::Entries => {
                 (entries(json).map(Self::Entries), r#"such as {"entries":[{"position":7,"value":"x"}]}"#)
             }
+            AnswerKind::Grant => {
+                let token = integer(json).filter(|token| 0 < *token).map(Self::Token);
+                (token.or_else(|| acceptance(json)), "a token from 1 on, true, or false")
+            }
+            AnswerKind::Accepted => (acceptance(json), "true or false"),
             AnswerKind::Done => return Ok(Self::Done),
         };
         let wrong = || printable(&json.to_string(), 100);
@@ -97,7 +110,8 @@ impl Answer {
         match self {
             Self::Done => "ok".into(),
             Self::Value(text) => value(text),
-            Self::Swapped(is_swapped) => json!(is_swapped),
+            Self::Swapped(is_true) | Self::Accepted(is_true) => json!(is_true),
+            Self::Token(token) => json!(token),
             Self::Sum(sum) => json!(sum),
             Self::Lists(lists) => {
                 lists.iter().map(|list| Json::from_iter(list.iter().map(|it| to_json(it)))).collect()
@@ -125,7 +139,12 @@ impl Answer {
             Self::Entries(part) => {
                 part.entries.iter_mut().flat_map(|it| &mut it.value).for_each(values::shorten)
             }
-            Self::Done | Self::Swapped(_) | Self::Sum(_) | Self::Position(_) => {}
+            Self::Done
+            | Self::Swapped(_)
+            | Self::Sum(_)
+            | Self::Position(_)
+            | Self::Token(_)
+            | Self::Accepted(_) => {}
         }
         self
     }
@@ -139,6 +158,8 @@ impl Answer {
             Self::Value(text) => Checked::Value(value(text)),
             Self::Swapped(is_swapped) => Checked::Swapped(*is_swapped),
             Self::Sum(sum) => Checked::Sum(*sum),
+            Self::Token(token) => Checked::Token(*token),
+            Self::Accepted(is_accepted) => Checked::Accepted(*is_accepted),
             Self::Lists(lists) => Checked::Lists(
                 lists.iter().map(|list| list.iter().map(|it| checked_value(it)).collect()).collect(),
             ),
@@ -168,6 +189,12 @@ fn truth(json: &Json) -> Option<bool> {
         Some("false" | "0") => Some(false),
         _ => json.as_bool(),
     }
+}
+
+/// Redis says `OK`, or nothing.
+fn acceptance(json: &Json) -> Option<Answer> {
+    let is_ok = json.as_str().is_some_and(|text| text.eq_ignore_ascii_case("ok"));
+    Some(Answer::Accepted(is_ok || optional(json, truth)?.unwrap_or(false)))
 }
 
 fn lists(json: &Json, command: &Command) -> Option<Vec<Vec<String>>> {

@@ -8,6 +8,8 @@ use seaworthy_protocol::workloads::values::{optional_text, text};
 use seaworthy_protocol::workloads::{Access, Kind, Operation, OperationType};
 use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use std::num::NonZeroU32;
+use std::time::Duration;
 
 /// An operation. A key is a short word, and a value is a number or a long word.
 #[allow(missing_docs)]
@@ -77,6 +79,34 @@ pub enum Command {
     /// Only in histories: the server has had its time, and later reads must show all that it has acknowledged.
     #[doc(hidden)]
     Settle {},
+    /// Takes a lock if it is free. Its answer is [`Answer::Token`](super::Answer::Token) or
+    /// [`Answer::Accepted`](super::Answer::Accepted). A scenario leaves out each optional field of a lock, and a client gets all.
+    Acquire {
+        key: String,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        owner: Option<u64>,
+        lease_ms: NonZeroU32,
+    },
+    /// Begins the lease anew if the owner still holds the lock. Its answer is [`Answer::Accepted`](super::Answer::Accepted).
+    Renew {
+        key: String,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        owner: Option<u64>,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        token: Option<u64>,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        lease_ms: Option<NonZeroU32>,
+    },
+    /// Frees a lock if the owner still holds it.
+    Release {
+        key: String,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        owner: Option<u64>,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        token: Option<u64>,
+    },
+    /// Only in scenarios and histories: a holder accesses the resource behind its lock, for which the simulator answers.
+    Use { key: String },
 }
 
 /// Where a subscription begins. A server's client gets only a [`Start::Position`].
@@ -96,7 +126,7 @@ fn usual_wait() -> u32 {
 }
 
 impl Command {
-    /// Its row of the table; `None` for the command that only histories have.
+    /// Its row of the table; `None` for a command that no server gets.
     pub(crate) fn operation(&self) -> Option<&'static Operation> {
         let of_table = match self {
             Self::Read { .. } => OperationType::Read,
@@ -113,7 +143,10 @@ impl Command {
             Self::Put { .. } => OperationType::Put,
             Self::Take { .. } => OperationType::Take,
             Self::Confirm { .. } => OperationType::Confirm,
-            Self::Settle {} => return None,
+            Self::Acquire { .. } => OperationType::Acquire,
+            Self::Renew { .. } => OperationType::Renew,
+            Self::Release { .. } => OperationType::Release,
+            Self::Settle {} | Self::Use { .. } => return None,
         };
         Some(of_table.row())
     }
@@ -126,7 +159,11 @@ impl Command {
             | Self::Delete { key }
             | Self::Cas { key, .. }
             | Self::Add { key, .. }
-            | Self::ReadCounter { key } => key,
+            | Self::ReadCounter { key }
+            | Self::Acquire { key, .. }
+            | Self::Renew { key, .. }
+            | Self::Release { key, .. }
+            | Self::Use { key } => key,
             _ => "",
         }
     }
@@ -167,6 +204,12 @@ impl Command {
             Self::Take { .. } => Checked::Take,
             Self::Confirm { .. } => Checked::Confirm { value: None },
             Self::Settle {} => Checked::Settle,
+            Self::Acquire { key, lease_ms, .. } => {
+                Checked::Acquire { key: name(key), lease: Duration::from_millis(lease_ms.get().into()) }
+            }
+            Self::Renew { key, .. } => Checked::Renew { key: name(key), lease: None },
+            Self::Release { key, .. } => Checked::Release { key: name(key) },
+            Self::Use { key } => Checked::Use { key: name(key) },
         }
     }
 }
@@ -185,18 +228,32 @@ pub impl Command {
             Self::Transaction { accesses } if accesses.is_empty() => {
                 Err("a transaction needs an access".into())
             }
+            Self::Acquire { owner: Some(_), .. }
+            | Self::Renew { owner: Some(_), .. }
+            | Self::Renew { token: Some(_), .. }
+            | Self::Renew { lease_ms: Some(_), .. }
+            | Self::Release { owner: Some(_), .. }
+            | Self::Release { token: Some(_), .. } => {
+                Err("the simulator adds `owner`, `token`, and the `lease_ms` of a `renew`".into())
+            }
             command => Ok(command),
         }
     }
 
     /// Its `type`.
     fn name(&self) -> &'static str {
-        self.operation().map_or("settle", |operation| operation.name)
+        match self {
+            Self::Use { .. } => "use",
+            _ => self.operation().map_or("settle", |operation| operation.name),
+        }
     }
 
     /// Its workload.
     fn kind(&self) -> Option<Kind> {
-        self.operation().map(|operation| operation.workload)
+        match self {
+            Self::Use { .. } => Some(Kind::Lock),
+            _ => self.operation().map(|operation| operation.workload),
+        }
     }
 
     /// Whether it changes no data.
@@ -282,7 +339,7 @@ mod tests {
             assert_eq!(command.checked().workload(), Some(operation.workload.checked()));
             let answer = match operation.answer {
                 AnswerKind::Done => json!("ok"),
-                AnswerKind::Swapped => json!(true),
+                AnswerKind::Swapped | AnswerKind::Accepted | AnswerKind::Grant => json!(true),
                 AnswerKind::Lists => json!([[1]]),
                 AnswerKind::Entries => json!({"entries": []}),
                 AnswerKind::Value | AnswerKind::Sum | AnswerKind::Position | AnswerKind::OptionalPosition => {

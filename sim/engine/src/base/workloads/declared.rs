@@ -4,16 +4,23 @@ use super::command::{Command, Start};
 use crate::base::property::Property;
 use crate::base::time::Span;
 use crate::base::workloads::CommandExt;
-use seaworthy_history::workloads::{self as checked, Promises};
+use seaworthy_history::workloads::{self as checked, Promises, Rule};
 use seaworthy_protocol::workloads::Kind;
 use serde::Deserialize;
-use std::num::NonZeroU64;
+use std::num::{NonZeroU32, NonZeroU64};
+use std::ops::RangeInclusive;
 
 /// The time after which a queue delivers a message again at the latest, unless it declares another.
 const USUAL_REDELIVERY: Span = Span::seconds(60);
 
 /// The longest such time that a queue can declare, in microseconds: an hour.
 const REDELIVERY_MAX: u64 = 3_600_000_000;
+
+/// The lease of a lock that declares none, in microseconds.
+const USUAL_LEASE: u64 = 1_000_000;
+
+/// The leases that it can declare. The read-back waits for at least twice the longest one.
+const LEASES: RangeInclusive<u64> = 10_000..=30_000_000;
 
 #[doc(hidden)]
 #[easy_ext::ext(KindExt)]
@@ -25,12 +32,25 @@ pub impl Kind {
             Self::Transactions => Property::TRANSACTIONS,
             Self::Log => Property::LOG,
             Self::Queue => Property::QUEUE,
+            Self::Lock => Property::LOCK,
         }
     }
 
     /// The workload that a property judges.
     fn of(property: Property) -> Option<Kind> {
         Self::ALL.into_iter().find(|kind| kind.property() == property)
+    }
+
+    /// The rule for which the read-back is made.
+    fn rule_of_read_back(self) -> Rule {
+        match self {
+            Self::Register => Rule::RegisterLost,
+            Self::Counter => Rule::CounterLost,
+            Self::Transactions => Rule::TransactionsLost,
+            Self::Log => Rule::LogLost,
+            Self::Queue => Rule::QueueLost,
+            Self::Lock => Rule::LockStuck,
+        }
     }
 
     fn checked(self) -> checked::Workload {
@@ -40,6 +60,7 @@ pub impl Kind {
             Self::Transactions => checked::Workload::Transactions,
             Self::Log => checked::Workload::Log,
             Self::Queue => checked::Workload::Queue,
+            Self::Lock => checked::Workload::Lock,
         }
     }
 }
@@ -51,6 +72,7 @@ fn option_names(kind: Kind) -> &'static [&'static str] {
         Kind::Transactions => &["isolation"],
         Kind::Log => &["tombstones", "trims", "starts_ahead", "repeated_deliveries", "repeated_appends"],
         Kind::Queue => &["without", "redelivers", "redelivers_within", "repeated_deliveries"],
+        Kind::Lock => &["without", "lease"],
     }
 }
 
@@ -76,8 +98,10 @@ pub(crate) struct Options {
     repeated_deliveries: bool,
     repeated_appends: bool,
     pub(crate) redelivers: bool,
-    /// In microseconds. Only `hello` has it.
+    /// In microseconds. Only `hello` has this field and the following ones.
     redelivers_within: Option<NonZeroU64>,
+    /// In microseconds.
+    lease: Option<u64>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
@@ -180,11 +204,18 @@ impl Workload {
         self.options.without.iter().any(|name| name == operation)
     }
 
-    /// Whether a read may miss what was acknowledged before it began.
+    /// The command with which a client asks for this lock.
+    pub(crate) fn acquire(&self, key: String) -> Command {
+        let millis = u32::try_from(self.options.lease.unwrap_or(USUAL_LEASE) / 1_000).ok();
+        let lease_ms = millis.and_then(NonZeroU32::new).expect("the lease has been validated");
+        Command::Acquire { key, owner: None, lease_ms }
+    }
+
+    /// Whether a read may miss what was acknowledged before it began, or a lock may still be held.
     pub(crate) fn may_lag(&self) -> bool {
         self.options.stale_reads
             || self.options.isolation != Isolation::Strict
-            || matches!(self.kind, Kind::Log | Kind::Queue)
+            || matches!(self.kind, Kind::Log | Kind::Queue | Kind::Lock)
     }
 
     /// Refuses an option of another workload.
@@ -202,6 +233,7 @@ impl Workload {
             ("repeated_appends", options.repeated_appends),
             ("redelivers", options.redelivers),
             ("redelivers_within", options.redelivers_within.is_some()),
+            ("lease", options.lease.is_some()),
         ];
         if let Some((option, _)) = given.iter().find(|(option, is_set)| *is_set && !allowed.contains(option))
         {
@@ -215,6 +247,8 @@ impl Workload {
             Err("a queue that `redelivers` needs `confirm`".into())
         } else if options.redelivers_within.is_some_and(|time| REDELIVERY_MAX < time.get()) {
             Err("`redelivers_within` is at most an hour".into())
+        } else if options.lease.is_some_and(|lease| !LEASES.contains(&lease)) {
+            Err("`lease` is from 10ms to 30s".into())
         } else {
             Ok(())
         }
@@ -242,7 +276,8 @@ pub impl Workload {
     /// Whether a client may give this command.
     fn has(&self, command: &Command) -> bool {
         let is_ahead = matches!(command, Command::Subscribe { from: Start::End(1..), .. });
-        self.operations().contains(&command.name()) && (!is_ahead || self.options.starts_ahead)
+        let is_use = self.kind == Kind::Lock && matches!(command, Command::Use { .. });
+        is_use || self.operations().contains(&command.name()) && (!is_ahead || self.options.starts_ahead)
     }
 }
 
@@ -270,6 +305,7 @@ pub fn promises(workloads: &[Workload]) -> Promises {
                 promises.redelivers = options.redelivers;
                 promises.repeated_queue_deliveries = options.repeated_deliveries;
             }
+            Kind::Lock => {}
         }
     }
     promises

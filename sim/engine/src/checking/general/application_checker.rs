@@ -1,5 +1,6 @@
 //! The trait of checkers that understand the commands of an application.
 
+use crate::base::excuse::Excuse;
 use crate::base::history::{HistoryEvent, OperationId};
 use crate::base::property::{Property, Violation};
 use seaworthy_core::Application;
@@ -34,14 +35,17 @@ pub trait ApplicationChecker<A: Application> {
     /// A rule of a workload need not hold for the rest of the run.
     fn waive(&mut self, _: Rule) {}
 
+    /// A clock of a node is so many nanoseconds ahead.
+    fn on_clock(&mut self, _: i64) {}
+
     /// The run is over, regularly or with a violation of this property. An error is the cause of that violation, and replaces it.
     fn on_end(&mut self, _: Option<Property>) -> Result<(), Violation> {
         Ok(())
     }
 
-    /// Whether messages of a queue are missing, which takes without an answer may have swallowed.
-    fn may_have_swallowed(&self) -> bool {
-        false
+    /// The rules of workloads that the history would break without an excuse.
+    fn excused(&self) -> Vec<(Rule, Excuse)> {
+        Vec::new()
     }
 
     /// Whether a search has exceeded its budget.

@@ -1,6 +1,7 @@
 //! The workloads of a server, as the checkers of `seaworthy-history` judge them.
 
 use crate::base::declaration::Declaration;
+use crate::base::excuse::Excuse;
 use crate::base::history::{ClientId, HistoryEvent, OperationId};
 use crate::base::property::{Evidence, Property, PropertyRule, Violation};
 use crate::base::sorted_map::SortedMap;
@@ -10,6 +11,7 @@ use crate::checking::ApplicationChecker;
 use seaworthy_core::Application;
 use seaworthy_history::Value;
 use seaworthy_history::workloads::{Anomaly, Checker, Rule};
+use std::time::Duration;
 
 pub(crate) struct WorkloadChecker<A: Application> {
     carrier: Carrier<A>,
@@ -20,6 +22,8 @@ pub(crate) struct WorkloadChecker<A: Application> {
     /// By operation. The checker numbers operations as the run does.
     clients: Vec<ClientId>,
     open: SortedMap<OperationId, Command>,
+    /// The least and the most nanoseconds by which any clock has been ahead.
+    clocks: Option<(i64, i64)>,
 }
 
 /// The checker for the promises of a server, without the rules that are `off`.
@@ -37,7 +41,15 @@ impl<A: Application> WorkloadChecker<A> {
         let checker = checker_without(declaration, |rule| declaration.unchecked.excuses(rule));
         let (patience, redelivers) =
             (declaration.read_back_patience(within), promises(declaration.workloads()).redelivers);
-        Self { carrier, checker, patience, redelivers, clients: Vec::new(), open: SortedMap::new() }
+        Self {
+            carrier,
+            checker,
+            patience,
+            redelivers,
+            clients: Vec::new(),
+            open: SortedMap::new(),
+            clocks: None,
+        }
     }
 
     fn violation(&self, anomaly: &Anomaly) -> Violation {
@@ -67,6 +79,8 @@ impl<A: Application> WorkloadChecker<A> {
 
 impl<A: Application> ApplicationChecker<A> for WorkloadChecker<A> {
     fn on_client(&mut self, event: &HistoryEvent<A::Command, A::Answer>) -> Result<(), Violation> {
+        let (HistoryEvent::Invoked { at, .. } | HistoryEvent::Completed { at, .. }) = event;
+        self.checker.set_time(Duration::from_nanos(at.0));
         match event {
             HistoryEvent::Invoked { operation, client, command, .. } => {
                 let command = (self.carrier.unpack_command)(command);
@@ -109,8 +123,17 @@ impl<A: Application> ApplicationChecker<A> for WorkloadChecker<A> {
         self.checker.switch_off(rule);
     }
 
-    fn may_have_swallowed(&self) -> bool {
-        self.checker.may_have_swallowed()
+    /// One node may begin a lease, and another may end it.
+    fn on_clock(&mut self, ahead: i64) {
+        let (least, most) = self.clocks.get_or_insert((ahead, ahead));
+        (*least, *most) = (ahead.min(*least), ahead.max(*most));
+        self.checker.allow_clock_error(Duration::from_nanos(most.abs_diff(*least)));
+    }
+
+    fn excused(&self) -> Vec<(Rule, Excuse)> {
+        let swallowed = self.checker.may_have_swallowed().then_some((Rule::QueueLost, Excuse::UnknownTake));
+        let by_clocks = self.checker.excused_by_clocks().iter().map(|rule| (*rule, Excuse::WrongClock));
+        by_clocks.chain(swallowed).collect()
     }
 
     fn is_undecided(&self) -> bool {

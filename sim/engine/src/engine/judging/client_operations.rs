@@ -1,5 +1,6 @@
 //! Follows each operation from its client into the log, for the checkers that understand commands.
 
+use crate::base::excuse::Excuse;
 use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
 use crate::base::property::{Property, Unchecked, Violation};
 use crate::base::sorted_map::SortedMap;
@@ -114,12 +115,17 @@ impl<A: Application> ClientOperations<A> {
         self.checkers.iter_mut().for_each(|checker| checker.waive(rule));
     }
 
+    /// A clock of a node is so many nanoseconds ahead.
+    pub(crate) fn on_clock(&mut self, ahead: i64) {
+        self.checkers.iter_mut().for_each(|checker| checker.on_clock(ahead));
+    }
+
     pub(super) fn was_fed(&self, property: Property) -> bool {
         self.checkers.iter().any(|checker| checker.was_fed(property))
     }
 
-    pub(super) fn may_have_swallowed(&self) -> bool {
-        self.checkers.iter().any(|checker| checker.may_have_swallowed())
+    pub(super) fn excused(&self) -> Vec<(Rule, Excuse)> {
+        self.checkers.iter().flat_map(|checker| checker.excused()).collect()
     }
 
     pub(super) fn is_undecided(&self) -> bool {

@@ -12,7 +12,6 @@ use crate::engine::host::position;
 use crate::engine::report::NotJudged;
 use crate::interface::custom_property::When;
 use crate::interface::replica::Replica;
-use seaworthy_history::workloads::Rule;
 
 type Judged = Result<(), Excuse>;
 
@@ -207,13 +206,11 @@ impl<R: Replica> Ending<'_, R> {
             results
                 .extend(PropertyRule::all().filter(is_off).map(|rule| (rule.name, Err(Excuse::SwitchedOff))));
         }
-        if declaration.checks(Property::QUEUE) && self.judge.operations.may_have_swallowed() {
-            results.push((Rule::QueueLost.name(), Err(Excuse::UnknownTake)));
-        }
-        for kind in &self.last_requests.unread {
-            let lost =
-                PropertyRule::named(&format!("{}.lost", kind.name())).expect("each workload has this rule");
-            results.extend(declaration.checks(lost.property).then_some((lost.name, Err(Excuse::NoReadBack))));
+        let unread =
+            self.last_requests.unread.iter().map(|kind| (kind.rule_of_read_back(), Excuse::NoReadBack));
+        for (rule, excuse) in self.judge.operations.excused().into_iter().chain(unread) {
+            let row = PropertyRule::named(rule.name()).expect("the table has each rule of a workload");
+            results.extend(declaration.checks(row.property).then_some((row.name, Err(excuse))));
         }
         if declaration.checks(Property::Liveness) {
             results.extend(declaration.has_clients.then(|| (rule::OPERATIONS_END.name, self.last_answers())));

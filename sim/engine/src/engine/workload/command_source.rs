@@ -24,6 +24,11 @@ pub trait CommandSource<A: Application> {
     /// An operation has ended. The source may rewrite its answer for the history.
     fn ended(&mut self, client: ClientId, command: &A::Command, completion: &mut Completion<A::Answer>);
 
+    /// The time until the next operation of a client, if that is not its think time.
+    fn pause(&self, _: ClientId, _: &mut Randomness) -> Option<Span> {
+        None
+    }
+
     /// The keys that have no open operations and will get no more. Each key is returned once.
     fn retired(&mut self) -> Vec<Bytes> {
         Vec::new()

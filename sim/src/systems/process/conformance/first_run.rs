@@ -188,7 +188,8 @@ impl FirstRun<'_> {
     /// Tries each operation once more, while no node runs.
     fn errors_of_clients(&self) -> CheckResult {
         // These are answered from what the client holds, or say that their subscription has ended.
-        let is_sent = |name: &&str| !["subscribe", "receive", "confirm"].contains(name);
+        let is_sent =
+            |name: &&str| !["subscribe", "receive", "confirm", "renew", "release", "use"].contains(name);
         let named = self
             .run
             .answers()

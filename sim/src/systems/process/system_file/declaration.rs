@@ -83,8 +83,9 @@ pub(super) fn fields_of(keys: &Keys, name: &str) -> (Vec<String>, Vec<String>) {
         workloads::operation_named(name).filter(|_| keys.host.guarantee != Some(Guarantee::Convergence));
     let mut fields = Vec::from_iter(row.iter().flat_map(|row| row.fields).map(|field| field.to_uppercase()));
     // The key of an append only spreads the entries, a client may know what it has taken, and `commands` may fix the key.
+    // A lock may have a fixed lease, and know its holder by the owner or by the token.
     let is_required = |field: &&String| match (name, field.as_str()) {
-        (_, "WAIT_MS") | ("append", "KEY") | ("confirm", _) => false,
+        (_, "WAIT_MS" | "LEASE_MS" | "OWNER" | "TOKEN") | ("append", "KEY") | ("confirm", _) => false,
         (_, "KEY") => keys.commands.is_none(),
         _ => true,
     };

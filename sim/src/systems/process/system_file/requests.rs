@@ -16,11 +16,26 @@ const OF_ALL: [&str; 5] = ["ID", "IP", "IDS", "IPS", "BUGS"];
 /// The keys that only some operations can have.
 const OWNERS: [(&str, &[&str]); 6] = [
     ("if_missing", &["cas"]),
-    ("mismatch", &["cas"]),
+    ("mismatch", &["cas", "acquire", "renew"]),
     ("read", &["transaction"]),
     ("append", &["transaction"]),
-    ("missing", &["read", "read_counter", "delete", "tombstone", "take"]),
-    ("equals", &["cas", "write", "delete", "add", "put", "confirm", "leads", "operator_commands"]),
+    ("missing", &["read", "read_counter", "delete", "tombstone", "take", "release"]),
+    (
+        "equals",
+        &[
+            "cas",
+            "write",
+            "delete",
+            "add",
+            "put",
+            "confirm",
+            "acquire",
+            "renew",
+            "release",
+            "leads",
+            "operator_commands",
+        ],
+    ),
 ];
 
 #[derive(Default)]

@@ -78,5 +78,12 @@ fn options(kind: Kind) -> Value {
             },
             "repeated_deliveries": flag("A message may come again after its confirm."),
         }),
+        Kind::Lock => json!({
+            "without": without("The operations that the server lacks."),
+            "lease": {
+                "description": "The lease that clients ask for, from 10ms to 30s. The default is 1s.",
+                "type": "string", "format": "time",
+            },
+        }),
     }
 }

@@ -7,7 +7,7 @@ use crate::base::short_text::{first_items, grouped, printable};
 use crate::base::sorted_map::SortedMap;
 
 /// The checks that hold the answers to the clients against a promise. A system has one of them, or one per workload.
-const OF_ANSWERS: [Property; 7] = [
+const OF_ANSWERS: [Property; 8] = [
     Property::Linearizability,
     Property::NO_LOST_UPDATES,
     Property::REGISTER,
@@ -15,6 +15,7 @@ const OF_ANSWERS: [Property; 7] = [
     Property::TRANSACTIONS,
     Property::LOG,
     Property::QUEUE,
+    Property::LOCK,
 ];
 
 /// The most characters of a name, and about the most of the names in one gap.

@@ -482,7 +482,8 @@ impl<A: Application> Client<A> {
             // No think time between the last operations.
             if answered { MIN_PAUSE } else { context.shared.attempt_timeout }
         } else if !over {
-            context.shared.think.draw(context.random, self.stream())
+            let own = context.shared.commands.pause(self.id, context.random);
+            own.unwrap_or_else(|| context.shared.think.draw(context.random, self.stream()))
         } else {
             return;
         };

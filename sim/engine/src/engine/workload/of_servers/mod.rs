@@ -1,6 +1,7 @@
-//! The commands of a server's workloads. Unlike others, they depend on what each client holds: a subscription, or a message.
+//! The commands of a server's workloads. Unlike others, they depend on what each client holds: a subscription, messages, or locks.
 
 mod subscriptions;
+mod holders;
 mod read_back;
 mod copies;
 mod old_keys;
@@ -24,6 +25,7 @@ use crate::scenarios::Scenario;
 use crate::scenarios::model::Operations;
 use crate::scenarios::random_operations::{Dice, RandomOperations, WAIT_MS};
 use copies::Copies;
+use holders::Holders;
 use lost_takes::LostTakes;
 use old_keys::OldKeys;
 use queue_trial::QueueTrial;
@@ -54,9 +56,9 @@ struct State {
     settings: Operations,
     /// It tells whether an answer misses an update. The judge has its own, so that a run is the same without one.
     checker: Checker,
-    /// The open operation of each client: its number, and the node if that was chosen here.
-    open: SortedMap<ClientId, (usize, Option<NodeId>)>,
+    open: SortedMap<ClientId, OpenOperation>,
     subscriptions: Subscriptions,
+    holders: Holders,
     /// The message that each client has taken and not confirmed, and where.
     taken: SortedMap<ClientId, (String, NodeId)>,
     last_reads: LastReads,
@@ -66,6 +68,14 @@ struct State {
     requests: u64,
     /// By the type of the operation.
     tries: SortedMap<&'static str, Tries>,
+}
+
+struct OpenOperation {
+    number: usize,
+    /// `None` unless it was chosen here.
+    node: Option<NodeId>,
+    /// False if it has failed because its client holds nothing, or if it is for no server.
+    is_tried: bool,
 }
 
 impl<A: Application> WorkloadCommands<A> {
@@ -85,7 +95,7 @@ impl<A: Application> WorkloadCommands<A> {
         let is_compared = |kind: &Kind| match kind {
             Kind::Register => !PropertyRule::named(Rule::RegisterDiverged.name()).is_ok_and(is_off),
             Kind::Counter | Kind::Transactions => true,
-            Kind::Log | Kind::Queue => false,
+            Kind::Log | Kind::Queue | Kind::Lock => false,
         };
         let copies = Copies::new(lagging.iter().copied().filter(is_compared).collect());
         let patience = declaration.read_back_patience(scenario.liveness.within);
@@ -102,8 +112,15 @@ impl<A: Application> WorkloadCommands<A> {
             checker: checker_without(declaration, is_off),
             open: SortedMap::new(),
             subscriptions: Subscriptions::default(),
+            holders: Holders::default(),
             taken: SortedMap::new(),
-            last_reads: LastReads::new(scenario.liveness.check.then_some(patience), lagging, copies, trial),
+            last_reads: LastReads::new(
+                declared,
+                scenario.liveness.check.then_some(patience),
+                lagging,
+                copies,
+                trial,
+            ),
             old_keys: OldKeys::default(),
             lost_takes: LostTakes::new(patience),
             requests: 0,
@@ -148,6 +165,10 @@ impl<A: Application> CommandSource<A> for WorkloadCommands<A> {
         }
     }
 
+    fn pause(&self, client: ClientId, random: &mut Randomness) -> Option<Span> {
+        self.state.holders.pause(client, &mut Dice(random, Stream::Client(client.0)))
+    }
+
     fn has_doubt(&self) -> bool {
         self.state.checker.has_doubt()
     }
@@ -172,8 +193,11 @@ impl<A: Application> CommandSource<A> for WorkloadCommands<A> {
 
     fn read_back(&mut self, now: Time, client: ClientId) -> ReadBack<A::Command> {
         let state = &mut self.state;
-        let next = match state.taken.get(&client) {
-            Some((_, node)) => ReadBack::Ask(Command::Confirm { value: String::new() }, *node),
+        let confirm =
+            state.taken.get(&client).map(|(_, node)| (Command::Confirm { value: String::new() }, *node));
+        let next = match confirm.or_else(|| state.holders.release(client).zip(state.last_reads.first_node()))
+        {
+            Some((command, node)) => ReadBack::Ask(command, node),
             None => state.last_reads.next(now, client, state.subscriptions.node_of(client).is_some()),
         };
         match next {
@@ -196,9 +220,9 @@ impl<A: Application> CommandSource<A> for WorkloadCommands<A> {
         let State { declared, settings, .. } = &self.state;
         let kinds = declared.iter().map(|workload| workload.kind);
         let used = kinds.filter(|kind| settings.workloads.is_empty() || settings.workloads.contains(kind));
-        // A subscription may get nothing from a node that serves, and a take is an update.
+        // A subscription may get nothing from a node that serves, and a take and an acquire are updates.
         let exists = |service: &Service| {
-            service.is_update || !matches!(service.workload, Some(Kind::Log | Kind::Queue))
+            service.is_update || !matches!(service.workload, Some(Kind::Log | Kind::Queue | Kind::Lock))
         };
         used.map(Some).flat_map(Service::both_of).filter(exists).collect()
     }
@@ -208,6 +232,9 @@ impl<A: Application> CommandSource<A> for WorkloadCommands<A> {
             Command::Subscribe { .. }
             | Command::Receive { .. }
             | Command::Confirm { .. }
+            | Command::Renew { .. }
+            | Command::Release { .. }
+            | Command::Use { .. }
             | Command::Settle {} => None,
             command => Some(Service { workload: command.kind(), is_update: !command.is_read() }),
         }
@@ -254,8 +281,8 @@ impl<A: Application> CommandSource<A> for WorkloadCommands<A> {
 }
 
 impl State {
-    fn queue(&self) -> Option<&Workload> {
-        self.declared.iter().find(|workload| workload.kind == Kind::Queue)
+    fn workload(&self, kind: Kind) -> Option<&Workload> {
+        self.declared.iter().find(|workload| workload.kind == kind)
     }
 
     fn next(&mut self, client: ClientId, wanted: Wanted, dice: &mut Dice<'_>) -> Command {
@@ -267,8 +294,13 @@ impl State {
             Wanted::LastRead | Wanted::LastWrite => return self.operations.harmless_update(&workload, dice),
             Wanted::Any | Wanted::Read => {}
         }
+        let can_renew = self.workload(Kind::Lock).is_some_and(|lock| !lock.lacks("renew"));
+        if let Some(command) = self.holders.next(client, can_renew, dice) {
+            return command;
+        }
         if self.taken.contains_key(&client) {
-            if !self.queue().is_some_and(|queue| queue.options.redelivers && dice.below(8) == 0) {
+            if !self.workload(Kind::Queue).is_some_and(|queue| queue.options.redelivers && dice.below(8) == 0)
+            {
                 return Command::Confirm { value: String::new() };
             }
             self.taken.remove(&client);
@@ -309,11 +341,24 @@ impl State {
             (Kind::Log, _) => Command::Append { key: key("ek"), value },
             // No consumer would follow a put.
             (Kind::Queue, _) => Command::Take { wait_ms: WAIT_MS },
+            (Kind::Lock, _) => self.workload(Kind::Lock).expect("its service is used").acquire(key("lock")),
         }
     }
 
     fn began(&mut self, client: ClientId, command: Command, choices: Choices<'_>) -> Sending<Workloads> {
         let number = self.checker.call(client.0.into(), command.checked());
+        let is_subscribe = matches!(command, Command::Subscribe { .. });
+        let sending = match command.kind() {
+            Some(Kind::Lock) => self.holders.began((client, number), command),
+            _ => self.sending(client, command, choices),
+        };
+        let node = if let Sending::Once { node, .. } = sending { Some(node) } else { None };
+        let is_tried = is_subscribe || !matches!(sending, Sending::Never(_));
+        self.open.insert(client, OpenOperation { number, node, is_tried });
+        sending
+    }
+
+    fn sending(&mut self, client: ClientId, command: Command, choices: Choices<'_>) -> Sending<Workloads> {
         let Choices { named, nodes, random } = choices;
         let dice = &mut Dice(random, Stream::Client(client.0));
         let wait = match command {
@@ -322,7 +367,6 @@ impl State {
             }
             _ => 0,
         };
-        self.open.insert(client, (number, None));
         let once = match command {
             Command::Subscribe { from, wait_ms } => {
                 let node =
@@ -340,7 +384,6 @@ impl State {
             _ => return Sending::As(command),
         };
         let Some((command, node)) = once else { return Sending::Never(Completion::Failed) };
-        self.open.insert(client, (number, Some(node)));
         Sending::Once { command, node, wait: Span::millis(wait.into()) }
     }
 
@@ -351,12 +394,14 @@ impl State {
         command: &Command,
         completion: Completion<Answer>,
     ) -> Completion<Answer> {
-        let (number, node) = self.open.remove(&client).expect("an operation ends after it has begun");
+        let OpenOperation { number, node, is_tried } =
+            self.open.remove(&client).expect("an operation ends after it has begun");
         let mut completion = completion.map(|answer| answer.clone().shortened());
         self.subscriptions.ended(client, command, &mut completion);
+        self.holders.ended((client, number), command, &completion);
         if let (Command::Take { .. }, Completion::Ok(Answer::Value(Some(value))), Some(node)) =
             (command, &completion, node)
-            && !self.queue().is_some_and(|queue| queue.lacks("confirm"))
+            && !self.workload(Kind::Queue).is_some_and(|queue| queue.lacks("confirm"))
         {
             self.taken.insert(client, (value.clone(), node));
         }
@@ -369,10 +414,7 @@ impl State {
         if let (Command::Take { .. }, Some(node)) = (command, node) {
             self.lost_takes.ended(number, (client, node), &completion);
         }
-        // A client that holds nothing sends no `receive` or `confirm`.
-        if node.is_some()
-            || !matches!(command, Command::Receive { .. } | Command::Confirm { .. } | Command::Settle {})
-        {
+        if is_tried {
             self.tries.get_or_default(command.name()).count(matches!(completion, Completion::Ok(_)));
         }
         completion

@@ -12,7 +12,7 @@ use crate::base::property::{PropertyRule, Violation, rule};
 use crate::base::short_text::printable;
 use crate::base::sorted_map::{SortedMap, SortedSet};
 use crate::base::time::{Span, Time};
-use crate::base::workloads::{Access, Answer, Command, CommandExt, Kind, Start};
+use crate::base::workloads::{Access, Answer, Command, CommandExt, Kind, Start, Workload};
 use crate::engine::workload::retries::{Backoff, next_node};
 use seaworthy_core::types::NodeId;
 use seaworthy_history::workloads::{Checker, Rule};
@@ -34,6 +34,7 @@ const MESSAGE_MAX: usize = 40;
 const FIRST_NUDGE: u64 = 20_000_000;
 
 pub(super) struct LastReads {
+    lock: Option<Workload>,
     /// How long a server may lag; `None` if the cluster need not recover.
     patience: Option<Span>,
     lagging: SortedSet<Kind>,
@@ -106,7 +107,7 @@ impl Task {
         }
     }
 
-    fn command(&mut self, is_subscribed: bool) -> Command {
+    fn command(&mut self, is_subscribed: bool, lock: Option<&Workload>) -> Command {
         let key = self.key.clone();
         match self.kind {
             Kind::Register => Command::Read { key },
@@ -118,18 +119,21 @@ impl Task {
                 Command::Subscribe { from: Start::First, wait_ms: WAIT_MS }
             }
             Kind::Queue => Command::Take { wait_ms: WAIT_MS },
+            Kind::Lock => lock.expect("clients have asked for it").acquire(key),
         }
     }
 }
 
 impl LastReads {
     pub(super) fn new(
+        declared: &[Workload],
         patience: Option<Span>,
         lagging: SortedSet<Kind>,
         copies: Copies,
         trial: QueueTrial,
     ) -> Self {
         Self {
+            lock: declared.iter().find(|workload| workload.kind == Kind::Lock).cloned(),
             patience,
             lagging,
             copies,
@@ -162,10 +166,18 @@ impl LastReads {
             self.current.insert(client, Task { may_be_silent: !is_trusted, ..task });
         }
         for node in nodes {
-            // One consumer drains the queue, at one node after the other.
-            let keys = self.updated.iter().filter(|(kind, _)| *kind != Kind::Queue || *node == nodes[0]);
+            // One consumer drains the queue, at one node after the other. Two tasks for one lock would keep it from each other.
+            let keys = self
+                .updated
+                .iter()
+                .filter(|(kind, _)| !matches!(kind, Kind::Queue | Kind::Lock) || *node == nodes[0]);
             self.waiting.extend(keys.map(|(kind, key)| Task::new(*kind, key, *node)));
         }
+    }
+
+    /// `None` if no node is left.
+    pub(super) fn first_node(&self) -> Option<NodeId> {
+        self.nodes.first().copied()
     }
 
     pub(super) fn next(&mut self, now: Time, client: ClientId, is_subscribed: bool) -> ReadBack<Command> {
@@ -207,14 +219,15 @@ impl LastReads {
             }
             _ => match task.pause.take() {
                 Some(pause) => ReadBack::WaitUntil(now + pause),
-                None if task.kind == Kind::Queue => {
-                    ReadBack::Ask(self.trial.next_put().unwrap_or_else(|| task.command(false)), task.node)
-                }
+                None if task.kind == Kind::Queue => ReadBack::Ask(
+                    self.trial.next_put().unwrap_or_else(|| task.command(false, self.lock.as_ref())),
+                    task.node,
+                ),
                 // The answer of another node would say nothing about the one that has missed an update.
                 None if task.is_compared || task.is_stuck => {
-                    ReadBack::AskOnly(task.command(is_subscribed), task.node)
+                    ReadBack::AskOnly(task.command(is_subscribed, self.lock.as_ref()), task.node)
                 }
-                None => ReadBack::Ask(task.command(is_subscribed), task.node),
+                None => ReadBack::Ask(task.command(is_subscribed, self.lock.as_ref()), task.node),
             },
         };
         self.current.insert(client, task);
@@ -225,7 +238,7 @@ impl LastReads {
     fn standstill_of(&mut self, now: Time, task: &mut Task) -> Option<Violation> {
         let patience = self.patience?;
         if task.insists_since.is_some_and(|since| since + patience <= now) {
-            let command = task.command(false).checked();
+            let command = task.command(false, self.lock.as_ref()).checked();
             let detail = format!(
                 "no node has answered `{command}` for {patience}, in the read-back after the last fault"
             );
@@ -275,7 +288,10 @@ impl LastReads {
         }
         if let Command::Put { value } = command {
             return self.trial.put_ended(operation, value, completion);
-        } else if matches!(command, Command::Confirm { .. } | Command::Append { .. } | Command::Settle {}) {
+        } else if matches!(
+            command,
+            Command::Confirm { .. } | Command::Release { .. } | Command::Append { .. } | Command::Settle {}
+        ) {
             return;
         }
         let Some(mut task) = self.current.remove(&client) else { return };
@@ -321,8 +337,13 @@ impl LastReads {
         if self.is_settled || is_given_up || !has_failed && is_complete {
             return;
         }
-        // A new subscription needs its own time, but a queue has had its time even if a node does not answer.
-        task.is_stuck = if has_failed { task.is_stuck && task.kind != Kind::Log } else { !has_news };
+        // A new subscription needs its own time, and so does a lock that may have been granted. A queue has had its time even if a node
+        // does not answer.
+        task.is_stuck = if has_failed {
+            task.is_stuck && !matches!(task.kind, Kind::Log | Kind::Lock)
+        } else {
+            !has_news
+        };
         if has_failed || !has_news {
             task.pause = Some(task.backoff.next_pause());
         }

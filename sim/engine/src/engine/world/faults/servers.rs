@@ -153,6 +153,7 @@ impl<R: Replica> World<'_, R> {
         let host = &mut self.hosts[position(id)];
         host.wall_offset += sign * (by.0 / 1_000).cast_signed();
         let offset = host.wall_offset;
+        self.show_clocks();
         self.observers.note_fault(ActiveFault::ClockJump(id));
         self.tell(id.into(), HostEvent::WallClock { offset });
     }

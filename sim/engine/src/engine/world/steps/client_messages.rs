@@ -87,6 +87,16 @@ impl<R: Replica> World<'_, R> {
         }
     }
 
+    /// Tells the judge how wrong the clocks of a server are, since they end its leases.
+    pub(crate) fn show_clocks(&mut self) {
+        for host in &self.hosts {
+            let ahead = host.clock.read(self.now).0.wrapping_sub(self.now.0).cast_signed();
+            for ahead in [ahead, ahead.saturating_add(host.wall_offset.saturating_mul(1_000))] {
+                self.observers.judge.operations.on_clock(ahead);
+            }
+        }
+    }
+
     /// Carries out the effects of clients.
     pub(crate) fn apply_client_effects(&mut self) -> Result<(), Stop> {
         let mut effects = std::mem::take(&mut self.client_effects);
@@ -141,6 +151,9 @@ impl<R: Replica> World<'_, R> {
                     self.end_shared_start_if_due();
                 }
                 self.observers.record_client_event(&event);
+                if self.servers.is_some() {
+                    self.show_clocks();
+                }
                 let (judge, run) = self.judge();
                 judge.on_client(&run, &event)?;
                 if Self::MAY_BE_SERVER && self.servers.is_some() && self.clients.have_lost_takes() {

@@ -1,0 +1,117 @@
+//! The clients that hold locks, and the resource behind each lock, which rejects a fencing token below one that it has seen.
+
+use crate::base::history::{ClientId, Completion};
+use crate::base::sorted_map::SortedMap;
+use crate::base::time::Span;
+use crate::base::workloads::{Answer, Command, Workloads};
+use crate::engine::workload::command_source::Sending;
+use crate::scenarios::random_operations::Dice;
+use std::num::NonZeroU32;
+
+/// Above all values. The number of its acquire makes each owner unique.
+const FIRST_OWNER: u64 = 40_000_000;
+
+#[derive(Default)]
+pub(super) struct Holders {
+    grants: SortedMap<(ClientId, String), Grant>,
+    /// The highest token that each resource has seen.
+    resources: SortedMap<String, u64>,
+}
+
+/// A lock that a client believes to hold.
+struct Grant {
+    owner: u64,
+    /// 0 if the server gives none.
+    token: u64,
+    lease_ms: NonZeroU32,
+    /// Whether the client has used the resource since its last answer from the server.
+    has_used: bool,
+}
+
+impl Holders {
+    fn first_of(&self, client: ClientId) -> Option<(&String, &Grant)> {
+        self.grants.iter().find(|((holder, _), _)| *holder == client).map(|((_, key), grant)| (key, grant))
+    }
+
+    /// What a holder does next; `None` if the client holds no lock, or abandons it, as if it had crashed.
+    pub(super) fn next(&mut self, client: ClientId, can_renew: bool, dice: &mut Dice<'_>) -> Option<Command> {
+        let (key, has_used) = self.first_of(client).map(|(key, grant)| (key.clone(), grant.has_used))?;
+        match dice.below(16) {
+            _ if !has_used => Some(Command::Use { key }),
+            0 => self.grants.remove(&(client, key)).and(None),
+            1..7 if can_renew => Some(Command::Renew { key, owner: None, token: None, lease_ms: None }),
+            _ => self.release(client),
+        }
+    }
+
+    /// `None` if the client holds no lock.
+    pub(super) fn release(&self, client: ClientId) -> Option<Command> {
+        self.first_of(client).map(|(key, _)| Command::Release { key: key.clone(), owner: None, token: None })
+    }
+
+    /// The time until the next operation of a holder. Before a use, it may be paused past its lease. After one, it may work for much of
+    /// its lease, so that an earlier holder and faults meet a lock that is held.
+    pub(super) fn pause(&self, client: ClientId, dice: &mut Dice<'_>) -> Option<Span> {
+        let (_, grant) = self.first_of(client)?;
+        let percent = match (grant.has_used, dice.below(4)) {
+            (false, 0) => 110 + dice.below(60),
+            (true, 0 | 1) => dice.below(80),
+            _ => 1,
+        };
+        Some(Span::micros(u64::from(grant.lease_ms.get()) * 10 * percent))
+    }
+
+    /// Completes the command of the operation with this number from what its client holds.
+    pub(super) fn began(
+        &mut self,
+        (client, number): (ClientId, usize),
+        command: Command,
+    ) -> Sending<Workloads> {
+        if let Command::Acquire { key, lease_ms, .. } = command {
+            return Sending::As(Command::Acquire { key, owner: Some(owner_of(number)), lease_ms });
+        }
+        let name = (client, command.key().to_owned());
+        let Some(grant) = self.grants.get_mut(&name) else { return Sending::Never(Completion::Failed) };
+        let (owner, token) = (Some(grant.owner), Some(grant.token));
+        match command {
+            Command::Renew { key, .. } => {
+                Sending::As(Command::Renew { key, owner, token, lease_ms: Some(grant.lease_ms) })
+            }
+            Command::Use { key } => {
+                let highest = self.resources.get_or_default(key);
+                (*highest, grant.has_used) = (grant.token.max(*highest), true);
+                Sending::Never(Completion::Ok(Answer::Accepted(grant.token == *highest)))
+            }
+            _ => {
+                self.grants.remove(&name);
+                Sending::As(Command::Release { key: name.1, owner, token })
+            }
+        }
+    }
+
+    /// Notes how any operation has ended.
+    pub(super) fn ended(
+        &mut self,
+        (client, number): (ClientId, usize),
+        command: &Command,
+        completion: &Completion<Answer>,
+    ) {
+        let Completion::Ok(answer) = completion else { return };
+        match (command, answer) {
+            (Command::Acquire { key, lease_ms, .. }, Answer::Token(_) | Answer::Accepted(true)) => {
+                let token = if let Answer::Token(token) = answer { *token } else { 0 };
+                let grant = Grant { owner: owner_of(number), token, lease_ms: *lease_ms, has_used: false };
+                self.grants.insert((client, key.clone()), grant);
+            }
+            (Command::Renew { key, .. }, Answer::Accepted(true)) => {
+                self.grants.get_mut(&(client, key.clone())).expect("only a holder renews").has_used = false;
+            }
+            (Command::Renew { key, .. }, _) => _ = self.grants.remove(&(client, key.clone())),
+            _ => {}
+        }
+    }
+}
+
+fn owner_of(acquire: usize) -> u64 {
+    FIRST_OWNER + acquire as u64
+}
