@@ -11,9 +11,11 @@ use crate::kernel::Kernel;
 use crate::output::Ending;
 use crate::protocol::Request;
 use seaworthy_protocol::commands::{Commands, NAME_RULE, is_name};
+use seaworthy_protocol::requests::as_text;
 use seaworthy_protocol::workloads::OperationType;
 use serde::{Deserialize, Deserializer};
 use serde_json::{Value, json};
+use std::collections::BTreeMap;
 
 pub(super) struct LineClient {
     commands: Commands,
@@ -23,6 +25,8 @@ pub(super) struct LineClient {
     current: Option<Attempt>,
     /// The simulator has given up on each earlier request, so only the newest one waits.
     waiting: Option<Request>,
+    /// The messages that are not confirmed, each with whether the program that has taken it still runs.
+    receipts: BTreeMap<String, bool>,
 }
 
 struct Program {
@@ -57,7 +61,15 @@ struct Line {
 
 impl LineClient {
     pub(super) fn new(commands: Commands, shell: Shell, timeout: u64) -> Self {
-        Self { commands, shell, timeout, program: None, current: None, waiting: None }
+        Self {
+            commands,
+            shell,
+            timeout,
+            program: None,
+            current: None,
+            waiting: None,
+            receipts: BTreeMap::new(),
+        }
     }
 
     pub(super) fn enqueue(&mut self, kernel: &mut Kernel, request: Request) {
@@ -83,6 +95,7 @@ impl LineClient {
                     attempt.fail(kernel, &self.shell, &mut program.job, true);
                 }
                 program.job.signal(kernel, libc::SIGKILL);
+                self.receipts.values_mut().for_each(|is_kept| *is_kept = false);
             }
         }
         if let Some(request) = self.waiting.take_if(|_| self.current.is_none()) {
@@ -99,7 +112,12 @@ impl LineClient {
             .map_or((false, false), |program| (program.has_subscribed, program.has_taken));
         match attempt.operation() {
             Some(OperationType::Receive) if !has_subscribed => return attempt.answer_ended(kernel),
-            Some(OperationType::Confirm) if !has_taken => return attempt.end_without_answer(kernel, true),
+            Some(OperationType::Confirm) => {
+                let receipt = self.receipts.remove(&as_text(attempt.request.command["value"].clone()));
+                if !receipt.unwrap_or(has_taken) {
+                    return attempt.end_without_answer(kernel, true);
+                }
+            }
             _ => {}
         }
         let Request { to, client, sequence, .. } = attempt.request;
@@ -148,6 +166,9 @@ impl LineClient {
         line.facts.iter().for_each(|fact| kernel.output.push("facts", fact));
         line.marks.iter().for_each(|mark| kernel.output.push("marks", mark));
         line.assertions.iter().for_each(|assertion| assertion.state(kernel));
+        if let (Some(OperationType::Take), Some(message)) = (attempt.operation(), &line.answer) {
+            self.receipts.insert(as_text(message.clone()), true);
+        }
         match line.answer {
             Some(answer) => attempt.answer(kernel, answer, line.versions),
             None => attempt.end_without_answer(kernel, line.refused),

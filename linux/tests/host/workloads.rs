@@ -181,6 +181,18 @@ fn a_client_that_was_started_again_has_no_subscription_and_no_message() {
 }
 
 #[test]
+fn a_client_confirms_only_the_messages_that_it_has_taken_since_its_start() {
+    let script = r#"read line; echo >>/run/starts; echo "{\"answer\":$(wc -l </run/starts)}"; read line; echo '{"answer":"ok"}' "#;
+    let mut client = Client::new(&format!("client = '''{script}'''"));
+    let take = json!({"type": "take", "wait_ms": 0});
+    assert_eq!(client.ask(take.clone())["answer"], 1);
+    client.ask(json!({"type": "put", "value": 7}));
+    assert_eq!(client.ask(take)["answer"], 2);
+    assert_eq!(client.ask(json!({"type": "confirm", "value": 1})), json!({"refused": true}));
+    assert_eq!(client.ask(json!({"type": "confirm", "value": 2}))["answer"], "ok");
+}
+
+#[test]
 fn a_line_of_a_client_carries_assertions() {
     let line = r#"{"refused":true,"assertions":[{"name":"sorted","holds":false,"text":"2 before 1"}]}"#;
     let mut client = Client::new(&format!("client = '''read line; echo '{line}'; read line'''"));

@@ -71,7 +71,7 @@ pub enum Command {
         #[serde(default = "usual_wait")]
         wait_ms: u32,
     },
-    /// Confirms a message that the client has taken. A scenario leaves out its value, which is that of the last one.
+    /// Confirms a message that the client has taken. If a scenario leaves out its value, that is the last one.
     Confirm {
         #[serde(with = "text", default, skip_serializing_if = "String::is_empty")]
         value: String,
@@ -202,7 +202,9 @@ impl Command {
             Self::Receive { .. } => Checked::Receive,
             Self::Put { value } => Checked::Put { value: checked_value(value) },
             Self::Take { .. } => Checked::Take,
-            Self::Confirm { .. } => Checked::Confirm { value: None },
+            Self::Confirm { value } => {
+                Checked::Confirm { value: (!value.is_empty()).then(|| checked_value(value)) }
+            }
             Self::Settle {} => Checked::Settle,
             Self::Acquire { key, lease_ms, .. } => {
                 Checked::Acquire { key: name(key), lease: Duration::from_millis(lease_ms.get().into()) }
@@ -222,9 +224,6 @@ pub impl Command {
         let json = serde_json::from_str::<serde_json::Value>(text).unwrap_or_default();
         match Self::deserialize(json).map_err(|error| error.to_string().replace(", `settle`", ""))? {
             Self::Settle {} => Err("only the simulator says when a server has had its time".into()),
-            Self::Confirm { value } if !value.is_empty() => {
-                Err("`confirm` has no `value`: it confirms what its client has taken last".into())
-            }
             Self::Transaction { accesses } if accesses.is_empty() => {
                 Err("a transaction needs an access".into())
             }
@@ -373,7 +372,7 @@ mod tests {
             (r#"{"type":"write","key":"a","value":""}"#, "a value is a whole number or a text"),
             (r#"{"type":"read","key":"a","value":1}"#, "unknown field `value`"),
             (r#"{"type":"subscribe","from":"end3"}"#, "`from` is a position"),
-            (r#"{"type":"confirm","value":1}"#, "`confirm` has no `value`"),
+            (r#"{"type":"release","key":"a","token":1}"#, "the simulator adds"),
             (r#"{"type":"transaction","accesses":[]}"#, "needs an access"),
             (r#"{"type":"settle"}"#, "only the simulator"),
         ] {

@@ -7,7 +7,7 @@ use crate::base::workloads::CommandExt;
 use seaworthy_history::workloads::{self as checked, Promises, Rule};
 use seaworthy_protocol::workloads::Kind;
 use serde::Deserialize;
-use std::num::{NonZeroU32, NonZeroU64};
+use std::num::{NonZeroU8, NonZeroU32, NonZeroU64};
 use std::ops::RangeInclusive;
 
 /// The time after which a queue delivers a message again at the latest, unless it declares another.
@@ -71,7 +71,14 @@ fn option_names(kind: Kind) -> &'static [&'static str] {
         Kind::Counter => &["stale_reads"],
         Kind::Transactions => &["isolation"],
         Kind::Log => &["tombstones", "trims", "starts_ahead", "repeated_deliveries", "repeated_appends"],
-        Kind::Queue => &["without", "redelivers", "redelivers_within", "repeated_deliveries"],
+        Kind::Queue => &[
+            "without",
+            "redelivers",
+            "redelivers_within",
+            "repeated_deliveries",
+            "held_messages",
+            "confirms_anywhere",
+        ],
         Kind::Lock => &["without", "lease"],
     }
 }
@@ -102,6 +109,8 @@ pub(crate) struct Options {
     redelivers_within: Option<NonZeroU64>,
     /// In microseconds.
     lease: Option<u64>,
+    held_messages: Option<NonZeroU8>,
+    pub(crate) confirms_anywhere: bool,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
@@ -204,6 +213,11 @@ impl Workload {
         self.options.without.iter().any(|name| name == operation)
     }
 
+    /// The most messages that a consumer holds at a time.
+    pub(crate) fn held_messages(&self) -> usize {
+        self.options.held_messages.map_or(1, |count| count.get().into())
+    }
+
     /// The command with which a client asks for this lock.
     pub(crate) fn acquire(&self, key: String) -> Command {
         let millis = u32::try_from(self.options.lease.unwrap_or(USUAL_LEASE) / 1_000).ok();
@@ -234,6 +248,8 @@ impl Workload {
             ("redelivers", options.redelivers),
             ("redelivers_within", options.redelivers_within.is_some()),
             ("lease", options.lease.is_some()),
+            ("held_messages", options.held_messages.is_some()),
+            ("confirms_anywhere", options.confirms_anywhere),
         ];
         if let Some((option, _)) = given.iter().find(|(option, is_set)| *is_set && !allowed.contains(option))
         {
@@ -245,6 +261,8 @@ impl Workload {
             ))
         } else if options.redelivers && self.lacks("confirm") {
             Err("a queue that `redelivers` needs `confirm`".into())
+        } else if (options.held_messages.is_some() || options.confirms_anywhere) && self.lacks("confirm") {
+            Err("`held_messages` and `confirms_anywhere` need `confirm`".into())
         } else if options.redelivers_within.is_some_and(|time| REDELIVERY_MAX < time.get()) {
             Err("`redelivers_within` is at most an hour".into())
         } else if options.lease.is_some_and(|lease| !LEASES.contains(&lease)) {
@@ -265,6 +283,13 @@ pub impl Workload {
     /// The longest time after which a queue delivers a message again that is not confirmed.
     fn redelivery_time(&self) -> Span {
         self.options.redelivers_within.map_or(USUAL_REDELIVERY, |micros| Span(micros.get() * 1_000))
+    }
+
+    /// Whether the command must go to the node at which its client has taken a message.
+    fn binds_to_node(&self, command: &Command) -> bool {
+        self.kind == Kind::Queue
+            && !self.options.confirms_anywhere
+            && matches!(command, Command::Confirm { .. })
     }
 
     /// The `type` of each of its operations.

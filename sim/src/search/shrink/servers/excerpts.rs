@@ -8,7 +8,7 @@ use crate::base::declaration::Declaration;
 use crate::base::history::{Completion, HistoryEvent, command_name};
 use crate::base::property::Property;
 use crate::base::time::Span;
-use crate::base::workloads::{Command, CommandExt};
+use crate::base::workloads::{Command, CommandExt, WorkloadExt};
 use crate::engine::report::RunReport;
 use crate::engine::trace::{Record, Recording};
 use crate::scenarios::model::{Action, Scenario};
@@ -126,7 +126,17 @@ impl WrittenRun {
         }
         let offset = scenario.workload.as_ref().map_or(0, |workload| workload.clients);
         let mut operations = Operations::of(report, recording, offset);
-        let timeline = Timeline::of(&scenario, &mut operations).with_last_attempts(&scenario, operations);
+        let mut timeline = Timeline::of(&scenario, &mut operations).with_last_attempts(&scenario, operations);
+        for event in timeline.0.iter_mut().map(|entry| &mut entry.event).chain(&mut scenario.timeline) {
+            let is_written = best.timeline.iter().any(|written| written.action == event.action);
+            // After a removal, a confirm may follow a take at another node.
+            if let (Action::Invoke { command, node, .. }, false) = (&mut event.action, is_written)
+                && Command::parse(command)
+                    .is_ok_and(|it| system.workloads().iter().any(|queue| queue.binds_to_node(&it)))
+            {
+                *node = None;
+            }
+        }
         let gap_max = Span(2 * unit.0);
         let ready =
             first_answer.map_or(gap_max, |at| Span((at.0 + at.0 / 8).next_multiple_of(Span::millis(100).0)));

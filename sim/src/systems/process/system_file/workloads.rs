@@ -77,6 +77,11 @@ fn options(kind: Kind) -> Value {
                 "type": "string", "format": "time",
             },
             "repeated_deliveries": flag("A message may come again after its confirm."),
+            "held_messages": {
+                "description": "A consumer may hold so many messages, and confirm them late and in any order. The default is 1.",
+                "type": "integer", "minimum": 1, "maximum": 255,
+            },
+            "confirms_anywhere": flag("A message may be confirmed at another node than the one that has delivered it."),
         }),
         Kind::Lock => json!({
             "without": without("The operations that the server lacks."),

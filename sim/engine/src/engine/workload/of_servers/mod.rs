@@ -1,6 +1,7 @@
 //! The commands of a server's workloads. Unlike others, they depend on what each client holds: a subscription, messages, or locks.
 
 mod subscriptions;
+mod consumers;
 mod holders;
 mod read_back;
 mod copies;
@@ -24,6 +25,7 @@ use crate::checking::checker_without;
 use crate::scenarios::Scenario;
 use crate::scenarios::model::Operations;
 use crate::scenarios::random_operations::{Dice, RandomOperations, WAIT_MS};
+use consumers::Consumers;
 use copies::Copies;
 use holders::Holders;
 use lost_takes::LostTakes;
@@ -59,8 +61,7 @@ struct State {
     open: SortedMap<ClientId, OpenOperation>,
     subscriptions: Subscriptions,
     holders: Holders,
-    /// The message that each client has taken and not confirmed, and where.
-    taken: SortedMap<ClientId, (String, NodeId)>,
+    consumers: Consumers,
     last_reads: LastReads,
     old_keys: OldKeys,
     lost_takes: LostTakes,
@@ -113,7 +114,7 @@ impl<A: Application> WorkloadCommands<A> {
             open: SortedMap::new(),
             subscriptions: Subscriptions::default(),
             holders: Holders::default(),
-            taken: SortedMap::new(),
+            consumers: Consumers::new(declared.iter().find(|workload| workload.kind == Kind::Queue)),
             last_reads: LastReads::new(
                 declared,
                 scenario.liveness.check.then_some(patience),
@@ -193,8 +194,7 @@ impl<A: Application> CommandSource<A> for WorkloadCommands<A> {
 
     fn read_back(&mut self, now: Time, client: ClientId) -> ReadBack<A::Command> {
         let state = &mut self.state;
-        let confirm =
-            state.taken.get(&client).map(|(_, node)| (Command::Confirm { value: String::new() }, *node));
+        let confirm = state.consumers.next_at_end(client);
         let next = match confirm.or_else(|| state.holders.release(client).zip(state.last_reads.first_node()))
         {
             Some((command, node)) => ReadBack::Ask(command, node),
@@ -298,12 +298,8 @@ impl State {
         if let Some(command) = self.holders.next(client, can_renew, dice) {
             return command;
         }
-        if self.taken.contains_key(&client) {
-            if !self.workload(Kind::Queue).is_some_and(|queue| queue.options.redelivers && dice.below(8) == 0)
-            {
-                return Command::Confirm { value: String::new() };
-            }
-            self.taken.remove(&client);
+        if let Some(confirm) = self.consumers.next(client, dice) {
+            return confirm;
         }
         match self.subscriptions.after_trim(client) {
             Some(command) => command,
@@ -377,8 +373,9 @@ impl State {
             }
             Command::Receive { .. } => self.subscriptions.node_of(client).map(|node| (command, node)),
             Command::Take { .. } => Some((command, named.unwrap_or_else(|| *dice.any_of(nodes)))),
-            Command::Confirm { .. } => {
-                self.taken.remove(&client).map(|(value, node)| (Command::Confirm { value }, node))
+            Command::Confirm { value } => {
+                let confirm = self.consumers.begin_confirm(client, &value, nodes, dice);
+                confirm.map(|(command, node)| (command, named.unwrap_or(node)))
             }
             Command::Settle {} => return Sending::Never(Completion::Ok(Answer::Done)),
             _ => return Sending::As(command),
@@ -401,9 +398,8 @@ impl State {
         self.holders.ended((client, number), command, &completion);
         if let (Command::Take { .. }, Completion::Ok(Answer::Value(Some(value))), Some(node)) =
             (command, &completion, node)
-            && !self.workload(Kind::Queue).is_some_and(|queue| queue.lacks("confirm"))
         {
-            self.taken.insert(client, (value.clone(), node));
+            self.consumers.note_take(client, value, node);
         }
         self.checker.end(number, completion.checked());
         // The judge reports an anomaly. Here, the check only finds doubts.

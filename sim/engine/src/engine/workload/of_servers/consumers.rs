@@ -1,0 +1,89 @@
+//! The messages that clients have taken, and not confirmed.
+
+use crate::base::history::ClientId;
+use crate::base::sorted_map::SortedMap;
+use crate::base::workloads::{Command, Workload};
+use crate::scenarios::random_operations::Dice;
+use seaworthy_core::types::NodeId;
+
+pub(super) struct Consumers {
+    /// `None` unless the server has a queue with `confirm`.
+    queue: Option<Workload>,
+    /// In the order of their takes.
+    held: SortedMap<ClientId, Vec<Message>>,
+}
+
+struct Message {
+    value: String,
+    /// Where it was taken.
+    node: NodeId,
+    /// Whether its client has taken none since.
+    is_last: bool,
+}
+
+impl Consumers {
+    pub(super) fn new(queue: Option<&Workload>) -> Self {
+        Self { queue: queue.filter(|queue| !queue.lacks("confirm")).cloned(), held: SortedMap::new() }
+    }
+
+    pub(super) fn note_take(&mut self, client: ClientId, value: &str, node: NodeId) {
+        if self.queue.is_some() {
+            let held = self.held.get_or_default(client);
+            held.retain(|message| message.value != value);
+            held.iter_mut().for_each(|message| message.is_last = false);
+            held.push(Message { value: value.to_owned(), node, is_last: true });
+        }
+    }
+
+    /// The confirm that a client sends next, if any. Clients with even numbers hold one message at a time. The others mostly confirm
+    /// their newest one, so that some grow old.
+    pub(super) fn next(&mut self, client: ClientId, dice: &mut Dice<'_>) -> Option<Command> {
+        let (queue, held) = (self.queue.as_ref()?, self.held.get_mut(&client)?);
+        let mut place = held.len().checked_sub(1)?;
+        if 1 < queue.held_messages() && !client.0.is_multiple_of(2) {
+            if held.len() < queue.held_messages() && dice.below(8) != 0 {
+                return None;
+            } else if dice.below(3) == 0 {
+                place = dice.below(held.len() as u64) as usize;
+            }
+        }
+        let confirm = held[place].confirm(queue)?;
+        if queue.options.redelivers && dice.below(8) == 0 {
+            held.remove(place);
+            return None;
+        }
+        Some(confirm)
+    }
+
+    /// The same in the read-back, which confirms each message where it was taken.
+    pub(super) fn next_at_end(&self, client: ClientId) -> Option<(Command, NodeId)> {
+        let message = self.held.get(&client)?.last()?;
+        Some((message.confirm(self.queue.as_ref()?)?, message.node))
+    }
+
+    /// Removes the message with this value, or the last one for an empty value. Returns its confirm, and the node to which that goes.
+    pub(super) fn begin_confirm(
+        &mut self,
+        client: ClientId,
+        value: &str,
+        nodes: &[NodeId],
+        dice: &mut Dice<'_>,
+    ) -> Option<(Command, NodeId)> {
+        let held = self.held.get_mut(&client)?;
+        let place =
+            held.iter().position(|it| if value.is_empty() { it.is_last } else { it.value == value })?;
+        let Message { value, node, .. } = held.remove(place);
+        let moves = self.queue.as_ref()?.options.confirms_anywhere && dice.below(2) == 0;
+        Some((Command::Confirm { value }, if moves { *dice.any_of(nodes) } else { node }))
+    }
+}
+
+impl Message {
+    /// `None` if the server's client may have forgotten it.
+    fn confirm(&self, queue: &Workload) -> Option<Command> {
+        match 1 < queue.held_messages() {
+            true => Some(Command::Confirm { value: self.value.clone() }),
+            false => self.is_last.then(|| Command::Confirm { value: String::new() }),
+        }
+    }
+}
