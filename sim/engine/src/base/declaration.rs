@@ -234,6 +234,11 @@ impl Declaration {
         }
     }
 
+    /// Whether it is a server of whose updates a power loss may leave only a prefix.
+    pub(crate) fn loses_last_updates(&self) -> bool {
+        self.server.as_ref().is_some_and(|server| server.power_loss_keeps_prefix)
+    }
+
     /// Whether it is a server with a workload whose updates store data under keys.
     pub fn has_keys(&self) -> bool {
         self.workloads().iter().any(|workload| !matches!(workload.kind(), Kind::Queue | Kind::Lock))

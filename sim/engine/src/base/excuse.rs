@@ -130,6 +130,9 @@ excuses! {
     WrongClock = "a wrong clock",
         "A lease has ended too early or too late, by no more than the clocks of the nodes were wrong.",
         "Run scenarios without faults of clocks, too.";
+    LastUpdatesLost = "a power loss has taken the last updates",
+        "Acknowledged updates are missing. The server declares `power_loss_keeps_prefix`, and a prefix has remained.",
+        "Run scenarios without a power loss, too.";
 }
 
 impl Excuse {

@@ -23,6 +23,8 @@ pub struct DeclaredServer {
     pub survives_lost_disk: bool,
     /// The most nodes that may lose power in one run; `None` for all.
     pub nodes_losing_power: Option<u64>,
+    /// Whether a power loss may take the last updates.
+    pub power_loss_keeps_prefix: bool,
     pub revision: u32,
     pub workloads: Vec<Workload>,
     pub max_value_size: u64,
@@ -51,6 +53,7 @@ impl Default for DeclaredServer {
             is_supervised: false,
             survives_lost_disk: false,
             nodes_losing_power: None,
+            power_loss_keeps_prefix: false,
             revision: 1,
             workloads: Vec::new(),
             max_value_size: 60_000,

@@ -45,6 +45,7 @@ const RULES: [(&str, Rule); 32] = [
     ("/server/after_faults", Rule::Both),
     ("/server/assertions", Rule::Joined),
     ("/server/supervised", Rule::Either),
+    ("/server/power_loss_keeps_prefix", Rule::Either),
     ("/blocking_sync", Rule::Either),
     ("/campaigns_at_boot", Rule::Either),
     ("/early_vote_requests", Rule::Either),

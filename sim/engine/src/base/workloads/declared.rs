@@ -227,9 +227,12 @@ impl Workload {
 
     /// Whether a read may miss what was acknowledged before it began, or a lock may still be held.
     pub(crate) fn may_lag(&self) -> bool {
-        self.options.stale_reads
-            || self.options.isolation != Isolation::Strict
-            || matches!(self.kind, Kind::Log | Kind::Queue | Kind::Lock)
+        self.has_stale_reads() || matches!(self.kind, Kind::Log | Kind::Queue | Kind::Lock)
+    }
+
+    /// Whether a read of a key may show an earlier state.
+    pub(crate) fn has_stale_reads(&self) -> bool {
+        self.options.stale_reads || self.options.isolation != Isolation::Strict
     }
 
     /// Refuses an option of another workload.

@@ -3,6 +3,7 @@
 use crate::base::excuse::Excuse;
 use crate::base::history::{HistoryEvent, OperationId};
 use crate::base::property::{Property, Violation};
+use crate::base::time::Time;
 use seaworthy_core::Application;
 use seaworthy_core::types::{Bytes, LogIndex};
 use seaworthy_history::workloads::Rule;
@@ -34,6 +35,9 @@ pub trait ApplicationChecker<A: Application> {
 
     /// A rule of a workload need not hold for the rest of the run.
     fn waive(&mut self, _: Rule) {}
+
+    /// A node of a server has lost power.
+    fn on_power_loss(&mut self, _: Time) {}
 
     /// A clock of a node is so many nanoseconds ahead.
     fn on_clock(&mut self, _: i64) {}

@@ -7,6 +7,7 @@ pub(super) mod linearizable_in_applied_order;
 pub(super) mod linearizable_by_search;
 pub(super) mod stale_read_mode;
 pub(super) mod workloads;
+mod power_losses;
 pub(super) mod exactly_once;
 pub(super) mod session_lifetime;
 pub(super) mod replicas_agree;

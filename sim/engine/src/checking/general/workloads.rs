@@ -1,35 +1,68 @@
 //! The workloads of a server, as the checkers of `seaworthy-history` judge them.
 
+use super::power_losses::{Finding, PowerLosses};
 use crate::base::declaration::Declaration;
 use crate::base::excuse::Excuse;
 use crate::base::history::{ClientId, HistoryEvent, OperationId};
 use crate::base::property::{Evidence, Property, PropertyRule, Violation};
 use crate::base::sorted_map::SortedMap;
-use crate::base::time::Span;
-use crate::base::workloads::{Carrier, Command, Kind, KindExt, promises};
+use crate::base::time::{Span, Time};
+use crate::base::workloads::{Carrier, Command, CommandExt, Kind, KindExt, promises};
 use crate::checking::ApplicationChecker;
 use seaworthy_core::Application;
-use seaworthy_history::Value;
-use seaworthy_history::workloads::{Anomaly, Checker, Rule};
+use seaworthy_history::workloads::{Anomaly, Checker, Promises, Rule};
+use seaworthy_history::{Budget, Value};
 use std::time::Duration;
+
+/// The search for a prefix makes many checks, so each gets a small budget.
+const BUDGET_OF_CUT: Budget = Budget { steps: 500_000 };
 
 pub(crate) struct WorkloadChecker<A: Application> {
     carrier: Carrier<A>,
     checker: Checker,
     /// How long the read-back waits before it settles.
     patience: Span,
-    redelivers: bool,
     /// By operation. The checker numbers operations as the run does.
     clients: Vec<ClientId>,
     open: SortedMap<OperationId, Command>,
+    settings: Settings,
+    /// `None` unless a power loss may take updates.
+    power_losses: Option<PowerLosses>,
+    /// The workloads that were tested before a power loss, and whether that was left undecided.
+    tested: Vec<Kind>,
+    is_undecided: bool,
+    has_lost_last_updates: bool,
+}
+
+/// What a new checker needs.
+struct Settings {
+    promises: Promises,
+    off: Vec<Rule>,
     /// The least and the most nanoseconds by which any clock has been ahead.
     clocks: Option<(i64, i64)>,
 }
 
+impl Settings {
+    fn new(declaration: &Declaration, off: impl Fn(&PropertyRule) -> bool) -> Self {
+        let off = Vec::from_iter(Rule::ALL.iter().copied().filter(|rule| off(row_of(*rule))));
+        Self { promises: promises(declaration.workloads()), off, clocks: None }
+    }
+
+    fn checker(&self) -> Checker {
+        let mut checker = Checker::new(self.promises.clone(), &self.off);
+        checker.allow_clock_error(self.clock_error());
+        checker
+    }
+
+    /// One node may begin a lease, and another may end it.
+    fn clock_error(&self) -> Duration {
+        Duration::from_nanos(self.clocks.map_or(0, |(least, most)| most.abs_diff(least)))
+    }
+}
+
 /// The checker for the promises of a server, without the rules that are `off`.
 pub(crate) fn checker_without(declaration: &Declaration, off: impl Fn(&PropertyRule) -> bool) -> Checker {
-    let off = Vec::from_iter(Rule::ALL.iter().copied().filter(|rule| off(row_of(*rule))));
-    Checker::new(promises(declaration.workloads()), &off)
+    Settings::new(declaration, off).checker()
 }
 
 fn row_of(rule: Rule) -> &'static PropertyRule {
@@ -37,23 +70,55 @@ fn row_of(rule: Rule) -> &'static PropertyRule {
 }
 
 impl<A: Application> WorkloadChecker<A> {
-    pub(crate) fn new(carrier: Carrier<A>, declaration: &Declaration, within: Span) -> Self {
-        let checker = checker_without(declaration, |rule| declaration.unchecked.excuses(rule));
-        let (patience, redelivers) =
-            (declaration.read_back_patience(within), promises(declaration.workloads()).redelivers);
+    pub(crate) fn new(carrier: Carrier<A>, declaration: &Declaration, within: Span, nodes: u64) -> Self {
+        let settings = Settings::new(declaration, |rule| declaration.unchecked.excuses(rule));
+        let lingering = declaration.workloads().iter().filter(|it| 1 < nodes && it.has_stale_reads());
+        let power_losses = declaration
+            .loses_last_updates()
+            .then(|| PowerLosses::new(nodes == 1, lingering.map(|it| it.kind.checked()).collect()));
         Self {
             carrier,
-            checker,
-            patience,
-            redelivers,
+            checker: settings.checker(),
+            patience: declaration.read_back_patience(within),
             clients: Vec::new(),
             open: SortedMap::new(),
-            clocks: None,
+            settings,
+            power_losses,
+            tested: Vec::new(),
+            is_undecided: false,
+            has_lost_last_updates: false,
         }
     }
 
-    fn violation(&self, anomaly: &Anomaly) -> Violation {
-        let name = |number: usize| format!("operation {number} of client {}", self.clients[number].0);
+    fn name(&self, operation: usize) -> String {
+        format!("operation {operation} of client {}", self.clients[operation].0)
+    }
+
+    fn judge_prefixes(&mut self) -> Result<(), Violation> {
+        let Some(losses) = &self.power_losses else { return Ok(()) };
+        match losses.judge(&|| self.settings.checker().with_budget(BUDGET_OF_CUT)) {
+            Finding::NothingTaken => {}
+            Finding::PrefixRemains => self.has_lost_last_updates = true,
+            Finding::Undecided => self.is_undecided = true,
+            Finding::Gap { at, mut missing, witness } => {
+                if !missing.operations.contains(&witness) {
+                    missing.operations.push(witness);
+                }
+                let gap = format!(
+                    ". The power loss at {} may take the last updates, but no prefix of them fits both that and the answer to `{}` ({})",
+                    at.since_start(),
+                    losses.command(witness),
+                    self.name(witness)
+                );
+                return Err(self.violation(&missing, &gap));
+            }
+        }
+        Ok(())
+    }
+
+    /// `more` is appended to its text.
+    fn violation(&self, anomaly: &Anomaly, more: &str) -> Violation {
+        let name = |operation| self.name(operation);
         let evidence = Evidence {
             operations: anomaly.operations.iter().map(|number| OperationId(*number as u64)).collect(),
             cycle: anomaly.cycle(&name),
@@ -66,10 +131,10 @@ impl<A: Application> WorkloadChecker<A> {
             never_written: anomaly.has_no_origin,
             ..Evidence::default()
         };
-        let mut detail = anomaly.sentence(&name);
+        let mut detail = anomaly.sentence(&name) + more;
         if anomaly.rule == Rule::QueueLost {
             detail += &format!(". The read-back has waited {}", self.patience);
-            if self.redelivers {
+            if self.settings.promises.redelivers {
                 detail += ". If the queue redelivers later than that, declare `redelivers_within`";
             }
         }
@@ -84,7 +149,11 @@ impl<A: Application> ApplicationChecker<A> for WorkloadChecker<A> {
         match event {
             HistoryEvent::Invoked { operation, client, command, .. } => {
                 let command = (self.carrier.unpack_command)(command);
-                let number = self.checker.call(client.0.into(), command.checked());
+                let checked = match &mut self.power_losses {
+                    Some(losses) => losses.call(*at, client.0.into(), command.checked(), command.is_read()),
+                    None => command.checked(),
+                };
+                let number = self.checker.call(client.0.into(), checked);
                 assert_eq!(number as u64, operation.0, "operations are numbered in the order of their calls");
                 self.clients.push(*client);
                 self.open.insert(*operation, command);
@@ -95,14 +164,19 @@ impl<A: Application> ApplicationChecker<A> for WorkloadChecker<A> {
                     self.open.remove(operation).expect("an operation ends once, after it has begun");
                 let completion = (self.carrier.unpack_completion(&command, completion))
                     .map_err(|mistake| Violation::new(Property::ProcessProtocol, mistake))?;
-                self.checker.end(operation.0 as usize, completion.checked());
-                self.checker.check().map_err(|anomaly| self.violation(&anomaly))
+                let (number, outcome) = (operation.0 as usize, completion.checked());
+                match &mut self.power_losses {
+                    Some(losses) => losses.end(*at, number, outcome, &mut self.checker),
+                    None => self.checker.end(number, outcome),
+                }
+                self.checker.check().map_err(|anomaly| self.violation(&anomaly, ""))
             }
         }
     }
 
     fn was_fed(&self, property: Property) -> bool {
-        Kind::of(property).is_some_and(|kind| self.checker.was_tested(kind.checked()))
+        Kind::of(property)
+            .is_some_and(|kind| self.tested.contains(&kind) || self.checker.was_tested(kind.checked()))
     }
 
     /// A wrong answer that waits for its name came before any other violation.
@@ -112,31 +186,50 @@ impl<A: Application> ApplicationChecker<A> for WorkloadChecker<A> {
         {
             return Ok(());
         }
-        self.checker.finish().map_err(|anomaly| self.violation(&anomaly))
+        self.checker.finish().map_err(|anomaly| self.violation(&anomaly, ""))?;
+        self.judge_prefixes()
+    }
+
+    fn on_power_loss(&mut self, at: Time) {
+        // A checker with an anomaly stays, and reports it next.
+        if self.power_losses.is_none() || self.checker.finish().is_err() {
+            return;
+        }
+        self.tested = Vec::from_iter(Kind::ALL.into_iter().filter(|kind| self.was_fed(kind.property())));
+        self.is_undecided = self.is_undecided();
+        if let Some(losses) = &mut self.power_losses {
+            self.checker = losses.lose_power(at, &|| self.settings.checker());
+        }
     }
 
     fn on_expired(&mut self, operation: OperationId) {
         self.checker.expire(operation.0 as usize);
+        self.power_losses.iter_mut().for_each(|losses| losses.expire(operation.0 as usize));
     }
 
     fn waive(&mut self, rule: Rule) {
         self.checker.switch_off(rule);
+        self.settings.off.push(rule);
     }
 
-    /// One node may begin a lease, and another may end it.
     fn on_clock(&mut self, ahead: i64) {
-        let (least, most) = self.clocks.get_or_insert((ahead, ahead));
+        let (least, most) = self.settings.clocks.get_or_insert((ahead, ahead));
         (*least, *most) = (ahead.min(*least), ahead.max(*most));
-        self.checker.allow_clock_error(Duration::from_nanos(most.abs_diff(*least)));
+        self.checker.allow_clock_error(self.settings.clock_error());
     }
 
     fn excused(&self) -> Vec<(Rule, Excuse)> {
         let swallowed = self.checker.may_have_swallowed().then_some((Rule::QueueLost, Excuse::UnknownTake));
         let by_clocks = self.checker.excused_by_clocks().iter().map(|rule| (*rule, Excuse::WrongClock));
-        by_clocks.chain(swallowed).collect()
+        let taken = Kind::ALL.into_iter().filter(|kind| self.has_lost_last_updates && *kind != Kind::Lock);
+        taken
+            .map(|kind| (kind.rule_of_read_back(), Excuse::LastUpdatesLost))
+            .chain(by_clocks)
+            .chain(swallowed)
+            .collect()
     }
 
     fn is_undecided(&self) -> bool {
-        Kind::ALL.iter().any(|kind| self.checker.is_undecided(kind.checked()))
+        self.is_undecided || Kind::ALL.iter().any(|kind| self.checker.is_undecided(kind.checked()))
     }
 }

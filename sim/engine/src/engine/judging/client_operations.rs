@@ -4,6 +4,7 @@ use crate::base::excuse::Excuse;
 use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
 use crate::base::property::{Property, Unchecked, Violation};
 use crate::base::sorted_map::SortedMap;
+use crate::base::time::Time;
 use crate::checking::ApplicationChecker;
 use seaworthy_core::Application;
 use seaworthy_core::state_machine::{Operation, Request};
@@ -113,6 +114,10 @@ impl<A: Application> ClientOperations<A> {
 
     pub(super) fn waive(&mut self, rule: Rule) {
         self.checkers.iter_mut().for_each(|checker| checker.waive(rule));
+    }
+
+    pub(crate) fn on_power_loss(&mut self, at: Time) {
+        self.checkers.iter_mut().for_each(|checker| checker.on_power_loss(at));
     }
 
     /// A clock of a node is so many nanoseconds ahead.

@@ -27,7 +27,12 @@ pub(super) fn operations<A: Application>(
     let makers = mistakes.chain(linearizability).filter(|_| is_checked);
     let mut checkers = Vec::from_iter(makers.map(|make| make(scenario, declaration.capabilities.shows)));
     if let Some(carrier) = specification.carrier_for(declaration).filter(|_| is_checked) {
-        checkers.push(Box::new(WorkloadChecker::new(carrier, declaration, scenario.liveness.within)));
+        checkers.push(Box::new(WorkloadChecker::new(
+            carrier,
+            declaration,
+            scenario.liveness.within,
+            scenario.cluster.servers(),
+        )));
     }
     ClientOperations::new(checkers, declaration.unchecked.clone(), !specification.properties.is_empty())
 }

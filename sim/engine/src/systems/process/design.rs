@@ -56,6 +56,7 @@ pub struct ServerJson {
     supervised: Option<bool>,
     survives_lost_disk: Option<bool>,
     nodes_losing_power: Option<NonZeroU64>,
+    power_loss_keeps_prefix: Option<bool>,
     pub(super) revision: Option<u32>,
     #[serde(default, deserialize_with = "super::workloads::deserialize")]
     pub(super) workloads: Vec<Workload>,
@@ -82,6 +83,7 @@ impl ServerJson {
             is_supervised: self.supervised.unwrap_or(false),
             survives_lost_disk: self.survives_lost_disk.unwrap_or(false),
             nodes_losing_power: self.nodes_losing_power.map(NonZeroU64::get),
+            power_loss_keeps_prefix: self.power_loss_keeps_prefix.unwrap_or(false),
             can_be_copied: self.copies.unwrap_or(false),
             has_shared_extents: self.shared_extents.unwrap_or(false),
             has_costly_operations: self.costly_operations.unwrap_or(false),

@@ -103,6 +103,9 @@ pub(super) struct ServerKeys {
     /// The most nodes that may lose power in one run.
     #[schemars(range(min = 1), example = 1)]
     nodes_losing_power: Option<u64>,
+    /// A power loss may take the last updates, but all before them remain. A kill loses none.
+    #[schemars(example = true)]
+    power_loss_keeps_prefix: Option<bool>,
     /// The bytes that the files of a node may take. The default is 8 GiB.
     #[schemars(range(min = 4096, max = 1_u64 << 50), example = 1 << 30)]
     disk_size: Option<u64>,

@@ -92,6 +92,7 @@ impl Rules<'_> {
             }
         }
         self.needs("max_value_size", "workloads");
+        self.needs("power_loss_keeps_prefix", "workloads");
     }
 
     fn workloads(&mut self) {

@@ -58,6 +58,10 @@ struct State {
     settings: Operations,
     /// It tells whether an answer misses an update. The judge has its own, so that a run is the same without one.
     checker: Checker,
+    /// Whether a power loss may take updates, and whether one has happened. `checker` still misses them, so that the read-back looks
+    /// for each.
+    loses_last_updates: bool,
+    may_have_lost_updates: bool,
     open: SortedMap<ClientId, OpenOperation>,
     subscriptions: Subscriptions,
     holders: Holders,
@@ -111,6 +115,8 @@ impl<A: Application> WorkloadCommands<A> {
             },
             settings: scenario.operations.clone(),
             checker: checker_without(declaration, is_off),
+            loses_last_updates: declaration.loses_last_updates(),
+            may_have_lost_updates: false,
             open: SortedMap::new(),
             subscriptions: Subscriptions::default(),
             holders: Holders::default(),
@@ -171,7 +177,7 @@ impl<A: Application> CommandSource<A> for WorkloadCommands<A> {
     }
 
     fn has_doubt(&self) -> bool {
-        self.state.checker.has_doubt()
+        !self.state.may_have_lost_updates && self.state.checker.has_doubt()
     }
 
     fn note_broken_connections(&mut self) {
@@ -181,6 +187,10 @@ impl<A: Application> CommandSource<A> for WorkloadCommands<A> {
 
     fn note_power_loss(&mut self) {
         self.state.old_keys.note_power_loss();
+        if self.state.loses_last_updates {
+            self.state.may_have_lost_updates = true;
+            self.state.subscriptions.forget_end();
+        }
     }
 
     fn end_shared_start(&mut self) {
@@ -262,7 +272,7 @@ impl<A: Application> CommandSource<A> for WorkloadCommands<A> {
     }
 
     fn missing_text(&self) -> Option<String> {
-        self.state.old_keys.missing_text()
+        self.state.old_keys.missing_text().filter(|_| !self.state.may_have_lost_updates)
     }
 
     fn has_lost_takes(&self) -> bool {

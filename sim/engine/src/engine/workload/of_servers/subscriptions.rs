@@ -94,6 +94,11 @@ impl Subscriptions {
         self.open.get(&client).is_some_and(|open| 0 < open.answers_left)
     }
 
+    /// The log may have become shorter.
+    pub(super) fn forget_end(&mut self) {
+        self.known = self.known.map(|(first, _)| (first, first));
+    }
+
     pub(super) fn distrust_all(&mut self) {
         self.open.values_mut().for_each(|open| open.is_trusted = false);
     }

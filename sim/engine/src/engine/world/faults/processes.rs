@@ -36,6 +36,10 @@ impl<R: Replica> World<'_, R> {
         if let Some(servers) = self.servers.as_mut() {
             servers.streams.lose_power(id.into());
             self.clients.note_power_loss();
+            // A node that is shut down after the faults never reads its disk again.
+            if self.phase != Phase::Healed {
+                self.observers.judge.operations.on_power_loss(self.now);
+            }
         }
         self.count_fault_if(FaultKind::LostWrites, losses.kinds.writes);
         self.count_fault_if(FaultKind::TornWrite, losses.kinds.torn);

@@ -1,0 +1,262 @@
+//! Judges a server that may lose its last updates with its power, if a prefix of them remains.
+//!
+//! Such a server returns to the state of some moment before the power loss: the *cut*. The checkers of the workloads judge the history
+//! as a cut leaves it. Operations that have ended before the cut stay, those that have begun after it have failed, and the others have
+//! an unknown outcome. The same works for a range of cuts, and a history that is wrong for a range is wrong for each cut in it. So a
+//! bisection finds a cut, or shows that there is none.
+
+use crate::base::sorted_map::SortedMap;
+use crate::base::time::Time;
+use seaworthy_history::workloads::{Anomaly, Answer, Checker, Command, Workload};
+use seaworthy_history::{Outcome, Value};
+use std::cell::Cell;
+use std::time::Duration;
+
+/// The most steps that the searches of one run may give to checkers.
+const BUDGET: usize = 4_000_000;
+
+/// Makes a checker without operations.
+pub(super) type NewChecker<'a> = &'a dyn Fn() -> Checker;
+
+/// The history. A *place* in it is the number of steps before a moment.
+pub(super) struct PowerLosses {
+    steps: Vec<(Time, Step)>,
+    operations: Vec<Operation>,
+    /// The place and the time of each power loss. Of several without an answer between them, the last one stands for all.
+    losses: Vec<(usize, Time)>,
+    has_new_answer: bool,
+    /// By client, the call of its subscription, and the message and the call of each of its takes.
+    subscriptions: SortedMap<u64, usize>,
+    takes: SortedMap<u64, Vec<(Value, usize)>>,
+    /// What a single node has after a power loss is on its disk. In a cluster, it may be in the memory of another node.
+    is_single: bool,
+    /// The workloads whose reads may show what was taken, because another node still has it.
+    lingering: Vec<Workload>,
+}
+
+#[derive(Clone, Copy)]
+enum Step {
+    Call(usize),
+    End(usize),
+    Expiry(usize),
+}
+
+struct Operation {
+    client: u64,
+    command: Command,
+    outcome: Outcome<Answer>,
+    is_read: bool,
+    /// The places of its steps. `origin` is the call of the subscription or the take that it continues, or else its own.
+    origin: usize,
+    call: usize,
+    end: usize,
+}
+
+/// A range of places for the cut of one power loss. That of any other may be anywhere.
+#[derive(Clone, Copy)]
+struct Cuts {
+    loss: usize,
+    first: usize,
+    last: usize,
+}
+
+/// What the power losses of a run have done.
+pub(super) enum Finding {
+    NothingTaken,
+    PrefixRemains,
+    Undecided,
+    /// An update is `missing`. But if the power loss `at` this time had taken it with all later ones, `witness` would be wrong.
+    Gap {
+        at: Time,
+        missing: Box<Anomaly>,
+        witness: usize,
+    },
+}
+
+impl PowerLosses {
+    pub(super) fn new(is_single: bool, lingering: Vec<Workload>) -> Self {
+        Self {
+            steps: Vec::new(),
+            operations: Vec::new(),
+            losses: Vec::new(),
+            has_new_answer: false,
+            subscriptions: SortedMap::new(),
+            takes: SortedMap::new(),
+            is_single,
+            lingering,
+        }
+    }
+
+    /// Returns the command for the checker. A confirm names its message, since a cut may remove the answer to its take.
+    pub(super) fn call(&mut self, at: Time, client: u64, mut command: Command, is_read: bool) -> Command {
+        let call = self.steps.len();
+        let mut origin = call;
+        match &mut command {
+            Command::Subscribe => _ = self.subscriptions.insert(client, call),
+            Command::Receive => origin = self.subscriptions.get(&client).copied().unwrap_or(call),
+            Command::Confirm { value } => {
+                let mut takes = self.takes.get_or_default(client).iter();
+                if let Some((message, take)) =
+                    takes.rfind(|it| value.as_ref().is_none_or(|value| *value == it.0))
+                {
+                    (*value, origin) = (Some(message.clone()), *take);
+                }
+            }
+            _ => {}
+        }
+        self.steps.push((at, Step::Call(self.operations.len())));
+        let (outcome, end) = (Outcome::Unknown, usize::MAX);
+        self.operations.push(Operation {
+            client,
+            command: command.clone(),
+            outcome,
+            is_read,
+            origin,
+            call,
+            end,
+        });
+        command
+    }
+
+    /// Passes the end of an operation on to the checker of [`Self::lose_power`].
+    pub(super) fn end(&mut self, at: Time, number: usize, outcome: Outcome<Answer>, checker: &mut Checker) {
+        let operation = &mut self.operations[number];
+        match (&operation.command, &outcome) {
+            (_, Outcome::Ok(Answer::Value(Value::Nil) | Answer::Swapped(false) | Answer::Position(None))) => {
+                operation.is_read = true
+            }
+            (Command::Take, Outcome::Ok(Answer::Value(message))) => {
+                self.takes.get_or_default(operation.client).push((message.clone(), operation.call));
+            }
+            _ => {}
+        }
+        self.has_new_answer |= matches!(outcome, Outcome::Ok(_));
+        (operation.outcome, operation.end) = (outcome, self.steps.len());
+        self.steps.push((at, Step::End(number)));
+        self.pass_end(checker, number, self.losses.len(), None);
+    }
+
+    pub(super) fn expire(&mut self, take: usize) {
+        let (at, _) = *self.steps.last().expect("the take has ended");
+        self.steps.push((at, Step::Expiry(take)));
+    }
+
+    /// Returns the checker for what follows. It allows each update so far to be missing.
+    pub(super) fn lose_power(&mut self, at: Time, new: NewChecker<'_>) -> Checker {
+        if !std::mem::take(&mut self.has_new_answer) {
+            self.losses.pop();
+        }
+        self.losses.push((self.steps.len(), at));
+        self.replay(new(), self.steps.len(), self.losses.len(), None)
+    }
+
+    pub(super) fn command(&self, operation: usize) -> &Command {
+        &self.operations[operation].command
+    }
+
+    /// Looks for the cut of each power loss. The checkers of [`Self::lose_power`] must have found no anomaly.
+    pub(super) fn judge(&self, new: NewChecker<'_>) -> Finding {
+        let search = Search { history: self, new, spent: Cell::new(0), is_undecided: Cell::new(false) };
+        if self.losses.is_empty()
+            || search.check(self.steps.len(), 0, None).is_ok() && !search.is_undecided.take()
+        {
+            return Finding::NothingTaken;
+        }
+        let (mut first, mut is_undecided) = (0, false);
+        for (loss, &(last, at)) in self.losses.iter().enumerate() {
+            let cuts = Cuts { loss, first: std::mem::replace(&mut first, last), last };
+            if search.has_cut(cuts) {
+                is_undecided |= search.is_undecided.get();
+            } else {
+                search.spent.set(0);
+                return search.gap(cuts, at).unwrap_or(Finding::Undecided);
+            }
+        }
+        if is_undecided { Finding::Undecided } else { Finding::PrefixRemains }
+    }
+
+    /// Gives a checker the history up to a place, as so many power losses have left it.
+    fn replay(&self, mut checker: Checker, end: usize, losses: usize, cuts: Option<Cuts>) -> Checker {
+        for &(at, step) in &self.steps[..end] {
+            checker.set_time(Duration::from_nanos(at.0));
+            match step {
+                Step::Call(number) => {
+                    _ = checker.call(self.operations[number].client, self.command(number).clone())
+                }
+                Step::End(number) => self.pass_end(&mut checker, number, losses, cuts),
+                Step::Expiry(take) => checker.expire(take),
+            }
+        }
+        checker
+    }
+
+    fn pass_end(&self, checker: &mut Checker, number: usize, losses: usize, cuts: Option<Cuts>) {
+        let operation @ Operation { outcome, origin, call, end, .. } = &self.operations[number];
+        let next_loss = self.losses[..losses].partition_point(|(place, _)| place <= origin);
+        let cuts = cuts.filter(|cuts| cuts.loss == next_loss && *end < self.losses[next_loss].0);
+        let workload = operation.command.workload();
+        // A lock that is forgotten gets two holders, whatever the reason.
+        if next_loss == losses
+            || !matches!(outcome, Outcome::Ok(_))
+            || matches!(workload, None | Some(Workload::Lock))
+            || cuts.is_some_and(|cuts| *end < cuts.first)
+        {
+            return checker.end(number, outcome.clone());
+        }
+        let is_taken = cuts.is_some_and(|cuts| cuts.last <= *call)
+            && !workload.is_some_and(|it| self.lingering.contains(&it));
+        checker.end(number, if is_taken || operation.is_read { Outcome::Failed } else { Outcome::Unknown });
+        // A take has had its answer, so it gets no later message.
+        checker.expire(number);
+    }
+}
+
+struct Search<'a> {
+    history: &'a PowerLosses,
+    new: NewChecker<'a>,
+    spent: Cell<usize>,
+    /// Whether the last range of cuts has passed only for lack of budget.
+    is_undecided: Cell<bool>,
+}
+
+impl Search<'_> {
+    fn has_cut(&self, cuts: Cuts) -> bool {
+        let middle = cuts.first.midpoint(cuts.last);
+        self.try_cuts(cuts).is_ok()
+            && (cuts.first == cuts.last
+                || self.has_cut(Cuts { first: middle + 1, ..cuts })
+                || self.has_cut(Cuts { last: middle, ..cuts }))
+    }
+
+    /// Finds the first update that cannot have stayed, and the answer that contradicts a cut before it.
+    fn gap(&self, cuts: Cuts, at: Time) -> Option<Finding> {
+        let places = Vec::from_iter(cuts.first..=cuts.last);
+        let first =
+            cuts.first + places.partition_point(|&first| self.try_cuts(Cuts { first, ..cuts }).is_ok());
+        let missing = Box::new(self.try_cuts(Cuts { first, ..cuts }).err()?);
+        let cut = first.saturating_sub(1);
+        let witness = self.try_cuts(Cuts { first: cut, last: cut, ..cuts }).err()?.operations[0];
+        Some(Finding::Gap { at, missing, witness })
+    }
+
+    /// Judges the answers up to the next power loss, and for a single node also those after the last one.
+    fn try_cuts(&self, cuts: Cuts) -> Result<(), Anomaly> {
+        let PowerLosses { steps, losses, is_single, .. } = self.history;
+        self.is_undecided.set(false);
+        let next = losses.get(cuts.loss + 1).map(|(place, _)| *place);
+        self.check(next.unwrap_or(steps.len()), cuts.loss + 1, Some(cuts))?;
+        if *is_single && next.is_some() { self.check(steps.len(), losses.len(), Some(cuts)) } else { Ok(()) }
+    }
+
+    fn check(&self, end: usize, losses: usize, cuts: Option<Cuts>) -> Result<(), Anomaly> {
+        self.spent.update(|spent| spent + end);
+        if BUDGET < self.spent.get() {
+            self.is_undecided.set(true);
+            return Ok(());
+        }
+        let mut checker = self.history.replay((self.new)(), end, losses, cuts);
+        checker.finish()?;
+        self.is_undecided.update(|was| was || Workload::ALL.iter().any(|it| checker.is_undecided(*it)));
+        Ok(())
+    }
+}
