@@ -1,5 +1,6 @@
 //! What a server declares besides that which every system does.
 
+use super::time::Span;
 use super::workloads::{SIZE_MAX, Workload};
 
 /// The argument of [`Design::server`](crate::base::design::Design::server). `docs/hosts.md` is the guide.
@@ -25,6 +26,10 @@ pub struct DeclaredServer {
     pub nodes_losing_power: Option<u64>,
     /// Whether a power loss may take the last updates.
     pub power_loss_keeps_prefix: bool,
+    /// The most nodes that may be down or recovering at once; `None` for all.
+    pub max_nodes_down: Option<u64>,
+    /// The time without faults that a node needs after a restart; `None` for the default.
+    pub recovery_time: Option<Span>,
     pub revision: u32,
     pub workloads: Vec<Workload>,
     pub max_value_size: u64,
@@ -54,6 +59,8 @@ impl Default for DeclaredServer {
             survives_lost_disk: false,
             nodes_losing_power: None,
             power_loss_keeps_prefix: false,
+            max_nodes_down: None,
+            recovery_time: None,
             revision: 1,
             workloads: Vec::new(),
             max_value_size: 60_000,

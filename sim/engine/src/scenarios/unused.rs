@@ -30,6 +30,8 @@ pub enum UnusedPart {
     NoChange(usize),
     /// A fault that was left out, because no client had had an answer.
     TooEarly(usize),
+    /// One that was left out, because too many nodes were down.
+    TooManyDown(usize),
     /// An action that prepared a fault, whose moment never came.
     NeverDue(usize),
     /// An expectation about something that the system has not shown, with what would show it.

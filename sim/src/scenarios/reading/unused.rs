@@ -76,6 +76,9 @@ fn problem(unused: &Unused, part: UnusedPart, scenario: &Scenario) -> Problem {
         UnusedPart::TooEarly(position) => {
             action(position, "no client had had an answer yet, so `faults_after_first_answer` left it out")
         }
+        UnusedPart::TooManyDown(position) => {
+            action(position, "other nodes were down or had not recovered, so `limits_nodes_down` left it out")
+        }
         UnusedPart::NeverDue(position) => {
             action(position, "the node did not get to such a step or disk operation afterwards")
         }

@@ -79,6 +79,10 @@ pub(super) fn combined(old: &Hello, new: &Hello) -> Result<Hello, String> {
         json["server"]["max_value_size"] = old.max_value_size.min(new.max_value_size).into();
         let limits = [old.nodes_losing_power, new.nodes_losing_power];
         json["server"]["nodes_losing_power"] = limits.into_iter().flatten().min().into();
+        let limits = [old.max_nodes_down, new.max_nodes_down];
+        json["server"]["max_nodes_down"] = limits.into_iter().flatten().min().into();
+        json["server"]["recovery_time"] =
+            old.recovery_time.max(new.recovery_time).map(|time| time.0 / 1_000).into();
         let mut common = super::workloads::by_name(&json["server"]["workloads"]).expect("it has been parsed");
         common.retain(|name, _| {
             new.workloads.iter().any(|it| it.kind().name() == *name && old.workloads.contains(it))

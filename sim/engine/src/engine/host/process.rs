@@ -10,6 +10,9 @@ use std::ops::Range;
 #[derive(Debug, Default)]
 pub(crate) struct Process {
     pub(crate) started_at: Time,
+    /// When a fault has last been seen to hold up its recovery, and whether it has had its time since. Only for `max_nodes_down`.
+    pub(crate) held_up_at: Time,
+    pub(crate) has_recovered: bool,
     /// The events that it has not got yet.
     pub(crate) inbox: Vec<HostEvent>,
     /// Whether they have waited during a pause.

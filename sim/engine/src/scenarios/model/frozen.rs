@@ -44,6 +44,7 @@ pub impl Scenario {
                 operations: Default::default(),
                 read_back: false,
                 last_updates: false,
+                limits_nodes_down: false,
                 varied_times: false
             }
         )
@@ -62,6 +63,7 @@ impl super::Scenario {
             ("operations", !self.operations.is_default()),
             ("read_back", self.read_back),
             ("last_updates", self.last_updates),
+            ("limits_nodes_down", self.limits_nodes_down),
             ("varied_times", self.varied_times),
         ];
         if let Some((field, _)) = added.into_iter().find(|(_, is_set)| *is_set) {

@@ -137,6 +137,9 @@ scenario! {
     /// Whether clients update old keys again after the read-back, and ask each node for each kind of request. Only for a server.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     last_updates: bool,
+    /// Whether a fault is left out if it could take more nodes down than the server's `max_nodes_down`. Other systems ignore it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    limits_nodes_down: bool,
     /// Whether the times of events vary at each seed that is not in `seeds`. Such a test still finds its bug after a change of the timing.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     varied_times: bool,
@@ -179,6 +182,7 @@ impl Scenario {
             operations: Operations::default(),
             read_back: false,
             last_updates: false,
+            limits_nodes_down: false,
             varied_times: false,
         }
     }

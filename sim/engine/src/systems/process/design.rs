@@ -3,6 +3,7 @@
 use crate::base::capabilities::Feature;
 use crate::base::design::{DeclaredDesign, Design};
 use crate::base::server_design::{DeclaredServer, ServerDesign};
+use crate::base::time::Span;
 use crate::base::workloads::Workload;
 use serde::Deserialize;
 use std::num::NonZeroU64;
@@ -57,6 +58,8 @@ pub struct ServerJson {
     survives_lost_disk: Option<bool>,
     nodes_losing_power: Option<NonZeroU64>,
     power_loss_keeps_prefix: Option<bool>,
+    max_nodes_down: Option<NonZeroU64>,
+    recovery_time: Option<u64>,
     pub(super) revision: Option<u32>,
     #[serde(default, deserialize_with = "super::workloads::deserialize")]
     pub(super) workloads: Vec<Workload>,
@@ -84,6 +87,8 @@ impl ServerJson {
             survives_lost_disk: self.survives_lost_disk.unwrap_or(false),
             nodes_losing_power: self.nodes_losing_power.map(NonZeroU64::get),
             power_loss_keeps_prefix: self.power_loss_keeps_prefix.unwrap_or(false),
+            max_nodes_down: self.max_nodes_down.map(NonZeroU64::get),
+            recovery_time: self.recovery_time.map(|micros| Span(micros.saturating_mul(1_000))),
             can_be_copied: self.copies.unwrap_or(false),
             has_shared_extents: self.shared_extents.unwrap_or(false),
             has_costly_operations: self.costly_operations.unwrap_or(false),

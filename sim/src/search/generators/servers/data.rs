@@ -21,6 +21,8 @@ impl Script<'_> {
         let system = &self.system.declaration;
         self.scenario.read_back = system.can_read_back(self.scenario.liveness.check);
         self.scenario.last_updates = self.scenario.read_back && self.scenario.liveness.check;
+        self.scenario.limits_nodes_down =
+            system.server.as_ref().is_some_and(|it| it.max_nodes_down.is_some());
         let (Some(server), false) = (&system.server, system.workloads().is_empty()) else { return };
         // A log has the most to choose: the node, the start and the speed of each subscriber.
         let weight = |kind| if kind == Kind::Log { 3 } else { 1 };

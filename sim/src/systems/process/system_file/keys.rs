@@ -106,6 +106,13 @@ pub(super) struct ServerKeys {
     /// A power loss may take the last updates, but all before them remain. A kill loses none.
     #[schemars(example = true)]
     power_loss_keeps_prefix: Option<bool>,
+    /// The most nodes that a random run takes down at once. A node counts until it has had its `recovery_time`.
+    #[schemars(range(min = 1), example = 1)]
+    max_nodes_down: Option<u64>,
+    /// With `max_nodes_down`: the time without faults that a node needs after a restart. The default is three times
+    /// `election_timeout_max`.
+    #[schemars(with = "Option<String>", extend("format" = "time", "examples" = ["10s"]))]
+    recovery_time: Option<u64>,
     /// The bytes that the files of a node may take. The default is 8 GiB.
     #[schemars(range(min = 4096, max = 1_u64 << 50), example = 1 << 30)]
     disk_size: Option<u64>,

@@ -59,6 +59,7 @@ impl Rules<'_> {
         if !self.commands.tests_itself() && self.keys.hello.cluster_sizes.is_none() {
             self.missing("cluster_sizes", ": it lists the numbers of nodes with which the system works");
         }
+        self.needs("recovery_time", "max_nodes_down");
         match (guarantee, value) {
             (Some(Guarantee::Convergence), None) => {
                 self.missing("value", ": it prints what must become equal on all nodes")

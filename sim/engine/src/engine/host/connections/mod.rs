@@ -206,6 +206,19 @@ impl Streams {
         })
     }
 
+    /// Whether data between two nodes is still on its way at this time.
+    pub(crate) fn are_nodes_held_up(&self, time: Time) -> bool {
+        let is_of_node = |place: usize| {
+            self.ends[place].host.node().is_some() && !matches!(self.ends[place].state, State::Gone)
+        };
+        self.ends.iter().enumerate().any(|(place, end)| {
+            !end.queue.is_empty()
+                && (end.stall.is_some() || time < end.last_arrival)
+                && is_of_node(place)
+                && is_of_node(EndId(place).peer().0)
+        })
+    }
+
     /// The memory that all connections take.
     pub(crate) fn held_bytes(&self) -> usize {
         let items = self.ends.iter().flat_map(End::undelivered);

@@ -9,6 +9,7 @@ mod interrupted_starts;
 mod campaign;
 mod upgrades;
 mod first_answer;
+mod nodes_down;
 mod shared_start;
 
 use super::{Phase, Stop, World};
@@ -67,6 +68,8 @@ impl<R: Replica> World<'_, R> {
                 .iter()
                 .any(|from| self.hosts.iter().any(|to| self.network.is_clogged(from.id, to.id)));
         let aimed = self.aim(Owner::Timeline, action);
+        let has_target = !aimed.is_empty();
+        let aimed = self.within_limit(aimed);
         self.apply_aimed_actions(Owner::Timeline, &aimed)?;
         let has_changed = match action {
             Action::Invoke { .. } => true,
@@ -76,7 +79,11 @@ impl<R: Replica> World<'_, R> {
             _ => before != (faults(self), traces(self)),
         };
         if !has_changed {
-            let part = if aimed.is_empty() { UnusedPart::NoTarget } else { UnusedPart::NoChange };
+            let part = match (has_target, aimed.is_empty()) {
+                (false, _) => UnusedPart::NoTarget,
+                (true, true) => UnusedPart::TooManyDown,
+                (true, false) => UnusedPart::NoChange,
+            };
             self.observers.judge.scenario_use.note_unused(part(position));
         }
         Ok(())
@@ -137,6 +144,7 @@ impl<R: Replica> World<'_, R> {
     /// Applies an action to the nodes that its targets stand for now.
     pub(super) fn apply_action(&mut self, owner: Owner, action: &Action) -> Result<(), Stop> {
         let aimed = self.aim(owner, action);
+        let aimed = self.within_limit(aimed);
         self.apply_aimed_actions(owner, &aimed)
     }
 
@@ -317,6 +325,7 @@ impl<R: Replica> World<'_, R> {
 
     /// Ends all faults, and begins the liveness phase.
     pub(super) fn heal_everything(&mut self) -> Result<(), Stop> {
+        self.follow_recoveries();
         self.phase = Phase::Healed;
         self.counts.has_started_late = self.awaits_first_answer();
         self.effects.fault_points.ended = true;
@@ -399,7 +408,9 @@ impl<R: Replica> World<'_, R> {
             }
         }
         for node in self.all_nodes_except(&survivors) {
-            self.shut_down(node)?;
+            if !self.within_limit(vec![Action::Crash(vec![node.into()])]).is_empty() {
+                self.shut_down(node)?;
+            }
         }
         Ok(())
     }

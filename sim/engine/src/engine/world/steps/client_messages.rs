@@ -153,6 +153,7 @@ impl<R: Replica> World<'_, R> {
                 self.observers.record_client_event(&event);
                 if self.servers.is_some() {
                     self.show_clocks();
+                    self.follow_recoveries();
                 }
                 let (judge, run) = self.judge();
                 judge.on_client(&run, &event)?;
