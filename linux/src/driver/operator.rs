@@ -9,6 +9,7 @@ use crate::output::Ending;
 use crate::process::Exit;
 use seaworthy_protocol::commands::Commands;
 use seaworthy_protocol::host::{Call, HostId, MemberStep, MemberStepExt, host_with_number};
+use std::collections::BTreeMap;
 
 /// The time between two attempts at `after_faults`. A node has just been started again, and may not listen yet.
 const PAUSE: u64 = SECOND / 4;
@@ -17,6 +18,7 @@ pub(super) struct Operator {
     commands: Commands,
     shell: Shell,
     timeout: u64,
+    actions: BTreeMap<String, Action>,
     running: Vec<Task>,
     /// Those of `operator_commands` that are requests, each with its name and its node.
     exchanges: Vec<(String, u64, Exchange)>,
@@ -63,6 +65,7 @@ impl Operator {
     pub(super) fn new(commands: Commands, shell: Shell, timeout: u64) -> Self {
         let links = Links::new(&commands.connection);
         Self {
+            actions: Action::by_name(&commands.operator_commands, &commands.connection),
             commands,
             shell,
             timeout,
@@ -74,11 +77,10 @@ impl Operator {
     }
 
     pub(super) fn operate(&mut self, kernel: &mut Kernel, name: &str, to: u64) {
-        let task = self.commands.operator_commands.get(name).expect("`hello` has declared it");
-        let script = &match Action::new(task, &self.commands.connection) {
+        let script = match self.actions.get(name).expect("`hello` has declared it") {
             Action::Command(script) => script,
             Action::Request(script) => {
-                let exchange = Exchange::new(&script, Question::new(to, Expected::Done));
+                let exchange = Exchange::new(script, Question::new(to, Expected::Done));
                 return self.exchanges.push((name.to_owned(), to, exchange));
             }
         };
