@@ -7,6 +7,24 @@ use crate::base::workloads::{Command, CommandExt, WorkloadExt, without_size};
 use crate::scenarios::diagnostic::json_path::Path;
 use crate::scenarios::message_wording::shown;
 use crate::scenarios::model::{Action, ReadModeName, Workload};
+use seaworthy_protocol::workloads::OPERATIONS;
+
+/// A valid command of this type.
+fn example(name: &str) -> Option<String> {
+    let fields =
+        OPERATIONS.iter().find(|operation| operation.name == name)?.fields.iter().filter_map(|field| {
+            let value = match (*field, name) {
+                ("owner" | "token", _) | ("lease_ms", "renew") => return None,
+                ("key", _) => r#""a""#,
+                ("accesses", _) => r#"[{"type": "append", "key": "a", "value": 7}]"#,
+                ("wait_ms" | "lease_ms", _) => "1000",
+                ("to", _) => "8",
+                _ => "7",
+            };
+            Some(format!(r#", "{field}": {value}"#))
+        });
+    Some(format!(r#"{{"type": "{name}"{}}}"#, String::from_iter(fields)))
+}
 
 impl Validator<'_> {
     /// Refuses all operations for a system without clients.
@@ -93,7 +111,11 @@ impl Validator<'_> {
             Err(mistake) => mistake,
         };
         let types = Vec::from_iter(workloads.iter().flat_map(|workload| workload.operations()));
-        let help = format!("write an object whose `type` is one of: {}", types.join(", "));
+        let json = serde_json::from_str::<serde_json::Value>(text).unwrap_or_default();
+        let help = match types.iter().find(|name| json["type"] == **name).and_then(|name| example(name)) {
+            Some(example) => format!("write it as in {example}"),
+            None => format!("write an object whose `type` is one of: {}", types.join(", ")),
+        };
         self.report("E0203", path, shown(&mistake, 300), help);
     }
 
