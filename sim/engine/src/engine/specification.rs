@@ -269,7 +269,7 @@ impl DefaultSpecification<Workloads> for BySerde {
         let text = TextForm::<Workloads> {
             parse: workloads::Command::parse,
             command: json_text::write,
-            answer: |answer| json_text::write(&answer.to_json()),
+            answer: |answer| workloads::answer_text(answer.to_json()),
         };
         Specification::of_workloads(text, |command| command.key().to_owned(), Carrier::PLAIN)
     }

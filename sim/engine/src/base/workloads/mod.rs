@@ -15,6 +15,7 @@ pub use declared::{KindExt, Workload, WorkloadExt, promises};
 pub use seaworthy_protocol::workloads::{Access, Kind};
 pub use values::without_size;
 pub(crate) use values::{SIZE_MAX, with_size};
+pub(crate) use words::answer_text;
 pub use words::{answer_words, command_words};
 
 use super::history::Completion;

@@ -18,7 +18,16 @@ pub fn command_words(command: &str) -> String {
     }
 }
 
-/// The same for the answer to it.
+/// An answer in a history. A text has no quotes there, as in expectations, unless it would read as no value.
+pub(crate) fn answer_text(mut json: serde_json::Value) -> String {
+    json.sort_all_objects();
+    match json {
+        serde_json::Value::String(text) if text != "null" => text,
+        other => other.to_string(),
+    }
+}
+
+/// The words for the answer to a command.
 pub fn answer_words(command: &str, answer: &str) -> String {
     let known = serde_json::from_str(command).ok().zip(serde_json::from_str(answer).ok());
     let known = known.and_then(|(command, answer)| Answer::read(&command, &answer).ok());
@@ -28,6 +37,12 @@ pub fn answer_words(command: &str, answer: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_text_null_is_a_value() {
+        let words = |answer| answer_words(r#"{"key":"b","type":"read"}"#, &answer_text(answer));
+        assert_eq!([serde_json::Value::Null, "null".into(), "x".into()].map(words), ["nil", "null", "x"]);
+    }
 
     #[test]
     fn an_operation_reads_like_a_command_line() {

@@ -45,7 +45,9 @@ pub(super) fn specification() -> Specification<Commands> {
     let text = TextForm::<Commands> {
         parse: |text| workloads::Command::parse(text).map(pack),
         command: |command| command.text.clone(),
-        answer: Answer::text,
+        answer: |answer| {
+            workloads::answer_text(serde_json::from_str(&answer.json).expect("an answer is JSON"))
+        },
     };
     let carrier = Carrier::<Commands> {
         pack_command: pack,
