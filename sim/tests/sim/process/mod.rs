@@ -10,6 +10,7 @@ mod conformance;
 mod folders;
 mod changed_programs;
 mod packs;
+mod promises;
 mod harm;
 mod inspection;
 mod known_causes;
