@@ -19,7 +19,7 @@ enum Rule {
     Either,
 }
 
-const RULES: [(&str, Rule); 32] = [
+const RULES: [(&str, Rule); 33] = [
     ("/guarantee", Rule::Equal("null")),
     ("/clients", Rule::Equal("true")),
     ("/activation", Rule::Equal("\"when_appended\"")),

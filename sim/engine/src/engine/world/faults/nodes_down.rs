@@ -7,7 +7,7 @@ use super::World;
 use crate::base::time::{Span, Time};
 use crate::engine::host::{Host, Standing};
 use crate::interface::replica::Replica;
-use crate::scenarios::model::{Action, FileFault};
+use crate::scenarios::model::{Action, FileFault, StartFault};
 use crate::scenarios::scalar::Target;
 
 /// The time to recover of a server that declares none, in its longest election timeouts.
@@ -62,15 +62,17 @@ impl<R: Replica> World<'_, R> {
             .collect()
     }
 
-    fn counts_as_down(&self, Host { process, disk, standing, crash_mid_step, .. }: &Host<R>) -> bool {
+    fn counts_as_down(&self, Host { id, process, disk, standing, crash_mid_step, .. }: &Host<R>) -> bool {
         let faults = &disk.faults;
+        let of_next_start = self.servers.as_ref().and_then(|servers| servers.interruptions.get(id));
         let awaits_fault = *crash_mid_step
+            || process.interruption.iter().chain(of_next_start).any(|it| it.fault != StartFault::Pause)
             || faults.crash_at.or(faults.kill_at).is_some()
             || faults.fails_next_sync
             || faults.is_full
             || disk.countdown.as_ref().is_some_and(|countdown| countdown.fault != FileFault::HangSync);
-        // A process whose disk has failed may exit, and is killed at the end of the faults.
-        let is_ending = process.is_stopping || process.disk_fault.is_some();
+        // A process whose disk has failed or is damaged may exit at any time.
+        let is_ending = process.is_stopping || process.disk_fault.is_some() || faults.is_damaged;
         match standing {
             Standing::Member => !process.has_recovered || awaits_fault || is_ending,
             Standing::Changing => true,
@@ -82,9 +84,11 @@ impl<R: Replica> World<'_, R> {
 fn can_end_process(action: &Action) -> bool {
     match action {
         Action::FileFault { fault, .. } => *fault != FileFault::HangSync,
+        Action::InterruptStart { fault, .. } => *fault != StartFault::Pause,
         Action::Crash(_)
         | Action::CrashMidStep(_)
         | Action::CrashAt { .. }
+        | Action::TearWrite { .. }
         | Action::Kill(_)
         | Action::KillAt { .. }
         | Action::Stop(_)
