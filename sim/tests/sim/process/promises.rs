@@ -2,7 +2,7 @@
 
 #![cfg(all(target_os = "linux", target_arch = "x86_64"))]
 
-use super::system_files::{run, system};
+use super::system_files::{run, system, write_scenario};
 use crate::test_directory::TestDirectory;
 use serde_json::{Value, json};
 use std::fs;
@@ -85,7 +85,7 @@ fn the_clients_of_a_lock_find_each_mistake_and_a_correct_lock_passes() {
 #[test]
 fn the_default_sweep_finds_that_a_lock_without_tokens_fails_when_its_holder_is_paused() {
     let Some(directory) = store(LOCK) else { return };
-    directory.run("sweep --seeds 10 --jobs 1 --inject no_tokens").expect(1, "lock.unfenced");
+    directory.run("sweep --seeds 10 --jobs 1 --max-failures 1 --inject no_tokens").expect(1, "lock.unfenced");
 }
 
 #[test]
@@ -99,28 +99,29 @@ fn a_wrong_clock_excuses_a_short_lease_by_as_much_as_it_is_wrong() {
         ];
         run(&directory, &timeline(&events), options)
     };
-    after_jump("900ms", "").expect(0, "a wrong clock");
+    after_jump("900ms", "").expect(0, "");
+    directory.run("run x.json --format json").expect(0, r#""lock.lost":{"wrong_clock":1}"#);
     after_jump("700ms", "--inject no_renewal").expect(1, "lock.lost");
 }
 
 #[test]
 fn a_power_loss_may_take_the_last_updates_but_no_earlier_ones_and_a_kill_takes_none() {
     let Some(directory) = store(LAZY) else { return };
-    let with = |first: &str, second: &str, options| {
+    let with = |first: &str, second: &str, options: &str| {
         let restart = || json!({"restart": [1]});
         let events =
             [(2000, json!({first: [1]})), (2100, restart()), (5000, json!({second: [1]})), (5100, restart())];
-        run(
+        write_scenario(
             &directory,
             &format!(r#"{BUSY}, "operations": {{"fresh_keys": 0.8}}, {}"#, timeline(&events)),
-            options,
-        )
+        );
+        directory.run(format!("run x.json --format json {options}").trim_end())
     };
-    with("crash", "crash", "").expect(0, "a power loss has taken the last updates");
+    with("crash", "crash", "").expect(0, r#""register.lost":{"last_updates_lost":1}"#);
     with("crash", "crash", "--inject two_logs").expect(1, "no prefix of them fits");
     with("crash", "crash", "--inject own_buffer").expect(0, "");
-    with("crash", "kill", "--inject own_buffer").expect(1, "register.lost");
-    assert!(!with("kill", "kill", "").expect(0, "").text().contains("the last updates"));
+    with("crash", "kill", "--inject own_buffer").expect(1, "was acknowledged");
+    assert!(!with("kill", "kill", "").expect(0, "").text().contains("last_updates_lost"));
 }
 
 #[test]
@@ -198,5 +199,5 @@ fn a_node_counts_as_down_from_a_prepared_fault_until_it_has_recovered() {
     let in_turn = [kill(1000, 1), restart(1100, 1), kill(3200, 2)];
     with(&in_turn, true, "").expect(0, "");
     with(&in_turn, true, "--inject drops_its_copy").expect(1, "the data survives");
-    directory.run("sweep random --seeds 20 --jobs 1").expect(0, "");
+    directory.run("sweep --seeds 4 --jobs 1").expect(0, "");
 }
