@@ -35,9 +35,9 @@ static void store(struct item *item) {
     int file = bug("two_logs") && item->key[strlen(item->key) - 1] % 2;
     buffer[buffered++] = *item;
     if (bug("own_buffer") && buffered < 8) return;
-    long size = buffered * sizeof *item;
+    long size = sizeof *item;
     if (write(logs[file], buffer, size) != size || ((!is_lazy || file) && fsync(logs[file]))) exit(1);
-    buffered = 0;
+    memmove(buffer, buffer + 1, --buffered * size);
 }
 
 static int recover(const char *path) {

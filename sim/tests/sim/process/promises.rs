@@ -85,7 +85,7 @@ fn the_clients_of_a_lock_find_each_mistake_and_a_correct_lock_passes() {
 #[test]
 fn the_default_sweep_finds_that_a_lock_without_tokens_fails_when_its_holder_is_paused() {
     let Some(directory) = store(LOCK) else { return };
-    directory.run("sweep --seeds 10 --jobs 1 --max-failures 1 --inject no_tokens").expect(1, "lock.unfenced");
+    directory.run("sweep --runs 20 --jobs 1 --max-failures 1 --inject no_tokens").expect(1, "lock.unfenced");
 }
 
 #[test]
@@ -199,5 +199,5 @@ fn a_node_counts_as_down_from_a_prepared_fault_until_it_has_recovered() {
     let in_turn = [kill(1000, 1), restart(1100, 1), kill(3200, 2)];
     with(&in_turn, true, "").expect(0, "");
     with(&in_turn, true, "--inject drops_its_copy").expect(1, "the data survives");
-    directory.run("sweep --seeds 4 --jobs 1").expect(0, "");
+    directory.run("sweep --runs 6 --jobs 1").expect(0, "");
 }
