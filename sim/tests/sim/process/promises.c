@@ -96,6 +96,7 @@ static void serve(int client, const char *request) {
     } else {
         struct sockaddr_in first = {AF_INET, htons(6379), {inet_addr(getenv("IPS"))}};
         int link = socket(AF_INET, SOCK_STREAM, 0);
+        setsockopt(link, SOL_SOCKET, SO_RCVTIMEO, &(struct timeval){1}, sizeof(struct timeval));
         int is_done = !connect(link, (void *)&first, sizeof first) && 0 < dprintf(link, "%s", request) && 0 < read(link, reply, 63);
         dprintf(client, "%s", is_done ? reply : "-ERR no reply\r\n");
         if (sscanf(reply, ":%31s", key) == 1) find(key)->value = 1;
