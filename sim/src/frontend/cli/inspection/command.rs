@@ -1,6 +1,7 @@
 //! Runs a command of the user on a node, with the streams of this process.
 
 use super::repetition::{Tool, give_order};
+use crate::base::safe_text::safe_text;
 use crate::base::time::Time;
 use crate::engine::inspection::Cluster;
 use crate::engine::trace::Recording;
@@ -94,6 +95,20 @@ fn read_input(patience: Duration) -> Option<Vec<u8>> {
     Some(bytes)
 }
 
+/// Writes output of the command, which must not control a terminal. Returns how the replay ends if that fails.
+fn pass_on(mut stream: impl Write + IsTerminal, bytes: &[u8]) -> Option<Result<Exit, Error>> {
+    let written = match stream.is_terminal() {
+        true => stream.write_all(safe_text(&String::from_utf8_lossy(bytes).replace("\r\n", "\n")).as_bytes()),
+        false => stream.write_all(bytes),
+    };
+    let error = written.and_then(|()| stream.flush()).err()?;
+    Some(if error.kind() == io::ErrorKind::BrokenPipe {
+        Ok(Exit::OfCommand(BROKEN_PIPE))
+    } else {
+        Err(error.into())
+    })
+}
+
 impl Tool for UserCommand {
     fn order_at_start(&self) -> Option<Order> {
         self.has_begun.get().then(|| Order::Command(self.script.clone()))
@@ -107,17 +122,9 @@ impl Tool for UserCommand {
     }
 
     fn on_observed(&self, _: Time, _: HostId, observed: Observed) {
-        let pass = |stream: &mut dyn Write, bytes: &[u8]| match stream
-            .write_all(bytes)
-            .and_then(|()| stream.flush())
-        {
-            Ok(()) => None,
-            Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Some(Ok(Exit::OfCommand(BROKEN_PIPE))),
-            Err(error) => Some(Err(error.into())),
-        };
         let result = match observed {
-            Observed::Stdout(bytes) => pass(&mut io::stdout(), &bytes),
-            Observed::Stderr(bytes) => pass(&mut io::stderr(), &bytes),
+            Observed::Stdout(bytes) => pass_on(io::stdout(), &bytes),
+            Observed::Stderr(bytes) => pass_on(io::stderr(), &bytes),
             Observed::Exited(code) => Some(Ok(Exit::OfCommand(code))),
             Observed::Needs(need) => return self.need.set(need),
             _ => None,

@@ -120,6 +120,17 @@ fn a_command_has_the_streams_and_the_exit_code_of_the_replay() {
 }
 
 #[test]
+fn a_command_cannot_control_a_terminal() {
+    let directory = system(r"printf 'a\033[2Jb' >/data/text", "");
+    if directory.shell("command -v script").code != 0 {
+        return crate::skip::needs("script");
+    }
+    directory
+        .shell(&format!("script -qec \"{REPLAY} --exec 'cat /data/text'\" /dev/null"))
+        .expect(0, r"a\u001b[2Jb");
+}
+
+#[test]
 fn a_shell_works_on_a_node_that_is_down_or_paused() {
     let directory =
         system(COUNTING, r#"{"at": "150ms", "do": {"kill": 1}}, {"at": "150ms", "do": {"pause": 2}}"#);
