@@ -24,10 +24,8 @@ impl Streams {
             self.ends[place].host.node().is_some() && !matches!(self.ends[place].state, State::Gone)
         };
         self.ends.iter().enumerate().any(|(place, end)| {
-            !end.queue.is_empty()
-                && (end.stall.is_some() || time < end.last_arrival)
-                && is_of_node(place)
-                && is_of_node(EndId(place).peer().0)
+            let is_late = !end.queue.is_empty() && (end.stall.is_some() || time < end.last_arrival);
+            (is_late || !end.waiting.is_empty()) && is_of_node(place) && is_of_node(EndId(place).peer().0)
         })
     }
 }
