@@ -1,10 +1,10 @@
 //! Groups the failures of a sweep by their cause, so that a bug which many runs hit is reported once.
 
-use super::{Failure, FailureCause, FailureWithEvidence, Outcome, Summary};
+use super::{Failure, FailureCause, Outcome, Summary};
 use crate::base::property::{Evidence, Property};
 use crate::base::shared_sort::SharedSort;
 use crate::engine::panic_place::message_pattern;
-use crate::engine::report::{FoundViolationExt, RunReportExt, evidence_of_panic};
+use crate::engine::report::{FoundViolationExt, RunReportExt, WithEvidence, evidence_of_panic};
 use serde::Serialize;
 use std::borrow::Cow;
 
@@ -81,7 +81,7 @@ impl Outcome {
 
 impl Summary {
     /// A summary of a user or of an old shard has only the texts of its failures.
-    pub(super) fn evidence_of(&self, failure: &Failure) -> Cow<'_, Evidence> {
+    pub(crate) fn evidence_of(&self, failure: &Failure) -> Cow<'_, Evidence> {
         match (&failure.cause, self.evidence.get(&failure.run_key())) {
             (FailureCause::NotDeterministic(_), _) => Cow::Borrowed(Evidence::NONE),
             (_, Some(evidence)) => Cow::Borrowed(evidence),
@@ -89,7 +89,7 @@ impl Summary {
         }
     }
 
-    pub(crate) fn with_evidence(&self, failure: &Failure) -> FailureWithEvidence {
+    pub(crate) fn with_evidence(&self, failure: &Failure) -> WithEvidence<Failure> {
         failure.with_evidence(&self.evidence_of(failure))
     }
 

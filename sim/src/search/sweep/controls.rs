@@ -7,6 +7,13 @@ use crate::engine::trace::{Recording, RecordingExt};
 use crate::scenarios::Scenario;
 use crate::simulator::Simulator;
 
+/// Whether the system is a server in other processes, whose runs may take seconds each.
+#[cfg(feature = "system-cli")]
+pub(crate) fn has_slow_runs(simulator: &Simulator) -> bool {
+    let declaration = &simulator.system().declaration;
+    declaration.server.is_some() && !declaration.is_linked
+}
+
 /// Whether a run has controls, and they may take seconds each.
 #[cfg_attr(not(feature = "system-cli"), allow(dead_code))]
 pub(crate) fn has_slow_controls(simulator: &Simulator, scenario: &Scenario, report: &RunReport) -> bool {

@@ -2,13 +2,13 @@
 //! explained, and the commands to examine it are listed.
 
 use super::{
-    Failure, FailureWithEvidence, Outcome, Panic, Source, catch_panic, compare_with_controls, difference,
-    replay_command, verify_command,
+    Failure, Outcome, Panic, Source, catch_panic, compare_with_controls, difference, replay_command,
+    verify_command,
 };
 use crate::base::program::{program, test_command};
 use crate::base::safe_text::path_argument;
 use crate::base::short_text::printable;
-use crate::engine::report::{RunReport, RunReportExt, headline, run_identity};
+use crate::engine::report::{RunReport, RunReportExt, WithEvidence, headline, run_identity};
 use crate::engine::run::ProcessUse;
 use crate::engine::trace::{Recording, RecordingExt, RecordingLimit};
 use crate::output::artifact::long_runs::WHOLE_HISTORY;
@@ -32,7 +32,7 @@ pub(crate) struct ExaminedRun<'a> {
     pub(crate) recording: Option<Recording>,
     /// The folder of a failing run, or why it could not be saved.
     pub(crate) artifact: Option<Result<PathBuf, ArtifactError>>,
-    failure: Option<FailureWithEvidence>,
+    failure: Option<WithEvidence<Failure>>,
     /// Whether the repetition differed, and the failure was kept because the system [shares state](shares_state).
     has_differed: bool,
     /// Whether the recording lacks what [`add_controls`](Self::add_controls) adds.
@@ -143,7 +143,7 @@ impl<'a> ExaminedRun<'a> {
         let Outcome::Finished(report) = &self.outcome else { return false };
         self.awaits_controls
             && self.recording.is_some()
-            && !self.simulator.system().declaration.is_linked
+            && super::has_slow_runs(self.simulator)
             && super::has_slow_controls(self.simulator, &self.source.scenario(self.seed), report)
     }
 
@@ -168,7 +168,7 @@ impl<'a> ExaminedRun<'a> {
         let input = self.source.file().map(Path::new);
         match catch_panic(|| write_sparing(input, out, &self.source.scenario(self.seed), report, recording)) {
             Ok(artifact) => {
-                failure.failure.artifact = artifact.as_ref().ok().cloned();
+                failure.value.artifact = artifact.as_ref().ok().cloned();
                 self.artifact = Some(artifact);
             }
             Err(panic) => self.replace_outcome(Outcome::Panicked(panic)),
@@ -181,7 +181,7 @@ impl<'a> ExaminedRun<'a> {
 
     /// How the run failed; `None` if it did not.
     #[cfg(feature = "system-cli")]
-    pub(crate) fn failure(&self) -> Option<&FailureWithEvidence> {
+    pub(crate) fn failure(&self) -> Option<&WithEvidence<Failure>> {
         self.failure.as_ref()
     }
 

@@ -8,24 +8,26 @@ use crate::engine::report::{
     evidence_in_old_text,
 };
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
-use std::ops::Deref;
 use std::path::PathBuf;
-
-/// A failure with the evidence for which the released type has no field.
-#[derive(Clone, Debug)]
-pub(crate) struct FailureWithEvidence {
-    pub(crate) failure: Failure,
-    pub(crate) evidence: Evidence,
-}
 
 impl Failure {
     /// As [`Failure::of`], with the evidence of the outcome.
-    pub(crate) fn of_run(source: &Source, seed: u64, outcome: &Outcome) -> Option<FailureWithEvidence> {
+    pub(crate) fn of_run(source: &Source, seed: u64, outcome: &Outcome) -> Option<WithEvidence<Failure>> {
         Some(Self::of(source.name(), source.argument(), seed, outcome)?.with_evidence(&outcome.evidence()))
     }
 
-    pub(crate) fn with_evidence(&self, evidence: &Evidence) -> FailureWithEvidence {
-        FailureWithEvidence { failure: self.clone(), evidence: evidence.clone() }
+    pub(crate) fn with_evidence(&self, evidence: &Evidence) -> WithEvidence<Failure> {
+        WithEvidence { value: self.clone(), evidence: Box::new(evidence.clone()) }
+    }
+
+    /// See [`Failure::headline`].
+    pub(crate) fn headline_from(&self, evidence: &Evidence) -> String {
+        match &self.cause {
+            FailureCause::Violation(found) => {
+                WithEvidence { value: found.clone(), evidence: Box::new(evidence.clone()) }.to_string()
+            }
+            other => format!("{}: {}", other.name(), other.detail()),
+        }
     }
 }
 
@@ -41,35 +43,9 @@ impl FailureCause {
     }
 }
 
-impl FailureWithEvidence {
-    /// See [`Failure::headline`].
-    pub(crate) fn headline(&self) -> String {
-        match &self.cause {
-            FailureCause::Violation(found) => {
-                WithEvidence { value: found.clone(), evidence: Box::new(self.evidence.clone()) }.to_string()
-            }
-            other => format!("{}: {}", other.name(), other.detail()),
-        }
-    }
-
-    /// The supervisor reads this as a [`Failure`] and its evidence.
-    pub(crate) fn journal_entry(self) -> (Self, Evidence) {
-        let evidence = self.evidence.clone();
-        (self, evidence)
-    }
-}
-
-impl Deref for FailureWithEvidence {
-    type Target = Failure;
-
-    fn deref(&self) -> &Failure {
-        &self.failure
-    }
-}
-
 /// One flat object, in which `property`, `rule`, `harm`, `at` and `step` are null unless a property was violated.
 #[derive(Serialize, Deserialize)]
-struct FailureRecord {
+pub(crate) struct FailureRecord {
     scenario: String,
     argument: String,
     seed: u64,
@@ -88,30 +64,34 @@ struct FailureRecord {
 
 impl Serialize for Failure {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        self.with_evidence(&self.cause.evidence_in_text()).serialize(serializer)
+        FailureRecord::of(&self.with_evidence(&self.cause.evidence_in_text())).serialize(serializer)
     }
 }
 
-impl Serialize for FailureWithEvidence {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let Failure { scenario, argument, seed, cause, fingerprint, artifact } = self.failure.clone();
+impl FailureRecord {
+    pub(crate) fn of(WithEvidence { value, evidence }: &WithEvidence<Failure>) -> Self {
+        let Failure { scenario, argument, seed, cause, fingerprint, artifact } = value.clone();
         let found = cause.violation();
-        let record = FailureRecord {
+        Self {
             scenario,
             argument,
             seed,
             cause: cause.name().to_owned(),
             property: found.map(|found| found.property),
-            rule: found.map(|found| self.evidence.rule_name(found.property).to_owned()),
-            harm: found.map(|found| PropertyRule::is_harm(found.property, self.evidence.rule)),
-            place: self.evidence.place.clone(),
+            rule: found.map(|found| evidence.rule_name(found.property).to_owned()),
+            harm: found.map(|found| PropertyRule::is_harm(found.property, evidence.rule)),
+            place: evidence.place.clone(),
             at: found.map(|found| found.at),
             step: found.map(|found| found.step),
             detail: cause.detail().to_owned(),
             fingerprint,
             artifact,
-        };
-        record.serialize(serializer)
+        }
+    }
+
+    /// The supervisor reads this as a [`Failure`] and its evidence.
+    pub(crate) fn journal_entry(failure: &WithEvidence<Failure>) -> (Self, Box<Evidence>) {
+        (Self::of(failure), failure.evidence.clone())
     }
 }
 

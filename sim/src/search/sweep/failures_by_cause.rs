@@ -44,7 +44,7 @@ impl<'a> FailuresByCause<'a> {
             summary.failures = self
                 .runs
                 .iter()
-                .filter_map(|(_, run)| run.failure().map(|found| found.failure.clone()))
+                .filter_map(|(_, run)| run.failure().map(|found| found.value.clone()))
                 .collect();
             let mut smallest = summary.causes().into_iter().map(|cause| cause.failures[0]);
             let Some(place) = smallest.find(|place| !self.can_explain(*place)) else { break };

@@ -47,13 +47,13 @@ pub(crate) use causes::CauseGroup;
 pub(crate) use check_results::CheckResult;
 pub(crate) use controls::compare_with_controls;
 #[cfg(feature = "system-cli")]
-pub(crate) use controls::has_slow_controls;
+pub(crate) use controls::{has_slow_controls, has_slow_runs};
 #[cfg(feature = "system-cli")]
 pub(crate) use crash_points::CRASH_POINT;
 #[cfg(feature = "system-cli")]
 pub(crate) use failing_run::panic_report;
 pub(crate) use failing_run::{ExaminedRun, explanation, shares_state};
-pub(crate) use failure_record::FailureWithEvidence;
+pub(crate) use failure_record::FailureRecord;
 #[cfg(feature = "system-cli")]
 pub(crate) use failures_by_cause::FailuresByCause;
 #[cfg(feature = "system-cli")]
@@ -236,7 +236,9 @@ pub(crate) fn run_seed(
         Err(panic) => Outcome::Panicked(panic),
     };
     // The consumer may be far behind when another run ends the process.
-    journal::add_failure(|| Failure::of_run(source, seed, &outcome).map(FailureWithEvidence::journal_entry));
+    journal::add_failure(|| {
+        Failure::of_run(source, seed, &outcome).as_ref().map(FailureRecord::journal_entry)
+    });
     outcome
 }
 

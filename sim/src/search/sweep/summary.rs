@@ -428,7 +428,7 @@ impl Failure {
 
     /// The cause in one sentence: `election_safety at 3.39s (step 1247): n1@3 and n2@3 both lead`.
     pub fn headline(&self) -> String {
-        self.with_evidence(&self.cause.evidence_in_text()).headline()
+        self.headline_from(&self.cause.evidence_in_text())
     }
 
     /// The command that repeats the run.

@@ -1,7 +1,7 @@
 //! A [`Summary`] as JSON. It is not derived, because each failure is written with its evidence, which is another field.
 
 use super::summary::Speed;
-use super::{FailureWithEvidence, ScenarioFigures, Shard, Summary, Tally, UndecidedRun};
+use super::{FailureRecord, ScenarioFigures, Shard, Summary, Tally, UndecidedRun};
 use crate::engine::report::{Fingerprint, Reached};
 use crate::search::protocol_coverage::Coverage;
 use serde::{Serialize, Serializer};
@@ -24,7 +24,7 @@ struct SummaryRecord<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     coverage: &'a Option<Coverage>,
     scenarios: &'a [ScenarioFigures],
-    failures: Vec<FailureWithEvidence>,
+    failures: Vec<FailureRecord>,
     undecided: &'a [UndecidedRun],
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     skipped_scenarios: &'a BTreeMap<String, u64>,
@@ -46,7 +46,11 @@ impl Serialize for Summary {
             speed: self.speed,
             coverage: &self.coverage,
             scenarios: &self.scenarios,
-            failures: self.failures.iter().map(|failure| self.with_evidence(failure)).collect(),
+            failures: self
+                .failures
+                .iter()
+                .map(|failure| FailureRecord::of(&self.with_evidence(failure)))
+                .collect(),
             undecided: &self.undecided,
             skipped_scenarios: &self.skipped_scenarios,
             stopped_undecided: self.stopped_undecided,

@@ -14,8 +14,9 @@ const SWEEP_EXAMPLES: &str = "\
 Without arguments, a sweep runs all bundled scenarios over 20 seeds each, and
 100000 random ones, from the generators that `seaworthy list scenarios` shows.
 A scenario that expects an injected bug to be found is also run without the bug,
-as NAME#without-bugs: then nothing may be found. With --inject, each scenario is
-run as NAME#inject=BUG, which all commands accept.
+where nothing may be found. That scenario is named NAME-without-bugs, and the
+argument NAME#without-bugs selects it. With --inject, each scenario is run as
+the argument NAME#inject=BUG, which all commands accept.
 A failing run is saved below --out, with all that `seaworthy replay` needs.
 With --shard, each run belongs to exactly one of the N parts. With auto/N, K
 is taken from a Slurm array, a Kubernetes Indexed Job or GNU parallel.

@@ -148,7 +148,7 @@ fn run_one(
         output.flush()?;
         note_single_run(source, report);
     }
-    summary.failures.extend(run.failure().map(|found| found.failure.clone()));
+    summary.failures.extend(run.failure().map(|found| found.value.clone()));
     Ok(())
 }
 

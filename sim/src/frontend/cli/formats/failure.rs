@@ -6,7 +6,9 @@ use crate::frontend::cli::terminal::interrupt::is_interrupted;
 use crate::frontend::cli::terminal::output::{BAD, Output, is_quiet, note, stderr_line};
 use crate::output::explanation::Explanation;
 use crate::scenarios::{Scenario, journal};
-use crate::search::sweep::{ExaminedRun, Panic, Source, explanation, has_slow_controls, panic_report};
+use crate::search::sweep::{
+    ExaminedRun, FailureRecord, Panic, Source, explanation, has_slow_controls, has_slow_runs, panic_report,
+};
 use crate::simulator::Simulator;
 use std::io;
 use std::path::Path;
@@ -14,7 +16,7 @@ use std::path::Path;
 /// Saves a run if it has failed. If it cannot be saved, the reason is printed to stderr.
 pub(crate) fn save(run: &mut ExaminedRun<'_>, out: &Path) {
     run.save(out);
-    journal::add_failure(|| Some(run.failure()?.clone().journal_entry()));
+    journal::add_failure(|| run.failure().map(FailureRecord::journal_entry));
     if let Some(Err(error)) = &run.artifact {
         stderr_line!("{BAD}warning:{BAD:#} the failing run could not be saved: {error}");
     }
@@ -26,11 +28,6 @@ pub(crate) fn save_first(run: &mut ExaminedRun<'_>, out: &Path) {
     if has_slow_runs(run.simulator) {
         run.save(out);
     }
-}
-
-pub(crate) fn has_slow_runs(simulator: &Simulator) -> bool {
-    let declaration = &simulator.system().declaration;
-    declaration.server.is_some() && !declaration.is_linked
 }
 
 /// Gives the result of a run at once, if its report has to wait for further runs.

@@ -2,19 +2,21 @@
 
 use super::human_output;
 use crate::base::short_text::printable_character;
+use crate::engine::report::WithEvidence;
 use crate::frontend::cli::Output;
-use crate::search::sweep::{FailureWithEvidence, Summary};
+use crate::search::sweep::{Failure, Summary};
 use std::io;
 
 /// Prints a failure as an error at the scenario's file, if there is one.
 pub(crate) fn error(
     output: &mut Output,
     file: Option<&str>,
-    failure: &FailureWithEvidence,
+    failure: &WithEvidence<Failure>,
 ) -> io::Result<()> {
     let file = file.map_or_else(String::new, |file| format!("file={},", property(file)));
     let title = property(&format!("{} seed {}: {}", failure.scenario, failure.seed, failure.short_name()));
-    let message = data(&format!("{}\n{}", failure.headline(), failure.replay_command()));
+    let message =
+        data(&format!("{}\n{}", failure.headline_from(&failure.evidence), failure.replay_command()));
     output.workflow_command(&format!("error {file}title={title}::{message}"))?;
     output.flush()
 }

@@ -13,7 +13,7 @@ use crate::search::injected_bug_search::detection_study::Study;
 use crate::search::injected_bug_search::results::BugsReport;
 use crate::search::shrink::ShrunkScenario;
 use crate::search::sweep::ExaminedRun;
-use crate::search::sweep::{CauseGroup, FailureWithEvidence, Outcome, ShardResult, Summary};
+use crate::search::sweep::{CauseGroup, Failure, FailureRecord, Outcome, ShardResult, Summary};
 use serde::Serialize;
 use serde_json::Value;
 use std::io;
@@ -38,7 +38,7 @@ enum Line<'a> {
     /// The results of `seaworthy bugs --harm`.
     Harms { schema_version: u32, interrupted: bool, bugs: &'a [BugHarm] },
     /// A run that panicked or was not deterministic.
-    Failure(Versioned<&'a FailureWithEvidence>),
+    Failure(Versioned<FailureRecord>),
     /// A whole sweep.
     Sweep {
         #[serde(flatten)]
@@ -229,8 +229,8 @@ pub(crate) fn timed_run(
 }
 
 /// Prints a failure whose run has no report.
-pub(crate) fn failure(output: &mut Output, failure: &FailureWithEvidence) -> io::Result<()> {
-    output.json(&Line::Failure(Versioned::new(failure)))
+pub(crate) fn failure(output: &mut Output, failure: &WithEvidence<Failure>) -> io::Result<()> {
+    output.json(&Line::Failure(Versioned::new(FailureRecord::of(failure))))
 }
 
 /// Prints the summary of a sweep.

@@ -6,11 +6,9 @@
 
 use super::human_output;
 use crate::base::serialized_name::serialized_name;
-use crate::engine::report::{NotJudged, ReachedExt};
+use crate::engine::report::{NotJudged, ReachedExt, WithEvidence};
 use crate::frontend::cli::Output;
-use crate::search::sweep::{
-    Failure, FailureCause, FailureWithEvidence, ScenarioFigures, Summary, UndecidedRun,
-};
+use crate::search::sweep::{Failure, FailureCause, ScenarioFigures, Summary, UndecidedRun};
 use seaworthy_history::safe_text::with_escapes;
 use std::fmt::{self, Write};
 use std::io;
@@ -78,7 +76,7 @@ pub(crate) fn write(output: &mut Output, summary: &Summary) -> io::Result<()> {
 
 /// Writes the document of a command that has ended without a summary.
 #[cfg(unix)]
-pub(crate) fn write_failures(output: &mut Output, failures: &[FailureWithEvidence]) -> io::Result<()> {
+pub(crate) fn write_failures(output: &mut Output, failures: &[WithEvidence<Failure>]) -> io::Result<()> {
     let (mut all, mut suite) = (Suite::default(), Suite::default());
     failures.iter().for_each(|failure| suite.failure(&failure.argument, failure));
     let suite = all.enclose("sweep", suite);
@@ -133,12 +131,12 @@ fn of_excuses(not_judged: &NotJudged) -> Suite {
 }
 
 impl Suite {
-    fn failure(&mut self, class: &str, failure: &FailureWithEvidence) {
+    fn failure(&mut self, class: &str, failure: &WithEvidence<Failure>) {
         let case = match failure.cause {
             FailureCause::Violation(_) | FailureCause::Expectation(_) => Case::Failure,
             FailureCause::NotDeterministic(_) | FailureCause::Panic(_) => Case::Error,
         };
-        let text = format!("{}\n{}", failure.headline(), failure.replay_command());
+        let text = format!("{}\n{}", failure.headline_from(&failure.evidence), failure.replay_command());
         self.case(class, &format!("seed {}", failure.seed), &case, &failure.short_name(), &text);
     }
 

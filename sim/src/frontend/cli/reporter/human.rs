@@ -86,7 +86,7 @@ impl Reporter for Human {
                 "{} seed {}: {}",
                 failure.argument,
                 failure.seed,
-                summary.with_evidence(failure).headline()
+                failure.headline_from(&summary.evidence_of(failure))
             );
             let first_line = printable(what.lines().next().unwrap_or_default(), LINE_MAX);
             output.line(format_args!("{BAD}FAILED{BAD:#} {first_line}"))?;

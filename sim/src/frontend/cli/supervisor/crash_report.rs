@@ -3,14 +3,14 @@
 use super::SINGLE_PROCESS;
 use crate::base::property::Evidence;
 use crate::base::short_text::printable;
-use crate::engine::report::Fingerprint;
+use crate::engine::report::{Fingerprint, WithEvidence};
 use crate::frontend::cli::arguments::Format;
 use crate::frontend::cli::formats::human_output::LINE_MAX;
 use crate::frontend::cli::formats::{github_output, json_output, junit_output};
 use crate::frontend::cli::terminal::output::{BAD, Output, UNSURE, stderr_line};
 use crate::scenarios::Scenario;
 use crate::scenarios::journal::NotedRun;
-use crate::search::sweep::{Failure, FailureCause, FailureWithEvidence};
+use crate::search::sweep::{Failure, FailureCause};
 use std::os::unix::process::ExitStatusExt;
 use std::path::PathBuf;
 use std::process::ExitStatus;
@@ -23,7 +23,7 @@ pub(super) struct CrashReport {
     format: Option<Format>,
     /// The output for people.
     text: Output,
-    printed: Vec<FailureWithEvidence>,
+    printed: Vec<WithEvidence<Failure>>,
 }
 
 impl CrashReport {
@@ -33,15 +33,15 @@ impl CrashReport {
     }
 
     /// Prints each failure once. The journal has it a second time after it was saved.
-    pub(super) fn failures(&mut self, noted: Vec<FailureWithEvidence>) -> io::Result<()> {
+    pub(super) fn failures(&mut self, noted: Vec<WithEvidence<Failure>>) -> io::Result<()> {
         for failure in &noted {
-            let is_same = |other: &&FailureWithEvidence| {
+            let is_same = |other: &&WithEvidence<Failure>| {
                 other.seed == failure.seed && other.argument == failure.argument
             };
             if !self.printed.iter().any(|other| is_same(&other)) {
                 let latest = noted.iter().rfind(is_same).unwrap_or(failure);
                 let word = if latest.cause.violation().is_some() { "VIOLATION" } else { "FAILED" };
-                self.print(&format!("{BAD}{word}{BAD:#}"), latest, &latest.headline())?;
+                self.print(&format!("{BAD}{word}{BAD:#}"), latest, &latest.headline_from(&latest.evidence))?;
                 self.printed.push(latest.clone());
             }
         }
@@ -104,7 +104,7 @@ impl CrashReport {
         output.flush()
     }
 
-    fn print(&mut self, word: &str, failure: &FailureWithEvidence, what: &str) -> io::Result<()> {
+    fn print(&mut self, word: &str, failure: &WithEvidence<Failure>, what: &str) -> io::Result<()> {
         let what = printable(what.lines().next().unwrap_or_default(), LINE_MAX);
         self.text.line(format_args!(
             "{} seed {}: {word} {what}",
@@ -115,7 +115,7 @@ impl CrashReport {
         self.text.flush()
     }
 
-    fn failure_of(&self, run: &NotedRun<'_>, what: String) -> FailureWithEvidence {
+    fn failure_of(&self, run: &NotedRun<'_>, what: String) -> WithEvidence<Failure> {
         let (scenario, argument, seed) = match run {
             NotedRun::Named(argument, seed) => (argument.to_string(), argument.to_string(), *seed),
             NotedRun::Whole(scenario, seed) => (scenario.name.clone(), self.save(scenario), *seed),

@@ -1,9 +1,10 @@
 //! The worker process: how it is started, how it knows its role, and how signals reach it.
 
 use crate::base::property::Evidence;
+use crate::engine::report::WithEvidence;
 use crate::frontend::cli::terminal::interrupt::{HAS_SUPERVISOR, SAME_INTERRUPT, TICK};
 use crate::scenarios::journal::{self, NotedRun};
-use crate::search::sweep::{Failure, FailureWithEvidence};
+use crate::search::sweep::Failure;
 use rustix::process::{Pid, Signal, kill_process};
 use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::flag;
@@ -29,7 +30,7 @@ pub(super) struct EndedWorker {
     pub(super) id: u32,
     pub(super) status: ExitStatus,
     pub(super) unfinished: Vec<NotedRun<'static>>,
-    pub(super) failures: Vec<FailureWithEvidence>,
+    pub(super) failures: Vec<WithEvidence<Failure>>,
 }
 
 /// Starts workers, one at a time, and passes Ctrl-C and SIGTERM on to them.

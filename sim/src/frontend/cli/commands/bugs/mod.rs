@@ -144,7 +144,7 @@ fn save_found(
             output.line(format_args!(
                 "{GOOD}found{GOOD:#} {} at seed {seed}: {}",
                 bug.bug,
-                failure.headline()
+                failure.headline_from(&failure.evidence)
             ))?;
             advise(output, &run)?;
             output.line("")

@@ -5,7 +5,7 @@ use super::live_output::LiveOutput;
 use crate::base::interruption::end_started_runs;
 use crate::engine::run::ProcessUse;
 use crate::frontend::cli::arguments::SweepArguments;
-use crate::frontend::cli::formats::failure::{has_slow_runs, save, save_first};
+use crate::frontend::cli::formats::failure::{save, save_first};
 use crate::frontend::cli::formats::kept_tests::note_sweep;
 use crate::frontend::cli::formats::marks_output::warn_of_unused;
 use crate::frontend::cli::terminal::interrupt;
@@ -17,7 +17,7 @@ use crate::search::protocol_coverage::Coverage;
 use crate::search::sweep::skipped_scenarios::skipped_scenarios;
 use crate::search::sweep::{
     Batch, ExaminedRun, Failure, FailuresByCause, Limits, NumberedRuns, Outcome, Runner, RunsInTurns,
-    Summary, runs,
+    Summary, has_slow_runs, runs,
 };
 use crate::simulator::Simulator;
 use std::io;

@@ -4,9 +4,10 @@ use super::SweepPage;
 use super::markup::{LINE_MAX, NAME_MAX, Text, first_within, left_out};
 use crate::base::safe_text::path_argument;
 use crate::base::short_text::grouped;
+use crate::engine::report::WithEvidence;
 use crate::frontend::cli::formats::human_output::counted;
 use crate::output::artifact::commands_for;
-use crate::search::sweep::{Failure, FailureCause, FailureWithEvidence};
+use crate::search::sweep::{Failure, FailureCause};
 use std::ffi::OsStr;
 
 /// The most causes that are shown, and that get a page.
@@ -59,7 +60,7 @@ pub(super) fn report(page: &SweepPage<'_>, position: usize) -> String {
     format!(
         "<h1>{}</h1>\n<p class=\"violation\">{}</p>\n<p>{}</p>\n{}{}<p class=\"faint\">{why}</p>\n",
         title(page, position),
-        Text(&failure.headline(), usize::MAX),
+        Text(&failure.headline_from(&failure.evidence), usize::MAX),
         run_name(failure),
         steps.unwrap_or_default(),
         commands(page.program, failure),
@@ -104,7 +105,7 @@ fn article(page: &SweepPage<'_>, position: usize, link: Option<&Link>, numbers: 
          <dt>First run</dt><dd class=\"first\">{}{place}<pre>{}</pre></dd>\n</dl></article>\n",
         position + 1,
         title(page, position),
-        Text(&summary.with_evidence(smallest).headline(), LINE_MAX),
+        Text(&smallest.headline_from(&summary.evidence_of(smallest)), LINE_MAX),
         run_name(smallest),
         commands(page.program, &summary.with_evidence(smallest)),
         run_name(first),
@@ -130,7 +131,7 @@ fn command_by_seed(program: &str, failure: &Failure) -> String {
     }
 }
 
-fn commands(program: &str, failure: &FailureWithEvidence) -> String {
+fn commands(program: &str, failure: &WithEvidence<Failure>) -> String {
     let target = failure.artifact.as_ref().map_or_else(|| seed_target(failure), path_argument);
     let commands = match failure.cause {
         FailureCause::Violation(_) | FailureCause::Expectation(_) => {
