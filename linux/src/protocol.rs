@@ -3,6 +3,7 @@
 
 use seaworthy_protocol::host::{HostEvent, HostStart};
 use seaworthy_protocol::inspection::Order;
+use seaworthy_protocol::process_end::Frame;
 use seaworthy_protocol::stalls::CodePlace;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -97,6 +98,8 @@ pub(crate) struct Failure {
     pub(crate) code: i32,
     /// What has happened, and below it the stack. Empty for a plain exit.
     pub(crate) text: String,
+    /// The frames of its own code, from the innermost on. Empty for a plain exit.
+    pub(crate) frames: Vec<Frame>,
     /// Its last writes to stdout and stderr.
     pub(crate) printed: Vec<String>,
 }

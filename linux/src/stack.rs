@@ -1,11 +1,12 @@
 //! Says where a thread is, with the names of its functions.
 
-use crate::code::{Code, UnwindRule};
+use crate::code::{Code, SourceLine, UnwindRule};
 use crate::kernel::Kernel;
 use crate::memory::Address;
 use crate::real::cpu::Registers;
 use crate::real::pages::FileView;
 use crate::signals::frame;
+use seaworthy_protocol::process_end::Frame;
 use seaworthy_protocol::stalls::CodePlace;
 use std::os::fd::AsFd;
 
@@ -57,8 +58,6 @@ impl Kernel {
             let is_after = name.is_none_or(|name| name.contains("unlock"));
             self.caller(registers, &rule).map(|caller| (caller, caller.rip - u64::from(!is_after)))
         });
-        let is_own =
-            |path: &[u8]| !STANDARD_LIBRARIES.iter().any(|name| String::from_utf8_lossy(path).contains(name));
         let mut places = frames
             .take(FRAMES_TO_SEARCH)
             .filter_map(|(_, address)| {
@@ -71,20 +70,59 @@ impl Kernel {
 
     /// The current thread's functions from the innermost on, one in each line.
     pub(crate) fn stack(&self) -> String {
-        let mut lines = Vec::new();
+        let lines_of = |address: Address| match &self.source_lines(address)[..] {
+            [] => vec![format!("    at {}", self.look_up(address).0)],
+            lines => lines.iter().map(|line| format!("    at {line}")).collect(),
+        };
+        let parts =
+            self.call_addresses().into_iter().map(|part| Vec::from_iter(part.into_iter().flat_map(lines_of)));
+        Vec::from_iter(parts)
+            .join(&"    in the handler of a signal, which has interrupted".to_owned())
+            .join("\n")
+    }
+
+    /// The same as data, without the standard libraries, and without the handler that reports a fault.
+    pub(crate) fn own_frames(&self) -> Vec<Frame> {
+        let mut parts = self.call_addresses().into_iter();
+        let part = if self.handled_fault().is_some() { parts.next_back() } else { parts.next() };
+        let mut frames = Vec::new();
+        for address in part.unwrap_or_default() {
+            let name =
+                self.in_file(address, |code, address, path| is_own(path).then(|| code.name_at(address)));
+            let (Some(name), lines) = (name, self.source_lines(address)) else { continue };
+            if lines.is_empty() {
+                frames.push(Frame { function: name.unwrap_or_else(|| self.look_up(address).0), line: None });
+            }
+            frames.extend(
+                lines.into_iter().map(|line| Frame { line: Some(line.place()), function: line.function }),
+            );
+        }
+        frames
+    }
+
+    /// An address in each function of the current thread, from the innermost on. The handler of a signal has a list of its own.
+    fn call_addresses(&self) -> Vec<Vec<Address>> {
+        let (mut parts, mut part) = (Vec::new(), Vec::new());
         let mut next = Some((self.thread().context.registers, false));
-        while let Some((registers, is_after_call)) = next.filter(|_| lines.len() < MOST_FRAMES) {
+        for _ in 0..MOST_FRAMES {
+            let Some((registers, is_after_call)) = next else { break };
             if let Some(interrupted) = frame::interrupted_registers(self, &registers) {
-                lines.push("    in the handler of a signal, which has interrupted".to_owned());
+                parts.push(std::mem::take(&mut part));
                 next = Some((interrupted, false));
                 continue;
             }
             // A call can be the last instruction of its function.
-            let (function, rule) = self.look_up(registers.rip - u64::from(is_after_call));
-            lines.push(format!("    at {function}"));
-            next = self.caller(&registers, &rule.unwrap_or(FRAME_POINTER)).map(|caller| (caller, true));
+            let address = registers.rip - u64::from(is_after_call);
+            part.push(address);
+            let rule = self.look_up(address).1.unwrap_or(FRAME_POINTER);
+            next = self.caller(&registers, &rule).map(|caller| (caller, true));
         }
-        lines.join("\n")
+        parts.push(part);
+        parts
+    }
+
+    fn source_lines(&self, address: Address) -> Vec<SourceLine> {
+        self.in_file(address, |code, address, _| code.lines_at(address)).unwrap_or_default()
     }
 
     /// Only `rip`, `rsp` and `rbp` of the result are the caller's.
@@ -126,4 +164,8 @@ impl Kernel {
         let code = Code::parse(&view)?;
         read(&code, code.address_of(mapping.offset + address - start)?, &file.path)
     }
+}
+
+fn is_own(path: &[u8]) -> bool {
+    !STANDARD_LIBRARIES.iter().any(|name| String::from_utf8_lossy(path).contains(name))
 }

@@ -11,27 +11,38 @@ const STANDARD_FOLDERS: [&str; 4] = ["/usr/include/", "/include/c++/", "/rustc/"
 const SEARCHED_BYTES_MAX: usize = 8 << 20;
 
 pub(crate) struct SourceLine {
-    pub(super) function: String,
+    pub(crate) function: String,
     pub(super) file: String,
     pub(super) line: u32,
 }
 
 impl fmt::Display for SourceLine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} ({}:{})", self.function, self.file.rsplit('/').next().unwrap_or_default(), self.line)
+        write!(f, "{} ({})", self.function, self.place())
+    }
+}
+
+impl SourceLine {
+    /// Such as `store.c:12`.
+    pub(crate) fn place(&self) -> String {
+        format!("{}:{}", self.file.rsplit('/').next().unwrap_or_default(), self.line)
     }
 }
 
 impl<'a> Code<'a> {
     /// `None` without debug information, and in the standard library of C++ or Rust.
     pub(crate) fn line_at(&self, address: Address) -> Option<SourceLine> {
+        self.lines_at(address)?.into_iter().next()
+    }
+
+    /// The line in the function of the instruction, and then in each function into which that is inlined.
+    pub(crate) fn lines_at(&self, address: Address) -> Option<Vec<SourceLine>> {
         if let Some(function) = self.go_table().and_then(|table| table.function_at(address)) {
-            return function.line_at(address);
+            return function.line_at(address).map(|line| vec![line]);
         }
         let context = self.debug_information()?;
-        // The function of the instruction, and then those into which it is inlined.
         let mut frames = context.find_frames(address).skip_all_loads().ok()?;
-        std::iter::from_fn(|| frames.next().ok()?).find_map(|frame| {
+        let lines = std::iter::from_fn(|| frames.next().ok()?).filter_map(|frame| {
             let (file, line) = frame.location.and_then(|place| place.file.zip(place.line))?;
             if STANDARD_FOLDERS.iter().any(|folder| file.contains(folder)) {
                 return None;
@@ -42,7 +53,8 @@ impl<'a> Code<'a> {
                 file: file.to_owned(),
                 line,
             })
-        })
+        });
+        Some(lines.collect())
     }
 
     /// The instructions that other functions have from this one, whose source is the file with the name `source`.

@@ -6,6 +6,7 @@ mod lines;
 mod places;
 
 pub(crate) use functions::Unindexed;
+pub(crate) use lines::SourceLine;
 
 use crate::memory::{Address, PAGE};
 use elf::ElfBytes;
@@ -15,7 +16,6 @@ use elf::segment::ProgramHeader;
 use gimli::{BaseAddresses, CfaRule, EhFrame, EhFrameHdr, EndianSlice, ParsedEhFrameHdr};
 use gimli::{RegisterRule, UnwindSection, X86_64};
 use go::GoTable;
-use lines::SourceLine;
 use std::cell::OnceCell;
 use std::ops::Range;
 

@@ -131,7 +131,8 @@ impl Kernel {
             if let Some(need) = sanitizers::refusal(&printed) {
                 return self.give_up(&need);
             }
-            self.failures.unreported.push((now, Failure { kind, program, code, text, printed }));
+            let frames = if kind == FailureKind::Exit { Vec::new() } else { self.own_frames() };
+            self.failures.unreported.push((now, Failure { kind, program, code, text, frames, printed }));
         }
     }
 }

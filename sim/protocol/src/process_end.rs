@@ -1,5 +1,7 @@
 //! How a process of a server has ended, as far as its kernel knows.
 
+use serde::{Deserialize, Serialize};
+
 /// The mark of a program that tests itself and has passed. A run counts it once, however often the program is started.
 pub const FINISHED: &str = "the program has finished";
 
@@ -30,6 +32,32 @@ pub struct ProcessEnd {
     pub source_line: Option<String>,
     /// Its exit code, if the kernel says.
     pub code: Option<i64>,
+    /// What tells it from other ends.
+    pub signature: Box<Signature>,
+}
+
+/// What tells a panic, a crash or an exit from others, also after an edit or a rebuild. So it has no line, no folder, and no word of
+/// a report.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Signature {
+    /// The program's own message, without the values in it.
+    pub words: String,
+    /// The innermost functions of the program's own code, from the inside out.
+    pub functions: Vec<String>,
+    /// The name of the source file, if the program has printed it.
+    pub file: Option<String>,
+    /// That of a panic of Rust, which names no function.
+    pub column: Option<u32>,
+}
+
+/// A call of a function of the program's own code, in the stack of a process that has failed.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Frame {
+    /// Without symbols, the name of the file and the address in it.
+    pub function: String,
+    /// Such as `store.c:12`; `None` without debug information.
+    pub line: Option<String>,
 }
 
 /// How far an end was the choice of the program.

@@ -14,6 +14,7 @@ pub mod nemesis;
 pub mod specification;
 pub mod trace;
 pub mod panic_place;
+pub(crate) mod panic_signature;
 pub(crate) mod panic_kind;
 pub mod report;
 pub mod inspection;

@@ -1,6 +1,7 @@
 //! Reads from the message of a panic, in any language, whether the program has meant it.
 
 use super::panic_place::{message_pattern, place_of_panic};
+use super::panic_signature::signature_of_text;
 use crate::base::short_text::printable;
 use crate::interface::process_end::{EndKind, ProcessEnd};
 
@@ -74,7 +75,8 @@ pub(crate) impl ProcessEnd {
     /// An exit, of which only its text is known.
     fn of_exit(text: String) -> ProcessEnd {
         let place = common_words(text.lines().next().unwrap_or_default(), None);
-        Self { kind: EndKind::Exit, source_line: place_of_panic(&text), text, place, code: None }
+        let signature = Box::new(signature_of_text(&text));
+        Self { kind: EndKind::Exit, signature, source_line: place_of_panic(&text), text, place, code: None }
     }
 
     /// A panic, of which only its message and its stack are known.
@@ -83,7 +85,15 @@ pub(crate) impl ProcessEnd {
         let message =
             place.as_ref().and_then(|place| line.strip_suffix(&format!(" ({place})"))).unwrap_or(line);
         let kind = if is_crash(message) { EndKind::Crash } else { EndKind::Panic };
-        Self { kind, place: common_words(message, place.as_deref()), source_line: place, text, code: None }
+        let signature = Box::new(signature_of_text(&text));
+        Self {
+            kind,
+            signature,
+            place: common_words(message, place.as_deref()),
+            source_line: place,
+            text,
+            code: None,
+        }
     }
 }
 

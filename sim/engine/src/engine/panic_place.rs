@@ -76,10 +76,21 @@ fn is_of_go_library(call: &str) -> bool {
 fn is_foreign(frame: &str) -> bool {
     // A line of source may follow.
     let frame = frame.split(": ").next().unwrap_or(frame);
-    let call = frame.rsplit_once(" in ").map(|(_, call)| call).or_else(|| Some(frame.rsplit_once('(')?.0));
-    let function = call.and_then(|call| call.trim_end().rsplit(['.', ' ']).next()).unwrap_or_default();
     LIBRARIES.iter().any(|part| frame.contains(part)) && !frame.contains("-packages/")
-        || ASSERTIONS.split(' ').any(|name| name.eq_ignore_ascii_case(function))
+        || function_in(frame).is_some_and(is_assertion)
+}
+
+/// Whether a function with this name panics for its caller.
+pub(super) fn is_assertion(function: &str) -> bool {
+    ASSERTIONS.split(' ').any(|name| name.eq_ignore_ascii_case(function))
+}
+
+/// The last part of the name of the function in a line of a stack.
+pub(super) fn function_in(frame: &str) -> Option<&str> {
+    let frame = frame.split(": ").next()?;
+    let call = frame.rsplit_once(" in ").map(|(_, call)| call).or_else(|| Some(frame.rsplit_once('(')?.0))?;
+    // A sanitizer puts the place after the function.
+    call.split_whitespace().rfind(|word| place_in(word).is_none())?.rsplit('.').next()
 }
 
 /// The first `FILE:LINE` in a line. An absolute path loses its folders, which differ between machines.

@@ -80,7 +80,7 @@ impl Artifact {
     }
 
     /// Whether a panic or an exit in `report` is unrelated to the saved one. An edit moves lines and changes numbers, so the same place
-    /// is enough, and so are the same words with the same exit code.
+    /// is enough, and so are the same words with the same exit code in the same function.
     pub(crate) fn has_other_end_than(&self, report: &RunReport) -> bool {
         let (saved, new) = (&self.evidence, report.evidence());
         let Some(found) =
@@ -95,7 +95,12 @@ impl Artifact {
             (saved, None) => saved.is_none(),
         };
         let has_same_code = saved.exit_code.zip(new.exit_code).is_none_or(|(saved, new)| saved == new);
-        !(saved.place.is_some() && saved.place == new.place || has_same_words && has_same_code)
+        // Without a line, the function may be an address, or the caller into which a rebuild has inlined it.
+        let [before, now] =
+            [saved, new].map(|evidence| evidence.place.as_ref().and(evidence.functions().first()));
+        let has_same_function = before.zip(now).is_none_or(|(before, now)| before == now);
+        !(saved.place.is_some() && saved.place == new.place
+            || has_same_words && has_same_code && has_same_function)
     }
 }
 

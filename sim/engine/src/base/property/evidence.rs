@@ -6,6 +6,7 @@ use crate::base::history::{ClientId, OperationId};
 use crate::base::time::Time;
 use seaworthy_history::workloads::Rule;
 use seaworthy_history::{CycleStep, FailedOrder};
+use seaworthy_protocol::process_end::Signature;
 use serde::{Deserialize, Serialize};
 
 /// A field is empty unless the violation has such a part. Files have what tells causes apart.
@@ -28,6 +29,12 @@ pub struct Evidence {
     pub message: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub exit_code: Option<i64>,
+    /// That of a panic, a crash, an exit or a deadlock.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub signature: Option<Signature>,
+    /// The condition of a missed expectation, in the JSON of a scenario.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub condition: Option<String>,
     /// What a missed expectation has asked for, without what was found.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub expected: Option<String>,
@@ -83,6 +90,8 @@ impl Evidence {
         kind_of_panic: None,
         message: None,
         exit_code: None,
+        signature: None,
+        condition: None,
         expected: None,
         operations: Vec::new(),
         unanswered: None,
@@ -109,6 +118,11 @@ impl Evidence {
     /// What the panics of one cause have in common.
     pub fn cause_of_panic(&self) -> &str {
         self.place.as_deref().or(self.kind_of_panic.as_deref()).unwrap_or_default()
+    }
+
+    /// The innermost functions of a panic or a crash, as far as they are known.
+    pub fn functions(&self) -> &[String] {
+        self.signature.as_ref().map_or(&[], |signature| &signature.functions)
     }
 
     /// What tells wrong answers of one rule apart, so that a frequent bug hides no rare one. Such as `after a failed sync`.

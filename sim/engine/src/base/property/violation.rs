@@ -3,6 +3,7 @@
 use super::{DiskFault, Evidence, Property, PropertyRule, Sentence};
 use crate::base::history::OperationId;
 use seaworthy_core::types::NodeId;
+use seaworthy_protocol::process_end::Signature;
 
 /// A property does not hold.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -49,6 +50,12 @@ impl Violation {
     /// Adds the message of a panic or an exit, with `#` for each number.
     pub(crate) fn with_message(mut self, pattern: String) -> Self {
         self.evidence.message = Some(pattern);
+        self
+    }
+
+    /// Adds what tells a panic from others after a rebuild.
+    pub(crate) fn with_signature(mut self, signature: Signature) -> Self {
+        self.evidence.signature = Some(signature);
         self
     }
 

@@ -12,6 +12,7 @@ use crate::engine::host::process::Supervisor;
 use crate::engine::host::storage::DiskFailure;
 use crate::engine::host::{Host, Standing, position};
 use crate::engine::panic_place::{message_pattern, place_of_panic};
+use crate::engine::panic_signature::signature_of_threads;
 use crate::engine::report::excused_ends::{EndExcuse, ExcusedEnds};
 use crate::interface::host::HostId;
 use crate::interface::process_end::{EndKind, ProcessEnd};
@@ -96,7 +97,9 @@ fn violation_by(end: &ProcessEnd, rule: Option<&'static PropertyRule>, id: HostI
     };
     (violation.evidence.message, violation.evidence.exit_code) =
         (Some(message_pattern(&end.place)), end.code);
-    Violation { node: id.node(), ..violation }.at_place(end.source_line.clone())
+    Violation { node: id.node(), ..violation }
+        .at_place(end.source_line.clone())
+        .with_signature((*end.signature).clone())
 }
 
 impl<R: Replica> Judge<R> {
@@ -191,11 +194,11 @@ impl<R: Replica> Judge<R> {
         id: HostId,
         stacks: &[String],
     ) -> Result<(), Violation> {
+        let signature = signature_of_threads(stacks);
         let stacks = String::from_iter(stacks.iter().map(|stack| format!("\n  {stack}")));
         let detail = format!("{id} is deadlocked: all its threads wait, and nothing can wake one{stacks}");
-        run.declaration
-            .unchecked
-            .filter(Err(rule::NO_DEADLOCK.violation(id.node(), detail).at_place(place_of_panic(&stacks))))
+        let violation = rule::NO_DEADLOCK.violation(id.node(), detail).with_signature(signature);
+        run.declaration.unchecked.filter(Err(violation.at_place(place_of_panic(&stacks))))
     }
 
     pub(crate) fn take_excused_ends(&mut self) -> ExcusedEnds {

@@ -3,6 +3,7 @@
 use crate::base::catch_panic::{Panic, UNKNOWN_LOCATION};
 use crate::base::property::{About, Evidence, Property, PropertyRule, Quoted, Subjects, Violation, reported};
 use crate::engine::panic_place::{message_pattern, place_of_panic};
+use crate::engine::panic_signature::signature_of;
 use std::ops::Deref;
 
 /// A released value with the evidence for which it has no field. Its text and its JSON are made from both.
@@ -35,6 +36,7 @@ pub(crate) fn violation_by_panic(panic: &Panic) -> Violation {
     let Panic { message, location } = panic;
     let place = if location == UNKNOWN_LOCATION { place_of_panic(message) } else { Some(location.clone()) };
     Violation::new(Property::NoPanic, panic.to_string().about(&[&Quoted(message)]))
+        .with_signature(signature_of(message, place.as_deref(), &[]))
         .at_place(place)
         .with_message(message_pattern(message))
 }

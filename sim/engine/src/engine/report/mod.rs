@@ -159,9 +159,12 @@ pub impl RunReport {
         self.enabled_faults.iter().map(|kind| kind.name()).chain(added)
     }
 
-    /// The [cause](FoundViolation::cause) of its violation, if any.
+    /// The [cause](FoundViolation::cause) of its violation, if any. The function of a crash stands for a line that is not known.
     fn cause(&self) -> Option<String> {
-        self.violation.as_ref().map(|found| found.cause(self.evidence()))
+        let evidence = self.evidence();
+        let function = evidence.functions().first().filter(|_| evidence.place.is_none());
+        let cause = self.violation.as_ref()?.cause(evidence);
+        Some(function.map_or_else(|| cause.clone(), |function| format!("{cause} in {function}")))
     }
 
     /// What its failure rests on.

@@ -204,7 +204,9 @@ impl Child {
             self.overrun = self.describe_overrun(&cause, timeout);
             let property = if let NoLine::Closed(_) = cause { Property::NoPanic } else { Property::ProcessProtocol };
             let has_ended = matches!(cause, NoLine::Closed(Some(_)));
-            let (panic, place) = has_ended.then(|| last_panic(&String::from_utf8_lossy(self.pipes.stderr()))).flatten().unzip();
+            let printed = has_ended.then(|| last_panic(&String::from_utf8_lossy(self.pipes.stderr()))).flatten();
+            let (panic, place, signature) = printed.map(|(text, place, signature)| (Some(text), place, signature)).unwrap_or_default();
+            let exit_code = if let NoLine::Closed(Some(status)) = &cause { status.code().map(i64::from) } else { None };
             let what = match cause {
                 NoLine::Closed(Some(status)) => match &panic {
                     Some(panic) => format!("ended ({status}): {panic}"),
@@ -220,7 +222,9 @@ impl Child {
             };
             let inputs = String::from_iter(String::from_utf8_lossy(inputs).lines().map(|line| quote_line("input", line)));
             let detail = format!("the process {what}{inputs}").about(&[&panic.as_deref().map(Quoted), &Quoted(&inputs)]);
-            Violation::new(property, detail).at_place(place.flatten())
+            let mut violation = Violation::new(property, detail).at_place(place).with_signature(signature);
+            violation.evidence.exit_code = exit_code;
+            violation
         })
     }
 

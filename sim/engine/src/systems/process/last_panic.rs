@@ -3,6 +3,8 @@
 use super::line::QUOTED_MAX;
 use crate::base::short_text::printable;
 use crate::engine::panic_place::{place_in, place_in_stack};
+use crate::engine::panic_signature::signature_of;
+use seaworthy_protocol::process_end::Signature;
 
 /// The first line of the stack that Python prints.
 pub(super) const TRACEBACK: &str = "Traceback (most recent call last):";
@@ -12,6 +14,7 @@ pub(super) struct PrintedPanic<'a> {
     pub(super) form: Form,
     pub(super) message: &'a str,
     pub(super) place: Option<String>,
+    first: &'a str,
     /// All lines after its first one.
     pub(super) rest: &'a [&'a str],
 }
@@ -35,9 +38,11 @@ pub(super) enum Form {
     Sanitizer,
 }
 
-/// `KeyError: 3 (raft.py:12)`, and its place. Each repetition of a run must give the same text, so it has no address, thread or date.
-pub(super) fn last_panic(stderr: &str) -> Option<(String, Option<String>)> {
-    panics(&Vec::from_iter(stderr.lines())).next().map(|panic| (panic.text(), panic.place))
+/// `KeyError: 3 (raft.py:12)`, its place and its signature. Each repetition of a run must give the same text, so it has no address, thread or date.
+pub(super) fn last_panic(stderr: &str) -> Option<(String, Option<String>, Signature)> {
+    panics(&Vec::from_iter(stderr.lines()))
+        .next()
+        .map(|panic| (panic.text(), panic.place.clone(), panic.signature()))
 }
 
 /// From the last one to the first.
@@ -46,6 +51,12 @@ pub(super) fn panics<'a>(lines: &'a [&'a str]) -> impl Iterator<Item = PrintedPa
 }
 
 impl PrintedPanic<'_> {
+    pub(super) fn signature(&self) -> Signature {
+        // Rust has its place in the first line, and prints a stack only on request.
+        let stack = if self.form == Form::Rust { std::slice::from_ref(&self.first) } else { self.rest };
+        signature_of(self.message, self.place.as_deref(), stack)
+    }
+
     pub(super) fn text(&self) -> String {
         let message = printable(&without_addresses(self.message), QUOTED_MAX);
         self.place.as_ref().map_or_else(|| message.clone(), |place| format!("{message} ({place})"))
@@ -55,7 +66,7 @@ impl PrintedPanic<'_> {
 /// The panic that begins with the first of these lines.
 fn panic_at<'a>(lines: &'a [&'a str]) -> Option<PrintedPanic<'a>> {
     let (&first, rest) = lines.split_first()?;
-    let found = |form, message, place| Some(PrintedPanic { form, message, place, rest });
+    let found = |form, message, place| Some(PrintedPanic { form, message, place, first, rest });
     if first == TRACEBACK {
         return found(Form::Python, *rest.iter().find(|line| !line.starts_with(' '))?, place_in_stack(rest));
     }
@@ -103,7 +114,13 @@ fn finding_of_sanitizer<'a>(finding: &'a str, rest: &'a [&'a str]) -> PrintedPan
     };
     let frame = rest.iter().filter(|line| line.trim_start().starts_with('#')).find(|frame| !is_own(frame));
     let place = frame.and_then(|frame| place_in(frame));
-    PrintedPanic { form: Form::Sanitizer, message: message.trim_end_matches(':'), place, rest }
+    PrintedPanic {
+        form: Form::Sanitizer,
+        message: message.trim_end_matches(':'),
+        place,
+        first: finding,
+        rest,
+    }
 }
 
 /// Replaces pointers, as in `0xc000012345`, and the identities of Java's objects, as in `Node@1b6d3586`.

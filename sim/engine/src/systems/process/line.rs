@@ -4,6 +4,7 @@ use super::opaque::without_payloads;
 use crate::base::property::{About, Property, Quoted, Violation};
 use crate::base::short_text::printable;
 use crate::engine::panic_place::{message_pattern, place_of_panic};
+use crate::engine::panic_signature::signature_of_text;
 use memchr::memmem::Finder;
 use serde::de::{DeserializeOwned, IgnoredAny};
 use serde_json::Value;
@@ -40,6 +41,7 @@ pub(super) fn error_or_invalid(mistake: &str, input: &str, line: &str) -> Violat
                 .about(&[&Quoted(&error), &Quoted(&input)]);
             Violation::new(Property::NoPanic, detail)
                 .at_place(place_of_panic(&error))
+                .with_signature(signature_of_text(&error))
                 .with_message(message_pattern(&error))
         }
         None => invalid(mistake, input, line),

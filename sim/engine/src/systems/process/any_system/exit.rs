@@ -1,12 +1,13 @@
 //! The fields of an output that say how the processes of a server have ended.
 
-use super::fatal_panic::fatal_panic;
+use super::fatal_panic::{FatalPanic, fatal_panic};
 use crate::base::short_text::{printable, without_colors};
 use crate::engine::panic_kind::ProcessEndExt;
 use crate::engine::panic_kind::common_words;
 use crate::engine::panic_place::{EARLIER_LINES, place_of_panic};
+use crate::engine::panic_signature::{innermost, signature_of, signature_of_text};
 use crate::interface::host::Call;
-use crate::interface::process_end::{EndKind, ProcessEnd, ProcessReport};
+use crate::interface::process_end::{EndKind, Frame, ProcessEnd, ProcessReport, Signature};
 use crate::systems::process::line::message_and_stack;
 use crate::systems::process::shared_fields::or_default;
 use serde::Deserialize;
@@ -42,6 +43,8 @@ pub(super) struct FailureJson {
     text: String,
     #[serde(default, deserialize_with = "or_default")]
     printed: Vec<String>,
+    #[serde(default, deserialize_with = "or_default")]
+    frames: Vec<Frame>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
@@ -98,8 +101,9 @@ impl ExitJson {
                 code if ABORT_CODES.contains(&code) => EndKind::Panic,
                 _ => EndKind::Exit,
             };
+            let signature = Box::new(signature_of_text(last));
             // The log before an exit names places that have nothing to do with it.
-            ProcessEnd { kind, source_line: place_of_panic(last), code: Some(self.code), ..end }
+            ProcessEnd { kind, signature, source_line: place_of_panic(last), code: Some(self.code), ..end }
         })
     }
 }
@@ -117,10 +121,7 @@ impl FailureJson {
         } else {
             self.kind
         };
-        let source_line = match &panic {
-            Some(panic) if how == FailureKind::Exit => panic.source_line.clone(),
-            _ => place_of_panic(&self.text),
-        };
+        let (source_line, signature) = self.origin(how, panic.as_ref());
         let (kind, text, place) = match (how, panic) {
             (FailureKind::Exit, None) => return None,
             (FailureKind::Exit, Some(panic)) => {
@@ -143,7 +144,30 @@ impl FailureJson {
                 (EndKind::Crash, message_and_stack(&self.text), place)
             }
         };
-        Some(ProcessEnd { kind, text, place, source_line, code: Some(self.code) })
+        Some(ProcessEnd {
+            kind,
+            text,
+            place,
+            source_line,
+            code: Some(self.code),
+            signature: Box::new(signature),
+        })
+    }
+
+    /// The line and the signature of its end. `panic` is what it has printed.
+    fn origin(&self, how: FailureKind, panic: Option<&FatalPanic>) -> (Option<String>, Signature) {
+        let (functions, line) = innermost(&self.frames);
+        match panic.filter(|_| how != FailureKind::Crash) {
+            Some(panic) if how == FailureKind::Exit || panic.source_line.is_some() => {
+                (panic.source_line.clone(), panic.signature.clone())
+            }
+            _ if !self.frames.is_empty() => (line, Signature { functions, ..Signature::default() }),
+            _ => {
+                let line = place_of_panic(&self.text);
+                let signature = signature_of("", line.as_deref(), &Vec::from_iter(self.text.lines()));
+                (line, signature)
+            }
+        }
     }
 
     fn with_stack(&self, last_lines: &str) -> String {

@@ -4,7 +4,8 @@
 //! runtime's panics, or has printed nothing after it.
 
 use crate::engine::panic_kind::{common_words, is_crash};
-use crate::interface::process_end::EndKind;
+use crate::engine::panic_signature::signature_of_text;
+use crate::interface::process_end::{EndKind, Signature};
 use crate::systems::process::last_panic::{Form, PrintedPanic, TRACEBACK, panics};
 
 /// The exit code that stands for SIGABRT.
@@ -22,6 +23,7 @@ pub(super) struct FatalPanic {
     pub(super) text: String,
     pub(super) place: String,
     pub(super) source_line: Option<String>,
+    pub(super) signature: Signature,
     /// Scripts end by an exception where other programs exit with 1.
     pub(super) is_exception: bool,
     pub(super) is_of_sanitizer: bool,
@@ -37,6 +39,7 @@ pub(super) fn fatal_panic(writes: &[String], code: i64) -> Option<FatalPanic> {
             text,
             place,
             source_line: None,
+            signature: signature_of_text(line),
             is_exception: false,
             is_of_sanitizer: false,
         });
@@ -66,7 +69,15 @@ pub(super) fn fatal_panic(writes: &[String], code: i64) -> Option<FatalPanic> {
     let place = common_words(panic.message, panic.place.as_deref());
     let stack = panic.rest.iter().filter(|line| **line != panic.message);
     let text = stack.fold(panic.text(), |text, line| text + "\n" + line);
-    Some(FatalPanic { kind, text, place, source_line: panic.place, is_exception, is_of_sanitizer })
+    Some(FatalPanic {
+        kind,
+        text,
+        place,
+        signature: panic.signature(),
+        source_line: panic.place,
+        is_exception,
+        is_of_sanitizer,
+    })
 }
 
 /// The libraries of C and C++ print one or two lines without a stack.
