@@ -9,7 +9,7 @@ use crate::base::safe_text::safe_text;
 use crate::engine::report::{FoundViolation, ReachedExt, RunReport, RunReportExt, Verdict};
 use crate::output::artifact::out_of_environment;
 use crate::scenarios::Scenario;
-use crate::search::sweep::{Batch, Options, Outcome, RunsInTurns, Source, Summary, runs};
+use crate::search::sweep::{Batch, KnownFile, Options, Outcome, RunsInTurns, Source, Summary, runs};
 use crate::simulator::Simulator;
 use std::io::{self, Write};
 use std::num::NonZeroUsize;
@@ -91,12 +91,21 @@ pub(super) fn check(
     simulator: &Simulator,
     batches: &[Batch],
     marks: &DemandedMarks,
+    known: &KnownFile,
     out: &Path,
 ) -> Result<(), String> {
     let mut summary = Summary::of(batches);
-    let fails = |report: &RunReport| report.verdict != Verdict::Ok;
-    let first =
-        first_run(simulator, batches, fails, |position, report| summary.count_reached(position, report))?;
+    summary.add_known(known);
+    let fails = |report: &RunReport| report.verdict != Verdict::Ok && !known.covers(report);
+    let first = first_run(simulator, batches, fails, |position, report| match known.covers(report) {
+        true => summary.count_known_run(position, report),
+        false => summary.count_reached(position, report),
+    })?;
+    let test = Some(test_name()).filter(|name| !name.is_empty()).map_or_else(String::new, |name| name + ": ");
+    // After a failure, the other causes may not have had their runs.
+    for (id, cause) in summary.known_causes.iter().filter(|(_, cause)| first.is_none() || 0 < cause.runs) {
+        print_now(&format!("{test}{}", cause.line(id)));
+    }
     for (position, batch) in batches.iter().enumerate() {
         if let Some(warnings) = summary.unused_warnings(position, &batch.source) {
             print_now(&warnings.to_string());
@@ -104,8 +113,6 @@ pub(super) fn check(
     }
     if first.is_none() {
         let not_judged = &summary.reached.internal().not_judged;
-        let test =
-            Some(test_name()).filter(|name| !name.is_empty()).map_or_else(String::new, |name| name + ": ");
         for gap in summary.reached.gaps(runs(batches)) {
             print_now(&format!("warning: {test}{}: {}", gap.what, gap.remedy));
         }

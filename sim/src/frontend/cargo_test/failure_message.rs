@@ -50,6 +50,11 @@ pub(super) fn failure_message(
         let breaks_rule = report.evidence().can_be_followed();
         lines.extend(violated.filter(|_| breaks_rule).map(|folder| harm_line(simulator.system(), folder)));
     }
+    lines.extend(
+        run.failure()
+            .and_then(|failure| failure.cause_id(&failure.evidence))
+            .map(|id| format!("Cause:   {id}")),
+    );
     lines.extend(run.advice());
     if let (Some(program), Some(folder)) = (simulator.system().program, folder) {
         lines.push(format!("Replay:  {program} replay {}", path_argument(folder)));

@@ -37,12 +37,13 @@ use crate::interface::custom_property::{Cluster, PropertyResult};
 use crate::output::artifact::out_of_environment;
 use crate::scenarios::model::frozen::{Scenario, ScenarioExt};
 use crate::search::generators::{MESSAGE_ORDERS, SWARM, TRANSITIONS};
+use crate::search::sweep::KnownFile;
 use crate::simulator::Simulator;
 use assertions::{check, find_violation};
 use demanded_marks::DemandedMarks;
 use scenarios::{Scenarios, batches, seed_of_environment, with_bugs};
 use std::ops::Range;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 #[cfg(feature = "process")]
 pub use system_file::SystemFileSweep;
 
@@ -60,6 +61,7 @@ struct Runs {
     seeds: Range<u64>,
     marks: DemandedMarks,
     bugs: Vec<String>,
+    known: Option<PathBuf>,
 }
 
 impl<S: Simulated> Sweep<S> {
@@ -117,7 +119,8 @@ impl<S: Simulated> Sweep<S> {
     }
 
     fn of(scenarios: Scenarios) -> Self {
-        let runs = Runs { scenarios, seeds: 0..10, marks: DemandedMarks::default(), bugs: Vec::new() };
+        let runs =
+            Runs { scenarios, seeds: 0..10, marks: DemandedMarks::default(), bugs: Vec::new(), known: None };
         Self { system: System::new(), runs }
     }
 
@@ -212,6 +215,13 @@ impl<S: Simulated> Sweep<S> {
         self
     }
 
+    /// Lets [`assert_holds`](Self::assert_holds) go on past the causes in a file, and fail only for others. Each line has the id that a
+    /// failed test prints after `Cause:`, and a reason. The default is the file in the variable `SEAWORTHY_KNOWN`, if any.
+    pub fn known(mut self, path: impl AsRef<Path>) -> Self {
+        self.runs.known = Some(path.as_ref().to_owned());
+        self
+    }
+
     /// Runs all seeds. The scenarios and generators take turns.
     ///
     /// # Panics
@@ -239,8 +249,10 @@ impl Runs {
         let batches = batches(simulator, self.scenarios, &self.seeds)
             .and_then(|all| with_bugs(simulator, all, &self.bugs));
         let marks = if seed_of_environment().is_none() { self.marks } else { DemandedMarks::default() };
+        let path = self.known.or_else(|| std::env::var_os("SEAWORTHY_KNOWN").map(PathBuf::from));
+        let known = KnownFile::read(path.as_deref());
         if let Err(failure) =
-            batches.and_then(|batches| check(simulator, &batches, &marks, &out_of_environment()))
+            batches.and_then(|batches| check(simulator, &batches, &marks, &known?, &out_of_environment()))
         {
             panic!("{}", safe_text(&failure));
         }

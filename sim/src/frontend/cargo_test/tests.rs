@@ -10,7 +10,7 @@ use seaworthy_engine::testing::{line, sample};
 use std::fs;
 
 fn check(simulator: &Simulator, batches: &[Batch], out: &Path) -> Result<(), String> {
-    assertions::check(simulator, batches, &DemandedMarks::default(), out)
+    assertions::check(simulator, batches, &DemandedMarks::default(), &Default::default(), out)
 }
 
 fn scenario() -> Scenario {

@@ -3,6 +3,7 @@
 use super::{Failure, FailureCause, Outcome, Summary};
 use crate::base::property::{Evidence, Property};
 use crate::base::shared_sort::SharedSort;
+use crate::base::sorted_map::SortedSet;
 use crate::engine::panic_place::message_pattern;
 use crate::engine::report::{FoundViolationExt, RunReportExt, WithEvidence, evidence_of_panic};
 use serde::Serialize;
@@ -13,6 +14,14 @@ use std::borrow::Cow;
 pub(crate) struct CauseGroup {
     /// [`Failure::cause_name`], but for a rule or a fact the name of its property, and for the error of a process its message.
     pub(crate) name: String,
+    /// [That](Failure::cause_id) of the smallest run.
+    pub(crate) id: Option<String>,
+    /// Those of the other runs: one place can panic with several messages.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    other_ids: Vec<String>,
+    /// The innermost functions of a crash without a message, whose name does not tell it from others.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    functions: Vec<String>,
     /// The broken rule, if its property has named ones.
     pub(crate) rule: Option<&'static str>,
     /// What tells it from other wrong answers by that rule, such as `after a failed sync`.
@@ -33,8 +42,16 @@ pub(crate) struct CauseGroup {
 
 #[cfg(feature = "system-cli")]
 impl CauseGroup {
+    pub(crate) fn ids(&self) -> impl Iterator<Item = &String> {
+        self.id.iter().chain(&self.other_ids)
+    }
+
     /// Its name for people.
     pub(crate) fn title(&self) -> String {
+        if let (Some(property), Some(function)) = (self.property, self.functions.first()) {
+            let place = self.place.as_ref().map_or_else(String::new, |place| format!(" ({place})"));
+            return format!("{property} in {function}{place}");
+        }
         Vec::from_iter([self.rule.unwrap_or(&self.name)].into_iter().chain(self.after.as_deref())).join(" ")
     }
 }
@@ -54,7 +71,12 @@ impl Failure {
 
     /// What failures with the same cause have in common: what shrinking keeps of a violation and the circumstances of a wrong
     /// answer, the place of a panic, or the missed expectation with its scenario.
-    pub(crate) fn cause_name(&self, evidence: &Evidence) -> String {
+    /// Crashes also have the same innermost functions.
+    pub(crate) fn cause_key(&self, evidence: &Evidence) -> String {
+        format!("{}\n{}", self.cause_name(evidence), evidence.functions().join("\n"))
+    }
+
+    fn cause_name(&self, evidence: &Evidence) -> String {
         let name = self.short_name();
         match &self.cause {
             FailureCause::Violation(found) => {
@@ -109,7 +131,7 @@ impl Summary {
     /// The causes of the failures, in the order of their smallest runs. Runs of equal size keep their order.
     pub(crate) fn causes(&self) -> Vec<CauseGroup> {
         let keyed = |(position, failure): (usize, &Failure)| {
-            (failure.cause_name(&self.evidence_of(failure)), self.size_of(failure), position)
+            (failure.cause_key(&self.evidence_of(failure)), self.size_of(failure), position)
         };
         let mut sorted: Vec<(String, u64, usize)> = self.failures.iter().enumerate().map(keyed).collect();
         sorted.sort_shared();
@@ -120,7 +142,22 @@ impl Summary {
             let (place, detail) = (evidence.place.clone(), smallest.cause.detail());
             let property = smallest.cause.violation().map(|found| found.property);
             let after = evidence.circumstances();
+            let id = smallest.cause_id(&evidence);
+            let others = runs.iter().map(|(.., position)| &self.failures[*position]);
+            let mut other_ids = SortedSet::from_iter(
+                others.filter_map(|failure| failure.cause_id(&self.evidence_of(failure))),
+            )
+            .into_iter()
+            .collect::<Vec<_>>();
+            other_ids.retain(|other| Some(other) != id.as_ref());
+            let of_crash = evidence
+                .signature
+                .as_ref()
+                .filter(|signature| signature.words.is_empty() && evidence.exit_code.is_some());
             CauseGroup {
+                id,
+                other_ids,
+                functions: of_crash.map(|signature| signature.functions.clone()).unwrap_or_default(),
                 name: match &place {
                     _ if rule.is_some() && property != Some(Property::NoPanic)
                         || after.is_some()
@@ -128,10 +165,10 @@ impl Summary {
                     {
                         smallest.short_name()
                     }
-                    Some(place) if !place.contains(".rs:") => {
+                    Some(place) if !place.contains(".rs:") || of_crash.is_some() => {
                         format!("{}: {}", smallest.short_name(), message_pattern(detail))
                     }
-                    _ => runs[0].0.clone(),
+                    _ => smallest.cause_name(&evidence),
                 },
                 property,
                 place,

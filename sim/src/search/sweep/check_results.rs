@@ -38,6 +38,9 @@ impl Summary {
         for name in names.flatten() {
             *violated.entry(name).or_default() += 1;
         }
+        for (name, runs) in self.known_causes.values().flat_map(|cause| &cause.violated) {
+            *violated.entry(name).or_default() += runs;
+        }
         let not_judged = &self.reached.internal().not_judged;
         let mut counted: BTreeSet<&str> = tree_of(not_judged.excuses.keys().map(|name| &**name));
         counted.extend(self.checks.iter().flat_map(|checks| &checks.names).map(String::as_str));

@@ -180,7 +180,6 @@ impl<'a> ExaminedRun<'a> {
     }
 
     /// How the run failed; `None` if it did not.
-    #[cfg(feature = "system-cli")]
     pub(crate) fn failure(&self) -> Option<&WithEvidence<Failure>> {
         self.failure.as_ref()
     }

@@ -50,6 +50,8 @@ pub(crate) struct FailureRecord {
     argument: String,
     seed: u64,
     cause: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    cause_id: Option<String>,
     property: Option<Property>,
     rule: Option<String>,
     harm: Option<bool>,
@@ -64,7 +66,9 @@ pub(crate) struct FailureRecord {
 
 impl Serialize for Failure {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        FailureRecord::of(&self.with_evidence(&self.cause.evidence_in_text())).serialize(serializer)
+        let record = FailureRecord::of(&self.with_evidence(&self.cause.evidence_in_text()));
+        // Its text may give another id than its evidence.
+        FailureRecord { cause_id: None, ..record }.serialize(serializer)
     }
 }
 
@@ -77,6 +81,7 @@ impl FailureRecord {
             argument,
             seed,
             cause: cause.name().to_owned(),
+            cause_id: value.cause_id(evidence),
             property: found.map(|found| found.property),
             rule: found.map(|found| evidence.rule_name(found.property).to_owned()),
             harm: found.map(|found| PropertyRule::is_harm(found.property, evidence.rule)),

@@ -18,12 +18,12 @@ impl<'a> FailuresByCause<'a> {
     /// Whether a run has failed, and no earlier one with the same cause.
     pub(crate) fn has_new_cause(&self, run: &ExaminedRun<'_>) -> bool {
         run.failure()
-            .is_some_and(|failure| !self.causes.contains(&failure.cause_name(&run.outcome.evidence())))
+            .is_some_and(|failure| !self.causes.contains(&failure.cause_key(&run.outcome.evidence())))
     }
 
     /// Keeps a run of the batch at `position` if it has failed. Only the first of a cause keeps its recording.
     pub(crate) fn add(&mut self, position: usize, mut run: ExaminedRun<'a>) {
-        let Some(cause) = run.failure().map(|failure| failure.cause_name(&run.outcome.evidence())) else {
+        let Some(cause) = run.failure().map(|failure| failure.cause_key(&run.outcome.evidence())) else {
             return;
         };
         if !self.causes.insert(cause) {

@@ -49,6 +49,9 @@ pub fn merge(results: &[(String, ShardResult)]) -> Result<(&Plan, Summary), Vec<
         whole.evidence.extend(summary.evidence.clone());
         whole.explanations.extend(summary.explanations.clone());
         whole.steps_of_missed_expectations.extend(&summary.steps_of_missed_expectations);
+        for (id, cause) in &summary.known_causes {
+            whole.known_causes.entry(id.clone()).or_default().add(cause);
+        }
         whole.undecided.extend_from_slice(&summary.undecided);
         if let Some(coverage) = &summary.coverage {
             whole.coverage.get_or_insert_default().add(coverage.clone());

@@ -24,6 +24,7 @@ mod start_check;
 mod turns;
 mod mix;
 mod summary;
+mod run_difference;
 mod reached;
 mod checks;
 #[cfg(feature = "system-cli")]
@@ -32,6 +33,9 @@ mod undecided;
 mod failure_record;
 mod summary_record;
 mod causes;
+mod cause_id;
+mod known_file;
+mod known_causes;
 #[cfg(feature = "system-cli")]
 mod failures_by_cause;
 mod plan;
@@ -56,6 +60,8 @@ pub(crate) use failing_run::{ExaminedRun, explanation, shares_state};
 pub(crate) use failure_record::FailureRecord;
 #[cfg(feature = "system-cli")]
 pub(crate) use failures_by_cause::FailuresByCause;
+pub(crate) use known_causes::KnownCause;
+pub(crate) use known_file::KnownFile;
 #[cfg(feature = "system-cli")]
 pub(crate) use limits::{Limits, NumberedRuns};
 pub use merge_shards::merge;
@@ -65,6 +71,7 @@ pub(crate) use parallel::spawn_for_runs;
 pub use plan::{Plan, PlannedBatch};
 #[cfg(feature = "system-cli")]
 pub(crate) use planned_runs::PlannedRuns;
+pub use run_difference::difference;
 pub use scenario_names::built_in_names;
 pub(crate) use scenario_source::{INJECT, Source};
 pub use scenario_source::{MESSAGE_ORDERS, SWARM};
@@ -76,8 +83,7 @@ pub(crate) use source_lookup::{bundled_name, bundled_sources, find_sources, refu
 #[cfg(feature = "system-cli")]
 pub(crate) use start_check::{difference_after_start, has_left_shared_start};
 pub use summary::{
-    Failure, FailureCause, ScenarioFigures, Summary, Tally, UndecidedRun, difference, replay_command,
-    verify_command,
+    Failure, FailureCause, ScenarioFigures, Summary, Tally, UndecidedRun, replay_command, verify_command,
 };
 
 use crate::engine::report::{RunReport, RunReportExt, Verdict};

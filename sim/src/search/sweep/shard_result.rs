@@ -131,7 +131,7 @@ impl ShardResult {
         let (mut all, mut planned) = (Tally::default(), 0_u64);
         for (figures, batch) in summary.scenarios.iter().zip(&plan.batches) {
             let (tally, seeds) = (&figures.tally, batch.seeds_of(*shard).len());
-            if tally.runs != tally.ok + tally.failed() + tally.cutoffs
+            if tally.runs < tally.ok + tally.failed() + tally.cutoffs
                 || tally.runs != figures.fingerprints.len() as u64
                 || seeds < tally.runs
                 || summary.checks.is_some() && tally.failed() != figures.failed_runs.len() as u64
@@ -144,9 +144,12 @@ impl ShardResult {
         }
         let may_have_stopped = summary.interrupted || 0 < all.failed() + all.cutoffs;
         let follows_plan = summary.planned == planned && (all.runs == planned || may_have_stopped);
+        let mut known = summary.known_causes.values();
         (follows_plan || plan.time_limit.is_some())
             && summary.scenarios.len() == plan.batches.len()
             && summary.coverage.is_some() == plan.coverage
+            && known.clone().all(|cause| cause.violated.values().all(|runs| *runs <= cause.runs))
+            && known.try_fold(0, |sum, cause| cause.runs.checked_add(sum)) == Some(all.known())
             && summary.failures.len() as u64 == all.failed()
             && summary.undecided.len() as u64 == all.cutoffs.min(UNDECIDED_KEPT as u64)
             && summary.tally == Tally { virtual_time: Duration::ZERO, ..all }

@@ -1,9 +1,9 @@
 //! The summary of a sweep: counts per scenario and in total, and the failures in the order of their seeds.
 
 use super::checks::Checks;
-use super::{Batch, Outcome, Shard, runs};
+use super::{Batch, KnownCause, Outcome, Shard, difference, runs};
 use crate::base::program::program;
-use crate::base::property::{Evidence, Property};
+use crate::base::property::Evidence;
 use crate::base::safe_text::path_argument;
 use crate::base::shared_sort::tree_of;
 use crate::engine::report::{
@@ -58,6 +58,8 @@ pub struct Summary {
     /// Whether it has ended early because its runs were all undecided for one cause.
     #[serde(default)]
     pub(super) stopped_undecided: bool,
+    #[serde(default)]
+    pub(crate) known_causes: BTreeMap<String, KnownCause>,
     /// The text `unsupported` of each of the listed undecided runs that has one, by its argument and seed.
     #[serde(skip)]
     pub(super) unsupported_by_run: BTreeMap<(String, u64), String>,
@@ -228,6 +230,7 @@ impl Summary {
             undecided: Vec::new(),
             skipped_scenarios: BTreeMap::new(),
             stopped_undecided: false,
+            known_causes: BTreeMap::new(),
             unsupported_by_run: BTreeMap::new(),
             evidence: BTreeMap::new(),
             explanations: BTreeMap::new(),
@@ -474,23 +477,6 @@ pub fn replay_command(argument: &str, seed: u64) -> String {
 /// The command that runs a seed twice and compares the runs.
 pub fn verify_command(argument: &str, seed: u64) -> String {
     format!("{} run {} --seed {seed} --verify-determinism", program(), path_argument(argument))
-}
-
-/// How two runs of the same seed differ, as text.
-pub fn difference(first: &RunReport, second: &RunReport) -> String {
-    let [one, other] = [first, second].map(|report| Fingerprint(report.fingerprint));
-    let ended = |report: &RunReport| {
-        let found = report.violation.as_ref()?;
-        let has_ended = matches!(found.property, Property::NoPanic | Property::ProcessProtocol);
-        found.detail.lines().next().filter(|_| has_ended).map(str::to_owned)
-    };
-    if let Some(cause) = ended(first).xor(ended(second)) {
-        format!("only one of two runs of the seed was cut short: {cause}")
-    } else if one == other {
-        format!("two runs of the seed have the same fingerprint {one}, but different counts")
-    } else {
-        format!("two runs of the seed have the fingerprints {one} and {other}")
-    }
 }
 
 fn seconds<S: serde::Serializer>(time: &Duration, serializer: S) -> Result<S::Ok, S::Error> {

@@ -1,7 +1,7 @@
 //! A [`Summary`] as JSON. It is not derived, because each failure is written with its evidence, which is another field.
 
 use super::summary::Speed;
-use super::{FailureRecord, ScenarioFigures, Shard, Summary, Tally, UndecidedRun};
+use super::{FailureRecord, KnownCause, ScenarioFigures, Shard, Summary, Tally, UndecidedRun};
 use crate::engine::report::{Fingerprint, Reached};
 use crate::search::protocol_coverage::Coverage;
 use serde::{Serialize, Serializer};
@@ -30,6 +30,10 @@ struct SummaryRecord<'a> {
     skipped_scenarios: &'a BTreeMap<String, u64>,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     stopped_undecided: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    known: Option<u64>,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    known_causes: &'a BTreeMap<String, KnownCause>,
 }
 
 impl Serialize for Summary {
@@ -54,6 +58,8 @@ impl Serialize for Summary {
             undecided: &self.undecided,
             skipped_scenarios: &self.skipped_scenarios,
             stopped_undecided: self.stopped_undecided,
+            known: (!self.known_causes.is_empty()).then(|| self.tally.known()),
+            known_causes: &self.known_causes,
         };
         record.serialize(serializer)
     }

@@ -15,6 +15,7 @@ mod output_files;
 #[cfg(unix)]
 mod sweep_pages;
 mod campaigns;
+mod known_causes;
 mod failure_order;
 mod error_codes;
 mod marks;

@@ -32,7 +32,7 @@ pub struct Evidence {
     /// That of a panic, a crash, an exit or a deadlock.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub signature: Option<Signature>,
-    /// The condition of a missed expectation, in the JSON of a scenario.
+    /// For a missed expectation, the name of its scenario and its condition, as JSON.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub condition: Option<String>,
     /// What a missed expectation has asked for, without what was found.

@@ -78,11 +78,17 @@ impl<R: Replica> World<'_, R> {
         let activity = self.server_activity(&attendance);
         let (judge, run) = self.judge();
         let not_judged = judge.not_judged(&run, &stop, last_requests);
+        let missed_position = judge.missed_expectation();
         let verdict = stop.verdict(&self.scenario);
         let (mut violation, missed, cutoff) = match stop {
             Stop::Ended => (None, None, None),
             Stop::Violation(violation) => (Some(*violation), None, None),
-            Stop::Missed(what) => (None, Some(what), None),
+            Stop::Missed(mut what) => {
+                what.evidence.condition = missed_position.and_then(|at| {
+                    serde_json::to_string(&(&self.scenario.name, &self.scenario.expect[at].that)).ok()
+                });
+                (None, Some(what), None)
+            }
             Stop::Cutoff(cutoff) => (None, None, Some(cutoff)),
         };
         let (at, step) = (self.now, self.observers.steps);

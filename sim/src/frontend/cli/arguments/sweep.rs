@@ -4,7 +4,7 @@ use super::system_changes::InjectArguments;
 use super::values::{positive, seeds, shard};
 use super::{Format, OutcomeArguments};
 use crate::base::time::Span;
-use crate::search::sweep::Shard;
+use crate::search::sweep::{KnownFile, Shard};
 use clap::Args;
 use std::num::{NonZeroU64, NonZeroUsize};
 use std::ops::Range;
@@ -89,6 +89,8 @@ pub(crate) struct SweepArguments {
     /// Write the result to this HTML file, and a page per cause into a folder beside it
     #[arg(long, value_name = "FILE")]
     pub(crate) html: Option<PathBuf>,
+    #[command(flatten)]
+    pub(crate) known: KnownArguments,
     /// Stop after this number of failures
     #[arg(long, value_name = "N", default_value = "10", value_parser = positive::<NonZeroU64>)]
     #[arg(default_value_if("test_defaults", "true", "1"))]
@@ -121,7 +123,22 @@ pub(crate) struct MergeArguments {
     /// Write the result to this HTML file, and a page per cause into a folder beside it
     #[arg(long, value_name = "FILE")]
     pub(crate) html: Option<PathBuf>,
+    #[command(flatten)]
+    pub(crate) known: KnownArguments,
     /// Output format
     #[arg(long, default_value = "human")]
     pub(crate) format: Format,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct KnownArguments {
+    /// Count the causes in this file, and fail only for others; each line has an id and a reason
+    #[arg(long, value_name = "FILE", env = "SEAWORTHY_KNOWN", hide_env_values = true)]
+    known: Option<PathBuf>,
+}
+
+impl KnownArguments {
+    pub(crate) fn read(&self) -> Result<KnownFile, String> {
+        KnownFile::read(self.known.as_deref())
+    }
 }

@@ -29,6 +29,7 @@ pub(crate) fn merge(
     arguments: &MergeArguments,
     output: &mut Output,
 ) -> Result<Exit, Error> {
+    let known = arguments.known.read().map_err(Error::Input)?;
     let (mut results, mut problems) = (Vec::new(), Vec::new());
     for file in find_files(&arguments.files)?.iter().filter(|file| should_be_result(file)) {
         match read(file) {
@@ -46,6 +47,7 @@ pub(crate) fn merge(
             return Ok(Exit::BadInput);
         }
     };
+    summary.add_known(&known);
     // A failure that was saved on another machine is replayed by its seed.
     for failure in &mut summary.failures {
         failure.artifact.take_if(|folder| !folder.exists());

@@ -50,6 +50,7 @@ pub(crate) fn sweep(
     output: &mut Output,
 ) -> Result<Exit, Error> {
     let reporter = arguments.outcome.format.reporter_of_sweep(arguments.all_rows);
+    let known = arguments.known.read().map_err(Error::Input)?;
     let requested = requested(simulator, arguments)?;
     let is_endless = arguments.runs.is_none() && requested.iter().any(|(_, seeds)| *seeds == ALL_SEEDS);
     let planned_runs = planned_runs(arguments, requested);
@@ -62,7 +63,8 @@ pub(crate) fn sweep(
             return Ok(Exit::NothingRan);
         }
     }
-    let (mut summary, mut failures) = run_batches(simulator, arguments, &batches, &mut further, output)?;
+    let (mut summary, mut failures) =
+        run_batches(simulator, arguments, &batches, &known, &mut further, output)?;
     if arguments.time_limit.is_some() && is_endless {
         // No number of runs was requested, but the verdict must show scenarios that had no turn.
         let planned =

@@ -9,7 +9,7 @@ use crate::frontend::cli::terminal::output::{BAD, FAINT, GOOD, Output, Style, UN
 use crate::output::artifact::Difference;
 use crate::scenarios::{Scenario, SystemDescription};
 use crate::search::generators::language::claim::describe_for;
-use crate::search::sweep::Summary;
+use crate::search::sweep::{Summary, replay_command};
 use std::io;
 use std::time::Duration;
 
@@ -127,6 +127,17 @@ pub(crate) fn undecided(output: &mut Output, summary: &Summary) -> io::Result<()
     }
 }
 
+/// Prints each known cause, with the command for its shortest run.
+pub(crate) fn known_causes(output: &mut Output, summary: &Summary) -> io::Result<()> {
+    for (id, cause) in &summary.known_causes {
+        output.line(format_args!("{UNSURE}{}{UNSURE:#}", cause.line(id)))?;
+        if let Some(run) = cause.shortest.as_ref().filter(|_| !is_quiet()) {
+            output.line(format_args!("  {}", replay_command(&run.argument, run.seed)))?;
+        }
+    }
+    Ok(())
+}
+
 /// One line of the trace. Changes of role are in colour.
 pub(crate) fn trace_line(line: &TraceLine) -> String {
     if line.is_role_change() { format!("{GOOD}{line}{GOOD:#}") } else { line.to_string() }
@@ -180,10 +191,14 @@ pub(crate) fn verdict_of(summary: &Summary) -> (Style, String, String) {
         (UNSURE, "INTERRUPTED".to_owned())
     } else if let Some(why) = summary.reached.why_unchecked() {
         return (UNSURE, "UNCHECKED".to_owned(), format!(": {}, but {why}", counted(tally.runs, "run")));
+    } else if 0 < tally.known() {
+        (UNSURE, "no new failure".to_owned())
     } else {
         (GOOD, "ok".to_owned())
     };
     let ok = if word == "ok" { String::new() } else { format!(", {} ok", grouped(tally.ok)) };
+    let known =
+        if tally.known() == 0 { String::new() } else { format!(", {} known", grouped(tally.known())) };
     let missing = match summary.planned.saturating_sub(tally.runs) {
         0 => String::new(),
         missing => {
@@ -198,7 +213,7 @@ pub(crate) fn verdict_of(summary: &Summary) -> (Style, String, String) {
     let share = summary.shard.map_or_else(String::new, |shard| format!("; shard {shard}"));
     let runs = counted(tally.runs, "run");
     let distinct = grouped(summary.distinct_fingerprints as u64);
-    (style, word, format!(": {runs}{ok}, {distinct} distinct{share}{missing}"))
+    (style, word, format!(": {runs}{ok}{known}, {distinct} distinct{share}{missing}"))
 }
 
 /// `1 run`, `1,247 runs`, `3 searches`

@@ -71,6 +71,8 @@ pub(crate) struct RunObject<'a> {
     explanation: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     artifact: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    cause_id: Option<String>,
     /// How the run compares with the saved one that it repeats.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) replay: Option<&'static str>,
@@ -87,6 +89,7 @@ impl<'a> RunObject<'a> {
             reached: &report.reached,
             explanation,
             artifact,
+            cause_id: None,
             replay: None,
             similar_runs: None,
         }
@@ -217,9 +220,10 @@ pub(crate) fn timed_run(
     wall: Option<Duration>,
 ) -> io::Result<()> {
     match (&run.outcome, run.failure()) {
-        (Outcome::Finished(report), _) => {
+        (Outcome::Finished(report), found) => {
             let mut object = RunObject::new(report, run.explanation(), run.folder());
             object.record.value.wall_seconds = wall.map(|wall| wall.as_secs_f64());
+            object.cause_id = found.and_then(|found| found.cause_id(&found.evidence));
             object.print(output)?;
         }
         (_, Some(found)) => failure(output, found)?,

@@ -23,7 +23,7 @@ enum Case {
     Failure,
     /// The run could not be checked, or not to its end.
     Error,
-    /// The run was not started.
+    /// The run was not started, or has failed for a known cause.
     Skipped,
 }
 
@@ -47,6 +47,9 @@ pub(crate) fn write(output: &mut Output, summary: &Summary) -> io::Result<()> {
         let own = failures.by_ref().take(usize::try_from(figures.tally.failed()).unwrap_or(usize::MAX));
         let undecided = summary.undecided.iter().filter(|run| run.argument == figures.argument);
         suites += &all.enclose(&figures.argument, of_scenario(figures, summary, own, undecided));
+    }
+    if !summary.known_causes.is_empty() {
+        suites += &all.enclose("known causes", of_known_causes(summary));
     }
     let (_, word, rest) = human_output::verdict_of(summary);
     if summary.tally.runs < summary.planned || summary.interrupted {
@@ -106,9 +109,22 @@ fn of_scenario<'a>(
             .for_each(|run| text += &format!("\n{}: {}", summary.why_undecided(run), run.replay_command()));
         suite.case(class, "undecided seeds", &Case::Error, "undecided", &text);
     }
+    if 0 < tally.known() {
+        let text = format!("{} of {} runs failed for a known cause", tally.known(), tally.runs);
+        suite.case(class, "seeds with a known cause", &Case::Skipped, "known", &text);
+    }
     if tally.ok > 0 {
         let text = format!("{} of {} runs", tally.ok, tally.runs);
         suite.case(class, "passed seeds", &Case::Passed, "", &text);
+    }
+    suite
+}
+
+fn of_known_causes(summary: &Summary) -> Suite {
+    let mut suite = Suite::default();
+    for (id, cause) in &summary.known_causes {
+        let kind = if cause.runs == 0 { "did_not_appear" } else { "known" };
+        suite.case("known causes", id, &Case::Skipped, kind, &cause.line(id));
     }
     suite
 }

@@ -19,9 +19,10 @@ fn sum(tallies: &[&Tally], count: fn(&Tally) -> u64) -> u64 {
     tallies.iter().copied().map(count).sum()
 }
 
-const COLUMNS: [Column; 7] = [
+const COLUMNS: [Column; 8] = [
     ("runs", |all| grouped(sum(all, |tally| tally.runs))),
     ("failed", |all| grouped(sum(all, Tally::failed))),
+    ("known", |all| grouped(sum(all, Tally::known))),
     ("undecided", |all| grouped(sum(all, |tally| tally.cutoffs))),
     ("steps", |all| short_number(sum(all, |tally| tally.steps))),
     ("time", |all| short_duration(all.iter().map(|tally| tally.virtual_time).sum::<Duration>())),
@@ -29,11 +30,12 @@ const COLUMNS: [Column; 7] = [
     ("faults", |all| short_number(sum(all, Tally::faults_fired))),
 ];
 
-/// The column `undecided` is only there if there are such runs, and `elections` only for a Raft. A name that does not fit
+/// The columns `known` and `undecided` are only there if there are such runs, and `elections` only for a Raft. A name that does not fit
 /// gets a line of its own.
 pub(crate) fn table(summary: &Summary, all_rows: bool) -> String {
     let is_shown = |(heading, _): &Column| match *heading {
         "undecided" => 0 < summary.tally.cutoffs,
+        "known" => 0 < summary.tally.known(),
         "elections" => is_raft(),
         _ => true,
     };

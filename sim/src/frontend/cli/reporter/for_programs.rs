@@ -45,6 +45,10 @@ impl Reporter for Json {
         if self.has_swept_runs { json_output::run(output, run) } else { Ok(()) }
     }
 
+    fn known_run(&self, output: &mut Output, run: &ExaminedRun<'_>) -> io::Result<()> {
+        self.swept_run(output, run)
+    }
+
     fn sweep(&self, output: &mut Output, summary: &Summary) -> io::Result<()> {
         json_output::sweep(output, summary)
     }

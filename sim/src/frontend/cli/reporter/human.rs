@@ -110,6 +110,7 @@ impl Reporter for Human {
         human_output::untested_faults(output, summary)?;
         not_judged_output::print_sweep(output, summary, self.all_rows)?;
         human_output::undecided(output, summary)?;
+        human_output::known_causes(output, summary)?;
         let [speed, verdict] = human_output::sweep_verdict(summary);
         if !is_quiet() {
             cpu_time_output::print(output, &summary.cpu_seconds)?;
@@ -119,8 +120,9 @@ impl Reporter for Human {
     }
 }
 
-/// Prints how many runs have the cause of the one that was just shown, the next smallest of them, and an empty line.
+/// Prints the id of the cause that was just shown, how many runs have it, the next smallest of them, and an empty line.
 fn other_runs(output: &mut Output, cause: &CauseGroup, summary: &Summary) -> io::Result<()> {
+    cause.ids().try_for_each(|id| output.line(format_args!("Cause:   {id}")))?;
     let others = &cause.failures[1..];
     if !others.is_empty() {
         let (runs, name) = (counted(cause.failures.len() as u64, "run"), printable(&cause.title(), LINE_MAX));

@@ -64,6 +64,11 @@ pub(super) trait Reporter {
         Ok(())
     }
 
+    /// `sweep` has made a run that has failed for a known cause. It is neither recorded nor saved.
+    fn known_run(&self, _: &mut Output, _: &ExaminedRun<'_>) -> io::Result<()> {
+        Ok(())
+    }
+
     /// `sweep` has ended, and this run is the smallest with its cause. [`sweep`](Self::sweep) follows the last one.
     fn cause_of_sweep(
         &self,

@@ -67,10 +67,19 @@ impl LiveOutput {
 
     /// Prints one line about a failure that the limit of failures cannot leave out, if its cause is new.
     pub(super) fn announce(&mut self, failure: &Failure, outcome: &Outcome) {
-        self.announced.get_or_insert_with(failure.cause_name(&outcome.evidence()), || {
+        self.announced.get_or_insert_with(failure.cause_key(&outcome.evidence()), || {
             self.progress.print(&match self.is_explained_later {
                 true => failure.notice(&outcome.evidence()),
-                false => format!("{} seed {}: {}", failure.argument, failure.seed, verdict(outcome)),
+                false => {
+                    let id = failure.cause_id(&outcome.evidence()).map(|id| format!(" (cause {id})"));
+                    format!(
+                        "{} seed {}: {}{}",
+                        failure.argument,
+                        failure.seed,
+                        verdict(outcome),
+                        id.unwrap_or_default()
+                    )
+                }
             });
             failure.clone()
         });

@@ -16,8 +16,8 @@ use crate::scenarios::Scenario;
 use crate::search::protocol_coverage::Coverage;
 use crate::search::sweep::skipped_scenarios::skipped_scenarios;
 use crate::search::sweep::{
-    Batch, ExaminedRun, Failure, FailuresByCause, Limits, NumberedRuns, Outcome, Runner, RunsInTurns,
-    Summary, has_slow_runs, runs,
+    Batch, ExaminedRun, Failure, FailuresByCause, KnownFile, Limits, NumberedRuns, Outcome, Runner,
+    RunsInTurns, Summary, has_slow_runs, runs,
 };
 use crate::simulator::Simulator;
 use std::io;
@@ -34,6 +34,7 @@ pub(super) fn run_batches<'a>(
     simulator: &'a Simulator,
     arguments: &'a SweepArguments,
     batches: &'a [Batch],
+    known: &'a KnownFile,
     further: &mut FurtherProcesses,
     output: &mut Output,
 ) -> Result<(Summary, FailuresByCause<'a>), Error> {
@@ -49,9 +50,10 @@ pub(super) fn run_batches<'a>(
     summary.shard = arguments.shard;
     summary.coverage = arguments.coverage.then(Coverage::default);
     summary.declare(simulator.system());
+    summary.add_known(known);
     summary.skipped_scenarios = skipped_scenarios(simulator.system(), &arguments.scenarios, batches);
     let live = Mutex::new(LiveOutput::new(arguments, total, simulator.system().declaration.server.is_some()));
-    let sweep = RunningSweep { simulator, arguments, batches, turns: RunsInTurns::new(batches), live };
+    let sweep = RunningSweep { simulator, arguments, batches, known, turns: RunsInTurns::new(batches), live };
     let (mut failures, mut written) = (FailuresByCause::default(), Ok(()));
     // A signal may end the further process too.
     let check =
@@ -93,6 +95,7 @@ struct RunningSweep<'a> {
     simulator: &'a Simulator,
     arguments: &'a SweepArguments,
     batches: &'a [Batch],
+    known: &'a KnownFile,
     turns: RunsInTurns<'a>,
     live: Mutex<LiveOutput>,
 }
@@ -103,6 +106,7 @@ struct EndedRun {
     position: usize,
     seed: u64,
     outcome: Outcome,
+    /// `None` also if its cause is known.
     failure: Option<Failure>,
     coverage: Option<Coverage>,
 }
@@ -129,6 +133,8 @@ impl NumberedRuns for RunningSweep<'_> {
         if outcome.is_interrupted() || failure.is_some() && interrupt::is_terminated() {
             return None;
         }
+        let failure =
+            failure.filter(|_| !matches!(&outcome, Outcome::Finished(report) if self.known.covers(report)));
         Some(EndedRun { position, seed, outcome, failure, coverage: covered.into_inner() })
     }
 
@@ -148,7 +154,7 @@ impl NumberedRuns for RunningSweep<'_> {
 }
 
 impl<'a> RunningSweep<'a> {
-    /// Counts a run. A failure is recorded and saved, and `recording` says how if its cause is new.
+    /// Counts a run. A failure that is not known is recorded and saved, and `recording` says how if its cause is new.
     fn count(
         &self,
         EndedRun { position, seed, outcome, coverage, .. }: EndedRun,
@@ -159,6 +165,15 @@ impl<'a> RunningSweep<'a> {
     ) -> io::Result<()> {
         let mut run =
             ExaminedRun::unrecorded(self.simulator, (&self.batches[position].source, seed), outcome);
+        if let Some((all, own)) = summary.coverage.as_mut().zip(coverage) {
+            all.add(own);
+        }
+        if let Outcome::Finished(report) = &run.outcome
+            && self.known.covers(report)
+        {
+            summary.count_known_run(position, report);
+            return self.arguments.outcome.format.reporter().known_run(output, &run);
+        }
         save_first(&mut run, &self.arguments.outcome.out);
         if let (Some(failure), Outcome::Finished(report)) = (run.failure(), &run.outcome) {
             self.live().announce(failure, &run.outcome);
@@ -184,9 +199,6 @@ impl<'a> RunningSweep<'a> {
             && summary.tally.runs < summary.planned;
         if goes_on && failures.has_new_cause(&run) && has_slow_runs(self.simulator) {
             self.live().announce_saved(&run);
-        }
-        if let Some((all, own)) = summary.coverage.as_mut().zip(coverage) {
-            all.add(own);
         }
         failures.add(position, run);
         Ok(())

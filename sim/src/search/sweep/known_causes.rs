@@ -1,0 +1,136 @@
+//! Counts the runs that have failed for a known cause. Such a run is neither ok nor one of the failures of a [`Summary`], so that the
+//! summary stays small however frequent the cause is.
+
+use super::checks::violated_names;
+use super::{Failure, KnownFile, Outcome, Summary, Tally};
+use crate::base::property::Evidence;
+use crate::base::short_text::printable;
+use crate::engine::report::{RunReport, RunReportExt};
+use crate::scenarios::message_wording::count;
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+
+const REASON_MAX: usize = 300;
+
+/// A listed cause, with its runs in a sweep.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct KnownCause {
+    pub(crate) reason: String,
+    pub(crate) runs: u64,
+    /// These runs by the names of the properties and rules that they violate.
+    pub(super) violated: BTreeMap<String, u64>,
+    /// Those of their panics. An id has no line, so it may cover several.
+    pub(crate) places: BTreeSet<String>,
+    pub(crate) shortest: Option<KnownRun>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct KnownRun {
+    steps: u64,
+    pub(crate) argument: String,
+    pub(crate) seed: u64,
+}
+
+impl KnownFile {
+    /// Whether a run has failed for a listed cause.
+    pub(crate) fn covers(&self, report: &RunReport) -> bool {
+        let id = || {
+            let outcome = Outcome::Finished(report.clone());
+            Failure::of(&report.scenario, "", report.seed, &outcome)?.cause_id(&outcome.evidence())
+        };
+        !self.0.is_empty() && report.fails() && id().is_some_and(|id| self.0.contains_key(&id))
+    }
+}
+
+impl KnownCause {
+    /// Adds the runs of another shard.
+    pub(super) fn add(&mut self, other: &Self) {
+        if self.reason.is_empty() {
+            self.reason.clone_from(&other.reason);
+        }
+        self.runs += other.runs;
+        for (name, runs) in &other.violated {
+            *self.violated.entry(name.clone()).or_default() += runs;
+        }
+        self.places.extend(other.places.iter().cloned());
+        self.shortest = self.shortest.take().into_iter().chain(other.shortest.clone()).min();
+    }
+
+    fn of_run(failure: &Failure, evidence: &Evidence, steps: u64) -> Self {
+        let names = failure.cause.violation().into_iter().flat_map(|found| violated_names(found, evidence));
+        let shortest = Some(KnownRun { steps, argument: failure.argument.clone(), seed: failure.seed });
+        let mut cause = Self { runs: 1, shortest, ..Self::default() };
+        cause.violated.extend(names.map(|name| (name.to_owned(), 1)));
+        cause.places.extend(evidence.place.clone());
+        cause
+    }
+
+    /// `known cause no_panic-3fa91c07 in 3 runs (store.c:4): the reason`
+    pub(crate) fn line(&self, id: &str) -> String {
+        let runs = if self.runs == 0 {
+            "did not appear".to_owned()
+        } else {
+            format!("in {}", count(self.runs, "run"))
+        };
+        let places = Vec::from_iter(self.places.iter().map(String::as_str)).join(", ");
+        let places = if places.is_empty() { places } else { format!(" ({places})") };
+        let [id, places, reason] = [id, &places, &self.reason].map(|text| printable(text, REASON_MAX));
+        format!("known cause {id} {runs}{places}: {reason}")
+    }
+}
+
+impl Tally {
+    /// The runs that have failed for a known cause. The released struct has no field for them.
+    pub(crate) fn known(&self) -> u64 {
+        self.runs.saturating_sub(self.ok + self.cutoffs + self.failed())
+    }
+}
+
+impl Summary {
+    /// Adds the causes of a file, and takes the runs of all known causes out of the failures.
+    pub(crate) fn add_known(&mut self, file: &KnownFile) {
+        for (id, reason) in &file.0 {
+            self.known_causes.entry(id.clone()).or_default().reason.clone_from(reason);
+        }
+        // The failures are in the order of the scenarios.
+        let mut failures = std::mem::take(&mut self.failures).into_iter();
+        for position in 0..self.scenarios.len() {
+            let mut numbers = std::mem::take(&mut self.scenarios[position].failed_runs).into_iter();
+            for failure in failures.by_ref().take(self.scenarios[position].tally.failed() as usize) {
+                let number = numbers.next();
+                if !self.move_to_known(position, &failure) {
+                    self.scenarios[position].failed_runs.extend(number);
+                    self.failures.push(failure);
+                }
+            }
+        }
+    }
+
+    /// Counts a run of the batch at `position` that the added file [covers](KnownFile::covers).
+    pub(crate) fn count_known_run(&mut self, position: usize, report: &RunReport) {
+        let failure = self
+            .count(position, report.seed, &Outcome::Finished(report.clone()))
+            .expect("the run has failed");
+        assert!(self.move_to_known(position, &failure), "its cause is listed");
+        self.scenarios[position].failed_runs.pop();
+        self.evidence.remove(&failure.run_key());
+    }
+
+    /// Changes the counts if the cause of a counted failure is known, and returns whether it is.
+    fn move_to_known(&mut self, position: usize, failure: &Failure) -> bool {
+        let evidence = self.evidence_of(failure);
+        let (id, run) =
+            (failure.cause_id(&evidence), KnownCause::of_run(failure, &evidence, self.size_of(failure)));
+        let Some(cause) = id.and_then(|id| self.known_causes.get_mut(&id)) else { return false };
+        cause.add(&run);
+        for tally in [&mut self.tally, &mut self.scenarios[position].tally] {
+            let runs = if failure.cause.violation().is_some() {
+                &mut tally.violations
+            } else {
+                &mut tally.expectations
+            };
+            *runs = runs.saturating_sub(1);
+        }
+        true
+    }
+}

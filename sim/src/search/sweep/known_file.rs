@@ -1,0 +1,53 @@
+//! The file that lists known causes: in each line an id, and the reason why that cause does not fail a sweep.
+
+use super::cause_id::is_id;
+use crate::base::short_text::printable;
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::Read;
+use std::path::Path;
+
+const BYTES_MAX: u64 = 1 << 20;
+
+/// The reasons by their ids.
+#[derive(Debug, Default)]
+pub(crate) struct KnownFile(pub(super) BTreeMap<String, String>);
+
+impl KnownFile {
+    /// Without a path, no cause is known. The error names the file and the line.
+    pub(crate) fn read(path: Option<&Path>) -> Result<Self, String> {
+        let Some(path) = path else { return Ok(Self::default()) };
+        let cannot = |why: &str| format!("cannot read the known causes in {}: {why}", path.display());
+        let mut bytes = Vec::new();
+        File::open(path)
+            .and_then(|file| file.take(BYTES_MAX + 1).read_to_end(&mut bytes))
+            .map_err(|error| cannot(&error.to_string()))?;
+        if BYTES_MAX < bytes.len() as u64 {
+            return Err(cannot("it is larger than 1 MiB"));
+        }
+        let text = String::from_utf8(bytes).map_err(|_| cannot("it is not UTF-8"))?;
+        let mut known = Self::default();
+        for (number, line) in (1..).zip(text.trim_start_matches('\u{feff}').lines().map(str::trim)) {
+            if !line.is_empty() && !line.starts_with('#') {
+                known.add(line).map_err(|mistake| format!("{}:{number}: {mistake}", path.display()))?;
+            }
+        }
+        Ok(known)
+    }
+
+    fn add(&mut self, line: &str) -> Result<(), String> {
+        let (id, reason) = line.split_once(char::is_whitespace).unwrap_or((line, ""));
+        if !is_id(id) {
+            let word = printable(id, 80);
+            Err(format!(
+                "`{word}` is not an id such as no_panic-3fa91c07; a sweep prints that after `Cause:`"
+            ))
+        } else if reason.is_empty() {
+            Err(format!("{id} has no reason: after the id, write why this cause may stay"))
+        } else if self.0.insert(id.to_owned(), reason.trim().to_owned()).is_some() {
+            Err(format!("{id} is listed twice"))
+        } else {
+            Ok(())
+        }
+    }
+}
