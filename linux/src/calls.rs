@@ -237,7 +237,7 @@ table! {
 
     // Threads and processes
     clone(flags, stack, parent_tid, child_tid, tls) => creation::clone,
-    clone3() => lacks(NOSYS),
+    clone3() => fails(NOSYS),
     fork() => creation::fork,
     vfork() => creation::vfork,
     execve(path, arguments, environment) => execution::execve,
@@ -264,7 +264,8 @@ table! {
     getrlimit(resource, old) => attributes::getrlimit,
     setrlimit(resource, new) => attributes::setrlimit,
     prlimit64(pid, resource, new, old) => attributes::prlimit,
-    rseq() => lacks(NOSYS),
+    // The C library tries this and `clone3` in each program, and needs neither. A mark would say nothing.
+    rseq() => fails(NOSYS),
     pidfd_open() => lacks(NOSYS),
     pidfd_send_signal() => lacks(NOSYS),
     seccomp() => lacks(NOSYS),

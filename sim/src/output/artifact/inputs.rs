@@ -191,7 +191,7 @@ fn beside(file: &str, path: &str) -> String {
         .into_owned()
 }
 
-fn hash(path: &Path) -> io::Result<String> {
+pub(crate) fn hash(path: &Path) -> io::Result<String> {
     let (mut hasher, metadata) = (Xxh3::new(), path.metadata()?);
     if metadata.is_dir() {
         for name in names_in(path) {

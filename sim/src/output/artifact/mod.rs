@@ -25,6 +25,8 @@ mod record;
 mod platform;
 
 pub(crate) use fuzz_input::FuzzInput;
+#[cfg(feature = "system-cli")]
+pub(crate) use inputs::hash as hash_of_input;
 pub use json_lines_reader::JsonLines;
 pub use read::find_artifact;
 pub(crate) use read::{Artifact, read};

@@ -9,7 +9,7 @@ use crate::engine::report::{FoundViolation, ReachedExt, RunReport, RunReportExt,
 use crate::scenarios::SystemDescription;
 use seaworthy_history::workloads::Rule;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Checks {
@@ -21,6 +21,17 @@ pub(crate) struct Checks {
     pub(crate) is_raft: bool,
     /// What the commands begin with that repeat the runs.
     pub(crate) program: String,
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) files: BTreeSet<TestedFile>,
+}
+
+/// A program, a library or a setting of the system.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct TestedFile {
+    /// It begins with `./` if the file is below the current folder, so that the checkouts of shards may differ.
+    pub(crate) path: String,
+    pub(crate) bytes: u64,
+    pub(crate) hash: String,
 }
 
 impl Checks {
@@ -33,7 +44,7 @@ impl Checks {
             names.extend(PropertyRule::all_of(property).filter(is_listed).map(|rule| rule.name.to_owned()));
         }
         let (is_raft, program) = (system.shows_raft_state(), program().to_owned());
-        Self { names, expected_violations: BTreeMap::new(), is_raft, program }
+        Self { names, expected_violations: BTreeMap::new(), is_raft, program, files: BTreeSet::new() }
     }
 
     pub(super) fn count(&mut self, report: &RunReport) {
@@ -50,6 +61,7 @@ impl Checks {
     pub(super) fn merged<'a>(mut shards: impl Iterator<Item = Option<&'a Self>>) -> Option<Self> {
         let mut whole = shards.next()??.clone();
         for shard in shards {
+            whole.files.extend(shard?.files.iter().cloned());
             for (name, runs) in &shard?.expected_violations {
                 let sum = whole.expected_violations.entry(name.clone()).or_default();
                 *sum = sum.saturating_add(*runs);

@@ -28,7 +28,11 @@ mod run_difference;
 mod reached;
 mod checks;
 #[cfg(feature = "system-cli")]
+mod tested_files;
+#[cfg(feature = "system-cli")]
 mod check_results;
+#[cfg(feature = "system-cli")]
+mod counted_faults;
 mod undecided;
 mod failure_record;
 mod summary_record;
@@ -49,9 +53,13 @@ pub use crate::base::catch_panic::{Panic, catch_panic};
 pub(crate) use causes::CauseGroup;
 #[cfg(feature = "system-cli")]
 pub(crate) use check_results::CheckResult;
+#[cfg(feature = "system-cli")]
+pub(crate) use checks::TestedFile;
 pub(crate) use controls::compare_with_controls;
 #[cfg(feature = "system-cli")]
 pub(crate) use controls::{has_slow_controls, has_slow_runs};
+#[cfg(feature = "system-cli")]
+pub(crate) use counted_faults::is_of_single_calls;
 #[cfg(feature = "system-cli")]
 pub(crate) use crash_points::CRASH_POINT;
 #[cfg(feature = "system-cli")]

@@ -88,6 +88,9 @@ pub(crate) fn sweep(
     if !reporter.explains_causes() {
         cpu_time_output::print_as_note(&summary.cpu_seconds);
     }
+    if arguments.html.is_some() || arguments.shard.is_some() {
+        summary.note_tested_files(simulator, &batches);
+    }
     let mut causes = summary.causes();
     let explaining = Vec::from_iter(causes.iter_mut().map(|cause| failures.explaining_run(cause)));
     let system = simulator.system().name_with_unchecked();

@@ -9,7 +9,7 @@ use crate::frontend::cli::terminal::output::{BAD, FAINT, GOOD, Output, Style, UN
 use crate::output::artifact::Difference;
 use crate::scenarios::{Scenario, SystemDescription};
 use crate::search::generators::language::claim::describe_for;
-use crate::search::sweep::{Summary, replay_command};
+use crate::search::sweep::{Summary, is_of_single_calls, replay_command};
 use std::io;
 use std::time::Duration;
 
@@ -65,7 +65,8 @@ pub(crate) fn run(output: &mut Output, report: &RunReport) -> io::Result<()> {
         "operations",
         &[("ok", operations.ok), ("failed", operations.fail), ("unknown", operations.info)],
     )?;
-    let faults: Vec<_> = report.faults.iter().map(|(name, count)| (fault_name(name), *count)).collect();
+    let faults = report.faults.iter().filter(|(name, _)| !is_of_single_calls(name));
+    let faults: Vec<_> = faults.map(|(name, count)| (fault_name(name), *count)).collect();
     if faults.is_empty() { Ok(()) } else { row(output, "faults", &faults) }
 }
 

@@ -27,7 +27,7 @@ const COLUMNS: [Column; 8] = [
     ("steps", |all| short_number(sum(all, |tally| tally.steps))),
     ("time", |all| short_duration(all.iter().map(|tally| tally.virtual_time).sum::<Duration>())),
     ("elections", |all| short_number(sum(all, |tally| tally.elections))),
-    ("faults", |all| short_number(sum(all, Tally::faults_fired))),
+    ("faults", |all| short_number(sum(all, Tally::counted_faults))),
 ];
 
 /// The columns `known` and `undecided` are only there if there are such runs, and `elections` only for a Raft. A name that does not fit

@@ -12,6 +12,7 @@ use std::ffi::OsStr;
 
 /// The most causes that are shown, and that get a page.
 pub(crate) const CAUSES_MAX: usize = 200;
+const IDS_MAX: usize = 20;
 const BYTES_MAX: usize = 2_500_000;
 /// The most characters of a report on the page of the sweep.
 const REPORT_MAX: usize = 10_000;
@@ -43,7 +44,8 @@ pub(super) fn section(page: &SweepPage<'_>, links: &[Link], numbers: Option<&[u6
         (0..page.causes.len().min(CAUSES_MAX)).map(|cause| article(page, cause, links.get(cause), numbers));
     let (articles, shown) = first_within(BYTES_MAX, articles);
     let others = left_out(page.causes.len() - shown);
-    (format!("<section id=\"causes\"><h2>Causes</h2>\n{articles}{others}</section>\n"), shown)
+    let title = if page.summary.known_causes.is_empty() { "Causes" } else { "New causes" };
+    (format!("<section id=\"causes\"><h2>{title}</h2>\n{articles}{others}</section>\n"), shown)
 }
 
 /// The body of the page of a cause without a timeline.
@@ -99,8 +101,14 @@ fn article(page: &SweepPage<'_>, position: usize, link: Option<&Link>, numbers: 
             Text(text, REPORT_MAX)
         )
     });
+    let ids = String::from_iter(
+        page.causes[position]
+            .ids()
+            .take(IDS_MAX)
+            .map(|id| format!("<dt>Id</dt><dd class=\"id\">{}</dd>\n", Text(id, NAME_MAX))),
+    );
     format!(
-        "<article id=\"cause-{}\"><h3>{}{link}</h3>\n<p class=\"violation\">{}</p>\n{report}<dl>\n\
+        "<article id=\"cause-{}\"><h3>{}{link}</h3>\n<p class=\"violation\">{}</p>\n{report}<dl>\n{ids}\
          <dt>Shortest run</dt><dd>{}{steps}{}</dd>\n\
          <dt>First run</dt><dd class=\"first\">{}{place}<pre>{}</pre></dd>\n</dl></article>\n",
         position + 1,

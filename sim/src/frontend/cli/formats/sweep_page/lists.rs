@@ -6,7 +6,9 @@ use crate::base::safe_text::path_argument;
 use crate::base::shared_sort::SharedSort;
 use crate::base::short_text::grouped;
 use crate::frontend::cli::formats::human_output::{counted, fault_name_for};
-use crate::search::sweep::{ScenarioFigures, Summary, UndecidedRun};
+use crate::search::sweep::{
+    KnownCause, ScenarioFigures, Summary, TestedFile, UndecidedRun, is_of_single_calls,
+};
 use std::collections::BTreeMap;
 
 /// Of each list.
@@ -30,12 +32,62 @@ pub(super) fn undecided(page: &SweepPage<'_>) -> String {
     list_within(BYTES_MAX, &start, summary.undecided.iter().map(item), "</ul></section>")
 }
 
+pub(super) fn known_causes(page: &SweepPage<'_>) -> String {
+    let row = |(id, cause): (&String, &KnownCause)| {
+        let runs = if cause.runs == 0 { "did not appear".to_owned() } else { grouped(cause.runs) };
+        let command = cause.shortest.as_ref().map(|run| {
+            format!("{} replay {} --seed {}", page.program, path_argument(&run.argument), run.seed)
+        });
+        format!(
+            "<tr><th><span class=\"id\">{}</span><small>{}</small></th><td class=\"number\">{runs}</td>\
+             <td>{}<small><code>{}</code></small></td></tr>\n",
+            Text(id, NAME_MAX),
+            Text(&Vec::from_iter(cause.places.iter().cloned()).join(", "), NAME_MAX),
+            Text(&cause.reason, LINE_MAX),
+            Text(&command.unwrap_or_default(), LINE_MAX),
+        )
+    };
+    let start = "<section id=\"known\"><h2>Known causes</h2>\n\
+                 <table><thead><tr><th>Id</th><th class=\"number\">Runs</th><th>Reason, and the shortest run</th></tr></thead><tbody>";
+    list_within(BYTES_MAX, start, page.summary.known_causes.iter().map(row), "</tbody></table></section>")
+}
+
+pub(super) fn programs(page: &SweepPage<'_>) -> String {
+    let Some(checks) = &page.summary.checks else { return String::new() };
+    let row = |file: &TestedFile| {
+        format!(
+            "<tr><th><span class=\"name\">{}</span></th><td class=\"number\">{}</td><td class=\"id\">{}</td></tr>\n",
+            Text(&file.path, LINE_MAX),
+            grouped(file.bytes),
+            Text(&file.hash, NAME_MAX)
+        )
+    };
+    let (libraries, others): (Vec<_>, Vec<_>) =
+        checks.files.iter().partition(|file| file.path.ends_with(".so") || file.path.contains(".so."));
+    let start =
+        "<table><thead><tr><th>File</th><th class=\"number\">Bytes</th><th>XXH3</th></tr></thead><tbody>";
+    format!(
+        "<section id=\"programs\"><h2>Tested programs</h2>\n<p>{}, run by <span class=\"name\">{}</span></p>\n{}{}</section>\n",
+        Text(page.system, LINE_MAX),
+        Text(&checks.program, LINE_MAX),
+        list_within(BYTES_MAX, start, others.into_iter().map(row), "</tbody></table>"),
+        list_within(
+            BYTES_MAX,
+            &format!("<details><summary>Libraries</summary>{start}"),
+            libraries.into_iter().map(row),
+            "</tbody></table></details>"
+        ),
+    )
+}
+
 pub(super) fn faults(page: &SweepPage<'_>) -> String {
     let Summary { tally, reached, .. } = page.summary;
     let named = |counts: &BTreeMap<&'static str, u64>| {
         Vec::from_iter(counts.iter().map(|(name, count)| (fault_name_for(name, page.is_raft()), *count)))
     };
     let [silent, fired] = zeros_and_others(&reached.fault_points_fired);
+    let (of_calls, tried): (Vec<_>, Vec<_>) =
+        named(&tally.faults).into_iter().partition(|(name, _)| is_of_single_calls(name));
     let lists = [
         counts(
             "faults-untested",
@@ -43,11 +95,12 @@ pub(super) fn faults(page: &SweepPage<'_>) -> String {
             "unsure",
             &named(&tally.never_fired),
         ),
-        counts("faults-tried", "Tried, and how often", "", &named(&tally.faults)),
+        counts("faults-tried", "Tried, and how often", "", &tried),
+        counts("faults-of-calls", "Met by single calls, and not counted as faults", "faint", &of_calls),
         counts("points-silent", "Fault points that never fired", "unsure", &silent),
         counts("points-fired", "Fault points that fired, and how often", "", &fired),
     ];
-    let none = if tally.faults.is_empty() { "<p class=\"unsure\">No fault has happened.</p>\n" } else { "" };
+    let none = if tried.is_empty() { "<p class=\"unsure\">No fault has happened.</p>\n" } else { "" };
     format!("<section id=\"faults\"><h2>Faults</h2>\n{none}{}</section>\n", lists.concat())
 }
 
@@ -71,8 +124,14 @@ pub(super) fn scenarios(summary: &Summary) -> String {
     all.sort_shared_by_key(|figures| (figures.tally.failed() == 0, figures.tally.cutoffs == 0));
     let row = |ScenarioFigures { scenario, argument, tally, .. }: &ScenarioFigures| {
         let cell = |count| format!("<td class=\"number\">{}</td>", grouped(count));
-        let cells =
-            [tally.runs, tally.failed(), tally.cutoffs, tally.operations.ok, tally.faults_fired()].map(cell);
+        let cells = [
+            tally.runs,
+            tally.failed() + tally.known(),
+            tally.cutoffs,
+            tally.operations.ok,
+            tally.counted_faults(),
+        ]
+        .map(cell);
         let file = if scenario == argument {
             String::new()
         } else {

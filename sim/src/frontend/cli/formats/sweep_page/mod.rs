@@ -45,8 +45,10 @@ impl SweepPage<'_> {
             self.gaps(),
             self.lacks(),
             causes,
+            lists::known_causes(self),
             numbers.map_or_else(String::new, |numbers| plot::section(self, &numbers, shown)),
             lists::undecided(self),
+            lists::programs(self),
             checks::section(self, shown),
             lists::faults(self),
             lists::marks(self.summary),
@@ -83,7 +85,13 @@ impl SweepPage<'_> {
         let causes = if causes.is_empty() {
             String::new()
         } else {
-            format!("; {}", counted(causes.len() as u64, "cause"))
+            format!(
+                "; {}",
+                counted(
+                    causes.len() as u64,
+                    if summary.known_causes.is_empty() { "cause" } else { "new cause" }
+                )
+            )
         };
         format!(
             "<header><h1>Sweep of {}</h1>\n<p id=\"verdict\"><b class=\"{class}\">{word}</b>{rest}{causes}</p>\n\
