@@ -123,6 +123,8 @@ impl Summary {
             (failure.cause_id(&evidence), KnownCause::of_run(failure, &evidence, self.size_of(failure)));
         let Some(cause) = id.and_then(|id| self.known_causes.get_mut(&id)) else { return false };
         cause.add(&run);
+        // A check has found this failure.
+        self.reached.nothing_checked = self.reached.nothing_checked.and(Some(false));
         for tally in [&mut self.tally, &mut self.scenarios[position].tally] {
             let runs = if failure.cause.violation().is_some() {
                 &mut tally.violations

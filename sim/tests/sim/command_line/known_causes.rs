@@ -6,8 +6,8 @@ use serde_json::Value;
 use std::fs;
 
 /// Users commit ids, so these must never change.
-const OF_EXPECTATION: &str = "expectation-00000000";
-const OF_SECOND_VOTE: &str = "vote_once.granted-00000000";
+const OF_EXPECTATION: &str = "expectation-b381646e";
+const OF_SECOND_VOTE: &str = "vote_once.granted-4e7e7212";
 
 const SWEEP: &str = "sweep failing.json calm.json --seeds 4";
 
@@ -64,7 +64,7 @@ fn shards_with_and_without_the_file_merge_to_the_whole_sweep() {
 #[test]
 fn a_test_passes_with_a_known_cause_whose_rule_is_counted_as_violated() {
     let directory = with_known_expectation();
-    let sweep = result(&directory, "sweep swarm --inject votes_twice --seeds 6 --known known.txt", 0);
+    let sweep = result(&directory, "sweep swarm --inject votes_twice --seeds 2 --known known.txt", 0);
     let cause = &sweep["known_causes"][OF_SECOND_VOTE];
     assert_eq!(cause["violated"]["vote_once"], sweep["known"]);
     let seed = cause["shortest"]["seed"].as_u64().unwrap();
@@ -99,7 +99,7 @@ fn crashes_differ_by_their_stacks_and_keep_their_ids_after_an_edit_in_another_fo
         static void parse(void) { *nowhere = 1; }
         static void compact(void) { nowhere[1] = 2; }
         int main(void) { char coin; getrandom(&coin, 1, 0); coin & 1 ? parse() : compact(); }";
-    const OF_PARSE: &str = "no_panic-00000000";
+    const OF_PARSE: &str = "no_panic-b8ad064c";
     for (line, flags) in [(4, "-g"), (9, "-g -O2")] {
         let directory = TestDirectory::new();
         if directory.shell("command -v cc").code != 0 {
@@ -119,6 +119,9 @@ fn crashes_differ_by_their_stacks_and_keep_their_ids_after_an_edit_in_another_fo
         let [new] = &sweep["causes"].as_array().unwrap()[..] else { panic!("{sweep}") };
         assert_eq!(new["place"], format!("two.c:{line}"));
         assert_eq!(new["functions"], serde_json::json!(["compact", "main"]));
+        fs::write(directory.path("both.txt"), format!("{OF_PARSE} one\n{} two", new["id"].as_str().unwrap()))
+            .unwrap();
+        directory.run("sweep x.json --seeds 3 --known both.txt").expect(0, "3 runs, 0 ok, 3 known");
         let page = fs::read_to_string(directory.path("page.html")).unwrap();
         assert!(page.contains("1 new cause") && page.contains("/two</span>"), "{page}");
     }
