@@ -118,6 +118,10 @@ screenTest("a panic is explained by the restart and the log", async (page) => {
   await shows(page, ".is-print p", `${HOSTILE} cannot be read`);
   assert.equal(await lanesOf(page, ".is-fault .tag"), "n1");
   assert.equal(await page.isVisible("#plots"), false);
+  await page.click("#show-output");
+  await shows(page, "#output", `${HOSTILE} cannot be read`);
+  await page.fill("#search", "no line has this");
+  await shows(page, "#output h2", "0 of");
 });
 
 screenTest("the facts of clients are on their lanes", async (page) => {

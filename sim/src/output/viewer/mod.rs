@@ -46,6 +46,7 @@ const SCRIPT: &str = concat!(
     include_str!("panels/conflict.js"),
     include_str!("panels/cycle.js"),
     include_str!("panels/plots.js"),
+    include_str!("panels/output.js"),
     include_str!("start.js")
 );
 

@@ -16,7 +16,16 @@ function markChosenRow() {
   for (const row of byId("hops").children) row.classList.toggle("chosen", Number(row.dataset.line) === state.selected);
 }
 
+// The panel that fills the page: "output", "plots", or "" for none.
+function enlarge(panel) {
+  document.body.dataset.large = panel;
+  for (const id of ["output", "plots"]) byId("show-" + id).setAttribute("aria-pressed", String(id === panel));
+  byId("output").hidden = panel !== "output";
+  if (panel === "output") drawOutput(run, byId("search").value);
+}
+
 function showOnTimeline(line) {
+  enlarge("");
   showFragment("t=" + (atLine(line) / 1e9).toFixed(9));
   select(line);
 }
@@ -40,10 +49,16 @@ byId("more-rows").addEventListener("click", () => {
   showSequence();
 });
 
+for (const id of ["output", "plots"])
+  byId("show-" + id).addEventListener("click", () => enlarge(document.body.dataset.large === id ? "" : id));
+for (const id of ["show-why", "to-timeline"]) byId(id).addEventListener("click", () => enlarge(""));
+byId("search").addEventListener("input", () => enlarge(document.body.dataset.large ?? ""));
+byId("output").addEventListener("dblclick", onRow(showOnTimeline));
+
 // The plots show the whole run, so only a new size or new colours change them.
 let plottedWith = "";
 document.addEventListener("draw", () => {
-  const now = `${byId("plots").clientWidth} ${isDark}`;
+  const now = `${byId("plots").clientWidth} ${byId("plots").clientHeight} ${isDark}`;
   if (!byId("plots").hidden && now !== plottedWith) drawPlots(run);
   plottedWith = now;
 });
@@ -55,6 +70,8 @@ byId("plots").addEventListener("click", ({ offsetX, target }) =>
 showRun(JSON.parse(byId("run").textContent), location.hash.slice(1));
 drawCycle(run);
 byId("plots").hidden = isHistory() || !run.operations.some((operation) => operation.outcome !== null);
+byId("show-plots").hidden = byId("plots").hidden;
+byId("show-output").hidden = outputByNode(run).size === 0;
 document.body.classList.toggle("of-history", isHistory());
 document.title = isHistory() ? run.scenario : `${run.scenario} · seed ${run.seed}`;
 window.addEventListener("hashchange", () => showFragment(location.hash.slice(1)));

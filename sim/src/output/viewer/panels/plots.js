@@ -48,7 +48,9 @@ function drawPlots(run) {
   ];
   const outcomes = OUTCOMES.map(([, word, colour]) => [word, colour]);
   drawRate(plotFrame(run, "rate", [["answers per second:", "ink"], ...outcomes]), run, ended);
-  const title = [["latency at the end of each operation", "ink"], ...(faults.length > 1 ? faults : [])];
+  const latencies = ended.filter(({ outcome }) => outcome === "ok").map(({ from, until }) => until - from);
+  const quantiles = latencies.length === 0 ? [] : [50, 99].map((n) => `p${n} ${lengthText(quantile(latencies, n / 100))}`);
+  const title = [["latency", "ink"], [quantiles.join(", "), "good"], ...(faults.length > 1 ? faults : [])];
   drawLatency(plotFrame(run, "latency", title), run, ended);
 }
 
@@ -106,21 +108,51 @@ function drawRate({ c, x, top, bottom }, { start = 0, end }, ended) {
     counts = Array.from({ length: bars }, () => OUTCOMES.map(() => 0));
   for (const { until, outcome } of ended)
     counts[Math.min(Math.floor((until - start) / length), bars - 1)][OUTCOMES.findIndex(([own]) => own === outcome)]++;
-  const most = Math.max(1, ...counts.map((bar) => bar.reduce((sum, count) => sum + count)));
-  c.fillText("0", PLOT_LEFT - 5, bottom - 3);
-  c.fillText(Number(((most * 1e9) / length).toPrecision(3)).toLocaleString("en"), PLOT_LEFT - 5, top + 4);
+  const sums = counts.map((bar) => bar.reduce((sum, count) => sum + count)),
+    rateText = (/** @type {number} */ count) => Number(((count * 1e9) / length).toPrecision(3)).toLocaleString("en");
+  // A burst, such as the read-back, would flatten all other bars. It is cut off, and has its rate as a number.
+  const usual = quantile(sums.filter(Boolean), 0.75),
+    most = Math.max(1, ...sums.filter((sum) => sum <= 3 * usual));
+  for (const part of [0, 0.5, 1]) gridLine(c, rateText(part * most), bottom - part * (bottom - top - 4), x(end));
   // The shading stays visible behind the bars.
   c.globalAlpha = 0.6;
   counts.forEach((bar, i) => {
     const left = x(start + i * length);
     let y = bottom;
     bar.forEach((count, outcome) => {
-      const height = (count / most) * (bottom - top);
+      const height = (count / Math.max(most, sums[i])) * (bottom - top - 4);
       c.fillStyle = ink[OUTCOMES[outcome][2]];
       c.fillRect(left + 1, (y -= height), Math.max(1, x(start + (i + 1) * length) - left - 2), height);
     });
   });
   c.globalAlpha = 1;
+  c.fillStyle = ink.ink;
+  let free = 0;
+  sums.forEach((sum, i) => {
+    const [right, text] = [x(start + (i + 1) * length), `${rateText(sum)}↑`];
+    if (sum <= most) return;
+    c.fillText(free < right - c.measureText(text).width ? text : "↑", right, top + 12);
+    free = right;
+  });
+}
+
+/**
+ * @param {number[]} numbers
+ * @param {number} part
+ */
+const quantile = (numbers, part) => [...numbers].sort((a, b) => a - b)[Math.ceil(part * numbers.length) - 1];
+
+/**
+ * @param {CanvasRenderingContext2D} c
+ * @param {string} label
+ * @param {number} y
+ * @param {number} right
+ */
+function gridLine(c, label, y, right) {
+  c.fillStyle = ink.line;
+  c.fillRect(PLOT_LEFT, Math.round(y) - 1, right - PLOT_LEFT, 1);
+  c.fillStyle = ink.faint;
+  c.fillText(label, PLOT_LEFT - 5, y);
 }
 
 /**
@@ -135,8 +167,8 @@ function drawLatency({ c, x, top, bottom }, run, ended) {
   const low = Math.floor(powers.reduce((a, b) => Math.min(a, b))),
     high = Math.floor(powers.reduce((a, b) => Math.max(a, b))) + 1;
   const y = (/** @type {number} */ power) => bottom - 3 - ((power - low) / (high - low)) * (bottom - top - 7);
-  for (let power = high; low <= power; power -= Math.ceil((high - low) / 4))
-    c.fillText(lengthText(10 ** power), PLOT_LEFT - 5, y(power));
+  for (let power = high; low <= power; power -= Math.ceil((16 * (high - low)) / Math.max(bottom - top, 16)))
+    gridLine(c, lengthText(10 ** power), y(power), x(run.end));
   ended.forEach((operation, i) => {
     const isWrong = operation === run.operations[run.wrong ?? -1],
       radius = isWrong ? 3.5 : 1.5;
