@@ -145,7 +145,7 @@ pub(super) mod shrink {
         /// The scenario as a regression test: it must hold, and so fails until the bug is fixed. If it fails only at some seeds,
         /// it lists a few of them.
         pub fn regression(&self, simulator: &Simulator) -> Scenario {
-            self.current().regression(simulator).frozen()
+            self.current().regression(simulator, &|| false).frozen()
         }
 
         fn current(&self) -> current::ShrunkScenario {

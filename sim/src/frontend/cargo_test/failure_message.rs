@@ -90,7 +90,7 @@ fn save_shrunk(
         progress: &|_| {},
     };
     let shrunk = shrink::shrink(scenario, seed, &options).ok()?;
-    let regression = shrunk.regression(simulator);
+    let regression = shrunk.regression(simulator, &|| 2 * SHRINK_TIME <= started.elapsed());
     let (report, mut recording) =
         simulator.run_recorded_within(RecordingLimit::END_ONLY, &regression, shrunk.seed);
     // This stays if shrinking has removed the old version.

@@ -17,7 +17,23 @@ pub(super) const STEPS_PER_START: u64 = 20;
 const MOST_SEEDS: u64 = 24;
 const MOST_STEPS_FOR_SEEDS: u64 = 8_000;
 
+/// The start of a server's node costs about as much as this many steps.
+const STEPS_PER_NODE: u64 = 50;
+
+/// Once a result is easy to read, the search of Linux programs ends at the cost of so many given runs. It always gets a few seconds.
+const RUNS_FOR_READABLE_RESULT: u64 = 18;
+const COST_FOR_READABLE_RESULT_MIN: u64 = 8_000;
+
+/// An estimate of the cost of a server's run, in steps.
+pub(super) fn cost_of_run(steps: u64, nodes: u64) -> u64 {
+    steps + nodes * STEPS_PER_NODE
+}
+
 pub(super) struct Effort {
+    /// The [cost](cost_of_run) of all candidates so far.
+    pub(super) cost: u64,
+    /// The other seeds for each candidate of a required stage.
+    pub(super) further_seeds: u64,
     /// The number of candidates tried so far.
     pub(super) candidates: u64,
     /// The number at which the current attempt ends, and that at which the search does.
@@ -42,6 +58,8 @@ impl Effort {
         let patience = if has_cheap_steps { PATIENCE_WITH_CHEAP_STEPS } else { PATIENCE };
         let multiple = (options.candidates / CANDIDATES).max(1);
         Self {
+            cost: 0,
+            further_seeds: 0,
             candidates: 0,
             candidate_limit: options.candidates,
             candidates_max: options.candidates,
@@ -84,13 +102,20 @@ impl Effort {
         0 < self.setbacks
     }
 
-    pub(super) fn on_candidate(&mut self, steps: u64) {
+    pub(super) fn on_candidate(&mut self, steps: u64, nodes: u64) {
+        self.cost += cost_of_run(steps, nodes);
         self.candidates += 1;
         self.fruitless_steps += if self.is_thorough { 0 } else { steps };
     }
 
     pub(super) fn on_gain(&mut self) {
         (self.fruitless_steps, self.setbacks) = (0, 0);
+    }
+
+    /// The cost that is left for a result that is easy to read already.
+    pub(super) fn cost_left(&self, given_cost: u64) -> u64 {
+        let most = (RUNS_FOR_READABLE_RESULT * given_cost).max(COST_FOR_READABLE_RESULT_MIN);
+        most.saturating_mul(self.multiple).saturating_sub(self.cost)
     }
 
     pub(super) fn candidates_left(&self) -> u64 {
@@ -110,7 +135,7 @@ impl Effort {
     /// common. Short runs get more seeds.
     pub(super) fn other_seeds(&self, run_steps: u64) -> u64 {
         let steps = MOST_STEPS_FOR_SEEDS.min(self.patience / 100);
-        if self.is_optional { (steps / (run_steps + 1)).clamp(1, MOST_SEEDS) } else { 0 }
+        if self.is_optional { (steps / (run_steps + 1)).clamp(1, MOST_SEEDS) } else { self.further_seeds }
     }
 
     /// The most steps of a candidate that is made from a run of this length.

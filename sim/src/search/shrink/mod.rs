@@ -88,7 +88,7 @@ pub struct Options<'a> {
     pub candidates: u64,
     /// Called often. Returns whether to stop with the best scenario so far.
     pub stop: &'a (dyn Fn() -> bool + Sync),
-    /// Called whenever a smaller scenario is found.
+    /// Called whenever a smaller scenario is found, and for a server also when a step begins.
     pub progress: &'a (dyn Fn(&Progress) + Sync),
 }
 

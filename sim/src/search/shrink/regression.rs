@@ -50,9 +50,9 @@ impl ShrunkScenario {
     }
 
     /// The scenario as a regression test: it must hold, and so fails until the bug is fixed. If it fails only at some seeds,
-    /// it lists a few of them.
-    pub(crate) fn regression(&self, simulator: &Simulator) -> Scenario {
-        let mut test = self.exact_regression(simulator);
+    /// it lists a few of them. `stop` is asked before each further seed.
+    pub(crate) fn regression(&self, simulator: &Simulator, stop: &dyn Fn() -> bool) -> Scenario {
+        let mut test = self.exact_regression(simulator, stop);
         if simulator.system().declaration.has_machine() && !test.timeline.is_empty() && test.expect.is_empty()
         {
             test.varied_times = true;
@@ -64,7 +64,7 @@ impl ShrunkScenario {
     }
 
     /// The same with the times of the shrunk run at every seed.
-    fn exact_regression(&self, simulator: &Simulator) -> Scenario {
+    fn exact_regression(&self, simulator: &Simulator, stop: &dyn Fn() -> bool) -> Scenario {
         let mut scenario = self.scenario.clone();
         let Some(property) = self.failure.property() else { return scenario };
         scenario.expect.retain(|expectation| !expectation.is_violation());
@@ -94,7 +94,7 @@ impl ShrunkScenario {
                 simulator.run_recorded_within(RecordingLimit::END_ONLY, &scenario, self.seed);
             let placed = with_places(&scenario, &recording.internal().stalls);
             if placed != scenario {
-                let seeds = [self.seed].into_iter().chain(self.other_seeds());
+                let seeds = [self.seed].into_iter().chain(self.other_seeds(stop));
                 let seeds = Vec::from_iter(
                     seeds.filter(|seed| fails_like(&report, simulator, &placed, *seed)).take(KEPT),
                 );
@@ -104,14 +104,15 @@ impl ShrunkScenario {
             }
         }
         if !self.any_seed {
-            let others = self.other_seeds().filter(|seed| fails_like(&report, simulator, &scenario, *seed));
+            let others =
+                self.other_seeds(stop).filter(|seed| fails_like(&report, simulator, &scenario, *seed));
             scenario.seeds = [self.seed].into_iter().chain(others).take(KEPT).collect();
         }
         scenario
     }
 
-    fn other_seeds(&self) -> impl Iterator<Item = u64> {
-        (0..TRIED).take_while(|_| !has_ended_a_run()).filter(|seed| *seed != self.seed)
+    fn other_seeds(&self, stop: &dyn Fn() -> bool) -> impl Iterator<Item = u64> {
+        (0..TRIED).take_while(move |_| !has_ended_a_run() && !stop()).filter(|seed| *seed != self.seed)
     }
 }
 

@@ -1,17 +1,17 @@
 //! The search: of some candidates, the first that still fails becomes the best scenario.
 
+mod result;
+
 use super::candidate_runs::{
     CandidateRuns, KnownRuns, NewRuns, ending, ending_at_first_violation, has_last_phase,
 };
 use super::checkpoint::{Checkpoint, RecordedRun, StepLimit};
-use super::effort::Effort;
+use super::effort::{Effort, cost_of_run};
 use super::environment::is_worse;
 use super::missed_expectation::is_same_cluster;
-use super::name_and_claim::labelled;
-use super::raft_settings::without_raft_settings;
 use super::same_failure::{SameFailure, last_answer_of_workload};
 use super::trials::{Failing, Outcome, Trial, outcomes};
-use super::{Failure, Options, Premise, Progress, ShrinkError, ShrunkScenario};
+use super::{Failure, Options, Premise, Progress, ShrinkError};
 use crate::base::interruption::has_ended_a_run;
 use crate::base::playground::IS_PLAYGROUND;
 use crate::base::property::Property;
@@ -36,6 +36,9 @@ pub(super) const SEEDS_PER_ATTEMPT: u64 = 50;
 /// The additional time for a candidate, compared with the best scenario.
 const GRACE: Span = Span::millis(500);
 
+const READABLE_OPERATIONS: u64 = 6;
+const READABLE_FAULTS: u64 = 4;
+
 /// The state of the search: the best scenario so far, and the limits for candidates.
 pub(super) struct Search<'a> {
     /// The failing scenario from which candidates are made.
@@ -49,6 +52,7 @@ pub(super) struct Search<'a> {
     /// The search may pass through larger scenarios. This is the smallest whose run is no longer than the given one.
     smallest: Checkpoint,
     given_fingerprint: u64,
+    given_cost: u64,
     /// That of a result.
     given: StepLimit,
     /// That of a candidate while the wait is shortened.
@@ -111,6 +115,7 @@ impl<'a> Search<'a> {
             is_last_attempt: false,
             run,
             given_fingerprint: first.fingerprint,
+            given_cost: cost_of_run(first.steps, scenario.cluster.servers()),
             // An expectation is missed at a given time, however many steps there are until then.
             given: StepLimit {
                 wait_factor: 1,
@@ -190,6 +195,9 @@ impl<'a> Search<'a> {
     pub(super) fn enter(&mut self, stage: &'static str) {
         self.stage = stage;
         self.effort.on_stage(self.run.size.steps);
+        if self.is_of_server() {
+            self.report_progress();
+        }
     }
 
     /// Whether the stage has to end.
@@ -199,7 +207,18 @@ impl<'a> Search<'a> {
 
     /// In steps and in candidates.
     fn effort_left(&self) -> [u64; 2] {
-        [self.effort.steps_left(self.run.size.steps), self.effort.candidates_left()]
+        let is_limited = self.system().declaration.has_machine() && self.is_readable();
+        let cost = if is_limited { self.effort.cost_left(self.given_cost) } else { u64::MAX };
+        [self.effort.steps_left(self.run.size.steps).min(cost), self.effort.candidates_left()]
+    }
+
+    /// Whether the best run has few operations and faults.
+    pub(super) fn is_readable(&self) -> bool {
+        self.run.size.operations <= READABLE_OPERATIONS && self.run.size.faults <= READABLE_FAULTS
+    }
+
+    pub(super) fn cost_of_best(&self) -> u64 {
+        cost_of_run(self.run.size.steps, self.run.size.nodes)
     }
 
     /// The run of the best scenario; `None` if the search is over, or the run is too long to be recorded whole.
@@ -235,6 +254,12 @@ impl<'a> Search<'a> {
                 trials.extend(self.at_other_seeds(candidate, 0..more));
             }
         }
+        self.first(&trials, build, self.max_steps())
+    }
+
+    /// As [`Search::take`], at one given seed.
+    pub(super) fn take_at(&mut self, seed: u64, count: usize, build: Build<'_>) -> Option<usize> {
+        let trials = Vec::from_iter((0..count).map(|candidate| Trial { candidate, seeds: vec![seed] }));
         self.first(&trials, build, self.max_steps())
     }
 
@@ -330,7 +355,7 @@ impl<'a> Search<'a> {
         is_confirmed
     }
 
-    fn seed(&self) -> u64 {
+    pub(super) fn seed(&self) -> u64 {
         self.run.report.seed
     }
 
@@ -367,7 +392,7 @@ impl<'a> Search<'a> {
             trials.iter().zip(outcomes(trials, self.effort_left(), self.options, &attempt))
         {
             if 0 < outcome.runs.steps() {
-                self.effort.on_candidate(outcome.runs.steps());
+                self.effort.on_candidate(outcome.runs.steps(), self.run.size.nodes);
             }
             self.known.add(outcome.runs);
             if let Some(failing) = outcome.failing {
@@ -443,46 +468,6 @@ impl<'a> Search<'a> {
     fn report_progress(&self) {
         let (candidates, size) = (self.effort.candidates, self.smallest.run.size);
         (self.options.progress)(&Progress { candidates, stage: self.stage, size });
-    }
-
-    /// Runs the best scenario if it was cut off without a run. Returns to the uncut one if that loses the failure, or there is no time.
-    fn check_cut(&mut self) {
-        let Some(uncut) = self.run.uncut.take().filter(|uncut| **uncut != self.best) else { return };
-        let run = || catch_panic(|| record(self.options.simulator, &self.best, self.seed())).ok();
-        match (!(self.options.stop)()).then(run).flatten().filter(|(report, _)| self.same.shows_in(report)) {
-            Some(run) => self.run = RecordedRun::new(&self.best, run),
-            None => self.best = Arc::unwrap_or_clone(uncut),
-        }
-    }
-
-    /// The result of the search.
-    pub(super) fn finish(mut self) -> ShrunkScenario {
-        self.take_smallest();
-        self.check_cut();
-        let (simulator, failure) = (self.options.simulator, self.same.failure);
-        let RecordedRun { report, size, .. } = self.run;
-        // For a missed expectation latencies stay random, so that a few seeds say little about the others.
-        let any_seed = self.any_seed && failure.property().is_some();
-        let seeds = if any_seed { Vec::new() } else { vec![report.seed] };
-        simulator.system().reset_fields_of_the_store(&mut self.best);
-        let best = match failure {
-            Failure::Violates(property) => {
-                let best = without_raft_settings(simulator, self.best, &report);
-                labelled(simulator.system(), best, property, &report)
-            }
-            Failure::Misses(_) => self.best,
-        };
-        ShrunkScenario {
-            stopped: (self.options.stop)(),
-            scenario: Scenario { seeds, ..best },
-            seed: report.seed,
-            any_seed,
-            failure,
-            size,
-            candidates: self.effort.candidates,
-            has_given_up: self.effort.has_given_up(),
-            given_fingerprint: Some(self.given_fingerprint),
-        }
     }
 }
 

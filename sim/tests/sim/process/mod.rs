@@ -27,6 +27,7 @@ mod system_files;
 mod requests;
 mod search_first;
 mod machine;
+mod shrunk_evidence;
 mod aimed_faults;
 mod upgrades;
 

@@ -3,21 +3,25 @@
 use super::shrink::shrink_failure;
 use crate::base::program::program;
 use crate::base::safe_text::path_argument;
+use crate::base::time::Span;
 use crate::engine::report::Verdict;
-use crate::frontend::cli::arguments::KeepArguments;
+use crate::frontend::cli::arguments::{KeepArguments, ShrinkLimits};
+use crate::frontend::cli::formats::progress::Spinner;
 use crate::frontend::cli::inputs::saved_shrink_result;
 use crate::frontend::cli::inputs::{NamedRun, find_failure};
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::{GOOD, UNSURE, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output};
 use crate::scenarios::{Scenario, name_for, schema_for};
-use crate::search::shrink::ShrinkError;
+use crate::search::shrink::{ShrinkError, ShrunkScenario};
 use crate::search::sweep::catch_panic;
 use crate::simulator::Simulator;
+use std::cell::RefCell;
 use std::fs::{self, File};
 use std::io::{ErrorKind, Write};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
+use std::time::Instant;
 
 /// The folder for regression tests, unless another file is named.
 const FOLDER: &str = "scenarios/regressions";
@@ -67,6 +71,9 @@ fn regression(
     arguments: &KeepArguments,
 ) -> Result<Option<Scenario>, Error> {
     let NamedRun { scenario, seed } = failure;
+    let (started, budget) = (Instant::now(), arguments.limits.budget);
+    // The rest is for the search for further seeds.
+    let limits = ShrinkLimits { budget: Span(budget.0 / 4 * 3), ..arguments.limits };
     let whole = || Scenario { seeds: vec![*seed], ..scenario.clone() };
     let report = catch_panic(|| simulator.simulate(scenario, *seed)).ok();
     if report.as_ref().is_some_and(|report| report.verdict == Verdict::Expectation) {
@@ -75,14 +82,14 @@ fn regression(
     let interrupted = interrupt::watch_and_end_long_runs();
     let known =
         report.and_then(|report| saved_shrink_result::find(simulator, &arguments.failure, failure, &report));
-    match known.map_or_else(|| shrink_failure(simulator, failure, &arguments.limits, interrupted), Ok) {
+    match known.map_or_else(|| shrink_failure(simulator, failure, &limits, interrupted), Ok) {
         Ok(shrunk) => {
             if !shrunk.scenario.injected.is_empty() {
                 stderr_line!(
                     "{UNSURE}note:{UNSURE:#} the scenario injects the bug itself, and fails as long as it does: see `injected`"
                 );
             }
-            Ok(Some(shrunk.regression(simulator)))
+            Ok(Some(with_seeds(simulator, &shrunk, &|| started.elapsed() >= budget.into())))
         }
         Err(ShrinkError::Panics { .. }) => Ok(Some(whole())),
         Err(ShrinkError::Holds { .. }) => {
@@ -91,6 +98,26 @@ fn regression(
         Err(ShrinkError::Stopped) if interrupted.load(Ordering::Relaxed) => Ok(None),
         Err(error) => Err(Error::Input(error.to_string())),
     }
+}
+
+/// The regression test of a shrunk failure. Shows the progress of the search for its seeds.
+fn with_seeds(simulator: &Simulator, shrunk: &ShrunkScenario, is_late: &dyn Fn() -> bool) -> Scenario {
+    let state = RefCell::new((Spinner::new(), 0, false));
+    let test = shrunk.regression(simulator, &|| {
+        let (spinner, tried, is_stopped) = &mut *state.borrow_mut();
+        spinner.update(&format!("looking for further seeds that fail: {tried} tried"));
+        (*tried, *is_stopped) = (*tried + 1, is_late());
+        *is_stopped
+    });
+    let (spinner, _, is_stopped) = state.into_inner();
+    spinner.finish();
+    if is_stopped {
+        stderr_line!(
+            "{UNSURE}note:{UNSURE:#} --budget has ended the search for seeds that fail; the test lists {}",
+            test.seeds.len()
+        );
+    }
+    test
 }
 
 /// Writes the scenario to a new file, and returns its path. Its name is that of the file.

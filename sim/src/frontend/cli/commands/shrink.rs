@@ -21,7 +21,7 @@ use crate::frontend::cli::{Error, Exit, Output, threads};
 use crate::output::explanation::Explanation;
 use crate::scenarios::Scenario;
 use crate::search::shrink::{Options, Premise, Progress, ShrinkError, ShrunkScenario, shrink_with_premise};
-use crate::search::sweep::compare_with_controls;
+use crate::search::sweep::{compare_with_controls, has_slow_runs};
 use crate::simulator::Simulator;
 use std::fs;
 use std::io;
@@ -91,7 +91,10 @@ pub(super) fn shrink_within(
         simulator,
         jobs: threads(limits.jobs),
         candidates: limits.candidates.get(),
-        stop: &|| interrupted.load(Ordering::Relaxed) || budget <= started.elapsed(),
+        stop: &|| {
+            spinner.lock().expect("no update panics").tick();
+            interrupted.load(Ordering::Relaxed) || budget <= started.elapsed()
+        },
         progress: &|progress| spinner.lock().expect("no update panics").update(&line(progress)),
     };
     let shrunk = shrink_with_premise(&failure.scenario, failure.seed, &options, premise);
@@ -210,8 +213,11 @@ impl<'a> ShrunkRun<'a> {
             let (report, mut recording) =
                 simulator.run_recorded_within(RecordingLimit::END_ONLY, &shrunk.scenario, shrunk.seed);
             recording.internal_mut().is_shrunk = true;
-            announce_controls(simulator, &shrunk.scenario, &report);
-            compare_with_controls(simulator, &shrunk.scenario, &report, &mut recording);
+            // They would take several further runs beyond the budget.
+            if !(shrunk.stopped && has_slow_runs(simulator)) {
+                announce_controls(simulator, &shrunk.scenario, &report);
+                compare_with_controls(simulator, &shrunk.scenario, &report, &mut recording);
+            }
             (report, recording)
         });
         Self { shrunk, explained: Explanation::new(&report, &recording), report, recording }

@@ -107,8 +107,8 @@ impl Spinner {
     pub(crate) fn new() -> Self {
         let watched = is_watched();
         let target = if watched { ProgressDrawTarget::stderr() } else { ProgressDrawTarget::hidden() };
-        let style =
-            ProgressStyle::with_template("{spinner} {wide_msg}").expect("the template is well formed");
+        let style = ProgressStyle::with_template("{spinner} {elapsed} {wide_msg}")
+            .expect("the template is well formed");
         let bar = ProgressBar::with_draw_target(None, target).with_style(style);
         Self { bar, last_logged: (!watched).then(Instant::now) }
     }
@@ -116,12 +116,17 @@ impl Spinner {
     /// Shows a new state of the work.
     pub(crate) fn update(&mut self, line: &str) {
         self.bar.set_message(line.to_owned());
+        self.tick();
+    }
+
+    /// Shows that the work goes on.
+    pub(crate) fn tick(&mut self) {
         self.bar.tick();
         if let Some(last) = self.last_logged
             && last.elapsed() >= LOG_INTERVAL
         {
             self.last_logged = Some(Instant::now());
-            note(line);
+            note(format_args!("{} ({}s)", self.bar.message(), self.bar.elapsed().as_secs()));
         }
     }
 

@@ -1,6 +1,6 @@
 //! Shrinks the violation of a server, whose runs take seconds each. So the passes are in the order of what they save per run:
 //!
-//! 1. `excerpts` tries a small part of the run alone, beginning with the operations that contradict each other.
+//! 1. `sketches` tries the operations that contradict each other with a few faults, and else `excerpts` tries growing parts of the run.
 //! 2. `events` removes what is left of the `timeline`, and `gaps` removes idle time.
 //! 3. `setup` removes nodes, clients, host faults and settings.
 //! 4. Last come round times, the single firings of fault points, and the test whether the result fails at every seed.
@@ -8,6 +8,8 @@
 //! Most passes give `removal` a list of parts, with the chance that the failure needs each. A server has no campaigns, no rules for
 //! single messages and no settings of Raft, so no run is spent on those.
 
+mod written_run;
+mod sketches;
 mod excerpts;
 mod events;
 mod gaps;
@@ -40,12 +42,24 @@ pub(super) fn reduce(search: &mut Search<'_>) {
     drop_versions(search);
     setup::drop_idle_nodes(search);
     events::drop_kinds(search);
+    if FEW_EVENTS < search.best.timeline.len() {
+        search.enter("trying the evidence alone");
+        sketches::take_first(search, 1);
+        search.enter("removing events");
+    }
     if search.best.timeline.len() <= FEW_EVENTS {
         setup::merge_clients(search);
     }
     // In a run that is tight already, most events seem needed.
     gaps::shorten_long(search);
     events::drop_some(search, Round::First);
+    if !search.is_readable() {
+        // An event may seem needed only because its removal shifts the random numbers of the others.
+        search.enter("removing events at other seeds");
+        search.effort.further_seeds = SEEDS_PER_ATTEMPT;
+        events::drop_some(search, Round::First);
+        search.effort.further_seeds = 0;
+    }
     setup::merge_clients(search);
     gaps::shorten(search);
     search.enter("dropping features");
@@ -60,6 +74,11 @@ pub(super) fn reduce(search: &mut Search<'_>) {
 }
 
 fn write_timeline(search: &mut Search<'_>) {
+    search.enter("trying the evidence alone");
+    if sketches::take_first(search, 0) {
+        search.take(1, &|best, _| Some(setup::plain(best)).filter(|plain| plain != best));
+        return;
+    }
     search.enter("trying parts of the run alone");
     if !excerpts::take_smallest(search) && gaps::has_random_events(&search.best) {
         take_large_steps(search);

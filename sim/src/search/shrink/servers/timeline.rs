@@ -28,6 +28,8 @@ pub(super) struct Operation {
     /// Its place among the operations that contradict each other. That with the wrong answer has 0.
     pub(super) rank: Option<usize>,
     pub(super) has_failed: bool,
+    /// `None` while it is open.
+    pub(super) ended: Option<Span>,
     began: Time,
     /// The time and the node of its last attempt, if it has made any.
     last_attempt: Option<(Time, NodeId)>,
@@ -47,13 +49,20 @@ impl Operations {
             match event {
                 HistoryEvent::Invoked { operation, client, command, at, .. } => {
                     let (command, rank) = (command.clone(), ranks.get(operation).copied());
-                    let begun =
-                        Operation { command, rank, has_failed: false, began: *at, last_attempt: None };
+                    let begun = Operation {
+                        command,
+                        rank,
+                        has_failed: false,
+                        ended: None,
+                        began: *at,
+                        last_attempt: None,
+                    };
                     all.0.get_or_default(client.0 + offset).push_back(begun);
                 }
-                HistoryEvent::Completed { client, completion, .. } => {
+                HistoryEvent::Completed { client, completion, at, .. } => {
                     if let Some(open) = all.0.get_mut(&(client.0 + offset)).and_then(VecDeque::back_mut) {
                         open.has_failed = *completion == Completion::Failed;
+                        open.ended = Some(at.since_start());
                     }
                 }
             }
@@ -136,6 +145,24 @@ impl Timeline {
             Some(repair) => self.0[*repair].event.at < at,
             None => event.at < at && Lasting::begun_by(&event.action, scenario).is_none(),
         }
+    }
+
+    /// The chosen events, and the repairs that they need. Nodes that have crashed together may start one by one.
+    pub(super) fn only(&self, chosen: &[usize], scenario: &Scenario) -> Vec<TimelineEvent> {
+        let (mut events, mut in_force) = (Vec::new(), Vec::<Lasting<'_>>::new());
+        for (position, Entry { event, .. }) in self.0.iter().enumerate() {
+            let ended = in_force.extract_if(.., |fault| fault.is_ended_by(&event.action, scenario)).count();
+            if chosen.contains(&position) {
+                match Lasting::begun_by(&event.action, scenario) {
+                    Some(Lasting::Down(nodes)) => in_force.extend(nodes.chunks(1).map(Lasting::Down)),
+                    other => in_force.extend(other),
+                }
+            } else if ended == 0 {
+                continue;
+            }
+            events.push(event.clone());
+        }
+        events
     }
 
     /// The events that are not removed. A repair goes with the last of its faults.

@@ -1,0 +1,52 @@
+//! Turns the state of a search into its result.
+
+use super::{Search, record};
+use crate::scenarios::Scenario;
+use crate::search::shrink::checkpoint::RecordedRun;
+use crate::search::shrink::name_and_claim::labelled;
+use crate::search::shrink::raft_settings::without_raft_settings;
+use crate::search::shrink::{Failure, ShrunkScenario};
+use crate::search::sweep::catch_panic;
+use std::sync::Arc;
+
+impl Search<'_> {
+    /// Runs the best scenario if it was cut off without a run. Returns to the uncut one if that loses the failure, or there is no time.
+    fn check_cut(&mut self) {
+        let Some(uncut) = self.run.uncut.take().filter(|uncut| **uncut != self.best) else { return };
+        let run = || catch_panic(|| record(self.options.simulator, &self.best, self.seed())).ok();
+        match (!(self.options.stop)()).then(run).flatten().filter(|(report, _)| self.same.shows_in(report)) {
+            Some(run) => self.run = RecordedRun::new(&self.best, run),
+            None => self.best = Arc::unwrap_or_clone(uncut),
+        }
+    }
+
+    /// The result of the search.
+    pub(in crate::search::shrink) fn finish(mut self) -> ShrunkScenario {
+        self.take_smallest();
+        self.check_cut();
+        let (simulator, failure) = (self.options.simulator, self.same.failure);
+        let RecordedRun { report, size, .. } = self.run;
+        // For a missed expectation latencies stay random, so that a few seeds say little about the others.
+        let any_seed = self.any_seed && failure.property().is_some();
+        let seeds = if any_seed { Vec::new() } else { vec![report.seed] };
+        simulator.system().reset_fields_of_the_store(&mut self.best);
+        let best = match failure {
+            Failure::Violates(property) => {
+                let best = without_raft_settings(simulator, self.best, &report);
+                labelled(simulator.system(), best, property, &report)
+            }
+            Failure::Misses(_) => self.best,
+        };
+        ShrunkScenario {
+            stopped: (self.options.stop)(),
+            scenario: Scenario { seeds, ..best },
+            seed: report.seed,
+            any_seed,
+            failure,
+            size,
+            candidates: self.effort.candidates,
+            has_given_up: self.effort.has_given_up(),
+            given_fingerprint: Some(self.given_fingerprint),
+        }
+    }
+}

@@ -1,0 +1,105 @@
+//! Writes all faults and operations of a run on the timeline, so that parts of it can be tried alone.
+
+use super::timeline::{Operations, Timeline};
+use crate::base::declaration::Declaration;
+use crate::base::history::{Completion, HistoryEvent, command_name};
+use crate::base::property::Property;
+use crate::base::time::Span;
+use crate::base::workloads::{Command, CommandExt, WorkloadExt};
+use crate::engine::report::RunReport;
+use crate::engine::trace::{Record, Recording};
+use crate::scenarios::model::{Action, Scenario};
+use crate::search::shrink::candidate_runs::has_last_phase;
+use crate::search::shrink::explicit_timeline::written_unchanged;
+use crate::search::shrink::search::Search;
+
+/// A whole run with its events on the timeline.
+pub(super) struct WrittenRun {
+    pub(super) scenario: Scenario,
+    /// The same without retries.
+    pub(super) timeline: Timeline,
+    /// A time at which the cluster has started.
+    pub(super) ready: Span,
+    /// The longest gap in a part of the run.
+    pub(super) gap_max: Span,
+    /// The time at which its faults have ended, or it has failed.
+    pub(super) end: Span,
+}
+
+impl WrittenRun {
+    /// The one or two forms of the best run; `None` if it is not recorded.
+    pub(super) fn of_best(search: &Search<'_>) -> Option<Vec<Self>> {
+        let (report, recording) = search.recorded()?;
+        let unit = search.longest_election_timeout();
+        let healed = recording.trace.iter().find(|line| matches!(line.record, Some(Record::Healed)));
+        let end = healed.map_or(report.virtual_time, |line| line.at.since_start());
+        // A failure in the last phase may need that phase, or only its repairs and operations.
+        let ends: &[bool] = match healed {
+            Some(_) if search.is_about(Property::Liveness) || has_settled(&recording) => &[false],
+            Some(_) => &[true, false],
+            // A node has failed in the restart with which that phase begins.
+            None if has_last_phase(&search.best) && search.best.duration <= end => &[false],
+            None => &[true],
+        };
+        let best = Scenario { duration: search.best.duration.min(end), ..search.best.clone() };
+        let system = &search.system().declaration;
+        let written =
+            |writes_end: &bool| Self::of(system, &best, (&report, &recording), *writes_end, [unit, end]);
+        Some(ends.iter().map(written).collect())
+    }
+
+    /// With `writes_end`, the repairs and operations of the last phase are on the timeline, in place of that phase.
+    fn of(
+        system: &Declaration,
+        best: &Scenario,
+        (report, recording): (&RunReport, &Recording),
+        writes_end: bool,
+        [unit, end]: [Span; 2],
+    ) -> Self {
+        let mut scenario = written_unchanged(best, recording, report, [true, writes_end]);
+        scenario.read_back &= !writes_end;
+        scenario.timeline.retain(|event| system.supports_action(&event.action));
+        let first_answer = recording.history.iter().find_map(|event| match event {
+            HistoryEvent::Completed { completion: Completion::Ok(_), at, .. } => Some(at.since_start()),
+            _ => None,
+        });
+        if let Some(first_answer) = first_answer.filter(|_| scenario.faults_after_first_answer) {
+            begin_faults_at(&mut scenario, first_answer);
+        }
+        let offset = scenario.workload.as_ref().map_or(0, |workload| workload.clients);
+        let mut operations = Operations::of(report, recording, offset);
+        let mut timeline = Timeline::of(&scenario, &mut operations).with_last_attempts(&scenario, operations);
+        for event in timeline.0.iter_mut().map(|entry| &mut entry.event).chain(&mut scenario.timeline) {
+            let is_written = best.timeline.iter().any(|written| written.action == event.action);
+            // After a removal, a confirm may follow a take at another node.
+            if let (Action::Invoke { command, node, .. }, false) = (&mut event.action, is_written)
+                && Command::parse(command)
+                    .is_ok_and(|it| system.workloads().iter().any(|queue| queue.binds_to_node(&it)))
+            {
+                *node = None;
+            }
+        }
+        let gap_max = Span(2 * unit.0);
+        let ready =
+            first_answer.map_or(gap_max, |at| Span((at.0 + at.0 / 8).next_multiple_of(Span::millis(100).0)));
+        Self { scenario, timeline, ready, gap_max, end }
+    }
+}
+
+/// Whether the read-back has told the checker that the server has had its time, which a timeline cannot do.
+fn has_settled(recording: &Recording) -> bool {
+    let name = Command::Settle {}.name();
+    let mut events = recording.history.iter();
+    events.any(
+        |event| matches!(event, HistoryEvent::Invoked { command, .. } if command_name(&command.text) == name),
+    )
+}
+
+/// Replaces `faults_after_first_answer` by a time, because a part of the run may begin with a fault.
+fn begin_faults_at(scenario: &mut Scenario, first_answer: Span) {
+    scenario.faults_after_first_answer = false;
+    scenario.fault_points.retain(|rule| rule.before.is_none_or(|before| first_answer < before));
+    for rule in scenario.fault_points.iter_mut().filter(|rule| rule.nth.is_none()) {
+        rule.after = rule.after.max(Some(first_answer.min(scenario.duration)));
+    }
+}
