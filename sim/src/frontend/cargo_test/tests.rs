@@ -47,6 +47,7 @@ fn a_failure_names_the_property_the_seed_and_the_command() {
            0.012000s      12  n1@3 ⇨ leader
         View:    OUT/00c0ffee00000005/shrunk.html
         Keep:    copy OUT/00c0ffee00000005/shrunk.json, and test it with Sweep::file
+        Cause:   election_safety-2adc07c3
         Replay:  SEAWORTHY_SEED=5 cargo test frontend::cargo_test::tests::a_failure_names_the_property_the_seed_and_the_command
         Replay:  seaworthy replay OUT/00c0ffee00000005
     "#);

@@ -9,12 +9,13 @@ const OUTPUT_LINES_MAX = 5000;
  * The positions of the lines of each node; empty if no node has printed any.
  * @param {import("./shared").Run} run
  */
-function outputByNode({ lines }) {
+function outputByNode({ lines, client_lines }) {
   /** @type {Map<number, number[]>} */
   const nodes = new Map();
-  if (!lines.some(([, , node, kind]) => node !== null && kind === "print")) return nodes;
+  const ofClients = new Map(client_lines);
+  if (!lines.some(([, , , kind], line) => kind === "print" && !ofClients.has(line))) return nodes;
   lines.forEach(([, , node, kind], line) => {
-    if (node === null || !["print", "fault", "repair"].includes(kind)) return;
+    if (node === null || ofClients.has(line) || !["print", "fault", "repair"].includes(kind)) return;
     if (!nodes.has(node)) nodes.set(node, []);
     nodes.get(node)?.push(line);
   });
