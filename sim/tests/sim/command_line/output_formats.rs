@@ -34,7 +34,7 @@ fn the_json_of_a_run_is_one_object_on_one_line() {
         "virtual_seconds",
         "wall_seconds",
     ];
-    for (run, of_failure) in runs.iter().zip([&[][..], &["artifact", "explanation"]]) {
+    for (run, of_failure) in runs.iter().zip([&[][..], &["artifact", "cause_id", "explanation"]]) {
         let (mut found, mut expected) = (keys(run), [&fields, of_failure].concat());
         found.sort_unstable();
         expected.sort_unstable();

@@ -106,7 +106,7 @@ fn no_handler_or_parent_hides_a_crash() {
         ("exec ./ends reraise", "killed by SIGSEGV"),
         ("exec ./ends exit-in-handler", "exited with code 1 in the handler of SIGSEGV"),
         ("exec ./ends abort-in-handler", "killed by SIGABRT in the handler of SIGSEGV"),
-        ("./ends fault || exit 1", "at fault (ends+"),
+        ("./ends fault || exit 1", "at fault (ends.c:"),
         (&format!("({NIL_POINTER}; exit 2) 2>/dev/null || exit 1"), "nil pointer dereference (db.go:4)"),
     ] {
         after_fault(end, "").expect(1, "n1 has crashed after a full disk").expect(1, text);
@@ -173,7 +173,7 @@ fn a_child_may_be_killed_and_may_fail_but_must_not_crash() {
 fn a_deadlock_is_a_violation_with_its_stacks_but_an_idle_program_is_none() {
     let Some(server) = Server::new() else { return };
     let result = server.run("./ends deadlock; true", "", "").expect(1, "[no_panic.deadlock]");
-    result.expect(1, "at take_lock (ends+").expect(1, "at main (ends+").expect(1, "waits in `wait4`");
+    result.expect(1, "at take_lock (ends.c:").expect(1, "at main (ends.c:").expect(1, "waits in `wait4`");
     server.run("mkfifo /run/pipe; cat /run/pipe", "", "").expect(1, "n1 is deadlocked");
     server.run("./ends deadlock", "", "--without no_panic.deadlock").expect(4, "");
     for script in

@@ -3,7 +3,7 @@
 use super::{Stop, World, frozen};
 use crate::base::internal_error;
 use crate::base::interruption::RunDeadline;
-use crate::base::property::{DiskFault, Property};
+use crate::base::property::{DiskFault, Evidence, Property};
 use crate::base::shared_sort::tree_of;
 use crate::base::time::Time;
 use crate::base::workloads::{Kind, KindExt};
@@ -78,17 +78,11 @@ impl<R: Replica> World<'_, R> {
         let activity = self.server_activity(&attendance);
         let (judge, run) = self.judge();
         let not_judged = judge.not_judged(&run, &stop, last_requests);
-        let missed_position = judge.missed_expectation();
         let verdict = stop.verdict(&self.scenario);
         let (mut violation, missed, cutoff) = match stop {
             Stop::Ended => (None, None, None),
             Stop::Violation(violation) => (Some(*violation), None, None),
-            Stop::Missed(mut what) => {
-                what.evidence.condition = missed_position.and_then(|at| {
-                    serde_json::to_string(&(&self.scenario.name, &self.scenario.expect[at].that)).ok()
-                });
-                (None, Some(what), None)
-            }
+            Stop::Missed(what) => (None, Some(what), None),
             Stop::Cutoff(cutoff) => (None, None, Some(cutoff)),
         };
         let (at, step) = (self.now, self.observers.steps);
@@ -103,7 +97,7 @@ impl<R: Replica> World<'_, R> {
         let missing_declaration = missing_declaration.filter(|name| !self.declaration.design.has(name));
         let (violation, evidence) = violation.map(with_evidence).unzip();
         let (missed, of_missed) = missed.map(|missed| (missed.text, missed.evidence)).unzip();
-        let evidence = evidence.or(of_missed);
+        let evidence = evidence.or(of_missed.map(|evidence| self.with_condition(evidence)));
         let found = violation.map(|violation| FoundViolation::new(violation, at, step));
         let enabled = self.scenario.enabled_faults();
         let unsupported = self.servers.as_mut().and_then(|servers| servers.unsupported.take());
@@ -162,6 +156,14 @@ impl<R: Replica> World<'_, R> {
             }
             other => other,
         })
+    }
+
+    /// Adds the expectation that was missed, as its scenario has it.
+    fn with_condition(&mut self, mut evidence: Box<Evidence>) -> Box<Evidence> {
+        let missed = self.judge().0.missed_expectation();
+        let condition = missed.map(|position| (&self.scenario.name, &self.scenario.expect[position].that));
+        evidence.condition = condition.and_then(|condition| serde_json::to_string(&condition).ok());
+        evidence
     }
 
     fn into_recording(mut self, missing_declaration: Option<&'static str>) -> Recording {
