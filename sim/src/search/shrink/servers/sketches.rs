@@ -19,13 +19,16 @@ use crate::search::shrink::search::Search;
 use std::ops::Range;
 
 /// All sketches of one attempt cost about so many runs like the best one.
-const RUNS: u64 = 10;
+const RUNS: u64 = 8;
 
 /// The most seeds of one attempt.
 const ROUNDS: u64 = 48;
 
 /// The most operations on the keys of the contradiction that a sketch has besides it.
 const NEIGHBORS_MAX: usize = 4;
+
+/// The same for the updates of any key that a fault has interrupted.
+const INTERRUPTED_MAX: usize = 2;
 
 /// The clients of a read-back have lower numbers.
 const FIRST_FURTHER_CLIENT: u32 = 50;
@@ -41,8 +44,7 @@ enum Pace {
 /// Takes the first sketch of the best run that fails, if any does. Each `attempt` has its own seeds.
 pub(super) fn take_first(search: &mut Search<'_>, attempt: u64) -> bool {
     let Some(runs) = WrittenRun::of_best(search) else { return false };
-    let mut forms =
-        Vec::from_iter(runs.iter().map(|run| [false, true].map(|asks_all| run.sketches(asks_all))));
+    let mut forms = Vec::from_iter(runs.iter().map(|run| [false, true].map(|is_wide| run.sketches(is_wide))));
     forms.retain(|[sketches, _]| !sketches.is_empty());
     let Some((usual, other)) = forms.first().zip(forms.last()) else { return false };
     let limit = search.effort.cost + RUNS * search.effort.multiple * search.cost_of_best();
@@ -68,7 +70,8 @@ pub(super) fn take_first(search: &mut Search<'_>, attempt: u64) -> bool {
 
 impl WrittenRun {
     /// The smallest come first. There are none if the violation names no operation of the timeline.
-    fn sketches(&self, asks_all: bool) -> Vec<Scenario> {
+    /// A wide sketch also has the updates that its faults have interrupted, and gives the wrong read to each node.
+    fn sketches(&self, is_wide: bool) -> Vec<Scenario> {
         let ranked = self.operations(|_, operation| operation.rank.is_some());
         let Some(&first) = ranked.first() else { return Vec::new() };
         let operations = self.timeline.0.iter().filter_map(|entry| entry.operation.as_ref());
@@ -85,9 +88,16 @@ impl WrittenRun {
         let [early, late] =
             [after_first, episodes.last()].map(|faults| faults.map_or(&[][..], Vec::as_slice));
         let mut sketches = Vec::new();
-        let few = [late, early, &[early, late].concat()]
-            .map(|faults| self.sketch(&[&ranked, faults].concat(), Pace::Tight, asks_all));
-        let all = self.sketch(&[&ranked, neighbors, &episodes.concat()].concat(), Pace::Loose, false);
+        let with_updates = |faults: &[usize]| {
+            [faults, &if is_wide { self.interrupted_updates(faults) } else { Vec::new() }].concat()
+        };
+        let [early, late] = [early, late].map(with_updates);
+        let few = [&late, &early, &[&early[..], &late].concat()]
+            .map(|others| self.sketch(&[&ranked[..], others].concat(), Pace::Tight, is_wide));
+        // The cluster may still be recovering from a fault that has just ended.
+        let recent =
+            self.episodes(Span(self.timeline.0[first].event.at.0.saturating_sub(self.gap_max.0 / 2)), until);
+        let all = self.sketch(&[&ranked, neighbors, &recent.concat()].concat(), Pace::Loose, false);
         for sketch in few.into_iter().chain([all]) {
             if !sketches.contains(&sketch) {
                 sketches.push(sketch);
@@ -100,6 +110,21 @@ impl WrittenRun {
         let is_wanted =
             |entry: &Entry| entry.operation.as_ref().is_some_and(|it| is_wanted(entry.event.at, it));
         (0..self.timeline.0.len()).filter(|position| is_wanted(&self.timeline.0[*position])).collect()
+    }
+
+    /// Such an update triggers a fault that waits for a write, and leaves the nodes with different data.
+    fn interrupted_updates(&self, faults: &[usize]) -> Vec<usize> {
+        let time = |position: &usize| self.timeline.0[*position].event.at;
+        let Some((from, until)) = faults.first().map(time).zip(faults.last().map(time)) else {
+            return Vec::new();
+        };
+        let mut open = self.operations(|at, it| {
+            at <= until
+                && it.ended.is_none_or(|ended| from <= ended)
+                && !it.has_failed
+                && Command::parse(&it.command.text).is_ok_and(|command| !command.is_read())
+        });
+        open.split_off(open.len().saturating_sub(INTERRUPTED_MAX))
     }
 
     /// The positions of the faults that are in force between two times. Those with one repair are together.
@@ -158,7 +183,7 @@ impl WrittenRun {
         let ready = if timeout < 3 * self.ready.0 { self.ready.max(Span(timeout)) } else { self.ready };
         let idle = match pace {
             Pace::Tight => self.idle_times(&sketch, ready),
-            Pace::Loose => excess(&sketch, ready, self.gap_max),
+            Pace::Loose => excess(&sketch, ready, self.gap_max).into_iter().map(whole_seconds).collect(),
         };
         without_times(&sketch, &idle)
     }
@@ -205,6 +230,12 @@ impl WrittenRun {
         let clients = (FIRST_FURTHER_CLIENT..).filter(|client| !self.scenario.has_client(*client));
         Some(nodes.zip(clients).map(invoke).map(|action| TimelineEvent { at: wrong.at, action }).collect())
     }
+}
+
+/// Shortens a long time that is cut out, so that the periodic timers of a server keep their phases.
+fn whole_seconds(time: Range<Span>) -> Range<Span> {
+    let (length, second) = (time.end.0 - time.start.0, Span::seconds(1).0);
+    if length < second { time } else { Span(time.start.0 + length % second)..time.end }
 }
 
 /// Turns a compare-and-set into a write, because the value that it expects is not written any more.
