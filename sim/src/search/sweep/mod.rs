@@ -39,7 +39,8 @@ mod summary_record;
 mod causes;
 mod cause_id;
 mod known_file;
-mod known_causes;
+mod known_cause;
+mod known_runs;
 #[cfg(feature = "system-cli")]
 mod failures_by_cause;
 mod plan;
@@ -68,7 +69,7 @@ pub(crate) use failing_run::{ExaminedRun, explanation, shares_state};
 pub(crate) use failure_record::FailureRecord;
 #[cfg(feature = "system-cli")]
 pub(crate) use failures_by_cause::FailuresByCause;
-pub(crate) use known_causes::KnownCause;
+pub(crate) use known_cause::KnownCause;
 pub(crate) use known_file::KnownFile;
 #[cfg(feature = "system-cli")]
 pub(crate) use limits::{Limits, NumberedRuns};
