@@ -5,7 +5,6 @@ use crate::kernel::Kernel;
 use crate::protocol::{Input, InputKind, Inspect};
 use crate::real::turns;
 use rustix::io::Errno;
-use seaworthy_protocol::commands::STALL;
 use seaworthy_protocol::host::HostEvent;
 use seaworthy_protocol::inspection::ACCEPTED;
 use serde::Deserialize;
@@ -79,8 +78,8 @@ impl Kernel {
     pub(crate) fn end_step(&mut self, deadline: Option<u64>) {
         io::before_output(self);
         self.inspect_step();
-        if self.stalls.asks() {
-            self.output.push("asked", &STALL);
+        for point in self.stalls.asked() {
+            self.output.push("asked", point);
         }
         let deadline = deadline.map(|time| time.max(self.step_began + 1).div_ceil(1_000));
         self.send_output(deadline.filter(|_| !self.output.has_ended()));

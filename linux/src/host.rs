@@ -54,8 +54,8 @@ pub fn main() -> ExitCode {
         }
     };
     let driver: &Driver = Box::leak(Box::default());
-    let (machine, allows_stalls) = (launch.machine(&start), launch.commands.allows_stalls());
-    let mut kernel = Box::new(Kernel::new(&start, machine, allows_stalls, driver, clock, connection));
+    let (machine, stall_points) = (launch.machine(&start), launch.commands.stall_points());
+    let mut kernel = Box::new(Kernel::new(&start, machine, stall_points, driver, clock, connection));
     orders.into_iter().for_each(|order| kernel.on_inspect(order));
     kernel.meet_faults_of_start(&start);
     match io::locate_inputs(&mut kernel, &launch.commands).and_then(|()| io::start(&mut kernel, &start)) {

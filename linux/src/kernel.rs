@@ -94,7 +94,7 @@ impl Kernel {
     pub(crate) fn new(
         start: &Start,
         machine: Machine,
-        allows_stalls: bool,
+        stall_points: &'static [&'static str],
         hooks: &'static dyn Hooks,
         clock: &'static ClockPage,
         connection: Connection,
@@ -115,7 +115,7 @@ impl Kernel {
             linked: LinkedPrograms::default(),
             futexes: Futexes::default(),
             spin_search: SpinSearch::default(),
-            stalls: Stalls::new(start, allows_stalls),
+            stalls: Stalls::new(start, stall_points),
             server_job: 0,
             awaited_call: start.host.machine.as_ref().and_then(|machine| machine.awaited_call),
             has_made_awaited_call: false,
@@ -238,6 +238,9 @@ impl Kernel {
     fn run_program(&mut self) {
         self.prepare_breakpoints();
         self.clock.show_processor(self.thread().scheduling.processor());
+        if let Some(followed) = self.thread_mut().followed.take() {
+            return self.follow_thread(followed);
+        }
         let began = self.clock.now();
         let mut trap = if self.thread().spins == 0 { Some(Trap::Tick) } else { self.resume_spinning() };
         while let Some(Trap::Tick | Trap::Asked) = trap {
@@ -275,6 +278,7 @@ impl Kernel {
         thread.call = Some(PendingCall { began, is_first: true, progress: 0 });
         thread.cpu_time += TRAP_TIME;
         self.scheduler.offer_switch();
+        self.offer_stall_at_call(None);
     }
 
     fn attempt_call(&mut self) {
@@ -316,6 +320,7 @@ impl Kernel {
             self.deliver_signals();
         } else {
             self.restore_signal_mask();
+            self.offer_stall_at_call(Some(call.number));
         }
     }
 

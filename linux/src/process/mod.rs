@@ -20,7 +20,7 @@ use crate::memory::{Address, SpaceId};
 use crate::outcome::{Errno, PendingCall, Result};
 use crate::real::cpu::Context;
 use crate::signals::{self, ProcessSignals, ThreadSignals};
-use crate::stalls::Stall;
+use crate::stalls::{Followed, Stall};
 use crate::timers::Timer;
 use attributes::{Limit, Settings};
 use failures::LastWrites;
@@ -92,6 +92,7 @@ pub(crate) struct Thread {
     /// How often it was found in a spin loop since its last call.
     pub(crate) spins: u32,
     pub(crate) stall: Option<Stall>,
+    pub(crate) followed: Option<Box<Followed>>,
     pub(crate) scheduling: Scheduling,
 }
 
@@ -144,6 +145,7 @@ impl Thread {
             cpu_time: 0,
             spins: 0,
             stall: None,
+            followed: None,
             scheduling: Scheduling::DEFAULT,
         })
     }

@@ -168,7 +168,7 @@ impl Kernel {
         uses.note(&self.instruction_at(context.registers.rip), context);
     }
 
-    fn instruction_at(&self, address: Address) -> Instruction {
+    pub(crate) fn instruction_at(&self, address: Address) -> Instruction {
         let mut code = [0; 15];
         // An instruction at the end of its mapping is shorter.
         let _ = self.memory.peek_into(address, &mut code);

@@ -1,10 +1,12 @@
-//! What one firing of `stall` waits for.
+//! What one firing of `stall` or `short_stall` waits for.
 //!
 //! It selects some sites by a hash of their places in their files, and stalls the first thread that gets to one. So a site that
 //! is passed once has about the same chance as one in a hot loop, and the choice stays when `shrink` removes other firings.
 //! A firing with a place selects one site there instead, if the program has that function.
+//! A short firing also shuns the places of earlier stalls, and may select system calls in place of sites.
 
 use super::sites::{Function, Kind};
+use super::visits::{Spot, Visits};
 use crate::memory::{CodePage, PAGE};
 use crate::random::Random;
 use seaworthy_protocol::stalls::CodePlace;
@@ -12,7 +14,24 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 const LONE_PASSES: u64 = 32;
 
+/// A short stall lasts at most this part of the longest election timeout.
+const SHORT_STALLS_PER_TIMEOUT: u64 = 16;
+
+/// Where a firing stalls a thread, unless it has found its place.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Reach {
+    Sites,
+    SystemCalls,
+    /// The code after a system call. In a program that has generated none, it stalls the thread at that call.
+    GeneratedCode {
+        /// Whether the call must have read something, which is how most requests begin.
+        needs_input: bool,
+    },
+}
+
 pub(super) struct Firing {
+    pub(super) is_short: bool,
+    pub(super) reach: Reach,
     /// That of its question, since the start of the host.
     pub(super) number: u64,
     /// The time after which it waits no longer.
@@ -48,16 +67,14 @@ impl Firing {
         // What is published too early does its harm when a periodic task or a crash comes in between, which takes long.
         let halvings = random.below(if kind == Kind::Publication { 3 } else { 8 });
         let most_passes = if random.below(4) == 0 { 2 << random.below(7) } else { 1 };
-        let given = place.as_ref().and_then(|place| place.microseconds);
-        let given = given.filter(|_| Random::new(seed, "lengths of stalls").below(4) != 0);
-        let length =
-            given.map_or((timeout / 2) >> halvings, |given| given.saturating_mul(1_000).min(timeout / 2));
         Self {
+            is_short: false,
+            reach: Reach::Sites,
             number,
             deadline: now + timeout,
             passes_left: random.below(most_passes),
             lone_passes_left: LONE_PASSES,
-            length: length.max(1).next_multiple_of(100_000),
+            length: length_of(seed, place.as_ref(), (timeout / 2) >> halvings, timeout),
             key: random.next(),
             pages: least_pages << random.below(4),
             one_in,
@@ -65,6 +82,49 @@ impl Firing {
             place,
             target: None,
         }
+    }
+
+    /// Turns it into a firing of `short_stall`. `gap` is that of the server's [pace](super::pace).
+    pub(super) fn shortened(self, seed: u64, gap: u64, timeout: u64) -> Self {
+        let mut random = Random::new(self.key, "short");
+        let (reach, kind, one_in) = match random.below(16) {
+            0 => (Reach::GeneratedCode { needs_input: true }, self.kind, 1),
+            1 => (Reach::GeneratedCode { needs_input: false }, self.kind, 4 << random.below(3)),
+            2..5 => (Reach::SystemCalls, self.kind, 2 << random.below(4)),
+            5 => (Reach::Sites, Kind::Store, 16 << random.below(6)),
+            6..11 => (Reach::Sites, Kind::Call, 8 << random.below(6)),
+            11..15 => (Reach::Sites, Kind::Lock, 2 << random.below(5)),
+            _ => (Reach::Sites, Kind::Publication, 1 << random.below(3)),
+        };
+        let paced = (gap << (1 + random.below(4))).min(timeout / SHORT_STALLS_PER_TIMEOUT);
+        let length = length_of(seed, self.place.as_ref(), paced, timeout);
+        Self {
+            is_short: true,
+            reach,
+            kind,
+            one_in,
+            length,
+            key: random.next(),
+            pages: 32 << random.below(3),
+            ..self
+        }
+    }
+
+    /// Whether it stalls the thread at a system call, or begins to follow it there.
+    pub(super) fn selects_spot(&self, spot: Spot, has_read: bool, visits: &Visits) -> bool {
+        match self.reach {
+            _ if self.needs_sites() => false,
+            Reach::GeneratedCode { needs_input: true } => has_read,
+            _ => spot.hash(self.key).is_multiple_of(self.one_in) && self.accepts(spot, visits),
+        }
+    }
+
+    pub(super) fn accepts(&self, spot: Spot, visits: &Visits) -> bool {
+        !self.is_short || visits.allow(spot, self.key)
+    }
+
+    fn needs_sites(&self) -> bool {
+        self.reach == Reach::Sites || self.is_aimed()
     }
 
     pub(super) fn is_aimed(&self) -> bool {
@@ -107,11 +167,11 @@ impl Firing {
         }
         // A small program must not vanish beside its libraries, nor a large one beside its many small ones.
         let among = page.of_mapping.max(page.of_space / 8);
-        xxh3_64_with_seed(&page.offset.to_le_bytes(), !self.key) % among < self.pages
+        self.needs_sites() && xxh3_64_with_seed(&page.offset.to_le_bytes(), !self.key) % among < self.pages
     }
 
     /// A site is given by its distance from the start of its page.
-    pub(super) fn selects(&self, page: &CodePage, (distance, kind): (u64, Kind)) -> bool {
+    pub(super) fn selects(&self, page: &CodePage, (distance, kind): (u64, Kind), visits: &Visits) -> bool {
         if let Some(target) = self.target {
             return target == (page.file.inode, page.offset + distance);
         }
@@ -119,5 +179,14 @@ impl Firing {
             && xxh3_64_with_seed(&(page.offset + distance).to_le_bytes(), self.key)
                 .is_multiple_of(self.one_in)
             && self.selects_page(page)
+            && self.accepts(Spot::of_site(page, distance), visits)
     }
+}
+
+/// The nanoseconds of a stall: mostly those of its place, if that has any, and otherwise those that are `drawn`.
+fn length_of(seed: u64, place: Option<&CodePlace>, drawn: u64, timeout: u64) -> u64 {
+    let given = place.and_then(|place| place.microseconds);
+    let given = given.filter(|_| Random::new(seed, "lengths of stalls").below(4) != 0);
+    let length = given.map_or(drawn, |given| given.saturating_mul(1_000).min(timeout / 2));
+    length.max(1).next_multiple_of(100_000)
 }

@@ -1,4 +1,4 @@
-//! The fault point `stall`: one thread stands still between two instructions, while the others go on.
+//! The fault points `stall` and `short_stall`: one thread stands still between two instructions, while the others go on.
 //!
 //! A node asks once per step. A [`Firing`] then waits with breakpoints until a thread gets to one of its sites. Their traps take
 //! no virtual time and draw no random number, so a run changes only with the stall itself.
@@ -6,6 +6,11 @@
 mod firing;
 mod sites;
 mod places;
+mod pace;
+mod visits;
+mod without_sites;
+
+pub(crate) use without_sites::Followed;
 
 use crate::clock::SECOND;
 use crate::kernel::Kernel;
@@ -15,16 +20,21 @@ use crate::outcome::Wait;
 use crate::protocol::{Input, Start};
 use crate::real::cpu::{Fault, Trap};
 use firing::Firing;
-use seaworthy_protocol::commands::STALL;
+use pace::Pace;
+use seaworthy_protocol::commands::SHORT_STALL;
 use seaworthy_protocol::host::HostEvent;
 use seaworthy_protocol::stalls::{PlaceUse, StallReport};
 use sites::Sites;
 use std::collections::{BTreeMap, VecDeque};
+use visits::{Spot, Visits};
 
 /// A short program is over within its first step. So a firing in that step only makes the host ask so often before it begins.
 const EARLY_QUESTIONS: u32 = 48;
-/// A further firing replaces the oldest one.
+/// A further firing replaces the oldest one of its fault point.
 const MOST_FIRINGS: usize = 64;
+const MOST_SHORT_FIRINGS: usize = 16;
+/// With more at once, few threads would be left to overtake them.
+const MOST_SHORT_STALLS: usize = 2;
 /// A page that the program reads so often has a table among its code, and loses its breakpoints until the next firing.
 const MOST_READS: u32 = 16;
 
@@ -33,7 +43,8 @@ pub(crate) struct Stalls {
     pub(crate) seed: u64,
     /// The longest election timeout, in nanoseconds.
     timeout: u64,
-    is_on: bool,
+    /// The fault points that it asks.
+    points: &'static [&'static str],
     /// Whether this step asks.
     asks: bool,
     /// Whether another host has ever sent data to this one.
@@ -45,6 +56,9 @@ pub(crate) struct Stalls {
     firings: VecDeque<Firing>,
     /// When the latest stalls end.
     ends: Vec<u64>,
+    short_ends: Vec<u64>,
+    pace: Pace,
+    visits: Visits,
     sites: Sites,
     /// By the address of their page, since the last firing.
     reads: BTreeMap<Address, u32>,
@@ -58,24 +72,25 @@ pub(crate) struct Stall {
 }
 
 impl Stalls {
-    pub(crate) fn new(start: &Start, is_allowed: bool) -> Self {
-        let is_on = is_allowed && start.node < OPERATOR;
+    pub(crate) fn new(start: &Start, allowed: &'static [&'static str]) -> Self {
+        let points = if start.node < OPERATOR { allowed } else { &[] };
         let timeout = start.settings["election_timeout_max"].as_u64().map_or(2 * SECOND, |time| time * 1_000);
-        let asks_early = is_on && has_stall(&start.fires);
+        let asks_early = points.iter().any(|point| has(&start.fires, point));
         let early_questions_left = if asks_early { EARLY_QUESTIONS } else { 0 };
         Self {
             seed: start.seed,
             timeout,
-            is_on,
-            asks: is_on,
+            points,
+            asks: true,
             asks_early,
             early_questions_left,
             ..Self::default()
         }
     }
 
-    pub(crate) fn asks(&self) -> bool {
-        self.asks
+    /// The fault points of this step.
+    pub(crate) fn asked(&self) -> &'static [&'static str] {
+        if self.asks { self.points } else { &[] }
     }
 
     /// Whether the step must end before a thread runs.
@@ -88,32 +103,40 @@ impl Stalls {
         let now = input.now * 1_000;
         // Threads that poll for a stalled one make many steps. If these asked, each stall would cause further ones, and removing
         // it would change the numbers of all later questions.
-        self.asks = self.is_on && (!input.events.is_empty() || self.ends.iter().all(|end| *end <= previous));
+        self.asks = !input.events.is_empty() || self.ends.iter().all(|end| *end <= previous);
+        let mut ends = self.ends.iter().chain(&self.short_ends);
+        self.pace.follows_stall = input.events.is_empty() && ends.any(|end| previous < *end && *end <= now);
         self.is_networked |= input
             .events
             .iter()
             .any(|event| matches!(event, HostEvent::Received { .. } | HostEvent::Datagram { .. }));
         self.questions += u64::from(self.asks);
         self.early_questions_left = self.early_questions_left.saturating_sub(1);
-        if self.asks && has_stall(&input.fires) {
-            self.firings.push_back(Firing::new(
-                self.seed,
-                self.questions,
-                now,
-                self.timeout,
-                input.place.clone(),
-            ));
-            self.reads.clear();
-        }
         self.firings.retain(|firing| now <= firing.deadline);
-        if MOST_FIRINGS < self.firings.len() {
-            self.firings.pop_front();
+        for point in self.asked().iter().filter(|point| has(&input.fires, point)) {
+            let firing = Firing::new(self.seed, self.questions, now, self.timeout, input.place.clone());
+            match *point {
+                SHORT_STALL => {
+                    self.add(firing.shortened(self.seed, self.pace.gap(), self.timeout), MOST_SHORT_FIRINGS)
+                }
+                _ => self.add(firing, MOST_FIRINGS),
+            }
         }
+    }
+
+    fn add(&mut self, firing: Firing, most: usize) {
+        let mut of_point =
+            (0..self.firings.len()).filter(|other| self.firings[*other].is_short == firing.is_short);
+        if let Some(oldest) = of_point.nth_back(most - 1) {
+            self.firings.remove(oldest);
+        }
+        self.firings.push_back(firing);
+        self.reads.clear();
     }
 }
 
-fn has_stall(fires: &[String]) -> bool {
-    fires.iter().any(|name| name == STALL)
+fn has(fires: &[String], point: &str) -> bool {
+    fires.iter().any(|name| name == point)
 }
 
 impl Kernel {
@@ -181,9 +204,11 @@ impl Kernel {
             // If it starts a thread later, the page must be closed again.
             self.memory.set_last_firing(0);
         } else if !is_table && self.stalls.firings.iter().any(|firing| firing.selects_page(page)) {
-            let Stalls { sites, firings, .. } = &mut self.stalls;
+            let Stalls { sites, firings, visits, .. } = &mut self.stalls;
+            let firings = Vec::from_iter(firings.iter().filter(|firing| firing.selects_page(page)));
             let sites = sites.in_page(page, &self.memory).into_iter();
-            let selected = sites.filter(|site| firings.iter().any(|firing| firing.selects(page, *site)));
+            let selected =
+                sites.filter(|site| firings.iter().any(|firing| firing.selects(page, *site, visits)));
             addresses.extend(selected.map(|(distance, _)| page.address + distance));
         }
         self.memory.open_page(page.address, &addresses);
@@ -193,13 +218,14 @@ impl Kernel {
         self.memory.close_page(page.address);
         let sites = self.stalls.sites.in_page(page, &self.memory);
         let site = sites.into_iter().find(|(other, _)| *other == distance).filter(|_| self.can_stall());
-        let is_waiting = |firing: &Firing| site.is_some_and(|site| firing.selects(page, site));
+        let is_waiting =
+            |firing: &Firing| site.is_some_and(|site| firing.selects(page, site, &self.stalls.visits));
         let is_alone = !self.stalls.is_networked
             && self.scheduler.is_alone_until(self.clock.now() + self.stalls.timeout / 2);
         let firings = &mut self.stalls.firings;
         let due = firings.iter_mut().position(|firing| is_waiting(firing) && firing.is_due(is_alone));
         if let Some(firing) = due.and_then(|position| firings.remove(position)) {
-            self.stall(&firing);
+            self.stall_unless_crowded(&firing, Spot::of_site(page, distance));
         } else if firings.iter().any(is_waiting) {
             self.step_without_breakpoints(page.address);
         }
@@ -224,16 +250,27 @@ impl Kernel {
         }
     }
 
-    fn stall(&mut self, firing: &Firing) {
-        let (now, length) = (self.clock.now(), firing.length);
+    /// The firing is spent also if too many other threads stall.
+    fn stall_unless_crowded(&mut self, firing: &Firing, spot: Spot) {
+        let now = self.clock.now();
         if let Some(place) = firing.place.clone().filter(|_| firing.is_aimed()) {
             self.output.push_uncounted("stalls", &StallReport::Used(place, PlaceUse::Reached));
         }
         self.stalls.ends.retain(|end| now < *end);
-        // The runtimes of servers have one worker per processor. If all stalled, nothing could overtake them.
-        if self.stalls.is_networked && self.machine.processors.max(2) as usize - 1 <= self.stalls.ends.len() {
-            return;
+        self.stalls.short_ends.retain(|end| now < *end);
+        let Stalls { ends, short_ends, is_networked, .. } = &self.stalls;
+        let is_crowded = match firing.is_short {
+            true => MOST_SHORT_STALLS <= short_ends.len(),
+            // The runtimes of servers have one worker per processor. If all stalled, nothing could overtake them.
+            false => *is_networked && self.machine.processors.max(2) as usize - 1 <= ends.len(),
+        };
+        if !is_crowded {
+            self.stall(firing, spot);
         }
+    }
+
+    fn stall(&mut self, firing: &Firing, spot: Spot) {
+        let (now, length, is_short) = (self.clock.now(), firing.length, firing.is_short);
         // Otherwise the first stalls of a short program would use up the time of all other firings.
         if self.stalls.asks_early && !self.stalls.is_networked {
             self.stalls.firings.iter_mut().for_each(|firing| firing.deadline += length);
@@ -247,9 +284,14 @@ impl Kernel {
         if let Some(mut place) = self.output.is_recorded().then(|| self.code_place()).flatten() {
             place.microseconds = Some(firing.length / 1_000);
             let later_questions = self.stalls.questions - firing.number;
-            self.output.record("stalls", &StallReport::Begun { later_questions, place });
+            self.output.record("stalls", &StallReport::Begun { later_questions, place, is_short });
         }
-        self.stalls.ends.push(end);
+        if is_short {
+            self.stalls.visits.add(spot);
+            self.stalls.short_ends.push(end);
+        } else {
+            self.stalls.ends.push(end);
+        }
         self.thread_mut().stall = Some(Stall { end, place });
     }
 

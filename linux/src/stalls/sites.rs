@@ -235,7 +235,7 @@ fn is_all_code(instructions: &[Instruction], function: &Range<Address>) -> bool 
     })
 }
 
-fn is_atomic(instruction: &Instruction) -> bool {
+pub(super) fn is_atomic(instruction: &Instruction) -> bool {
     instruction.has_lock_prefix()
         || instruction.mnemonic() == Mnemonic::Xchg && instruction.op0_kind() == OpKind::Memory
 }

@@ -23,6 +23,9 @@ pub const STALL: &str = "stall";
 /// The fault point that holds up a thread only until the other threads have done some work.
 pub const SHORT_STALL: &str = "short_stall";
 
+/// The fault points of the host itself.
+pub const STALL_POINTS: [&str; 2] = [STALL, SHORT_STALL];
+
 /// What the simulator demands of the name of an assertion or a mark.
 pub const NAME_RULE: &str = "a name is one line of 1 to 100 bytes";
 
@@ -200,9 +203,10 @@ impl Commands {
         self.client.is_some() || !self.operations.is_empty()
     }
 
-    /// Whether a host may stall threads.
-    pub fn allows_stalls(&self) -> bool {
-        !self.unsupported_faults.iter().any(|name| name == STALL)
+    /// Those of [`STALL_POINTS`] that are not ruled out. `stall` rules out both.
+    pub fn stall_points(&self) -> &'static [&'static str] {
+        let is_allowed = |point: &&&str| !self.unsupported_faults.iter().any(|name| name == **point);
+        &STALL_POINTS[..STALL_POINTS.iter().take_while(is_allowed).count()]
     }
 
     /// Whether the exit code of `start` is the result of the test.

@@ -53,5 +53,8 @@ pub enum StallReport {
         later_questions: u64,
         /// Where it stalls.
         place: CodePlace,
+        /// Whether the firing is one of `short_stall`, for which a host asks in the same steps.
+        #[serde(default)]
+        is_short: bool,
     },
 }

@@ -3,7 +3,7 @@
 use crate::engine::trace::PlacedStall;
 use crate::scenarios::Scenario;
 use crate::scenarios::model::FaultPointRule;
-use seaworthy_protocol::commands::STALL;
+use seaworthy_protocol::commands::{SHORT_STALL, STALL};
 
 /// A scenario must stay valid, so it gets no more rules than this. The last stalls come first.
 const RULES_MAX: usize = 900;
@@ -11,8 +11,8 @@ const RULES_MAX: usize = 900;
 /// `scenario` with a rule for each stall of one of its runs, which names the place in the code.
 pub(crate) fn with_places(scenario: &Scenario, stalls: &[PlacedStall]) -> Scenario {
     let mut rules = scenario.fault_points.clone();
-    for PlacedStall { node, nth, place } in stalls.iter().rev() {
-        let mut rule = FaultPointRule::named(STALL);
+    for PlacedStall { node, nth, place, is_short } in stalls.iter().rev() {
+        let mut rule = FaultPointRule::named(if *is_short { SHORT_STALL } else { STALL });
         (rule.node, rule.nth) = (Some(*node), Some(*nth));
         let known = rules.iter().position(|other| {
             let mut other = other.clone();
@@ -64,7 +64,7 @@ fn with_one_place(scenario: &Scenario, stalls: &[PlacedStall], turn: u64) -> Sce
     }
     let mut changed = scenario.clone();
     if let Some(position) = (turn as usize).checked_rem(places.len()) {
-        let rules = changed.fault_points.iter_mut().filter(|rule| rule.name == STALL);
+        let rules = changed.fault_points.iter_mut().filter(|rule| matches!(&*rule.name, STALL | SHORT_STALL));
         rules.for_each(|rule| rule.place = Some(places[position].clone()));
     }
     changed

@@ -5,7 +5,7 @@ use crate::base::nearest_name::nearest;
 use crate::scenarios::diagnostic::json_path::Path;
 use crate::scenarios::message_wording::{alternatives, quoted};
 use crate::scenarios::scalar::Ppm;
-use seaworthy_protocol::commands::STALL;
+use seaworthy_protocol::commands::STALL_POINTS;
 
 impl Validator<'_> {
     pub(super) fn fault_points(&mut self) {
@@ -26,8 +26,13 @@ impl Validator<'_> {
                 let help = "remove it: a fault point without a rule is off";
                 self.report("E0215", &path.key("probability"), "this rule never applies", help);
             }
-            if rule.place.is_some() && rule.name != STALL {
-                self.report("E0215", &path.key("place"), "only `stall` has a place", "remove it");
+            if rule.place.is_some() && !STALL_POINTS.contains(&&*rule.name) {
+                self.report(
+                    "E0215",
+                    &path.key("place"),
+                    "only `stall` and `short_stall` have a place",
+                    "remove it",
+                );
             }
             self.time_window(&path, rule.after, rule.before);
         }

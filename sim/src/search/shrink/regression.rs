@@ -13,7 +13,7 @@ use crate::scenarios::model::Expectation;
 use crate::scenarios::scalar::MAX_SPAN;
 use crate::search::similar_runs::with_places;
 use crate::simulator::Simulator;
-use seaworthy_protocol::commands::STALL;
+use seaworthy_protocol::commands::STALL_POINTS;
 
 /// The seeds that are tried, to find some at which the scenario fails.
 const TRIED: u64 = 200;
@@ -89,7 +89,7 @@ impl ShrunkScenario {
             }
         }
         // The place of a stall outlasts a change of the program, which the choice of a seed does not.
-        if scenario.fault_points.iter().any(|rule| rule.name == STALL) {
+        if scenario.fault_points.iter().any(|rule| STALL_POINTS.contains(&&*rule.name)) {
             let (_, recording) =
                 simulator.run_recorded_within(RecordingLimit::END_ONLY, &scenario, self.seed);
             let placed = with_places(&scenario, &recording.internal().stalls);

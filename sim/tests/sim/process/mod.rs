@@ -29,6 +29,7 @@ mod search_first;
 mod machine;
 mod shrunk_evidence;
 mod aimed_faults;
+mod short_stalls;
 mod upgrades;
 
 use crate::amount::short_or_full;

@@ -71,6 +71,9 @@ pub struct PlacedStall {
     pub node: u64,
     pub nth: u64,
     pub place: CodePlace,
+    /// Whether the fault point is `short_stall`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_short: bool,
 }
 
 #[doc(hidden)]

@@ -35,7 +35,7 @@ pub struct FaultPointRule {
     /// Only with this probability, at each call.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub probability: Option<Ppm>,
-    /// Only for `stall` in a system file: where the thread stalls. Without it, or if no program has that function, the seed chooses.
+    /// Only for `stall` and `short_stall` in a system file: where the thread stalls. Without it, or if no program has that function, the seed chooses.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub place: Option<CodePlace>,
 }

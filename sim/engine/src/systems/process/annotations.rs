@@ -5,7 +5,7 @@ use super::own_properties::Unmet;
 use crate::base::short_text::is_name;
 use crate::engine::trace::PlacedStall;
 use crate::interface::replica::{Effects, Replica};
-use seaworthy_protocol::commands::STALL;
+use seaworthy_protocol::commands::{STALL, STALL_POINTS};
 use seaworthy_protocol::stalls::{CodePlace, StallReport};
 use serde::Deserialize;
 use serde_json::Value;
@@ -48,9 +48,9 @@ pub(super) fn take_stall<R: Replica>(report: StallReport, effects: &mut Effects<
             }
             None
         }
-        StallReport::Begun { later_questions, place } => {
+        StallReport::Begun { later_questions, place, is_short } => {
             let nth = points.questions(STALL).checked_sub(later_questions)?;
-            Some(PlacedStall { node: points.node.get(), nth, place })
+            Some(PlacedStall { node: points.node.get(), nth, place, is_short })
         }
     }
 }
@@ -80,7 +80,12 @@ impl Annotator {
         self.fires.clear();
         self.fires
             .extend(hello.fault_points.iter().filter(|name| effects.fault_points.would_fire(name)).cloned());
-        let place = || effects.fault_points.next_to_fire(STALL).find_map(|trigger| trigger.place.clone());
+        let place = || {
+            STALL_POINTS
+                .iter()
+                .flat_map(|point| effects.fault_points.next_to_fire(point))
+                .find_map(|trigger| trigger.place.clone())
+        };
         self.place = if self.fires.is_empty() { None } else { place() };
     }
 

@@ -2,7 +2,7 @@
 
 use super::keys::Keys;
 use super::workloads;
-use seaworthy_protocol::commands::{Commands, Guarantee, Property, Role, STALL};
+use seaworthy_protocol::commands::{Commands, Guarantee, Property, Role, STALL_POINTS};
 use seaworthy_protocol::process_end::FINISHED;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -114,16 +114,13 @@ fn set_list(object: &mut Value, field: &str, items: impl Iterator<Item = impl In
     }
 }
 
-/// The simulator knows `stall` only as a fault point, so `unsupported_faults` must not pass it on.
+/// The simulator knows stalls only as fault points, so `unsupported_faults` must not pass them on.
 fn declare_stalls(hello: &mut Value, host: &Commands) {
     let own = host.fault_points.iter().map(String::as_str);
-    if host.allows_stalls() {
-        set_list(hello, "fault_points", own.filter(|name| *name != STALL).chain([STALL]));
-    } else {
-        set_list(hello, "fault_points", own);
-    }
+    let stalls = host.stall_points();
+    set_list(hello, "fault_points", own.filter(|name| !stalls.contains(name)).chain(stalls.iter().copied()));
     let faults = host.unsupported_faults.iter().map(String::as_str);
-    set_list(hello, "unsupported_faults", faults.filter(|name| *name != STALL));
+    set_list(hello, "unsupported_faults", faults.filter(|name| !STALL_POINTS.contains(name)));
 }
 
 /// The `type` of each command that clients choose from.

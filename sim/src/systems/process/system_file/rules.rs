@@ -9,7 +9,7 @@ use super::schema::{SCHEMA, example, is_of_top, takes_text};
 use super::workloads::{declared, operation_named, with_commands};
 use crate::base::fault::FAULT_KINDS;
 use crate::systems::process::hello::check_unchecked;
-use seaworthy_protocol::commands::{Commands, Guarantee, NAME_RULE, STALL, is_name};
+use seaworthy_protocol::commands::{Commands, Guarantee, NAME_RULE, STALL_POINTS, is_name};
 use seaworthy_protocol::workloads::Operation;
 use std::ops::Range;
 
@@ -249,7 +249,7 @@ impl Rules<'_> {
 
     /// The lists whose items are names that the simulator knows.
     fn names(&mut self) {
-        let faults = Vec::from_iter(FAULT_KINDS.iter().map(|kind| kind.name()).chain([STALL]));
+        let faults = Vec::from_iter(FAULT_KINDS.iter().map(|kind| kind.name()).chain(STALL_POINTS));
         for (position, name) in self.commands.unsupported_faults.iter().enumerate() {
             if !faults.contains(&name.as_str()) {
                 let (span, help) = (self.item("unsupported_faults", position), faults.join(", "));

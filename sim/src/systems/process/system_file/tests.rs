@@ -46,7 +46,7 @@ fn operations_declare_a_linearizable_server() {
     let mut hello = hello(REDIS);
     hello.as_object_mut().unwrap().remove("system_file");
     let expected = json!({
-        "fault_points": ["stall"], "protocol": 1, "name": "redis", "cluster_sizes": [1], "unsupported_faults": ["corrupt_disk"],
+        "fault_points": ["stall", "short_stall"], "protocol": 1, "name": "redis", "cluster_sizes": [1], "unsupported_faults": ["corrupt_disk"],
         "guarantee": "linearizability", "clients": true,
         "commands": [{"type": "read", "key": "$key"}, {"type": "write", "key": "$key", "value": "$random"}],
         "server": {"copies": true, "shared_extents": true, "costly_operations": true, "mount": "/data", "operator_commands": [], "revision": 4},

@@ -1,0 +1,34 @@
+//! How soon one piece of work of a server follows another. A short stall lasts for a few of these gaps.
+
+use std::collections::VecDeque;
+
+/// So many of the latest gaps count.
+const GAPS: usize = 15;
+/// The gap of a server that has not worked yet, in nanoseconds.
+const FIRST_GAP: u64 = 1_000_000;
+
+#[derive(Default)]
+pub(super) struct Pace {
+    /// The time of the last step in which the server has made a call.
+    last_work: Option<u64>,
+    gaps: VecDeque<u64>,
+    /// Whether only the end of a stall has caused this step. If its gap counted, stalls would make each other longer.
+    pub(super) follows_stall: bool,
+}
+
+impl Pace {
+    /// The server makes a call in the step of this time.
+    pub(super) fn on_call(&mut self, step: u64) {
+        if let Some(last) = self.last_work.replace(step).filter(|last| *last < step && !self.follows_stall) {
+            self.gaps.truncate(GAPS - 1);
+            self.gaps.push_front(step - last);
+        }
+    }
+
+    /// The median, in nanoseconds.
+    pub(super) fn gap(&self) -> u64 {
+        let mut gaps = Vec::from(self.gaps.clone());
+        gaps.sort_unstable();
+        gaps.get(gaps.len() / 2).copied().unwrap_or(FIRST_GAP)
+    }
+}
