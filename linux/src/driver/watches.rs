@@ -1,4 +1,4 @@
-//! The commands that look at a node from time to time: whether it leads, its value, and the properties of the file.
+//! The commands that look at a node from time to time: whether it is ready, whether it leads, its value, and the properties of the file.
 
 use super::assertions::Assertion;
 use super::requests::{Action, Exchange, Expected, Links, Outcome, Question};
@@ -8,7 +8,7 @@ use crate::io::{DriverPipe, Stdio};
 use crate::kernel::Kernel;
 use crate::output::Ending;
 use crate::process::Exit;
-use seaworthy_protocol::commands::Commands;
+use seaworthy_protocol::commands::{Commands, READY};
 use serde_json::{Value, json};
 
 /// Each look starts processes, which costs more than most servers need in this time.
@@ -35,6 +35,7 @@ struct Watch {
 
 /// What is watched, with the last finding.
 enum Subject {
+    Ready(bool),
     Leads(bool),
     Value,
     Property { name: String, unmet: Option<String> },
@@ -62,6 +63,7 @@ impl Watches {
             .as_ref()
             .map(|task| (Action::new(task, &commands.connection), Subject::Leads(false)));
         let value = commands.value.clone().map(|script| (Action::Command(script), Subject::Value));
+        let ready = commands.ready.clone().map(|script| (Action::Command(script), Subject::Ready(false)));
         let watch = |(action, subject)| Watch {
             action,
             exchange: None,
@@ -70,7 +72,7 @@ impl Watches {
             due: None,
             last_complaint: String::new(),
         };
-        let all = leads.into_iter().chain(value).chain(properties).map(watch).collect();
+        let all = leads.into_iter().chain(value).chain(properties).chain(ready).map(watch).collect();
         Self {
             all,
             links: Links::new(&commands.connection),
@@ -107,6 +109,7 @@ impl Watches {
                 (watch.exchange, watch.due) = (None, Some(now + self.period));
             }
         }
+        self.all.retain(|watch| !matches!(watch.subject, Subject::Ready(true)));
         self.all.iter().filter_map(|watch| watch.due).min()
     }
 
@@ -130,7 +133,7 @@ impl Watches {
                     let unmet = unmet.as_ref().map(|text| json!({"name": name, "text": text}));
                     all_unmet.get_or_insert_with(Vec::new).extend(unmet);
                 }
-                Subject::Value => {}
+                Subject::Ready(_) | Subject::Value => {}
             }
         }
         if let Some(unmet) = all_unmet {
@@ -181,6 +184,7 @@ impl Watch {
 
     fn complain(&mut self, kernel: &mut Kernel, complaint: String) {
         let key = match self.subject {
+            Subject::Ready(_) => "ready",
             Subject::Leads(_) => "leads",
             Subject::Value => "value",
             Subject::Property { .. } => "check",
@@ -204,13 +208,17 @@ impl Watch {
             (_, Some(exit)) if let Some(cause) = shell.missing_command(kernel, exit) => {
                 kernel.output.end(Ending::Error(cause));
             }
+            (Subject::Ready(is_ready), Some(Exit::Code(0))) => {
+                *is_ready = true;
+                kernel.output.push("marks", &READY);
+            }
             (Subject::Leads(leads), _) => *leads = matches!(exit, Some(Exit::Code(0))),
             (Subject::Value, Some(Exit::Code(0))) => kernel.output.set("value", text.into()),
             (Subject::Property { unmet, .. }, Some(Exit::Code(0))) => *unmet = None,
             (Subject::Property { unmet, .. }, Some(Exit::Code(1))) => {
                 *unmet = Some(if text.is_empty() { "its check exits with 1".into() } else { text });
             }
-            (Subject::Value | Subject::Property { .. }, _) => {}
+            (Subject::Ready(_) | Subject::Value | Subject::Property { .. }, _) => {}
         }
     }
 }

@@ -26,6 +26,9 @@ pub const SHORT_STALL: &str = "short_stall";
 /// The fault points of the host itself.
 pub const STALL_POINTS: [&str; 2] = [STALL, SHORT_STALL];
 
+/// The mark of a node on which the command `ready` has succeeded.
+pub const READY: &str = "the command `ready` has succeeded";
+
 /// What the simulator demands of the name of an assertion or a mark.
 pub const NAME_RULE: &str = "a name is one line of 1 to 100 bytes";
 
@@ -110,6 +113,10 @@ pub struct Commands {
     #[schemars(extend("examples" = [{"add": "my-admin $IP add $NODE_IP", "remove": "my-admin $IP remove $NODE_IP"}]))]
     pub members: Option<Members>,
 
+    /// A command that runs on each node after its start, until it exits with 0. The faults of random scenarios begin when
+    /// it has done so on all nodes. Without it, they begin when the nodes answer.
+    #[schemars(length(min = 1), extend("examples" = ["my-client $IP status | grep -q 'members: 3'"]))]
+    pub ready: Option<String>,
     /// A command that runs on each node from time to time. The exit code 0 means that the node leads. So does the answer true to a
     /// request.
     #[schemars(extend("examples" = ["my-client $IP status | grep -q leader"]))]

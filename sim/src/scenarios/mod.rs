@@ -20,6 +20,7 @@ mod validation;
 mod template;
 mod system_description;
 mod calm;
+pub(crate) mod surveyor;
 pub(crate) mod journal;
 
 pub use bundle::{Bundled, bundled, index};
@@ -29,7 +30,7 @@ pub use reading::schema::schema;
 pub(crate) use reading::unused::warnings_about;
 pub(crate) use seaworthy_engine::scenarios::{
     ClusterFeaturesExt, CommandText, Scenario, Unused, UnusedPart, evaluate_expectations, instead_of,
-    json_text, message_wording, model, random_operations, restrictions, scalar, shown,
+    json_text, message_wording, model, random_operations, restrictions, scalar, shown, sighting,
 };
 pub use system_description::SystemDescription;
 #[cfg(feature = "system-cli")]

@@ -5,6 +5,7 @@ use super::model::{Action, FaultPointRule, HoldsFor, Operations, Scenario, Timel
 use super::random_operations::RandomOperations;
 use super::restrictions::restrict;
 use super::scalar::Ppm;
+use super::surveyor::Surveyor;
 use crate::base::capabilities::{CapabilitiesExt, Feature};
 use crate::base::declaration::Declaration;
 use crate::base::fault::FaultKind;
@@ -44,6 +45,8 @@ pub struct SystemDescription {
     /// Whether `bugs` saves and prints the run that finds each bug, before its table.
     #[cfg_attr(not(feature = "system-cli"), allow(dead_code))]
     pub(crate) saves_found_bugs: bool,
+    /// Only the server of a system file has one.
+    pub(crate) surveyor: Option<Arc<Surveyor>>,
 }
 
 impl fmt::Debug for SystemDescription {
@@ -77,6 +80,7 @@ impl SystemDescription {
             type_in_tests: None,
             program: None,
             saves_found_bugs: true,
+            surveyor: None,
         }
     }
 

@@ -2,6 +2,8 @@
 
 pub(crate) mod cpu_part;
 mod standbys;
+#[cfg(feature = "process")]
+mod survey_runs;
 pub(crate) mod futile_starts;
 
 #[cfg(feature = "system-cli")]

@@ -77,6 +77,10 @@ impl NodeRoles {
         found.map_or(NodeRole::rest(""), |(role, _)| role)
     }
 
+    pub fn has_clients_at(self, node: NodeId) -> bool {
+        self.of(node).has_clients
+    }
+
     /// Each role with the numbers of its nodes, in a cluster of this size.
     pub fn with_numbers(self, nodes: u64) -> impl Iterator<Item = (NodeRole, Range<u64>)> {
         self.0.iter().scan(1, move |next, role| {

@@ -13,8 +13,11 @@ use std::ops::Range;
 const VALUES_OF_TIMELINE: Range<u64> = 1_000_000..2_000_000;
 const VALUES_OF_CLIENTS: Range<u64> = 2_000_000..10_000_000;
 
-/// The bytes of all large values of a run. A server writes each several times, and its files have a limit.
+/// The bytes of all large values of a workload. A server writes each several times, and its files have a limit.
 const BYTES_MAX: u64 = 24 << 20;
+
+/// The same for the operations of the timeline, which come in bursts.
+const BYTES_OF_TIMELINE_MAX: u64 = 2 << 20;
 
 /// A smaller value would be hardly more than its short form.
 const SIZE_MIN: u64 = 32;
@@ -77,8 +80,8 @@ impl RandomOperations {
 
     /// Replaces each command of the key-value store on a timeline by an operation of the same sort.
     pub fn fill(timeline: &mut [TimelineEvent], declared: &[Workload], settings: &Operations, seed: u64) {
-        let mut all =
-            Self { values: VALUES_OF_TIMELINE, bytes_left: 0, ..Self::for_clients(declared, settings) };
+        let (values, bytes_left) = (VALUES_OF_TIMELINE, BYTES_OF_TIMELINE_MAX);
+        let mut all = Self { values, bytes_left, ..Self::for_clients(declared, settings) };
         let (mut random, mut subscribers) = (Randomness::seeded(!seed), BTreeSet::new());
         let dice = &mut Dice(&mut random, Stream::Timeline);
         for event in timeline {

@@ -34,6 +34,7 @@ use language::draw::Draw;
 use language::script::Script;
 use language::timed_runs;
 use seaworthy_core::kv::Store;
+pub(crate) use servers::starts::strikes_first_start;
 use std::sync::{Arc, LazyLock};
 use swarm::fault_classes;
 
@@ -68,6 +69,8 @@ pub(crate) struct Shares {
     other: u64,
     /// For a server, whatever it shows.
     server: u64,
+    /// For the server of a system file, at which a survey can look.
+    surveyed: u64,
 }
 
 /// Declares a constant for each row, and the list of all.
@@ -85,98 +88,98 @@ generators! {
     SWARM {
         name: "swarm",
         description: "Long random scenarios: each seed draws its own cluster, workload and faults.",
-        shares: Shares { raft: 1, other: 1, server: 0 },
+        shares: Shares { raft: 1, other: 1, ..Shares::NONE },
         applies_to: |_| true,
         write: swarm::write,
     }
     MESSAGE_ORDERS {
         name: "message-orders",
         description: "Small random scenarios, in which messages arrive in any order.",
-        shares: Shares { raft: 5, other: 5, server: 0 },
+        shares: Shares { raft: 5, other: 5, ..Shares::NONE },
         applies_to: |system| system.min_voters <= timed_runs::NODES_MAX,
         write: message_orders::write,
     }
     TRANSITIONS {
         name: "transitions",
         description: "Small random scenarios, with faults while a node catches up or the leader changes.",
-        shares: Shares { raft: 6, other: 6, server: 0 },
+        shares: Shares { raft: 6, other: 6, ..Shares::NONE },
         applies_to: |system| system.min_voters <= timed_runs::NODES_MAX,
         write: transitions::write,
     }
     STAGED {
         name: "staged",
         description: "Small random scenarios, in which messages and writes are held until the leader has changed.",
-        shares: Shares { raft: 35, other: 24, server: 0 },
+        shares: Shares { raft: 35, other: 24, ..Shares::NONE },
         applies_to: |_| true,
         write: staged::write,
     }
     LEADER_CHANGES {
         name: "leader-changes",
         description: "Small random scenarios, in which one leader after the other has a quorum of its own.",
-        shares: Shares { raft: 12, other: 38, server: 0 },
+        shares: Shares { raft: 12, other: 38, ..Shares::NONE },
         applies_to: |_| true,
         write: leader_changes::write,
     }
     RECONFIGURATIONS {
         name: "reconfigurations",
         description: "Small random scenarios, in which nodes miss changes of the membership.",
-        shares: Shares { raft: 17, other: 4, server: 0 },
+        shares: Shares { raft: 17, other: 4, ..Shares::NONE },
         applies_to: |system| system.has(Feature::MembershipChanges),
         write: reconfigurations::write,
     }
     AFTERMATHS {
         name: "aftermaths",
         description: "Random scenarios of few nodes, with one long fault, under which the cluster must make progress.",
-        shares: Shares { raft: 4, other: 1, server: 0 },
+        shares: Shares { raft: 4, other: 1, ..Shares::NONE },
         applies_to: |_| true,
         write: aftermaths::write,
     }
     STORMS {
         name: "storms",
         description: "Random scenarios of few nodes under loss, with busy clients, or with partitions and crashes that overlap.",
-        shares: Shares { raft: 1, other: 14, server: 0 },
+        shares: Shares { raft: 1, other: 14, ..Shares::NONE },
         applies_to: |_| true,
         write: storms::write,
     }
     STORAGE_HISTORIES {
         name: "storage-histories",
         description: "Small random scenarios, in which one node truncates its log, stores snapshots and restarts, in any order.",
-        shares: Shares { raft: 10, other: 3, server: 0 },
+        shares: Shares { raft: 10, other: 3, ..Shares::NONE },
         applies_to: |_| true,
         write: storage_histories::write,
     }
     HANDOVERS {
         name: "handovers",
         description: "Small random scenarios, in which clients act just as the leader or the membership changes.",
-        shares: Shares { raft: 8, other: 3, server: 0 },
+        shares: Shares { raft: 8, other: 3, ..Shares::NONE },
         applies_to: |_| true,
         write: handovers::write,
     }
     RECOVERIES {
         name: "recoveries",
         description: "Random scenarios of few nodes under load, which must be as fast after short outages as before.",
-        shares: Shares { raft: 1, other: 1, server: 0 },
+        shares: Shares { raft: 1, other: 1, ..Shares::NONE },
         applies_to: |_| true,
         write: recoveries::write,
     }
     SERVERS {
         name: "servers",
         description: "Random scenarios for a real server: busy clients, and a few kinds of faults once it answers.",
-        shares: Shares { raft: 0, other: 0, server: 60 },
+        shares: Shares { server: 60, surveyed: 6, ..Shares::NONE },
         applies_to: |_| true,
         write: servers::write,
     }
     FILE_FAULTS {
         name: "file-faults",
         description: "Random scenarios for a real server, with faults at each kind of operation on each kind of file.",
-        shares: Shares { raft: 0, other: 0, server: 20 },
+        shares: Shares { server: 20, surveyed: 2, ..Shares::NONE },
         applies_to: |_| true,
         write: servers::write_file_faults,
     }
     RETURNS {
         name: "returns",
         description: "Random scenarios for a real server, with commands and faults just as a node returns, often from far behind.",
-        shares: Shares { raft: 0, other: 0, server: 20 },
+        shares: Shares { server: 20, surveyed: 2, ..Shares::NONE },
         applies_to: |_| true,
         write: servers::write_returns,
     }
@@ -186,6 +189,13 @@ generators! {
         shares: Shares::NONE,
         applies_to: |_| true,
         write: upgrades::write,
+    }
+    WINDOWS {
+        name: "windows",
+        description: "Short random scenarios for a real server: a few faults in one window, such as an election or a catch-up.",
+        shares: Shares { surveyed: servers::windows::RUNS_PER_ROUND, ..Shares::NONE },
+        applies_to: |_| true,
+        write: servers::windows::write,
     }
     LOSS {
         name: "crash-test/loss",
@@ -279,7 +289,7 @@ impl Generator {
     }
 
     fn is_for_servers(&self) -> bool {
-        0 < self.shares.server
+        0 < self.shares.surveyed
     }
 
     /// The field of its scenarios that the released `Scenario` cannot express, if any. Only some systems have such a generator.
@@ -302,9 +312,9 @@ impl Generator {
         }
     }
 
-    /// Whether a sweep begins with it: its runs have a few hundred steps at most, or test the upgrade that the user has asked for.
+    /// Whether a sweep begins with it: its runs are short, or test the upgrade that the user has asked for.
     pub(crate) fn comes_first(&self) -> bool {
-        [STAGED, LEADER_CHANGES, RECONFIGURATIONS, STORAGE_HISTORIES, HANDOVERS, UPGRADES]
+        [STAGED, LEADER_CHANGES, RECONFIGURATIONS, STORAGE_HISTORIES, HANDOVERS, WINDOWS, UPGRADES]
             .iter()
             .any(|short| short.name == self.name)
     }
@@ -334,10 +344,11 @@ impl Generator {
 
 impl Shares {
     /// Those of a generator that runs only where it is named.
-    const NONE: Self = Self { raft: 0, other: 0, server: 0 };
+    const NONE: Self = Self { raft: 0, other: 0, server: 0, surveyed: 0 };
 
     fn of(self, system: &SystemDescription) -> u64 {
         match system.declaration.server {
+            Some(_) if system.surveyor.is_some() => self.surveyed,
             Some(_) => self.server,
             None if system.shows_raft_state() => self.raft,
             None => self.other,

@@ -3,12 +3,21 @@
 //! A server obeys no setting of a Raft, and nothing tells when it will elect which leader. So the moves fix no order of messages.
 //! Their times are multiples of the election timeout that the server declares.
 
+pub(super) mod windows;
+mod readiness;
+mod tour;
+mod traffic;
+mod outages;
+mod quorums;
+mod elections;
+mod contention;
+mod self_tests;
 mod faults;
 mod episodes;
 mod hosts;
 mod data;
 mod operators;
-mod starts;
+pub(super) mod starts;
 mod file_faults;
 mod returns;
 mod relays;
@@ -25,6 +34,7 @@ use crate::base::time::Span;
 use crate::base::workloads::{Kind, WorkloadExt};
 use crate::scenarios::model::{Distribution, FaultPointRule, FaultPointRuleExt, Workload};
 use crate::scenarios::scalar::Ppm;
+use seaworthy_protocol::commands::{SHORT_STALL, STALL};
 
 /// Those of a server that declares none. Real servers are much slower than the default cluster.
 const USUAL_TIMEOUTS: Timeouts =
@@ -33,39 +43,25 @@ const USUAL_TIMEOUTS: Timeouts =
 /// With a shorter unit of time, a run would be over before its clients have had many answers.
 const UNIT_MIN: Span = Span::millis(300);
 
-/// The units that a server may take until it first answers.
+/// The moves begin after so many units. If a survey finds that the cluster is not ready by then, they are all postponed.
 const START: u64 = 2;
 
 /// The libraries of clients back off for many seconds, whatever the timeouts of the server.
 const RECOVERY_MIN: Span = Span::seconds(60);
 
-/// The fault point at which a runtime holds up one thread for a part of an election timeout.
-const STALL: &str = "stall";
-
 /// Outlasts the 5 s after which ext4 has committed all names, but not the 30 s after which Linux writes data back.
 pub(super) const HUNG_SYNC: Span = Span::seconds(6);
 
 pub(super) fn write(script: &mut Script<'_>) {
-    start_and(script, write_faults);
+    starts::write(script, write_faults);
 }
 
 pub(super) fn write_file_faults(script: &mut Script<'_>) {
-    start_and(script, file_faults::write);
+    starts::write(script, file_faults::write);
 }
 
 pub(super) fn write_returns(script: &mut Script<'_>) {
-    start_and(script, returns::write);
-}
-
-/// Chooses the cluster and its start. `moves` adds the rest.
-fn start_and(script: &mut Script<'_>, moves: fn(&mut Script<'_>)) {
-    let system = &script.system.declaration;
-    // Without clients, the start may be all that a program does.
-    if system.has_clients && system.server.as_ref().is_some_and(|server| server.can_be_copied) {
-        return starts::write(script, moves);
-    }
-    script.server_cluster();
-    moves(script);
+    starts::write(script, returns::write);
 }
 
 /// Adds the faults and the clients to a cluster.
@@ -81,7 +77,7 @@ fn write_faults(script: &mut Script<'_>) {
     // Any node may serve a client, so one that is stuck shows only if the quorum needs it.
     script.choose(&[SurvivingQuorum(OneIn(2).only_if(script.scenario.liveness.check))]);
     script.choose_operations();
-    script.volleys();
+    script.volleys(script.scenario.duration);
     script.busy_operator();
     script.changes_of_members(&moves);
 }
@@ -89,16 +85,21 @@ fn write_faults(script: &mut Script<'_>) {
 impl Script<'_> {
     /// Adds the clients, the fault points and the faults of hosts to a run whose end is set.
     pub(super) fn serve_until_the_end(&mut self) {
-        self.scenario.liveness.within = self.units(20).max(RECOVERY_MIN);
+        self.await_start_and_recovery();
         if self.system.declaration.has_clients {
-            self.scenario.faults_after_first_answer = true;
             self.busy_clients();
         }
         self.fault_points_at_random();
         if self.system.declaration.server.is_some() {
             self.hosts_as_hard_as_linux();
+            self.wall_clocks_at_random();
             self.stalls_without_clients();
         }
+    }
+
+    fn await_start_and_recovery(&mut self) {
+        self.scenario.liveness.within = self.units(20).max(RECOVERY_MIN);
+        self.scenario.faults_after_first_answer = self.system.declaration.has_clients;
     }
 
     /// `None` if the system declares none.
@@ -114,7 +115,11 @@ impl Script<'_> {
 
     /// A cluster with the timeouts of the server, in one data center.
     pub(super) fn server_cluster(&mut self) {
-        let nodes = self.server_size();
+        let nodes = self.draw.of(&self.server_sizes());
+        self.server_cluster_of(nodes);
+    }
+
+    fn server_cluster_of(&mut self, nodes: u64) {
         let (system, scenario) = (&self.system.declaration, &mut self.scenario);
         let Timeouts { heartbeat, election_min, election_max } =
             system.design.timeouts.unwrap_or(USUAL_TIMEOUTS);
@@ -140,15 +145,15 @@ impl Script<'_> {
         scenario.disk.files = system.server.is_some() || system.capabilities.has(Feature::Files);
     }
 
-    /// Mostly the size nearest to three. A single node is cheap, and has no peer that would hide a loss of data.
-    fn server_size(&mut self) -> u64 {
+    /// Each size with its weight. The first is the usual one, nearest to three. A single node is cheap, and has no peer that would hide a loss of data.
+    fn server_sizes(&self) -> Vec<(u64, u32)> {
         let system = &self.system.declaration;
         let declared = &system.design.cluster_sizes[..];
         let others = if declared.is_empty() { &[1, 5] } else { declared };
         let mut sizes = vec![(system.voters_near(3), 12)];
         let supported = others.iter().filter(|size| system.supports_voters(**size));
         sizes.extend(supported.map(|size| (*size, if *size == 1 { 2 } else { 1 })));
-        self.draw.of(&sizes)
+        sizes
     }
 
     /// Clients that would issue some hundred operations if there were no fault.
@@ -183,34 +188,19 @@ impl Script<'_> {
     }
 
     /// Each point is on in half of the runs. A runtime asks for a stall in every step, so at the usual rates a server would
-    /// hardly answer.
+    /// hardly answer. Short stalls cost too much for a whole run.
     fn fault_points_at_random(&mut self) {
-        for name in self.system.fault_points.iter().filter(|_| self.system.draws_fault_points) {
+        for name in self
+            .system
+            .fault_points
+            .iter()
+            .filter(|name| self.system.draws_fault_points && **name != SHORT_STALL)
+        {
             let Some(mut rule) = FaultPointRule::random(name, self.draw.below(u64::MAX)) else { continue };
             if *name == STALL {
                 rule.probability = Some(Ppm::new(self.draw.any_of(&[200, 1_000, 3_000, 10_000])));
             }
             self.scenario.fault_points.push(rule);
-        }
-    }
-
-    /// A program that tests itself may be over within a few steps, so it needs far more stalls per step. Mostly they end before
-    /// the first fault, so that a long program can finish.
-    fn stalls_without_clients(&mut self) {
-        let system = &self.system;
-        let tests_itself = !system.declaration.has_clients && !system.declaration.converges;
-        if tests_itself
-            && system.draws_fault_points
-            && system.fault_points.contains(&STALL)
-            && !self.draw.one_in(4)
-        {
-            let probability = Some(Ppm::new(self.draw.any_of(&[100_000, 300_000, 600_000])));
-            let before = Some(self.draw.of(&[(self.units(1), 3), (self.scenario.duration, 1)]));
-            // The host of a Linux program answers a firing in its first step with further questions.
-            let [mut first, mut rest] = [STALL; 2].map(FaultPointRule::named);
-            first.nth = Some(1);
-            (rest.probability, rest.before) = (probability, before);
-            self.scenario.fault_points.extend([first, rest]);
         }
     }
 }

@@ -44,6 +44,7 @@ pub(super) fn write(script: &mut Script<'_>) {
     if is_server {
         script.serve_until_the_end();
         script.choose_operations();
+        script.await_old_version();
     } else {
         script.clients_with_varied_data();
     }

@@ -17,6 +17,7 @@ use crate::output::explanation::Explanation;
 #[cfg(feature = "system-cli")]
 use crate::output::explanation::explanation_text;
 use crate::scenarios::journal;
+use crate::search::generators::strikes_first_start;
 use crate::simulator::Simulator;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
@@ -220,6 +221,14 @@ impl<'a> ExaminedRun<'a> {
             (Outcome::Differed { first, second }, _) => not_deterministic(simulator, source, first, second),
             (Outcome::Panicked(panic), _) => panic_report(source, self.seed, panic),
         };
+        if matches!((source, &self.outcome), (Source::Generated(_), Outcome::Finished(_)))
+            && strikes_first_start(simulator.system(), &source.scenario(self.seed))
+        {
+            lines.insert(
+                0,
+                "This run has a fault during the first start, when the cluster may not be ready yet.".into(),
+            );
+        }
         if self.has_differed {
             lines.insert(0, format!("This run does not repeat, so a replay may differ. {SHARED_STATE}"));
         }

@@ -176,7 +176,8 @@ impl ProcessSystem {
                 system.run(system.connect(scenario, placement), scenario, random, settings)
             })
         });
-        simulator.with_determinism_check(self.clone())
+        let simulator = simulator.with_determinism_check(self.clone());
+        if self.file.is_some() { simulator.with_survey() } else { simulator }
     }
 
     #[cfg(feature = "system-cli")]

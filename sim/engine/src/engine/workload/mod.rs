@@ -97,6 +97,7 @@ struct Shared<A: Application> {
     at_most_once: bool,
     /// Whether the clients of the workload check with last operations that the cluster answers.
     probes: bool,
+    skips_backlog: bool,
     think: Sampler,
     attempt_timeout: Span,
     operation_timeout: Span,
@@ -144,6 +145,7 @@ impl<A: Application> Clients<A> {
             has_sessions: true,
             at_most_once: false,
             probes: true,
+            skips_backlog: scenario.operations.skips_backlog,
             think: Sampler::from(&workload.think_time),
             attempt_timeout: workload.attempt_timeout.max(MIN_PAUSE),
             operation_timeout: workload.operation_timeout.max(MIN_PAUSE),
@@ -184,7 +186,7 @@ impl<A: Application> Clients<A> {
                 *timeout = timeout.scaled(Cluster::default().election_timeout_min, own.election_min);
             }
         }
-        self.shared.nodes.retain(|node| declaration.roles.of(*node).has_clients);
+        self.shared.nodes.retain(|node| declaration.roles.has_clients_at(*node));
         if declaration.changes_members() {
             self.shared.nodes.truncate(scenario.cluster.nodes as usize);
         }

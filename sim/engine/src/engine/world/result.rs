@@ -179,6 +179,7 @@ impl<R: Replica> World<'_, R> {
             has_sockets_and_files: self.servers.is_some(),
             lacks_sessions: !self.declaration.has_sessions(),
             records: self.observers.trace.records.take().unwrap_or_default(),
+            sightings: self.servers.as_mut().map(|it| std::mem::take(&mut it.sightings)).unwrap_or_default(),
             applied: self.observers.actions.unwrap_or_default(),
             omitted: self.observers.omitted,
             firings: self.observers.firings,

@@ -22,6 +22,10 @@ pub struct Operations {
     /// the value also finds the key.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub letter_keys: bool,
+    /// Whether a client of the timeline that has had no answer skips the operations that have become due meanwhile, but for the
+    /// newest. Its later ones then keep their times.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub skips_backlog: bool,
     /// The most bytes of a value in a register, a log or a queue. 0: all values are numbers.
     pub value_size: u64,
     /// Whether clients only put messages into a queue, and leave them to the read-back. Then no fault interrupts a take, which
@@ -35,6 +39,7 @@ impl Default for Operations {
         Self {
             workloads: Vec::new(),
             keys: 3,
+            skips_backlog: false,
             fresh_keys: Ppm::ZERO,
             value_size: 0,
             only_puts: false,

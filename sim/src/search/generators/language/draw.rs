@@ -22,11 +22,25 @@ impl Odds {
 /// The random numbers of a scenario. A run draws from other streams, so the same seed can be used for both.
 pub(crate) struct Draw {
     random: Randomness,
+    /// For [`Self::in_turn`]: the digits of the turn that are not used yet, and the sum of the others.
+    turn: Option<(u64, u64)>,
 }
 
 impl Draw {
     pub(crate) fn seeded(seed: u64) -> Self {
-        Self { random: Randomness::seeded(seed) }
+        Self { random: Randomness::seeded(seed), turn: None }
+    }
+
+    pub(crate) fn take_turn(&mut self, turn: u64) {
+        self.turn = Some((turn, 0));
+    }
+
+    /// Turns in a row go through all combinations of these choices, and neighbours mostly differ in each. Without a turn, it is random.
+    pub(crate) fn in_turn<T: Copy>(&mut self, values: &[T]) -> T {
+        let Some((rest, sum)) = &mut self.turn else { return self.any_of(values) };
+        let count = values.len() as u64;
+        (*sum, *rest) = (*sum + *rest % count, *rest / count);
+        values[(*sum % count) as usize]
     }
 
     pub(crate) fn below(&mut self, bound: u64) -> u64 {

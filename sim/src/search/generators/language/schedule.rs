@@ -29,7 +29,7 @@ pub(crate) struct Schedule<'a> {
     system: &'a Declaration,
     pub(crate) now: Span,
     /// The end of the faults, if it is set in advance. Actions from then on are left out.
-    pub(super) end: Option<Span>,
+    pub(crate) end: Option<Span>,
     pub(super) events: Vec<TimelineEvent>,
     rules: Vec<Rule>,
     impairments: Vec<Period>,
@@ -155,6 +155,12 @@ impl<'a> Schedule<'a> {
 
     pub(crate) fn wait(&mut self, span: Span) {
         self.now.0 += span.0;
+    }
+
+    /// The time of the last thing that it has so far.
+    pub(crate) fn last_time(&self) -> Span {
+        let ends = self.impairments.iter().filter_map(|period| period.end);
+        self.events.iter().map(|event| event.at).chain(ends).fold(self.now, Span::max)
     }
 
     /// Goes to this time of the run, forward or back.

@@ -3,6 +3,7 @@
 use super::claim::claim;
 use super::draw::Draw;
 use super::schedule::{SYNC, Schedule, rule_for_all};
+use super::survey::Survey;
 use crate::base::time::Span;
 use crate::scenarios::model::{Action, Fault, Nemesis, Verdict, Workload};
 use crate::scenarios::scalar::Target;
@@ -33,6 +34,7 @@ pub(crate) struct Script<'a> {
     /// The nodes that are meant to have a vote.
     pub(crate) voters: Vec<u64>,
     pub(crate) wanted: Wanted,
+    pub(crate) survey: Survey,
 }
 
 /// The choices that only some systems support, as they were drawn. The scenario has those that its system supports.
@@ -74,6 +76,7 @@ impl<'a> Script<'a> {
             victim: FIRST_LEADER + 1,
             voters: Vec::new(),
             wanted: Wanted::default(),
+            survey: Survey::default(),
         }
     }
 
@@ -154,7 +157,8 @@ impl<'a> Script<'a> {
             });
         }
         self.vary();
-        let Self { seed, system, mut scenario, .. } = self;
+        let Self { seed, system, mut scenario, survey, .. } = self;
+        postpone(&mut scenario, survey.start.delay);
         system.declaration.design.scale(&mut scenario);
         system.add_commands_and_fault_points(&mut scenario, seed);
         scenario.timeline.splice(..0, of_start);
@@ -199,4 +203,16 @@ impl<'a> Script<'a> {
         others.retain(|node| ![self.leader, self.victim].contains(node));
         if others.is_empty() { self.victim } else { self.draw.any_of(&others) }
     }
+}
+
+/// Lets all that has a fixed time happen later.
+fn postpone(scenario: &mut Scenario, delay: Span) {
+    let mut times = vec![&mut scenario.duration];
+    times.extend(scenario.timeline.iter_mut().map(|event| &mut event.at));
+    times.extend(scenario.rules.iter_mut().flat_map(|rule| [&mut rule.after, &mut rule.before]).flatten());
+    times.extend(
+        scenario.fault_points.iter_mut().flat_map(|rule| [&mut rule.after, &mut rule.before]).flatten(),
+    );
+    times.extend(scenario.workload.as_mut().and_then(|workload| workload.stop.as_mut()));
+    times.into_iter().for_each(|time| time.0 += delay.0);
 }

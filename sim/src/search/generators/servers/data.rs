@@ -41,6 +41,7 @@ impl Script<'_> {
             only_puts: has_queue && !promises.redelivers && self.seed % 2 == 1,
             workloads,
             letter_keys: true,
+            skips_backlog: self.is_short(),
             keys: self.draw.any_of(&[1, 2, 3, 3, 6]),
             fresh_keys: Ppm::new(self.draw.of(&[(0, 3), (400_000, 2), (900_000, 1)])),
             value_size: if has_large_values { size.min(server.max_value_size) } else { 0 },
@@ -48,7 +49,7 @@ impl Script<'_> {
     }
 
     /// Clients that think between their operations hardly ever meet within one. In a volley, several begin at nearly the same moment.
-    pub(super) fn volleys(&mut self) {
+    pub(super) fn volleys(&mut self, end: Span) {
         let (declared, chosen) = (self.system.declaration.workloads(), &self.scenario.operations.workloads);
         let mut used =
             declared.iter().filter(|workload| chosen.is_empty() || chosen.contains(&workload.kind()));
@@ -68,7 +69,7 @@ impl Script<'_> {
         for _ in 0..volleys {
             // Some operations also begin when others have just ended.
             let spread = Span::millis(if is_large { self.draw.any_of(&[5, 30, 60, 60, 120]) } else { 0 });
-            let start = self.any_span(self.units(START), self.scenario.duration);
+            let start = self.any_span(self.units(START), end);
             for client in (0..rounds).flat_map(|_| 0..clients) {
                 self.schedule.now = whole_micros(Span(start.0 + self.draw.between(0, spread.0)));
                 match self.draw.one_in(4) {

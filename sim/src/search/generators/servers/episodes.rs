@@ -39,6 +39,10 @@ pub(super) const BURST_CLIENTS: u32 = 3;
 impl Strike {
     pub(super) const ALL: [Self; 5] = [Self::PowerLoss, Self::Kill, Self::Stop, Self::Pause, Self::Isolation];
 
+    /// Those that end a process, as often as they are worth trying.
+    pub(super) const ENDINGS: [Self; 5] =
+        [Self::PowerLoss, Self::Kill, Self::PowerLoss, Self::Stop, Self::Kill];
+
     pub(super) fn action(self, victim: Target, length: Span) -> Action {
         match self {
             Self::PowerLoss => Action::Crash(vec![victim]),
@@ -46,6 +50,15 @@ impl Strike {
             Self::Stop => Action::Stop(victim),
             Self::Pause => Action::PauseFor { node: victim, duration: length },
             Self::Isolation => Action::Isolate(victim),
+        }
+    }
+
+    /// `None` if it ends by itself.
+    pub(super) fn repair(self, victim: Target) -> Option<Action> {
+        match self {
+            Self::Pause => None,
+            Self::Isolation => Some(Action::Heal {}),
+            Self::PowerLoss | Self::Kill | Self::Stop => Some(Action::Restart(vec![victim])),
         }
     }
 
@@ -58,6 +71,22 @@ impl Script<'_> {
     pub(super) fn allows_strike(&self, strike: Strike) -> bool {
         self.system.declaration.supports_action(&strike.action(Target::Any, Span::ZERO))
             && (strike != Strike::Isolation || 1 < self.scenario.cluster.nodes)
+    }
+
+    /// One of these strikes; `None` if the system allows none.
+    pub(super) fn strike_in_turn(&mut self, strikes: &[Strike]) -> Option<Strike> {
+        let allowed = self.allowed_strikes(strikes);
+        (!allowed.is_empty()).then(|| self.draw.in_turn(&allowed))
+    }
+
+    /// The same at random.
+    pub(super) fn any_strike(&mut self, strikes: &[Strike]) -> Option<Strike> {
+        let allowed = self.allowed_strikes(strikes);
+        (!allowed.is_empty()).then(|| self.draw.any_of(&allowed))
+    }
+
+    pub(super) fn allowed_strikes(&self, strikes: &[Strike]) -> Vec<Strike> {
+        strikes.iter().copied().filter(|strike| self.allows_strike(*strike)).collect()
     }
 
     /// Whether the others are a quorum without one node, and have all that it has acknowledged.
@@ -84,7 +113,9 @@ impl Script<'_> {
         let prelude = self.prelude(strike);
         self.episodes(&|script| {
             let one = Target::Node(script.any_node());
-            let victim = if strike.ends_process() {
+            let victim = if script.is_short() && strike.ends_process() {
+                script.draw.in_turn(&[Target::All, Target::Node(script.leader), one])
+            } else if strike.ends_process() {
                 script.draw.of(&[(Target::Leader, 2), (one, 3), (Target::AMajority, 1), (Target::All, 3)])
             } else {
                 script.draw.of(&[(Target::Leader, 4), (one, 1)])
@@ -98,28 +129,6 @@ impl Script<'_> {
                 script.schedule.wait(delay);
                 script.strike(strike, victim, start);
             }
-        });
-    }
-
-    /// A minority lags while one node of the majority is struck. Then that node and the minority are the only quorum, so that
-    /// all depends on its disk.
-    pub(super) fn bare_quorums(&mut self, strike: Strike) {
-        let prelude = self.prelude(strike);
-        self.episodes(&|script| {
-            let (nodes, first) = (script.scenario.cluster.nodes, script.any_node());
-            let quorum = Vec::from_iter((0..=nodes / 2).map(|next| Target::Node((first + next) % nodes + 1)));
-            script.schedule.act(Action::Partition { groups: vec![quorum[1..].to_vec()] });
-            let lag = script.any_span(Span::ZERO, script.time_to_elect());
-            script.schedule.wait(lag);
-            script.widen_windows(quorum[0], prelude, &|script| {
-                script.schedule.act(Action::Heal {});
-                script.schedule.act(Action::Partition { groups: vec![quorum.clone()] });
-                script.schedule.act(strike.action(quorum[0], Span::ZERO));
-            });
-            script.schedule.act(Action::Restart(vec![quorum[0]]));
-            script.schedule.wait(script.time_to_elect());
-            script.burst(script.units(1), 2);
-            script.schedule.act(Action::Heal {});
         });
     }
 
@@ -145,6 +154,11 @@ impl Script<'_> {
                 (1..BURST_CLIENTS).for_each(|client| script.schedule.read_as(client, Target::Any));
             }
         });
+    }
+
+    pub(super) fn may_damage_a_disk(&self) -> bool {
+        self.system.supports(FaultKind::CorruptDisk)
+            && (self.system.declaration.detects_damage() || self.can_spare_a_node())
     }
 
     /// Damages the files of one node again and again, and gives it chances to become the leader.
@@ -186,15 +200,16 @@ impl Script<'_> {
 
     /// Strikes the leader in any way that the system allows, so that another node takes over.
     fn strike_leader(&mut self) {
-        let strikes = Vec::from_iter(Strike::ALL.into_iter().filter(|one| self.allows_strike(*one)));
-        if !strikes.is_empty() {
-            let strike = self.draw.any_of(&strikes);
+        if let Some(strike) = self.any_strike(&Strike::ALL) {
             self.strike(strike, Target::Leader, self.units(1));
         }
     }
 
-    /// Repeats an episode until the faults end, with time for an election and some operations in between.
+    /// Repeats an episode until the faults end, with time for an election and some operations in between. A short run has it once.
     pub(super) fn episodes(&mut self, episode: &dyn Fn(&mut Self)) {
+        if self.is_short() {
+            return episode(self);
+        }
         // The time after a shared start is not saved, and its clients have been busy for long.
         let part = if self.scenario.shared_start.is_some() { 8 } else { 1 };
         let latest = Span(self.units(START).0 + self.units(1).0 / part);
@@ -247,12 +262,8 @@ impl Script<'_> {
             self.schedule.read_as(client, Target::Node(node));
         }
         self.schedule.now = end;
-        match strike {
-            Strike::Pause => {}
-            Strike::Isolation => self.schedule.act(Action::Heal {}),
-            // Which nodes a role stood for is not known here.
-            _ => self.schedule.act(Action::Restart(vec![Target::All])),
-        }
+        // Which nodes a role stood for is not known here.
+        strike.repair(Target::All).into_iter().for_each(|repair| self.schedule.act(repair));
     }
 
     /// Makes the prelude of a fault, and the fault itself at its end.
@@ -285,7 +296,8 @@ impl Script<'_> {
             self.schedule.now = after;
         }
         self.burst(window, 5);
-        if let Some(probability) = prelude.stalls.filter(|_| after < self.scenario.duration) {
+        if let Some(probability) = prelude.stalls.filter(|_| self.schedule.end.is_none_or(|end| after < end))
+        {
             let (after, before, probability) = (Some(after), Some(self.schedule.now), Some(probability));
             let mut rule = FaultPointRule::named(STALL);
             (rule.node, rule.after, rule.before, rule.probability) = (node, after, before, probability);
@@ -318,6 +330,12 @@ impl Script<'_> {
 
     /// Enough for the others to miss a leader, to elect another, and to answer clients.
     pub(super) fn time_to_elect(&self) -> Span {
-        Span(self.units(5).0 / 4)
+        match self.survey.tour.failover {
+            // A server without a leader goes on at once.
+            Some(time) if 3 * time.0 < self.timeouts(1).0 => {
+                self.beats(2).max(whole_micros(Span(2 * time.0)))
+            }
+            time => whole_micros(Span(self.units(1).max(time.unwrap_or_default()).0 * 5 / 4)),
+        }
     }
 }

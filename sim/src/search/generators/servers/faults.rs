@@ -101,6 +101,29 @@ const LONG_PAUSE_MIN: Span = Span::seconds(6);
 impl Script<'_> {
     /// One move each of a few classes, as far as the system and the size of its cluster allow any.
     pub(super) fn choose_faults(&mut self) -> Vec<Move> {
+        let mut all = CLASSES.iter().flat_map(|(moves, _)| *moves);
+        let notices_any = all.any(|one| self.allows(*one) && self.notices(*one));
+        loop {
+            let moves = self.any_faults();
+            if !notices_any || moves.iter().any(|one| self.notices(*one)) {
+                return moves;
+            }
+        }
+    }
+
+    /// Whether the move meets anything that the cluster has done in its start.
+    fn notices(&self, chosen: Move) -> bool {
+        let start = &self.survey.start;
+        match chosen {
+            Periods(DuplicateBurst) => !start.lacks_datagrams,
+            Outages(FailSync) | Periods(SlowDisk | SlowLeaderDisk) => !start.lacks_syncs,
+            Periods(FillDisk | Pause | PauseLeader | CutClient) => true,
+            Periods(_) | SteadyLoss | Strikes(Strike::Isolation) => !start.lacks_packets,
+            _ => true,
+        }
+    }
+
+    fn any_faults(&mut self) -> Vec<Move> {
         let possible = |moves: &[Move]| Vec::from_iter(moves.iter().copied().filter(|one| self.allows(*one)));
         let mut classes = Vec::from(CLASSES.map(|(moves, weight)| (possible(moves), weight)));
         classes.retain(|(moves, _)| !moves.is_empty());
@@ -113,7 +136,7 @@ impl Script<'_> {
         (0..count).map(choose).collect()
     }
 
-    fn allows(&self, chosen: Move) -> bool {
+    pub(super) fn allows(&self, chosen: Move) -> bool {
         let (system, nodes) = (&self.system.declaration, self.scenario.cluster.nodes);
         let loses_messages = system.supports(FaultKind::Drop);
         match chosen {
@@ -131,7 +154,7 @@ impl Script<'_> {
                 self.allows_strike(strike) && system.supports(FaultKind::Partition) && self.can_spare_a_node()
             }
             InterruptedCommands(strike) => self.allows_strike(strike) && system.supports(FaultKind::Operate),
-            DamagedDisk => system.supports(FaultKind::CorruptDisk) && self.can_spare_a_node(),
+            DamagedDisk => self.may_damage_a_disk(),
             KillThenPowerLoss => [FaultKind::Kill, FaultKind::KillAt, FaultKind::CrashAt]
                 .iter()
                 .all(|kind| system.supports(*kind)),
@@ -175,7 +198,7 @@ impl Script<'_> {
                 self.schedule.act(Action::Loss(self.draw.percent(5)));
             }
             Strikes(strike) => self.strikes(strike),
-            BareQuorums(strike) => self.bare_quorums(strike),
+            BareQuorums(strike) => self.episodes(&|script| script.bare_quorums(Some(strike))),
             KillThenPowerLoss => self.kills_and_power_losses(),
             DamagedDisk => self.damaged_disk(),
             LostDisk => self.lost_disk(),

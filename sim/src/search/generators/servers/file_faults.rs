@@ -8,35 +8,24 @@ use super::{HUNG_SYNC, START, write_faults};
 use crate::base::fault::FaultKind;
 use crate::base::time::Span;
 use crate::scenarios::model::{Action, FileFault};
-use crate::scenarios::scalar::Target;
+use crate::scenarios::scalar::{Target, targets};
 use crate::search::generators::language::script::Script;
+use crate::search::generators::language::survey::{FileWork, Occasion};
 
 /// Each fault, the strike after which only the files are left, and their weight. A run has one row.
 const FAULTS: [((FileFault, Strike), u32); 6] = [
     ((FileFault::Crash, Strike::PowerLoss), 4),
-    ((FileFault::Kill, Strike::Kill), 3),
     ((FileFault::FailSync, Strike::PowerLoss), 4),
+    ((FileFault::FillDisk, Strike::Kill), 2),
+    ((FileFault::Kill, Strike::Kill), 3),
     ((FileFault::HangSync, Strike::PowerLoss), 2),
     ((FileFault::FillDisk, Strike::PowerLoss), 1),
-    ((FileFault::FillDisk, Strike::Kill), 2),
 ];
-
-/// What makes a node work on its files.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Occasion {
-    Writes,
-    Command,
-    Stop,
-    Start,
-}
 
 pub(super) fn write(script: &mut Script<'_>) {
     // It is drawn first, so that the ordinary faults below are not those of `servers` at this seed.
     let units = START + script.draw.between(12, 16);
-    let is_allowed = |((fault, strike), _): &((FileFault, Strike), u32)| {
-        script.system.supports(fault.kind()) && script.allows_strike(*strike)
-    };
-    let allowed = Vec::from_iter(FAULTS.into_iter().filter(is_allowed));
+    let allowed = script.file_faults();
     if allowed.is_empty() {
         return write_faults(script);
     }
@@ -49,29 +38,66 @@ pub(super) fn write(script: &mut Script<'_>) {
 }
 
 impl Script<'_> {
-    fn fault_at_a_file(&mut self, fault: FileFault, strike: Strike) {
+    /// The rows of [`FAULTS`] that the system allows, and can notice.
+    pub(super) fn file_faults(&self) -> Vec<((FileFault, Strike), u32)> {
+        let is_possible = |((fault, strike), _): &((FileFault, Strike), u32)| {
+            self.system.supports(fault.kind())
+                && self.allows_strike(*strike)
+                && !self.occasions(*fault).is_empty()
+        };
+        FAULTS.into_iter().filter(is_possible).collect()
+    }
+
+    pub(super) fn works_on_files(&self) -> bool {
+        !self.occasions(FileFault::Crash).is_empty()
+    }
+
+    /// How many operations a fault can wait for; `None` if nobody has counted them.
+    fn counted(&self, fault: FileFault, occasion: Occasion) -> Option<u32> {
+        let work = self.survey.tour.files.as_ref()?.iter().find(|work| work.occasion == occasion);
+        Some(work.map_or(
+            0,
+            |FileWork { operations, syncs, .. }| if counts_syncs(fault) { *syncs } else { *operations },
+        ))
+    }
+
+    /// Those on which the fault can happen, each with its weight.
+    fn occasions(&self, fault: FileFault) -> Vec<(Occasion, u32)> {
+        let commands = self.system.declaration.operator_commands().len();
+        let mut all = vec![(Occasion::Writes, 3), (Occasion::Start, 2)];
+        all.extend(self.allows_strike(Strike::Stop).then_some((Occasion::Stop, 1)));
+        if self.system.supports(FaultKind::Operate) {
+            all.extend(
+                (0..commands).map(|position| (Occasion::Command(position), 6_u32.div_ceil(commands as u32))),
+            );
+        }
+        all.retain(|(occasion, _)| self.counted(fault, *occasion) != Some(0));
+        all
+    }
+
+    pub(super) fn fault_at_a_file(&mut self, fault: FileFault, strike: Strike) {
         let one = Target::Node(self.any_node());
         // The other nodes would hide what one of them loses.
         let node = self.draw.of(&[(Target::All, 2), (one, 1)]);
-        let occasion = self.draw.of(&[
-            (Occasion::Writes, 2),
-            (Occasion::Command, 6 * u32::from(self.system.supports(FaultKind::Operate))),
-            (Occasion::Stop, u32::from(self.allows_strike(Strike::Stop))),
-            (Occasion::Start, 2),
-        ]);
+        let occasion = self.draw.of(&self.occasions(fault));
         let short = Span(self.units(1).0 / self.draw.any_of(&[2, 4, 10]));
         self.burst(Span(self.units(1).0 / 4), 3);
         if occasion == Occasion::Start {
             self.schedule.act(strike.action(node, Span::ZERO));
         }
-        let nth = self.any_file_operation(fault);
-        self.schedule.act(Action::FileFault { node, fault, nth, counts_all: false });
-        match occasion {
-            Occasion::Writes => self.burst(self.units(1), 8),
-            Occasion::Command if fault == FileFault::FailSync && !self.draw.one_in(4) => {
-                self.commands_with_failing_syncs(node, short);
+        match fault {
+            // Otherwise all that the program does in the step of that operation would still succeed.
+            FileFault::FillDisk if occasion != Occasion::Writes && self.draw.one_in(2) => {
+                self.schedule.act(Action::FillDisk(node))
             }
-            Occasion::Command => self.command_beside_writes(node, 1, short),
+            _ => self.await_file_operation(node, fault, occasion),
+        }
+        match occasion {
+            Occasion::Writes => self.writes(&self.all_nodes(), self.beats(8), 24),
+            Occasion::Command(command) if fault == FileFault::FailSync && !self.draw.one_in(4) => {
+                self.commands_with_failing_syncs(command, node, short);
+            }
+            Occasion::Command(command) => self.command_beside_writes(command, node, 1, short),
             Occasion::Stop => {
                 self.schedule.act(Action::Stop(node));
                 self.schedule.wait(short);
@@ -79,27 +105,42 @@ impl Script<'_> {
             Occasion::Start => {
                 self.schedule.act(Action::Restart(vec![node]));
                 let start = self.any_span(short, self.units(START));
-                self.burst(start, 1);
+                self.burst(Span(start.0 + self.survey.tour.restart.0), 1);
             }
         }
         self.outlast(fault, node, short);
         self.strike(strike, node, Span::millis(10));
     }
 
+    /// The power fails in the middle of a record. With short values, the end of a sector can fall into any of its parts.
+    pub(super) fn torn_record(&mut self) {
+        let bytes = self.draw.in_turn(&[0, 300, 0]);
+        self.use_values_of(bytes);
+        // Followers get writes for as long as their leader is there.
+        let followers = self.nodes_but(&[self.leader]);
+        let nodes = if followers.is_empty() || self.draw.one_in(3) { vec![self.leader] } else { followers };
+        let nth = self.draw.between(1, 2) as u32;
+        for node in targets(&nodes) {
+            self.schedule.act(Action::TearWrite { node, nth, counts_all: true });
+        }
+        self.writes(&self.all_nodes(), self.beats(8), if bytes == 0 { 24 * u64::from(nth) } else { 12 });
+        self.schedule.wait(self.beats(1));
+    }
+
     /// A second attempt may succeed, although the first one has lost data. That shows only after a power loss, which is costly.
     /// So several syncs fail before it, one after the other.
-    fn commands_with_failing_syncs(&mut self, node: Target, window: Span) {
-        self.command_beside_writes(node, 2, window);
+    fn commands_with_failing_syncs(&mut self, command: usize, node: Target, window: Span) {
+        self.command_beside_writes(command, node, 2, window);
         let first = self.draw.between(1, 6) as u32;
         for nth in first..first + self.draw.between(0, 5) as u32 {
             self.burst(window, 3);
             self.schedule.act(Action::FileFault { node, fault: FileFault::FailSync, nth, counts_all: false });
-            self.command_beside_writes(node, 2, window);
+            self.command_beside_writes(command, node, 2, window);
         }
     }
 
-    fn command_beside_writes(&mut self, node: Target, attempts: u32, window: Span) {
-        let command = self.any_operator_command().expect("the system has one");
+    fn command_beside_writes(&mut self, command: usize, node: Target, attempts: u32, window: Span) {
+        let command = &self.system.declaration.operator_commands()[command];
         for _ in 0..attempts {
             self.schedule.act(Action::Operate { command: command.clone(), node });
             // New writes meet the command, but they can also repair its damage.
@@ -108,11 +149,14 @@ impl Script<'_> {
         }
     }
 
-    /// Nothing tells how many operations a server will count, so the range varies too.
-    fn any_file_operation(&mut self, fault: FileFault) -> u32 {
-        let counts_syncs = matches!(fault, FileFault::FailSync | FileFault::HangSync);
-        let most = self.draw.any_of(if counts_syncs { &[3, 6, 12] } else { &[8, 16, 40] });
-        self.draw.between(1, most) as u32
+    /// Lets a fault wait for any of the operations of an occasion.
+    pub(super) fn await_file_operation(&mut self, node: Target, fault: FileFault, occasion: Occasion) {
+        let most = match self.counted(fault, occasion) {
+            Some(count) => count.max(1).into(),
+            None => self.draw.any_of(if counts_syncs(fault) { &[3, 6, 12] } else { &[8, 16, 40] }),
+        };
+        let nth = self.draw.between(1, most) as u32;
+        self.schedule.act(Action::FileFault { node, fault, nth, counts_all: false });
     }
 
     /// Lets a fault that does not end the process do its harm.
@@ -131,4 +175,8 @@ impl Script<'_> {
             FileFault::Crash | FileFault::Kill | FileFault::FailSync => {}
         }
     }
+}
+
+fn counts_syncs(fault: FileFault) -> bool {
+    matches!(fault, FileFault::FailSync | FileFault::HangSync)
 }

@@ -39,25 +39,28 @@ impl Script<'_> {
                 self.scenario.clocks.push(Clock { node, offset: Span::ZERO, drift_ppm });
             }
         }
+    }
+
+    pub(super) fn wall_clocks_at_random(&mut self) {
         if self.draw.one_in(3) {
-            let now = self.schedule.now;
-            (0..self.draw.between(1, 4)).for_each(|_| self.set_a_wall_clock());
+            let (now, end) = (self.schedule.now, self.scenario.duration);
+            for _ in 0..self.draw.between(1, 4) {
+                let action = self.wrong_wall_clock(None);
+                self.schedule.now = self.any_span(self.units(START).min(end), end);
+                self.schedule.act(action);
+            }
             self.schedule.now = now;
         }
     }
 
-    /// From a correction that is shorter than most leases to a wrong time zone.
-    fn set_a_wall_clock(&mut self) {
-        let (unit, end) = (self.units(1), self.scenario.duration);
-        let most = self.draw.any_of(&[unit, self.units(10), Span::seconds(3_600)]);
-        let (node, by) = (Target::Node(self.any_node()), self.any_span(Span(most.0 / 10), most));
-        let action = match self.draw.one_in(3) {
+    /// From a correction that is shorter than most leases to a wrong time zone. Without a node, it is at any.
+    pub(super) fn wrong_wall_clock(&mut self, node: Option<u64>) -> Action {
+        let most = self.draw.any_of(&[self.units(1), self.units(10), Span::seconds(3_600)]);
+        let node = Target::Node(node.unwrap_or_else(|| self.any_node()));
+        let by = self.any_span(Span(most.0 / 10), most);
+        match self.draw.one_in(3) {
             true => Action::WallClockForward { node, by },
             false => Action::WallClockBack { node, by },
-        };
-        self.schedule.now = self.any_span(self.units(START).min(end), end);
-        if self.system.declaration.supports_action(&action) {
-            self.schedule.act(action);
         }
     }
 }

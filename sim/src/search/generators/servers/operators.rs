@@ -31,7 +31,8 @@ impl Script<'_> {
         self.schedule.now = self.units(START);
         // So the keys that are deleted later are old by then.
         (0..5).for_each(|_| self.schedule.write_cold_as(0, Target::Any));
-        while self.schedule.now.0 + self.units(1).0 < self.scenario.duration.0 {
+        let end = self.schedule.end.unwrap_or(self.units(START + 2));
+        while self.schedule.now.0 + self.units(1).0 < end.0 {
             self.schedule.write_cold_as(0, Target::Any);
             self.schedule.wait(tenth);
             if !self.draw.one_in(3) {
@@ -66,16 +67,23 @@ impl Script<'_> {
         }
     }
 
-    /// A few changes, often of the same node. The cluster has at most one node more than the largest size that the server declares.
     pub(super) fn changes_of_members(&mut self, moves: &[Move]) {
         let system = &self.system.declaration;
         // Beside a node whose disk is damaged or blank, a removal may take away the quorum or the last copy.
         let has_lost_disk =
             !self.scenario.liveness.check || system.survives_lost_disk() && moves.contains(&Move::LostDisk);
-        let can_change = system.changes_members() && system.supports(FaultKind::ChangeMembership);
-        if !can_change || has_lost_disk || !self.draw.one_in(4) {
-            return;
+        if self.can_change_members() && !has_lost_disk && self.draw.one_in(4) {
+            self.change_members();
         }
+    }
+
+    pub(super) fn can_change_members(&self) -> bool {
+        self.system.declaration.changes_members() && self.system.supports(FaultKind::ChangeMembership)
+    }
+
+    /// A few changes, often of the same node. The cluster has at most one node more than the largest size that the server declares.
+    pub(super) fn change_members(&mut self) {
+        let system = &self.system.declaration;
         let founders = self.scenario.cluster.nodes;
         let most = system.design.cluster_sizes.iter().max().map_or(MAX_NODES, |size| size + 1);
         let most = most.min(founders + SPARES_MAX).min(MAX_NODES);

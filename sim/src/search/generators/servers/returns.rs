@@ -7,10 +7,13 @@ use super::episodes::{BURST_CLIENTS, Strike};
 use super::{START, write_faults};
 use crate::base::fault::FaultKind;
 use crate::base::time::Span;
-use crate::scenarios::model::Action;
+use crate::scenarios::model::{Action, FileFault};
+use crate::scenarios::random_operations::COLD_KEY;
 use crate::scenarios::scalar::Target;
 use crate::search::generators::language::draw::whole_micros;
+use crate::search::generators::language::schedule::millis;
 use crate::search::generators::language::script::Script;
+use crate::search::generators::language::survey::Occasion;
 
 /// What follows the return of a node.
 #[derive(Clone, Copy)]
@@ -18,12 +21,16 @@ enum Sequel {
     Command,
     SecondStrike,
     ChangeOfLeader,
+    /// The node ends at a file operation.
+    FileFault,
+    /// Its links are narrow, and it is struck or loses a connection in the middle of what it gets.
+    BrokenTransfer,
 }
 
 pub(super) fn write(script: &mut Script<'_>) {
     // They are drawn first, so that the ordinary faults below are not those of another generator at this seed.
     let (units, backlog) = (START + script.draw.between(12, 16), script.any_backlog());
-    let strikes = Vec::from_iter(Strike::ALL.into_iter().filter(|strike| script.allows_strike(*strike)));
+    let strikes = script.allowed_strikes(&Strike::ALL);
     if strikes.is_empty() {
         return write_faults(script);
     }
@@ -31,7 +38,7 @@ pub(super) fn write(script: &mut Script<'_>) {
     script.end_at(script.units(units));
     script.serve_until_the_end();
     match script.peers().len() {
-        3.. if script.draw.one_in(2) => script.absences_of_several(&strikes),
+        3.. if script.draw.one_in(2) => script.absences_of_several(),
         _ => script.absences_of_one(strike, backlog),
     }
     script.choose_operations();
@@ -49,7 +56,8 @@ impl Script<'_> {
         });
     }
 
-    fn absences_of_several(&mut self, strikes: &[Strike]) {
+    pub(super) fn absences_of_several(&mut self) {
+        let strikes = self.allowed_strikes(&Strike::ALL);
         // A node that is cut off keeps its memory, and needs no costly start.
         let weight = |strike: &Strike| (*strike, if *strike == Strike::Isolation { 8 } else { 1 });
         let absence = self.draw.of(&Vec::from_iter(strikes.iter().map(weight)));
@@ -71,26 +79,70 @@ impl Script<'_> {
         if self.scenario.cluster.nodes == 1 { 0 } else { self.affordable(writes) }
     }
 
-    fn absence_and_return(&mut self, strike: Strike, backlog: u64) {
-        let (node, start) = (Target::Node(self.any_node()), self.schedule.now);
-        self.schedule.wait(self.time_to_elect());
+    /// The node has old keys, and misses their deletion and further writes. Returns the time for which it is away, from now on.
+    fn miss_updates(&mut self, backlog: u64) -> Span {
+        (0..3).for_each(|client| self.schedule.write_cold_as(client, Target::Leader));
+        self.schedule.wait(self.beats(1));
+        if self.draw.one_in(2) {
+            self.give_most_commands();
+        }
+        let start = self.schedule.now;
+        // The others must replace a leader. They may or may not have given up a follower.
+        if !self.is_short() || self.draw.one_in(2) {
+            self.schedule.wait(self.time_to_elect());
+        }
+        (0..2).for_each(|client| self.schedule.ask_as(client, format!("DEL {COLD_KEY}"), Target::Leader));
         match backlog {
-            0 => self.writes_at_the_leader(Span(self.units(1).0 / 4), 6),
+            0 => self.writes_at_the_leader(Span(self.units(1).0 / 4), 12),
             _ => self.writes_at_the_leader(self.units(3), backlog),
         }
         // After a compaction, the node needs more than the end of a log.
-        if self.draw.one_in(2) {
-            self.give_any_command(Target::Leader);
-        }
+        self.give_most_commands();
         let length = Span(self.schedule.now.0 + self.units(1).0 / 4 - start.0);
         self.schedule.now = start;
+        length
+    }
+
+    fn give_most_commands(&mut self) {
+        let node = self.draw.of(&[(Target::Leader, 1), (Target::All, 2)]);
+        for command in self.system.declaration.operator_commands() {
+            if !self.draw.one_in(3) {
+                self.schedule.act(Action::Operate { command: command.clone(), node });
+                self.schedule.wait(self.beats(2));
+            }
+        }
+    }
+
+    fn any_sequel(&mut self, backlog: u64) -> Sequel {
+        use Sequel::*;
+        let has_others = 1 < self.scenario.cluster.nodes;
+        if backlog != 0 && self.draw.one_in(2) {
+            return ChangeOfLeader;
+        }
+        let mut all =
+            vec![FileFault, Command, BrokenTransfer, ChangeOfLeader, FileFault, SecondStrike, Command];
+        all.retain(|sequel| match sequel {
+            Command => self.system.supports(FaultKind::Operate),
+            SecondStrike => true,
+            ChangeOfLeader => has_others,
+            FileFault => has_others && self.works_on_files() && !self.endings_at_files().is_empty(),
+            BrokenTransfer => has_others && self.system.supports(FaultKind::LimitBandwidth),
+        });
+        self.draw.in_turn(&all)
+    }
+
+    fn endings_at_files(&self) -> Vec<FileFault> {
+        [FileFault::Kill, FileFault::Crash].into_iter().filter(|it| self.system.supports(it.kind())).collect()
+    }
+
+    pub(super) fn absence_and_return(&mut self, strike: Strike, backlog: u64) {
+        let node = Target::Node(if self.is_short() { self.victim } else { self.any_node() });
+        if backlog == 0 && !self.draw.one_in(4) {
+            self.use_growing_state();
+        }
+        let length = self.miss_updates(backlog);
         self.strike(strike, node, length);
-        let has_others = u32::from(1 < self.scenario.cluster.nodes);
-        let sequel = self.draw.of(&[
-            (Sequel::Command, 4 * u32::from(self.system.supports(FaultKind::Operate))),
-            (Sequel::SecondStrike, 2),
-            (Sequel::ChangeOfLeader, has_others * if backlog == 0 { 2 } else { 12 }),
-        ]);
+        let sequel = self.any_sequel(backlog);
         // A node takes from milliseconds to an election timeout to catch up.
         let delay = whole_micros(Span(self.units(1).0 / self.draw.any_magnitude(9)));
         match sequel {
@@ -111,6 +163,30 @@ impl Script<'_> {
                 self.schedule.wait(delay);
                 self.strike(strike, Target::Leader, self.units(2));
             }
+            Sequel::FileFault => {
+                let fault = self.draw.any_of(&self.endings_at_files());
+                self.await_file_operation(node, fault, Occasion::Start);
+                self.schedule.wait(self.time_to_return());
+                self.schedule.act(Action::Restart(vec![node]));
+            }
+            Sequel::BrokenTransfer => self.break_transfer(node),
+        }
+    }
+
+    fn break_transfer(&mut self, node: Target) {
+        // What the node has missed then takes about that long.
+        let duration = Span(self.units(1).0 + self.survey.tour.restart.0);
+        let bytes_per_second =
+            (6 * self.scenario.operations.value_size * 1_000 / millis(duration)).max(2_000);
+        self.schedule.act(Action::LimitBandwidth { node, bytes_per_second, duration });
+        let delay = self.any_span(Span(duration.0 / 4), duration);
+        self.schedule.wait(delay);
+        match self.any_strike(&Strike::ENDINGS).filter(|_| !self.draw.one_in(3)) {
+            Some(ending) => {
+                let struck = self.draw.of(&[(node, 3), (Target::Leader, 1)]);
+                self.strike(ending, struck, self.beats(1));
+            }
+            None => self.schedule.act(Action::ResetConnection { node, peers: vec![Target::All], nth: None }),
         }
     }
 
@@ -122,12 +198,6 @@ impl Script<'_> {
                 _ => self.schedule.write_as(client, Target::Leader),
             }
             self.schedule.wait(whole_micros(Span(window.0 / count)));
-        }
-    }
-
-    fn give_any_command(&mut self, node: Target) {
-        if let Some(command) = self.any_operator_command() {
-            self.schedule.act(Action::Operate { command, node });
         }
     }
 }

@@ -1,13 +1,14 @@
 //! How the runs of a server begin if its hosts can be copied. Most share their start with their neighbours, which saves its time.
 //! The others get a fault while they start.
 
-use super::episodes::{BURST_CLIENTS, Strike};
-use super::{START, write_faults};
+use super::episodes::Strike;
+use super::write_faults;
 use crate::base::shared_sort::SharedSort;
 use crate::base::time::Span;
-use crate::scenarios::model::{Operations, SharedStart};
+use crate::scenarios::model::{SharedStart, TimelineEvent, Workload};
 use crate::scenarios::scalar::Target;
-use crate::search::generators::language::schedule::Schedule;
+use crate::scenarios::{Scenario, SystemDescription};
+use crate::search::generators::language::schedule::millis;
 use crate::search::generators::language::script::Script;
 
 /// One run in so many starts from nothing.
@@ -17,54 +18,87 @@ const OWN_START_ODDS: u64 = 16;
 const SEEDS_PER_SERIES: u64 = 512;
 const STARTS_PER_SERIES: u64 = 16;
 
-/// `moves` adds the faults and the clients. The shared starts do not depend on it, so all generators have the same ones.
+/// Chooses the cluster of a long run, and its start. `moves` adds the faults and the clients. The shared starts do not depend on it,
+/// so all generators of long runs have the same ones.
 pub(super) fn write(script: &mut Script<'_>, moves: fn(&mut Script<'_>)) {
-    if script.draw.one_in(OWN_START_ODDS) {
+    let start = script.start_of_long_run(None);
+    if !script.can_share_start() {
+        script.survey.start.delay = start.survey.start.delay;
         script.server_cluster();
-        moves(script);
-        return script.strike_during_start();
+        return moves(script);
     }
-    let seed =
-        script.seed / SEEDS_PER_SERIES * STARTS_PER_SERIES + (script.seed % SEEDS_PER_SERIES / 2).isqrt();
-    // All that a host can notice before the first fault comes from the scenario of that seed.
-    let mut of_start = Script::new(seed, script.system);
-    of_start.server_cluster();
-    script.scenario = of_start.scenario.clone();
-    write_faults(&mut of_start);
-    script.scenario.shared_start = Some(SharedStart { seed, until: script.units(START) });
-    moves(script);
-    script.start_burst_clients(seed);
-    let (own, of_start) = (&mut script.scenario, of_start.scenario);
-    (own.workload, own.clocks) = (of_start.workload, of_start.clocks);
-    own.host_faults.retain(|fault| !fault.can_reach_a_running_host());
-    own.host_faults.extend(of_start.host_faults.into_iter().filter(|fault| fault.can_reach_a_running_host()));
-    own.host_faults.sort_shared();
+    let is_shared = !script.draw.one_in(OWN_START_ODDS);
+    script.after_start(&start, is_shared, moves);
+}
+
+/// Whether a generated scenario is one of the few whose faults do not wait for a server.
+pub(crate) fn strikes_first_start(system: &SystemDescription, scenario: &Scenario) -> bool {
+    // The generators of protocols know no start, and set no read-back.
+    system.declaration.has_clients && scenario.read_back && !scenario.faults_after_first_answer
 }
 
 impl Script<'_> {
-    /// Lets each client of the bursts read once, so that its program runs. The commands are the same for all runs of the start.
-    fn start_burst_clients(&mut self, seed: u64) {
-        let mut reads = Schedule::new(&self.system.declaration);
-        reads.now = self.units(1);
-        for client in 0..BURST_CLIENTS {
-            reads.read_as(client, Target::Node(u64::from(client) % self.scenario.cluster.nodes + 1));
-        }
-        self.scenario.timeline = reads.finish().0;
-        self.system.adapt_commands(&mut self.scenario.timeline, &Operations::default(), seed);
+    /// Without clients, the start may be all that a program does.
+    fn can_share_start(&self) -> bool {
+        let system = &self.system.declaration;
+        system.has_clients && system.server.as_ref().is_some_and(|server| server.can_be_copied)
     }
 
-    fn strike_during_start(&mut self) {
-        let strikes = Vec::from_iter(Strike::ALL.into_iter().filter(|strike| self.allows_strike(*strike)));
-        if strikes.is_empty() {
-            return;
+    fn start_of_long_run(&self, old_nodes: Option<Target>) -> Self {
+        let seed =
+            self.seed / SEEDS_PER_SERIES * STARTS_PER_SERIES + (self.seed % SEEDS_PER_SERIES / 2).isqrt();
+        let mut start = Self::new(seed, self.system);
+        start.server_cluster();
+        write_faults(&mut start);
+        start.scenario.old_nodes.extend(old_nodes);
+        start.survey_start(if old_nodes.is_some() { "old version" } else { "long run" });
+        start
+    }
+
+    /// Postpones an upgrade and its faults until the old version is ready.
+    pub(crate) fn await_old_version(&mut self) {
+        let delay = self.start_of_long_run(Some(Target::All)).survey.start.delay;
+        self.survey.start.delay = delay;
+        self.scenario.shared_start =
+            (Span::ZERO < delay).then_some(SharedStart { seed: self.seed, until: delay });
+    }
+
+    /// Makes `moves` on the cluster of `start`, from which all comes that a host can notice before the first fault. A start that could
+    /// be shared and is not gets a fault.
+    pub(super) fn after_start(&mut self, start: &Self, is_shared: bool, moves: fn(&mut Script<'_>)) {
+        let of_start = start.start_until(start.ready_time());
+        self.survey.start = start.survey.start.clone();
+        let own = &mut self.scenario;
+        (own.cluster, own.network, own.disk) = (of_start.cluster, of_start.network, of_start.disk);
+        own.workload.clone_from(&of_start.workload);
+        self.scenario.shared_start = of_start.shared_start.filter(|_| is_shared && self.can_share_start());
+        moves(self);
+        if self.scenario.shared_start.is_some() {
+            let own = &mut self.scenario;
+            let stop = own.workload.as_ref().and_then(|workload| workload.stop);
+            own.workload = of_start.workload.map(|workload| Workload { stop, ..workload });
+            (own.timeline, own.clocks) = (of_start.timeline, of_start.clocks);
+            own.host_faults.retain(|fault| !fault.can_reach_a_running_host());
+            own.host_faults
+                .extend(of_start.host_faults.into_iter().filter(|fault| fault.can_reach_a_running_host()));
+            own.host_faults.sort_shared();
+        } else if self.can_share_start() {
+            self.strike_during_start();
         }
+    }
+
+    /// It is over before any other move.
+    fn strike_during_start(&mut self) {
+        let Some(strike) = self.any_strike(&Strike::ALL) else { return };
         self.scenario.faults_after_first_answer = false;
-        // A start takes from milliseconds to some election timeouts.
-        self.schedule.now =
-            Span::millis(self.units(1).0 / 1_000_000 / self.draw.any_magnitude(8)).max(Span::millis(1));
-        let (strike, one) = (self.draw.any_of(&strikes), Target::Node(self.any_node()));
+        // A start takes from milliseconds to many election timeouts.
+        let latest = Span(self.survey.start.delay.0 + self.units(1).0 / 2);
+        let at = Span::millis(millis(latest) / self.draw.any_magnitude(8)).max(Span::millis(1));
+        let one = Target::Node(self.any_node());
         let victim = if strike.ends_process() && self.draw.one_in(3) { Target::All } else { one };
-        let length = self.any_span(Span::millis(1), self.units(1));
-        self.strike(strike, victim, length);
+        let length = self.any_span(Span::millis(1), Span(self.units(1).0 / 2));
+        let repair = strike.repair(victim).map(|action| TimelineEvent { at: Span(at.0 + length.0), action });
+        self.scenario.timeline.push(TimelineEvent { at, action: strike.action(victim, length) });
+        self.scenario.timeline.extend(repair);
     }
 }

@@ -14,7 +14,7 @@ use crate::scenarios::scalar::Target;
 use crate::scenarios::{SystemDescription, bundled};
 use crate::search::generators::language::draw::Draw;
 use crate::search::generators::tests::{any_design, systems};
-use crate::search::generators::{FILE_FAULTS, FULL_RAFT, Generator, RETURNS, SERVERS};
+use crate::search::generators::{FILE_FAULTS, FULL_RAFT, Generator, RETURNS, SERVERS, WINDOWS};
 use crate::search::sweep::{Mix, built_in_names};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -57,7 +57,10 @@ fn each_scenario_is_valid_for_its_server_and_leaves_it_time_to_recover() {
         let design = DeclaredDesign { always_on: Vec::new(), ..any_design(number, true).into() }.builder();
         *declaration = declaration.clone().with_design(design.server(server)).unwrap();
         for seed in number * 30..number * 30 + plain_or_gate(10, 30) {
-            let generator = [FILE_FAULTS, RETURNS].into_iter().nth(seed as usize % 10).unwrap_or(SERVERS);
+            let generator = [FILE_FAULTS, RETURNS, WINDOWS, WINDOWS, WINDOWS]
+                .into_iter()
+                .nth(seed as usize % 10)
+                .unwrap_or(SERVERS);
             let scenario = generator.scenario(seed, &system);
             assert_eq!(system.validate_scenario(&scenario), Ok(()), "{scenario}");
             assert_eq!(*system.declaration.design.in_force(&scenario), scenario);
@@ -93,6 +96,34 @@ fn runs_with_the_same_start_differ_in_nothing_that_a_host_notices_before_a_fault
         assert_eq!(*starts.entry(start.seed).or_insert_with(|| settings.clone()), settings);
     }
     assert!(starts.len() == 32 && (40..100).contains(&early_faults), "{} {early_faults}", starts.len());
+}
+
+#[test]
+fn short_runs_are_valid_and_the_first_fifty_have_nearly_each_kind_of_fault() {
+    for sizes in [vec![3], vec![1], vec![2], vec![4, 5]] {
+        let declared = DeclaredServer { can_be_copied: true, revision: 4, ..Default::default() };
+        let mut system = server_with(declared.builder().operator_command("compact"));
+        system.declaration.design.cluster_sizes.clone_from(&sizes);
+        let all = Vec::from_iter((0..270).map(|seed| WINDOWS.scenario(seed, &system)));
+        for scenario in &all {
+            assert_eq!(system.validate_scenario(scenario), Ok(()), "{scenario}");
+        }
+        let kinds = |some: &[Scenario]| BTreeSet::from_iter(some.iter().flat_map(Scenario::enabled_faults));
+        let later = &kinds(&all) - &kinds(&all[..50]);
+        assert!(later.len() <= 4, "{sizes:?}: {later:?}");
+        assert_eq!(all.iter().filter(|scenario| scenario.shared_start.is_none()).count(), 6);
+    }
+}
+
+#[test]
+fn turns_go_through_each_combination() {
+    let choices = |turn| {
+        let mut draw = Draw::seeded(0);
+        draw.take_turn(turn);
+        (draw.in_turn(&[0, 1, 2, 3]), draw.in_turn(&[0, 1]), draw.in_turn(&[0, 1, 2]))
+    };
+    assert_eq!(BTreeSet::from_iter((24..48).map(choices)).len(), 24);
+    assert_eq!([0, 1, 2].map(choices), [(0, 0, 0), (1, 1, 1), (2, 0, 2)]);
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use super::keys::Keys;
 use super::workloads;
-use seaworthy_protocol::commands::{Commands, Guarantee, Property, Role, STALL_POINTS};
+use seaworthy_protocol::commands::{Commands, Guarantee, Property, READY, Role, STALL_POINTS};
 use seaworthy_protocol::process_end::FINISHED;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -33,11 +33,11 @@ pub(super) fn of(keys: &Keys) -> Value {
     if host.has_clients() && !host.has_workloads {
         hello["commands"] = templates(keys).into();
     }
-    if host.tests_itself() {
-        hello["marks"] = keys.hello.marks.iter().flatten().map(String::as_str).chain([FINISHED]).collect();
-        if keys.hello.cluster_sizes.is_none() && host.roles.is_empty() {
-            hello["cluster_sizes"] = json!([1]);
-        }
+    let own_marks = [host.tests_itself().then_some(FINISHED), host.ready.is_some().then_some(READY)];
+    let marks = keys.hello.marks.iter().flatten().map(String::as_str);
+    set_list(&mut hello, "marks", marks.chain(own_marks.into_iter().flatten()));
+    if host.tests_itself() && keys.hello.cluster_sizes.is_none() && host.roles.is_empty() {
+        hello["cluster_sizes"] = json!([1]);
     }
     hello["system_file"] = json!({"has_leads": host.leads.is_some()});
     hello

@@ -128,7 +128,9 @@ fn commands<'a>(document: &'a Document<'_>) -> Vec<Command<'a>> {
         let (span, given) = (document.value(path), given.to_owned());
         all.extend(script.map(|script| Command { span, script, given, required: Vec::new() }));
     };
-    for (key, script) in [("start", &host.start), ("install", &host.install), ("value", &host.value)] {
+    for (key, script) in
+        [("start", &host.start), ("install", &host.install), ("ready", &host.ready), ("value", &host.value)]
+    {
         add(&[key], script.as_ref(), &of_node);
     }
     add(&["leads"], host.leads.as_ref().and_then(Task::command), &of_node);

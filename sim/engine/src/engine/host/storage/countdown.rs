@@ -65,6 +65,15 @@ impl Countdown {
     }
 }
 
+/// How many of these points, each with the path of its file, a `file_fault` counts.
+pub fn count_file_operations(points: &[(CrashPoint, &str)], fault: FileFault) -> u32 {
+    let mut countdown = Countdown::new(fault, u32::MAX, false);
+    for (point, path) in points {
+        countdown.reach(*point, path);
+    }
+    countdown.count
+}
+
 /// The path with `#` for each word that has a digit.
 fn series(path: &str) -> String {
     let words = path.split(|letter: char| !letter.is_alphanumeric());

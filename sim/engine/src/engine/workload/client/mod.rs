@@ -435,6 +435,10 @@ impl<A: Application> Client<A> {
     fn give_up(&mut self, context: &mut Context<'_, A>) {
         let open = self.open.as_ref().expect("there is an open operation");
         let completion = open.without_answer();
+        if context.shared.skips_backlog {
+            // The newest one is still about on time.
+            self.scripts.drain(..self.scripts.len().saturating_sub(1));
+        }
         self.contact = match self.kind {
             _ if open.probe.is_some() => Some(context.shared.next_node(open.target)),
             ClientKind::StickyWriter | ClientKind::StickyReader if open.heard => self.contact,

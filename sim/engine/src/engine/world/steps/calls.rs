@@ -30,6 +30,7 @@ use crate::interface::host::{Call, HostEvent, HostId};
 use crate::interface::process_end::{ProcessEnd, ProcessReport};
 use crate::interface::replica::Replica;
 use crate::scenarios::Scenario;
+use crate::scenarios::sighting::{Seen, Sighting};
 use seaworthy_core::types::NodeId;
 use seaworthy_protocol::host::machine::MachineChange;
 
@@ -58,6 +59,7 @@ pub(crate) struct Servers<R: Replica> {
     pub(crate) own_random: Option<Randomness>,
     /// See [`Settings::hides_refusals`](crate::engine::run::Settings::hides_refusals).
     pub(crate) hides_refusals: bool,
+    pub(crate) sightings: Vec<Sighting>,
 }
 
 /// The hosts, if the system is a server. A Raft is none.
@@ -81,6 +83,7 @@ impl<R: Replica> ServersIfAny<R> {
                 unsupported: None,
                 own_random: None,
                 hides_refusals: false,
+                sightings: Vec::new(),
             })
         }))
     }
@@ -115,6 +118,14 @@ impl<R: Replica> World<'_, R> {
 
     pub(crate) fn servers(&mut self) -> &mut Servers<R> {
         self.servers.as_mut().expect("the system is a server")
+    }
+
+    /// Does nothing unless the run keeps its records.
+    pub(super) fn note_sighting(&mut self, node: NodeId, seen: impl FnOnce(&mut Self) -> Seen) {
+        if self.observers.trace.records.is_some() {
+            let sighting = Sighting { at: self.now, node, seen: seen(self) };
+            self.servers().sightings.push(sighting);
+        }
     }
 
     pub(super) fn has_host_fault(&self, fault: HostFault) -> bool {

@@ -11,6 +11,7 @@ use crate::engine::host::{PendingRequest, Timer, position};
 use crate::engine::trace::TraceEvent;
 use crate::interface::host::{Call, HostEvent, HostId, HostIdExt};
 use crate::interface::replica::{Effects, Input, Replica};
+use crate::scenarios::sighting::Seen;
 use seaworthy_core::Application;
 use seaworthy_core::state_machine::{Operation, Request};
 use seaworthy_core::types::{Instant, NodeId, Token};
@@ -131,6 +132,9 @@ impl<R: Replica> World<'_, R> {
         self.carry_out(host, peer, calls)?;
         for (token, result) in std::mem::take(&mut self.effects.replies) {
             let Some((from, request)) = self.client_host(host).requests.remove(&token) else { continue };
+            if result.is_ok() {
+                self.note_sighting(from, |_| Seen::Answer { is_update: request.is_write });
+            }
             if request.is_write && result.is_ok() {
                 self.answered_last_write = Some(from);
             }

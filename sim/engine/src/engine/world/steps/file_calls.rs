@@ -17,6 +17,7 @@ use crate::interface::custom_property::ActiveFault;
 use crate::interface::host::{Call, HostEvent, HostId};
 use crate::interface::replica::Replica;
 use crate::scenarios::model::{CrashPoint, FileFault};
+use crate::scenarios::sighting::Seen;
 
 /// The end of a sync that hangs.
 const HUNG: Time = Time(u64::MAX);
@@ -169,9 +170,12 @@ impl<R: Replica> World<'_, R> {
     fn count_down<'a>(
         &mut self,
         node: usize,
-        mut points: impl Iterator<Item = &'a CrashPoint>,
-        path: impl FnOnce(&ServerFiles) -> String,
+        mut points: impl Iterator<Item = &'a CrashPoint> + Clone,
+        path: impl Fn(&ServerFiles) -> String,
     ) -> Option<FileFault> {
+        for point in points.clone() {
+            self.note_sighting(self.hosts[node].id, |world| Seen::FilePoint(*point, path(world.files(node))));
+        }
         let disk = &mut self.hosts[node].disk;
         let (countdown, files) = disk.countdown.as_mut().zip(disk.files.as_ref())?;
         let path = path(files);

@@ -9,6 +9,8 @@ use crate::interface::custom_property::ActiveFault;
 use crate::interface::process_end::FINISHED;
 use crate::interface::replica::{MarkOrFiring, Replica, Trigger};
 use crate::scenarios::scalar::Ppm;
+use crate::scenarios::sighting::Seen;
+use seaworthy_protocol::commands::READY;
 
 impl<R: Replica> World<'_, R> {
     /// Takes the rules for fault points from the scenario.
@@ -50,6 +52,14 @@ impl<R: Replica> World<'_, R> {
 
     #[inline(never)]
     fn trace_marks_and_firings(&mut self) {
+        let is_ready =
+            |event: &_| matches!(event, MarkOrFiring::Mark(it) if self.effects.marks.name(*it) == READY);
+        if Self::MAY_BE_SERVER
+            && self.servers.is_some()
+            && self.effects.marks_and_firings.iter().any(is_ready)
+        {
+            self.note_sighting(self.effects.fault_points.node, |_| Seen::Ready);
+        }
         let (observers, effects, mut fired) = (&mut self.observers, &mut self.effects, false);
         for event in effects.marks_and_firings.drain(..) {
             match event {

@@ -14,6 +14,7 @@ use crate::engine::network::LossCause;
 use crate::engine::trace::{Record, TraceEvent};
 use crate::interface::host::{Call, HostEvent, HostId, HostIdExt, SEND_BUFFER};
 use crate::interface::replica::Replica;
+use crate::scenarios::sighting::Seen;
 
 /// The first bytes of a packet, whose text its line shows.
 const SHOWN_BYTES: usize = 256;
@@ -27,6 +28,10 @@ impl<R: Replica> World<'_, R> {
         }
         if let Call::Send { data, .. } | Call::Datagram { data, .. } = &call {
             self.observers.trace.note_bytes(data);
+        }
+        if let Some(node) = host.node() {
+            let is_datagram = matches!(call, Call::Datagram { to, .. } if to.node().is_some());
+            self.note_sighting(node, |_| Seen::SocketCall { is_datagram });
         }
         let rest = match call {
             Call::Datagram { to, port, from_port, data } => {

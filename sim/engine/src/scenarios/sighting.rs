@@ -1,0 +1,30 @@
+//! What the survey of a server learns from a run. It is no part of the fingerprint.
+
+use crate::base::time::Time;
+use crate::scenarios::model::CrashPoint;
+use seaworthy_core::types::NodeId;
+
+#[derive(Clone, Debug)]
+pub struct Sighting {
+    pub at: Time,
+    pub node: NodeId,
+    pub seen: Seen,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Seen {
+    /// A request to the node has succeeded.
+    Answer {
+        is_update: bool,
+    },
+    /// The node listens, connects or sends. `is_datagram` holds only for one to another node.
+    SocketCall {
+        is_datagram: bool,
+    },
+    PacketTo(NodeId),
+    Leads(bool),
+    /// The command `ready` of a system file has succeeded.
+    Ready,
+    /// An operation on the file at this path gets to a point.
+    FilePoint(CrashPoint, String),
+}

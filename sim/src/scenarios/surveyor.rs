@@ -1,0 +1,46 @@
+//! Lets a generator look at a server before it writes a scenario.
+
+use super::Scenario;
+use super::sighting::Sighting;
+use std::any::Any;
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+
+type Finding = Arc<OnceLock<Box<dyn Any + Send + Sync>>>;
+
+/// Makes the runs of a survey, and remembers what was concluded from them.
+pub(crate) struct Surveyor {
+    run: Box<dyn Fn(&Scenario) -> SurveyRun + Send + Sync>,
+    findings: Mutex<BTreeMap<(&'static str, u64), Finding>>,
+}
+
+pub(crate) struct SurveyRun {
+    /// In the order of their times.
+    pub(crate) sightings: Vec<Sighting>,
+    /// Whether it has reached its end. A crash of the server or a limit ends it early.
+    pub(crate) is_whole: bool,
+}
+
+impl Surveyor {
+    #[cfg_attr(not(feature = "process"), allow(dead_code))]
+    pub(crate) fn new(run: impl Fn(&Scenario) -> SurveyRun + Send + Sync + 'static) -> Self {
+        Self { run: Box::new(run), findings: Mutex::default() }
+    }
+
+    pub(crate) fn run(&self, scenario: &Scenario) -> SurveyRun {
+        (self.run)(scenario)
+    }
+
+    /// Calls `find` once for each question and seed. Other threads that ask the same wait for its result.
+    pub(crate) fn once<T: Any + Clone + Send + Sync>(
+        &self,
+        question: (&'static str, u64),
+        find: impl FnOnce() -> T,
+    ) -> T {
+        let finding = Arc::clone(
+            self.findings.lock().unwrap_or_else(PoisonError::into_inner).entry(question).or_default(),
+        );
+        let found = finding.get_or_init(|| Box::new(find()));
+        found.downcast_ref::<T>().expect("each question has one type of answer").clone()
+    }
+}

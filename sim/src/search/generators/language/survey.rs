@@ -1,0 +1,62 @@
+//! What a generator knows about a server from looking at it. The default stands for a server at which nobody has looked.
+
+use crate::base::time::Span;
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Survey {
+    pub(crate) start: ReadyCluster,
+    pub(crate) tour: Tour,
+}
+
+/// The cluster at the end of one start.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct ReadyCluster {
+    /// How much longer than usual the start takes. All moves happen so much later.
+    pub(crate) delay: Span,
+    /// The leader, or else the busiest node. Then the others, from the one that has most to do with it.
+    pub(crate) ranking: Vec<u64>,
+    /// Whether a node has said that it leads.
+    pub(crate) has_leader: bool,
+    pub(crate) lacks_packets: bool,
+    pub(crate) lacks_datagrams: bool,
+    pub(crate) lacks_syncs: bool,
+}
+
+/// What the cluster has done on each [`Occasion`].
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Tour {
+    /// The time of one update.
+    pub(crate) update: Option<Span>,
+    /// The time from the loss of the leader to the next update.
+    pub(crate) failover: Option<Span>,
+    /// The time from a restart until the node uses the network. Each system call adds to it.
+    pub(crate) restart: Span,
+    /// `None` if they were not counted.
+    pub(crate) files: Option<Vec<FileWork>>,
+}
+
+/// What makes a node work on its files.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Occasion {
+    Writes,
+    /// The operator's command at this position.
+    Command(usize),
+    Stop,
+    /// In a cluster, it includes catching up.
+    Start,
+}
+
+/// What a `file_fault` can count on one occasion.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct FileWork {
+    pub(crate) occasion: Occasion,
+    pub(crate) operations: u32,
+    pub(crate) syncs: u32,
+}
+
+impl Tour {
+    /// Whether a restart costs about as much as a short run.
+    pub(crate) fn starts_slowly(&self) -> bool {
+        Span::millis(100) < self.restart
+    }
+}

@@ -1,0 +1,45 @@
+//! Makes the runs in which the generators look at a server. They are not judged.
+
+use super::Simulator;
+use crate::base::randomness::Randomness;
+use crate::base::shared_sort::SharedSort;
+use crate::engine::breakpoint::Handover;
+use crate::engine::run::{ProcessUse, Settings};
+use crate::engine::trace::{Record, RecordingExt};
+use crate::engine::world::Options;
+use crate::scenarios::Scenario;
+use crate::scenarios::sighting::{Seen, Sighting};
+use crate::scenarios::surveyor::{SurveyRun, Surveyor};
+use seaworthy_core::role::Role;
+use std::sync::Arc;
+
+impl Simulator {
+    pub(crate) fn with_survey(mut self) -> Self {
+        let plain = self.clone();
+        self.system.surveyor = Some(Arc::new(Surveyor::new(move |scenario| plain.survey(scenario))));
+        self
+    }
+
+    fn survey(&self, scenario: &Scenario) -> SurveyRun {
+        let settings = Settings {
+            keeps_records: true,
+            // So its time counts as that of the search.
+            process_use: ProcessUse::KeepOutputs { seed: 0 },
+            ..self.settings(Options { check: false, ..Options::default() })
+        };
+        let breakpoint = Handover::take();
+        let (report, mut recording) = (self.run)(scenario, &mut Randomness::seeded(0), settings);
+        breakpoint.put();
+        let mut sightings = std::mem::take(&mut recording.internal_mut().sightings);
+        for (at, record) in &recording.internal().records {
+            let (node, seen) = match *record {
+                Record::Delivered { message } => (message.from, Seen::PacketTo(message.to)),
+                Record::Became { node, role, .. } => (node, Seen::Leads(role == Role::Leader)),
+                _ => continue,
+            };
+            sightings.push(Sighting { at: *at, node, seen });
+        }
+        sightings.sort_shared_by_key(|sighting| sighting.at);
+        SurveyRun { sightings, is_whole: scenario.duration <= report.virtual_time }
+    }
+}
