@@ -167,6 +167,9 @@ fn a_closed_pipe_does_not_change_the_exit_code() {
         BufReader::new(child.stdout.take().unwrap()).read_line(&mut first).unwrap();
         assert!(!first.is_empty());
         let output = child.wait_with_output().unwrap();
-        assert_eq!((output.status.code(), output.stderr.as_slice()), (Some(code), &[][..]), "{arguments}");
+        // On a busy machine, a sweep takes long enough to print its progress.
+        let stderr = String::from_utf8(output.stderr).unwrap();
+        let complaint = stderr.lines().find(|line| !line.contains("/400 runs in "));
+        assert_eq!((output.status.code(), complaint), (Some(code), None), "{arguments}");
     }
 }
