@@ -19,6 +19,8 @@ const BRIEF: [&[Outage]; 4] = [
     &[Clogged, Struck(Strike::Pause), HungSync],
 ];
 
+const RIVALS: u32 = 6;
+
 impl Script<'_> {
     /// Operations overlap while threads stall, syncs are slow, or the operator gives commands.
     pub(super) fn contention(&mut self) {
@@ -47,9 +49,23 @@ impl Script<'_> {
             if operates {
                 self.give_any_command(Target::Any);
             }
-            self.traffic(&self.all_nodes(), Span(window.0 / 3), 48);
+            self.rivals(Span(window.0 / 3));
         }
         self.schedule.wait(Span(3 * window.0));
+    }
+
+    /// Lets `window` pass, in which each of several clients begins ten operations. Most races need two updates.
+    fn rivals(&mut self, window: Span) {
+        let start = self.schedule.now;
+        for client in (0..10).flat_map(|_| 0..RIVALS) {
+            self.schedule.now = whole_micros(Span(start.0 + self.draw.below(window.0)));
+            let node = Target::Node(u64::from(client) % self.scenario.cluster.nodes + 1);
+            match self.draw.one_in(3) {
+                true => self.schedule.read_as(client, node),
+                false => self.schedule.write_as(client, node),
+            }
+        }
+        self.schedule.now = Span(start.0 + window.0);
     }
 
     /// Packets overtake each other, and nodes are out for about the time of an operation.
