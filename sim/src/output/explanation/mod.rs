@@ -226,7 +226,8 @@ impl Explanation {
             // No node runs the command of a client.
             (Some(Property::NoPanic), node) => node.map(|_| None)?,
             (Some(property), Some(node)) if property.custom_name().is_some() => Some((report.steps, node)),
-            _ => step.and_then(|step| Some((step.number, step.node?))),
+            _ => servers::place_of_wrong_answer(report, recording)
+                .or_else(|| Some((step?.number, step?.node?))),
         };
         let options = place.map(|(step, node)| format!(" --at {step} --on {node}")).unwrap_or_default();
         Some(format!("Debug:   {replay} --gdb{options}"))

@@ -93,6 +93,13 @@ pub(crate) fn path_of_data(report: &RunReport, recording: &Recording) -> Vec<Pat
     data_path::data_path(&Vec::from_iter(recording.lines()), &lead.unwrap_or_default().trails, &operations).0
 }
 
+/// The node that has given the wrong answer, and a step shortly before that left it.
+pub(super) fn place_of_wrong_answer(report: &RunReport, recording: &Recording) -> Option<(u64, NodeId)> {
+    let wrong = operations(recording, subjects_of(report, recording).operations.get(..1)?).pop()?;
+    let (_, node) = wrong.answered()?;
+    Some((recording.trace[wrong.answer_left?.checked_sub(1)?].step, node))
+}
+
 /// Adds the first sentences, the steps and the states to the explanation of a server's run.
 pub(super) fn explain(
     mut explanation: Explanation,
