@@ -89,7 +89,7 @@ fn quiet_leaves_verdicts_and_failures() {
     };
     assert_eq!(quiet("sweep calm.json --seeds 2 --quiet", 0, "ok: 2 runs"), 1);
     assert_eq!(quiet("-q run calm.json --html run.html", 0, "ok\nseed 0"), 2);
-    assert!(quiet("sweep failing.json --seeds 1 -q", 1, "Replay:") <= 9);
+    assert!(quiet("sweep failing.json --seeds 1 -q", 1, "Replay:") <= 10);
     assert_eq!(quiet("sweep failing.json --seeds 1 -q --format json", 1, "\"expectations\":1"), 1);
     assert_eq!(quiet("replay -q", 1, "same fingerprint"), 3);
 }

@@ -23,6 +23,7 @@ use std::time::Duration;
 /// One line of output. The field `type` has the name of the variant.
 #[derive(Serialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
+#[allow(clippy::large_enum_variant, reason = "a line is printed at once, and never stored")]
 enum Line<'a> {
     /// A record of the trace.
     Trace(Versioned<TraceRecord>),

@@ -107,7 +107,8 @@ impl Run<'_> {
             // These blame nothing that happens in a run.
             ShortRun | NoOccasion | Settings | NotApplicable => true,
             DiskFault | NotShown | NoFollowers | Undecided | NeedsLiveness | BrokenRule | SwitchedOff
-            | Supervised | NoReadBack | UnknownTake | Standby | AwaitsOperator => false,
+            | Supervised | NoReadBack | UnknownTake | Standby | AwaitsOperator | Damage | WrongClock
+            | LastUpdatesLost => false,
         }
     }
 }
