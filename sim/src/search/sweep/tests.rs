@@ -339,6 +339,7 @@ fn the_json_of_a_sweep_has_the_documented_fields() {
               "argument": "storm",
               "seed": 7,
               "cause": "violation",
+              "cause_id": "election_safety-2adc07c3",
               "property": "election_safety",
               "rule": "election_safety",
               "harm": false,

@@ -142,7 +142,7 @@ fn every_fault_occurs_and_a_run_has_few() {
         latency_burst duplicate_burst pause pause_leader reset_connections cut_client jump_clock operate timeline:crash \
         timeline:stop timeline:isolate timeline:partition timeline:heal timeline:slow_disk timeline:latency timeline:operate \
         timeline:kill timeline:restart timeline:pause timeline:loss timeline:corrupt_disk timeline:kill_at timeline:crash_at stall:before_a_crash \
-        stall:at_random yield:at_random";
+        stall:at_random yield:at_random timeline:fail_sync timeline:tear_write";
     assert_eq!(names, expected.split(' ').map(str::to_owned).collect());
 }
 
