@@ -93,7 +93,7 @@ fn a_backlog_of_some_hundred_writes_is_found() {
 fn each_fault_at_a_file_happens_and_a_correct_server_survives_it() {
     let simulator = toy_with(&["rewrite"]);
     let mut kinds = BTreeSet::new();
-    for seed in 0..40 {
+    for seed in 0..80 {
         let scenario = FILE_FAULTS.scenario(seed, simulator.system());
         let report = simulator.simulate(&scenario, seed);
         assert_eq!(report.verdict, Verdict::Ok, "{}\n{scenario}", headline(&report).1);
