@@ -65,6 +65,7 @@ pub(crate) fn signature_of_threads(stacks: &[String]) -> Signature {
 }
 
 /// The functions that count of a stack that a kernel has unwound, and the line of the first.
+#[cfg_attr(not(feature = "process"), allow(dead_code))]
 pub(crate) fn innermost(frames: &[Frame]) -> (Vec<String>, Option<String>) {
     let own = frames.iter().filter(|frame| is_own(without_suffix(&frame.function)));
     // In a program with debug information, the functions without it are those of libraries.
