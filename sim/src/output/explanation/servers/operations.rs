@@ -119,23 +119,15 @@ fn ambiguous_values(recording: &Recording) -> BTreeSet<u64> {
 
 /// The line and the node of the last data that was sent to the client during the last attempt, which ends at the line `end`.
 fn last_sender(recording: &Recording, operation: &Operation, end: usize) -> Option<(usize, NodeId)> {
-    let (began, asked) = operation.asked?;
+    let (began, _) = operation.asked?;
     let client = HostId::of_client(operation.client.0);
-    let senders = Vec::from_iter(recording.flows(end).filter_map(|(line, flow)| match *flow {
+    let senders = recording.flows(end).filter_map(|(line, flow)| match *flow {
         DataFlow::Packet { from, to, has_arrived: false, .. } if began <= line && to == client => {
             Some((line, from.node()?))
         }
         _ => None,
-    }));
-    let is_request = |line: usize, node: NodeId| match recording.line(line).event {
-        Some(TraceEvent::ClientPacket { client: sender, is_to_client: false, kind: "Data", .. }) => {
-            *sender == client && recording.trace[line].node == Some(node)
-        }
-        _ => false,
-    };
-    // What any other node sends is probably a late answer to an earlier attempt.
-    let was_asked = |node: NodeId| node == asked || (began..end).any(|line| is_request(line, node));
-    senders.iter().rfind(|(_, node)| was_asked(*node)).or(senders.last()).copied()
+    });
+    senders.last()
 }
 
 /// Its entries may have arrived long before the operation.
