@@ -115,7 +115,7 @@ impl Script<'_> {
         self.traffic(&self.all_nodes(), Span(length.0 - self.beats(4).0), 12);
         self.overtake(node);
         if is_very_long {
-            // Whoever holds a lease or a session learns of its loss only at the next renewal.
+            // A client with a lease or a session learns of its loss only at the next renewal.
             self.traffic(&self.all_nodes(), self.units(1), 4);
         }
     }
