@@ -54,10 +54,12 @@ pub struct Commands {
     #[schemars(skip)]
     pub has_workloads: bool,
 
-    /// The command of a node, at first and after each crash. Its disk is /data. It has $ID, $IP, $IDS, $IPS and $ROLE.
+    /// The command that runs a node, at its first start and at each restart. The node's disk is /data. The command has the
+    /// environment variables $ID, $IP, $IDS, $IPS and $ROLE. Without it, each role must say how its nodes start.
     #[schemars(length(min = 1), extend("examples" = ["my-server --dir /data --listen $IP"]))]
     pub start: Option<String>,
-    /// The command that prepares a blank disk, before `start`. All that it writes is durable at once.
+    /// The command that prepares a blank disk, before `start`. All that it writes is durable at once. Without it, the disk begins
+    /// empty.
     #[schemars(length(min = 1), extend("examples" = ["cp server.conf /data"]))]
     pub install: Option<String>,
     /// Groups of nodes with the same job, in the order of their numbers. All but the last have a `count`. A role may have its own
@@ -65,20 +67,22 @@ pub struct Commands {
     #[schemars(length(min = 1))]
     #[schemars(extend("examples" = [[{"name": "proxy", "count": 1, "start": "my-proxy"}, {"name": "server", "clients": false}]]))]
     pub roles: Vec<Role>,
-    /// The environment of all commands. A value may use $PWD, $PATH and the other variables that Seaworthy sets.
+    /// The environment variables of all commands. A value may use $PWD, $PATH and the other variables that Seaworthy sets.
     #[schemars(extend("examples" = [{"PATH": "$PWD/bin:$PATH"}]))]
     pub variables: BTreeMap<String, String>,
-    /// The folder that the programs see as /, such as an unpacked image. It needs /bin/sh.
+    /// The folder that the programs see as /, such as an unpacked image. It needs /bin/sh. By default, they see the files of your
+    /// machine.
     #[schemars(length(min = 1), extend("examples" = ["image"]))]
     pub root: Option<PathBuf>,
     /// The number of processors that the programs see. The default is 2.
     #[schemars(range(min = 1, max = 64), extend("examples" = [4]))]
     pub processors: Option<u32>,
-    /// The day on which each run begins, at 23:00 UTC. Choose one on which your certificates are valid. Without it, a run begins on
-    /// 2030-07-23.
+    /// The day on which each run begins, from 1971 to 2099. Choose one on which your certificates are valid. The run begins at
+    /// 23:00 UTC, so that a certificate issued on that day is valid already. Without it, a run begins on 2030-07-23 at 01:20 UTC.
     #[schemars(with = "String", extend("format" = "date", "examples" = ["2027-01-31"]))]
     pub date: Option<u64>,
-    /// The soft and the hard limit on the descriptors of a process. The defaults are 4,096 and 65,536.
+    /// The soft and the hard limit on the open file descriptors of a process. If a call fails at this limit, the report names this
+    /// key. By default, the soft limit is 4,096 and the hard limit is 65,536.
     #[schemars(range(min = 16, max = 1_048_576), extend("examples" = [100_000]))]
     pub max_descriptors: Option<u64>,
 
@@ -87,29 +91,32 @@ pub struct Commands {
     #[schemars(extend("minProperties" = 1))]
     #[schemars(extend("examples" = [{"read": "my-client $IP get $KEY", "write": "my-client $IP set $KEY $VALUE"}]))]
     pub operations: BTreeMap<String, Task>,
-    /// What all requests share. They do not support TLS.
+    /// The settings that all requests share. Requests do not support TLS.
     #[schemars(extend("examples" = [{"port": 8080, "refused": [503]}]))]
     pub connection: Connection,
-    /// In place of `operations`: the command of a program that answers each line of JSON with one line.
+    /// The command of a long-running client, which reads one operation per line of JSON and answers with one line. Without it,
+    /// clients use `operations`. A file cannot have both.
     #[schemars(length(min = 1), extend("examples" = ["python3 client.py"]))]
     pub client: Option<String>,
-    /// After this time, the command of an operation, or the client, is killed, and a request is given up. The default is twice
-    /// `election_timeout_max`, and at least 1s.
+    /// The time limit of an operation. After it, the operation's command or the `client` is killed, or the request is abandoned.
+    /// The `wait_ms` of an operation is added to it. The default is twice `election_timeout_max`, and at least 1s.
     #[schemars(with = "String", extend("format" = "time", "examples" = ["5s"]))]
     pub client_timeout: Option<u64>,
-    /// What the system promises. With clients and without workloads, the default is `linearizability`.
+    /// The consistency model by which the system is judged. With clients and without workloads, the default is `linearizability`.
     #[schemars(extend("examples" = ["convergence"]))]
     pub guarantee: Option<Guarantee>,
 
-    /// What an operator may do at any time. Each command or request has $IP and $ID of the chosen node.
+    /// Named commands or requests that the operator runs at random times, such as a compaction. Each has $IP and $ID of the chosen
+    /// node. If one fails, the trace says so, and the run goes on.
     #[schemars(extend("examples" = [{"compact": "my-client $IP compact"}]))]
     pub operator_commands: BTreeMap<String, Task>,
-    /// What the operator does for each running member once the faults have ended, such as a repair. It has $IP and $ID of that
-    /// node. It is repeated until it exits with 0.
+    /// The command that the operator runs for each running member once the faults have ended, such as a repair. It has $IP and $ID
+    /// of that node, and is repeated until it exits with 0. Without it, the system must recover by itself.
     #[schemars(length(min = 1), extend("examples" = ["my-admin $IP rejoin"]))]
     pub after_faults: Option<String>,
-    /// How the operator changes the members. Each command has $NODE_ID and $NODE_IP of the node that joins or leaves, $ID and $IP of
-    /// a member to ask, and $MEMBER_IDS and $MEMBER_IPS of the other members. It is repeated until it exits with 0.
+    /// The commands for membership changes. Each has $NODE_ID and $NODE_IP of the node that joins or leaves, $ID and $IP of a
+    /// member to ask, and $MEMBER_IDS and $MEMBER_IPS of the other members. It is repeated until it exits with 0. Without it, the
+    /// membership never changes.
     #[schemars(extend("examples" = [{"add": "my-admin $IP add $NODE_IP", "remove": "my-admin $IP remove $NODE_IP"}]))]
     pub members: Option<Members>,
 
@@ -117,18 +124,21 @@ pub struct Commands {
     /// it has done so on all nodes. Without it, they begin when the nodes answer.
     #[schemars(length(min = 1), extend("examples" = ["my-client $IP status | grep -q 'members: 3'"]))]
     pub ready: Option<String>,
-    /// A command that runs on each node from time to time. The exit code 0 means that the node leads. So does the answer true to a
-    /// request.
+    /// A command or a request that tells whether a node is the leader, so that faults can aim at it. It runs on each node from time
+    /// to time. The exit code 0, or the answer true, means that the node leads. Without it, such faults hit the last node that has
+    /// answered an update.
     #[schemars(extend("examples" = ["my-client $IP status | grep -q leader"]))]
     pub leads: Option<Task>,
-    /// With the guarantee `convergence`: a command that runs on each node from time to time, and prints what must become equal.
+    /// A command that runs on each node from time to time, and prints the state that must become equal on all nodes. The guarantee
+    /// `convergence` requires it, and no other allows it. It has no default.
     #[schemars(length(min = 1), extend("examples" = ["my-client $IP list | sort"]))]
     pub value: Option<String>,
     /// Properties of your own. Each `check` runs on each node from time to time. The exit code 0 means true, 1 means false, and any
     /// other changes nothing.
     #[schemars(extend("examples" = [[{"name": "it is ready", "holds": "eventually", "check": "test -e /run/ready"}]]))]
     pub properties: Vec<Property>,
-    /// By the name of an assertion: a text that no line of a node's output or log files may contain. `*` stands for any text.
+    /// Assertions about logs: a table from the name of an assertion to a text that no line of a node's stdout, stderr or
+    /// `log_files` may contain. In the text, `*` matches any characters, and every other character matches itself.
     #[schemars(extend("additionalProperties" = {"type": "string", "minLength": 1}))]
     #[schemars(extend("examples" = [{"no_damage": "checksum of * is wrong"}]))]
     pub forbidden_lines: BTreeMap<String, String>,
@@ -136,10 +146,11 @@ pub struct Commands {
     #[schemars(inner(length(min = 1)), extend("examples" = [["/data/logs/*"]]))]
     pub log_files: Option<Vec<String>>,
 
-    /// Rare, legal ways to start a node. $FAULT_POINTS has those that fire at a start.
+    /// The names of rare but legal ways to start a node, such as with a tiny cache. $FAULT_POINTS lists those that the simulator
+    /// has chosen for this start.
     #[schemars(extend("items" = {"type": "string", "format": "word"}, "examples" = [["small_cache"]]))]
     pub fault_points: Vec<String>,
-    /// The faults that the system does not claim to survive.
+    /// The faults that the system does not claim to survive. No run has them.
     #[schemars(extend("examples" = [["corrupt_disk"]]))]
     pub unsupported_faults: Vec<String>,
 }
@@ -147,36 +158,41 @@ pub struct Commands {
 /// A group of nodes with the same job.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Role {
-    /// The value of $ROLE.
+    /// The name of the role, which its nodes get in $ROLE.
     #[schemars(length(min = 1))]
     pub name: String,
-    /// The number of its nodes.
+    /// The number of nodes with this role. Without it, the role takes all remaining nodes, which only the last role may do.
     #[schemars(range(min = 1, max = 15))]
     pub count: Option<u64>,
-    /// false: each start has a blank disk.
+    /// Whether its nodes keep their disks. With `false`, each start has a blank disk. The default is `true`.
+    #[schemars(extend("examples" = [false]))]
     pub disk: Option<bool>,
-    /// false: it has no copy of the state.
+    /// Whether its nodes hold a copy of the replicated state. With `false`, they need not converge. The default is `true`.
+    #[schemars(extend("examples" = [false]))]
     pub state: Option<bool>,
-    /// false: clients do not ask it.
+    /// Whether clients send operations to its nodes. The default is `true`.
+    #[schemars(extend("examples" = [false]))]
     pub clients: Option<bool>,
-    /// In place of that of the whole file.
+    /// The command that runs a node of this role. The default is the `start` of the file.
     #[schemars(length(min = 1))]
     pub start: Option<String>,
-    /// In place of that of the whole file.
+    /// The command that prepares a blank disk of this role. The default is the `install` of the file.
     #[schemars(length(min = 1))]
+    #[schemars(extend("examples" = ["cp proxy.conf /data"]))]
     pub install: Option<String>,
 }
 
 /// The commands for the steps of a change of the members.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Members {
-    /// Before the new node starts.
+    /// The command that announces a new node, before that node starts. Without it, this step is skipped.
     #[schemars(length(min = 1))]
     pub add: Option<String>,
-    /// After the new node has started.
+    /// The command that makes a new node a full member, after that node has started. Without it, this step is skipped.
     #[schemars(length(min = 1))]
+    #[schemars(extend("examples" = ["my-admin $IP promote $NODE_IP"]))]
     pub promote: Option<String>,
-    /// Before the node is killed, and its disk erased.
+    /// The command that removes a node from the cluster. The node is then killed, and its disk is erased.
     #[schemars(length(min = 1))]
     pub remove: String,
 }
@@ -184,13 +200,13 @@ pub struct Members {
 /// A property that a command checks.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Property {
-    /// The name in reports.
+    /// The name of the property in reports.
     #[schemars(length(min = 1))]
     pub name: String,
-    /// When it must be true.
+    /// When the property must be true.
     #[schemars(extend("enum" = ["always", "eventually", "eventually_always", "at_end"]))]
     pub holds: String,
-    /// The command.
+    /// The command that checks the property on one node.
     #[schemars(length(min = 1))]
     pub check: String,
 }

@@ -23,38 +23,42 @@ pub struct Request {
     /// What is sent.
     #[serde(flatten)]
     pub message: Message,
-    /// For a `cas`: what is sent instead if it expects that the key has no value.
+    /// For a `cas` that expects the key to have no value: the message to send. By default, it sends the same message as any other
+    /// `cas`.
     #[schemars(extend("examples" = [{"redis": "SETNX $KEY $TO"}]))]
     pub if_missing: Option<Message>,
-    /// For a `transaction`: the statement for each read in $ACCESSES. It has $KEY.
+    /// For a `transaction`: the statement for each read in $ACCESSES. It has $KEY. There is no default.
     #[schemars(length(min = 1), extend("examples" = ["LRANGE $KEY 0 -1"]))]
     pub read: Option<String>,
-    /// For a `transaction`: the statements for each append in $ACCESSES. They have $KEY and $VALUE.
+    /// For a `transaction`: the statements for each append in $ACCESSES. They have $KEY and $VALUE. There is no default.
     #[schemars(length(min = 1), extend("examples" = ["RPUSH $KEY $VALUE"]))]
     pub append: Option<String>,
-    /// In place of that of `connection`.
+    /// The port to which this request goes. The default is `connection.port`.
     #[schemars(range(min = 1, max = 65_535), example = 8080)]
     pub port: Option<u16>,
 
-    /// Where the answer is in the reply, as a JSON Pointer. If nothing is there, the key has no value.
+    /// Where the answer is in the reply, as a JSON Pointer. If nothing is there, the key has no value. `""` is the whole JSON. By
+    /// default, the answer is the reply as it is.
     #[schemars(extend("format" = "json-pointer", "examples" = ["/items/0/value"]))]
     pub answer: Option<String>,
-    /// How the server has encoded the answer.
+    /// The encoding in which the server sends the answer. By default, the answer is not decoded.
     #[schemars(extend("examples" = ["base64"]))]
     pub decode: Option<Encoding>,
-    /// The answer which means that a `cas` has found its value, that a node leads, or that an update is done.
+    /// The answer which means that a `cas` has found its value, that a lock is granted or renewed, that a node leads, or that an
+    /// update is done. By default, `true`, 1 and Redis's `OK` mean that.
     #[schemars(extend("examples" = ["master"]))]
     pub equals: Option<String>,
-    /// In place of that of `connection`.
+    /// The place of an error in the reply, as a JSON Pointer. The default is `connection.error`.
     #[schemars(extend("format" = "json-pointer", "examples" = ["/error"]))]
     pub error: Option<String>,
-    /// In addition to those of `connection`.
+    /// The errors which mean that this request has certainly had no effect, in addition to `connection.refused`.
     #[schemars(extend("examples" = [[503, "not the leader"]]))]
     pub refused: Vec<ErrorPattern>,
-    /// The errors which mean that there is no value. In HTTP, the default is 404.
+    /// The errors which mean that there is no value, for `read`, `read_counter`, `delete`, `tombstone`, `take` and `release`. In
+    /// HTTP, the default is 404.
     #[schemars(extend("examples" = [[404, "no such key"]]))]
     pub missing: Option<Vec<ErrorPattern>>,
-    /// The errors which mean that a `cas` has not found its value.
+    /// The errors which mean that a `cas` has not found its value, or that an `acquire` or a `renew` is denied.
     #[schemars(extend("examples" = [[404, 412]]))]
     pub mismatch: Vec<ErrorPattern>,
 }
@@ -63,25 +67,29 @@ pub struct Request {
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Message {
-    /// The method and the path. The values of variables are percent-encoded.
+    /// The method and the path of an HTTP request. The values of variables are percent-encoded. Without it, the request needs
+    /// `redis` or `postgresql`.
     #[schemars(length(min = 1), extend("examples" = ["GET /keys/$KEY"]))]
     pub http: Option<String>,
-    /// Commands of Redis, with semicolons between them. The value of a variable stays within its argument.
+    /// Redis commands, with semicolons between them. The value of a variable stays within its argument. Without it, the request
+    /// needs `http` or `postgresql`.
     #[schemars(length(min = 1), extend("examples" = ["GET $KEY"]))]
     pub redis: Option<String>,
-    /// Statements in SQL, with semicolons between them. Variables are bound as parameters.
+    /// SQL statements, with semicolons between them. Variables are bound as parameters. Without it, the request needs `http` or
+    /// `redis`.
     #[schemars(length(min = 1), extend("examples" = ["select v from t where k = $KEY"]))]
     pub postgresql: Option<String>,
-    /// With `http`: a body of plain text.
+    /// With `http`: a plain-text body. By default, the request has no body.
     #[schemars(extend("examples" = ["$VALUE"]))]
     pub body: Option<String>,
-    /// With `http`: a body in JSON. A variable in quotes is escaped. Any other becomes a number, a string or null.
+    /// With `http`: a JSON body. A variable in quotes is escaped. Any other becomes a number, a string or null. By default, the
+    /// request has no body.
     #[schemars(length(min = 1), extend("examples" = [r#"{"value": "$VALUE"}"#]))]
     pub json: Option<String>,
-    /// With `http`: the body of a form. The values of variables are percent-encoded.
+    /// With `http`: the body of a form. The values of variables are percent-encoded. By default, the request has no body.
     #[schemars(length(min = 1), extend("examples" = ["key=$KEY&value=$VALUE"]))]
     pub form: Option<String>,
-    /// With `http`: headers, in addition to those of `connection`.
+    /// With `http`: headers, in addition to `connection.headers`. They may replace `Host`, `Content-Type` and `Authorization`.
     #[schemars(extend("examples" = [{"If-Match": "$FROM"}]))]
     pub headers: BTreeMap<String, String>,
 }
@@ -90,22 +98,24 @@ pub struct Message {
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Connection {
-    /// The port of each node. The defaults are 80, 6379 and 5432.
+    /// The port on which each node listens. The default is 80 for HTTP, 6379 for Redis and 5432 for PostgreSQL.
     #[schemars(range(min = 1, max = 65_535), example = 8080)]
     pub port: Option<u16>,
     /// The name with which a client logs in. For PostgreSQL, the default is `user`, whom `initdb` creates on a host.
     #[schemars(length(min = 1), extend("examples" = ["admin"]))]
     pub user: Option<String>,
-    /// For the scheme Basic of HTTP, the command AUTH of Redis, or the method `password` of PostgreSQL.
+    /// The password for HTTP's Basic scheme, Redis's `AUTH`, or PostgreSQL's method `password`. Variables in it are not replaced.
+    /// By default, there is none.
     #[schemars(extend("examples" = ["secret"]))]
     pub password: Option<String>,
-    /// The database of Redis or PostgreSQL. The defaults are 0 and `postgres`.
+    /// The database to use. The default is `"0"` for Redis and `"postgres"` for PostgreSQL.
     #[schemars(length(min = 1), extend("examples" = ["shop"]))]
     pub database: Option<String>,
-    /// The headers of each request in HTTP.
+    /// The headers of each HTTP request, such as a token.
     #[schemars(extend("examples" = [{"Authorization": "Bearer secret"}]))]
     pub headers: BTreeMap<String, String>,
-    /// A JSON Pointer. A reply that has something there is an error, whatever its status is.
+    /// A JSON Pointer, for a server that reports errors with the status 200. A reply is an error if it has something there that is
+    /// not empty, `null`, `false` or 0. By default, only the status tells an error.
     #[schemars(extend("format" = "json-pointer", "examples" = ["/error"]))]
     pub error: Option<String>,
     /// The errors which mean that a request has certainly had no effect: codes, or parts of messages. After any other error, the

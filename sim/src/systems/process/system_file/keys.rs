@@ -18,13 +18,14 @@ pub(super) struct Keys {
     #[serde(flatten)]
     pub(super) server: ServerKeys,
 
-    /// What clients ask, and how the answers are judged: a list of names, or a table from names to options.
+    /// The workloads, which decide what clients ask and how the answers are judged: a list of names, or a table from names to
+    /// options. Without it, clients carry out `commands`.
     #[serde(default)]
     #[schemars(schema_with = "workloads::schema")]
     #[schemars(extend("examples" = [{"register": {"stale_reads": true}, "counter": {}}, ["register", "counter"]]))]
     pub(super) workloads: Value,
-    /// Without workloads, what the clients ask: read, write, cas, or a table with a `type` and the placeholders $key, $small and
-    /// $random. The default is the keys of `operations`, or else read and write.
+    /// For a file without `workloads`: the operations from which clients choose. Each is read, write, cas, or a table with a `type`
+    /// and the placeholders $key, $small and $random. The default is the keys of `operations`, or else read and write.
     #[schemars(length(min = 1), extend("examples" = [["read", "write", "cas"]]))]
     #[schemars(extend("items" = {
         "type": ["string", "object"], "required": ["type"], "properties": {"type": {"type": "string"}}, "additionalProperties": {}
@@ -39,48 +40,55 @@ pub(super) struct Keys {
 /// The keys that `hello` has under the same names.
 #[derive(Serialize, Deserialize, JsonSchema)]
 pub(super) struct HelloKeys {
-    /// The name in reports and saved failures.
+    /// The name of the system in reports and saved failures.
     #[schemars(length(min = 1), extend("examples" = ["redis"]))]
     name: String,
-    /// The numbers of nodes with which the system works. A program that tests itself has one node by default.
+    /// The numbers of nodes with which the system works. A scenario that states no size gets the one that is nearest to 3. A
+    /// program that tests itself has one node by default.
     #[schemars(length(min = 1), inner(range(min = 1, max = 15)), extend("examples" = [[3]]))]
     pub(super) cluster_sizes: Option<Vec<u64>>,
-    /// `retried`: clients repeat an update, and the system lets it take effect only once. $CLIENT and $SEQUENCE name it.
+    /// How clients send an update. With `retried`, they repeat it until they have an answer, and the system must let it take effect
+    /// only once. $CLIENT and $SEQUENCE identify the update. The default is `at_most_once`.
     #[schemars(extend("enum" = ["at_most_once", "retried"], "examples" = ["retried"]))]
     requests: Option<String>,
-    /// With `convergence`, and a client that answers with `versions`.
+    /// The session guarantees that the system promises beside `convergence`. They need a `client` that answers with `versions`.
     #[schemars(extend("items" = {"type": "string", "enum": ["read_your_writes", "monotonic_reads"]}))]
     #[schemars(extend("examples" = [["read_your_writes"]]))]
     session_guarantees: Option<Vec<String>>,
-    /// With `convergence`: no two acknowledged updates have the same `versions`.
+    /// With `convergence`: whether the system promises that no two acknowledged updates have the same `versions`. This finds a lost
+    /// update whose version is used again.
     #[schemars(example = true)]
     unique_versions: Option<bool>,
-    /// The timeouts of the server. Faults and deadlines are scaled to them.
+    /// The timeouts with which the server is configured, each from 1ms to 120s. Seaworthy scales its faults and deadlines to them.
+    /// By default, each scenario has its own, which are 50ms, 150ms and 300ms unless it sets others.
     #[schemars(extend("examples" = [{"heartbeat_interval": "100ms", "election_timeout_min": "1s", "election_timeout_max": "2s"}]))]
     timeouts: Option<Timeouts>,
-    /// `minority_down`: the system makes progress while a minority is down.
+    /// Further promises of the system. With `minority_down`, it must make progress while a minority of its nodes is down.
     #[schemars(extend("items" = {"type": "string", "enum": ["minority_down"]}, "examples" = [["minority_down"]]))]
     features: Option<Vec<String>>,
-    /// What the system needs of the network for its datagrams.
+    /// What the system needs of the network for its UDP datagrams: that they arrive in order, or at most once. They can still be
+    /// lost.
     #[schemars(extend("items" = {"type": "string", "enum": ["ordered_links", "no_duplicates"]}))]
     #[schemars(extend("examples" = [["no_duplicates"]]))]
     assumes: Option<Vec<String>>,
-    /// The properties, or single rules, that the system does not claim to keep.
+    /// The properties, or single rules, that the system does not claim to keep. No run is judged by them.
     #[schemars(extend("examples" = [["requests_answered"]]))]
     pub(super) unchecked: Option<Vec<String>>,
-    /// After an upgrade, a node may go back to the old version.
+    /// Whether a node may go back to the old version after an upgrade.
     #[schemars(example = true)]
     downgrades: Option<bool>,
-    /// Every node replies to every request.
+    /// Whether every node promises to reply to every request. This makes the property `requests_answered` stricter.
     #[schemars(example = true)]
     answers_every_request: Option<bool>,
-    /// Soon after its faults, the system is about as fast as before them.
+    /// Whether the system promises to be about as fast soon after its faults as before them. This switches on the property
+    /// `answer_rate`.
     #[schemars(example = true)]
     recovers_answer_rate: Option<bool>,
-    /// Deliberate mistakes. $BUGS has those that a run injects.
+    /// The names of deliberate bugs that the program can switch on, to test the checks. $BUGS lists those that a run injects.
     #[schemars(extend("items" = {"type": "string", "format": "word"}, "examples" = [["no_sync"]]))]
     bugs: Option<Vec<String>>,
-    /// The names of the marks that programs state. A sweep lists those that no run has reached.
+    /// The names of the marks that programs state. A mark is a coverage point, or "sometimes" assertion. A sweep lists those that
+    /// no run has reached.
     #[schemars(extend("examples" = [["redirected"]]))]
     pub(super) marks: Option<Vec<String>>,
 }
@@ -88,45 +96,53 @@ pub(super) struct HelloKeys {
 /// The keys that the field `server` of `hello` has under the same names.
 #[derive(Serialize, Deserialize, JsonSchema)]
 pub(super) struct ServerKeys {
-    /// The bytes of the longest value of a workload. The default is 60000. With 0, all values are numbers below 2^31.
+    /// The size of the longest value of a workload, in bytes. The default is 60000. With 0, all values are numbers below 2^31.
     #[schemars(range(min = 0, max = 8_388_608), example = 1000)]
     pub(super) max_value_size: Option<u64>,
-    /// A supervisor starts a node again after it has exited. A crash stays a violation.
+    /// Whether a supervisor restarts a node that has exited. A panic or a crash is still a violation, and so is a node that keeps
+    /// exiting after the last fault.
     #[schemars(example = true)]
     supervised: Option<bool>,
-    /// A node with a damaged file may refuse to start or to answer, but invents nothing. A sweep then damages disks in any cluster.
+    /// Whether the server promises to detect a damaged file. It may then refuse to start or to answer, but must not invent a value.
+    /// With this promise, a sweep damages disks in any cluster, also one that cannot spare a node.
     #[schemars(example = true)]
     detects_damage: Option<bool>,
-    /// A node may start again with a blank disk.
+    /// Whether a node may restart with a blank disk. A random run then wipes the disk of at most one node.
     #[schemars(example = true)]
     survives_lost_disk: Option<bool>,
-    /// The most nodes that may lose power in one run.
+    /// The largest number of nodes that may lose power in one run. By default, there is no limit.
     #[schemars(range(min = 1), example = 1)]
     nodes_losing_power: Option<u64>,
-    /// A power loss may take the last updates, but all before them remain. A kill loses none.
+    /// Whether a power loss may destroy the latest acknowledged updates, provided that all earlier ones remain. A kill must still
+    /// lose none.
     #[schemars(example = true)]
     power_loss_keeps_prefix: Option<bool>,
-    /// The most nodes that a random run takes down at once. A node counts until it has had its `recovery_time`.
+    /// The largest number of nodes that a random run takes down at once. A restarted node counts as down until its `recovery_time`
+    /// has passed. By default, there is no limit.
     #[schemars(range(min = 1), example = 1)]
     max_nodes_down: Option<u64>,
     /// With `max_nodes_down`: the time without faults that a node needs after a restart. The default is three times
     /// `election_timeout_max`.
     #[schemars(with = "Option<String>", extend("format" = "time", "examples" = ["10s"]))]
     recovery_time: Option<u64>,
-    /// The bytes that the files of a node may take. The default is 8 GiB.
+    /// The capacity of a node's disk, in bytes. The default is 8 GiB.
     #[schemars(range(min = 4096, max = 1_u64 << 50), example = 1 << 30)]
     disk_size: Option<u64>,
-    /// A new name is durable only after a sync of its directory. The default is what ext4 promises.
+    /// Whether a new directory entry is durable only after a sync of its directory, which is all that POSIX promises. The default
+    /// is what ext4 promises.
     #[schemars(example = true)]
     posix_names: Option<bool>,
 }
 
 #[derive(Serialize, Deserialize, JsonSchema)]
 struct Timeouts {
+    /// The time between two heartbeats of the server.
     #[schemars(with = "String", extend("format" = "time"))]
     heartbeat_interval: u64,
+    /// The shortest time after which a node suspects that a silent peer has failed.
     #[schemars(with = "String", extend("format" = "time"))]
     election_timeout_min: u64,
+    /// The longest time after which a node suspects that a silent peer has failed.
     #[schemars(with = "String", extend("format" = "time"))]
     election_timeout_max: u64,
 }

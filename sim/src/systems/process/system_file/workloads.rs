@@ -38,8 +38,8 @@ pub(super) fn declared(workloads: &Value, commands: &Commands) -> Map<String, Va
 pub(super) fn schema(_: &mut SchemaGenerator) -> Schema {
     let tables = Value::from_iter(Kind::ALL.map(|kind| {
         let operations = Vec::from_iter(kind.operations().map(|operation| operation.name));
-        let description = format!("Its operations: {}.", operations.join(", "));
-        (kind.name(), json!({"description": description, "type": "object", "properties": options(kind)}))
+        let description = format!("The options of the workload with the operations {}. Without it, the workload is not used.", operations.join(", "));
+        (kind.name(), json!({"description": description, "type": "object", "examples": [{}], "properties": options(kind)}))
     }));
     json_schema!({
         "type": ["array", "object"], "minItems": 1, "minProperties": 1,
@@ -48,38 +48,49 @@ pub(super) fn schema(_: &mut SchemaGenerator) -> Schema {
 }
 
 fn options(kind: Kind) -> Value {
-    let flag = |description: &str| json!({"description": description, "type": "boolean"});
+    let flag = |description: &str| json!({"description": description, "type": "boolean", "examples": [true]});
     let without = |description: &str| {
         let optional = Vec::from_iter(kind.operations().filter(|it| it.is_optional).map(|it| it.name));
-        json!({"description": description, "type": "array", "items": {"type": "string", "enum": optional}})
+        let description = format!(
+            "{description} By default, these are the optional ones that `operations` lacks, or none with a `client`."
+        );
+        json!({
+            "description": description, "type": "array", "items": {"type": "string", "enum": optional},
+            "examples": [[optional.last()]],
+        })
     };
     match kind {
         Kind::Register => json!({
             "without": without("The operations that the server lacks."),
-            "stale_reads": flag("A read may show an earlier value."),
+            "stale_reads": flag("A read may show an earlier value. Updates must still be linearizable."),
         }),
-        Kind::Counter => json!({"stale_reads": flag("A read may show an earlier sum.")}),
+        Kind::Counter => {
+            json!({"stale_reads": flag("A read may show an earlier sum. Updates must still be linearizable.")})
+        }
         Kind::Transactions => json!({
-            "isolation": {"type": "string", "enum": ["strict_serializable", "serializable", "snapshot_isolation"]},
+            "isolation": {
+                "description": "The isolation level that the server promises. The default is `strict_serializable`.",
+                "type": "string", "enum": ["strict_serializable", "serializable", "snapshot_isolation"], "examples": ["serializable"],
+            },
         }),
         Kind::Log => json!({
-            "tombstones": flag("The server has the operation tombstone."),
-            "trims": flag("The server may drop old entries."),
-            "starts_ahead": flag("A subscription may begin beyond the end."),
+            "tombstones": flag("The server has the operation `tombstone`. By default, it has it if `operations` does."),
+            "trims": flag("The server may drop its oldest entries. A later append must not get a position that was dropped."),
+            "starts_ahead": flag("A subscription may begin beyond the end of the log."),
             "repeated_deliveries": flag("A subscriber may get an entry again."),
             "repeated_appends": flag("One append may be stored twice."),
         }),
         Kind::Queue => json!({
-            "without": without("Without confirm, a take removes the message."),
-            "redelivers": flag("A message that is not confirmed comes again by itself."),
+            "without": without("The operations that the server lacks. If it lacks `confirm`, a take removes the message."),
+            "redelivers": flag("A message that is not confirmed is delivered again. Clients then leave some messages unconfirmed."),
             "redelivers_within": {
                 "description": "The longest time after which a message that is not confirmed comes again. The default is 60s.",
-                "type": "string", "format": "time",
+                "type": "string", "format": "time", "examples": ["2min"],
             },
             "repeated_deliveries": flag("A message may come again after its confirm."),
             "held_messages": {
-                "description": "A consumer may hold so many messages, and confirm them late and in any order. The default is 1.",
-                "type": "integer", "minimum": 1, "maximum": 255,
+                "description": "The number of messages that a consumer may hold, and confirm late and in any order. The default is 1.",
+                "type": "integer", "minimum": 1, "maximum": 255, "examples": [10],
             },
             "confirms_anywhere": flag("A message may be confirmed at another node than the one that has delivered it."),
         }),
@@ -87,7 +98,7 @@ fn options(kind: Kind) -> Value {
             "without": without("The operations that the server lacks."),
             "lease": {
                 "description": "The lease that clients ask for, from 10ms to 30s. The default is 1s.",
-                "type": "string", "format": "time",
+                "type": "string", "format": "time", "examples": ["5s"],
             },
         }),
     }
