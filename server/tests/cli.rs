@@ -44,7 +44,7 @@ fn piped_commands_are_answered_in_order() {
 #[test]
 #[cfg(feature = "simulator")]
 fn the_prompt_answers_what_the_book_shows() {
-    let session = include_str!("../../docs/operations.md").split("```").nth(1).expect("the page has a block");
+    let session = include_str!("../../docs/store.md").split("```").nth(1).expect("the page has a block");
     let (typed, shown): (Vec<&str>, Vec<&str>) =
         session.lines().skip(1).partition(|line| line.starts_with("> "));
     let output = piped(&[], &typed.join("\n").replace("> ", ""));
@@ -55,9 +55,9 @@ fn the_prompt_answers_what_the_book_shows() {
 #[test]
 fn the_commands_in_the_book_have_valid_options() {
     let pages = concat!(
-        include_str!("../../docs/operations.md"),
+        include_str!("../../docs/store.md"),
         include_str!("../../docs/backups.md"),
-        include_str!("../../docs/server-reference.md")
+        include_str!("../../docs/store-reference.md")
     );
     let page = pages.replace("\\\n", "").replace('…', "");
     let commands: Vec<&str> =
