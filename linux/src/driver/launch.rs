@@ -30,10 +30,10 @@ impl Launch {
     }
 
     pub(crate) fn machine(&self, start: &Start) -> Machine {
-        let (mut machine, Commands { processors, root, date, max_descriptors, .. }) =
+        let (mut machine, Commands { processors, container, date, max_descriptors, .. }) =
             (Machine::new(start), &self.commands);
         machine.processors = processors.unwrap_or(machine.processors);
-        machine.root = root.clone().unwrap_or_else(|| "/".into());
+        machine.root = container.root.clone().unwrap_or_else(|| "/".into());
         machine.date = date.map_or(machine.date, |microseconds| microseconds * 1_000);
         machine.descriptor_limit =
             max_descriptors.map_or(machine.descriptor_limit, |most| Limit { soft: most, hard: most });

@@ -7,7 +7,7 @@ use crate::kernel::Kernel;
 use crate::output::Ending;
 use crate::process::Exit;
 use crate::protocol::Start;
-use seaworthy_protocol::commands::Commands;
+use seaworthy_protocol::commands::{CommandLine, Commands};
 use seaworthy_protocol::process_end::FINISHED;
 use serde_json::json;
 
@@ -17,7 +17,7 @@ const PASSING_TIME: u64 = 10_000_000;
 pub(super) struct Node {
     pub(super) shell: Shell,
     watches: Watches,
-    start: String,
+    start: CommandLine,
     tests_itself: bool,
     phase: Phase,
     /// The command of the phase.
@@ -63,7 +63,7 @@ impl Node {
             io::begin_install(kernel);
         }
         let job = match install {
-            Some(install) => run(kernel, &shell, &install),
+            Some(install) => run(kernel, &shell, &CommandLine::Script(install)),
             None => run_server(kernel, &shell, &command),
         };
         Self { shell, watches, start: command, tests_itself, phase, job, deadlock: Deadlock::NotFound }
@@ -155,14 +155,14 @@ fn report_failures(kernel: &mut Kernel) {
     }
 }
 
-fn run_server(kernel: &mut Kernel, shell: &Shell, script: &str) -> Job {
-    let job = run(kernel, shell, script);
+fn run_server(kernel: &mut Kernel, shell: &Shell, line: &CommandLine) -> Job {
+    let job = run(kernel, shell, line);
     kernel.server_job = job.pid;
     job
 }
 
-fn run(kernel: &mut Kernel, shell: &Shell, script: &str) -> Job {
-    let job = shell.run(kernel, script, Variables::new(), [Stdio::Null, Stdio::Log, Stdio::Log]);
+fn run(kernel: &mut Kernel, shell: &Shell, line: &CommandLine) -> Job {
+    let job = shell.run_line(kernel, line, Variables::new(), [Stdio::Null, Stdio::Log, Stdio::Log]);
     kernel.failures.job = job.pid;
     job
 }

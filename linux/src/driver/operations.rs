@@ -65,7 +65,9 @@ impl Operations {
                 let exchange = Exchange::new(script, attempt.question(&script.request));
                 return self.exchanges.push((attempt, exchange));
             }
-            Some(Action::Command(script)) => Self::command(script, &attempt),
+            Some(Action::Command(line)) => {
+                Self::command(line.script().expect("a task has no list"), &attempt)
+            }
             None => Err("`operations` has no command for it"),
         };
         let (script, variables) = match command {

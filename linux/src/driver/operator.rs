@@ -84,7 +84,8 @@ impl Operator {
                 return self.exchanges.push((name.to_owned(), to, exchange));
             }
         };
-        let job = self.shell.run(kernel, script, shell::of_node(to), [Stdio::Null, Stdio::Log, Stdio::Log]);
+        let job =
+            self.shell.run_line(kernel, script, shell::of_node(to), [Stdio::Null, Stdio::Log, Stdio::Log]);
         self.running.push(Task {
             what: format!("{name} at n{to}"),
             job,

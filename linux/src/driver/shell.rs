@@ -1,13 +1,13 @@
-//! Starts the commands of a system file, each in a shell with the variables of its host.
+//! Starts the commands of a system file, each with the variables of its host.
 
 use crate::io::{self, DriverPipe, Stdio};
 use crate::kernel::Kernel;
 use crate::machine::OPERATOR;
-use crate::outcome::Stop;
+use crate::outcome::{Errno, Stop};
 use crate::output::Ending;
 use crate::process::{Command, Exit, Pid};
 use crate::protocol::Start;
-use seaworthy_protocol::commands::Commands;
+use seaworthy_protocol::commands::{CommandLine, Commands};
 use seaworthy_protocol::host::{HostId, HostIdExt};
 use seaworthy_protocol::requests::as_text;
 use serde_json::Value;
@@ -68,11 +68,21 @@ impl Shell {
         Self { folder, given, declared: commands.variables.clone() }
     }
 
-    /// Starts a command, with these further variables. If the shell does not start, the host ends.
     pub(super) fn run(
         &self,
         kernel: &mut Kernel,
         script: &str,
+        further: Variables,
+        stdio: [Stdio; 3],
+    ) -> Job {
+        self.run_line(kernel, &CommandLine::Script(script.to_owned()), further, stdio)
+    }
+
+    /// Starts a command, with these further variables. If its program does not start, the host ends.
+    pub(super) fn run_line(
+        &self,
+        kernel: &mut Kernel,
+        line: &CommandLine,
         further: Variables,
         stdio: [Stdio; 3],
     ) -> Job {
@@ -81,9 +91,17 @@ impl Shell {
         let declared =
             Vec::from_iter(self.declared.iter().map(|(name, value)| (name.clone(), expand(value, &all))));
         all.extend(declared.into_iter().chain(further));
+        let (program, arguments) = match line {
+            CommandLine::Script(script) => (SHELL, vec!["sh", "-ec", script]),
+            CommandLine::Arguments(words) => {
+                (words.first().map_or("", String::as_str), words.iter().map(String::as_str).collect())
+            }
+        };
+        let mut paths = all["PATH"].split(':').map(|folder| format!("{folder}/{program}"));
+        let found = paths.find(|path| !program.contains('/') && io::is_program(kernel, path.as_bytes()));
         let command = Command {
-            path: SHELL.into(),
-            arguments: ["sh", "-ec", script].map(Vec::from).into(),
+            path: found.as_deref().unwrap_or(program).into(),
+            arguments: arguments.into_iter().map(Vec::from).collect(),
             environment: all.iter().map(|(name, value)| format!("{name}={value}").into_bytes()).collect(),
             directory: self.folder.clone().into_bytes(),
             stdio,
@@ -91,14 +109,19 @@ impl Shell {
         match kernel.spawn(command) {
             Ok(pid) => Job { pid, exit: None },
             Err(stop) => {
-                let cause = match stop {
-                    Stop::Error(error) => error.to_string(),
-                    Stop::Unsupported(text) => text,
+                let text = |cause: &str| format!("{program} does not start in {}: {cause}", self.folder);
+                kernel.output.end(match stop {
+                    Stop::Error(Errno::NOENT) if line.script().is_some() => Ending::Error(text(
+                        "it is missing, or that directory is. Without a shell, write the command as a list",
+                    )),
+                    Stop::Error(Errno::NOENT) => Ending::Error(text(&format!(
+                        "it is missing, or its interpreter or that directory is (PATH is {})",
+                        all["PATH"]
+                    ))),
+                    Stop::Error(error) => Ending::Error(text(&error.to_string())),
+                    Stop::Unsupported(cause) => Ending::Unsupported(text(&cause)),
                     Stop::Wait(_) => unreachable!("a start does not wait"),
-                };
-                kernel
-                    .output
-                    .end(Ending::Unsupported(format!("{SHELL} does not start in {}: {cause}", self.folder)));
+                });
                 Job { pid: 0, exit: Some(Exit::Code(NOT_RUN[0])) }
             }
         }

@@ -8,7 +8,7 @@ use crate::io::{DriverPipe, Stdio};
 use crate::kernel::Kernel;
 use crate::output::Ending;
 use crate::process::Exit;
-use seaworthy_protocol::commands::{Commands, READY};
+use seaworthy_protocol::commands::{CommandLine, Commands, READY};
 use serde_json::{Value, json};
 
 /// Each look starts processes, which costs more than most servers need in this time.
@@ -54,7 +54,7 @@ impl Watches {
         let properties = commands.properties.iter().map(|property| {
             let unmet = property.is_eventual().then(|| "its check has not succeeded yet".into());
             (
-                Action::Command(property.check.clone()),
+                Action::Command(CommandLine::Script(property.check.clone())),
                 Subject::Property { name: property.name.clone(), unmet },
             )
         });
@@ -62,7 +62,10 @@ impl Watches {
             .leads
             .as_ref()
             .map(|task| (Action::new(task, &commands.connection), Subject::Leads(false)));
-        let value = commands.value.clone().map(|script| (Action::Command(script), Subject::Value));
+        let value = commands
+            .value
+            .clone()
+            .map(|script| (Action::Command(CommandLine::Script(script)), Subject::Value));
         let ready = commands.ready.clone().map(|script| (Action::Command(script), Subject::Ready(false)));
         let watch = |(action, subject)| Watch {
             action,
@@ -157,7 +160,7 @@ impl Watch {
                 let [stdout, stderr] = [(); 2].map(|()| DriverPipe::new(kernel));
                 let stdio = [Stdio::Null, Stdio::Pipe(stdout.clone()), Stdio::Pipe(stderr.clone())];
                 self.look = Some(Look {
-                    job: shell.run(kernel, script, Variables::new(), stdio),
+                    job: shell.run_line(kernel, script, Variables::new(), stdio),
                     stdout,
                     stderr,
                     cpu_time: 0,

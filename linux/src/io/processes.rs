@@ -94,6 +94,12 @@ fn open_stream(kernel: &mut Kernel, stream: &Stdio, access: i32) -> Result<Rc<De
     open_inode(kernel, inode, access)
 }
 
+/// Whether the driver can execute the file at this path.
+pub(crate) fn is_program(kernel: &mut Kernel, path: &[u8]) -> bool {
+    let found = find(kernel, kernel.io.root(), path, true);
+    found.is_ok_and(|inode| inode.kind() == libc::S_IFREG && inode.check_access(libc::X_OK).is_ok())
+}
+
 /// The file that a process wants to execute. An empty path stands for `at` itself.
 pub(crate) fn open_program(kernel: &mut Kernel, pid: Pid, at: i32, path: &[u8]) -> Result<Rc<MappedFile>> {
     let table = table_of(kernel, pid);

@@ -2,7 +2,13 @@
 //!
 //! The comment of a key is its description in the schema of system files, and its example is the remedy for a mistake.
 
+mod command_line;
+pub mod containers;
+
+pub use command_line::CommandLine;
+
 use crate::requests::{Connection, Task};
+use containers::Container;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -55,9 +61,10 @@ pub struct Commands {
     pub has_workloads: bool,
 
     /// The command that runs a node, at its first start and at each restart. The node's disk is /data. The command has the
-    /// environment variables $ID, $IP, $IDS, $IPS and $ROLE. Without it, each role must say how its nodes start.
-    #[schemars(length(min = 1), extend("examples" = ["my-server --dir /data --listen $IP"]))]
-    pub start: Option<String>,
+    /// environment variables $ID, $IP, $IDS, $IPS and $ROLE. A list is a program with its arguments, and needs no shell. Without it,
+    /// `entrypoint` and `command` run, or each role must say how its nodes start.
+    #[schemars(extend("examples" = ["my-server --dir /data --listen $IP"]))]
+    pub start: Option<CommandLine>,
     /// The command that prepares a blank disk, before `start`. All that it writes is durable at once. Without it, the disk begins
     /// empty.
     #[schemars(length(min = 1), extend("examples" = ["cp server.conf /data"]))]
@@ -70,10 +77,9 @@ pub struct Commands {
     /// The environment variables of all commands. A value may use $PWD, $PATH and the other variables that Seaworthy sets.
     #[schemars(extend("examples" = [{"PATH": "$PWD/bin:$PATH"}]))]
     pub variables: BTreeMap<String, String>,
-    /// The folder that the programs see as /, such as an unpacked image. It needs /bin/sh. By default, they see the files of your
-    /// machine.
-    #[schemars(length(min = 1), extend("examples" = ["image"]))]
-    pub root: Option<PathBuf>,
+    /// The files and the user of each host.
+    #[serde(flatten)]
+    pub container: Container,
     /// The number of processors that the programs see. The default is 2.
     #[schemars(range(min = 1, max = 64), extend("examples" = [4]))]
     pub processors: Option<u32>,
@@ -122,8 +128,8 @@ pub struct Commands {
 
     /// A command that runs on each node after its start, until it exits with 0. The faults of random scenarios begin when
     /// it has done so on all nodes. Without it, they begin when the nodes answer.
-    #[schemars(length(min = 1), extend("examples" = ["my-client $IP status | grep -q 'members: 3'"]))]
-    pub ready: Option<String>,
+    #[schemars(extend("examples" = ["my-client $IP status | grep -q 'members: 3'"]))]
+    pub ready: Option<CommandLine>,
     /// A command or a request that tells whether a node is the leader, so that faults can aim at it. It runs on each node from time
     /// to time. The exit code 0, or the answer true, means that the node leads. Without it, such faults hit the last node that has
     /// answered an update.
@@ -173,9 +179,12 @@ pub struct Role {
     /// Whether clients send operations to its nodes. The default is `true`.
     #[schemars(extend("examples" = [false]))]
     pub clients: Option<bool>,
+    /// Its files and its user.
+    #[serde(flatten)]
+    pub container: Container,
     /// The command that runs a node of this role. The default is the `start` of the file.
-    #[schemars(length(min = 1))]
-    pub start: Option<String>,
+    #[schemars(extend("examples" = ["my-proxy"]))]
+    pub start: Option<CommandLine>,
     /// The command that prepares a blank disk of this role. The default is the `install` of the file.
     #[schemars(length(min = 1))]
     #[schemars(extend("examples" = ["cp proxy.conf /data"]))]

@@ -2,6 +2,7 @@
 //!
 //! A relative path begins at the folder of the system file, so it stays the same when that folder moves.
 
+use crate::images::Image;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -60,6 +61,9 @@ pub struct PackedInputs {
     pub listings: BTreeMap<String, Vec<String>>,
     /// For [`Lookup::Content`]: the number that names the file with the bytes; `None` if the user had no right to read them.
     pub contents: BTreeMap<String, Option<usize>>,
+    /// The image of each role that has one, and under the empty name that of the whole file.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub images: BTreeMap<String, Image>,
 }
 
 impl Entry {

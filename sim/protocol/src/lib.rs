@@ -12,6 +12,7 @@ pub mod host;
 pub mod workloads;
 pub mod requests;
 pub mod commands;
+pub mod images;
 pub mod inputs;
 pub mod inspection;
 pub mod stalls;

@@ -1,5 +1,6 @@
 //! A request of the system file, parsed once for all its uses.
 
+use seaworthy_protocol::commands::CommandLine;
 use seaworthy_protocol::requests::{Connection, Protocol, Request, Statement, Task};
 use seaworthy_protocol::workloads::Access;
 use std::collections::BTreeMap;
@@ -9,7 +10,7 @@ const CHECKED: &str = "the simulator has checked each request";
 
 /// A [`Task`] that is ready for use.
 pub(in crate::driver) enum Action {
-    Command(String),
+    Command(CommandLine),
     Request(Rc<Script>),
 }
 
@@ -32,7 +33,7 @@ pub(super) struct Step {
 impl Action {
     pub(in crate::driver) fn new(task: &Task, connection: &Connection) -> Self {
         match task {
-            Task::Command(script) => Self::Command(script.clone()),
+            Task::Command(script) => Self::Command(CommandLine::Script(script.clone())),
             Task::Request(request) => Self::Request(Rc::new(Script::new(request, connection))),
         }
     }

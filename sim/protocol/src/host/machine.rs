@@ -29,6 +29,9 @@ pub struct MachineStart {
     /// The system call after which the step ends with [`MachineChange::MadeAwaitedCall`].
     #[serde(skip_serializing_if = "Option::is_none")]
     pub awaited_call: Option<AwaitedCall>,
+    /// Each [`MachineChange::Origin`] since the disk was blank, also of files that are gone.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub origins: BTreeMap<String, u64>,
 }
 
 /// A system call of a server, by its number from 1.
@@ -49,6 +52,12 @@ pub struct FileAttributes {
     pub inode: u64,
     /// When it was accessed, modified, changed and created, in nanoseconds since 1970.
     pub times: [i64; 4],
+    /// Its user and its group, on a host that has several.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub owner: Option<[u32; 2]>,
+    /// Whether its bytes are still those of its [`MachineChange::Origin`], and not on the disk.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_bytes_of_origin: bool,
 }
 
 /// A part of [`Call::Machine`]. No fault aims at one, and the trace has no line for it.
@@ -70,6 +79,12 @@ pub enum MachineChange {
     /// A change of a file or a name in the file system in memory at `mount`, which begins with only a root directory. New files
     /// have higher numbers than those of the start.
     InMemory { mount: String, call: Box<Call> },
+    /// A call that adds to the disk what counts as having been there before, such as a file of an image. It is durable at once.
+    Preexisting(Box<Call>),
+    /// This file of the disk takes the place of a read-only one, such as that of an image. The simulator only stores the path.
+    Origin { file: u64, path: String },
+    /// Programs see this file or directory of the disk at this path. Reports use it.
+    Mounted { file: u64, path: String },
     /// The program has met the host fault of this name, which it carries out itself.
     MetFault(String),
     /// A further open file has got the error of a sync that has failed.

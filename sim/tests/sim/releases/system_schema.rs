@@ -23,8 +23,8 @@ fn losses(now: &Value, released: &Value, place: &str) -> Vec<String> {
         let (old, place) = (&released[keyword], format!("{place}/{keyword}"));
         let is_kept = match keyword.as_str() {
             "$schema" | "title" | "description" | "examples" | "properties" => true,
-            // A string has no keys that could be lost.
-            "additionalProperties" if released["type"] == "string" => true,
+            // A string has no keys or items that could be lost.
+            "items" | "additionalProperties" if released["type"] == "string" => true,
             "items" | "additionalProperties" if *old == false => true,
             "items" | "additionalProperties" if new.is_object() => {
                 lost.extend(losses(new, old, &place));

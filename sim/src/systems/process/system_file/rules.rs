@@ -5,7 +5,7 @@ use super::conversion::{closest, move_up};
 use super::declaration::{BUILT_IN, command_types, starts_processes};
 use super::document::Document;
 use super::keys::Keys;
-use super::schema::{SCHEMA, example, is_of_top, takes_text};
+use super::schema::{example, is_of_top};
 use super::workloads::{declared, operation_named, with_commands};
 use crate::base::fault::FAULT_KINDS;
 use crate::systems::process::hello::check_unchecked;
@@ -15,6 +15,9 @@ use std::ops::Range;
 
 /// The longest value that a command gets. Linux limits a variable to 128 KiB.
 const VALUE_SIZE_MAX: u64 = 130_000;
+
+/// The keys of the whole file that no table of free names may use. It must not grow: a file may have a variable named `user`.
+const RESERVED_NAMES: &str = "after_faults client client_timeout date guarantee install leads name ready recovery_time requests root start value";
 
 pub(super) fn check(document: &Document<'_>) -> Vec<Mistake> {
     let (keys, commands) = (&document.keys, &document.keys.host);
@@ -231,7 +234,7 @@ impl Rules<'_> {
             ("forbidden_lines", Vec::from_iter(self.commands.forbidden_lines.keys())),
         ];
         for (table, names) in tables {
-            for name in names.into_iter().filter(|name| takes_text(&SCHEMA["properties"][name])) {
+            for name in names.into_iter().filter(|name| RESERVED_NAMES.split(' ').any(|key| key == *name)) {
                 let message = format!("`{name}` is a key of the whole file, but stands in `{table}`");
                 self.add(
                     self.inner_key(table, name),
@@ -240,7 +243,7 @@ impl Rules<'_> {
                 );
             }
         }
-        let root = self.commands.root.as_ref().map(|root| self.commands.folder.join(root));
+        let root = self.commands.container.root.as_ref().map(|root| self.commands.folder.join(root));
         if let Some(root) = root.filter(|root| self.commands.packed_inputs.is_none() && !root.is_dir()) {
             let help = "name the folder of an unpacked image, relative to this file";
             self.add(self.key("root"), format!("{} is no folder", root.display()), help);

@@ -5,7 +5,7 @@ use super::conversion::closest;
 use super::declaration::fields_of;
 use super::document::Document;
 use super::shell_text::{NamedFile, named_files, needed_variables, words};
-use seaworthy_protocol::commands::Commands;
+use seaworthy_protocol::commands::{CommandLine, Commands};
 use seaworthy_protocol::requests::Task;
 use std::ops::Range;
 
@@ -128,14 +128,19 @@ fn commands<'a>(document: &'a Document<'_>) -> Vec<Command<'a>> {
         let (span, given) = (document.value(path), given.to_owned());
         all.extend(script.map(|script| Command { span, script, given, required: Vec::new() }));
     };
-    for (key, script) in
-        [("start", &host.start), ("install", &host.install), ("ready", &host.ready), ("value", &host.value)]
-    {
+    for (key, line) in [("start", &host.start), ("ready", &host.ready)] {
+        add(&[key], line.as_ref().and_then(CommandLine::script), &of_node);
+    }
+    for (key, script) in [("install", &host.install), ("value", &host.value)] {
         add(&[key], script.as_ref(), &of_node);
     }
     add(&["leads"], host.leads.as_ref().and_then(Task::command), &of_node);
     for (position, role) in host.roles.iter().enumerate() {
-        add(&["roles", &position.to_string(), "start"], role.start.as_ref(), &of_node);
+        add(
+            &["roles", &position.to_string(), "start"],
+            role.start.as_ref().and_then(CommandLine::script),
+            &of_node,
+        );
         add(&["roles", &position.to_string(), "install"], role.install.as_ref(), &of_node);
     }
     for (position, property) in host.properties.iter().enumerate() {

@@ -26,6 +26,14 @@ impl<R: Replica> World<'_, R> {
                 self.hosts[node()?].process.has_had_effect = true;
                 self.files(node()?).machine.change(mount, &call).map_err(|text| mistake(host, text))?;
             }
+            MachineChange::Preexisting(call) => {
+                let now = self.now;
+                self.files(node()?).add_preexisting(now, &call).map_err(|text| mistake(host, text))?;
+            }
+            MachineChange::Origin { file, path } => {
+                _ = self.files(node()?).machine.origins.insert(path, file)
+            }
+            MachineChange::Mounted { file, path } => _ = self.files(node()?).mounted.insert(file, path),
             MachineChange::MetFault(name) => {
                 let mut kinds = self.scenario.host_faults.iter().map(|fault| fault.kind());
                 let kind = kinds.find(|kind| kind.name() == name);

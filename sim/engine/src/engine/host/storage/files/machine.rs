@@ -16,6 +16,8 @@ pub(crate) struct Machine {
     pub(crate) last_process_id: Option<i32>,
     /// By the place at which each is mounted.
     memory: BTreeMap<String, ServerFiles>,
+    /// See [`MachineStart::origins`]. They outlast a power loss.
+    pub(crate) origins: BTreeMap<String, u64>,
 }
 
 impl Machine {
@@ -29,6 +31,7 @@ impl Machine {
         let mut start = MachineStart::default();
         (start.seed, start.boot_seed) = (*self.seed.get_or_insert(seed), *self.boot_seed.get_or_insert(seed));
         (start.rebooted_at, start.last_process_id) = (self.rebooted_at, self.last_process_id);
+        start.origins.clone_from(&self.origins);
         for (mount, files) in &mut self.memory {
             files.forget_unnamed();
             files.next_file = files.inodes.keys().next_back().unwrap_or(&ROOT) + 1;
@@ -38,7 +41,7 @@ impl Machine {
     }
 
     pub(super) fn lose_power(&mut self) {
-        *self = Self { seed: self.seed, ..Self::default() };
+        *self = Self { seed: self.seed, origins: std::mem::take(&mut self.origins), ..Self::default() };
     }
 
     pub(crate) fn files_at(&mut self, mount: String) -> &mut ServerFiles {

@@ -39,6 +39,8 @@ pub(crate) struct ServerFiles {
     next_file: u64,
     /// What comes before each path in a report.
     mount: String,
+    /// The same for all that is below one of these files.
+    pub(crate) mounted: BTreeMap<u64, String>,
     /// The changes of names and sizes that are not durable, in order.
     journal: VecDeque<Entry>,
     /// The number of the last change.
@@ -123,6 +125,7 @@ impl ServerFiles {
             inodes,
             next_file: ROOT + 1,
             mount: String::new(),
+            mounted: BTreeMap::new(),
             journal: VecDeque::new(),
             changes: 0,
             posix_names,
@@ -196,6 +199,21 @@ impl ServerFiles {
         }
     }
 
+    /// Like [`change`](Self::change), but this change alone is durable at once.
+    pub(crate) fn add_preexisting(&mut self, now: Time, call: &Call) -> Result<(), String> {
+        self.change(now, call)?;
+        let change = self.changes;
+        if let Some(entry) = self.journal.pop_back_if(|entry| entry.change == change) {
+            self.commit(&entry);
+        }
+        if let Call::Write { file, .. } = call {
+            let inode = self.known(*file);
+            inode.write_back(change);
+            inode.is_installed = true;
+        }
+        Ok(())
+    }
+
     pub(crate) fn is_directory(&self, file: u64) -> bool {
         self.inodes.get(&file).is_some_and(|inode| inode.kind == FileKind::Directory)
     }
@@ -249,11 +267,14 @@ impl ServerFiles {
     /// The last path of a file, for reports.
     pub(crate) fn path(&self, mut file: u64) -> String {
         let mut names = Vec::new();
-        while let Some(inode) = self.inodes.get(&file).filter(|_| file != ROOT && names.len() < 64) {
+        while let Some(inode) = self.inodes.get(&file).filter(|_| file != ROOT && names.len() < 64)
+            && !self.mounted.contains_key(&file)
+        {
             names.push(&inode.place.1);
             file = inode.place.0;
         }
-        let path = names.iter().rev().fold(self.mount.clone(), |path, name| format!("{path}/{name}"));
+        let top = self.mounted.get(&file).unwrap_or(&self.mount).trim_end_matches('/');
+        let path = names.iter().rev().fold(top.to_owned(), |path, name| format!("{path}/{name}"));
         if path.is_empty() { "/".into() } else { path }
     }
 

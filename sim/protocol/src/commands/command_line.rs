@@ -1,0 +1,40 @@
+//! A command that need not have a shell.
+
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
+use serde::{Deserialize, Serialize};
+use std::borrow::Cow;
+
+/// A string or a list of a system file.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(untagged)]
+pub enum CommandLine {
+    /// A script for the shell.
+    Script(String),
+    /// A program and its arguments, in which no variable is expanded.
+    Arguments(Vec<String>),
+}
+
+impl CommandLine {
+    /// `None` if it needs no shell.
+    pub fn script(&self) -> Option<&String> {
+        match self {
+            Self::Script(script) => Some(script),
+            Self::Arguments(_) => None,
+        }
+    }
+
+    /// Whether it is the empty list.
+    pub fn is_empty(&self) -> bool {
+        matches!(self, Self::Arguments(arguments) if arguments.is_empty())
+    }
+}
+
+impl JsonSchema for CommandLine {
+    fn schema_name() -> Cow<'static, str> {
+        "CommandLine".into()
+    }
+
+    fn json_schema(_: &mut SchemaGenerator) -> Schema {
+        json_schema!({"type": ["string", "array"], "minLength": 1, "items": {"type": "string"}})
+    }
+}

@@ -1,0 +1,102 @@
+//! The keys that say which files a host has, and as which user its commands run. A role has those of the whole file that it does
+//! not set itself.
+
+use super::Commands;
+use crate::images::Image;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::path::PathBuf;
+
+/// Those of Linux on x86-64, from 1 on.
+const SIGNALS: &str = "HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV USR2 PIPE ALRM TERM STKFLT CHLD CONT STOP TSTP TTIN TTOU \
+                       URG XCPU XFSZ VTALRM PROF WINCH IO PWR SYS";
+
+#[allow(missing_docs, reason = "a comment could become that of the table which has these keys")]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct Container {
+    /// What `root` and `image` name, if that is a saved image.
+    #[schemars(skip)]
+    pub unpacked: Option<Image>,
+
+    /// The programs see this as /. It is a saved image in Docker's or OCI's form, as an archive or a folder, or else a plain folder.
+    /// Without it, they see the files of the real machine.
+    #[schemars(length(min = 1), extend("examples" = ["images.tar"]))]
+    pub root: Option<PathBuf>,
+    /// This name selects one of the images in `root`. Without it, `root` must have only one.
+    #[schemars(length(min = 1), extend("examples" = ["postgres:15"]))]
+    pub image: Option<String>,
+    /// Each command begins as this user. It is a name of /etc/passwd or a number, and a group may follow a colon. This key makes the
+    /// whole root writable. The default is the user of the image, or 1000 without an image.
+    #[schemars(length(min = 1), extend("examples" = ["root"]))]
+    pub user: Option<String>,
+    /// Each command begins in this directory. The default is that of the image, or the folder of the system file without an image.
+    #[schemars(length(min = 1), extend("examples" = ["/app"]))]
+    pub working_dir: Option<String>,
+    /// This signal asks a node to stop. The default is that of the image, or else SIGTERM.
+    #[schemars(length(min = 1), extend("examples" = ["SIGINT"]))]
+    pub stop_signal: Option<String>,
+    /// A node without `start` runs this program, with these arguments and then those of `command`. The default is the Entrypoint of
+    /// the image.
+    #[schemars(extend("examples" = [["docker-entrypoint.sh"]]))]
+    pub entrypoint: Option<Vec<String>>,
+    /// These words follow those of `entrypoint`. The default is the Cmd of the image, unless `entrypoint` is set.
+    #[schemars(extend("examples" = [["redis-server", "--appendonly", "yes"]]))]
+    pub command: Option<Vec<String>>,
+    /// Each mount covers a path of the root with a `source`, a `volume` or a `tmpfs`. This key makes the whole root writable. By
+    /// default, there are none.
+    #[schemars(extend("examples" = [[{"target": "/app", "source": "app"}, {"target": "/var/lib/app", "volume": "data"}]]))]
+    pub mounts: Option<Vec<Mount>>,
+}
+
+/// A file or a folder that covers a path of the root.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+pub struct Mount {
+    /// The programs see it at this absolute path.
+    #[schemars(length(min = 1), extend("examples" = ["/app"]))]
+    pub target: String,
+    /// It shows this real file or folder, relative to the system file. Changes go to the disk of the node, and never to the real
+    /// one. Without it, the mount needs `volume` or `tmpfs`.
+    #[schemars(length(min = 1), extend("examples" = ["app"]))]
+    pub source: Option<PathBuf>,
+    /// It shows the volume of this name, which is on the disk of the node. An empty one gets the files that the root has at
+    /// `target`. Without it, the mount needs `source` or `tmpfs`.
+    #[schemars(length(min = 1), extend("examples" = ["data"]))]
+    pub volume: Option<String>,
+    /// It shows a folder in memory, which is empty at each start.
+    #[serde(default)]
+    #[schemars(extend("examples" = [true]))]
+    pub tmpfs: bool,
+    /// No program can change it.
+    #[serde(default)]
+    #[schemars(extend("examples" = [true]))]
+    pub read_only: bool,
+}
+
+impl Commands {
+    /// That of the whole file for a host without a role.
+    pub fn container_of(&self, role: &str) -> &Container {
+        self.roles.iter().find(|other| other.name == role).map_or(&self.container, |role| &role.container)
+    }
+}
+
+impl Container {
+    /// Whether the whole root can be changed. Otherwise the disk is only `/data`.
+    pub fn is_writable(&self) -> bool {
+        self.unpacked.is_some() || self.user.is_some() || self.mounts.is_some()
+    }
+
+    /// `None` if `stop_signal` names no signal.
+    pub fn stop_signal_number(&self) -> Option<i32> {
+        let name = self.stop_signal.as_deref().unwrap_or("TERM").to_ascii_uppercase();
+        let name = name.strip_prefix("SIG").unwrap_or(&name);
+        let named = (1..).zip(SIGNALS.split(' ')).find(|(_, known)| *known == name).map(|(number, _)| number);
+        let real_time = || name.strip_prefix("RTMIN+")?.parse::<i32>().ok()?.checked_add(34);
+        named.or_else(real_time).or_else(|| name.parse().ok()).filter(|number| (1..=64).contains(number))
+    }
+}
+
+/// The name of a volume's directory in the top directory of a disk.
+pub fn volume_directory(volume: &str) -> String {
+    format!("volume.{volume}")
+}

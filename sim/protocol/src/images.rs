@@ -1,0 +1,71 @@
+//! An image as the simulator unpacks it for hosts: one flat folder, with a file for the bytes of each regular file, and one for the
+//! [`Listing`] of each directory.
+//!
+//! No path, link, owner or mode of an image becomes a real one. So unpacking needs no privileges, and cannot leave the folder.
+
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+/// An unpacked image, with the defaults that it has for its containers.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Image {
+    /// The absolute path of the flat folder.
+    pub folder: PathBuf,
+    /// Its root directory.
+    pub top: ImageFile,
+    /// The field `config` of its configuration.
+    pub config: Config,
+}
+
+/// The fields have their meanings in the OCI Image Format Specification. An empty one counts as missing.
+#[allow(missing_docs)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(rename_all = "PascalCase")]
+pub struct Config {
+    pub entrypoint: Option<Vec<String>>,
+    pub cmd: Option<Vec<String>>,
+    pub env: Option<Vec<String>>,
+    pub user: Option<String>,
+    pub working_dir: Option<String>,
+    pub stop_signal: Option<String>,
+    pub healthcheck: Option<Healthcheck>,
+}
+
+/// Docker's addition to a [`Config`].
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(rename_all = "PascalCase")]
+pub struct Healthcheck {
+    /// It begins with `CMD`, `CMD-SHELL` or `NONE`.
+    pub test: Option<Vec<String>>,
+}
+
+/// The entries of a directory. Each name is in the form of [`text_of`].
+pub type Listing = BTreeMap<String, ImageFile>;
+
+/// A file of any kind.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ImageFile {
+    /// Its kind and its permissions, as in `st_mode`.
+    pub mode: u32,
+    /// Its user and its group.
+    pub owner: [u32; 2],
+    /// When it was modified, in seconds since 1970.
+    pub time: u32,
+    /// The bytes of a regular file.
+    pub size: u64,
+    /// How many names it has.
+    pub links: u64,
+    /// The name of its bytes or its listing in the flat folder. For a symbolic link, the target in the form of [`text_of`].
+    pub content: String,
+}
+
+/// Has a character for each byte, because names need not be UTF-8.
+pub fn text_of(bytes: &[u8]) -> String {
+    bytes.iter().copied().map(char::from).collect()
+}
+
+/// The inverse of [`text_of`].
+pub fn bytes_of(text: &str) -> Vec<u8> {
+    text.chars().map(|character| character as u8).collect()
+}
