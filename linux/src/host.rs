@@ -54,7 +54,8 @@ pub fn main() -> ExitCode {
         }
     };
     let driver: &Driver = Box::leak(Box::default());
-    let (machine, stall_points) = (launch.machine(&start), launch.commands.stall_points());
+    let (machine, stall_points) =
+        (launch.machine(&start), launch.commands.stall_points(launch.commands.role_of_host(start.node)));
     let mut kernel = Box::new(Kernel::new(&start, machine, stall_points, driver, clock, connection));
     orders.into_iter().for_each(|order| kernel.on_inspect(order));
     kernel.meet_faults_of_start(&start);

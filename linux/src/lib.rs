@@ -25,6 +25,7 @@ cfg_if::cfg_if! {
         mod clock;
         mod timers;
         mod machine;
+        mod host_names;
         mod boot;
         mod random;
         mod instructions;

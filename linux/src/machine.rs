@@ -1,11 +1,13 @@
 //! The machine that a program sees: its name, its processors, and its one user.
 
 use crate::clock::SECOND;
+use crate::host_names::HostNames;
 use crate::kernel::Kernel;
 use crate::memory::Address;
 use crate::outcome::{Errno, Outcome};
 use crate::process::attributes::Limit;
 use crate::protocol::Start;
+use std::net::Ipv4Addr;
 use std::path::PathBuf;
 
 /// The id of the user, and of the group.
@@ -23,19 +25,12 @@ const DESCRIPTOR_LIMIT: Limit = Limit { soft: 4096, hard: 65_536 };
 /// The number of the operator's host. Nodes are below it, and clients above.
 pub(crate) const OPERATOR: u64 = 100;
 
-pub(crate) fn name_of(host: u64) -> String {
-    match host {
-        ..OPERATOR => format!("n{host}"),
-        OPERATOR => "operator".to_owned(),
-        _ => format!("c{}", host - OPERATOR),
-    }
-}
-
 #[derive(Debug)]
 pub(crate) struct Machine {
     /// Node 3 is 3, client 3 is 103, and the operator is 100.
     pub(crate) host: u64,
     pub(crate) nodes: Vec<u64>,
+    pub(crate) names: HostNames,
     /// From 1 to 64.
     pub(crate) processors: u32,
     /// The real folder that programs see as `/`.
@@ -51,6 +46,7 @@ impl Machine {
         Self {
             host: start.node,
             nodes: start.nodes.clone(),
+            names: HostNames::default(),
             processors: 2,
             root: "/".into(),
             date: DATE,
@@ -59,7 +55,11 @@ impl Machine {
     }
 
     pub(crate) fn name(&self) -> String {
-        name_of(self.host)
+        self.names.name_of(self.host)
+    }
+
+    pub(crate) fn address(&self) -> Ipv4Addr {
+        self.names.address_of(self.host)
     }
 
     pub(crate) fn processor_mask(&self) -> u64 {

@@ -1,5 +1,6 @@
 //! The two ways in which the host's program is started: to answer `hello`, or as one start of a host.
 
+use crate::host_names::HostNames;
 use crate::machine::Machine;
 use crate::process::attributes::Limit;
 use crate::protocol::Start;
@@ -37,6 +38,7 @@ impl Launch {
         machine.date = date.map_or(machine.date, |microseconds| microseconds * 1_000);
         machine.descriptor_limit =
             max_descriptors.map_or(machine.descriptor_limit, |most| Limit { soft: most, hard: most });
+        machine.names = HostNames::new(&self.commands, &start.nodes, start.node);
         machine
     }
 }

@@ -5,7 +5,7 @@
 
 use super::answer::Attempt;
 use super::assertions::Assertion;
-use super::shell::{self, Job, Shell, Variables};
+use super::shell::{Job, Shell, Variables};
 use crate::io::{DriverPipe, Stdio};
 use crate::kernel::Kernel;
 use crate::output::Ending;
@@ -135,7 +135,7 @@ impl LineClient {
         });
         program.has_subscribed |= attempt.operation() == Some(OperationType::Subscribe);
         program.has_taken |= attempt.operation() == Some(OperationType::Take);
-        let mut line = json!({"id": to, "ip": shell::address(to), "sequence": sequence});
+        let mut line = json!({"id": to, "ip": self.shell.address(to), "sequence": sequence});
         attempt.fields().for_each(|(name, value)| line[name] = value);
         program.stdin.write(kernel, format!("{line}\n").as_bytes());
         self.current = Some(attempt);

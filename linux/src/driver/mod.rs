@@ -72,7 +72,8 @@ impl Driver {
             }
             (..OPERATOR, _) => {
                 self.forbidden_lines.replace(ForbiddenLines::new(&commands));
-                let watches = watches::Watches::new(&commands, setting("election_timeout_min"), timeout);
+                let watches =
+                    watches::Watches::new(&commands, start.node, setting("election_timeout_min"), timeout);
                 User::Node(Box::new(Node::start(kernel, start, commands, shell, watches)))
             }
             (OPERATOR, _) => User::Operator(Box::new(Operator::new(commands, shell, timeout))),

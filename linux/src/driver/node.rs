@@ -7,7 +7,8 @@ use crate::kernel::Kernel;
 use crate::output::Ending;
 use crate::process::Exit;
 use crate::protocol::Start;
-use seaworthy_protocol::commands::{CommandLine, Commands};
+use seaworthy_protocol::commands::services::JOB_FINISHED;
+use seaworthy_protocol::commands::{CommandLine, Commands, READY};
 use seaworthy_protocol::process_end::FINISHED;
 use serde_json::json;
 
@@ -19,6 +20,9 @@ pub(super) struct Node {
     watches: Watches,
     start: CommandLine,
     tests_itself: bool,
+    is_job: bool,
+    /// Whether it must still state that it is ready, for lack of a command that tells.
+    owes_readiness: bool,
     phase: Phase,
     /// The command of the phase.
     job: Job,
@@ -36,7 +40,7 @@ enum Deadlock {
 enum Phase {
     Installing,
     Running,
-    /// A program that tests itself has passed.
+    /// A program that tests itself has passed, or a job is done.
     Finished,
     /// Its processes have had SIGTERM.
     Stopping,
@@ -50,7 +54,11 @@ impl Node {
         shell: Shell,
         watches: Watches,
     ) -> Self {
-        let tests_itself = commands.tests_itself();
+        let role = commands.role_of_host(start.node);
+        let tests_itself =
+            commands.tests_itself() && !role.is_some_and(|role| commands.prepares_others(role));
+        let is_job = role.is_some_and(|role| role.service.job);
+        let owes_readiness = commands.shows_readiness() && commands.ready_of(role).is_none();
         let role = commands.roles.into_iter().find(|role| role.name == start.role);
         let (of_role, install) = role.map_or((None, None), |role| (role.start, role.install));
         let command = of_role.or(commands.start).expect("each role has a command");
@@ -66,7 +74,17 @@ impl Node {
             Some(install) => run(kernel, &shell, &CommandLine::Script(install)),
             None => run_server(kernel, &shell, &command),
         };
-        Self { shell, watches, start: command, tests_itself, phase, job, deadlock: Deadlock::NotFound }
+        Self {
+            shell,
+            watches,
+            start: command,
+            tests_itself,
+            is_job,
+            owes_readiness,
+            phase,
+            job,
+            deadlock: Deadlock::NotFound,
+        }
     }
 
     pub(super) fn terminate(&mut self, kernel: &mut Kernel) {
@@ -85,6 +103,9 @@ impl Node {
             self.after_exit(kernel, exit);
         }
         report_failures(kernel);
+        if self.phase == Phase::Running && std::mem::take(&mut self.owes_readiness) {
+            kernel.output.push("marks", &READY);
+        }
         // The command of a watch could wake the program.
         if self.tests_itself && self.phase == Phase::Running && self.watches.is_empty() {
             self.look_for_deadlock(kernel);
@@ -124,15 +145,24 @@ impl Node {
                 io::finish_install(kernel);
                 (self.phase, self.job) = (Phase::Running, run_server(kernel, &self.shell, &self.start));
             }
-            (Phase::Running, Exit::Code(0)) if self.tests_itself => {
-                kernel.output.push("marks", &FINISHED);
-                // Without clients, a run has tested nothing until it states a fact.
-                kernel.output.push("facts", &json!({"key": "the exit code of the program", "value": 0}));
-                self.phase = Phase::Finished;
-            }
+            (Phase::Running, Exit::Code(0)) if self.tests_itself || self.is_job => self.finish(kernel),
             (Phase::Finished, _) => {}
             (Phase::Running, Exit::Code(0)) | (Phase::Stopping, _) if self.job.has_processes(kernel) => {}
             _ => self.end(kernel, exit),
+        }
+    }
+
+    fn finish(&mut self, kernel: &mut Kernel) {
+        self.phase = Phase::Finished;
+        if self.tests_itself {
+            kernel.output.push("marks", &FINISHED);
+            // Without clients, a run has tested nothing until it states a fact.
+            kernel.output.push("facts", &json!({"key": "the exit code of the program", "value": 0}));
+        }
+        if self.is_job {
+            self.job.signal(kernel, libc::SIGKILL);
+            self.watches.clear(kernel);
+            kernel.output.push("marks", &JOB_FINISHED);
         }
     }
 

@@ -2,7 +2,7 @@
 
 use super::answer::Attempt;
 use super::requests::{Action, Exchange, Links};
-use super::shell::{self, Job, Shell, Variables};
+use super::shell::{Job, Shell, Variables};
 use super::subscription::Subscription;
 use crate::io::{DriverPipe, Stdio};
 use crate::kernel::Kernel;
@@ -62,12 +62,10 @@ impl Operations {
         }
         let command = match self.actions.get(attempt.kind()) {
             Some(Action::Request(script)) => {
-                let exchange = Exchange::new(script, attempt.question(&script.request));
+                let exchange = Exchange::new(kernel, script, attempt.question(&script.request));
                 return self.exchanges.push((attempt, exchange));
             }
-            Some(Action::Command(line)) => {
-                Self::command(line.script().expect("a task has no list"), &attempt)
-            }
+            Some(Action::Command(line)) => self.command(line.script().expect("a task has no list"), &attempt),
             None => Err("`operations` has no command for it"),
         };
         let (script, variables) = match command {
@@ -86,7 +84,7 @@ impl Operations {
     }
 
     /// The script of an operation, and its variables.
-    fn command(script: &str, attempt: &Attempt) -> Result<(String, Variables), &'static str> {
+    fn command(&self, script: &str, attempt: &Attempt) -> Result<(String, Variables), &'static str> {
         let fields = attempt.fields().filter(|(name, _)| *name != "type");
         let mut variables = match attempt.accesses() {
             Some(accesses) => Variables::from([("ACCESSES".into(), lines(accesses))]),
@@ -101,7 +99,7 @@ impl Operations {
         let is_plain = attempt.accesses().is_some()
             || variables.values().all(|value| !value.contains([' ', '\t', '\n', '*', '?', '[', '\\']));
         let Request { to, client, sequence, .. } = attempt.request;
-        variables.extend(shell::of_node(to));
+        variables.extend(self.shell.of_node(to));
         variables.extend(
             [("CLIENT", client), ("SEQUENCE", sequence)]
                 .map(|(name, number)| (name.into(), number.to_string())),

@@ -1,7 +1,7 @@
 //! The commands of the operator. They run side by side, and as long as they need. Only a change of the members has a timeout.
 
 use super::requests::{Action, Exchange, Expected, Links, Outcome, Question};
-use super::shell::{self, Job, Shell};
+use super::shell::{Job, Shell};
 use crate::clock::SECOND;
 use crate::io::Stdio;
 use crate::kernel::Kernel;
@@ -80,12 +80,16 @@ impl Operator {
         let script = match self.actions.get(name).expect("`hello` has declared it") {
             Action::Command(script) => script,
             Action::Request(script) => {
-                let exchange = Exchange::new(script, Question::new(to, Expected::Done));
+                let exchange = Exchange::new(kernel, script, Question::new(to, Expected::Done));
                 return self.exchanges.push((name.to_owned(), to, exchange));
             }
         };
-        let job =
-            self.shell.run_line(kernel, script, shell::of_node(to), [Stdio::Null, Stdio::Log, Stdio::Log]);
+        let job = self.shell.run_line(
+            kernel,
+            script,
+            self.shell.of_node(to),
+            [Stdio::Null, Stdio::Log, Stdio::Log],
+        );
         self.running.push(Task {
             what: format!("{name} at n{to}"),
             job,
@@ -95,7 +99,8 @@ impl Operator {
 
     pub(super) fn after_faults(&mut self, kernel: &mut Kernel, node: u64) {
         let script = self.commands.after_faults.as_ref().expect("`hello` has declared it");
-        let job = self.shell.run(kernel, script, shell::of_node(node), [Stdio::Null, Stdio::Log, Stdio::Log]);
+        let job =
+            self.shell.run(kernel, script, self.shell.of_node(node), [Stdio::Null, Stdio::Log, Stdio::Log]);
         self.running.push(Task {
             what: format!("`after_faults` for n{node}"),
             job,
@@ -124,10 +129,11 @@ impl Operator {
         let Some(script) = script else {
             return kernel.output.call(&Call::MembersChanged { id, done: true });
         };
-        let mut variables = shell::of_node(to);
-        variables.extend(shell::of_members(members));
-        variables
-            .extend(shell::of_node(node).into_iter().map(|(name, value)| (format!("NODE_{name}"), value)));
+        let mut variables = self.shell.of_node(to);
+        variables.extend(self.shell.of_members(members));
+        variables.extend(
+            self.shell.of_node(node).into_iter().map(|(name, value)| (format!("NODE_{name}"), value)),
+        );
         let job = self.shell.run(kernel, script, variables, [Stdio::Null, Stdio::Log, Stdio::Log]);
         let what = format!("`{}` of n{node} at n{to}", step.name());
         self.running.push(Task {

@@ -1,5 +1,6 @@
 //! Starts the commands of a system file, each with the variables of its host.
 
+use crate::host_names::HostNames;
 use crate::io::{self, DriverPipe, Stdio};
 use crate::kernel::Kernel;
 use crate::machine::OPERATOR;
@@ -29,6 +30,9 @@ pub(super) struct Shell {
     given: Variables,
     /// Those of the file, which may use the others.
     declared: Variables,
+    /// Those of the role, which may use all of these.
+    of_role: Variables,
+    names: HostNames,
 }
 
 /// A command that has been started, with all processes that descend from it.
@@ -41,9 +45,13 @@ pub(super) struct Job {
 impl Shell {
     pub(super) fn new(kernel: &Kernel, start: &Start, commands: &Commands) -> Self {
         let folder = crate::shown_folder::path_of(&commands.folder, &kernel.machine.root);
+        let of_role =
+            commands.role_of_host(start.node).map(|role| role.service.variables.clone()).unwrap_or_default();
+        let (declared, names) = (commands.variables.clone(), kernel.machine.names.clone());
+        let shell = Self { folder, given: Variables::new(), declared, of_role, names };
         let mut given = variables([
             ("PATH", PATH.to_owned()),
-            ("PWD", folder.clone()),
+            ("PWD", shell.folder.clone()),
             ("HOME", "/data".to_owned()),
             ("USER", "user".to_owned()),
             ("HOSTNAME", kernel.machine.name()),
@@ -51,21 +59,51 @@ impl Shell {
             // AddressSanitizer looks for leaks by tracing its own process, which a host cannot do.
             ("LSAN_OPTIONS", "detect_leaks=0".to_owned()),
             ("IDS", list(&start.nodes, |id| id.to_string())),
-            ("IPS", list(&start.nodes, address)),
+            ("IPS", list(&start.nodes, |id| shell.address(id))),
             ("BUGS", start.bugs.join(" ")),
         ]);
         if start.node < OPERATOR {
-            given.extend(of_node(start.node));
+            given.extend(shell.of_node(start.node));
             let fires = Vec::from_iter(
                 start.fires.iter().filter(|name| commands.fault_points.contains(name)).cloned(),
             );
             given.extend(variables([("ROLE", start.role.clone()), ("FAULT_POINTS", fires.join(" "))]));
             if commands.members.is_some() {
-                given.extend(of_members(&start.host.members));
+                given.extend(shell.of_members(&start.host.members));
                 given.insert("JOINS".into(), start.host.joins.to_string());
             }
         }
-        Self { folder, given, declared: commands.variables.clone() }
+        Self { given, ..shell }
+    }
+
+    /// Adds the variables of the file, and then those of the role.
+    fn with_declared(&self, mut all: Variables) -> Variables {
+        all.extend(Vec::from_iter(
+            self.declared.iter().map(|(name, value)| (name.clone(), expand(value, &all))),
+        ));
+        let with_dollars =
+            |value: &str| Vec::from_iter(value.split("$$").map(|part| expand(part, &all))).join("$");
+        let of_role =
+            Vec::from_iter(self.of_role.iter().map(|(name, value)| (name.clone(), with_dollars(value))));
+        all.extend(of_role);
+        all
+    }
+
+    /// The variables that name a node.
+    pub(super) fn of_node(&self, id: u64) -> Variables {
+        variables([("ID", id.to_string()), ("IP", self.address(id))])
+    }
+
+    pub(super) fn of_members(&self, members: &[HostId]) -> Variables {
+        let members = &Vec::from_iter(members.iter().map(|member| member.number()));
+        variables([
+            ("MEMBER_IDS", list(members, |id| id.to_string())),
+            ("MEMBER_IPS", list(members, |id| self.address(id))),
+        ])
+    }
+
+    pub(super) fn address(&self, id: u64) -> String {
+        self.names.address_of(id).to_string()
     }
 
     pub(super) fn run(
@@ -88,9 +126,8 @@ impl Shell {
     ) -> Job {
         let mut all = self.given.clone();
         all.extend(further.clone());
-        let declared =
-            Vec::from_iter(self.declared.iter().map(|(name, value)| (name.clone(), expand(value, &all))));
-        all.extend(declared.into_iter().chain(further));
+        let mut all = self.with_declared(all);
+        all.extend(further);
         let (program, arguments) = match line {
             CommandLine::Script(script) => (SHELL, vec!["sh", "-ec", script]),
             CommandLine::Arguments(words) => {
@@ -130,7 +167,7 @@ impl Shell {
     /// The value that a variable would have in a command for this node, with these fields of an operation.
     pub(super) fn variable(&self, name: &str, node: u64, fields: &BTreeMap<String, Value>) -> Option<String> {
         let mut all = self.given.clone();
-        all.extend(of_node(node));
+        all.extend(self.of_node(node));
         let Some(declared) = self.declared.get(name) else { return all.remove(name) };
         all.extend(fields.iter().map(|(name, value)| (name.clone(), as_text(value.clone()))));
         Some(expand(declared, &all))
@@ -139,8 +176,7 @@ impl Shell {
     /// The shell's complaint with its remedy, if the exit code says that a command could not be run.
     pub(super) fn missing_command(&self, kernel: &Kernel, exit: Exit) -> Option<String> {
         matches!(exit, Exit::Code(code) if NOT_RUN.contains(&code)).then(|| {
-            let path =
-                self.declared.get("PATH").map_or_else(|| PATH.to_owned(), |path| expand(path, &self.given));
+            let path = &self.with_declared(self.given.clone())["PATH"];
             let (printed, started) =
                 (kernel.output.last_lines(), kernel.failures.script_with_crlf.as_deref());
             // `env` adds a line of advice to its complaint.
@@ -179,22 +215,8 @@ fn script_with_crlf<'a>(complaint: &str, started: Option<&'a str>) -> Option<&'a
     started.filter(|path| shows_return || is_named(path)).or(shows_return.then_some("the script"))
 }
 
-/// The variables that name a node.
-pub(super) fn of_node(id: u64) -> Variables {
-    variables([("ID", id.to_string()), ("IP", address(id))])
-}
-
-pub(super) fn of_members(members: &[HostId]) -> Variables {
-    let members = &Vec::from_iter(members.iter().map(|member| member.number()));
-    variables([("MEMBER_IDS", list(members, |id| id.to_string())), ("MEMBER_IPS", list(members, address))])
-}
-
-fn list(nodes: &[u64], text: fn(u64) -> String) -> String {
+fn list(nodes: &[u64], text: impl Fn(u64) -> String) -> String {
     Vec::from_iter(nodes.iter().copied().map(text)).join(" ")
-}
-
-pub(super) fn address(id: u64) -> String {
-    io::address_of(id).to_string()
 }
 
 /// All that a command has written to a pipe, without the line breaks at its end.
@@ -226,6 +248,7 @@ mod tests {
 
     #[test]
     fn only_known_variables_are_expanded() {
-        assert_eq!(expand("$IP:${ID}x $IPX $ ${ID $(id) $", &of_node(2)), "10.0.0.2:2x $IPX $ ${ID $(id) $");
+        let known = variables([("ID", "2".into()), ("IP", "10.0.0.2".into())]);
+        assert_eq!(expand("$IP:${ID}x $IPX $ ${ID $(id) $", &known), "10.0.0.2:2x $IPX $ ${ID $(id) $");
     }
 }

@@ -50,7 +50,7 @@ struct Look {
 }
 
 impl Watches {
-    pub(super) fn new(commands: &Commands, election_timeout: u64, timeout: u64) -> Self {
+    pub(super) fn new(commands: &Commands, node: u64, election_timeout: u64, timeout: u64) -> Self {
         let properties = commands.properties.iter().map(|property| {
             let unmet = property.is_eventual().then(|| "its check has not succeeded yet".into());
             (
@@ -66,7 +66,10 @@ impl Watches {
             .value
             .clone()
             .map(|script| (Action::Command(CommandLine::Script(script)), Subject::Value));
-        let ready = commands.ready.clone().map(|script| (Action::Command(script), Subject::Ready(false)));
+        let ready = commands
+            .ready_of(commands.role_of_host(node))
+            .cloned()
+            .map(|script| (Action::Command(script), Subject::Ready(false)));
         let watch = |(action, subject)| Watch {
             action,
             exchange: None,
@@ -126,6 +129,12 @@ impl Watches {
         self.links.close_all(kernel);
     }
 
+    /// Ends all watches for good, with their findings.
+    pub(super) fn clear(&mut self, kernel: &mut Kernel) {
+        self.stop(kernel);
+        self.all.clear();
+    }
+
     /// Each output must repeat these findings.
     pub(super) fn report(&self, kernel: &mut Kernel) {
         let mut all_unmet = None;
@@ -168,7 +177,7 @@ impl Watch {
             }
             Action::Request(script) => {
                 self.exchange =
-                    Some(Exchange::new(script, Question::new(kernel.machine.host, Expected::Leads)));
+                    Some(Exchange::new(kernel, script, Question::new(kernel.machine.host, Expected::Leads)));
             }
         }
     }

@@ -24,7 +24,6 @@ pub(crate) mod leftovers;
 pub(crate) use description::unlock_unmapped;
 pub(crate) use descriptors::{exec, exit, fork};
 pub(crate) use processes::{DriverPipe, Stdio, file_to_map, is_program, open_program, spawn};
-pub(crate) use sockets::address::address_of;
 pub(crate) use sockets::driver_stream::DriverStream;
 
 use crate::kernel::Kernel;

@@ -4,6 +4,7 @@
 
 mod command_line;
 pub mod containers;
+pub mod services;
 
 pub use command_line::CommandLine;
 
@@ -69,8 +70,8 @@ pub struct Commands {
     /// empty.
     #[schemars(length(min = 1), extend("examples" = ["cp server.conf /data"]))]
     pub install: Option<String>,
-    /// Groups of nodes with the same job, in the order of their numbers. All but the last have a `count`. A role may have its own
-    /// `start` and `install`.
+    /// Groups of nodes with the same job, in the order of their numbers. All but the last need a `count`. The name of a role
+    /// resolves to its nodes.
     #[schemars(length(min = 1))]
     #[schemars(extend("examples" = [[{"name": "proxy", "count": 1, "start": "my-proxy"}, {"name": "server", "clients": false}]]))]
     pub roles: Vec<Role>,
@@ -108,7 +109,8 @@ pub struct Commands {
     /// The `wait_ms` of an operation is added to it. The default is twice `election_timeout_max`, and at least 1s.
     #[schemars(with = "String", extend("format" = "time", "examples" = ["5s"]))]
     pub client_timeout: Option<u64>,
-    /// The consistency model by which the system is judged. With clients and without workloads, the default is `linearizability`.
+    /// The consistency model by which the system is judged. With `none`, no answer is judged. Operations with names of your own
+    /// imply it, unless the file has `write` or `cas`. With clients and without workloads, the default is `linearizability`.
     #[schemars(extend("examples" = ["convergence"]))]
     pub guarantee: Option<Guarantee>,
 
@@ -189,6 +191,9 @@ pub struct Role {
     #[schemars(length(min = 1))]
     #[schemars(extend("examples" = ["cp proxy.conf /data"]))]
     pub install: Option<String>,
+    #[allow(missing_docs, reason = "its keys have their own")]
+    #[serde(flatten)]
+    pub service: services::Service,
 }
 
 /// The commands for the steps of a change of the members.
@@ -227,6 +232,7 @@ pub struct Property {
 pub enum Guarantee {
     Linearizability,
     Convergence,
+    None,
 }
 
 impl Commands {
@@ -235,10 +241,17 @@ impl Commands {
         self.client.is_some() || !self.operations.is_empty()
     }
 
-    /// Those of [`STALL_POINTS`] that are not ruled out. `stall` rules out both.
-    pub fn stall_points(&self) -> &'static [&'static str] {
-        let is_allowed = |point: &&&str| !self.unsupported_faults.iter().any(|name| name == **point);
+    /// Those of [`STALL_POINTS`] that are not ruled out, by the file or by this role. `stall` rules out both.
+    pub fn stall_points(&self, role: Option<&Role>) -> &'static [&'static str] {
+        let of_role = role.map_or(&[][..], |role| &role.service.unsupported_faults);
+        let is_allowed =
+            |point: &&&str| !self.unsupported_faults.iter().chain(of_role).any(|name| name == **point);
         &STALL_POINTS[..STALL_POINTS.iter().take_while(is_allowed).count()]
+    }
+
+    /// Whether the names of the operations mean nothing to the simulator.
+    pub fn has_own_operations(&self) -> bool {
+        !self.has_workloads && matches!(self.guarantee, Some(Guarantee::Convergence | Guarantee::None))
     }
 
     /// Whether the exit code of `start` is the result of the test.

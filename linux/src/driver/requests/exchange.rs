@@ -6,7 +6,6 @@ use super::script::{Script, Step, default_port};
 use super::wire::{Content, Failure, Redirect, Reply, ServerError};
 use super::{http, postgresql, redis};
 use crate::driver::shell::Shell;
-use crate::io::address_of;
 use crate::kernel::Kernel;
 use seaworthy_protocol::requests::{Connection, Statement, Template};
 use seaworthy_protocol::workloads::Access;
@@ -54,11 +53,11 @@ impl Question {
 }
 
 impl Exchange {
-    pub(in crate::driver) fn new(script: &Rc<Script>, question: Question) -> Self {
+    pub(in crate::driver) fn new(kernel: &Kernel, script: &Rc<Script>, question: Question) -> Self {
         Self {
             steps: script
                 .steps(&question.accesses, question.variables.get("FROM").is_none_or(Value::is_null)),
-            address: (address_of(question.node), script.port).into(),
+            address: (kernel.machine.names.address_of(question.node), script.port).into(),
             script: Rc::clone(script),
             question,
             path: None,
@@ -200,8 +199,9 @@ impl Exchange {
             Some((host, port)) => (host, port.parse().ok()?),
             None => (authority.as_str(), default_port(self.script.protocol)),
         };
-        let is_named = |node: &&u64| host == format!("n{node}") || host.parse() == Ok(address_of(**node));
-        Some((address_of(*kernel.machine.nodes.iter().find(is_named)?), port).into())
+        let names = &kernel.machine.names;
+        let ip = host.parse().ok().or_else(|| names.resolve(host).next())?;
+        kernel.machine.nodes.iter().any(|node| names.address_of(*node) == ip).then_some((ip, port).into())
     }
 
     fn encode(&self, step: &Step, connection: &Connection, shell: &Shell) -> Result<Vec<u8>, Failure> {

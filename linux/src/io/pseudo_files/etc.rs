@@ -2,20 +2,16 @@
 
 use super::tree::{add, add_link};
 use crate::io::files::inode::{Body, Inode};
-use crate::io::sockets::address::address_of;
 use crate::kernel::Kernel;
-use crate::machine::{OPERATOR, USER, name_of};
+use crate::machine::USER;
 use std::rc::Rc;
-
-/// So many clients have a name on each host.
-const NAMED_CLIENTS: u64 = 32;
 
 const NAME_SERVICES: &str = "passwd: files\ngroup: files\nshadow: files\nhosts: files\nnetworks: files\nprotocols: files\nservices: files\n";
 
 pub(super) fn add_files(kernel: &mut Kernel, root: &Rc<Inode>) {
     let machine = &kernel.machine;
-    let hosts = machine.nodes.iter().copied().chain(OPERATOR..=machine.host.max(OPERATOR + NAMED_CLIENTS));
-    let addresses: String = hosts.map(|host| format!("{} {}\n", address_of(host), name_of(host))).collect();
+    let addresses: String =
+        machine.names.all().map(|host| format!("{} {}\n", host.address, host.names.join(" "))).collect();
     let users = format!(
         "root:x:0:0:root:/root:/bin/sh\nuser:x:{USER}:{USER}::/data:/bin/sh\nnobody:x:65534:65534::/:/bin/false\n"
     );
@@ -26,7 +22,7 @@ pub(super) fn add_files(kernel: &mut Kernel, root: &Rc<Inode>) {
         ("passwd", users),
         ("group", format!("root:x:0:\nuser:x:{USER}:\nnogroup:x:65534:\n")),
         ("nsswitch.conf", NAME_SERVICES.to_owned()),
-        ("resolv.conf", String::new()),
+        ("resolv.conf", machine.names.name_server.map(|ip| format!("nameserver {ip}\n")).unwrap_or_default()),
         ("host.conf", "multi on\n".to_owned()),
         ("timezone", "Etc/UTC\n".to_owned()),
     ];

@@ -5,12 +5,10 @@ use crate::kernel::Kernel;
 use crate::machine::OPERATOR;
 use crate::memory::Address;
 use crate::outcome::{Errno, Result};
-pub(crate) use seaworthy_protocol::host::machine::address_of;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
-/// The length of the prefix that all hosts share.
+/// The length of the prefix of the subnet of a host. It reaches the hosts of other subnets too.
 pub(in crate::io) const SUBNET_BITS: u8 = 16;
-pub(in crate::io) const SUBNET_BROADCAST: Ipv4Addr = Ipv4Addr::new(10, 0, 255, 255);
 
 const STORAGE_SIZE: usize = 128;
 const UNIX_SIZE: usize = 110;
@@ -18,16 +16,23 @@ const UNIX_SIZE: usize = 110;
 /// The other host that has an address.
 pub(super) fn host_at(kernel: &Kernel, ip: IpAddr) -> Result<u64> {
     let IpAddr::V4(ip) = ip else { return Err(Errno::NETUNREACH.into()) };
+    let machine = &kernel.machine;
     match ip.octets() {
-        [10, 0, 0, node] if kernel.machine.nodes.contains(&node.into()) => Ok(node.into()),
+        _ if let Some(node) = machine.nodes.iter().find(|node| machine.names.address_of(**node) == ip) => {
+            Ok(*node)
+        }
         [10, 0, 1, client] => Ok(OPERATOR + u64::from(client)),
-        [10, 0, ..] => Err(Errno::HOSTUNREACH.into()),
+        _ if broadcast_of(ip) == broadcast_of(machine.address()) => Err(Errno::HOSTUNREACH.into()),
         _ => Err(Errno::NETUNREACH.into()),
     }
 }
 
+pub(super) fn broadcast_of(ip: Ipv4Addr) -> Ipv4Addr {
+    ip | Ipv4Addr::from_bits(u32::MAX >> SUBNET_BITS)
+}
+
 pub(super) fn own_ip(kernel: &Kernel) -> IpAddr {
-    address_of(kernel.machine.host).into()
+    kernel.machine.address().into()
 }
 
 pub(super) fn is_local(kernel: &Kernel, ip: IpAddr) -> bool {

@@ -2,12 +2,13 @@
 
 use super::address::{Family, SocketAddress, host_at, is_local, own_ip, route};
 use super::bindings::{is_public, listener_at, socket_named};
+use super::name_server;
 use super::options::{KEEPS_ALIVE, ONLY_IPV6, USER_TIMEOUT};
 use super::socket::{Binding, Link, Socket, State};
 use crate::io::errors::require;
 use crate::io::wait_queue::{ANY_CHANGE, READABLE};
 use crate::kernel::Kernel;
-use crate::outcome::{Errno, Result};
+use crate::outcome::{Errno, Result, unsupported};
 use seaworthy_protocol::host::{Call, host_with_number};
 use std::net::SocketAddr;
 use std::rc::Rc;
@@ -127,6 +128,9 @@ impl Socket {
     /// Begins a TCP connection.
     pub(super) fn begin_connecting(&self, kernel: &mut Kernel, to: SocketAddr) -> Result<()> {
         let (from, to) = self.route_to(kernel, to)?;
+        if name_server::is_at(kernel, to) {
+            return Err(unsupported("DNS over TCP; the name server of a host answers only over UDP"));
+        }
         let host = if is_local(kernel, to.ip()) { None } else { Some(host_at(kernel, to.ip())?) };
         self.local.replace(SocketAddress::Internet(from));
         self.remote.replace(Some(SocketAddress::Internet(to)));

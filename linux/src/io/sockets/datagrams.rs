@@ -1,9 +1,10 @@
 //! Sockets without connections: UDP, Unix datagrams and netlink.
 
-use super::address::{Family, SUBNET_BROADCAST, SocketAddress, host_at, is_local};
+use super::address::{Family, SocketAddress, broadcast_of, host_at, is_local};
 use super::bindings::{socket_at, socket_named};
 use super::inbox::{Envelope, Receipt};
 use super::interfaces::answer_netlink;
+use super::name_server;
 use super::options::{MAY_BROADCAST, RECEIVE_BUFFER, SEND_BUFFER};
 use super::socket::{Kind, Link, Socket, State};
 use crate::io::buffers::Buffers;
@@ -152,14 +153,19 @@ impl Socket {
 
     fn send_udp(&self, kernel: &mut Kernel, buffers: &mut Buffers, to: SocketAddr) -> Result<()> {
         require(to.port() != 0, Errno::INVAL)?;
-        let is_broadcast = to.ip() == SUBNET_BROADCAST || to.ip() == Ipv4Addr::BROADCAST;
+        let is_broadcast =
+            to.ip() == broadcast_of(kernel.machine.address()) || to.ip() == Ipv4Addr::BROADCAST;
         require(!is_broadcast || self.has_option(MAY_BROADCAST), Errno::ACCESS)?;
         if is_broadcast || to.ip().is_multicast() {
             return Err(unsupported("multicast and broadcast"));
         }
         let (from, to) = self.route_to(kernel, to)?;
         let bytes = buffers.take(kernel, UDP_SIZE_MAX)?;
-        if is_local(kernel, to.ip()) {
+        if name_server::is_at(kernel, to) {
+            if let Some(reply) = name_server::reply(&kernel.machine.names, &bytes) {
+                deliver_udp(kernel, to, from, reply);
+            }
+        } else if is_local(kernel, to.ip()) {
             if !deliver_udp(kernel, from, to, bytes) {
                 on_refused(kernel, from, to);
             }

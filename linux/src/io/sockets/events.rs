@@ -1,6 +1,6 @@
 //! What the simulator reports about the network.
 
-use super::address::{address_of, own_ip};
+use super::address::own_ip;
 use super::connections::on_accepted;
 use super::datagrams::{deliver_udp, on_refused};
 use super::inbox::Envelope;
@@ -13,10 +13,12 @@ use std::net::SocketAddr;
 
 pub(in crate::io) fn on_event(kernel: &mut Kernel, event: HostEvent) {
     let own_ip = own_ip(kernel);
-    let at = |host: HostId, port: u16| SocketAddr::from((address_of(host.number()), port));
+    let at = |kernel: &Kernel, host: HostId, port: u16| {
+        SocketAddr::from((kernel.machine.names.address_of(host.number()), port))
+    };
     match event {
         HostEvent::Accepted { stream, port, from, from_port } => {
-            on_accepted(kernel, stream, at(from, from_port), port)
+            on_accepted(kernel, stream, at(kernel, from, from_port), port)
         }
         HostEvent::Connected { stream } => on_stream(kernel, stream, |socket, kernel| {
             socket.state.set(State::Connected);
@@ -45,13 +47,13 @@ pub(in crate::io) fn on_event(kernel: &mut Kernel, event: HostEvent) {
             on_stream(kernel, stream, |socket, kernel| socket.fail(kernel, error));
         }
         HostEvent::Datagram { port, from, from_port, data } => {
-            let is_taken = deliver_udp(kernel, at(from, from_port), (own_ip, port).into(), data);
+            let is_taken = deliver_udp(kernel, at(kernel, from, from_port), (own_ip, port).into(), data);
             if !is_taken && kernel.io.network.faults.refused_datagram {
                 kernel.output.call(&Call::RefuseDatagram { to: from, port: from_port, from_port: port });
             }
         }
         HostEvent::DatagramRefused { port, to, to_port } => {
-            on_refused(kernel, (own_ip, port).into(), at(to, to_port))
+            on_refused(kernel, (own_ip, port).into(), at(kernel, to, to_port))
         }
         other => unreachable!("{other:?} is no event of the network"),
     }

@@ -1,6 +1,6 @@
 //! The two network interfaces of a host, as netlink and `ioctl` show them.
 
-use super::address::{SUBNET_BITS, address_of};
+use super::address::SUBNET_BITS;
 use crate::io::errors::require;
 use crate::kernel::Kernel;
 use crate::memory::Address;
@@ -20,7 +20,7 @@ pub(in crate::io) struct Interface {
 }
 
 pub(in crate::io) fn interfaces(kernel: &Kernel) -> [Interface; 2] {
-    let (ip, up) = (address_of(kernel.machine.host), libc::IFF_UP | libc::IFF_RUNNING);
+    let (ip, up) = (kernel.machine.address(), libc::IFF_UP | libc::IFF_RUNNING);
     let [a, b, c, d] = ip.octets();
     [
         Interface {

@@ -8,6 +8,7 @@ pub(super) mod socket;
 pub(super) mod bindings;
 mod streams;
 pub(crate) mod unsent;
+mod name_server;
 mod connections;
 pub(super) mod interfaces;
 mod datagrams;

@@ -7,7 +7,7 @@ use crate::base::design::DeclaredDesign;
 use crate::base::excuse::Excuse;
 use crate::base::fault::{FAULT_KINDS, FaultKind};
 use crate::base::host_fault::MACHINE_REVISION;
-use crate::base::node_role::NodeRoles;
+use crate::base::node_role::{FIXED_NODES_MAX, NodeRoles};
 use crate::base::property::{Need, Property, PropertyExt, Unchecked};
 use crate::base::server_design::DeclaredServer;
 use crate::base::service::CalmServices;
@@ -42,6 +42,8 @@ pub struct Declaration {
     pub capabilities: Capabilities,
     /// Whether it promises convergence instead of linearizability.
     pub converges: bool,
+    /// Whether it promises neither, so that no answer is judged.
+    pub lacks_guarantee: bool,
     pub read_your_writes: bool,
     pub monotonic_reads: bool,
     pub requests: Requests,
@@ -67,6 +69,7 @@ impl Declaration {
         Self {
             capabilities,
             converges: false,
+            lacks_guarantee: false,
             read_your_writes: false,
             monotonic_reads: false,
             requests: Requests::InSessions,
@@ -119,6 +122,11 @@ impl Declaration {
         if design.server.is_none() && design.cluster_sizes.iter().max() == Some(&1) {
             let message = "one of `cluster_sizes` must be above 1, unless the system is a server";
             return Err(InvalidField::new("cluster_sizes", message));
+        }
+        if design.server.is_none() && FIXED_NODES_MAX + 1 < self.roles.min_nodes() {
+            let message =
+                format!("the roles with a fixed number may have at most {FIXED_NODES_MAX} nodes together");
+            return Err(InvalidField::new("roles", message));
         }
         let capabilities = &mut self.capabilities;
         let least = capabilities.min_voters;
@@ -214,6 +222,11 @@ impl Declaration {
     /// Whether it is a server whose hosts have a machine, as those of a system file do.
     pub fn has_machine(&self) -> bool {
         self.server.as_ref().is_some_and(|server| MACHINE_REVISION <= server.revision)
+    }
+
+    /// The name of each node in a cluster of this size. Empty unless it is a system file with roles.
+    pub fn names_of_services(&self, nodes: u64) -> Vec<String> {
+        if self.has_machine() { self.roles.names_of_nodes(nodes) } else { Vec::new() }
     }
 
     /// Whether it is a server that claims to notice damage to its files.
@@ -324,7 +337,9 @@ impl Declaration {
             Need::AppliedEntries => self.capabilities.shows != Shows::Answers,
             Need::RaftState => self.capabilities.shows_raft_state(),
             Need::FollowerReads => self.capabilities.has(Feature::FollowerReads),
-            Need::Linearizability => !self.converges && self.has_clients && self.workloads().is_empty(),
+            Need::Linearizability => {
+                !self.converges && !self.lacks_guarantee && self.has_clients && self.workloads().is_empty()
+            }
             Need::Workload(name) => self.workloads().iter().any(|workload| workload.kind.checked() == *name),
             Need::Clients => self.has_clients,
             Need::CheckQuorum => self.capabilities.has(Feature::CheckQuorum),

@@ -23,6 +23,7 @@ pub mod observation;
 pub mod history;
 pub mod capabilities;
 pub mod node_role;
+pub mod deployment;
 pub mod invalid_field;
 pub mod declaration;
 pub mod design;

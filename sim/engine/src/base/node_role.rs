@@ -1,10 +1,13 @@
 //! The parts that the nodes of a system play, such as proxy and storage.
 
+use super::deployment::Deployment;
+use super::quorums::MAX_NODES;
 use seaworthy_core::types::NodeId;
+use seaworthy_protocol::commands::services::name_in_role;
 use std::ops::Range;
 
-/// The most nodes that have a role with a fixed number. Random scenarios have few nodes.
-const FIXED_NODES_MAX: u64 = 4;
+/// The most nodes that have a role with a fixed number, unless the system is a server. Random scenarios have few nodes.
+pub(crate) const FIXED_NODES_MAX: u64 = 4;
 
 /// The names by which scenarios already choose nodes.
 const RESERVED: [&str; 4] = ["leader", "followers", "any", "all"];
@@ -29,6 +32,7 @@ pub struct NodeRole {
     pub(crate) has_disk: bool,
     pub(crate) has_state: bool,
     pub(crate) has_clients: bool,
+    pub(crate) deployment: &'static Deployment,
 }
 
 impl NodeRole {
@@ -39,7 +43,14 @@ impl NodeRole {
 
     /// The role of all remaining nodes, of which there is at least one. It is the last of the list.
     pub const fn rest(name: &'static str) -> Self {
-        Self { name, count: None, has_disk: true, has_state: true, has_clients: true }
+        Self {
+            name,
+            count: None,
+            has_disk: true,
+            has_state: true,
+            has_clients: true,
+            deployment: Deployment::PLAIN,
+        }
     }
 
     /// Its nodes always start from a blank disk, whatever they have written.
@@ -81,6 +92,33 @@ impl NodeRoles {
         self.of(node).has_clients
     }
 
+    pub fn deployment_of(self, node: NodeId) -> &'static Deployment {
+        self.of(node).deployment
+    }
+
+    pub fn any_deployment(self, test: impl Fn(&Deployment) -> bool) -> bool {
+        self.0.iter().any(|role| test(role.deployment))
+    }
+
+    /// The same roles with changed deployments. They are leaked, so this is not for each run.
+    #[must_use]
+    pub fn with_deployments(self, change: impl Fn(Deployment) -> Deployment) -> Self {
+        let changed = |role: &NodeRole| NodeRole {
+            deployment: Box::leak(Box::new(change(role.deployment.clone()))),
+            ..*role
+        };
+        Self(Vec::from_iter(self.0.iter().map(changed)).leak())
+    }
+
+    /// The name of each node in a cluster of this size, such as `db` or `worker-2`. Empty without roles.
+    pub fn names_of_nodes(self, nodes: u64) -> Vec<String> {
+        let names = self.with_numbers(nodes).flat_map(|(role, numbers)| {
+            let count = numbers.count() as u64;
+            (0..count).map(move |position| name_in_role(role.name, position, count))
+        });
+        names.collect()
+    }
+
     /// Each role with the numbers of its nodes, in a cluster of this size.
     pub fn with_numbers(self, nodes: u64) -> impl Iterator<Item = (NodeRole, Range<u64>)> {
         self.0.iter().scan(1, move |next, role| {
@@ -110,8 +148,8 @@ impl NodeRoles {
         if last.count.is_some() || others.iter().any(|role| role.count.unwrap_or(0) == 0) {
             Err("the last role is that of all remaining nodes, and each other role has a number above 0"
                 .into())
-        } else if FIXED_NODES_MAX < self.min_nodes() - 1 {
-            Err(format!("the roles with a fixed number may have at most {FIXED_NODES_MAX} nodes together"))
+        } else if MAX_NODES < self.min_nodes() {
+            Err(format!("the roles may have at most {MAX_NODES} nodes together"))
         } else if !self.0.iter().any(|role| role.has_clients) {
             Err("no role has clients".into())
         } else if !self.0.iter().any(|role| role.has_state) {
@@ -143,7 +181,7 @@ mod tests {
             (vec![PROXIES], "the last role"),
             (vec![NodeRole::rest("proxy"), STORAGE], "the last role"),
             (vec![NodeRole::fixed("proxy", 0), STORAGE], "above 0"),
-            (vec![NodeRole::fixed("proxy", u64::MAX), STORAGE], "at most 4"),
+            (vec![NodeRole::fixed("proxy", u64::MAX), STORAGE], "at most 15"),
             (vec![PROXIES, NodeRole::rest("proxy")], "cannot be named `proxy`"),
             (vec![NodeRole::rest("leader")], "cannot be named `leader`"),
             (vec![NodeRole::rest("a proxy")], "letters"),

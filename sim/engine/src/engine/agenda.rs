@@ -29,6 +29,8 @@ pub(crate) enum ServerEvent {
     SyncDue(usize),
     /// The time of the shared start is over.
     SharedStartDue,
+    /// A node has come further, so others may start for the first time.
+    FirstStarts,
     /// A supervisor starts a node again.
     Supervision {
         node: usize,

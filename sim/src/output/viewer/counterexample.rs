@@ -101,6 +101,7 @@ impl PageData {
             states: Vec::new(),
             has_own_words: false,
             is_of_server: false,
+            services: Vec::new(),
             absences: Vec::new(),
             cuts: Vec::new(),
             arrows: Vec::new(),

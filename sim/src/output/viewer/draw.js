@@ -296,13 +296,14 @@ function drawGutter(c, height) {
     c.fillText(laneName(lane), 8, place.middle, GUTTER - 12);
     c.font = "11px system-ui, sans-serif";
     if (lane >= run.nodes) continue;
-    const [role, commit] = stateOf(lane + 1, cursor());
+    const [doing, progress] = stateOf(lane + 1, cursor());
+    const [role, commit] = run.services ? [run.services[lane], doing] : [doing, progress];
     c.fillStyle = ink.faint;
     if (place.height >= 28) {
       c.fillText(role, 32, place.middle - 7, GUTTER - 36);
       c.fillText(commit, 32, place.middle + 7);
     } else {
-      c.fillText(role, 32, place.middle);
+      c.fillText(role, 32, place.middle, GUTTER - 36);
     }
   }
 }

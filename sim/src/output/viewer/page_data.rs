@@ -59,6 +59,9 @@ pub(super) struct PageData {
     /// Whether it has sockets and files. Left out if not.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(super) is_of_server: bool,
+    /// The name of each node. Left out if they have none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) services: Vec<String>,
     pub(super) absences: Vec<Absence>,
     pub(super) cuts: Vec<CutPeriod>,
     pub(super) arrows: Vec<DrawnArrow>,
@@ -213,6 +216,7 @@ impl PageData {
             states: state_changes(recording),
             has_own_words: recording.internal().has_own_words,
             is_of_server: recording.is_of_server(),
+            services: recording.internal().services.clone(),
             absences,
             cuts: cut_periods(&recording.trace, end),
             arrows: arrows(&recording.trace)

@@ -61,7 +61,13 @@ pub(super) fn combined(old: &Hello, new: &Hello) -> Result<Hello, String> {
         let server = if old.server.is_some() { "old" } else { "new" };
         return Err(format!("only the {server} program is a server"));
     }
-    let [old_json, mut json] = [old, new].map(fields_of);
+    let [mut old_json, mut json] = [old, new].map(fields_of);
+    // The new version decides how the roles are deployed.
+    let old_roles = old_json.get_mut("roles").and_then(Value::as_array_mut).into_iter().flatten();
+    for (old, new) in old_roles.filter_map(Value::as_object_mut).zip(list(&json["roles"])) {
+        old.remove("deployment");
+        old.extend(new.get("deployment").map(|it| ("deployment".into(), it.clone())));
+    }
     for (path, rule) in RULES {
         let (parent, name) = path.rsplit_once('/').expect("a path begins with a slash");
         if let Some(fields) = json.pointer_mut(parent).filter(|fields| fields.is_object()) {

@@ -24,6 +24,7 @@ mod same_commands;
 mod signals;
 mod user_timeout;
 mod system_files;
+mod services;
 mod survey;
 mod requests;
 mod search_first;

@@ -23,6 +23,7 @@ use crate::interface::replica::{Replica, ReplyOf, WriteFacts};
 use crate::scenarios::model::Scenario;
 use process::{Process, Supervisor};
 use seaworthy_core::types::{LogIndex, NodeId, SessionId, Token, WriteSeq};
+use seaworthy_protocol::commands::services::Milestone;
 use std::collections::VecDeque;
 
 /// The machine on which a node runs. It stays when the node crashes and restarts.
@@ -84,6 +85,10 @@ pub(crate) struct Host<R: Replica> {
     /// It never starts again: it was shut down after its removal from the cluster, or its disk was refused.
     pub(crate) shut_down: bool,
     pub(crate) standing: Standing,
+    /// The furthest that the node of a server has come in this run.
+    pub(crate) milestone: Option<Milestone>,
+    /// Whether its first start waits for other nodes.
+    pub(crate) awaits_others: bool,
 }
 
 /// The place of a server's node in its cluster. That of any other node is in its state.
@@ -133,6 +138,11 @@ impl<R: Replica> Host<R> {
     /// Whether the node can no longer be a member under its id. A server loses its disk only if it claims to survive that.
     pub(crate) fn is_unusable(&self) -> bool {
         self.wiped && self.disk.files.is_none() || self.shut_down
+    }
+
+    /// Whether its job is done, so that it never starts again.
+    pub(crate) fn has_finished(&self) -> bool {
+        self.milestone == Some(Milestone::Finished)
     }
 
     /// The log of the node, with entries that are not durable yet.

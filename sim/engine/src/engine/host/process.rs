@@ -27,6 +27,8 @@ pub(crate) struct Process {
     /// Whether a call has met its full disk. A kernel without a machine does not say, so there it is assumed.
     pub(crate) has_met_full_disk: bool,
     pub(crate) fault_times: FaultTimes,
+    /// When one of its connections was last refused, reset or timed out.
+    pub(crate) connection_failed_at: Option<Time>,
     /// Whether it has changed a file or used the network.
     pub(crate) has_had_effect: bool,
     /// Whether it has got SIGTERM.

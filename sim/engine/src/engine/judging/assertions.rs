@@ -23,7 +23,8 @@ impl<R: Replica> Judge<R> {
         let verdict = match failure.map(|text| printable(text, TEXT_MAX)) {
             Some(text) if self.checkers.is_some() && !run.declaration.unchecked.has_custom(&name) => {
                 let detail = format!(
-                    "{host} finds the assertion false{}{text}",
+                    "{} finds the assertion false{}{text}",
+                    run.name_of(host),
                     if text.is_empty() { "" } else { ": " }
                 )
                 .about(&[&Quoted(&text)]);

@@ -67,6 +67,7 @@ fn can_spare_damaged_nodes<R: Replica>(run: &Situation<'_, R>) -> bool {
     let (system, nodes) = (run.declaration, run.scenario.cluster.nodes as usize);
     let damaged = run.hosts.iter().filter(|host| host.disk.faults.is_damaged).count();
     !system.converges
+        && !system.lacks_guarantee
         && system.roles.0.is_empty()
         && damaged < system.design.quorums.size(Quorum::Commit, nodes)
         && damaged + system.design.quorums.size(Quorum::Both, nodes) <= nodes

@@ -1,7 +1,7 @@
 //! Whether a process of a server may end by itself.
 //!
 //! An excuse covers what its fault explains. SIGTERM and the faults of a disk explain an exit or a panic, a supervisor only an
-//! exit, and nothing explains a crash.
+//! exit, and nothing explains a crash. If a role has a supervisor of its own, any fault explains a panic too.
 
 use super::{Judge, Situation};
 use crate::base::excuse::Excuse;
@@ -18,9 +18,13 @@ use crate::interface::host::HostId;
 use crate::interface::process_end::{EndKind, ProcessEnd};
 use crate::interface::replica::Replica;
 use seaworthy_core::types::NodeId;
+use seaworthy_protocol::commands::services::Milestone;
 
 /// How long a fault of a disk explains an end once it is over. Docker gives a server as long to shut down.
 const REACTION_TIME: Span = Span::seconds(10);
+
+/// How long a fault explains an exception of a service once it is over. Libraries commonly wait so long for an answer.
+const EXCEPTION_TIME: Span = Span::seconds(30);
 
 /// Why an exit is no violation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -111,21 +115,28 @@ impl<R: Replica> Judge<R> {
         end: &ProcessEnd,
     ) -> Result<Exit, Violation> {
         let ProcessEnd { kind, place, .. } = end;
-        let violation = violation_by(end, None, id, &format!("{id} has ended"));
+        let name = run.name_of(id);
+        let violation = violation_by(end, None, id, &format!("{name} has ended"));
         let Some(node) = id.node().filter(|_| *kind != EndKind::SetupError) else { return Err(violation) };
         let (host, unchecked) = (&run.hosts[position(node)], &run.declaration.unchecked);
+        let is_explained_exception = self.explains_exception(run, node, end);
         // A node that cannot reach the cluster yet, or learns of its removal, may give up. The operator starts it again.
         let supervisor = match &run.declaration.server {
             _ if host.standing == Standing::Changing => {
                 Some((EndExcuse::MembershipChange, Excuse::MembershipChange))
             }
-            Some(server) if server.is_supervised => Some((EndExcuse::Supervised, Excuse::Supervised)),
+            _ if is_explained_exception => Some((EndExcuse::ExceptionDuringFault, Excuse::Supervised)),
+            Some(server)
+                if run.declaration.roles.deployment_of(node).supervised.unwrap_or(server.is_supervised) =>
+            {
+                Some((EndExcuse::Supervised, Excuse::Supervised))
+            }
             _ => None,
         };
-        let is_supervised = supervisor.is_some() && *kind == EndKind::Exit;
+        let is_supervised = supervisor.is_some() && *kind == EndKind::Exit || is_explained_exception;
         let (exit, reason, excuse) = match (explain(run, host), supervisor) {
             (Explanation::Fault(fault), _) if is_forbidden_crash(run, end) => {
-                let what = format!("{id} has crashed {}", fault.words());
+                let what = format!("{name} has crashed {}", fault.words());
                 return Err(violation_by(end, Some(rule::NO_CRASH_AFTER_FAULT), id, &what));
             }
             (Explanation::Fault(EndExcuse::Stop), _) => {
@@ -151,7 +162,7 @@ impl<R: Replica> Judge<R> {
                     end,
                     Some(rule::EXIT_FOLLOWS_FAULT),
                     id,
-                    &format!("{id} has ended {why}"),
+                    &format!("{name} has ended {why}"),
                 ));
             }
             (Explanation::None, _) => return Err(violation),
@@ -166,7 +177,24 @@ impl<R: Replica> Judge<R> {
         Ok(exit)
     }
 
-    /// A process has panicked or crashed, and its node goes on. A supervisor is no excuse for either.
+    /// Whether this is a panic of a supervised role that has met a fault, or another service that is not there yet.
+    fn explains_exception(&mut self, run: &Situation<'_, R>, node: NodeId, end: &ProcessEnd) -> bool {
+        let roles = run.declaration.roles;
+        if end.kind != EndKind::Panic || roles.deployment_of(node).supervised != Some(true) {
+            return false;
+        }
+        let is_starting = |host: &Host<R>| {
+            host.id != node
+                && roles.deployment_of(host.id).checks_readiness
+                && host.milestone == Some(Milestone::Started)
+        };
+        let failed_at = run.hosts[position(node)].process.connection_failed_at;
+        failed_at.is_some_and(|time| run.now <= time + REACTION_TIME)
+            || run.hosts.iter().any(is_starting)
+            || self.has_had_fault(run, EXCEPTION_TIME)
+    }
+
+    /// A process has panicked or crashed, and its node goes on. A supervisor alone is no excuse for either.
     pub(crate) fn on_child_end(
         &mut self,
         run: &Situation<'_, R>,
@@ -178,12 +206,16 @@ impl<R: Replica> Judge<R> {
                 self.exits.excused.count(fault, &end.place, 1);
                 Ok(())
             }
+            _ if id.node().is_some_and(|node| self.explains_exception(run, node, end)) => {
+                self.exits.excused.count(EndExcuse::ExceptionDuringFault, &end.place, 1);
+                Ok(())
+            }
             _ if run.declaration.unchecked.names(rule::NO_FAILED_CHILD) => Ok(()),
             _ => Err(violation_by(
                 end,
                 Some(rule::NO_FAILED_CHILD),
                 id,
-                &format!("a process of {id} has ended"),
+                &format!("a process of {} has ended", run.name_of(id)),
             )),
         }
     }

@@ -1,7 +1,7 @@
-//! Follows the faults of a run for the properties of a user. Without such properties, nothing is followed.
+//! Follows the faults of a run for the properties of a user, and for supervised roles. Without these, nothing is followed.
 
 use super::{Judge, Situation};
-use crate::base::time::Time;
+use crate::base::time::{Span, Time};
 use crate::engine::duration_sampler::Sampler;
 use crate::engine::host::base_sync;
 use crate::engine::network::{LossCause, Route};
@@ -40,6 +40,17 @@ impl<R: Replica> Judge<R> {
         }
     }
 
+    /// Whether any host or link has had a fault within this time. A drift lasts for the whole run, and does not count.
+    pub(super) fn has_had_fault(&mut self, run: &Situation<'_, R>, within: Span) -> bool {
+        self.find_faults(run, run.now);
+        let Some(custom) = &mut self.custom else { return false };
+        custom.faults.now = run.now;
+        let end = custom.faults.none_since(|fault| !matches!(fault, ActiveFault::ClockDrift(_)));
+        // After the repair, a node is only down by its own exit, which must not excuse the next one for good.
+        let end = end.into_iter().chain(custom.faults.repaired_at).min();
+        end.is_none_or(|end| Time::ZERO < end && run.now <= end + within)
+    }
+
     /// Looks at all hosts and links.
     #[inline(never)]
     pub(super) fn find_faults(&mut self, run: &Situation<'_, R>, at: Time) {
@@ -51,7 +62,7 @@ impl<R: Replica> Judge<R> {
             let drifts =
                 run.scenario.clocks.iter().any(|clock| clock.node == id.get() && clock.drift_ppm != 0);
             let of_host = [
-                host.replica.is_none().then_some(ActiveFault::Down(id)),
+                (host.replica.is_none() && !host.awaits_others).then_some(ActiveFault::Down(id)),
                 host.paused.then_some(ActiveFault::Paused(id)),
                 (!run.is_fast(host, &self.grading.thresholds)).then_some(ActiveFault::SlowHost(id)),
                 (usual_sync.min(limit) < host.disk.sync.longest()).then_some(ActiveFault::SlowDisk(id)),

@@ -13,6 +13,7 @@ mod faults_in_force;
 mod grading;
 mod stuck_nodes;
 mod exits;
+mod first_starts;
 mod damage;
 mod expectations;
 mod time_limits;
@@ -66,7 +67,7 @@ pub(crate) struct Judge<R: Replica> {
     facts: FactsAgree,
     /// The names of the assertions that were reached.
     assertions: BTreeSet<String>,
-    /// `None` if the system has no custom properties.
+    /// `None` if neither a custom property nor a supervised role needs the faults of the run.
     custom: Option<Box<CustomProperties<R::Application>>>,
     /// `None` if the system promises only linearizability.
     convergence: Option<Box<Convergence<R>>>,
@@ -110,7 +111,9 @@ impl<R: Replica> Judge<R> {
             checks_application: setup::checks_application(specification, declaration),
             facts: FactsAgree::default(),
             assertions: BTreeSet::new(),
-            custom: (!custom.is_empty()).then(|| CustomProperties::new(custom, declaration, nodes)),
+            custom: (!custom.is_empty()
+                || declaration.roles.any_deployment(|it| it.supervised == Some(true)))
+            .then(|| CustomProperties::new(custom, declaration, nodes)),
             convergence: Convergence::new(declaration, &specification.text),
             expectations: Expectations::new(scenario),
             scenario_use: ScenarioUse::new(scenario, specification.has_store_commands),

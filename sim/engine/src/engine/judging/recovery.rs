@@ -14,6 +14,7 @@ impl<R: Replica> Judge<R> {
         self.checkers.as_ref().is_none_or(Checkers::has_converged)
             && !self.has_custom(When::Eventually)
             && !self.has_recent_exit(run)
+            && !run.hosts.iter().any(|host| host.awaits_others)
             && self.have_values_converged(run)
     }
 
@@ -35,6 +36,7 @@ impl<R: Replica> Judge<R> {
         };
         // Operators send their instructions only when all else holds.
         self.check_exit_loops(run)
+            .and_then(|()| run.check_first_starts())
             .and_then(|()| liveness(self.missing_for_convergence(open)))
             .and_then(|()| self.check_convergence(run))
             .and_then(|()| self.check_custom(run, When::Eventually))

@@ -156,6 +156,7 @@ impl ScenarioUse {
                 && Time::ZERO + event.at <= run.now
                 && !unused.parts.contains(&UnusedPart::NoTarget(position))
                 && !unused.parts.contains(&UnusedPart::NoChange(position))
+                && !unused.parts.contains(&UnusedPart::Spared(position))
             {
                 unused.parts.push(UnusedPart::NeverDue(position));
             }

@@ -4,7 +4,9 @@ use crate::base::declaration::Declaration;
 use crate::base::time::Time;
 use crate::engine::counts::Counts;
 use crate::engine::host::Host;
+use crate::engine::host::position;
 use crate::engine::network::Network;
+use crate::interface::host::HostId;
 use crate::interface::replica::{Effects, Replica};
 use crate::scenarios::model::Scenario;
 
@@ -22,4 +24,14 @@ pub(crate) struct Situation<'a, R: Replica> {
     pub(crate) operators_are_idle: bool,
     /// Whether all faults have ended.
     pub(crate) is_healed: bool,
+}
+
+impl<R: Replica> Situation<'_, R> {
+    /// A host in the text of a violation. A service has its name too, as in `n3 (worker-1)`.
+    pub(crate) fn name_of(&self, host: HostId) -> String {
+        let names = self.declaration.names_of_services(self.hosts.len() as u64);
+        host.node()
+            .and_then(|node| names.get(position(node)))
+            .map_or(host.to_string(), |name| format!("{host} ({name})"))
+    }
 }

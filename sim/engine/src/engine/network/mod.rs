@@ -6,6 +6,8 @@ mod forecast;
 #[cfg(test)]
 mod tests;
 
+use crate::base::deployment::Deployment;
+use crate::base::fault::FaultKind;
 use crate::base::randomness::{Randomness, Stream};
 use crate::base::time::{Span, Time};
 use crate::engine::duration_sampler::Sampler;
@@ -50,6 +52,8 @@ struct Link {
     busy_until: Time,
     /// The number of messages in flight.
     in_flight: u32,
+    /// Whether it carries messages even if one of its nodes is clogged.
+    never_clogs: bool,
 }
 
 /// The source of an action. A nemesis ends only its own faults.
@@ -132,6 +136,23 @@ impl Network {
         network
     }
 
+    /// Gives the links of a node settings of their own, so that they do not get the faults which its role rules out.
+    pub(crate) fn spare(&mut self, node: NodeId, role: &Deployment) {
+        let rate = |own: Option<Ppm>, usual, lasting, burst| match role.rules_out(lasting) {
+            true => Some(Ppm::ZERO),
+            false => own.or(role.rules_out(burst).then_some(usual)),
+        };
+        for (index, link) in self.links.iter_mut().enumerate() {
+            if [index / self.nodes, index % self.nodes].contains(&position(node)) {
+                link.loss = rate(link.loss, self.loss, FaultKind::Drop, FaultKind::Loss);
+                link.duplicate =
+                    rate(link.duplicate, self.duplicate, FaultKind::Duplicate, FaultKind::Duplication);
+                link.latency = link.latency.or(role.rules_out(FaultKind::Latency).then_some(self.latency));
+                link.never_clogs |= role.rules_out(FaultKind::Clog);
+            }
+        }
+    }
+
     /// Makes all links deliver in order, whatever the scenario says.
     pub fn order_links(&mut self) {
         (self.fifo, self.holds_in_order) = (true, true);
@@ -209,6 +230,7 @@ impl Network {
     /// Whether messages of this link are held back at the receiver.
     pub fn is_clogged(&self, from: NodeId, to: NodeId) -> bool {
         !(self.clogs[position(from)].is_empty() && self.clogs[position(to)].is_empty())
+            && !self.links[position(from) * self.nodes + position(to)].never_clogs
     }
 
     /// Holds back the messages from and to `node`, for `owner`. Returns false if `owner` does so already.

@@ -13,6 +13,7 @@ pub enum EndExcuse {
     DamagedDisk,
     MembershipChange,
     Supervised,
+    ExceptionDuringFault,
 }
 
 impl EndExcuse {
@@ -25,6 +26,7 @@ impl EndExcuse {
             Self::DamagedDisk => "on a damaged disk",
             Self::MembershipChange => "in a change of the members",
             Self::Supervised => "under a supervisor",
+            Self::ExceptionDuringFault => "by an exception during a fault",
         }
     }
 }

@@ -47,6 +47,8 @@ pub struct InternalRecording {
     /// Whether the system does not show the state of a Raft.
     pub has_own_words: bool,
     pub has_sockets_and_files: bool,
+    /// The name of each node, if the system is a file with roles.
+    pub services: Vec<String>,
     /// Whether its clients open no sessions.
     pub lacks_sessions: bool,
     /// Whether it is known to be the run of a shrunk scenario.

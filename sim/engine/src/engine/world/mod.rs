@@ -301,7 +301,7 @@ impl<'a, R: Replica> World<'a, R> {
             if self.scenario.late_nodes.contains(&id.get()) || self.hosts[node].standing == Standing::Outside
             {
                 self.observers.touch(id);
-            } else {
+            } else if !self.hosts[node].awaits_others {
                 self.boot(node, true)?;
             }
         }
@@ -453,6 +453,7 @@ pub impl<'a, R: Replica> World<'a, R> {
         if world.declaration.capabilities.assumes_ordered_links {
             world.network.order_links();
         }
+        world.spare_links();
         world.arm_fault_points();
         world.begin_shared_start();
         world.begin_descriptions();

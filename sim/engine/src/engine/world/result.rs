@@ -177,6 +177,7 @@ impl<R: Replica> World<'_, R> {
             has_own_words: self.observers.trace.has_own_words(),
             is_shrunk: self.options.record && self.scenario.is_shrunk(),
             has_sockets_and_files: self.servers.is_some(),
+            services: self.declaration.names_of_services(self.hosts.len() as u64),
             lacks_sessions: !self.declaration.has_sessions(),
             records: self.observers.trace.records.take().unwrap_or_default(),
             sightings: self.servers.as_mut().map(|it| std::mem::take(&mut it.sightings)).unwrap_or_default(),

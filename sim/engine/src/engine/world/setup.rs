@@ -2,6 +2,7 @@
 
 use crate::base::capabilities::{Capabilities, Feature};
 use crate::base::declaration::Declaration;
+use crate::base::fault::FaultKind;
 use crate::base::observation::{HardStateFact, View};
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::{Span, Time};
@@ -40,11 +41,18 @@ pub(super) fn host<R: Replica>(
         founder.hard_state = HardStateFact { term: Term(initial.term), vote };
         founder.log = initial.log.iter().copied().map(Term).collect();
     }
+    let deployment = declaration.roles.deployment_of(id);
+    let drift =
+        clock.filter(|_| !deployment.rules_out(FaultKind::ClockDrift)).map_or(0, |clock| clock.drift_ppm);
+    let awaits_others = !deployment.after.is_empty();
     Host {
         id,
         replica: None,
         process: Process::default(),
-        has_power: false,
+        // A connection to a node that waits is refused.
+        has_power: awaits_others,
+        awaits_others,
+        milestone: None,
         loses_power: false,
         has_had_disk_fault: false,
         wall_offset: 0,
@@ -62,9 +70,11 @@ pub(super) fn host<R: Replica>(
             base_sync(scenario, id),
         )
         .with_files(declaration.server.as_ref().map(|server| {
-            ServerFiles::new(server.posix_names, &scenario.host_faults).mounted_at(&server.mount)
+            let faults =
+                scenario.host_faults.iter().copied().filter(|fault| !deployment.rules_out(fault.kind()));
+            ServerFiles::new(server.posix_names, &Vec::from_iter(faults)).mounted_at(&server.mount)
         })),
-        clock: clock.map_or(Clock::new(Span::ZERO, 0), |clock| Clock::new(clock.offset, clock.drift_ppm)),
+        clock: Clock::new(clock.map_or(Span::ZERO, |clock| clock.offset), drift),
         timer: Timer::default(),
         held: Vec::new(),
         held_facts: VecDeque::new(),

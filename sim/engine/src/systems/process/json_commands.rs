@@ -124,10 +124,10 @@ fn fill(template: &Value, random: &mut Unstructured<'_>) -> Value {
 }
 
 /// How a process with these templates, which are valid, is tested.
-pub(super) fn specification(templates: Vec<Value>, converges: bool) -> Specification<Commands> {
+pub(super) fn specification(templates: Vec<Value>, are_own: bool) -> Specification<Commands> {
     Specification {
         text: TextForm {
-            parse: if converges { Command::parse } else { Command::parse_for_registers },
+            parse: if are_own { Command::parse } else { Command::parse_for_registers },
             command: |command| command.text.clone(),
             answer: Answer::text,
         },

@@ -27,7 +27,7 @@ pub enum Kind {
 impl Kind {
     pub fn of(hello: &Hello) -> Self {
         let other = hello.promises.as_ref().map(|it| match hello.workloads() {
-            [] => json_commands::specification(it.templates(), it.converges()),
+            [] => json_commands::specification(it.templates(), it.has_own_commands()),
             _ => workloads::specification(),
         });
         let mut kind = other.map_or_else(|| Self::Raft(Store::specification()), Self::Other);

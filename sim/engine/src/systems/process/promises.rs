@@ -3,6 +3,7 @@
 use super::json_commands::{Command, default_templates, sample};
 use crate::base::capabilities::Capabilities;
 use crate::base::declaration::{Declaration, Requests};
+use crate::base::deployment::Deployment;
 use crate::base::invalid_field::InvalidField;
 use crate::base::node_role::{NodeRole, NodeRoles};
 use crate::systems::process::shared_fields::or_default;
@@ -30,6 +31,7 @@ pub struct Promises {
 enum Guarantee {
     Linearizability,
     Convergence,
+    None,
 }
 
 #[derive(Debug, Deserialize)]
@@ -54,11 +56,18 @@ struct RoleJson {
     disk: Option<bool>,
     state: Option<bool>,
     clients: Option<bool>,
+    #[serde(default)]
+    deployment: Deployment,
 }
 
 impl Promises {
     pub(super) fn converges(&self) -> bool {
         self.guarantee == Some(Guarantee::Convergence)
+    }
+
+    /// Whether its commands need not be those of registers.
+    pub(super) fn has_own_commands(&self) -> bool {
+        matches!(self.guarantee, Some(Guarantee::Convergence | Guarantee::None))
     }
 
     pub fn has_clients(&self) -> bool {
@@ -107,7 +116,7 @@ impl Promises {
             let message = "`session_guarantees` and `unique_versions` need the guarantee `convergence`";
             return Err(InvalidField::new(field, message));
         }
-        let parse = if self.converges() { Command::parse } else { Command::parse_for_registers };
+        let parse = if self.has_own_commands() { Command::parse } else { Command::parse_for_registers };
         let check = |command: &Value| parse(&command.to_string()).map(drop);
         let checked = self.samples().iter().try_for_each(check);
         checked.map_err(|mistake| InvalidField::new("commands", format!("in `commands`, {mistake}")))
@@ -120,10 +129,12 @@ impl Promises {
             let mut role = json.count.map_or(NodeRole::rest(name), |count| NodeRole::fixed(name, count));
             [role.has_disk, role.has_state, role.has_clients] =
                 [json.disk, json.state, json.clients].map(|has| has.unwrap_or(true));
+            role.deployment = Box::leak(Box::new(json.deployment.clone()));
             role
         };
         Declaration {
             converges: self.converges(),
+            lacks_guarantee: self.guarantee == Some(Guarantee::None),
             has_clients: self.has_clients(),
             read_your_writes: self.session_guarantees.contains(&SessionGuarantee::ReadYourWrites),
             monotonic_reads: self.session_guarantees.contains(&SessionGuarantee::MonotonicReads),

@@ -1,9 +1,8 @@
 //! The options with which `replay` looks into a run of Linux programs.
 
-use super::values::{node, positive};
+use super::values::positive;
 use crate::base::time::Span;
 use clap::{ArgGroup, Args};
-use seaworthy_core::types::NodeId;
 use std::num::NonZeroU64;
 use std::path::PathBuf;
 
@@ -32,9 +31,9 @@ pub(crate) struct InspectionArguments {
     /// Do that right before this step or virtual time, such as 61 or 2.5s [default: at the failure, or at the end]
     #[arg(long, value_name = "STEP|T", value_parser = moment, requires = "tool", conflicts_with = "break_at", help_heading = HEADING)]
     pub(crate) at: Option<Moment>,
-    /// The node, such as 1 or n1 [default: that of the step or of the failure, or n1]
-    #[arg(long, value_name = "N", value_parser = node, requires = "on_node", help_heading = HEADING)]
-    pub(crate) on: Option<NodeId>,
+    /// The node, such as 1, n1 or a service [default: that of the step or of the failure, or n1]
+    #[arg(long, value_name = "N", requires = "on_node", help_heading = HEADING)]
+    pub(crate) on: Option<String>,
     /// The process for gdb [default: the one that fails, or the server that runs next]
     #[arg(long, value_name = "NAME|PID", requires = "debugger", help_heading = HEADING)]
     pub(crate) process: Option<String>,

@@ -26,7 +26,8 @@ pub(super) fn repeat(
     let run = || simulator.run_recorded_within(recording_limit(&arguments.trace), scenario, seed);
     #[cfg(all(unix, feature = "process"))]
     if arguments.inspection.has_tool() {
-        let result = crate::frontend::cli::inspection::inspect(&arguments.inspection, saved, &run);
+        let roles = (simulator.system().declaration.roles, scenario.cluster.servers());
+        let result = crate::frontend::cli::inspection::inspect(&arguments.inspection, roles, saved, &run);
         return result.map_or_else(|error| ControlFlow::Break(Err(error)), |flow| flow.map_break(Ok));
     }
     ControlFlow::Continue(run())

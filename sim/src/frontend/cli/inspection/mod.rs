@@ -11,16 +11,19 @@ mod command;
 mod export;
 
 use super::arguments::inspection::{InspectionArguments, Moment};
+use super::arguments::values;
 use super::arguments::{Arguments, Command};
 use super::terminal::interrupt::is_interrupted;
 use super::terminal::output::{UNSURE, stderr_line};
 use super::{Error, Exit};
+use crate::base::node_role::{NodeRoleExt, NodeRoles};
 use crate::engine::report::RunReport;
 use crate::engine::trace::Recording;
 use crate::systems::process::debugger::set_least_timeout;
 use crate::systems::process::system_file::FILE_TIMEOUT;
 use outline::Outline;
 use repetition::{Tool, repeat};
+use seaworthy_core::types::NodeId;
 use std::ops::ControlFlow;
 use std::rc::Rc;
 
@@ -49,9 +52,11 @@ pub(super) fn prepare(arguments: &mut Arguments) -> Result<(), Error> {
 /// Returns the run for its report, or the exit code of a command. `saved` is the fingerprint that the user expects.
 pub(super) fn inspect(
     arguments: &InspectionArguments,
+    (roles, nodes): (NodeRoles, u64),
     saved: Option<u64>,
     run: &dyn Fn() -> Run,
 ) -> Result<ControlFlow<Exit, Run>, Error> {
+    let named = arguments.on.as_deref().map(|name| node_named(name, roles, nodes)).transpose()?;
     let (outline, report) = Outline::of(arguments.at, run);
     if is_interrupted() {
         return Ok(ControlFlow::Break(Exit::Interrupted));
@@ -61,9 +66,9 @@ pub(super) fn inspect(
             "{UNSURE}warning:{UNSURE:#} this run differs from the saved one, and so may its steps and times"
         );
     }
-    let (event, node) = (outline.event_of_moment(&report)?, outline.node(arguments.on, &report)?);
+    let (event, node) = (outline.event_of_moment(&report)?, outline.node(named, &report)?);
     let tool: Rc<dyn Tool> = if let Some(folder) = &arguments.export {
-        Rc::new(export::Export::new(folder, targets::crashes(&outline, &report, event))?)
+        Rc::new(export::Export::new(folder, roles, targets::crashes(&outline, &report, event))?)
     } else if arguments.debugs() {
         Rc::new(gdb::Gdb::new(
             arguments.gdb.clone(),
@@ -83,4 +88,19 @@ pub(super) fn inspect(
         );
     }
     Ok(ControlFlow::Continue(again))
+}
+
+/// The node of `--on`. The name of a role stands for its first node.
+fn node_named(name: &str, roles: NodeRoles, nodes: u64) -> Result<NodeId, Error> {
+    let names = roles.names_of_nodes(nodes);
+    let mut of_roles = roles.with_numbers(nodes).map(|(role, numbers)| (role.name(), numbers.start));
+    let found = of_roles.find(|(role, _)| *role == name);
+    let found = found.or(names.iter().map(String::as_str).zip(1..).find(|(own, _)| *own == name));
+    values::node(name).or_else(|mistake| {
+        let services =
+            if names.is_empty() { String::new() } else { format!(", or one of {}", names.join(", ")) };
+        found
+            .map(|(_, node)| NodeId::new(node))
+            .ok_or(Error::Input(format!("there is no node {name:?}: {mistake}{services}")))
+    })
 }

@@ -15,6 +15,7 @@ mod exit_loops;
 mod failed_start;
 mod data_path;
 mod stalls;
+mod services;
 mod logs;
 pub(super) mod client_errors;
 
@@ -149,6 +150,8 @@ pub(super) fn explain(
     let mut steps = Vec::from_iter(story.chosen.iter().map(|(line, is_fact)| story.step(*line, *is_fact)));
     steps.extend(actions(recording));
     steps.sort_shared_by_key(|step| (step.line, !step.lines.is_empty()));
+    services::add_column(&mut steps, &recording.internal().services);
+    explanation.notes.extend(services::note(&recording.internal().services));
     let state = |line: &EventLine| match line.event? {
         TraceEvent::End(text) => Some(format!("{}: {text}", line.node?)),
         _ => None,

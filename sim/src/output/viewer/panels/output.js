@@ -40,7 +40,8 @@ function drawOutput(run, search) {
       const lines = all.filter((line) => run.lines[line][4].toLowerCase().includes(search.toLowerCase())),
         shown = lines.slice(-OUTPUT_LINES_MAX),
         count = `${shown.length < lines.length ? "the last " : ""}${shown.length} of ${all.length} lines`;
-      return element("div", "", element("h2", "", `n${node} `, element("small", "", count)), ...shown.map(row));
+      const name = run.services ? `n${node} ${run.services[node - 1]} ` : `n${node} `;
+      return element("div", "", element("h2", "", name, element("small", "", count)), ...shown.map(row));
     });
   byId("output").replaceChildren(...columns);
   for (const column of columns) column.scrollTop = column.scrollHeight;

@@ -59,6 +59,7 @@ export interface Why {
 
 export interface Run {
   headline: string;
+  services?: string[];
   start?: number;
   end: number;
   lines: Line[];

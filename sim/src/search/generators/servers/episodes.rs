@@ -93,6 +93,7 @@ impl Script<'_> {
     pub(super) fn can_spare_a_node(&self) -> bool {
         let (system, nodes) = (&self.system.declaration, self.scenario.cluster.nodes as usize);
         !system.converges
+            && !system.lacks_guarantee
             && system.roles.0.is_empty()
             && 1 < system.design.quorums.size(Quorum::Commit, nodes)
             && system.design.quorums.size(Quorum::Both, nodes) < nodes

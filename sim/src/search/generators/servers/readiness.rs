@@ -85,11 +85,13 @@ impl Script<'_> {
             let signs = self.signs_of_readiness(&run.sightings);
             let last = signs.iter().flatten().max().map_or(Span::ZERO, |time| time.since_start());
             let settled = Span(last.0 + self.units(1).0 / 4);
-            let may_be_ready = !self.system.marks.contains(&READY)
-                && run.sightings.iter().any(|it| matches!(it.seen, Seen::Answer { .. }))
+            let shows_readiness = self.system.marks.contains(&READY);
+            let has_begun =
+                |it: &Sighting| if shows_readiness { it.seen == Seen::Ready } else { is_socket_call(it) };
+            let may_be_ready = run.sightings.iter().any(|it| matches!(it.seen, Seen::Answer { .. }))
                 && self
                     .node_ids()
-                    .all(|node| run.sightings.iter().any(|it| it.node == node && is_socket_call(it)));
+                    .all(|node| run.sightings.iter().any(|it| it.node == node && has_begun(it)));
             let enough = match signs.contains(&None) {
                 false => settled,
                 true if may_be_ready => Span(last.0 + last.max(self.units(PATIENCE)).0),
@@ -111,14 +113,18 @@ impl Script<'_> {
     fn signs_of_readiness(&self, sightings: &[Sighting]) -> Vec<Option<Time>> {
         let first =
             |is_sign: &dyn Fn(&Sighting) -> bool| sightings.iter().find(|it| is_sign(it)).map(|it| it.at);
-        if self.system.marks.contains(&READY) {
-            return self
-                .node_ids()
-                .map(|node| first(&|it| it.node == node && it.seen == Seen::Ready))
-                .collect();
-        }
-        let mut signs = vec![first(&|it| it.seen == Seen::Answer { is_update: true })];
+        let (system, shows_readiness) = (&self.system.declaration, self.system.marks.contains(&READY));
+        let mut signs = Vec::new();
         for node in self.node_ids() {
+            let deployment = system.roles.deployment_of(node);
+            if shows_readiness {
+                signs.push(first(&|it| it.node == node && it.seen == Seen::Ready));
+            }
+            let is_checked = deployment.checks_readiness || shows_readiness && system.roles.0.is_empty();
+            if is_checked || deployment.is_job || !system.has_clients {
+                continue;
+            }
+            signs.push(first(&|it| it.seen == Seen::Answer { is_update: true }));
             signs.push(first(&|it| it.node == node && is_socket_call(it)));
             if self.system.declaration.roles.has_clients_at(node) {
                 signs.push(first(&|it| it.node == node && matches!(it.seen, Seen::Answer { .. })));

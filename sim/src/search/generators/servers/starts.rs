@@ -89,6 +89,10 @@ impl Script<'_> {
 
     /// It is over before any other move.
     fn strike_during_start(&mut self) {
+        // A deployment whose first start fails is not rolled out.
+        if self.system.declaration.roles.any_deployment(|it| !it.after.is_empty()) {
+            return;
+        }
         let Some(strike) = self.any_strike(&Strike::ALL) else { return };
         self.scenario.faults_after_first_answer = false;
         // A start takes from milliseconds to many election timeouts.

@@ -3,6 +3,7 @@
 
 use super::CheckResult;
 use super::transcribed_run::Run;
+use crate::base::deployment::Deployment;
 use crate::base::property::Property;
 use crate::base::short_text::listed;
 use crate::base::time::Span;
@@ -81,7 +82,9 @@ fn first_run(
 ) -> Run {
     let mut declaration = system.description.declaration.clone();
     let is_supervised =
-        declaration.server.as_mut().is_some_and(|server| std::mem::take(&mut server.is_supervised));
+        declaration.server.as_mut().is_some_and(|server| std::mem::take(&mut server.is_supervised))
+            || declaration.roles.any_deployment(|it| it.supervised == Some(true));
+    declaration.roles = declaration.roles.with_deployments(|it| Deployment { supervised: None, ..it });
     let run = Run::with(system, scenario, Settings::of(&declaration));
     match run.report.violation.as_ref().filter(|found| is_supervised && found.property == Property::NoPanic) {
         Some(found) => {
@@ -105,6 +108,12 @@ struct FirstRun<'a> {
 impl FirstRun<'_> {
     fn start(&self) -> CheckResult {
         let violation = self.run.report.violation.as_ref();
+        let has_started = |node| self.run.steps.iter().any(|step| step.host == NodeId::new(node).into());
+        if let Some(found) = violation.filter(|found| found.property == Property::Liveness)
+            && let Some(awaited) = found.node.filter(|_| !(1..=self.scenario.cluster.nodes).all(has_started))
+        {
+            return CheckResult::Failed(format!("{}{}", found.detail, self.run.last_lines(awaited.into())));
+        }
         let is_of_node = violation
             .is_some_and(|found| found.property == Property::NoPanic && found.node.is_some())
             || self.run.steps.last().is_none_or(|step| step.host.node().is_some());
@@ -280,7 +289,10 @@ impl FirstRun<'_> {
             ..self.scenario.clone()
         };
         scenario.liveness.check = false;
-        let mut settings = Settings::of(&self.system.description.declaration);
+        let mut declaration = self.system.description.declaration.clone();
+        declaration.roles =
+            declaration.roles.with_deployments(|it| Deployment { unsupported_faults: Vec::new(), ..it });
+        let mut settings = Settings::of(&declaration);
         settings.options.check = false;
         Run::with(self.system, &scenario, settings)
     }

@@ -109,6 +109,9 @@ impl Converter {
             Some("json-pointer") if !text.is_empty() && !text.starts_with('/') => {
                 self.wrong(span, path, "needs a JSON Pointer, which has `/` before each name or position")
             }
+            Some("ipv4") if text.parse::<std::net::Ipv4Addr>().is_err() => {
+                self.wrong(span, path, "needs an IPv4 address")
+            }
             Some("word") if text.is_empty() || text.contains(char::is_whitespace) => {
                 self.wrong(span, path, "takes single words")
             }

@@ -1,8 +1,9 @@
 //! Turns the keys of a valid system file into the fields of `hello`.
 
 use super::keys::Keys;
-use super::workloads;
-use seaworthy_protocol::commands::{Commands, Guarantee, Property, READY, Role, STALL_POINTS};
+use super::{services, workloads};
+use seaworthy_protocol::commands::services::JOB_FINISHED;
+use seaworthy_protocol::commands::{Commands, Guarantee, Property, READY, STALL_POINTS};
 use seaworthy_protocol::process_end::FINISHED;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -20,12 +21,13 @@ const REVISION: u64 = 4;
 pub(super) fn of(keys: &Keys) -> Value {
     let host = &keys.host;
     let mut hello = without_nulls(json!(keys.hello));
-    // Two versions of a system may differ in the commands of a role or a property.
-    let role = |Role { name, count, disk, state, clients, .. }: &Role| {
-        without_nulls(json!({"name": name, "count": count, "disk": disk, "state": state, "clients": clients}))
-    };
+    // Two versions of a system may differ in the command of a property.
     let property = |Property { name, holds, .. }: &Property| json!({"name": name, "holds": holds});
-    set_list(&mut hello, "roles", host.roles.iter().map(role));
+    set_list(
+        &mut hello,
+        "roles",
+        host.roles.iter().map(|role| without_nulls(services::declared(host, role))),
+    );
     set_list(&mut hello, "properties", host.properties.iter().map(property));
     declare_stalls(&mut hello, host);
     (hello["protocol"], hello["server"]) = (1.into(), server(keys));
@@ -33,11 +35,18 @@ pub(super) fn of(keys: &Keys) -> Value {
     if host.has_clients() && !host.has_workloads {
         hello["commands"] = templates(keys).into();
     }
-    let own_marks = [host.tests_itself().then_some(FINISHED), host.ready.is_some().then_some(READY)];
+    let own_marks = [
+        host.tests_itself().then_some(FINISHED),
+        host.shows_readiness().then_some(READY),
+        host.roles.iter().any(|role| role.service.job).then_some(JOB_FINISHED),
+    ];
     let marks = keys.hello.marks.iter().flatten().map(String::as_str);
     set_list(&mut hello, "marks", marks.chain(own_marks.into_iter().flatten()));
     if host.tests_itself() && keys.hello.cluster_sizes.is_none() && host.roles.is_empty() {
         hello["cluster_sizes"] = json!([1]);
+    }
+    if let Some(size) = services::fixed_size(host) {
+        hello["cluster_sizes"] = json!([size]);
     }
     hello["system_file"] = json!({"has_leads": host.leads.is_some()});
     hello
@@ -79,8 +88,7 @@ pub(super) fn starts_processes(host: &Commands) -> bool {
 
 /// The variables for the fields of an operation, and those of them without which it cannot do its job.
 pub(super) fn fields_of(keys: &Keys, name: &str) -> (Vec<String>, Vec<String>) {
-    let row =
-        workloads::operation_named(name).filter(|_| keys.host.guarantee != Some(Guarantee::Convergence));
+    let row = workloads::operation_named(name).filter(|_| !keys.host.has_own_operations());
     let mut fields = Vec::from_iter(row.iter().flat_map(|row| row.fields).map(|field| field.to_uppercase()));
     // The key of an append only spreads the entries, a client may know what it has taken, and `commands` may fix the key.
     // A lock may have a fixed lease, and know its holder by the owner or by the token.
@@ -117,9 +125,9 @@ fn set_list(object: &mut Value, field: &str, items: impl Iterator<Item = impl In
 /// The simulator knows stalls only as fault points, so `unsupported_faults` must not pass them on.
 fn declare_stalls(hello: &mut Value, host: &Commands) {
     let own = host.fault_points.iter().map(String::as_str);
-    let stalls = host.stall_points();
+    let stalls = host.stall_points(None);
     set_list(hello, "fault_points", own.filter(|name| !stalls.contains(name)).chain(stalls.iter().copied()));
-    let faults = host.unsupported_faults.iter().map(String::as_str);
+    let faults = host.unsupported_faults.iter().map(String::as_str).chain(services::faults_of_no_role(host));
     set_list(hello, "unsupported_faults", faults.filter(|name| !STALL_POINTS.contains(name)));
 }
 
@@ -133,6 +141,9 @@ pub(super) fn command_types(keys: &Keys) -> Vec<String> {
     };
     match &keys.commands {
         Some(listed) => listed.iter().map(name).collect(),
+        None if keys.host.guarantee == Some(Guarantee::None) && !keys.host.operations.is_empty() => {
+            keys.host.operations.keys().cloned().collect()
+        }
         None => BUILT_IN.iter().map(|(name, _)| *name).filter(is_performed).map(str::to_owned).collect(),
     }
 }
@@ -143,10 +154,9 @@ fn templates(keys: &Keys) -> Vec<Value> {
     let template = |(position, name): (usize, &String)| {
         let listed = keys.commands.as_ref().map(|listed| &listed[position]);
         let described = listed.filter(|command| command.is_object()).cloned();
-        described.unwrap_or_else(|| {
-            let (_, text) =
-                BUILT_IN.iter().find(|(known, _)| known == name).expect("the rules have checked it");
-            serde_json::from_str(text).expect("the table has JSON")
+        described.unwrap_or_else(|| match BUILT_IN.iter().find(|(known, _)| known == name) {
+            Some((_, text)) => serde_json::from_str(text).expect("the table has JSON"),
+            None => json!({"type": name}),
         })
     };
     let mut templates = Vec::from_iter(types.iter().enumerate().map(template));

@@ -1,7 +1,7 @@
 //! A system file whose keys have the right types, with the place of each key in the text.
 
 use super::Mistake;
-use super::conversion::convert;
+use super::conversion::{closest, convert};
 use super::keys::Keys;
 use seaworthy_protocol::commands::Guarantee;
 use serde::Deserialize;
@@ -29,7 +29,10 @@ impl<'a> Document<'a> {
         host.folder = path.parent().unwrap_or(path).to_owned();
         host.has_workloads = !keys.workloads.is_null();
         if host.has_clients() && !host.has_workloads {
-            host.guarantee.get_or_insert(Guarantee::Linearizability);
+            let listed =
+                keys.commands.iter().flatten().filter_map(|it| it.get("type").unwrap_or(it).as_str());
+            let names = Vec::from_iter(host.operations.keys().map(String::as_str).chain(listed));
+            host.guarantee.get_or_insert(usual_guarantee(&names));
         }
         Ok(Self { keys, root: Spanned::new(0..0, DeValue::Table(table)) })
     }
@@ -67,5 +70,17 @@ impl<'a> Document<'a> {
             DeValue::Array(items) => items.get(part.parse::<usize>().ok()?),
             other => other.as_table()?.get(*part),
         })
+    }
+}
+
+/// That of a file with these operations. A misspelled name must not switch the check of registers off.
+fn usual_guarantee(names: &[&str]) -> Guarantee {
+    let updates_register = |name: &&str| {
+        ["write", "cas"].contains(name) || names.contains(&"read") && closest(name, &["write"]).is_some()
+    };
+    if names.iter().any(updates_register) || names.iter().all(|name| *name == "read") {
+        Guarantee::Linearizability
+    } else {
+        Guarantee::None
     }
 }

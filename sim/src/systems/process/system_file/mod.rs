@@ -8,6 +8,7 @@ mod keys;
 mod schema;
 mod conversion;
 mod document;
+mod services;
 mod declaration;
 mod rules;
 mod requests;

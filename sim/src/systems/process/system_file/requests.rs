@@ -5,7 +5,6 @@ use super::conversion::closest;
 use super::declaration::fields_of;
 use super::document::Document;
 use super::schema::example;
-use seaworthy_protocol::commands::Guarantee;
 use seaworthy_protocol::requests::{Body, Message, Protocol, Request, Statement, SyntaxError, Template};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -83,9 +82,7 @@ impl Checker<'_> {
             let help = "write a command that runs on, and prints a line for each entry";
             return self.at_key(path, "`subscribe` cannot be a request", help);
         }
-        let is_of_user = path[0] == "operations"
-            && !keys.host.has_workloads
-            && keys.host.guarantee == Some(Guarantee::Convergence);
+        let is_of_user = path[0] == "operations" && keys.host.has_own_operations();
         for (key, owners) in OWNERS {
             let is_allowed =
                 if is_of_user { ["missing", "equals"].contains(&key) } else { owners.contains(&name) };

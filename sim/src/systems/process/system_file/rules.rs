@@ -6,6 +6,7 @@ use super::declaration::{BUILT_IN, command_types, starts_processes};
 use super::document::Document;
 use super::keys::Keys;
 use super::schema::{example, is_of_top};
+use super::services;
 use super::workloads::{declared, operation_named, with_commands};
 use crate::base::fault::FAULT_KINDS;
 use crate::systems::process::hello::check_unchecked;
@@ -21,7 +22,7 @@ const RESERVED_NAMES: &str = "after_faults client client_timeout date guarantee 
 
 pub(super) fn check(document: &Document<'_>) -> Vec<Mistake> {
     let (keys, commands) = (&document.keys, &document.keys.host);
-    let mut rules = Rules { document, keys, commands, mistakes: Vec::new() };
+    let mut rules = Rules { document, keys, commands, mistakes: services::check(document) };
     rules.nodes();
     rules.clients();
     if commands.has_workloads {
@@ -59,7 +60,10 @@ impl Rules<'_> {
                 "give it a `start`, or give one to the whole file",
             );
         }
-        if !self.commands.tests_itself() && self.keys.hello.cluster_sizes.is_none() {
+        if !self.commands.tests_itself()
+            && self.keys.hello.cluster_sizes.is_none()
+            && services::fixed_size(self.commands).is_none()
+        {
             self.missing("cluster_sizes", ": it lists the numbers of nodes with which the system works");
         }
         self.needs("recovery_time", "max_nodes_down");
@@ -83,8 +87,8 @@ impl Rules<'_> {
         }
         let of_clients =
             ["workloads", "commands", "requests", "client_timeout"].map(|key| (key, self.document.has(key)));
-        let is_linearizable = *guarantee == Some(Guarantee::Linearizability);
-        for (key, is_set) in of_clients.into_iter().chain([("guarantee", is_linearizable)]) {
+        let is_about_answers = matches!(guarantee, Some(Guarantee::Linearizability | Guarantee::None));
+        for (key, is_set) in of_clients.into_iter().chain([("guarantee", is_about_answers)]) {
             if is_set && !self.commands.has_clients() {
                 let help = format!("add a `client`, or: {}", example("operations"));
                 self.add(self.key(key), format!("this `{key}` needs clients"), help);
@@ -106,6 +110,13 @@ impl Rules<'_> {
                 self.key("commands"),
                 "the file has both `workloads` and `commands`",
                 "remove `commands`",
+            );
+        }
+        if self.commands.guarantee == Some(Guarantee::None) {
+            self.add(
+                self.key("guarantee"),
+                "the answers of `workloads` are always judged",
+                "remove `guarantee`",
             );
         }
         if operations.is_empty() {
@@ -190,11 +201,15 @@ impl Rules<'_> {
             None if let Some(operation) = operation_named(name) => {
                 format!("name its workload, as in: workloads = [{:?}]", operation.workload.name())
             }
-            None => format!("the operations of a linearizable system are: {}", built_in.join(", ")),
+            None => format!(
+                "the operations of a linearizable system are: {}. For others, add: guarantee = \"none\"",
+                built_in.join(", ")
+            ),
         };
+        let has_any_names = *guarantee == Some(Guarantee::None);
         let types = command_types(self.keys);
         for (position, (command, name)) in listed.iter().flatten().zip(&types).enumerate() {
-            if command.is_string() && !built_in.contains(&name.as_str()) {
+            if command.is_string() && !has_any_names && !built_in.contains(&name.as_str()) {
                 self.add(
                     self.item("commands", position),
                     format!("there is no operation `{name}`"),
@@ -205,9 +220,11 @@ impl Rules<'_> {
                 self.add(self.item("commands", position), format!("no command performs `{name}`"), help);
             }
         }
-        for name in
-            operations.keys().filter(|name| !built_in.contains(&name.as_str()) && !types.contains(name))
-        {
+        let is_unknown = |name: &&String| match has_any_names {
+            true => !self.document.has("guarantee") && RESERVED_NAMES.split(' ').any(|key| key == *name),
+            false => !built_in.contains(&name.as_str()) && !types.contains(name),
+        };
+        for name in Vec::from_iter(operations.keys().filter(is_unknown)) {
             let help = match is_of_top(name) {
                 true => move_up(name),
                 false => unknown(name),

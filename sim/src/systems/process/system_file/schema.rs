@@ -26,6 +26,7 @@ pub(super) fn takes_text(schema: &Value) -> bool {
 pub(super) fn example(path: &str) -> String {
     let (mut schema, mut line) = (&*SCHEMA, String::new());
     for key in path.split('.') {
+        schema = schema.get("items").unwrap_or(schema);
         schema = schema["properties"].get(key).unwrap_or(&schema["additionalProperties"]);
         if let Some(example) = schema["examples"].get(0) {
             line = format!("{key} = {}", as_toml(example));

@@ -5,7 +5,8 @@ use super::conversion::closest;
 use super::declaration::fields_of;
 use super::document::Document;
 use super::shell_text::{NamedFile, named_files, needed_variables, words};
-use seaworthy_protocol::commands::{CommandLine, Commands};
+use super::workloads::operation_named;
+use seaworthy_protocol::commands::{CommandLine, Commands, Guarantee, Role};
 use seaworthy_protocol::requests::Task;
 use std::ops::Range;
 
@@ -25,6 +26,7 @@ struct Command<'a> {
 pub(super) fn check(document: &Document<'_>) -> Vec<Mistake> {
     let host = &document.keys.host;
     let mut warnings = patterns(document);
+    warnings.extend(unjudged_operation(document));
     for command in commands(document) {
         let files = named_files(command.script, &host.folder);
         let unset = unset_variables(&command, host);
@@ -42,6 +44,19 @@ pub(super) fn check(document: &Document<'_>) -> Vec<Mistake> {
         }
     }
     warnings
+}
+
+/// An operation of a workload in a file that names none.
+fn unjudged_operation(document: &Document<'_>) -> Option<Mistake> {
+    let host = &document.keys.host;
+    let is_implied = host.guarantee == Some(Guarantee::None) && !document.has("guarantee");
+    let operation = host.operations.keys().find_map(|name| operation_named(name)).filter(|_| is_implied)?;
+    let help = format!(
+        "name its workload, as in: workloads = [{:?}]. If that is meant, add: guarantee = \"none\"",
+        operation.workload.name()
+    );
+    let message = format!("nothing judges the answers of `{}`", operation.name);
+    Some(Mistake::at(document.key(&["operations", operation.name]), message, help))
 }
 
 fn patterns(document: &Document<'_>) -> Vec<Mistake> {
@@ -122,7 +137,11 @@ fn unused_field(command: &Command<'_>, host: &Commands, files: &[NamedFile]) -> 
 fn commands<'a>(document: &'a Document<'_>) -> Vec<Command<'a>> {
     let host = &document.keys.host;
     let of_members = if host.members.is_some() { " MEMBER_IDS MEMBER_IPS JOINS" } else { "" };
-    let of_node = format!("ID IP ROLE FAULT_POINTS{of_members}");
+    let of_nodes = |roles: &[Role]| {
+        let own = roles.iter().flat_map(|role| role.service.variables.keys()).map(|name| format!(" {name}"));
+        format!("ID IP ROLE FAULT_POINTS{of_members}{}", String::from_iter(own))
+    };
+    let of_node = of_nodes(&host.roles);
     let mut all = Vec::new();
     let mut add = |path: &[&str], script: Option<&'a String>, given: &str| {
         let (span, given) = (document.value(path), given.to_owned());
@@ -136,6 +155,12 @@ fn commands<'a>(document: &'a Document<'_>) -> Vec<Command<'a>> {
     }
     add(&["leads"], host.leads.as_ref().and_then(Task::command), &of_node);
     for (position, role) in host.roles.iter().enumerate() {
+        let of_node = of_nodes(std::slice::from_ref(role));
+        add(
+            &["roles", &position.to_string(), "ready"],
+            role.service.ready.as_ref().and_then(CommandLine::script),
+            &of_node,
+        );
         add(
             &["roles", &position.to_string(), "start"],
             role.start.as_ref().and_then(CommandLine::script),

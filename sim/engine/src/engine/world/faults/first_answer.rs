@@ -15,7 +15,7 @@ impl<R: Replica> World<'_, R> {
     #[inline(always)]
     pub(super) fn awaits_first_answer(&self) -> bool {
         self.scenario.faults_after_first_answer
-            && self.counts.operations.ok == 0
+            && (self.counts.operations.ok == 0 || self.awaits_first_starts())
             && self.declaration.has_clients
     }
 

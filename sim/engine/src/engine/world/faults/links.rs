@@ -14,22 +14,24 @@ impl<R: Replica> World<'_, R> {
     /// Cuts or restores links, or holds messages back.
     pub(super) fn apply_link_action(&mut self, owner: Owner, action: &Action) {
         self.observers.judge.note_change_of_links();
+        let kind = action.fault_kind();
         match action {
-            Action::Partition { groups } => self.partition(owner, groups),
+            Action::Partition { groups } => self.partition(owner, kind, groups),
             Action::Cut { from, to } => {
                 let (from, to) = (self.resolve_targets(owner, from), self.resolve_targets(owner, to));
-                let is_new = self.cut(owner, &from, &to);
+                let is_new = self.cut(owner, kind, &from, &to);
                 self.count_fault_if(FaultKind::Cut, is_new);
             }
             Action::Sever { between, and } => {
                 let (between, and) = (self.resolve_targets(owner, between), self.resolve_targets(owner, and));
-                let is_new = self.cut(owner, &between, &and) | self.cut(owner, &and, &between);
+                let is_new = self.cut(owner, kind, &between, &and) | self.cut(owner, kind, &and, &between);
                 self.count_fault_if(FaultKind::Sever, is_new);
             }
             Action::Isolate(target) => {
                 for node in self.resolve_target(owner, *target) {
                     let others = self.all_nodes_except(&[node]);
-                    let is_new = self.cut(owner, &[node], &others) | self.cut(owner, &others, &[node]);
+                    let is_new =
+                        self.cut(owner, kind, &[node], &others) | self.cut(owner, kind, &others, &[node]);
                     self.count_fault_if(FaultKind::Isolate, is_new);
                 }
             }
@@ -77,7 +79,7 @@ impl<R: Replica> World<'_, R> {
         }
     }
 
-    fn partition(&mut self, owner: Owner, groups: &[Vec<Target>]) {
+    fn partition(&mut self, owner: Owner, kind: Option<FaultKind>, groups: &[Vec<Target>]) {
         let mut taken = Vec::new();
         let mut sides: Vec<Vec<NodeId>> = Vec::new();
         for group in groups {
@@ -91,18 +93,25 @@ impl<R: Replica> World<'_, R> {
         let mut is_new = false;
         for (number, side) in sides.iter().enumerate() {
             for other in &sides[number + 1..] {
-                is_new |= self.cut(owner, side, other) | self.cut(owner, other, side);
+                is_new |= self.cut(owner, kind, side, other) | self.cut(owner, kind, other, side);
             }
         }
         self.count_fault_if(FaultKind::Partition, is_new);
     }
 
     /// Cuts all links from some nodes to others. Returns whether `owner` had not cut one of them yet.
-    fn cut(&mut self, owner: Owner, senders: &[NodeId], receivers: &[NodeId]) -> bool {
+    fn cut(
+        &mut self,
+        owner: Owner,
+        kind: Option<FaultKind>,
+        senders: &[NodeId],
+        receivers: &[NodeId],
+    ) -> bool {
         let mut any = false;
         for from in senders {
             for to in receivers {
-                if self.network.cut(owner, *from, *to) {
+                let is_spared = kind.is_some_and(|kind| self.spares(*from, kind) || self.spares(*to, kind));
+                if !is_spared && self.network.cut(owner, *from, *to) {
                     self.note(Record::Cut { from: *from, to: *to, owner });
                     any = true;
                 }

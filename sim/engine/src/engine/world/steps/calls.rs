@@ -147,6 +147,7 @@ impl<R: Replica> World<'_, R> {
                 self.end_shared_start_if_due();
                 Ok(())
             }
+            ServerEvent::FirstStarts => self.make_first_starts(),
             ServerEvent::SyncDue(node) => self.end_due_sync(node),
             ServerEvent::Supervision { node, incarnation } => self.supervise(node, incarnation),
             ServerEvent::MemberStep { after } => self.attempt_step(after),
@@ -161,7 +162,13 @@ impl<R: Replica> World<'_, R> {
     pub(crate) fn tell(&mut self, host: HostId, event: HostEvent) {
         let inbox = match host.node() {
             Some(node) if !self.is_up(node) => return,
-            Some(node) => &mut self.hosts[position(node)].process.inbox,
+            Some(node) => {
+                let process = &mut self.hosts[position(node)].process;
+                if matches!(event, HostEvent::Failed { .. }) {
+                    process.connection_failed_at = Some(self.now);
+                }
+                &mut process.inbox
+            }
             None => &mut self.servers().clients.get_mut(&host).expect("it has opened the socket").inbox,
         };
         inbox.push(event);

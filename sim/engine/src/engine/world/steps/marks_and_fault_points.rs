@@ -9,8 +9,8 @@ use crate::interface::custom_property::ActiveFault;
 use crate::interface::process_end::FINISHED;
 use crate::interface::replica::{MarkOrFiring, Replica, Trigger};
 use crate::scenarios::scalar::Ppm;
-use crate::scenarios::sighting::Seen;
 use seaworthy_protocol::commands::READY;
+use seaworthy_protocol::commands::services::{JOB_FINISHED, Milestone};
 
 impl<R: Replica> World<'_, R> {
     /// Takes the rules for fault points from the scenario.
@@ -50,15 +50,24 @@ impl<R: Replica> World<'_, R> {
         }
     }
 
+    /// Whether the last step of a server has stated this mark.
+    fn has_just_marked(&self, name: &str) -> bool {
+        let is_it =
+            |event: &_| matches!(event, MarkOrFiring::Mark(it) if self.effects.marks.name(*it) == name);
+        self.servers.is_some() && self.effects.marks_and_firings.iter().any(is_it)
+    }
+
     #[inline(never)]
     fn trace_marks_and_firings(&mut self) {
-        let is_ready =
-            |event: &_| matches!(event, MarkOrFiring::Mark(it) if self.effects.marks.name(*it) == READY);
+        let node = self.effects.fault_points.node;
+        if Self::MAY_BE_SERVER && self.has_just_marked(READY) {
+            self.reach(node, Milestone::Ready);
+        }
         if Self::MAY_BE_SERVER
-            && self.servers.is_some()
-            && self.effects.marks_and_firings.iter().any(is_ready)
+            && self.has_just_marked(JOB_FINISHED)
+            && self.declaration.roles.deployment_of(node).is_job
         {
-            self.note_sighting(self.effects.fault_points.node, |_| Seen::Ready);
+            self.reach(node, Milestone::Finished);
         }
         let (observers, effects, mut fired) = (&mut self.observers, &mut self.effects, false);
         for event in effects.marks_and_firings.drain(..) {

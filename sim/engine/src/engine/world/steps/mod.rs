@@ -1,6 +1,7 @@
 //! Turns the events that reach a node into its steps.
 
 mod starts;
+mod first_starts;
 mod effects;
 mod observations;
 mod stated_facts;

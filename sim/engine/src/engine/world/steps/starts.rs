@@ -19,6 +19,7 @@ use crate::interface::replica::{Boot, Replica};
 use crate::scenarios::model::ClusterExt;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{Instant, NodeId};
+use seaworthy_protocol::commands::services::Milestone;
 use seaworthy_protocol::host::machine::{AwaitedCall, MachineStart};
 
 impl<R: Replica> World<'_, R> {
@@ -78,6 +79,7 @@ impl<R: Replica> World<'_, R> {
         // The state of the last incarnation must not count as the state before this step.
         reset_view(&mut host.view);
         self.note_busy_host(node);
+        self.reach(id, Milestone::Started);
         self.observe_marks_and_firings();
         self.observe_step(node)?;
         self.apply_effects(node)
@@ -127,6 +129,7 @@ impl<R: Replica> World<'_, R> {
         let faults = self.scenario.host_faults.iter().filter(|_| 1 < design.revision);
         // Runs that differ only in the other faults can share a start.
         let faults = faults.filter(|fault| !design.can_be_copied || fault.can_reach_a_running_host());
+        let faults = faults.filter(|fault| !id.node().is_some_and(|node| self.spares(node, fault.kind())));
         let mut start = blank_start();
         start.id = id;
         start.is_blank = listed.iter().all(|stored| stored.file == ROOT);
@@ -160,6 +163,9 @@ impl<R: Replica> World<'_, R> {
     /// Starts a node that is down, unless it was shut down permanently. One that is still stopping starts when it has ended.
     pub(crate) fn restart(&mut self, node: NodeId) -> Result<(), Stop> {
         let host = &mut self.hosts[position(node)];
+        if host.awaits_others || host.has_finished() {
+            return Ok(());
+        }
         if host.replica.is_some() || host.shut_down || host.standing == Standing::Outside {
             host.process.is_awaited = host.process.is_stopping;
             return Ok(());

@@ -355,7 +355,7 @@ impl AnyReplica {
             return Err("the reply to an update needs `versions`, with at least one key".into());
         } else if promises.has_session_guarantees() && is_read && reply.versions.is_none() {
             return Err("with `session_guarantees`, the reply to a read needs `versions`".into());
-        } else if !promises.converges() && command.kind == "cas" && !reply.answer.is_boolean() {
+        } else if !promises.has_own_commands() && command.kind == "cas" && !reply.answer.is_boolean() {
             return Err("the `answer` to `cas` must be true or false".into());
         }
         Ok(Ok(Outcome::Answer(Answer {

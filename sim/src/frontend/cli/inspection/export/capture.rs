@@ -2,6 +2,7 @@
 //!
 //! The simulator's streams have no sequence numbers and no acknowledgements, so these are made up to fit the data.
 
+use crate::base::node_role::NodeRoles;
 use crate::base::time::Time;
 use crate::engine::inspection::{Arrival, Content};
 use crate::interface::host::{HostId, HostIdExt};
@@ -9,6 +10,7 @@ use seaworthy_protocol::host::machine::address_of;
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, BufWriter, Write};
+use std::net::Ipv4Addr;
 use std::path::Path;
 
 /// The magic number for nanoseconds, version 2.4, two unused words, the largest packet, and the link type for raw IP.
@@ -28,11 +30,12 @@ const ACK: u8 = 16;
 const SYN_OPTIONS: [u8; 8] = [2, 4, 0xf0, 0, 1, 3, 3, 14];
 const SEGMENT_MAX: usize = 0xf000;
 
-/// The host and the port of the sender, and those of the receiver.
-type Route = [(HostId, u16); 2];
+/// The address and the port of the sender, and those of the receiver.
+type Route = [(Ipv4Addr, u16); 2];
 
 pub(super) struct Capture {
     file: BufWriter<File>,
+    roles: NodeRoles,
     /// By the number of an end of a stream.
     senders: BTreeMap<usize, Sender>,
 }
@@ -43,10 +46,10 @@ struct Sender {
 }
 
 impl Capture {
-    pub(super) fn create(path: &Path) -> io::Result<Self> {
+    pub(super) fn create(path: &Path, roles: NodeRoles) -> io::Result<Self> {
         let mut file = BufWriter::new(File::create_new(path)?);
         file.write_all(&FILE_HEADER.map(u32::to_le_bytes).concat())?;
-        Ok(Self { file, senders: BTreeMap::new() })
+        Ok(Self { file, roles, senders: BTreeMap::new() })
     }
 
     pub(super) fn finish(mut self) -> io::Result<()> {
@@ -54,7 +57,10 @@ impl Capture {
     }
 
     pub(super) fn add(&mut self, now: Time, arrival: &Arrival<'_>) -> io::Result<()> {
-        let (end, route, back) = (arrival.sender, [arrival.from, arrival.to], [arrival.to, arrival.from]);
+        let fixed = |host: HostId| self.roles.deployment_of(host.node()?).address;
+        let [from, to] = [arrival.from, arrival.to]
+            .map(|(host, port)| (fixed(host).unwrap_or(address_of(host.number())), port));
+        let (end, route, back) = (arrival.sender, [from, to], [to, from]);
         let packets = match arrival.content {
             Content::Datagram(data) => vec![datagram(route, data)],
             Content::Refusal => {
@@ -122,7 +128,7 @@ fn packet(route: Route, protocol: u8, payload: &[u8]) -> Vec<u8> {
 }
 
 fn addresses(route: Route) -> Vec<u8> {
-    route.map(|(host, _)| address_of(host.number()).octets()).concat()
+    route.map(|(address, _)| address.octets()).concat()
 }
 
 /// Stores the checksum of RFC 1071 at `place`. It also covers `prefix`.

@@ -6,6 +6,7 @@ mod capture;
 
 use super::repetition::Tool;
 use super::targets::Target;
+use crate::base::node_role::NodeRoles;
 use crate::base::safe_text::path_argument;
 use crate::base::time::Time;
 use crate::engine::inspection::{Arrival, Cluster};
@@ -47,17 +48,18 @@ pub(super) fn check_folder(folder: &Path) -> Result<(), Error> {
 }
 
 impl Export {
-    pub(super) fn new(folder: &Path, crashes: Vec<Target>) -> Result<Self, Error> {
+    pub(super) fn new(folder: &Path, roles: NodeRoles, crashes: Vec<Target>) -> Result<Self, Error> {
         check_folder(folder)?;
-        Self::create(folder, crashes)
+        Self::create(folder, roles, crashes)
             .map_err(|error| Error::Input(format!("cannot create {}: {error}", path_argument(folder))))
     }
 
-    fn create(folder: &Path, crashes: Vec<Target>) -> io::Result<Self> {
+    fn create(folder: &Path, roles: NodeRoles, crashes: Vec<Target>) -> io::Result<Self> {
         let (folder, mut cores) = (std::path::absolute(folder)?, Vec::new());
         folder.to_str().ok_or_else(|| io::Error::other("its path is not UTF-8"))?;
         fs::create_dir_all(&folder)?;
-        let streams = RefCell::new(Some((Logs::default(), Capture::create(&folder.join("packets.pcap"))?)));
+        let streams =
+            RefCell::new(Some((Logs::default(), Capture::create(&folder.join("packets.pcap"), roles)?)));
         for target in crashes {
             let of_node = folder_of(&folder, target.node.into());
             fs::create_dir_all(&of_node)?;

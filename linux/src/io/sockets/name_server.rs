@@ -1,0 +1,78 @@
+//! Answers the programs that ask DNS themselves with the names of `/etc/hosts` (RFC 1035 §4.1). It is a part of the host, so no
+//! fault of the network reaches it.
+
+use crate::host_names::{HostNames, LOCALHOST};
+use crate::kernel::Kernel;
+use std::net::{Ipv4Addr, SocketAddr};
+
+const PORT: u16 = 53;
+const HEADER_SIZE: usize = 12;
+
+/// The types of questions that have records.
+const ADDRESS: u16 = 1;
+const POINTER: u16 = 12;
+
+const NO_SUCH_NAME: u8 = 3;
+const SECONDS_TO_LIVE: u32 = 600;
+
+pub(super) fn is_at(kernel: &Kernel, address: SocketAddr) -> bool {
+    kernel.machine.names.name_server.is_some_and(|ip| address == (ip, PORT).into())
+}
+
+/// `None` unless the message is a query with one question.
+pub(super) fn reply(names: &HostNames, query: &[u8]) -> Option<Vec<u8>> {
+    let (&[id_high, id_low, flags @ 0..8, _, 0, 1, ..], body) = query.split_first_chunk::<HEADER_SIZE>()?
+    else {
+        return None;
+    };
+    let (name, rest) = read_name(body)?;
+    let (kind_and_class, rest) = rest.split_first_chunk::<4>()?;
+    let (kind, mut records) = records_of(names, &name);
+    let code = if records.is_empty() { NO_SUCH_NAME } else { 0 };
+    if !kind_and_class.starts_with(&kind.to_be_bytes()) {
+        records.clear();
+    }
+    // It is authoritative, repeats the wish for recursion, and offers that.
+    let mut reply =
+        vec![id_high, id_low, 0x84 | flags & 1, 0x80 | code, 0, 1, 0, records.len() as u8, 0, 0, 0, 0];
+    reply.extend(&body[..body.len() - rest.len()]);
+    for record in records {
+        let (name_of_question, length) = ([0xc0, HEADER_SIZE as u8], (record.len() as u16).to_be_bytes());
+        reply.extend(
+            [&name_of_question[..], kind_and_class, &SECONDS_TO_LIVE.to_be_bytes(), &length, &record]
+                .concat(),
+        );
+    }
+    Some(reply)
+}
+
+/// The one type of records that a name has, and their data.
+fn records_of(names: &HostNames, name: &str) -> (u16, Vec<Vec<u8>>) {
+    if let Some(Ok(reversed)) = name.strip_suffix(".in-addr.arpa").map(str::parse::<Ipv4Addr>) {
+        let hosts = names.all().filter(|host| host.address.to_bits() == reversed.to_bits().swap_bytes());
+        return (POINTER, hosts.map(|host| encode_name(&host.names[0])).collect());
+    }
+    let addresses = names.resolve(name).chain((name == LOCALHOST).then_some(Ipv4Addr::LOCALHOST));
+    (ADDRESS, addresses.map(|address| address.octets().into()).collect())
+}
+
+/// A name in lower case, and the bytes after it.
+fn read_name(mut bytes: &[u8]) -> Option<(String, &[u8])> {
+    let mut labels = Vec::new();
+    loop {
+        let (length, rest) = bytes.split_first().filter(|(length, _)| **length < 64)?;
+        let (label, rest) = rest.split_at_checked((*length).into())?;
+        if label.is_empty() {
+            return Some((labels.join("."), rest));
+        }
+        labels.push(String::from_utf8_lossy(label).to_ascii_lowercase());
+        bytes = rest;
+    }
+}
+
+fn encode_name(name: &str) -> Vec<u8> {
+    name.split('.')
+        .chain([""])
+        .flat_map(|label| [label.len() as u8].into_iter().chain(label.bytes()))
+        .collect()
+}

@@ -1,0 +1,81 @@
+//! What a system file says about the nodes of one role: their supervisor, their faults, and their place in the order of starts.
+
+use super::fault::FaultKind;
+use seaworthy_protocol::commands::services::Milestone;
+use serde::{Deserialize, Serialize};
+use std::net::Ipv4Addr;
+
+/// In the `unsupported_faults` of a role, the name for all faults of its links.
+pub const NETWORK: &str = "network";
+
+/// The field `deployment` of a role in `hello`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Deployment {
+    /// `None` if the declaration of the whole server decides.
+    pub supervised: Option<bool>,
+    pub unsupported_faults: Vec<String>,
+    /// By the name of a role.
+    pub after: Vec<(String, Milestone)>,
+    /// Whether a command tells when its nodes are ready.
+    pub checks_readiness: bool,
+    pub is_job: bool,
+    pub address: Option<Ipv4Addr>,
+}
+
+impl Deployment {
+    pub(crate) const PLAIN: &Self = &Self {
+        supervised: None,
+        unsupported_faults: Vec::new(),
+        after: Vec::new(),
+        checks_readiness: false,
+        is_job: false,
+        address: None,
+    };
+
+    /// Whether its nodes never get this fault, because it or one of its parts is named.
+    pub fn rules_out(&self, fault: FaultKind) -> bool {
+        let is_named = |name: &String| name == fault.name() || name == NETWORK && fault.is_of_links();
+        self.unsupported_faults.iter().any(is_named) || fault.parts().iter().any(|part| self.rules_out(*part))
+    }
+}
+
+impl FaultKind {
+    /// The faults that it cannot happen without.
+    const fn parts(self) -> &'static [Self] {
+        match self {
+            Self::CrashAt | Self::CrashMidStep | Self::Wipe | Self::RestoreBackup | Self::CorruptDisk => {
+                &[Self::Crash]
+            }
+            Self::KillAt => &[Self::Kill],
+            Self::TearWrite => &[Self::CrashAt],
+            Self::HangSync => &[Self::SlowDisk],
+            Self::ResetConnection => &[Self::ResetConnections],
+            Self::LimitBandwidth => &[Self::Latency],
+            Self::WallClockForward | Self::WallClockBack => &[Self::ClockJump],
+            _ => &[],
+        }
+    }
+
+    const fn is_of_links(self) -> bool {
+        use FaultKind::*;
+        matches!(self, Partition | Cut | Sever | Isolate | Clog | CutClient | ResetConnections)
+            || matches!(self, Loss | Duplication | Latency | Drop | Duplicate)
+    }
+
+    /// Whether single nodes can be exempt from it. The others are repairs, consequences of a fault, or settings of a whole run.
+    pub const fn can_spare_a_role(self) -> bool {
+        use FaultKind::*;
+        self.is_of_links()
+            || !self.parts().is_empty()
+            || matches!(self, Crash | Kill | Stop | Pause | InterruptStart | Operate | ClockJump | ClockDrift)
+            || matches!(
+                self,
+                SlowDisk | FailSync | FillDisk | RenameBeforeData | SyncWithoutNames | RangeSync | ZeroTail
+            )
+            || matches!(
+                self,
+                Leftovers | UptimeReset | DistinctHosts | SmallBuffers | CoarseFileTimes | ReusedInodes
+            )
+    }
+}

@@ -1,0 +1,38 @@
+//! What the first start of a node waits for. A node that never gets it is a standstill.
+
+use super::Situation;
+use crate::base::property::{About, Property, Violation};
+use crate::engine::host::Host;
+use crate::interface::replica::Replica;
+use seaworthy_core::types::NodeId;
+use seaworthy_protocol::commands::services::Milestone;
+
+impl<R: Replica> Situation<'_, R> {
+    /// A host that has not reached what the role of this node demands of it.
+    pub(crate) fn awaited_by(&self, node: NodeId) -> Option<(&Host<R>, Milestone)> {
+        let roles = self.declaration.roles;
+        roles.deployment_of(node).after.iter().find_map(|(name, milestone)| {
+            let lags = |host: &&Host<R>| roles.of(host.id).name == name && host.milestone < Some(*milestone);
+            Some((self.hosts.iter().find(lags)?, *milestone))
+        })
+    }
+
+    /// Blames the first node in a chain of waiting ones.
+    pub(super) fn check_first_starts(&self) -> Result<(), Violation> {
+        let mut waits = self.hosts.iter().filter_map(|host| Some((host.id, self.awaited_by(host.id)?)));
+        let Some((waiting, (awaited, milestone))) = waits.find(|(_, (awaited, _))| !awaited.awaits_others)
+        else {
+            return Ok(());
+        };
+        let what = match milestone {
+            Milestone::Started => "started",
+            Milestone::Ready => "become ready",
+            Milestone::Finished => "finished",
+        };
+        let [name, other] = [waiting, awaited.id].map(|node| self.name_of(node.into()));
+        let detail =
+            format!("{name} has never started, because {other} has not {what}").about(&[&awaited.id]);
+        let violation = Violation { node: Some(awaited.id), ..Violation::new(Property::Liveness, detail) };
+        self.declaration.unchecked.filter(Err(violation))
+    }
+}

@@ -1,0 +1,47 @@
+//! Keeps a fault from the nodes whose role rules it out, and all faults from a job that has finished. So neither a scenario nor a
+//! generator needs to know them.
+
+use super::World;
+use crate::base::fault::FaultKind;
+use crate::engine::host::position;
+use crate::interface::replica::Replica;
+use crate::scenarios::model::Action;
+use crate::scenarios::scalar::Target;
+use seaworthy_core::types::NodeId;
+
+impl<R: Replica> World<'_, R> {
+    pub(crate) fn spares(&self, node: NodeId, fault: FaultKind) -> bool {
+        self.servers.is_some()
+            && (self.hosts[position(node)].has_finished()
+                || self.declaration.roles.deployment_of(node).rules_out(fault))
+    }
+
+    /// Removes the spared nodes from the targets of aimed actions.
+    pub(super) fn without_spared(&self, aimed: Vec<Action>) -> Vec<Action> {
+        if self.declaration.roles.0.is_empty() {
+            return aimed;
+        }
+        let rest = |action: &Action| {
+            let kinds = match action {
+                // It also cuts the nodes that it does not name, so each link is decided by itself.
+                Action::Partition { .. } => [None; 2],
+                Action::InterruptStart { fault, .. } => [action.fault_kind(), Some(fault.kind())],
+                _ => [action.fault_kind(), None],
+            };
+            action.map_targets(&mut |target| {
+                let Target::Node(number) = target else { unreachable!("the action is aimed") };
+                let is_spared =
+                    kinds.into_iter().flatten().any(|kind| self.spares(NodeId::new(number), kind));
+                Vec::from_iter((!is_spared).then_some(target))
+            })
+        };
+        aimed.iter().flat_map(rest).collect()
+    }
+
+    /// Exempts the links of spared nodes from the faults of the whole network.
+    pub(crate) fn spare_links(&mut self) {
+        for host in self.hosts.iter().filter(|_| !self.declaration.roles.0.is_empty()) {
+            self.network.spare(host.id, self.declaration.roles.deployment_of(host.id));
+        }
+    }
+}

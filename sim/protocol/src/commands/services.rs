@@ -1,0 +1,95 @@
+//! The keys with which a role is a service of an application. `docs/services.md` is the guide.
+
+use super::{CommandLine, Commands, Role};
+use crate::host::{HostId, HostIdExt};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::net::Ipv4Addr;
+
+/// The mark of a node whose job has ended with 0.
+pub const JOB_FINISHED: &str = "a job has finished";
+
+/// How the nodes of a role are deployed.
+#[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct Service {
+    /// The environment variables of its nodes. They override the `variables` of the file, and a value may use those. `$$` is a
+    /// dollar sign. Without it, its nodes have only the variables of the file.
+    #[schemars(extend("examples" = [{"DATABASE": "postgres://db"}]))]
+    pub variables: BTreeMap<String, String>,
+    /// Whether a supervisor starts its nodes again after an exit. Unlike the key of the file, `true` also allows an uncaught
+    /// exception or a panic during a fault. The default is the `supervised` of the file.
+    #[schemars(example = true)]
+    pub supervised: Option<bool>,
+    /// The faults that its nodes never get, besides those of the whole file. `network` stands for all faults of their links.
+    /// Without it, they get all faults that the file allows.
+    #[schemars(extend("examples" = [["kill", "crash", "network"]]))]
+    pub unsupported_faults: Vec<String>,
+    /// The command that exits with 0 once a node of this role is ready. An empty list means none. The default is the
+    /// `ready` of the file, except for a job.
+    #[schemars(extend("examples" = ["pg_isready"]))]
+    pub ready: Option<CommandLine>,
+    /// The roles that its first start waits for, each with the state that all its nodes must have reached. Without it, its nodes
+    /// start at once.
+    #[schemars(extend("examples" = [{"db": "ready", "migrate": "finished", "cache": "started"}]))]
+    pub after: BTreeMap<String, Milestone>,
+    /// Whether its command may end with 0. The node then never starts again. It implies `clients = false` and `state = false`.
+    #[schemars(example = true)]
+    pub job: bool,
+    /// Further names that resolve to its nodes, as `name` does. By default, there are none.
+    #[schemars(extend("examples" = [["postgres"]]))]
+    pub aliases: Vec<String>,
+    /// The name that its nodes have for themselves. It resolves too. The default is n1, n2 and so on.
+    #[schemars(extend("examples" = ["db1"]))]
+    pub hostname: Option<String>,
+    /// The address of its only node. The default is 10.0.0.$ID.
+    #[schemars(extend("examples" = ["10.20.20.2"]))]
+    pub address: Option<Ipv4Addr>,
+}
+
+/// How far a node has come in a run. Each includes those before it.
+#[allow(missing_docs, reason = "with comments, the schema would not be a plain list of names")]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Milestone {
+    Started,
+    Ready,
+    Finished,
+}
+
+/// The name of the node at this position of its role, from 0: `db` if the role has one node, and otherwise `worker-1` and so on.
+pub fn name_in_role(role: &str, position: u64, count: u64) -> String {
+    if count == 1 { role.to_owned() } else { format!("{role}-{}", position + 1) }
+}
+
+impl Commands {
+    /// The role of the host with this number; `None` for a client, for the operator, and in a file without roles.
+    pub fn role_of_host(&self, host: u64) -> Option<&Role> {
+        let mut last = 0;
+        let role = self.roles.iter().find(|role| {
+            last = role.count.map_or(host, |count| last + count);
+            host <= last
+        });
+        role.filter(|_| host < HostId::OPERATOR.number())
+    }
+
+    /// The command that tells whether a node is ready. That of the whole file does not apply to a job.
+    pub fn ready_of<'a>(&'a self, role: Option<&'a Role>) -> Option<&'a CommandLine> {
+        let of_file = self.ready.as_ref().filter(|_| !role.is_some_and(|role| role.service.job));
+        role.and_then(|role| role.service.ready.as_ref())
+            .or(of_file)
+            .filter(|line| !matches!(line, CommandLine::Arguments(words) if words.is_empty()))
+    }
+
+    /// Whether each node states the mark [`READY`](super::READY). One without such a command does so when it starts.
+    pub fn shows_readiness(&self) -> bool {
+        self.ready.is_some()
+            || self.roles.iter().any(|role| role.service.ready.is_some() || !role.service.after.is_empty())
+    }
+
+    /// Whether another role waits for the end of this one.
+    pub fn prepares_others(&self, role: &Role) -> bool {
+        self.roles.iter().any(|other| other.service.after.get(&role.name) == Some(&Milestone::Finished))
+    }
+}

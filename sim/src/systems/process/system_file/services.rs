@@ -1,0 +1,215 @@
+//! The roles of a system file as services: what their keys must keep, and what the simulator learns of them.
+
+use super::Mistake;
+use super::conversion::closest;
+use super::document::Document;
+use crate::base::deployment::{Deployment, NETWORK};
+use crate::base::fault::FAULT_KINDS;
+use crate::base::quorums::MAX_NODES;
+use seaworthy_protocol::commands::services::{Milestone, Service};
+use seaworthy_protocol::commands::{Commands, Role, STALL_POINTS};
+use seaworthy_protocol::host::machine::address_of;
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+
+/// The limits of Linux for the name of a host, and of DNS for any other.
+const HOSTNAME_MAX: usize = 64;
+const NAME_MAX: usize = 253;
+
+/// The number of nodes, if each role has a `count`.
+pub(super) fn fixed_size(host: &Commands) -> Option<u64> {
+    host.roles.iter().map(|role| role.count).sum::<Option<u64>>().filter(|size| 0 < *size)
+}
+
+/// A role as `hello` has it. Two versions of a system may differ in its commands.
+pub(super) fn declared(host: &Commands, role: &Role) -> Value {
+    // The simulator gives all remaining nodes to the last role, and needs a role with clients and one with a state.
+    let is_last = host.roles.last().is_some_and(|last| std::ptr::eq(last, role));
+    let unless_job = |key: fn(&Role) -> Option<bool>| {
+        let has_other = host.roles.iter().any(|other| key(other).unwrap_or(!other.service.job));
+        key(role).or((role.service.job && has_other).then_some(false))
+    };
+    json!({
+        "name": role.name, "count": role.count.filter(|_| !is_last), "disk": role.disk,
+        "state": unless_job(|role| role.state), "clients": unless_job(|role| role.clients),
+        "deployment": Some(deployment(host, role)).filter(|it| *it != Deployment::default()),
+    })
+}
+
+/// The faults that every role rules out. A sweep spends no run on them.
+pub(super) fn faults_of_no_role(host: &Commands) -> Vec<&'static str> {
+    let all = Vec::from_iter(host.roles.iter().map(|role| deployment(host, role)));
+    let kinds =
+        FAULT_KINDS.iter().filter(|kind| !all.is_empty() && all.iter().all(|it| it.rules_out(**kind)));
+    kinds.map(|kind| kind.name()).collect()
+}
+
+fn deployment(host: &Commands, role: &Role) -> Deployment {
+    let service = &role.service;
+    Deployment {
+        supervised: service.supervised,
+        unsupported_faults: service.unsupported_faults.clone(),
+        after: service.after.clone().into_iter().collect(),
+        checks_readiness: host.ready_of(Some(role)).is_some(),
+        is_job: service.job,
+        address: service.address,
+    }
+}
+
+pub(super) fn check(document: &Document<'_>) -> Vec<Mistake> {
+    let (host, mut mistakes) = (&document.keys.host, Vec::new());
+    for (position, role) in host.roles.iter().enumerate() {
+        let mut rules = RoleRules { document, host, position, role, mistakes: &mut mistakes };
+        rules.count();
+        rules.names();
+        rules.address();
+        rules.faults();
+        rules.order();
+    }
+    if let Some((size, listed)) = fixed_size(host).zip(document.keys.hello.cluster_sizes.as_ref())
+        && *listed != [size]
+    {
+        let (message, help) = (
+            format!("the counts of the roles add up to {size}"),
+            "remove `cluster_sizes`, or the `count` of the last role",
+        );
+        mistakes.push(Mistake::at(document.key(&["cluster_sizes"]), message, help));
+    }
+    if let Some(size) = fixed_size(host).filter(|size| MAX_NODES < *size) {
+        let help = format!("a cluster has at most {MAX_NODES}");
+        mistakes.push(Mistake::at(document.key(&["roles"]), format!("the roles have {size} nodes"), help));
+    }
+    mistakes
+}
+
+struct RoleRules<'a> {
+    document: &'a Document<'a>,
+    host: &'a Commands,
+    position: usize,
+    role: &'a Role,
+    mistakes: &'a mut Vec<Mistake>,
+}
+
+impl RoleRules<'_> {
+    fn count(&mut self) {
+        if self.role.count.is_none() && self.position + 1 < self.host.roles.len() {
+            self.add(&["name"], "only the last role may lack a `count`", "add: count = 1");
+        }
+    }
+
+    fn names(&mut self) {
+        let Service { aliases, hostname, variables, .. } = &self.role.service;
+        let of_host = hostname.iter().map(|name| ("hostname", name, HOSTNAME_MAX));
+        for (key, name, most) in aliases.iter().map(|name| ("aliases", name, NAME_MAX)).chain(of_host) {
+            let is_label = |label: &str| {
+                (1..64).contains(&label.len())
+                    && label.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c))
+            };
+            if most < name.len() || !name.split('.').all(is_label) {
+                let help = format!(
+                    "write up to {most} letters, digits, `-`, `_` and dots, with 1 to 63 between two dots"
+                );
+                self.add(&[key], format!("{name:?} is no name for a host"), help);
+            }
+        }
+        for name in variables.keys().filter(|name| name.is_empty() || name.contains(['=', '\0'])) {
+            self.add(
+                &["variables", name],
+                format!("{name:?} is no name for a variable"),
+                "use letters, digits and underscores",
+            );
+        }
+    }
+
+    fn address(&mut self) {
+        let Some(address) = self.role.service.address else { return };
+        let sizes = self.document.keys.hello.cluster_sizes.iter().flatten();
+        let owner = (1..=sizes.copied().max().unwrap_or(MAX_NODES)).find_map(|node| {
+            let other = self.host.role_of_host(node).filter(|other| other.name != self.role.name)?;
+            (other.service.address.unwrap_or(address_of(node)) == address).then_some(&other.name)
+        });
+        let (message, help) = match (address.octets(), owner) {
+            _ if self.role.count != Some(1) => {
+                ("an `address` is for a single node".into(), "write: count = 1")
+            }
+            ([0 | 127 | 224.., ..] | [.., 255, 255], _) => {
+                (format!("no host can have the address {address}"), "write one such as 10.20.20.2")
+            }
+            ([10, 0, 1, _], _) => {
+                ("the addresses 10.0.1.x are those of clients".into(), "choose another subnet")
+            }
+            (_, Some(other)) => (
+                format!("the role {other:?} has the address {address} too"),
+                "give one of them another `address`",
+            ),
+            (_, None) => return,
+        };
+        self.add(&["address"], message, help);
+    }
+
+    fn faults(&mut self) {
+        let kinds = FAULT_KINDS.iter().filter(|kind| kind.can_spare_a_role()).map(|kind| kind.name());
+        let known = Vec::from_iter(kinds.chain(STALL_POINTS).chain([NETWORK]));
+        for (position, name) in self.role.service.unsupported_faults.iter().enumerate() {
+            let path = ["unsupported_faults", &position.to_string()];
+            match (known.contains(&name.as_str()), FAULT_KINDS.iter().any(|kind| kind.name() == name)) {
+                (true, _) => {}
+                (false, true) => self.add(
+                    &path,
+                    format!("`{name}` cannot be ruled out for one role"),
+                    "move it to `unsupported_faults` of the whole file",
+                ),
+                (false, false) => self.add(
+                    &path,
+                    format!("there is no fault `{name}`"),
+                    format!("write one of {}", known.join(", ")),
+                ),
+            }
+        }
+    }
+
+    fn order(&mut self) {
+        let names = Vec::from_iter(self.host.roles.iter().map(|role| role.name.as_str()));
+        for (name, milestone) in &self.role.service.after {
+            let Some(other) = self.host.roles.iter().find(|other| other.name == *name) else {
+                let help = closest(name, &names).map_or_else(
+                    || format!("the roles are: {}", names.join(", ")),
+                    |it| format!("write `{it}`"),
+                );
+                self.add(&["after", name], format!("there is no role {name:?}"), help);
+                continue;
+            };
+            let (message, help) = match milestone {
+                _ if awaited_roles(self.host, other).contains(self.role.name.as_str()) => (
+                    format!("the role {:?} waits for itself through {name:?}", self.role.name),
+                    "remove one `after` of that circle",
+                ),
+                Milestone::Finished if !other.service.job => {
+                    (format!("the role {name:?} never finishes"), "give it: job = true")
+                }
+                Milestone::Ready if self.host.ready_of(Some(other)).is_none() => (
+                    format!("nothing tells when the role {name:?} is ready"),
+                    "give it a `ready`, or write \"started\"",
+                ),
+                _ => continue,
+            };
+            self.add(&["after", name], message, help);
+        }
+    }
+
+    fn add(&mut self, path: &[&str], message: impl Into<String>, help: impl Into<String>) {
+        let span = self.document.value(&[&["roles", &self.position.to_string()], path].concat());
+        self.mistakes.push(Mistake::at(span, message, help));
+    }
+}
+
+/// The names of the roles that start before this one, also through others.
+fn awaited_roles<'a>(host: &'a Commands, role: &'a Role) -> BTreeSet<&'a str> {
+    let (mut found, mut open) = (BTreeSet::new(), vec![role]);
+    while let Some(role) = open.pop() {
+        for name in role.service.after.keys().filter(|name| found.insert(name.as_str())) {
+            open.extend(host.roles.iter().find(|other| other.name == *name));
+        }
+    }
+    found
+}

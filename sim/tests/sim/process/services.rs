@@ -1,0 +1,202 @@
+//! Roles as the services of an application, with shell commands as the programs.
+
+#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
+
+use super::machine::results;
+use super::system_files::{run, system, write_scenario};
+use crate::test_directory::TestDirectory;
+
+/// A system with one node for each pair of a name and further keys.
+pub(super) fn services(keys: &str, roles: &[(&str, &str)]) -> TestDirectory {
+    let roles = roles.iter().map(|(name, keys)| format!("[[roles]]\nname = '{name}'\ncount = 1\n{keys}\n"));
+    system(&format!("start = 'exec sleep 1000'\n{keys}\n{}", String::from_iter(roles)))
+}
+
+/// The fields of a scenario of 9 s with these actions, each at its second.
+pub(super) fn timeline(nodes: u64, actions: &[(u64, &str)]) -> String {
+    let events = Vec::from_iter(
+        actions.iter().map(|(at, action)| format!(r#"{{"at": "{at}s", "do": {{{action}}}}}"#)),
+    );
+    format!(r#""cluster": {{"nodes": {nodes}}}, "duration": "9s", "timeline": [{}]"#, events.join(","))
+}
+
+#[test]
+fn fifteen_roles_fit_and_sixteen_do_not() {
+    let names = Vec::from_iter((1..=16).map(|number| format!("s{number}")));
+    let roles = Vec::from_iter(names.iter().map(|name| (name.as_str(), "start = 'echo = $ROLE'")));
+    assert_eq!(results(run(&services("", &roles[..15]), &timeline(15, &[]), "")), names[..15]);
+    services("", &roles).run("process check").expect(2, "the roles have 16 nodes");
+}
+
+#[test]
+fn the_variables_of_a_role_are_over_those_of_the_file() {
+    let start = "start = 'echo = $A $B'";
+    let own = format!("{start}\nvariables = {{ A = 'own:$A', B = '$$ID-$ID' }}");
+    let directory = services("variables = { A = 'file', B = '$$' }", &[("a", &own), ("b", start)]);
+    assert_eq!(results(run(&directory, &timeline(2, &[]), "")), ["own:file $ID-1", "file $$"]);
+}
+
+#[test]
+fn only_the_first_start_waits_and_a_finished_job_never_starts_again() {
+    let directory = services(
+        "",
+        &[
+            ("app", "after = { migrate = 'finished' }\nstart = 'echo = app; sleep 1000'"),
+            ("migrate", "job = true\nafter = { db = 'ready' }\nstart = 'echo = begun; sleep 2; echo = done'"),
+            ("db", "ready = 'test -e /run/up'\nstart = 'sleep 1; echo = db; : >/run/up; sleep 1000'"),
+            ("logs", "after = { db = 'started' }\nstart = 'echo = logs'"),
+        ],
+    );
+    let actions = [
+        (2, r#""kill": [2]"#),
+        (3, r#""restart": [1, 2]"#),
+        (6, r#""crash": [1, 2, 3]"#),
+        (7, r#""restart": [1, 2, 3]"#),
+    ];
+    assert_eq!(
+        results(run(&directory, &timeline(4, &actions), "")),
+        ["logs", "db", "begun", "begun", "done", "app", "app", "db"]
+    );
+}
+
+#[test]
+fn a_service_that_never_starts_or_a_job_that_fails_is_a_violation() {
+    let stuck = services("", &[("db", "ready = 'sleep 1000'"), ("app", "after = { db = 'ready' }")]);
+    stuck
+        .run("process check")
+        .expect(1, "FAILED   start")
+        .expect(1, "n2 (app) has never started, because n1 (db) has not become ready");
+    let failing = services("", &[("db", ""), ("migrate", "job = true\nstart = 'exit 3'")]);
+    run(&failing, &timeline(2, &[]), "").expect(1, "n2 (migrate) has ended: exit code 3");
+}
+
+#[test]
+fn a_role_gets_no_fault_that_it_rules_out() {
+    let start = "start = 'echo = $ROLE'";
+    let directory = services("", &[("a", &format!("{start}\nunsupported_faults = ['kill']")), ("b", start)]);
+    let actions = [
+        (1, r#""kill": ["all"]"#),
+        (2, r#""restart": ["all"]"#),
+        (3, r#""kill": [1]"#),
+        (4, r#""crash": [1]"#),
+    ];
+    let result =
+        run(&directory, &timeline(2, &actions), "").expect(0, "their role has it in `unsupported_faults`");
+    assert_eq!(results(result), ["a", "b", "b", "a"]);
+}
+
+#[test]
+fn a_role_without_faults_of_the_network_reaches_all_others() {
+    // A connection that arrives is refused, with the exit code 1. Any other runs into the timeout.
+    let probe = "start = 'sleep 2; timeout 1 bash -c \": </dev/tcp/db/1\" || echo = $ROLE $?'";
+    let spared = format!("{probe}\nunsupported_faults = ['network']");
+    let directory = services("", &[("db", "address = '172.20.0.9'"), ("spared", &spared), ("other", probe)]);
+    let faults = [
+        r#""isolate": 1"#,
+        r#""partition": {"groups": [[1]]}"#,
+        r#""clog": 1"#,
+        r#""loss": 1"#,
+        r#""latency": {"constant": "2s"}"#,
+    ];
+    for fault in faults {
+        assert_eq!(
+            results(run(&directory, &timeline(3, &[(1, fault)]), "")),
+            ["spared 1", "other 124"],
+            "{fault}"
+        );
+    }
+}
+
+#[test]
+fn only_a_supervised_role_may_panic_and_only_during_a_fault() {
+    let dies_of =
+        |signal| format!("start = '[ -e /data/ran ] || {{ : >/data/ran; sleep 3; kill -{signal} $$; }}'");
+    let (supervised, pause) = ("supervised = true", &[(2, r#""pause": 1"#)][..]);
+    for (of_file, of_role, signal, actions, code) in [
+        ("", supervised, "ABRT", pause, 0),
+        ("", supervised, "ABRT", &[], 1),
+        ("", supervised, "SEGV", pause, 1),
+        (supervised, "", "ABRT", pause, 1),
+        ("", supervised, "TERM", &[], 0),
+        (supervised, "supervised = false", "TERM", pause, 1),
+    ] {
+        let directory = services(of_file, &[("db", ""), ("app", &format!("{of_role}\n{}", dies_of(signal)))]);
+        run(&directory, &timeline(2, actions), "")
+            .expect(code, if code == 0 { "under its supervisor" } else { "no_panic" });
+        if (signal, code) == ("ABRT", 0) {
+            directory.run("sweep x.json --seeds 1").expect(0, "by an exception during a fault");
+        }
+    }
+}
+
+#[test]
+fn names_resolve_through_the_c_library_and_through_dns() {
+    let directory = system(
+        r#"start = "true"
+        [[roles]]
+        name = "db"
+        count = 1
+        hostname = "db1"
+        aliases = ["pg.local"]
+        address = "10.20.20.2"
+        start = """echo = $(uname -n) $IPS; echo = $(getent hosts pg.local)
+        for question in 'DB 1' 'web 1' 'web-2 1' 'db 28' 'other 1' '2.20.20.10.in-addr.arpa 12'; do echo = $(./resolver $question); done"""
+        [[roles]]
+        name = "web"
+        count = 2"#,
+    );
+    std::fs::write(directory.path("resolver.c"), include_str!("resolver.c")).unwrap();
+    directory.shell("cc resolver.c -o resolver -lresolv").expect(0, "");
+    let printed = results(run(&directory, &timeline(3, &[]), ""));
+    assert_eq!(printed[..2], ["db1 10.20.20.2 10.0.0.2 10.0.0.3", "10.20.20.2 db1 n1 db pg.local"]);
+    assert_eq!(printed[2..], ["10.20.20.2", "10.0.0.2 10.0.0.3", "10.0.0.3", "none", "unknown", "db1"]);
+}
+
+#[test]
+fn a_report_and_its_tools_use_the_names_of_services() {
+    let directory = services(
+        "",
+        &[("db", ""), ("api", "start = 'echo bye; sleep 1; echo always false sound >/proc/seaworthy'")],
+    );
+    write_scenario(&directory, &timeline(2, &[]));
+    directory
+        .run("run x.json")
+        .expect(1, "n2 (api) finds the assertion false")
+        .expect(1, "Services: n1 is db, n2 is api.")
+        .expect(1, "  api  n2");
+    directory.shell("seaworthy replay --at 0.5s --on db --exec 'echo on $ROLE'").expect(0, "on db");
+    directory.run("replay --on web --shell").expect(2, "or one of db, api");
+}
+
+#[test]
+fn an_operation_may_have_any_name() {
+    let operation = "operations.submit = 'echo always $((ID == 2)) no job is asked >/proc/seaworthy'";
+    let directory =
+        services(operation, &[("init", "job = true\nstart = 'sleep 5'"), ("api", "after.init = 'finished'")]);
+    directory.run("sweep --runs 2 --jobs 1").expect(0, "");
+    let failing = services(operation, &[("api", "")]);
+    failing.run("sweep --runs 1").expect(1, "no job is asked");
+    run(&services("operations.add = 'true'", &[("api", "")]), &timeline(1, &[]), "")
+        .expect(0, "nothing judges the answers of `add`");
+}
+
+#[test]
+fn a_service_that_cannot_work_is_refused() {
+    for (keys, mistake) in [
+        ("after.bd = 'started'", "write `db`"),
+        ("after.db = 'ready'", "nothing tells when"),
+        ("after.db = 'finished'", "never finishes"),
+        ("after.last = 'started'", "waits for itself"),
+        ("address = '10.0.0.1'", "the role \"db\" has the address"),
+        ("address = '127.0.0.2'", "no host can have"),
+        ("address = '10.1'", "needs an IPv4 address"),
+        ("aliases = ['a b']", "is no name for a host"),
+        ("unsupported_faults = ['kil']", "there is no fault"),
+        ("unsupported_faults = ['time_wait']", "cannot be ruled out for one role"),
+    ] {
+        services("", &[("db", ""), ("app", keys), ("last", "after.app = 'started'")])
+            .run("process check")
+            .expect(2, mistake);
+    }
+    services("cluster_sizes = [3]", &[("db", "")]).run("process check").expect(2, "add up to 1");
+}
