@@ -2,6 +2,7 @@
 //! the generic code and link again.
 
 mod amount;
+mod generated_files;
 mod program;
 mod test_directory;
 #[path = "../skip/mod.rs"]
@@ -15,3 +16,4 @@ mod workloads;
 mod process;
 mod releases;
 mod documentation;
+mod references;

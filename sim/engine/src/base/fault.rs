@@ -202,12 +202,23 @@ faults! {
 
 /// Declares both forms of [`FaultKind`] from its table of variants and names.
 macro_rules! fault_kinds {
-    (frozen: $($(#[$about:meta])* $kind:ident = $name:literal,)* ; added: $($added:tt)*) => {
-        fault_kinds!(declare: $($(#[$about])* $kind = $name,)* $($added)*);
+    (frozen: $($(#[doc = $about:literal])+ $kind:ident = $name:literal,)* ; added: $($added:tt)*) => {
+        fault_kinds!(declare: $($(#[doc = $about])+ $kind = $name,)* $($added)*);
+        fault_kinds!(describe: $($(#[doc = $about])+ $kind = $name,)* $($added)*);
         conversions!(FaultKind: $($kind)*);
 
         mod frozen_kinds {
-            fault_kinds!(declare: $($(#[$about])* $kind = $name,)*);
+            fault_kinds!(declare: $($(#[doc = $about])+ $kind = $name,)*);
+        }
+    };
+    (describe: $($(#[doc = $about:literal])+ $kind:ident = $name:literal,)*) => {
+        impl FaultKind {
+            /// The comment of its row, for `docs/faults.md`.
+            pub fn description(self) -> &'static str {
+                match self {
+                    $(Self::$kind => concat!($($about),+).trim_start(),)*
+                }
+            }
         }
     };
     (declare: $($(#[$about:meta])* $kind:ident = $name:literal,)*) => {
@@ -233,99 +244,99 @@ macro_rules! fault_kinds {
 
 fault_kinds! {
     frozen:
-    /// Links between groups of nodes were cut.
+    /// The nodes are split into groups that cannot reach each other.
     Partition = "partition",
-    /// Links were cut in one direction.
+    /// Links are cut in one direction. TCP connections stall in both.
     Cut = "cut",
-    /// Links between two sets of nodes were cut in both directions.
+    /// The links between two sets of nodes are cut, and all others stay: a partial partition.
     Sever = "sever",
-    /// All links of a node were cut.
+    /// All links of a node are cut.
     Isolate = "isolate",
-    /// The messages of a node were held back.
+    /// All messages from and to a node are held back, and delivered later.
     Clog = "clog",
-    /// Links that had been cut were restored.
+    /// Cut links are restored.
     Heal = "heal",
-    /// A node crashed.
+    /// A node loses power. Its unsynced writes may be lost.
     Crash = "crash",
-    /// A node crashed in the middle of a step.
+    /// A node loses power in the middle of a step, when only some of its writes and messages have happened.
     CrashMidStep = "crash_mid_step",
-    /// A node crashed at a point of its disk operations.
+    /// A node loses power at a chosen disk operation.
     CrashAt = "crash_at",
-    /// The process of a node was killed at a point of its disk operations, and its host kept running.
+    /// The process of a node is killed at a chosen disk operation. Its unsynced writes stay.
     KillAt = "kill_at",
-    /// A crash lost writes that were not durable.
+    /// A power loss destroys unsynced writes.
     LostWrites = "lost_writes",
-    /// A crash left a sector with neither its old nor its new content.
+    /// A power loss keeps only a part of a write.
     TornWrite = "torn_write",
-    /// A crash undid the creation, renaming or deletion of a file.
+    /// A power loss undoes the creation, renaming or deletion of a file.
     LostName = "lost_name",
-    /// A node that was down started again.
+    /// A node that is down starts again.
     Restart = "restart",
-    /// A node was paused.
+    /// A node is frozen, and later resumes. Its messages and timers wait.
     Pause = "pause",
-    /// A disk became slower.
+    /// The syncs of a node take longer.
     SlowDisk = "slow_disk",
-    /// A sync failed, and its node stopped.
+    /// A sync fails with an I/O error.
     FailSync = "fail_sync",
-    /// A write failed on a full disk, and its node stopped.
+    /// A disk is full, so writes that need more space fail.
     FillDisk = "fill_disk",
-    /// Durable data on a disk was damaged.
+    /// Durable data is damaged: a bit is flipped, a sector is zeroed, or a file is truncated or deleted.
     CorruptDisk = "corrupt_disk",
-    /// Recovery refused a damaged disk, and its node stays down.
+    /// A node refuses to start from its damaged disk, and stays down.
     RefusedDisk = "refused_disk",
-    /// A clock was set forward.
+    /// The clock of a node jumps forward. On a server's host, the monotonic clock jumps too.
     ClockJump = "clock_jump",
-    /// A node was made to campaign.
+    /// The election timeout of a node elapses at once.
     Campaign = "campaign",
-    /// An operator requested a change of the membership.
+    /// The operator adds or removes a member.
     ChangeMembership = "change_membership",
-    /// A leader was told to transfer its leadership.
+    /// The operator tells the leader to hand over to another node.
     TransferLeadership = "transfer_leadership",
-    /// A leader was told to step down.
+    /// The operator tells the leader to step down.
     StepDown = "step_down",
-    /// A node was told to take a snapshot.
+    /// The operator tells a node to take a snapshot.
     TakeSnapshot = "take_snapshot",
-    /// The disk of a node was wiped.
+    /// The disk of a node is erased.
     Wipe = "wipe",
-    /// The disk of a node was replaced by an older copy.
+    /// The disk of a node is replaced by an older copy.
     RestoreBackup = "restore_backup",
-    /// The probability of message loss changed from its usual value.
+    /// The probability of message loss changes during the run.
     Loss = "loss",
-    /// The probability of duplicated messages changed from its usual value.
+    /// The probability of duplicated messages changes during the run.
     Duplication = "duplication",
-    /// The latency of messages changed from its usual value.
+    /// The latency of messages changes during the run.
     Latency = "latency",
-    /// A message between nodes was lost at random.
+    /// A message between nodes is lost at random.
     Drop = "drop",
-    /// A message between nodes arrived twice.
+    /// A message between nodes arrives twice. For a server, that applies only to UDP.
     Duplicate = "duplicate",
-    /// A message between nodes was lost because its link was full.
+    /// A message between nodes is lost because its link is full.
     Overflow = "overflow",
-    /// A message between a client and a node was lost at random.
+    /// A message between a client and a node is lost at random.
     ClientDrop = "client_drop",
-    /// A rule decided about a message.
+    /// A message rule of the scenario drops, delays or duplicates a message.
     Rule = "rule",
     ;
     added:
-    /// The process of a node was killed, and its host kept running.
+    /// The process of a node is killed, as by `kill -9`. Its unsynced writes stay.
     Kill = "kill",
-    /// A node was told to stop by a signal.
+    /// A node gets SIGTERM.
     Stop = "stop",
-    /// The connections of a node were reset.
+    /// All TCP connections of a node are reset.
     ResetConnections = "reset_connections",
-    /// The links between a client and some nodes were cut.
+    /// A client is cut off from some or all nodes.
     CutClient = "cut_client",
-    /// An operator gave a command that the server declares.
+    /// The operator runs one of the server's operator commands.
     Operate = "operate",
-    /// A node was restarted as the new version.
+    /// A node restarts as the new version.
     Upgrade = "upgrade",
-    /// A node was restarted as the old version.
+    /// A node restarts as the old version.
     Downgrade = "downgrade",
-    /// The wall clock of a host was set forward.
+    /// The wall clock of a host is set forward.
     WallClockForward = "wall_clock_forward",
-    /// The wall clock of a host was set back.
+    /// The wall clock of a host is set back.
     WallClockBack = "wall_clock_back",
-    /// The clocks of a host ran too fast or too slow.
+    /// The clocks of a host run too fast or too slow.
     ClockDrift = "clock_drift",
     /// A power loss has kept the renaming of a file over another, but not its data.
     RenameBeforeData = "rename_before_data",
@@ -361,15 +372,15 @@ fault_kinds! {
     CoarseFileTimes = "coarse_file_times",
     /// A new file has got the inode number of a removed one.
     ReusedInodes = "reused_inodes",
-    /// A sync has hung for a given time.
+    /// A sync hangs for a given time, and then succeeds.
     HangSync = "hang_sync",
-    /// A power loss has waited for a write, and has torn it between two sectors.
+    /// A node loses power during a write, which survives only up to a sector boundary.
     TearWrite = "tear_write",
-    /// The bandwidth of the connections of a node was limited.
+    /// The TCP connections between a node and its peers get a low bandwidth.
     LimitBandwidth = "limit_bandwidth",
-    /// One connection between two nodes was reset.
+    /// One TCP connection between two nodes is reset.
     ResetConnection = "reset_connection",
-    /// A fault has happened at a system call of a start.
+    /// A node is stopped, killed or paused, or loses power, at a chosen system call of its start.
     InterruptStart = "interrupt_start",
 }
 

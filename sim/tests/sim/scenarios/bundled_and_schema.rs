@@ -3,6 +3,7 @@
 //! `INSTA_UPDATE=always cargo test -p seaworthy-sim --test sim bundled_and_schema` updates the last three.
 
 use super::reference::Reference;
+use crate::generated_files::{assert_current, assert_section_current};
 use seaworthy_sim::scenario::{bundled, index, load, parse, parse_with_warnings, schema, template};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -12,23 +13,9 @@ fn folder() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the crate is in the workspace").join("scenarios")
 }
 
-/// Checks that a generated file in `scenarios` has the content `expected`.
-fn assert_current(file: &str, expected: &str) {
-    let path = folder().join(file);
-    if std::env::var_os("INSTA_UPDATE").is_some_and(|value| value == "always") {
-        fs::write(&path, expected).expect("the folder can be written");
-    }
-    let found = fs::read_to_string(&path).unwrap_or_default();
-    assert!(
-        found == expected,
-        "scenarios/{file} is not up to date; this command updates it:\n\
-         INSTA_UPDATE=always cargo test -p seaworthy-sim --test sim bundled_and_schema"
-    );
-}
-
 #[test]
 fn the_index_lists_exactly_the_bundled_scenarios() {
-    assert_current("README.md", &index());
+    assert_current("scenarios/README.md", &index());
 }
 
 #[test]
@@ -47,18 +34,14 @@ fn no_keyword_of_the_schema_is_null() {
 
 #[test]
 fn the_schema_matches_the_types() {
-    assert_current("scenario.schema.json", &schema());
+    assert_current("scenarios/scenario.schema.json", &schema());
 }
 
 #[test]
 fn the_reference_has_every_field_with_a_valid_example() {
     let reference = Reference::new(include_str!("../../../../docs/scenario-examples.jsonl"));
-    assert_current("../docs/scenario-reference.md", &reference.page());
-
-    const TITLE: &str = "## All properties\n";
-    let page = fs::read_to_string(folder().join("../docs/properties.md")).unwrap();
-    let (handwritten, _) = page.split_once(TITLE).expect("the table has a title");
-    assert_current("../docs/properties.md", &format!("{handwritten}{TITLE}{}", reference.properties()));
+    assert_current("docs/scenario-reference.md", &reference.page());
+    assert_section_current("docs/properties.md", "All properties", &reference.properties());
 }
 
 #[test]

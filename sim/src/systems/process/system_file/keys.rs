@@ -28,7 +28,8 @@ pub(super) struct Keys {
     /// and the placeholders $key, $small and $random. The default is the keys of `operations`, or else read and write.
     #[schemars(length(min = 1), extend("examples" = [["read", "write", "cas"]]))]
     #[schemars(extend("items" = {
-        "type": ["string", "object"], "required": ["type"], "properties": {"type": {"type": "string"}}, "additionalProperties": {}
+        "type": ["string", "object"], "required": ["type"], "additionalProperties": {},
+        "properties": {"type": {"description": "The name of the operation. Every type but `read` is an update.", "type": "string", "examples": ["add"]}}
     }))]
     pub(super) commands: Option<Vec<Value>>,
     /// The names of the assertions that programs state. A sweep lists those that no run has reached.
