@@ -1,6 +1,7 @@
 //! The documents show what the program prints.
 
 use crate::amount::is_full;
+use crate::generated_files::read;
 use crate::program::{CommandResult, seaworthy};
 use serde_json::Value;
 use std::fs;
@@ -106,5 +107,52 @@ fn the_readme_shows_the_code_that_the_documentation_runs() {
     let readme = include_str!("../../../README.md");
     for line in shown.filter(|line| !line.starts_with("# ")) {
         assert!(readme.contains(line), "the README lacks {line:?}");
+    }
+}
+
+/// The cells of each row of the first table after this text, without its header.
+fn table_after<'a>(page: &'a str, text: &str) -> Vec<Vec<&'a str>> {
+    let (_, rest) = page.split_once(text).unwrap_or_else(|| panic!("the page lacks {text:?}"));
+    let lines =
+        rest.lines().skip_while(|line| !line.starts_with('|')).take_while(|line| line.starts_with('|'));
+    lines.skip(2).map(|line| line.trim_matches('|').split('|').map(str::trim).collect()).collect()
+}
+
+/// Each row of the README links to a table with the columns bug, searches, found and time.
+#[test]
+fn the_table_of_the_readme_sums_up_the_measurements() {
+    let (readme, measurements) = (read("README.md"), read("docs/measurements.md"));
+    let rows = table_after(&readme, "## Limits and figures");
+    assert!(!rows.is_empty());
+    for row in rows {
+        let [link, budget, found] = row[..] else { panic!("{row:?} needs three cells") };
+        let anchor = |title: &str| title.trim_start_matches(['#', ' ']).to_lowercase().replace(' ', "-");
+        let is_linked = |line: &&str| line.starts_with('#') && link.contains(&format!("#{})", anchor(line)));
+        let title = measurements.lines().find(is_linked).expect("the row links to a section");
+        let method = measurements.split(title).nth(1).and_then(|rest| rest.split('|').next()).unwrap();
+        assert!(method.contains(&format!(" {budget}")), "{title} does not state {budget}");
+        let bugs = table_after(&measurements, title);
+        let sum =
+            |column: usize| bugs.iter().map(|bug| bug[column].parse::<u32>().expect("a count")).sum::<u32>();
+        assert_eq!(found, format!("{} of {}", sum(2), sum(1)), "{title}");
+    }
+}
+
+#[test]
+fn the_readme_has_the_measured_build_times_and_the_numbers_of_the_crash_test() {
+    let (readme, measurements, crash_test) =
+        (read("README.md"), read("docs/measurements.md"), read("docs/crash-test.md"));
+    let builds = table_after(&measurements, "## Build times");
+    for command in ["cargo run -- sweep --seeds 1", "cargo test", "cargo install --locked --path sim"] {
+        let row = builds.iter().find(|row| row[0].contains(command)).expect("the command is measured");
+        let minutes = (row[1].parse::<u32>().expect("seconds") + 30) / 60;
+        let line =
+            readme.lines().find(|line| line.starts_with(&format!("$ {command}"))).expect("it is shown");
+        assert!(line.contains(&format!("# {minutes} min")), "{line}: it takes {minutes} min");
+    }
+    let findings = table_after(&crash_test, "# The crash test").concat().concat();
+    let (all, new) = (findings.matches('✗').count(), findings.matches("**✗").count());
+    for claim in [format!("[{all} defects "), format!(" {new} of them new")] {
+        assert!(readme.contains(&claim), "the README lacks {claim:?}");
     }
 }
