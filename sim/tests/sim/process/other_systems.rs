@@ -129,7 +129,7 @@ fn a_compare_and_set_must_run_at_most_once() {
 fn the_conformance_check_names_what_is_wrong() {
     let Some(seaworthy) = Seaworthy::with_python() else { return };
     for (hello, statement, expected) in [
-        (r#""guarantee": "causal""#, "", "expected `linearizability` or `convergence`"),
+        (r#""guarantee": "causal""#, "", "`linearizability`, `convergence`, `none`"),
         (r#""guarantee": "convergence""#, "", "`convergence` needs `commands`"),
         (r#""commands": [{"type": "add"}]"#, "", "is `read`, `write` or `cas`"),
         (r#""roles": [{"name": "proxy", "count": 1}]"#, "", "in `roles`, the last role"),

@@ -210,7 +210,7 @@ fn a_mistake_has_its_place_and_a_remedy() {
         ),
         (
             "write =",
-            "delete =",
+            "delete = 'x'\nwrite =",
             "[delete] there is no operation `delete`; name its workload, as in: workloads =",
         ),
         ("start", "max_value_size = 0\nstart", "[max_value_size] `max_value_size` needs `workloads`"),
