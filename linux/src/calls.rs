@@ -11,13 +11,14 @@ use crate::outcome::{Errno, Outcome, Stop, unsupported};
 use crate::process::{attributes, creation, ending, execution, scheduling};
 use crate::real::cpu::Registers;
 use crate::signals::{frame, signal_calls};
+use crate::users::{capability_calls, id_calls};
 use crate::{clock, futex, machine, timers};
 use syscalls::Sysno;
 
 /// Each line has a call, its arguments, and the function that performs it. The function's types convert the registers.
 ///
 /// `lacks(ERROR)` stands for a call without which programs are known to work. `succeeds()` stands for a call that has no
-/// effect on a host, and `fails(ERROR)` for one that Linux refuses to an ordinary user.
+/// effect on a host, and `fails(ERROR)` for one that Linux refuses to an ordinary user, and to root in a container.
 macro_rules! table {
     ($($name:ident($($argument:ident),*) => $($function:ident)::+ $(($($error:ident)?))?,)*) => {
         fn argument_names(call: Sysno) -> &'static [&'static str] {
@@ -332,30 +333,30 @@ table! {
     adjtimex() => lacks(PERM),
     clock_adjtime() => lacks(PERM),
 
-    // The machine and its user
+    // The machine and its users
     uname(names) => machine::uname,
     sysinfo(information) => machine::sysinfo,
     getrandom(buffer, count, flags) => machine::getrandom,
-    getuid() => machine::user,
-    geteuid() => machine::user,
-    getgid() => machine::user,
-    getegid() => machine::user,
-    setfsuid(id) => machine::set_file_user,
-    setfsgid(id) => machine::set_file_user,
-    getresuid(real, effective, saved) => machine::three_users,
-    getresgid(real, effective, saved) => machine::three_users,
-    setuid(id) => machine::set_user,
-    setgid(id) => machine::set_user,
-    setreuid(real, effective) => machine::set_two_users,
-    setregid(real, effective) => machine::set_two_users,
-    setresuid(real, effective, saved) => machine::set_three_users,
-    setresgid(real, effective, saved) => machine::set_three_users,
-    getgroups(size, groups) => succeeds(),
-    setgroups() => fails(PERM),
-    capget(header, capabilities) => machine::capget,
-    capset() => fails(PERM),
+    getuid() => id_calls::getuid,
+    geteuid() => id_calls::geteuid,
+    getgid() => id_calls::getgid,
+    getegid() => id_calls::getegid,
+    setfsuid(id) => id_calls::setfsuid,
+    setfsgid(id) => id_calls::setfsgid,
+    getresuid(real, effective, saved) => id_calls::getresuid,
+    getresgid(real, effective, saved) => id_calls::getresgid,
+    setuid(id) => id_calls::setuid,
+    setgid(id) => id_calls::setgid,
+    setreuid(real, effective) => id_calls::setreuid,
+    setregid(real, effective) => id_calls::setregid,
+    setresuid(real, effective, saved) => id_calls::setresuid,
+    setresgid(real, effective, saved) => id_calls::setresgid,
+    getgroups(size, groups) => id_calls::getgroups,
+    setgroups(size, groups) => id_calls::setgroups,
+    capget(header, capabilities) => capability_calls::capget,
+    capset(header, capabilities) => capability_calls::capset,
     sethostname() => fails(PERM),
-    chroot() => fails(PERM),
+    chroot(path) => names::chroot,
     mount() => fails(PERM),
     umount2() => fails(PERM),
     reboot() => fails(PERM),

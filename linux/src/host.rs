@@ -59,8 +59,11 @@ pub fn main() -> ExitCode {
     let mut kernel = Box::new(Kernel::new(&start, machine, stall_points, driver, clock, connection));
     orders.into_iter().for_each(|order| kernel.on_inspect(order));
     kernel.meet_faults_of_start(&start);
-    match io::locate_inputs(&mut kernel, &launch.commands).and_then(|()| io::start(&mut kernel, &start)) {
+    match io::locate_inputs(&mut kernel, &launch.commands)
+        .and_then(|()| io::start(&mut kernel, &start, &launch.commands))
+    {
         Ok(()) => driver.start(&mut kernel, &start, launch.commands, script),
+        Err(_) if kernel.output.has_ended() => {}
         Err(Stop::Unsupported(text)) => kernel.output.end(Ending::Unsupported(text)),
         Err(stop) => kernel.output.end(Ending::Unsupported(format!("the host cannot start: {stop:?}"))),
     }

@@ -28,6 +28,7 @@ use crate::shown_folder::append_with_real_paths;
 use crate::spin::SpinSearch;
 use crate::stalls::Stalls;
 use crate::trace::Trace;
+use crate::users::Users;
 use seaworthy_protocol::host::machine::AwaitedCall;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -56,6 +57,7 @@ pub(crate) struct Kernel {
     pub(crate) processes: Table<Process>,
     pub(crate) threads: Table<Thread>,
     pub(crate) last_pid: Pid,
+    pub(crate) users: Users,
     /// How the first process of each job has ended, until its owner asks.
     pub(crate) job_exits: BTreeMap<Pid, Exit>,
     pub(crate) memory: Memory,
@@ -108,6 +110,7 @@ impl Kernel {
             scheduler: Scheduler::new(start.seed),
             processes: Table::new(),
             threads: Table::new(),
+            users: Users::default(),
             last_pid: boot.last_pid,
             boot,
             job_exits: BTreeMap::new(),
@@ -286,7 +289,10 @@ impl Kernel {
         let call = calls::SystemCall::of(&registers);
         let description = self.describe_call(&call);
         (self.io.has_used_changeable_path, self.io.has_used_disk) = (false, false);
-        let result = match call.perform(self) {
+        self.users.is_in_call = true;
+        let outcome = call.perform(self);
+        self.users.is_in_call = false;
+        let result = match outcome {
             Ok(value) => Some(value),
             Err(Stop::Error(error)) => Some(calls::encode(error)),
             Err(Stop::Unsupported(what)) => return self.give_up(&format!("{what} (`{}`)", call.name())),

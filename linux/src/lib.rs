@@ -20,6 +20,7 @@ cfg_if::cfg_if! {
         mod scheduler;
         mod process;
         mod signals;
+        mod users;
         mod memory;
         mod futex;
         mod clock;

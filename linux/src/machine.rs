@@ -1,4 +1,4 @@
-//! The machine that a program sees: its name, its processors, and its one user.
+//! The machine that a program sees: its name, its processors and its root.
 
 use crate::clock::SECOND;
 use crate::host_names::HostNames;
@@ -10,7 +10,7 @@ use crate::protocol::Start;
 use std::net::Ipv4Addr;
 use std::path::PathBuf;
 
-/// The id of the user, and of the group.
+/// The id of the user, and of the group, unless the system file or an image names others.
 pub(crate) const USER: u32 = 1000;
 /// The bytes of memory that the machine claims to have.
 pub(crate) const MEMORY_SIZE: u64 = 4 << 30;
@@ -35,6 +35,8 @@ pub(crate) struct Machine {
     pub(crate) processors: u32,
     /// The real folder that programs see as `/`.
     pub(crate) root: PathBuf,
+    /// Whether all of it can be changed, and its files have several owners.
+    pub(crate) has_writable_root: bool,
     /// The wall clock at the beginning of a run.
     pub(crate) date: u64,
     /// That with which each command starts.
@@ -49,6 +51,7 @@ impl Machine {
             names: HostNames::default(),
             processors: 2,
             root: "/".into(),
+            has_writable_root: false,
             date: DATE,
             descriptor_limit: DESCRIPTOR_LIMIT,
         }
@@ -104,46 +107,4 @@ pub(crate) fn membarrier(_: &mut Kernel, command: i32, flags: u32) -> Outcome {
         _ if flags == 0 && command.count_ones() == 1 && command & COMMANDS != 0 => Ok(0),
         _ => Err(Errno::INVAL.into()),
     }
-}
-
-pub(crate) fn user(_: &mut Kernel) -> Outcome {
-    Ok(USER.into())
-}
-
-pub(crate) fn set_file_user(kernel: &mut Kernel, _: u32) -> Outcome {
-    user(kernel)
-}
-
-pub(crate) fn three_users(kernel: &mut Kernel, real: Address, effective: Address, saved: Address) -> Outcome {
-    for address in [real, effective, saved] {
-        kernel.memory.write(address, &USER)?;
-    }
-    Ok(0)
-}
-
-pub(crate) fn set_user(kernel: &mut Kernel, id: u32) -> Outcome {
-    set_three_users(kernel, id, id, id)
-}
-
-pub(crate) fn set_two_users(kernel: &mut Kernel, real: u32, effective: u32) -> Outcome {
-    set_three_users(kernel, real, effective, USER)
-}
-
-pub(crate) fn set_three_users(_: &mut Kernel, real: u32, effective: u32, saved: u32) -> Outcome {
-    let changes_nothing = [real, effective, saved].iter().all(|id| [USER, u32::MAX].contains(id));
-    if changes_nothing { Ok(0) } else { Err(Errno::PERM.into()) }
-}
-
-/// The user has no capabilities.
-pub(crate) fn capget(kernel: &mut Kernel, header: Address, capabilities: Address) -> Outcome {
-    const VERSIONS: [u32; 3] = [0x1998_0330, 0x2007_1026, 0x2008_0522];
-    let version = kernel.memory.read::<u32>(header)?;
-    if !VERSIONS.contains(&version) {
-        kernel.memory.write(header, &VERSIONS[2])?;
-        return if capabilities == 0 { Ok(0) } else { Err(Errno::INVAL.into()) };
-    }
-    if capabilities != 0 {
-        kernel.memory.write_bytes(capabilities, &[0; 24][..if version == VERSIONS[0] { 12 } else { 24 }])?;
-    }
-    Ok(0)
 }

@@ -31,9 +31,11 @@ impl Launch {
     }
 
     pub(crate) fn machine(&self, start: &Start) -> Machine {
-        let (mut machine, Commands { processors, container, date, max_descriptors, .. }) =
+        let (mut machine, Commands { processors, date, max_descriptors, .. }) =
             (Machine::new(start), &self.commands);
         machine.processors = processors.unwrap_or(machine.processors);
+        let container = self.commands.container_of(&start.role);
+        machine.has_writable_root = container.is_writable();
         machine.root = container.root.clone().unwrap_or_else(|| "/".into());
         machine.date = date.map_or(machine.date, |microseconds| microseconds * 1_000);
         machine.descriptor_limit =

@@ -19,6 +19,7 @@ pub(super) struct Node {
     pub(super) shell: Shell,
     watches: Watches,
     start: CommandLine,
+    stop_signal: i32,
     tests_itself: bool,
     is_job: bool,
     /// Whether it must still state that it is ready, for lack of a command that tells.
@@ -42,7 +43,7 @@ enum Phase {
     Running,
     /// A program that tests itself has passed, or a job is done.
     Finished,
-    /// Its processes have had SIGTERM.
+    /// It has had its stop signal.
     Stopping,
 }
 
@@ -59,6 +60,8 @@ impl Node {
             commands.tests_itself() && !role.is_some_and(|role| commands.prepares_others(role));
         let is_job = role.is_some_and(|role| role.service.job);
         let owes_readiness = commands.shows_readiness() && commands.ready_of(role).is_none();
+        let stop_signal =
+            commands.container_of(&start.role).stop_signal_number().expect("the rules have checked it");
         let role = commands.roles.into_iter().find(|role| role.name == start.role);
         let (of_role, install) = role.map_or((None, None), |role| (role.start, role.install));
         let command = of_role.or(commands.start).expect("each role has a command");
@@ -81,6 +84,7 @@ impl Node {
             tests_itself,
             is_job,
             owes_readiness,
+            stop_signal,
             phase,
             job,
             deadlock: Deadlock::NotFound,
@@ -94,7 +98,11 @@ impl Node {
                 .end(Ending::Exit { code: 128 + libc::SIGTERM, text: "stopped during `install`".into() });
         }
         self.watches.stop(kernel);
-        self.job.signal(kernel, libc::SIGTERM);
+        // A shell would not pass the signal on.
+        match self.start {
+            CommandLine::Script(_) => self.job.signal(kernel, self.stop_signal),
+            CommandLine::Arguments(_) => kernel.signal_process(self.job.pid, self.stop_signal),
+        }
         self.phase = Phase::Stopping;
     }
 
@@ -147,6 +155,8 @@ impl Node {
             }
             (Phase::Running, Exit::Code(0)) if self.tests_itself || self.is_job => self.finish(kernel),
             (Phase::Finished, _) => {}
+            // As a container does, it ends with its first process.
+            _ if self.start.script().is_none() => self.end(kernel, exit),
             (Phase::Running, Exit::Code(0)) | (Phase::Stopping, _) if self.job.has_processes(kernel) => {}
             _ => self.end(kernel, exit),
         }

@@ -44,7 +44,11 @@ pub(super) struct Job {
 
 impl Shell {
     pub(super) fn new(kernel: &Kernel, start: &Start, commands: &Commands) -> Self {
-        let folder = crate::shown_folder::path_of(&commands.folder, &kernel.machine.root);
+        let container = commands.container_of(&start.role);
+        let folder = container
+            .working_dir
+            .clone()
+            .unwrap_or_else(|| crate::shown_folder::path_of(&commands.folder, &kernel.machine.root));
         let of_role =
             commands.role_of_host(start.node).map(|role| role.service.variables.clone()).unwrap_or_default();
         let (declared, names) = (commands.variables.clone(), kernel.machine.names.clone());
@@ -62,6 +66,15 @@ impl Shell {
             ("IPS", list(&start.nodes, |id| shell.address(id))),
             ("BUGS", start.bugs.join(" ")),
         ]);
+        if let Some(home) = &kernel.users.home {
+            given.remove("USER");
+            given.insert("HOME".into(), home.clone());
+        }
+        if let Some(image) = &container.unpacked {
+            given.remove("TZ");
+            let pairs = image.config.env.iter().flatten().filter_map(|pair| pair.split_once('='));
+            given.extend(pairs.map(|(name, value)| (name.to_owned(), value.to_owned())));
+        }
         if start.node < OPERATOR {
             given.extend(shell.of_node(start.node));
             let fires = Vec::from_iter(

@@ -10,6 +10,7 @@ use crate::boot::HostFault;
 use crate::kernel::Kernel;
 use crate::memory::MappedFile;
 use crate::outcome::Result;
+use crate::users::Owner;
 use seaworthy_protocol::host::{HostStart, ROOT};
 use std::rc::Rc;
 
@@ -20,14 +21,17 @@ const SEGMENTS: &str = "segments";
 pub(super) fn load(kernel: &mut Kernel, host: &HostStart) -> Result<()> {
     // A directory without a name counts as removed.
     segments(kernel).names.set(1);
+    segments(kernel).mode.update(|mode| mode | 0o777);
     let Some(machine) = host.machine.as_ref().filter(|_| kernel.boot.has(HostFault::Leftovers)) else {
         return Ok(());
     };
     let mut tops = vec![(SEGMENTS, segments(kernel))];
     for mount in IN_MEMORY {
-        tops.push((mount.path, find(kernel, kernel.io.root(), mount.path.as_bytes(), true)?));
+        // A writable root may have something else there.
+        let top = find(kernel, kernel.io.root(), mount.path.as_bytes(), true).ok();
+        tops.extend(top.filter(|top| top.volume.device == mount.device).map(|top| (mount.path, top)));
     }
-    for (mount, top) in tops.into_iter().filter(|(_, top)| top.volume.is_writable()) {
+    for (mount, top) in tops {
         top.volume.kept_as.set(Some(mount));
         top.stored.set(Some(ROOT));
         let files = machine.memory.get(mount).map_or(&[][..], Vec::as_slice);
@@ -50,20 +54,27 @@ pub(crate) struct SegmentFile {
     pub(crate) key: i32,
     pub(crate) mode: u32,
     pub(crate) size: u64,
+    pub(crate) owner: Owner,
 }
 
 impl SegmentFile {
     pub(crate) fn all(kernel: &Kernel) -> Result<Vec<Self>> {
         let of_entry = |(name, inode): (&Vec<u8>, &Rc<Inode>)| {
             let [id, key] = bytemuck::pod_read_unaligned(name);
-            Self { id, key, mode: inode.mode.get() & 0o777, size: inode.size() }
+            Self { id, key, mode: inode.mode.get() & 0o777, size: inode.size(), owner: inode.owner.get() }
         };
         Ok(segments(kernel).directory()?.entries.borrow().iter().map(of_entry).collect())
     }
 
     pub(crate) fn create(kernel: &mut Kernel, key: i32, mode: u32, size: u64) -> Result<Self> {
         let volume = Rc::clone(&segments(kernel).volume);
-        let segment = Self { id: volume.next_number.get() as i32, key, mode, size };
+        let segment = Self {
+            id: volume.next_number.get() as i32,
+            key,
+            mode,
+            size,
+            owner: kernel.credentials().owner(),
+        };
         let inode =
             changes::create(kernel, &segment.place(kernel), libc::S_IFREG | mode, Body::empty_file(&volume))?;
         changes::resize(kernel, &inode, size).map(|()| segment)

@@ -18,6 +18,7 @@ pub(crate) mod endpoints;
 pub(crate) mod sockets;
 pub(crate) mod calls;
 mod pseudo_files;
+mod container;
 mod processes;
 pub(crate) mod leftovers;
 
@@ -36,6 +37,8 @@ use crate::scheduler::Channel;
 use descriptors::Table;
 use files::disk;
 use files::inode::Inode;
+use files::layers::Layers;
+use files::linker_names::LinkerNames;
 use files::locks::Locks;
 use files::mappings::{Mappings, report_mapped_writes};
 use files::real_files::RealFiles;
@@ -64,6 +67,10 @@ pub(crate) struct Io {
     /// The file of the simulator that has the bytes with which the disk has started.
     extent_store: Option<Rc<std::os::fd::OwnedFd>>,
     real_files: RealFiles,
+    layers: Layers,
+    pub(crate) linker_names: LinkerNames,
+    /// What the mounts of the system file show.
+    mounts: Vec<Rc<Inode>>,
     /// Whether the current call has used a path that may lead to another file next time.
     pub(crate) has_used_changeable_path: bool,
     /// Whether it has used a path or a descriptor of the disk.
@@ -79,7 +86,7 @@ pub(crate) struct Io {
 /// What stays the same while a host runs.
 struct Fixed {
     root: Rc<Inode>,
-    /// The directory `/data`.
+    /// The top directory of the disk. It is `/data`, unless the root is writable.
     data: Rc<Inode>,
     /// The simulator's number for the first new file.
     first_file: u64,
@@ -102,26 +109,36 @@ impl Io {
 }
 
 /// Loads the disk, and builds the tree of names.
-pub(crate) fn start(kernel: &mut Kernel, start: &Start) -> Result<()> {
+pub(crate) fn start(kernel: &mut Kernel, start: &Start, commands: &Commands) -> Result<()> {
     // Each file with data takes a real descriptor.
     let limit = getrlimit(Resource::Nofile).maximum;
     setrlimit(Resource::Nofile, Rlimit { current: limit, maximum: limit })?;
     kernel.io.max_data = start.host.max_data;
     kernel.io.network = Network::new(&start.host, kernel.clock.now());
+    let writable = Some(commands.container_of(&start.role)).filter(|container| container.is_writable());
+    if let Some(container) = writable {
+        container::find_layers(kernel, container, &start.host)?;
+    }
     let data = if kernel.machine.host < OPERATOR {
         disk::load(kernel, &start.host)?
     } else {
         Inode::top_of(&Volume::scratch(DATA.device))
     };
+    let role = commands.roles.iter().find(|role| role.name == start.role);
+    let has_install = commands.install.is_some() || role.is_some_and(|role| role.install.is_some());
+    // The disk must stay blank until the end of `install`.
+    data.volume.held_calls.replace((writable.is_some() && has_install && start.host.is_blank).then(Vec::new));
+    let top = if writable.is_some() { container::root(kernel, &data)? } else { Rc::clone(&data) };
     kernel.io.fixed = Some(Fixed {
-        root: pseudo_files::build(kernel, &data, kernel.boot.seed),
+        root: pseudo_files::build(kernel, &top, kernel.boot.seed),
         data,
         first_file: start.host.next_file,
         nameless: Volume::scratch(NAMELESS_DEVICE),
         segments: Inode::top_of(&Volume::scratch(SEGMENTS_DEVICE)),
         unlocked: kernel.scheduler.new_channel(),
     });
-    leftovers::load(kernel, &start.host)
+    leftovers::load(kernel, &start.host)?;
+    writable.map_or(Ok(()), |container| container::set_up(kernel, container, &start.host))
 }
 
 /// Takes an event of the disk or the network.
@@ -163,7 +180,7 @@ pub(crate) fn begin_install(kernel: &mut Kernel) {
     disk::begin_install(&kernel.io.fixed().data);
 }
 
-/// Makes all files of `/data` durable at once.
+/// Makes all files of the disk durable at once.
 pub(crate) fn finish_install(kernel: &mut Kernel) {
     let (data, first_file) = (Rc::clone(&kernel.io.fixed().data), kernel.io.fixed().first_file);
     let result = report_mapped_writes(kernel).and_then(|()| disk::finish_install(kernel, &data, first_file));

@@ -97,11 +97,18 @@ fn open_stream(kernel: &mut Kernel, stream: &Stdio, access: i32) -> Result<Rc<De
 /// Whether the driver can execute the file at this path.
 pub(crate) fn is_program(kernel: &mut Kernel, path: &[u8]) -> bool {
     let found = find(kernel, kernel.io.root(), path, true);
-    found.is_ok_and(|inode| inode.kind() == libc::S_IFREG && inode.check_access(libc::X_OK).is_ok())
+    found.is_ok_and(|inode| {
+        inode.kind() == libc::S_IFREG && inode.check_access(kernel.credentials(), libc::X_OK).is_ok()
+    })
 }
 
-/// The file that a process wants to execute. An empty path stands for `at` itself.
-pub(crate) fn open_program(kernel: &mut Kernel, pid: Pid, at: i32, path: &[u8]) -> Result<Rc<MappedFile>> {
+/// The file that a process wants to execute, with the user and the group that it gives. An empty path stands for `at` itself.
+pub(crate) fn open_program(
+    kernel: &mut Kernel,
+    pid: Pid,
+    at: i32,
+    path: &[u8],
+) -> Result<(Rc<MappedFile>, [Option<u32>; 2])> {
     let table = table_of(kernel, pid);
     let start = if at == libc::AT_FDCWD || path.starts_with(b"/") {
         &table.directory
@@ -112,8 +119,8 @@ pub(crate) fn open_program(kernel: &mut Kernel, pid: Pid, at: i32, path: &[u8]) 
     let inode =
         if path.is_empty() && at != libc::AT_FDCWD { start } else { find(kernel, start, path, true)? };
     require(inode.kind() == libc::S_IFREG, Errno::ACCESS)?;
-    inode.check_access(libc::X_OK)?;
-    map(kernel, &inode, None, true)
+    inode.check_access(kernel.credentials(), libc::X_OK)?;
+    Ok((map(kernel, &inode, None, true)?, inode.given_ids()))
 }
 
 /// The file behind a descriptor, for `mmap`. `None` stands for zeros.

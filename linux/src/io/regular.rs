@@ -21,7 +21,7 @@ pub(super) fn read_at(
     most: usize,
 ) -> Result<Vec<u8>> {
     match &description.inode.body {
-        Body::File(content) => content.borrow().read(offset, most),
+        _ if let Ok(content) = description.inode.content() => content.borrow().read(offset, most),
         Body::Input(input) => input.read(kernel, offset, most),
         Body::Text(text) => {
             let mut view = description.view.borrow_mut();

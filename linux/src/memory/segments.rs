@@ -4,7 +4,7 @@ use super::map::{MappedFile, Mapping};
 use super::{Address, Memory, PAGE, mapping_calls};
 use crate::io::leftovers::SegmentFile;
 use crate::kernel::Kernel;
-use crate::machine::{MEMORY_SIZE, USER};
+use crate::machine::MEMORY_SIZE;
 use crate::outcome::{Errno, Outcome, Result, unsupported};
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -96,7 +96,8 @@ pub(crate) fn shmctl(kernel: &mut Kernel, id: i32, command: i32, status: Address
             kernel.memory.segments.insert(id, Segment { status, is_removed: true, ..segment });
         }
         libc::IPC_STAT => {
-            let permissions = [key as u32, USER, USER, USER, USER, mode, 0, 0, 0, 0, 0, 0];
+            let [user, group] = segment.status.owner;
+            let permissions = [key as u32, user, group, user, group, mode, 0, 0, 0, 0, 0, 0];
             // The zeros are three times and two process ids.
             let rest = [size, 0, 0, 0, 0, kernel.memory.attachments(&segment), 0, 0];
             kernel.memory.write(status, &permissions)?;

@@ -5,6 +5,7 @@ use crate::kernel::Kernel;
 use crate::memory::Address;
 use crate::outcome::{Errno, Outcome};
 use crate::real::cpu::Context;
+use crate::users::capability_calls;
 use bytemuck::{Pod, Zeroable};
 
 /// Linux's `rlimit`. Only those of descriptors, processes, addresses, the size of files and the stack have an effect.
@@ -27,33 +28,22 @@ const IGNORED_LIMITS: [(usize, &str); 4] = [
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Settings {
     is_dumpable: bool,
-    keeps_capabilities: bool,
-    gains_no_privileges: bool,
     has_no_huge_pages: bool,
     timer_slack: u64,
 }
 
 impl Settings {
-    pub(super) const DEFAULT: Self = Self {
-        is_dumpable: true,
-        keeps_capabilities: false,
-        gains_no_privileges: false,
-        has_no_huge_pages: false,
-        timer_slack: 50_000,
-    };
+    pub(super) const DEFAULT: Self =
+        Self { is_dumpable: true, has_no_huge_pages: false, timer_slack: 50_000 };
 
     pub(super) fn reset_for_new_program(&mut self) {
-        (self.is_dumpable, self.keeps_capabilities) = (true, false);
+        self.is_dumpable = true;
     }
 
     fn control(&mut self, operation: i32, value: u64) -> Outcome {
         match (operation, value) {
             (libc::PR_SET_DUMPABLE, 0 | 1) => self.is_dumpable = value == 1,
             (libc::PR_GET_DUMPABLE, _) => return Ok(self.is_dumpable.into()),
-            (libc::PR_SET_KEEPCAPS, 0 | 1) => self.keeps_capabilities = value == 1,
-            (libc::PR_GET_KEEPCAPS, _) => return Ok(self.keeps_capabilities.into()),
-            (libc::PR_SET_NO_NEW_PRIVS, 1) => self.gains_no_privileges = true,
-            (libc::PR_GET_NO_NEW_PRIVS, _) => return Ok(self.gains_no_privileges.into()),
             (libc::PR_SET_THP_DISABLE, _) => self.has_no_huge_pages = value != 0,
             (libc::PR_GET_THP_DISABLE, _) => return Ok(self.has_no_huge_pages.into()),
             (libc::PR_SET_TIMERSLACK, 0) => self.timer_slack = Self::DEFAULT.timer_slack,
@@ -218,7 +208,10 @@ pub(crate) fn prctl(kernel: &mut Kernel, operation: i32, value: u64) -> Outcome 
         libc::PR_GET_CHILD_SUBREAPER => {
             kernel.memory.write(value, &i32::from(kernel.process().is_subreaper))?
         }
-        libc::PR_CAPBSET_READ | libc::PR_GET_SECCOMP => {}
+        libc::PR_GET_SECCOMP => {}
+        _ if capability_calls::OPERATIONS.contains(&operation) => {
+            return capability_calls::control(kernel, operation, value);
+        }
         _ => return kernel.process_mut().settings.control(operation, value),
     }
     Ok(0)

@@ -10,9 +10,11 @@ use crate::outcome::{Errno, Outcome, Result, Wait, unsupported};
 use crate::real::cpu::Context;
 use crate::scheduler::Channel;
 use crate::signals::ProcessSignals;
+use crate::users::Credentials;
 use libc::{CLONE_FILES, CLONE_FS, CLONE_SIGHAND, CLONE_THREAD, CLONE_VFORK, CLONE_VM};
 use seaworthy_protocol::host::machine::MachineChange;
 use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
 
 /// A runaway program ends the run here, before it harms the real machine.
 const MOST_PROCESSES: usize = 1_000;
@@ -29,13 +31,14 @@ pub(crate) struct Command {
 }
 
 impl Process {
-    fn new(pid: Pid, space: SpaceId, started: u64) -> Self {
+    fn new(pid: Pid, space: SpaceId, started: u64, credentials: Rc<Credentials>) -> Self {
         Self {
             started,
             parent: INIT,
             job: pid,
             group: pid,
             session: pid,
+            credentials,
             threads: BTreeSet::new(),
             space,
             program: Vec::new(),
@@ -70,12 +73,18 @@ impl Kernel {
                 .inspect_err(|_| io::exit(self, pid))?;
         let mut limits = attributes::initial_limits();
         limits[libc::RLIMIT_NOFILE as usize] = self.machine.descriptor_limit;
+        let credentials = Rc::new(program.credentials.clone());
         let process = Process {
             limits,
-            ..Process::new(pid, self.space_for(&mut program, &limits), self.clock.uptime())
+            ..Process::new(
+                pid,
+                self.space_for(&mut program, &limits),
+                self.clock.uptime(),
+                Rc::clone(&credentials),
+            )
         };
         self.processes.insert(pid, Box::new(process));
-        let mut thread = Thread::new(pid, Context::new(0, 0));
+        let mut thread = Thread::new(pid, Context::new(0, 0), credentials);
         thread.preparation = Some(Preparation::Load(program));
         self.add_thread(pid, thread);
         Ok(pid)
@@ -113,7 +122,7 @@ impl Kernel {
             holds_parent: flags & CLONE_VFORK != 0,
             niceness: parent.niceness,
             settings: parent.settings,
-            ..Process::new(pid, space, self.clock.uptime())
+            ..Process::new(pid, space, self.clock.uptime(), Rc::clone(&self.thread().credentials))
         };
         self.processes.insert(pid, Box::new(child));
         io::fork(self, parent_pid, pid);
@@ -140,7 +149,11 @@ pub(crate) fn clone(
         check_flags(kernel, flags)?;
         let (tid, has) = (kernel.new_id(), |flag| flags & flag != 0);
         let parent = kernel.thread();
-        let mut child = Thread::new(if has(CLONE_THREAD) { parent.pid } else { tid }, parent.context.clone());
+        let mut child = Thread::new(
+            if has(CLONE_THREAD) { parent.pid } else { tid },
+            parent.context.clone(),
+            Rc::clone(&parent.credentials),
+        );
         child.name = parent.name;
         child.scheduling = parent.scheduling;
         child.signals = parent.signals.of_child(has(CLONE_VM) && !has(CLONE_VFORK));

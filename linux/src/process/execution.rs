@@ -51,6 +51,7 @@ pub(crate) fn execveat(
     (thread.call, thread.linking, thread.cpu_time) = (None, None, 0);
     kernel.add_thread(pid, thread);
     kernel.scheduler.current = pid;
+    kernel.set_credentials(program.credentials.clone());
     io::exec(kernel, pid);
     kernel.memory.leave_space();
     let limits = kernel.process().limits;
@@ -87,7 +88,7 @@ pub(super) fn open(
     mut arguments: Vec<Vec<u8>>,
     environment: Vec<Vec<u8>>,
 ) -> Result<Box<Program>> {
-    let mut file = io::open_program(kernel, pid, at, &path)?;
+    let (mut file, mut given_ids) = io::open_program(kernel, pid, at, &path)?;
     let mut script = if at == libc::AT_FDCWD { path.clone() } else { file.path.clone() };
     if arguments.is_empty() {
         arguments.push(Vec::new());
@@ -98,7 +99,7 @@ pub(super) fn open(
         let Some(line) = head[..length].strip_prefix(b"#!") else {
             let executable = Executable::read(file)?;
             let interpreter = match &executable.interpreter {
-                Some(path) => Some(Executable::read(io::open_program(kernel, pid, libc::AT_FDCWD, path)?)?),
+                Some(path) => Some(Executable::read(io::open_program(kernel, pid, libc::AT_FDCWD, path)?.0)?),
                 None => None,
             };
             return Ok(Box::new(Program {
@@ -107,6 +108,7 @@ pub(super) fn open(
                 interpreter,
                 arguments,
                 environment,
+                credentials: kernel.credentials().after_exec(given_ids),
                 key: None,
             }));
         };
@@ -115,7 +117,7 @@ pub(super) fn open(
             kernel.failures.script_with_crlf = Some(String::from_utf8_lossy(&script).into_owned());
         }
         let interpreter = words.first().ok_or(Errno::NOEXEC)?.clone();
-        file = io::open_program(kernel, pid, libc::AT_FDCWD, &interpreter)?;
+        (file, given_ids) = io::open_program(kernel, pid, libc::AT_FDCWD, &interpreter)?;
         arguments.splice(..1, words.into_iter().chain([std::mem::replace(&mut script, interpreter)]));
     }
     Err(Errno::LOOP.into())

@@ -76,6 +76,10 @@ pub(super) struct Key {
     pub(super) room: usize,
     linker_variables: Vec<Vec<u8>>,
     limits: [u64; 16],
+    /// The user and the groups, which decide what the linker can read.
+    ids: ([u32; 4], Vec<u32>),
+    /// How often a name that a linker has used in a writable root has changed.
+    changes: u64,
 }
 
 struct Linked {
@@ -97,7 +101,7 @@ pub(crate) struct Linking {
 }
 
 impl Key {
-    fn of(program: &Program, limits: &[Limit; 16]) -> Option<Self> {
+    fn of(program: &Program, limits: &[Limit; 16], changes: u64) -> Option<Self> {
         let has_start = |text: &[u8], starts: &[&[u8]]| starts.iter().any(|start| text.starts_with(start));
         let variables = program.environment.iter().filter(|text| has_start(text, &LINKER_VARIABLES));
         let is_plain =
@@ -111,6 +115,8 @@ impl Key {
             room,
             linker_variables: variables.cloned().collect(),
             limits: limits.map(|limit| limit.soft),
+            ids: (program.credentials.shown_ids(), program.credentials.groups.clone()),
+            changes,
         })
     }
 }
@@ -120,7 +126,8 @@ impl Kernel {
     pub(super) fn space_for(&mut self, program: &mut Program, limits: &[Limit; 16]) -> SpaceId {
         let will_repeat =
             OPERATOR < self.machine.host || !self.linked.started.insert(program.executable.file.inode);
-        program.key = Key::of(program, limits).filter(|_| will_repeat);
+        program.key = Key::of(program, limits, self.io.linker_names.changes)
+            .filter(|_| will_repeat && !program.credentials.has_borrowed_ids());
         self.memory.new_space(self.snapshot_of(program).and_then(|linked| linked.memory.family()))
     }
 
@@ -158,6 +165,11 @@ impl Kernel {
             _ => self.keep_linked(key, facts),
         }
         Ok(())
+    }
+
+    /// Whether the current thread is on its way to a snapshot.
+    pub(crate) fn is_linking(&self) -> bool {
+        self.threads.get(&self.tid()).is_some_and(|thread| thread.linking.is_some())
     }
 
     /// Comes after each call of the current thread.

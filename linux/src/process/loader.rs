@@ -3,11 +3,11 @@
 use super::Exit;
 use super::linked::Key;
 use crate::kernel::Kernel;
-use crate::machine::USER;
 use crate::memory::{Address, MappedFile, Mapping, PAGE, STACK_TOP};
 use crate::outcome::{Errno, Result, Stop, unsupported};
 use crate::real::cpu::Context;
 use crate::real::{PROGRAM_END, vdso};
+use crate::users::Credentials;
 use elf::abi::{EM_X86_64, ET_DYN, ET_EXEC, PF_R, PF_W, PF_X, PT_GNU_STACK, PT_INTERP, PT_LOAD};
 use elf::endian::LittleEndian;
 use elf::file::{Class, FileHeader};
@@ -26,6 +26,7 @@ pub(crate) struct Program {
     pub(super) interpreter: Option<Executable>,
     pub(super) arguments: Vec<Vec<u8>>,
     pub(super) environment: Vec<Vec<u8>>,
+    pub(super) credentials: Credentials,
     /// `None` if it gets no snapshot.
     pub(super) key: Option<Key>,
 }
@@ -128,6 +129,7 @@ impl Kernel {
         let entry = base.wrapping_add(executable.header.e_entry);
         let first =
             interpreter.as_ref().map_or(entry, |file| interpreter_base.wrapping_add(file.header.e_entry));
+        let [user, effective_user, group, effective_group] = program.credentials.shown_ids().map(u64::from);
         let facts = vec![
             [libc::AT_SYSINFO_EHDR, vdso::ADDRESS],
             [libc::AT_PHDR, base + executable.table_address()],
@@ -137,11 +139,11 @@ impl Kernel {
             [libc::AT_ENTRY, entry],
             [libc::AT_PAGESZ, PAGE],
             [libc::AT_CLKTCK, 100],
-            [libc::AT_UID, USER.into()],
-            [libc::AT_EUID, USER.into()],
-            [libc::AT_GID, USER.into()],
-            [libc::AT_EGID, USER.into()],
-            [libc::AT_SECURE, 0],
+            [libc::AT_UID, user],
+            [libc::AT_EUID, effective_user],
+            [libc::AT_GID, group],
+            [libc::AT_EGID, effective_group],
+            [libc::AT_SECURE, program.credentials.has_borrowed_ids().into()],
             [libc::AT_HWCAP2, 0],
             [libc::AT_MINSIGSTKSZ, crate::signals::frame::LEAST_STACK],
         ];

@@ -22,12 +22,14 @@ use crate::real::cpu::Context;
 use crate::signals::{self, ProcessSignals, ThreadSignals};
 use crate::stalls::{Followed, Stall};
 use crate::timers::Timer;
+use crate::users::Credentials;
 use attributes::{Limit, Settings};
 use failures::LastWrites;
 use loader::Program;
 use scheduling::Scheduling;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
+use std::rc::Rc;
 
 /// The id of a process or a thread. A process has that of its first thread. No id is used twice.
 pub(crate) type Pid = i32;
@@ -44,6 +46,8 @@ pub(crate) struct Process {
     pub(crate) job: Pid,
     pub(crate) group: Pid,
     pub(crate) session: Pid,
+    /// Those of its first thread.
+    pub(crate) credentials: Rc<Credentials>,
     pub(crate) threads: BTreeSet<Pid>,
     pub(crate) space: SpaceId,
     /// The path of its executable, without symbolic links.
@@ -77,6 +81,7 @@ pub(crate) struct Process {
 pub(crate) struct Thread {
     pub(crate) pid: Pid,
     pub(crate) context: Context,
+    pub(crate) credentials: Rc<Credentials>,
     /// What must happen in its own address space before it runs.
     pub(crate) preparation: Option<Preparation>,
     linking: Option<Box<linked::Linking>>,
@@ -131,10 +136,11 @@ impl fmt::Display for Exit {
 }
 
 impl Thread {
-    fn new(pid: Pid, context: Context) -> Box<Self> {
+    fn new(pid: Pid, context: Context, credentials: Rc<Credentials>) -> Box<Self> {
         Box::new(Self {
             pid,
             context,
+            credentials,
             preparation: None,
             linking: None,
             call: None,

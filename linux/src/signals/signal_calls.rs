@@ -95,10 +95,17 @@ pub(crate) fn kill(kernel: &mut Kernel, target: Pid, signal: i32) -> Outcome {
         -1 => kernel.processes.keys().copied().filter(|pid| *pid != own).collect(),
         _ => kernel.pids(|process| process.group == target.wrapping_neg()),
     };
-    let information = SignalInfo::from_process(signal, libc::SI_USER, own);
-    pids.into_iter()
-        .try_fold(None, |_, pid| send(kernel, pid, None, information).map(Some))?
-        .ok_or(Errno::SRCH.into())
+    let information = from_caller(kernel, signal, libc::SI_USER);
+    // One receiver is enough for a success.
+    let outcomes = pids.into_iter().map(|pid| send(kernel, pid, None, information));
+    outcomes.reduce(Outcome::or).unwrap_or(Err(Errno::SRCH.into()))
+}
+
+fn from_caller(kernel: &Kernel, signal: i32, code: i32) -> SignalInfo {
+    SignalInfo {
+        user: kernel.credentials().user.real,
+        ..SignalInfo::from_process(signal, code, kernel.pid())
+    }
 }
 
 pub(crate) fn tkill(kernel: &mut Kernel, tid: Pid, signal: i32) -> Outcome {
@@ -107,7 +114,7 @@ pub(crate) fn tkill(kernel: &mut Kernel, tid: Pid, signal: i32) -> Outcome {
 }
 
 pub(crate) fn tgkill(kernel: &mut Kernel, pid: Pid, tid: Pid, signal: i32) -> Outcome {
-    send(kernel, pid, Some(tid), SignalInfo::from_process(signal, libc::SI_TKILL, kernel.pid()))
+    send(kernel, pid, Some(tid), from_caller(kernel, signal, libc::SI_TKILL))
 }
 
 pub(crate) fn sigqueueinfo(kernel: &mut Kernel, pid: Pid, signal: i32, information: Address) -> Outcome {
@@ -134,6 +141,8 @@ fn send(kernel: &mut Kernel, pid: Pid, tid: Option<Pid>, information: SignalInfo
         return Err(Errno::SRCH.into());
     } else if information.signal != 0 && !SIGNALS.contains(&information.signal) {
         return Err(Errno::INVAL.into());
+    } else if pid != kernel.pid() && !kernel.credentials().may_signal(kernel.credentials_of(pid)) {
+        return Err(Errno::PERM.into());
     }
     kernel.send_signal(pid, tid, information);
     Ok(0)

@@ -87,6 +87,24 @@ fn files() {
     compare("files");
 }
 
+/// Only root can make the comparison, so its result is stored. With root, the test checks that too.
+#[test]
+fn users() {
+    let program = compile("users", &[]);
+    let command = format!(
+        "chmod 755 .; for case in $('{program}'); do mkdir $case; (cd $case; '{program}' $case); done"
+    );
+    let expected = Vec::from_iter(include_str!("programs/users.txt").lines());
+    let keys = format!(
+        "user = 'root'\nworking_dir = '/data'\nguarantee = 'linearizability'\nstart = {}",
+        json!(command)
+    );
+    assert_eq!(Host::of_file(&keys, 1, json!({})).finish().log, expected);
+    if rustix::process::geteuid().is_root() {
+        assert_eq!(lines_on_linux(&command), expected);
+    }
+}
+
 #[test]
 fn descriptors() {
     compare("descriptors");

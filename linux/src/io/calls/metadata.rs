@@ -4,13 +4,13 @@ use super::arguments::inode_at;
 use crate::clock::{SECOND, Timespec, Timeval};
 use crate::io::descriptors::{any_description, description};
 use crate::io::errors::{only_flags, require};
-use crate::io::files::changes::set_permissions;
-use crate::io::files::inode::{Inode, Times};
+use crate::io::files::inode::Times;
+use crate::io::files::layers::store;
+use crate::io::files::permissions::{set_owner, set_permissions};
 use crate::io::files::status::{Status, VolumeStatus};
 use crate::io::files::times::file_time;
 use crate::io::files::watches::notify;
 use crate::kernel::Kernel;
-use crate::machine::USER;
 use crate::memory::Address;
 use crate::outcome::{Errno, Outcome, Result};
 use std::rc::Rc;
@@ -56,7 +56,14 @@ pub(crate) fn fstatfs(kernel: &mut Kernel, fd: i32, status: Address) -> Outcome 
 pub(crate) fn faccessat2(kernel: &mut Kernel, at: i32, path: Address, access: i32, flags: i32) -> Outcome {
     only_flags(access, libc::R_OK | libc::W_OK | libc::X_OK)?;
     only_flags(flags, LOOKUP_FLAGS | libc::AT_EACCESS)?;
-    inode_at(kernel, at, path, flags)?.check_access(access).map(|()| 0)
+    let own = Rc::clone(&kernel.thread().credentials);
+    if flags & libc::AT_EACCESS == 0 {
+        kernel.thread_mut().credentials = Rc::new(own.of_real_user());
+    }
+    let result =
+        inode_at(kernel, at, path, flags).and_then(|inode| inode.check_access(kernel.credentials(), access));
+    kernel.thread_mut().credentials = own;
+    result.map(|()| 0)
 }
 
 pub(crate) fn fchmod(kernel: &mut Kernel, fd: i32, mode: u32) -> Outcome {
@@ -72,7 +79,8 @@ pub(crate) fn fchmodat2(kernel: &mut Kernel, at: i32, path: Address, mode: u32, 
 }
 
 pub(crate) fn fchown(kernel: &mut Kernel, fd: i32, user: u32, group: u32) -> Outcome {
-    check_owner(&description(kernel, fd)?.inode, user, group)
+    let description = description(kernel, fd)?;
+    set_owner(kernel, &description.inode, [user, group]).map(|()| 0)
 }
 
 pub(crate) fn fchownat(
@@ -84,13 +92,8 @@ pub(crate) fn fchownat(
     flags: i32,
 ) -> Outcome {
     only_flags(flags, LOOKUP_FLAGS)?;
-    check_owner(&*inode_at(kernel, at, path, flags)?, user, group)
-}
-
-/// The user cannot give a file away.
-fn check_owner(inode: &Inode, user: u32, group: u32) -> Outcome {
-    require(inode.volume.is_writable(), Errno::ROFS)?;
-    require([user, group].iter().all(|id| [USER, u32::MAX].contains(id)), Errno::PERM).map(|()| 0)
+    let inode = inode_at(kernel, at, path, flags)?;
+    set_owner(kernel, &inode, [user, group]).map(|()| 0)
 }
 
 pub(crate) fn utimensat(kernel: &mut Kernel, at: i32, path: Address, times: Address, flags: i32) -> Outcome {
@@ -137,13 +140,21 @@ fn set_times(
             _ => Err(Errno::INVAL.into()),
         }
     };
+    let is_touch = times.iter().flatten().all(|time| time.nanoseconds == libc::UTIME_NOW);
     let times = Times {
         accessed: choose(0, before.accessed)?,
         modified: choose(1, before.modified)?,
         changed: now,
         ..before
     };
-    require(inode.volume.is_writable() || inode.kind() == libc::S_IFCHR, Errno::ROFS)?;
+    if inode.kind() != libc::S_IFCHR {
+        inode.check_mount()?;
+    }
+    if !kernel.credentials().acts_as(inode.owner.get()) {
+        require(is_touch, Errno::PERM)?;
+        inode.check_access(kernel.credentials(), libc::W_OK)?;
+    }
+    store(kernel, &inode)?;
     inode.set_times(kernel, times);
     notify(kernel, &inode, libc::IN_ATTRIB);
     Ok(0)

@@ -9,7 +9,8 @@ use crate::io::files::paths::Lookup;
 use crate::io::pipe::Pipe;
 use crate::kernel::Kernel;
 use crate::memory::Address;
-use crate::outcome::{Errno, Outcome};
+use crate::outcome::{Errno, Outcome, unsupported};
+use crate::users::capability::SYS_CHROOT;
 use std::rc::Rc;
 
 pub(crate) fn mkdirat(kernel: &mut Kernel, at: i32, path: Address, mode: u32) -> Outcome {
@@ -110,9 +111,21 @@ pub(crate) fn fchdir(kernel: &mut Kernel, fd: i32) -> Outcome {
 
 fn enter(kernel: &mut Kernel, inode: Rc<Inode>) -> Outcome {
     inode.directory()?;
-    inode.check_access(libc::X_OK)?;
+    inode.check_access(kernel.credentials(), libc::X_OK)?;
     table(kernel).directory = inode;
     Ok(0)
+}
+
+/// Entrypoints change their user with `chroot --userspec=USER /`.
+pub(crate) fn chroot(kernel: &mut Kernel, path: Address) -> Outcome {
+    let inode = inode_at(kernel, libc::AT_FDCWD, path, 0)?;
+    inode.directory()?;
+    require(kernel.credentials().may(SYS_CHROOT), Errno::PERM)?;
+    if Rc::ptr_eq(&inode, &kernel.io.root()) {
+        Ok(0)
+    } else {
+        Err(unsupported("a change of the root directory"))
+    }
 }
 
 pub(crate) fn getcwd(kernel: &mut Kernel, buffer: Address, room: usize) -> Outcome {

@@ -10,6 +10,7 @@ use crate::io::endpoints::pipe_end::{PipeEnd, pipe_inode};
 use crate::io::errors::{is_error, only_flags, require};
 use crate::io::files::changes::{create, new_inode, resize};
 use crate::io::files::inode::{Body, Inode};
+use crate::io::files::layers::store_bytes;
 use crate::io::files::mappings::report_mapped_writes;
 use crate::io::files::paths::{Lookup, resolve};
 use crate::io::files::volume::VolumeKind;
@@ -104,7 +105,13 @@ fn open_path(
     let writes = flags & libc::O_ACCMODE != libc::O_RDONLY || has(libc::O_TRUNC);
     require(!inode.is_directory() || !writes && !has(libc::O_CREAT), Errno::ISDIR)?;
     let reads = flags & libc::O_ACCMODE != libc::O_WRONLY;
-    inode.check_access(if reads { libc::R_OK } else { 0 } | if writes { libc::W_OK } else { 0 })?;
+    inode.check_access(
+        kernel.credentials(),
+        if reads { libc::R_OK } else { 0 } | if writes { libc::W_OK } else { 0 },
+    )?;
+    if writes {
+        store_bytes(kernel, &inode)?;
+    }
     if has(libc::O_TRUNC) && inode.content().is_ok() {
         resize(kernel, &inode, 0)?;
     }
@@ -119,7 +126,7 @@ fn open_unnamed(
     mode: u32,
 ) -> Result<Rc<Description>> {
     require(flags & libc::O_ACCMODE != libc::O_RDONLY, Errno::INVAL)?;
-    directory.check_access(libc::W_OK | libc::X_OK)?;
+    directory.check_access(kernel.credentials(), libc::W_OK | libc::X_OK)?;
     if directory.volume.kind == VolumeKind::Disk {
         return Err(kernel.lacks("O_TMPFILE below /data", Errno::OPNOTSUPP));
     }

@@ -6,6 +6,7 @@ use crate::io::errors::{only_flags, require};
 use crate::io::files::changes::{self, SIZE_MAX};
 use crate::io::files::content::BLOCK;
 use crate::io::files::inode::Inode;
+use crate::io::files::layers::store_bytes;
 use crate::io::files::mappings::report_mapped_writes;
 use crate::io::files::syncs::{self, Request, Scope};
 use crate::io::files::volume::VolumeKind;
@@ -18,7 +19,8 @@ pub(crate) fn truncate(kernel: &mut Kernel, path: Address, size: i64) -> Outcome
     require(0 <= size, Errno::INVAL)?;
     let inode = inode_at(kernel, libc::AT_FDCWD, path, 0)?;
     require(!inode.is_directory(), Errno::ISDIR)?;
-    inode.check_access(libc::W_OK)?;
+    inode.check_access(kernel.credentials(), libc::W_OK)?;
+    store_bytes(kernel, &inode)?;
     resize(kernel, &inode, size as u64)
 }
 

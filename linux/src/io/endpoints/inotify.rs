@@ -39,7 +39,7 @@ pub(crate) fn inotify_add_watch(kernel: &mut Kernel, fd: i32, path: Address, mas
     let (path, start) = (kernel.memory.read_path(path)?, Rc::clone(&table(kernel).directory));
     let inode = find(kernel, start, &path, mask & libc::IN_DONT_FOLLOW == 0)?;
     require(mask & libc::IN_ONLYDIR == 0 || inode.is_directory(), Errno::NOTDIR)?;
-    inode.check_access(libc::R_OK)?;
+    inode.check_access(kernel.credentials(), libc::R_OK)?;
     let watches = kernel.io.watches.by_file.entry(inode.id()).or_default();
     if let Some(watch) = watches.iter_mut().find(|watch| inotify.owns(watch)) {
         require(mask & libc::IN_MASK_CREATE == 0, Errno::EXIST)?;

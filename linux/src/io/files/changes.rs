@@ -2,8 +2,9 @@
 
 use super::content::{BLOCK, Content};
 use super::inode::{Body, Inode, Times};
-use super::paths::Place;
-use super::reports::{report_bytes, report_name, stored_mode};
+use super::layers::store;
+use super::paths::{Place, list};
+use super::reports::{report_bytes, report_name};
 use super::times::file_time;
 use super::volume::{Volume, VolumeKind};
 use super::watches::{new_cookie, notify, notify_directory, notify_self};
@@ -36,19 +37,19 @@ fn fitting_length(inode: &Inode, content: &Content, bytes: &Range<u64>) -> u64 {
 
 fn free_blocks(inode: &Inode) -> u64 {
     let volume = &inode.volume;
-    let is_full = volume.is_full.get() && inode.stored.get().is_some();
+    let is_full = volume.is_full.get() && (inode.on_disk().is_some() || inode.origin.is_some());
     if is_full { 0 } else { volume.total_blocks.saturating_sub(volume.usage.blocks.get()) }
 }
 
-fn check_directory(place: &Place) -> Result<()> {
-    place.directory.check_access(libc::W_OK)?;
+fn check_directory(kernel: &Kernel, place: &Place) -> Result<()> {
+    place.directory.check_access(kernel.credentials(), libc::W_OK)?;
     require(!place.directory.is_removed(), Errno::NOENT)
 }
 
-fn check_new_name(place: &Place, is_directory: bool) -> Result<()> {
+fn check_new_name(kernel: &Kernel, place: &Place, is_directory: bool) -> Result<()> {
     require(place.inode.is_none(), Errno::EXIST)?;
     require(is_directory || !place.ends_in_slash, Errno::NOENT)?;
-    check_directory(place)
+    check_directory(kernel, place)
 }
 
 /// A file that has no name yet.
@@ -56,17 +57,39 @@ pub(in crate::io) fn new_inode(kernel: &mut Kernel, volume: &Rc<Volume>, mode: u
     let freed = volume.take_freed_number().inspect(|_| kernel.meet(HostFault::ReusedInodes));
     let shown_number = freed.unwrap_or_else(|| volume.take_shown_number());
     let inode = Inode { shown_number, ..Inode::new(volume, volume.take_number(), mode, body) };
+    inode.owner.set(kernel.credentials().owner());
     inode.times.set(Times::all(file_time(kernel)));
     Rc::new(inode)
 }
 
 pub(in crate::io) fn create(kernel: &mut Kernel, place: &Place, mode: u32, body: Body) -> Result<Rc<Inode>> {
     let is_directory = matches!(body, Body::Directory(_));
-    check_new_name(place, is_directory)?;
+    check_new_name(kernel, place, is_directory)?;
     require(!is_directory || shown_free_blocks(&place.directory) > 0, Errno::NOSPC)?;
+    prepare_change(kernel, place)?;
     let inode = new_inode(kernel, &place.directory.volume, mode, body);
+    place.directory.pass_group_to(&inode);
     add_name(kernel, place, &inode, || inode.number)?;
     Ok(inode)
+}
+
+/// Comes before each change of a name.
+fn prepare_change(kernel: &mut Kernel, place: &Place) -> Result<()> {
+    kernel.io.linker_names.note_change(&place.directory, &place.name);
+    store(kernel, &place.directory)?;
+    place.inode.iter().try_for_each(|inode| store(kernel, inode))
+}
+
+/// Gives a new file its name before any program runs.
+pub(in crate::io) fn add_preexisting(
+    kernel: &mut Kernel,
+    directory: &Rc<Inode>,
+    name: &[u8],
+    inode: &Rc<Inode>,
+) -> Result<()> {
+    directory.attach(name, inode);
+    let Some(directory) = directory.stored.get() else { return Ok(()) };
+    inode.volume.as_preexisting(|| report_name(kernel, directory, name, inode, || inode.number))
 }
 
 /// `number` is for a file that the simulator does not know yet.
@@ -86,22 +109,36 @@ fn add_name(
 }
 
 pub(in crate::io) fn link(kernel: &mut Kernel, inode: &Rc<Inode>, place: &Place) -> Result<()> {
-    check_new_name(place, false)?;
-    require(Rc::ptr_eq(&inode.volume, &place.directory.volume), Errno::XDEV)?;
+    check_new_name(kernel, place, false)?;
+    require(inode.mount() == place.directory.mount(), Errno::XDEV)?;
     require(!inode.is_directory(), Errno::PERM)?;
+    store(kernel, inode)?;
+    prepare_change(kernel, place)?;
     inode.touch_status(kernel);
     notify_self(kernel, inode, libc::IN_ATTRIB);
     add_name(kernel, place, inode, || inode.volume.take_number())
 }
 
+/// Checks that a file may lose this name. What the host has put over a writable root may not.
+fn check_taking(kernel: &Kernel, place: &Place, inode: &Inode) -> Result<()> {
+    check_directory(kernel, place)?;
+    place.directory.check_taking(kernel.credentials(), inode)?;
+    let is_known = |inode: &Inode| inode.stored.get().is_some() || inode.origin.is_some();
+    let is_cover = inode.volume.kind == VolumeKind::Disk && is_known(&place.directory) && !is_known(inode);
+    require(!is_cover && inode.mount() == place.directory.mount(), Errno::BUSY)
+}
+
 /// Checks that a name may go, if it must be that of a directory or must not.
-fn check_removal(place: &Place, inode: &Rc<Inode>, wants_directory: bool) -> Result<()> {
+fn check_removal(kernel: &mut Kernel, place: &Place, inode: &Rc<Inode>, wants_directory: bool) -> Result<()> {
     let is_of_real_tmp = super::real_tmp::entry_with(inode).is_some();
     if !is_of_real_tmp {
-        check_directory(place)?;
+        check_taking(kernel, place, inode)?;
     }
     match &inode.body {
         Body::Directory(_) if !wants_directory => Err(Errno::ISDIR.into()),
+        Body::Directory(_) if inode.origin.is_some() => {
+            require(list(kernel, inode)?.len() == 2, Errno::NOTEMPTY)
+        }
         Body::Directory(directory) => {
             require(directory.source.is_none() || is_of_real_tmp, Errno::BUSY)?;
             require(directory.entries.borrow().is_empty(), Errno::NOTEMPTY)
@@ -142,7 +179,8 @@ pub(in crate::io) fn remove(kernel: &mut Kernel, place: &Place, wants_directory:
         _ => {}
     }
     let inode = place.existing()?;
-    check_removal(place, &inode, wants_directory)?;
+    check_removal(kernel, place, &inode, wants_directory)?;
+    prepare_change(kernel, place)?;
     place.directory.touch(kernel);
     // The simulator does not know a real file in /tmp.
     if let Some(directory) = inode.stored.get().and(place.directory.stored.get()) {
@@ -161,22 +199,25 @@ fn is_within(directory: &Rc<Inode>, ancestor: &Rc<Inode>) -> bool {
 }
 
 pub(in crate::io) fn rename(kernel: &mut Kernel, from: &Place, to: &Place, may_replace: bool) -> Result<()> {
-    require(Rc::ptr_eq(&from.directory.volume, &to.directory.volume), Errno::XDEV)?;
+    require(from.directory.mount() == to.directory.mount(), Errno::XDEV)?;
     require(!from.is_dot() && !to.is_dot(), Errno::BUSY)?;
     let inode = from.existing()?;
     require(may_replace || to.inode.is_none(), Errno::EXIST)?;
     require(inode.is_directory() || !to.ends_in_slash, Errno::NOTDIR)?;
     require(!is_within(&to.directory, &inode), Errno::INVAL)?;
-    check_directory(from)?;
-    check_directory(to)?;
-    require(Rc::ptr_eq(&inode.volume, &to.directory.volume), Errno::XDEV)?;
+    check_directory(kernel, from)?;
+    check_directory(kernel, to)?;
+    require(super::real_tmp::entry_with(&inode).is_none(), Errno::XDEV)?;
+    check_taking(kernel, from, &inode)?;
     if let Some(replaced) = &to.inode {
         if Rc::ptr_eq(replaced, &inode) {
             return Ok(());
         }
         require(!is_within(&from.directory, replaced), Errno::NOTEMPTY)?;
-        check_removal(to, replaced, inode.is_directory())?;
+        check_removal(kernel, to, replaced, inode.is_directory())?;
     }
+    prepare_change(kernel, from)?;
+    prepare_change(kernel, to)?;
     from.directory.touch(kernel);
     to.directory.touch(kernel);
     if let (Some(directory), Some(to_directory)) = (from.directory.stored.get(), to.directory.stored.get()) {
@@ -194,17 +235,6 @@ pub(in crate::io) fn rename(kernel: &mut Kernel, from: &Place, to: &Place, may_r
     if let Some(replaced) = &to.inode {
         note_lost_name(kernel, replaced);
     }
-    Ok(())
-}
-
-pub(in crate::io) fn set_permissions(kernel: &mut Kernel, inode: &Inode, permissions: u32) -> Result<()> {
-    require(inode.volume.is_writable(), Errno::ROFS)?;
-    inode.mode.set(inode.kind() | permissions & 0o7777);
-    if let Some(file) = inode.stored.get() {
-        inode.volume.report(kernel, Call::SetMode { file, mode: stored_mode(inode).1 });
-    }
-    inode.touch_status(kernel);
-    notify(kernel, inode, libc::IN_ATTRIB);
     Ok(())
 }
 

@@ -15,7 +15,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::os::fd::OwnedFd;
 use std::rc::Rc;
 
-/// Returns the directory `/data`.
+/// Returns its top directory.
 pub(in crate::io) fn load(kernel: &mut Kernel, host: &HostStart) -> Result<Rc<Inode>> {
     let top = Inode::top_of(&Volume::new(VolumeKind::Disk, DISK_DEVICE, host.disk_size));
     top.volume.next_number.set(host.next_file);
@@ -43,6 +43,7 @@ pub(in crate::io) fn load_below(kernel: &mut Kernel, top: &Rc<Inode>, files: &[S
     let (mut inodes, mut taken) = (BTreeMap::from([(ROOT, Rc::clone(top))]), BTreeSet::new());
     for stored in files.iter().filter(|stored| stored.file != ROOT) {
         let mut inode = load_file(kernel, volume, stored)?;
+        super::layers::reconnect(kernel, &mut inode, stored)?;
         if let Some(content) = inode.content().ok().filter(|_| is_dense) {
             content.borrow_mut().allocate(&(0..stored.size));
         }
@@ -56,6 +57,7 @@ pub(in crate::io) fn load_below(kernel: &mut Kernel, top: &Rc<Inode>, files: &[S
         let [accessed, modified, changed, created] =
             stored.attributes.map_or_else(|| [file_time(kernel); 4], |attributes| attributes.times);
         inodes[&stored.file].times.set(Times { accessed, modified, changed, created });
+        inodes[&stored.file].owner.update(|usual| stored.attributes.and_then(|it| it.owner).unwrap_or(usual));
         for (name, file) in &stored.entries {
             inodes[&stored.file].attach(&volume.loaded_name(name), &inodes[file]);
         }
@@ -106,11 +108,17 @@ fn extent_store(kernel: &mut Kernel) -> Result<Rc<OwnedFd>> {
 
 /// From now on, the blank disk `top` is only in memory.
 pub(in crate::io) fn begin_install(top: &Inode) {
-    top.stored.set(None);
+    if top.volume.held_calls.borrow().is_none() {
+        top.stored.set(None);
+    }
 }
 
 /// Gives the simulator all files at once, with numbers from `first_number` on.
 pub(in crate::io) fn finish_install(kernel: &mut Kernel, top: &Rc<Inode>, first_number: u64) -> Result<()> {
+    if let Some(held) = top.volume.held_calls.take() {
+        held.iter().chain([&Call::Install]).for_each(|call| kernel.output.call(call));
+        return Ok(());
+    }
     top.stored.set(Some(ROOT));
     kernel.output.call(&Call::SetMode { file: ROOT, mode: top.mode.get() & !libc::S_IFMT });
     report_attributes(kernel, top);

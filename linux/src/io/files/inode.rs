@@ -2,12 +2,12 @@
 
 use super::content::Content;
 use super::volume::{Volume, VolumeKind};
-use crate::io::errors::require;
 use crate::io::pipe::Pipe;
 use crate::kernel::Kernel;
 use crate::machine::USER;
 use crate::outcome::{Errno, Result};
-use std::cell::{Cell, RefCell};
+use crate::users::Owner;
+use std::cell::{Cell, OnceCell, RefCell};
 use std::collections::BTreeMap;
 use std::os::fd::OwnedFd;
 use std::path::PathBuf;
@@ -28,13 +28,30 @@ pub(in crate::io) struct Inode {
     pub(in crate::io) stored: Cell<Option<u64>>,
     /// Its kind and its permissions.
     pub(in crate::io) mode: Cell<u32>,
-    pub(in crate::io) owner: u32,
+    pub(in crate::io) owner: Cell<Owner>,
+    /// For a file that comes from a [layer](super::layers).
+    pub(in crate::io) origin: Option<Origin>,
+    /// For a writable root, and for what a mount of it shows.
+    pub(in crate::io) mounted: Cell<Option<MountAccess>>,
     /// How many names it has.
     pub(in crate::io) names: Cell<u64>,
     pub(in crate::io) times: Cell<Times>,
     /// The name that it got last. The root has none; a pipe or a socket has one without a directory.
     pub(in crate::io) place: RefCell<(Option<Rc<Inode>>, Name)>,
     pub(in crate::io) body: Body,
+}
+
+pub(in crate::io) struct Origin {
+    /// The name of the layer, and the path in it.
+    pub(in crate::io) path: String,
+    /// The `st_ino` and the count of an image's hard links. As on overlayfs, a change parts a name from the others.
+    pub(in crate::io) linked: Cell<Option<(u64, u64)>>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(in crate::io) enum MountAccess {
+    Writable,
+    ReadOnly,
 }
 
 /// Nanoseconds since 1970.
@@ -66,6 +83,8 @@ pub(in crate::io) struct Input {
     pub(in crate::io) size: u64,
     /// All descriptions and mappings share one real descriptor.
     pub(in crate::io) real: RefCell<Weak<OwnedFd>>,
+    /// It takes the place of the real file once a program can write to it.
+    pub(in crate::io) copy: OnceCell<RefCell<Content>>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -133,7 +152,9 @@ impl Inode {
             shown_number: number,
             stored: Cell::new(None),
             mode: Cell::new(mode),
-            owner: USER,
+            owner: Cell::new([USER; 2]),
+            origin: None,
+            mounted: Cell::new(None),
             names: Cell::new(0),
             times: Cell::new(Times::all(FIXED_TIME)),
             place: RefCell::default(),
@@ -153,7 +174,9 @@ impl Inode {
 
     /// The number under which the simulator knows a file of the disk.
     pub(in crate::io) fn on_disk(&self) -> Option<u64> {
-        self.stored.get().filter(|_| self.volume.kind == VolumeKind::Disk)
+        self.stored
+            .get()
+            .filter(|_| self.volume.kind == VolumeKind::Disk && self.volume.held_calls.borrow().is_none())
     }
 
     /// A file whose number follows from its place, so it does not depend on what else has been looked at.
@@ -166,7 +189,7 @@ impl Inode {
     ) -> Self {
         let number = (xxhash_rust::xxh3::xxh3_64_with_seed(name, directory.number) >> 17) + 2;
         let place = RefCell::new((Some(Rc::clone(directory)), name.to_vec()));
-        Self { place, owner: 0, ..Self::new(volume, number, mode, body) }
+        Self { place, owner: Cell::new([0; 2]), ..Self::new(volume, number, mode, body) }
     }
 
     /// Tells it from all other files of the host.
@@ -197,6 +220,7 @@ impl Inode {
     pub(in crate::io) fn content(&self) -> Result<&RefCell<Content>> {
         match &self.body {
             Body::File(content) => Ok(content),
+            Body::Input(input) => input.copy.get().ok_or(Errno::INVAL.into()),
             _ => Err(Errno::INVAL.into()),
         }
     }
@@ -204,7 +228,7 @@ impl Inode {
     pub(in crate::io) fn size(&self) -> u64 {
         match &self.body {
             Body::File(content) => content.borrow().size(),
-            Body::Input(input) => input.size,
+            Body::Input(input) => input.copy.get().map_or(input.size, |copy| copy.borrow().size()),
             Body::Directory(_) => super::content::BLOCK,
             Body::Link(target) => target.len() as u64,
             _ => 0,
@@ -228,15 +252,21 @@ impl Inode {
         }
     }
 
-    /// `access` is a sum of `R_OK`, `W_OK` and `X_OK`.
-    pub(in crate::io) fn check_access(&self, access: i32) -> Result<()> {
-        let holds_data = matches!(self.kind(), libc::S_IFREG | libc::S_IFDIR | libc::S_IFLNK);
-        require(
-            access & libc::W_OK == 0 || !holds_data || self.volume.kind != VolumeKind::Inputs,
-            Errno::ROFS,
-        )?;
-        let permitted = if self.owner == USER { self.mode.get() >> 6 } else { self.mode.get() };
-        require(access as u32 & !permitted == 0, Errno::ACCESS)
+    /// Tells its mount from the others, and says what that allows.
+    pub(in crate::io) fn mount(&self) -> (u64, MountAccess) {
+        match (self.mounted.get(), &self.place.borrow().0) {
+            (Some(access), _) => (self.id(), access),
+            (None, Some(directory)) if Rc::ptr_eq(&directory.volume, &self.volume) => directory.mount(),
+            _ => (self.volume.device << 48, MountAccess::Writable),
+        }
+    }
+
+    /// The real file that has its bytes.
+    pub(in crate::io) fn input(&self) -> Option<&Input> {
+        match &self.body {
+            Body::Input(input) if input.copy.get().is_none() => Some(input),
+            _ => None,
+        }
     }
 
     /// Gives `child` a name in this directory.

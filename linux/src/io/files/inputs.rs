@@ -5,10 +5,9 @@ use super::inode::{Body, Inode, Input, Name, Source, Times};
 use super::volume::Volume;
 use crate::io::end_if_unsupported;
 use crate::kernel::Kernel;
-use crate::machine::USER;
 use crate::outcome::{Result, unsupported};
 use seaworthy_protocol::inputs::Entry;
-use std::cell::RefCell;
+use std::cell::{OnceCell, RefCell};
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
 use std::os::fd::OwnedFd;
@@ -46,16 +45,14 @@ impl Source for RealFolder {
                 kernel.io.wanted_in_tmp.add(&target);
                 (libc::S_IFLNK | 0o777, None, Body::Link(target.into_os_string().into_vec()))
             }
-            Entry::File { mode, size, time } => (
-                libc::S_IFREG | mode & 0o755,
-                time,
-                Body::Input(Input { path, size, real: RefCell::default() }),
-            ),
+            Entry::File { mode, size, time } => {
+                (libc::S_IFREG | mode & 0o755, time, Body::Input(Input::new(path, size)))
+            }
         };
-        let mut inode = Inode::below(directory, &self.volume, name, mode, body);
+        let inode = Inode::below(directory, &self.volume, name, mode, body);
         // Servers demand that a file with a key is private, and their own.
         if mode & 0o004 == 0 {
-            inode.owner = USER;
+            inode.owner.set(kernel.users.first.owner());
         }
         if let Some(seconds) = time {
             inode.times.set(Times::all(i64::from(seconds) * 1_000_000_000));
@@ -72,6 +69,10 @@ impl Source for RealFolder {
 }
 
 impl Input {
+    pub(super) fn new(path: PathBuf, size: u64) -> Self {
+        Self { path, size, real: RefCell::default(), copy: OnceCell::new() }
+    }
+
     pub(in crate::io) fn open(&self, kernel: &mut Kernel) -> Result<Rc<OwnedFd>> {
         if let Some(real) = self.real.borrow().upgrade() {
             return Ok(real);

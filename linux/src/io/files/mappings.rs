@@ -2,7 +2,7 @@
 
 use super::changes::check_data_limit;
 use super::content::BLOCK;
-use super::inode::{Body, Inode};
+use super::inode::Inode;
 use super::reports::report_bytes;
 use super::volume::VolumeKind;
 use crate::kernel::Kernel;
@@ -29,17 +29,17 @@ pub(in crate::io) fn map(
     description: Option<u64>,
     is_read_only: bool,
 ) -> Result<Rc<MappedFile>> {
-    let real = match &inode.body {
-        Body::File(content) => content.borrow_mut().memory_to_map()?,
-        Body::Input(input) => input.open(kernel)?,
-        _ => return Err(Errno::NODEV.into()),
+    let real = match inode.input() {
+        Some(input) => input.open(kernel)?,
+        None => inode.content().or(Err(Errno::NODEV))?.borrow_mut().memory_to_map()?,
     };
-    let watches_writes = inode.volume.kind == VolumeKind::Disk || inode.stored.get().is_some();
+    let is_input = inode.input().is_some();
+    let watches_writes = !is_input && (inode.volume.kind == VolumeKind::Disk || inode.stored.get().is_some());
     let file = Rc::new(MappedFile {
         real,
         path: inode.path(),
         inode: inode.id(),
-        is_input: matches!(inode.body, Body::Input(_)),
+        is_input,
         watches_writes,
         description,
         is_read_only,

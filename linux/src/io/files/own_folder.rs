@@ -2,6 +2,7 @@
 
 use super::inode::{Body, Directory, Inode, Name, Source};
 use super::inputs::RealFolder;
+use super::volume::Volume;
 use crate::kernel::Kernel;
 use crate::shown_folder::{self, LEVELS, STEP, TOP, is_tmp};
 use std::cell::OnceCell;
@@ -19,23 +20,23 @@ struct Level {
     below: OnceCell<Rc<Inode>>,
 }
 
-pub(in crate::io) fn show(kernel: &Kernel, root: &Rc<Inode>) {
+pub(in crate::io) fn show(kernel: &Kernel, root: &Rc<Inode>, inputs: &Rc<Volume>) {
     let name = &TOP.as_bytes()[1..];
-    root.attach(name, &level(kernel, root, name, LEVELS));
+    root.attach(name, &level(kernel, root, inputs, name, LEVELS));
 }
 
-fn level(kernel: &Kernel, above: &Rc<Inode>, name: &[u8], height: usize) -> Rc<Inode> {
+fn level(kernel: &Kernel, above: &Rc<Inode>, inputs: &Rc<Volume>, name: &[u8], height: usize) -> Rc<Inode> {
     let path = if height == 0 { ".".into() } else { PathBuf::from_iter(vec![".."; height]) };
-    let real = kernel.io.real_files.absolute(&path).parent().map(|_| RealFolder::new(path, &above.volume));
+    let real = kernel.io.real_files.absolute(&path).parent().map(|_| RealFolder::new(path, inputs));
     let body = Body::directory_of(Level { height, real, below: OnceCell::new() });
-    Rc::new(Inode::below(above, &above.volume, name, libc::S_IFDIR | 0o755, body))
+    Rc::new(Inode::below(above, inputs, name, libc::S_IFDIR | 0o755, body))
 }
 
 impl Source for Level {
     fn find(&self, kernel: &mut Kernel, directory: &Rc<Inode>, name: &[u8]) -> Option<Rc<Inode>> {
         if 0 < self.height && name == STEP.as_bytes() {
             return Some(Rc::clone(
-                self.below.get_or_init(|| level(kernel, directory, name, self.height - 1)),
+                self.below.get_or_init(|| level(kernel, directory, &directory.volume, name, self.height - 1)),
             ));
         }
         let Some(real) = &self.real else {
@@ -56,12 +57,13 @@ impl Source for Level {
         match &self.real {
             Some(real) if is_tmp(&kernel.io.real_files.absolute(&real.path)) => Vec::new(),
             Some(real) => real.names(kernel),
+            None if kernel.machine.has_writable_root => Vec::new(),
             None => RealFolder::new(kernel.machine.root.clone(), &kernel.io.root().volume).names(kernel),
         }
     }
 }
 
-/// Commands may name the folder by its real path, even if an image or a folder of the host covers that. This is what `name` then
+/// Commands may name the folder by its real path, even if a read-only root or a folder of the host covers that. This is what `name` then
 /// stands for, in place of `found`. No listing has it, so other runs do not depend on the real path.
 pub(super) fn on_real_path(
     kernel: &Kernel,
@@ -71,7 +73,9 @@ pub(super) fn on_real_path(
 ) -> Option<Rc<Inode>> {
     let folder = &kernel.io.real_files.folder;
     let is_covered = || {
-        kernel.machine.root != Path::new("/") || ["/run", "/dev"].iter().any(|own| folder.starts_with(own))
+        !kernel.machine.has_writable_root
+            && (kernel.machine.root != Path::new("/")
+                || ["/run", "/dev"].iter().any(|own| folder.starts_with(own)))
     };
     if !folder.iter().any(|part| part.as_bytes() == name) || !is_covered() || folder.starts_with("/data") {
         return None;

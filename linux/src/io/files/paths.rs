@@ -99,21 +99,28 @@ fn step(
     links: &mut u32,
 ) -> Result<Place> {
     let entries = &directory.directory()?.entries;
-    kernel.io.has_used_changeable_path |= directory.volume.is_writable()
+    let is_of_layer = directory.origin.is_some();
+    kernel.io.has_used_changeable_path |= directory.volume.is_writable() && !is_of_layer
         || directory.volume.kind == VolumeKind::Proc && matches!(name, b"fd" | b"cwd");
-    kernel.io.has_used_disk |= directory.volume.kind == VolumeKind::Disk;
-    directory.check_access(libc::X_OK)?;
+    kernel.io.has_used_disk |= directory.volume.kind == VolumeKind::Disk && (!is_of_layer || lookup.creates);
+    directory.check_access(kernel.credentials(), libc::X_OK)?;
     require(name.len() <= NAME_MAX, Errno::NAMETOOLONG)?;
     let mut inode = match name {
         b"." => Some(Rc::clone(&directory)),
         b".." => Some(directory.parent()),
         // A new file in /tmp does not collide with what the real machine happens to have there.
-        _ if lookup.creates && directory.volume.is_writable() => entries.borrow().get(name).cloned(),
+        _ if lookup.creates && directory.volume.is_writable() && !is_of_layer => {
+            entries.borrow().get(name).cloned()
+        }
         _ => {
             let found = child(kernel, &directory, name);
             on_real_path(kernel, &directory, name, found.as_ref()).or(found)
         }
     };
+    if is_of_layer && kernel.is_linking() {
+        kernel.io.linker_names.add(&directory, name);
+        kernel.io.has_used_changeable_path |= inode.as_ref().is_some_and(|inode| inode.content().is_ok());
+    }
     match inode.as_ref().filter(|_| lookup.follows_link).map(|inode| &inode.body) {
         Some(Body::Link(target)) => {
             *links += 1;

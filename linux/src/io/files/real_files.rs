@@ -49,7 +49,7 @@ impl RealFiles {
         self.opened.iter().any(|file| file.starts_with(folder))
     }
 
-    pub(super) fn entry(&mut self, path: &Path) -> Result<Entry> {
+    pub(in crate::io) fn entry(&mut self, path: &Path) -> Result<Entry> {
         self.unreported.push(Lookup::Entry(text(path)));
         let Some((_, pack)) = &self.pack else { return Ok(Entry::at(&self.absolute(path))) };
         let is_listed = || path.parent().is_some_and(|folder| pack.listings.contains_key(&text(folder)));

@@ -126,7 +126,7 @@ fn begins_as_program(path: &Path) -> bool {
 pub(super) fn entry_with(inode: &Rc<Inode>) -> Option<Rc<Inode>> {
     let ancestors = std::iter::successors(Some(Rc::clone(inode)), |inode| inode.place.borrow().0.clone());
     let mut inputs = ancestors.take_while(|inode| inode.volume.kind == VolumeKind::Inputs);
-    inputs.find(|inode| inode.parent().volume.is_writable())
+    inputs.find(|inode| inode.parent().volume.is_writable() && inode.parent().origin.is_none())
 }
 
 /// Ends the run if a program creates a file in or over `inode`, and that is a leftover which shows. The error of a read-only file

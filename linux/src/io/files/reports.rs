@@ -14,20 +14,37 @@ use std::ops::Range;
 pub(in crate::io) const PART_SIZE: usize = 1 << 20;
 
 impl Volume {
-    pub(super) fn report(&self, kernel: &mut Kernel, call: Call) {
+    pub(in crate::io) fn report(&self, kernel: &mut Kernel, call: Call) {
         match self.kept_as.get() {
             Some(mount) => {
                 kernel.report(MachineChange::InMemory { mount: mount.into(), call: Box::new(call) })
             }
-            None => kernel.output.call(&call),
+            None => {
+                let call = match self.reports_as_preexisting.get() {
+                    true => Call::Machine { change: MachineChange::Preexisting(Box::new(call)) },
+                    false => call,
+                };
+                match &mut *self.held_calls.borrow_mut() {
+                    Some(held) => held.push(call),
+                    None => kernel.output.call(&call),
+                }
+            }
         }
+    }
+
+    /// What `changes` reports is durable at once, and no fault aims at it.
+    pub(in crate::io) fn as_preexisting<T>(&self, changes: impl FnOnce() -> T) -> T {
+        let before = self.reports_as_preexisting.replace(true);
+        let result = changes();
+        self.reports_as_preexisting.set(before);
+        result
     }
 
     /// A name as the simulator has it. No report shows a name in memory, so there each byte can be a character.
     pub(super) fn stored_name(&self, name: &[u8]) -> Result<String> {
         match self.kind {
             VolumeKind::Disk => String::from_utf8(name.into())
-                .map_err(|_| unsupported("a name below /data that is not UTF-8")),
+                .map_err(|_| unsupported("a name on the disk that is not UTF-8")),
             _ => Ok(name.iter().copied().map(char::from).collect()),
         }
     }
@@ -53,10 +70,16 @@ pub(super) fn stored_mode(inode: &Inode) -> (FileKind, u32) {
 }
 
 pub(super) fn report_attributes(kernel: &mut Kernel, inode: &Inode) {
-    let Some(file) = inode.stored.get().filter(|_| kernel.boot.keeps(HostFault::RealMachine)) else { return };
+    let has_owners = kernel.machine.has_writable_root;
+    let Some(file) = inode.stored.get().filter(|_| has_owners || kernel.boot.keeps(HostFault::RealMachine))
+    else {
+        return;
+    };
     let Times { accessed, modified, changed, created } = inode.times.get();
     let mut attributes = FileAttributes::default();
     (attributes.inode, attributes.times) = (inode.shown_number, [accessed, modified, changed, created]);
+    attributes.owner = has_owners.then(|| inode.owner.get());
+    attributes.has_bytes_of_origin = inode.input().is_some();
     kernel.report(MachineChange::Attributes {
         mount: inode.volume.kept_as.get().map(Into::into),
         file,
@@ -83,16 +106,18 @@ pub(super) fn report_name(
     volume.report(kernel, Call::Create { directory, name, file, kind, mode });
     match &inode.body {
         Body::Link(target) => volume.report(kernel, Call::Write { file, offset: 0, data: target.to_vec() }),
-        Body::File(content) if 0 < inode.size() => {
-            let content = content.borrow();
-            volume.report(kernel, Call::Resize { file, size: content.size() });
-            for part in content.written_parts(&(0..content.size())) {
-                report_bytes(kernel, inode, &content, part)?;
-            }
-        }
+        Body::File(content) => report_content(kernel, inode, &content.borrow())?,
         _ => {}
     }
     Ok(())
+}
+
+/// Reports all bytes of a file that the simulator takes for empty.
+pub(super) fn report_content(kernel: &mut Kernel, inode: &Inode, content: &Content) -> Result<()> {
+    let Some(file) = inode.stored.get().filter(|_| 0 < content.size()) else { return Ok(()) };
+    inode.volume.report(kernel, Call::Resize { file, size: content.size() });
+    let parts = content.written_parts(&(0..content.size()));
+    parts.into_iter().try_for_each(|part| report_bytes(kernel, inode, content, part))
 }
 
 /// Reports what these bytes of a file are.

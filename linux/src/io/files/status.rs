@@ -75,12 +75,16 @@ impl Status {
         let links = match &inode.body {
             // Programs take 1 to mean that the number of subdirectories is not known.
             Body::Directory(_) | Body::Input(_) | Body::Link(_) if !inode.volume.is_writable() => 1,
+            Body::Directory(_) if inode.origin.is_some() => inode.names.get(),
             Body::Directory(directory) if inode.names.get() > 0 => {
                 2 + directory.entries.borrow().values().filter(|child| child.is_directory()).count() as u64
             }
             Body::Text(_) | Body::Shortcut(_) => 1,
             _ => inode.names.get(),
         };
+        let linked = inode.origin.as_ref().and_then(|origin| origin.linked.get());
+        let (number, links) = linked.unwrap_or((inode.shown_number, links));
+        let [user, group] = inode.owner.get();
         let blocks = match &inode.body {
             Body::File(content) => content.borrow().blocks(),
             Body::Link(_) => 0,
@@ -96,11 +100,11 @@ impl Status {
         };
         Self {
             device: inode.volume.device,
-            number: inode.shown_number,
+            number,
             links,
             mode: inode.mode.get(),
-            user: inode.owner,
-            group: inode.owner,
+            user,
+            group,
             special_device,
             size: inode.size(),
             block_size: BLOCK,
@@ -164,7 +168,7 @@ impl VolumeStatus {
             id: volume.device,
             name_max: NAME_MAX as u64,
             fragment_size: BLOCK,
-            flags: FLAGS_ARE_VALID | if volume.is_writable() { 0 } else { READ_ONLY },
+            flags: FLAGS_ARE_VALID | if inode.check_mount().is_ok() { 0 } else { READ_ONLY },
             unused: [0; 4],
         }
     }

@@ -2,6 +2,7 @@
 
 use super::content::{BLOCK, Usage};
 use crate::machine::MEMORY_SIZE;
+use seaworthy_protocol::host::Call;
 use std::any::Any;
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -32,6 +33,10 @@ pub(in crate::io) struct Volume {
     pub(in crate::io) removed: RefCell<BTreeMap<u64, Weak<dyn Any>>>,
     /// The name under which the simulator keeps a volume in memory.
     pub(in crate::io) kept_as: Cell<Option<&'static str>>,
+    /// Whether changes count as having been there before the start.
+    pub(super) reports_as_preexisting: Cell<bool>,
+    /// While a writable root is being installed: what the simulator gets at the end.
+    pub(in crate::io) held_calls: RefCell<Option<Vec<Call>>>,
     /// The fault `fill_disk`.
     pub(in crate::io) is_full: Cell<bool>,
     /// Whether a call of this step has found less space than it asked for, or none.
@@ -53,6 +58,8 @@ impl Volume {
             next_shown_number: Cell::new(2),
             removed: RefCell::default(),
             kept_as: Cell::new(None),
+            reports_as_preexisting: Cell::new(false),
+            held_calls: RefCell::default(),
             is_full: Cell::new(false),
             has_lacked_space: Cell::new(false),
         })

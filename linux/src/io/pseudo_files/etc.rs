@@ -8,7 +8,7 @@ use std::rc::Rc;
 
 const NAME_SERVICES: &str = "passwd: files\ngroup: files\nshadow: files\nhosts: files\nnetworks: files\nprotocols: files\nservices: files\n";
 
-pub(super) fn add_files(kernel: &mut Kernel, root: &Rc<Inode>) {
+pub(in crate::io) fn add_files(kernel: &mut Kernel, root: &Rc<Inode>) {
     let machine = &kernel.machine;
     let addresses: String =
         machine.names.all().map(|host| format!("{} {}\n", host.address, host.names.join(" "))).collect();

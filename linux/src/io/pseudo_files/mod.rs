@@ -1,7 +1,7 @@
 //! What a host has instead of the real machine's `/proc`, `/sys`, `/dev`, `/tmp`, `/run` and parts of `/etc`.
 
 mod tree;
-mod etc;
+pub(super) mod etc;
 mod mounts;
 mod process_files;
 mod proc;
@@ -14,43 +14,55 @@ use super::files::real_tmp::RealTmp;
 use super::files::volume::{Volume, VolumeKind};
 use crate::kernel::Kernel;
 use mounts::{DEV, INPUTS, PROC, RUN, SHARED_MEMORY, SYS, TMP, VAR_TMP};
+use std::path::Path;
 use std::rc::Rc;
 use tree::{add, add_link, directory_for};
 
-pub(super) use mounts::{DATA, IN_MEMORY, NAMELESS_DEVICE, SEGMENTS_DEVICE};
+pub(super) use mounts::{DATA, ETC_DEVICE, FIRST_TMPFS_DEVICE, IN_MEMORY, NAMELESS_DEVICE, SEGMENTS_DEVICE};
 
-/// Returns the root directory, in which `data` is `/data`. `seed` differs between the boots of a host.
-pub(super) fn build(kernel: &mut Kernel, data: &Rc<Inode>, seed: u64) -> Rc<Inode> {
+/// Returns the root directory. `top` is that of a writable root, or else becomes `/data`. `seed` differs between the boots of a host.
+pub(super) fn build(kernel: &mut Kernel, top: &Rc<Inode>, seed: u64) -> Rc<Inode> {
     let (real_root, inputs) =
         (kernel.machine.root.clone(), Volume::new(VolumeKind::Inputs, INPUTS.device, 0));
-    let body = Body::directory_of(RealFolder::new(real_root.clone(), &inputs));
-    let root = Rc::new(Inode { owner: 0, ..Inode::new(&inputs, 2, libc::S_IFDIR | 0o755, body) });
+    let is_writable = kernel.machine.has_writable_root;
+    let root = if is_writable {
+        Rc::clone(top)
+    } else {
+        let body = Body::directory_of(RealFolder::new(real_root.clone(), &inputs));
+        let root = Rc::new(Inode::new(&inputs, 2, libc::S_IFDIR | 0o755, body));
+        root.owner.set([0; 2]);
+        root.attach(&DATA.path.as_bytes()[1..], top);
+        etc::add_files(kernel, &root);
+        root
+    };
     let mount = |kernel: &mut Kernel, path: &str, volume: Rc<Volume>, mode: u32, body: Body| {
         let top = Rc::new(Inode::new(&volume, volume.take_number(), libc::S_IFDIR | mode, body));
         let (directory, name) = directory_for(kernel, &root, path.as_bytes());
         directory.attach(name, &top);
+        if is_writable {
+            top.owner.set([0; 2]);
+        }
         top
     };
     let empty = || Body::Directory(Directory::default());
-    root.attach(&DATA.path.as_bytes()[1..], data);
     let dev = mount(kernel, DEV.path, Volume::new(VolumeKind::Inputs, DEV.device, 0), 0o755, empty());
     add_devices(kernel, &dev);
-    for place in [TMP, VAR_TMP] {
-        let real = RealTmp::new(RealFolder::new(real_root.join(&place.path[1..]), &inputs));
-        mount(kernel, place.path, Volume::scratch(place.device), 0o1777, Body::directory_of(real));
+    mount(kernel, SHARED_MEMORY.path, Volume::scratch(SHARED_MEMORY.device), 0o1777, empty());
+    if !is_writable || real_root == Path::new("/") {
+        for place in [TMP, VAR_TMP] {
+            let real = RealTmp::new(RealFolder::new(real_root.join(&place.path[1..]), &inputs));
+            mount(kernel, place.path, Volume::scratch(place.device), 0o1777, Body::directory_of(real));
+        }
+        mount(kernel, RUN.path, Volume::scratch(RUN.device), 0o1777, empty());
+        add_link(kernel, &root, "var/run", "/run");
+        add_link(kernel, &root, "var/lock", "/run");
     }
-    for place in [RUN, SHARED_MEMORY] {
-        mount(kernel, place.path, Volume::scratch(place.device), 0o1777, empty());
-    }
-    add_link(kernel, &root, "var/run", "/run");
-    add_link(kernel, &root, "var/lock", "/run");
     let processes = Body::directory_of(process_files::Processes);
     let proc = mount(kernel, PROC.path, Volume::new(VolumeKind::Proc, PROC.device, 0), 0o555, processes);
     proc::add_files(kernel, &proc, seed);
     let sys = mount(kernel, SYS.path, Volume::new(VolumeKind::Sys, SYS.device, 0), 0o555, empty());
     sys::add_files(kernel, &sys);
-    etc::add_files(kernel, &root);
-    own_folder::show(kernel, &root);
+    own_folder::show(kernel, &root, &inputs);
     root
 }
 

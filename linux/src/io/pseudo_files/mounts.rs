@@ -1,6 +1,8 @@
 //! Where the volumes of a host are.
 
 use crate::io::files::volume::DISK_DEVICE;
+use crate::kernel::Kernel;
+use std::path::Path;
 
 pub(in crate::io) struct Mount {
     pub(in crate::io) path: &'static str,
@@ -27,6 +29,12 @@ pub(in crate::io) const NAMELESS_DEVICE: u64 = 20;
 /// That of the segments of System V.
 pub(in crate::io) const SEGMENTS_DEVICE: u64 = 28;
 
+/// That of the files which cover those in `/etc` of a writable root.
+pub(in crate::io) const ETC_DEVICE: u64 = 39;
+
+/// The mounts of a system file have the devices after it.
+pub(in crate::io) const FIRST_TMPFS_DEVICE: u64 = 40;
+
 pub(in crate::io) const IN_MEMORY: [Mount; 4] = [SHARED_MEMORY, RUN, TMP, VAR_TMP];
 
 const ALL: [Mount; 9] = [INPUTS, DATA, PROC, SYS, DEV, SHARED_MEMORY, RUN, TMP, VAR_TMP];
@@ -35,28 +43,43 @@ const fn in_memory(path: &'static str, device: u64) -> Mount {
     Mount { path, device, source: "tmpfs", kind: "tmpfs" }
 }
 
-impl Mount {
-    fn access(&self) -> &'static str {
-        if self.path == INPUTS.path { "ro" } else { "rw" }
+/// Each mount of this host, with its path and its access.
+fn of_host(kernel: &Kernel) -> Vec<(Mount, String, &'static str)> {
+    let row = |mount: Mount| {
+        let path = mount.path;
+        (mount, path.to_owned(), if path == INPUTS.path { "ro" } else { "rw" })
+    };
+    if !kernel.machine.has_writable_root {
+        return ALL.map(row).into();
     }
+    let mut rows = vec![(DATA, "/".to_owned(), "rw")];
+    rows.extend([PROC, SYS, DEV, SHARED_MEMORY].map(row));
+    if kernel.machine.root == Path::new("/") {
+        rows.extend([RUN, TMP, VAR_TMP].map(row));
+    }
+    rows.extend(kernel.io.mounts.iter().map(|top| {
+        let mount = if top.volume.device == DATA.device { DATA } else { in_memory("", top.volume.device) };
+        let path = String::from_utf8_lossy(&top.path()).replace(' ', r"\040");
+        (mount, path, if top.check_mount().is_ok() { "rw" } else { "ro" })
+    }));
+    rows
 }
 
 /// The file `mounts`.
-pub(super) fn short_list() -> String {
-    ALL.iter()
-        .map(|it| format!("{} {} {} {},noatime 0 0\n", it.source, it.path, it.kind, it.access()))
-        .collect()
+pub(super) fn short_list(kernel: &Kernel) -> String {
+    let line =
+        |(Mount { source, kind, .. }, path, access)| format!("{source} {path} {kind} {access},noatime 0 0\n");
+    of_host(kernel).into_iter().map(line).collect()
 }
 
 /// The file `mountinfo`.
-pub(super) fn long_list() -> String {
-    let line = |(id, it): (u32, &Mount)| {
-        let (Mount { path, device, source, kind }, access) = (it, it.access());
+pub(super) fn long_list(kernel: &Kernel) -> String {
+    let line = |(id, (Mount { device, source, kind, .. }, path, access))| {
         format!(
             "{id} 1 {}:{} / {path} {access},noatime - {kind} {source} {access}\n",
             device >> 8,
             device & 0xff
         )
     };
-    (1..).zip(&ALL).map(line).collect()
+    (1_u32..).zip(of_host(kernel)).map(line).collect()
 }

@@ -4,8 +4,8 @@ use super::mounts;
 use crate::clock::SECOND;
 use crate::io::files::inode::{Body, Device, Inode, Name, Source, Text};
 use crate::kernel::Kernel;
-use crate::machine::USER;
 use crate::process::{Pid, Process};
+use crate::users::Ids;
 use std::rc::Rc;
 
 const PAGE: u64 = 4096;
@@ -29,8 +29,8 @@ const FILES: [(&str, Describe); 11] = [
     }),
     ("limits", limits),
     ("maps", |kernel, id, _| kernel.maps_text(pid_of(kernel, id)).into_bytes()),
-    ("mountinfo", |_, _, _| mounts::long_list().into_bytes()),
-    ("mounts", |_, _, _| mounts::short_list().into_bytes()),
+    ("mountinfo", |kernel, _, _| mounts::long_list(kernel).into_bytes()),
+    ("mounts", |kernel, _, _| mounts::short_list(kernel).into_bytes()),
     ("stat", statistics),
     ("statm", |kernel, id, _| {
         format!("{} {} 0 0 0 0 0\n", mapped_size(kernel, id) / PAGE, RESIDENT_SIZE / PAGE).into_bytes()
@@ -42,7 +42,10 @@ const FILES: [(&str, Describe); 11] = [
 const OTHER_NAMES: [&str; 8] = ["comm", "cwd", "exe", "fd", "net", "oom_score_adj", "root", "task"];
 
 fn entry(directory: &Rc<Inode>, name: &[u8], mode: u32, body: Body) -> Rc<Inode> {
-    Rc::new(Inode { owner: USER, ..Inode::below(directory, &directory.volume, name, mode, body) })
+    Rc::new(Inode {
+        owner: directory.owner.clone(),
+        ..Inode::below(directory, &directory.volume, name, mode, body)
+    })
 }
 
 fn as_number(name: &[u8]) -> Option<i32> {
@@ -76,13 +79,19 @@ impl Source for Processes {
             b"self" => (LINK, Body::Link(caller?.to_string().into_bytes())),
             // No listing shows it, so it changes nothing for a program that does not know it.
             b"seaworthy" => (libc::S_IFCHR | 0o666, Body::Device(Device::Statements)),
+            // Programs in containers write to the streams of the first process.
+            b"1" if kernel.machine.has_writable_root => {
+                (LINK, Body::Link(kernel.server_job.to_string().into_bytes()))
+            }
             b"thread-self" => (LINK, Body::Link(format!("{}/task/{}", caller?, kernel.tid()).into_bytes())),
             _ => (
                 DIRECTORY,
                 Body::directory_of(Task(as_number(name).filter(|id| process_of(kernel, *id).is_some())?)),
             ),
         };
-        Some(entry(directory, name, mode, body))
+        let inode = entry(directory, name, mode, body);
+        inode.owner.set(kernel.credentials_of(pid_of(kernel, as_number(name).unwrap_or(0))).owner());
+        Some(inode)
     }
 
     fn names(&self, kernel: &mut Kernel) -> Vec<Name> {
@@ -207,7 +216,8 @@ fn statistics(kernel: &Kernel, id: Pid, process: &Process) -> Vec<u8> {
 
 fn status(kernel: &Kernel, id: Pid, process: &Process) -> Vec<u8> {
     let pid = pid_of(kernel, id);
-    let users = format!("{USER}\t{USER}\t{USER}\t{USER}");
+    let own = kernel.threads.get(&id).map_or(&process.credentials, |thread| &thread.credentials);
+    let ids = |Ids { real, effective, saved, of_files }| format!("{real}\t{effective}\t{saved}\t{of_files}");
     let amount = |bytes: u64| format!("{:>8} kB", bytes >> 10);
     let fields = [
         ("Name", thread_name(kernel, id)),
@@ -217,8 +227,9 @@ fn status(kernel: &Kernel, id: Pid, process: &Process) -> Vec<u8> {
         ("Pid", id.to_string()),
         ("PPid", process.parent.to_string()),
         ("TracerPid", "0".to_owned()),
-        ("Uid", users.clone()),
-        ("Gid", users),
+        ("Uid", ids(own.user)),
+        ("Gid", ids(own.group)),
+        ("Groups", own.groups.iter().map(|group| format!("{group} ")).collect()),
         ("VmPeak", amount(mapped_size(kernel, id))),
         ("VmSize", amount(mapped_size(kernel, id))),
         ("VmHWM", amount(RESIDENT_SIZE)),
@@ -228,7 +239,11 @@ fn status(kernel: &Kernel, id: Pid, process: &Process) -> Vec<u8> {
     ];
     let signals = kernel.signal_sets(id, &process.signals).map(|(name, set)| (name, format!("{set:016x}")));
     let rest = [
-        ("CapEff", "0".repeat(16)),
+        ("CapInh", format!("{:016x}", own.inheritable)),
+        ("CapPrm", format!("{:016x}", own.permitted)),
+        ("CapEff", format!("{:016x}", own.effective)),
+        ("CapBnd", format!("{:016x}", own.bounding)),
+        ("CapAmb", format!("{:016x}", own.ambient)),
         ("Cpus_allowed_list", allowed_processors(kernel, id)),
         ("Mems_allowed_list", "0".to_owned()),
         ("voluntary_ctxt_switches", "0".to_owned()),

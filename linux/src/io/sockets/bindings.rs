@@ -79,7 +79,7 @@ pub(super) fn socket_named(kernel: &mut Kernel, kind: Kind, name: &[u8]) -> Resu
         let start = Rc::clone(&table(kernel).directory);
         let inode = find(kernel, start, name, true)?;
         require(inode.kind() == libc::S_IFSOCK, Errno::CONNREFUSED)?;
-        inode.check_access(libc::W_OK)?;
+        inode.check_access(kernel.credentials(), libc::W_OK)?;
         Binding::File(inode.id())
     };
     let socket = bound_to(kernel, &binding).first().ok_or(Errno::CONNREFUSED)?;

@@ -3,7 +3,6 @@
 use super::address::{Family, SocketAddress};
 use super::socket::{Kind, Socket, State};
 use crate::kernel::Kernel;
-use crate::machine::USER;
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::rc::Rc;
@@ -44,9 +43,10 @@ fn of_internet(kernel: &Kernel, family: Family, kind: Kind) -> String {
         let (state, local) = (state_number(&socket)?, socket.internet_address().filter(|address| address.port() != 0)?);
         let remote = socket.remote.borrow().as_ref().unwrap_or(&family.no_address()).internet()?;
         let [local, remote] = [local, remote].map(|address| in_hexadecimal(address, family));
+        let user = kernel.credentials().user.effective;
         let unsent = socket.unsent_bytes();
         let unread = socket.inbox.borrow().unread() + socket.backlog.borrow().len();
-        Some(format!("{local} {remote} {state:02X} {unsent:08X}:{unread:08X} 00:00000000 00000000 {USER:5} {:8} {inode} 1 {:016} 0", 0, 0))
+        Some(format!("{local} {remote} {state:02X} {unsent:08X}:{unread:08X} 00:00000000 00000000 {user:5} {:8} {inode} 1 {:016} 0", 0, 0))
     });
     lines.enumerate().fold(INTERNET_HEADER.into(), |text, (slot, line)| text + &format!("{slot:4}: {line}\n"))
 }

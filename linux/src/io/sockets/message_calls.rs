@@ -11,7 +11,6 @@ use crate::io::description::Description;
 use crate::io::descriptors::{any_description, install, with_description};
 use crate::io::errors::require;
 use crate::kernel::Kernel;
-use crate::machine::USER;
 use crate::memory::Address;
 use crate::outcome::{Errno, Outcome, Result, Stop, unsupported};
 use bytemuck::{Pod, Zeroable, bytes_of, pod_read_unaligned};
@@ -148,9 +147,13 @@ fn read_control(kernel: &mut Kernel, socket: &Socket, header: &Header) -> Result
                 }
             }
             (libc::SOL_SOCKET, libc::SCM_CREDENTIALS) if socket.family == Family::Unix => {
-                let own = [kernel.pid() as u32, USER, USER];
-                require(body.len() == size_of_val(&own), Errno::INVAL)?;
-                require(body == bytes_of(&own), Errno::PERM)?;
+                let own = kernel.credentials();
+                require(body.len() == size_of::<[u32; 3]>(), Errno::INVAL)?;
+                let [pid, user, group]: [u32; 3] = pod_read_unaligned(body);
+                require(
+                    pid == kernel.pid() as u32 && own.user.has(user) && own.group.has(group),
+                    Errno::PERM,
+                )?;
             }
             (libc::SOL_SOCKET, libc::SCM_RIGHTS | libc::SCM_CREDENTIALS)
             | (libc::IPPROTO_IP | libc::IPPROTO_IPV6, _) => {}
@@ -331,10 +334,11 @@ impl Control {
             }
         }
         if socket.family == Family::Unix && socket.has_option(PASSES_CREDENTIALS) {
+            let [user, _, group, _] = kernel.credentials_of(envelope.sender).shown_ids();
             self.add(
                 libc::SOL_SOCKET,
                 libc::SCM_CREDENTIALS,
-                bytes_of(&[envelope.sender as u32, USER, USER]),
+                bytes_of(&[envelope.sender as u32, user, group]),
             );
         }
         let install_flags = if flags & libc::MSG_CMSG_CLOEXEC != 0 { libc::O_CLOEXEC } else { 0 };

@@ -8,7 +8,6 @@ use crate::clock::Timeval;
 use crate::io::errors::require;
 use crate::io::wait_queue::{READABLE, WRITABLE};
 use crate::kernel::Kernel;
-use crate::machine::USER;
 use crate::memory::Address;
 use crate::outcome::{Errno, Outcome, Result, Stop, unsupported};
 use bytemuck::bytes_of;
@@ -149,7 +148,7 @@ pub(crate) fn getsockopt(
     let socket = socket_at(kernel, fd)?;
     check_level(&socket, level)?;
     let room = usize::try_from(kernel.memory.read::<i32>(length)?).map_err(|_| Errno::INVAL)?;
-    let mut bytes = encode(&socket, (level, name)).ok_or_else(|| missing(kernel, (level, name)))?;
+    let mut bytes = encode(kernel, &socket, (level, name)).ok_or_else(|| missing(kernel, (level, name)))?;
     if (level, name) == (IPPROTO_TCP, libc::TCP_INFO) {
         kernel.does_without("the times and counters of `TCP_INFO`");
     }
@@ -159,7 +158,7 @@ pub(crate) fn getsockopt(
     Ok(0)
 }
 
-fn encode(socket: &Socket, option: OptionName) -> Option<Vec<u8>> {
+fn encode(kernel: &Kernel, socket: &Socket, option: OptionName) -> Option<Vec<u8>> {
     let number = match option {
         (SOL_SOCKET, name @ (libc::SO_RCVTIMEO | libc::SO_SNDTIMEO)) => {
             return Some(bytes_of(&Timeval::of(socket.timeout(side_of(name)).unwrap_or(0))).to_vec());
@@ -171,8 +170,9 @@ fn encode(socket: &Socket, option: OptionName) -> Option<Vec<u8>> {
         }
         (SOL_SOCKET, libc::SO_PEERCRED) => {
             let pid = if socket.family == Family::Unix { socket.peer_pid.get() as u32 } else { 0 };
-            let user = if pid == 0 { u32::MAX } else { USER };
-            return Some(bytes_of(&[pid, user, user]).to_vec());
+            let [_, user, _, group] =
+                if pid == 0 { [u32::MAX; 4] } else { kernel.credentials_of(pid as i32).shown_ids() };
+            return Some(bytes_of(&[pid, user, group]).to_vec());
         }
         (IPPROTO_TCP, libc::TCP_INFO) => return Some(tcp_information(socket)),
         (IPPROTO_IP, libc::IP_OPTIONS) => return Some(Vec::new()),

@@ -1,0 +1,255 @@
+//! Sets up a host whose whole root is writable: its layers, its user and its mounts.
+//!
+//! Programs do not see the top directory of its disk. That has `root` with the changes of the root, `mount.N` with those of each
+//! mounted real file or folder, and `volume.NAME` for each volume.
+
+use super::files::changes::{add_preexisting, new_inode};
+use super::files::inode::{Body, Directory, Inode, MountAccess};
+use super::files::layers::{self, LayerFile, ROOT_LAYER};
+use super::files::paths::{Lookup, Place, child, find, list, resolve};
+use super::files::permissions::{set_owner, set_permissions};
+use super::files::volume::Volume;
+use super::pseudo_files::{ETC_DEVICE, FIRST_TMPFS_DEVICE, etc};
+use crate::kernel::Kernel;
+use crate::machine::USER;
+use crate::outcome::{Errno, Result, Stop, unsupported};
+use crate::output::Ending;
+use crate::users::{Credentials, Owner, accounts};
+use seaworthy_protocol::commands::containers::{Container, Mount, volume_directory};
+use seaworthy_protocol::host::machine::MachineChange;
+use seaworthy_protocol::host::{Call, HostStart};
+use seaworthy_protocol::inputs::Entry;
+use std::path::{Path, PathBuf};
+use std::rc::Rc;
+
+/// The files of `/etc` that cover those of a root of its own.
+const NETWORK_FILES: [&[u8]; 4] = [b"hosts", b"hostname", b"resolv.conf", b"mtab"];
+
+/// Comes before the disk is loaded.
+pub(super) fn find_layers(kernel: &mut Kernel, container: &Container, host: &HostStart) -> Result<()> {
+    // Also for an image, so that a saved failure knows its archive.
+    let mut root = real_layer(kernel, kernel.machine.root.clone())?;
+    if let Some(image) = &container.unpacked {
+        kernel.io.layers.image.clone_from(&image.folder);
+        root = LayerFile::OfImage(image.top.clone());
+    }
+    kernel.io.layers.tops.insert(ROOT_LAYER.into(), root);
+    for (number, mount) in numbered_mounts(container) {
+        if let Some(source) = &mount.source {
+            let layer = real_layer(kernel, source.clone())?;
+            kernel.io.layers.tops.insert(layer_name(number), layer);
+        }
+    }
+    host.machine.iter().for_each(|machine| kernel.io.layers.add_stored(&machine.origins));
+    Ok(())
+}
+
+fn numbered_mounts(container: &Container) -> impl Iterator<Item = (u64, &Mount)> {
+    (1..).zip(container.mounts.iter().flatten())
+}
+
+fn layer_name(mount: u64) -> String {
+    format!("mount.{mount}")
+}
+
+fn real_layer(kernel: &mut Kernel, mut path: PathBuf) -> Result<LayerFile> {
+    for _ in 0..40 {
+        match kernel.io.real_files.entry(&path)? {
+            Entry::Link(target) => path.set_file_name(target),
+            Entry::Missing => break,
+            entry => return Ok(LayerFile::Real(path, entry)),
+        }
+    }
+    Err(unsupported(format!("the input {} is gone", kernel.io.real_files.absolute(&path).display())))
+}
+
+pub(super) fn root(kernel: &mut Kernel, disk: &Rc<Inode>) -> Result<Rc<Inode>> {
+    let root = top_of_layer(kernel, disk, ROOT_LAYER)?;
+    root.place.take();
+    note_mount(kernel, &root, MountAccess::Writable);
+    Ok(root)
+}
+
+fn top_of_layer(kernel: &mut Kernel, disk: &Rc<Inode>, name: &str) -> Result<Rc<Inode>> {
+    let top = child(kernel, disk, name.as_bytes()).unwrap_or_else(|| {
+        kernel.io.layers.tops[name].clone().attach(kernel, disk, name.as_bytes(), name.into())
+    });
+    layers::store(kernel, &top).map(|()| top)
+}
+
+/// Comes once paths can be resolved. A key that does not fit the root ends the host.
+pub(super) fn set_up(kernel: &mut Kernel, container: &Container, host: &HostStart) -> Result<()> {
+    let is_new = host.machine.as_ref().is_none_or(|machine| machine.origins.is_empty());
+    kernel.users.first = Rc::new(Credentials::new([0; 2], Vec::new()));
+    let privileges = kernel.users.first.effective;
+    let result = cover_etc(kernel);
+    blame(kernel, "/etc cannot be set up", result)?;
+    let (users, groups) = (text_at(kernel, "/etc/passwd")?, text_at(kernel, "/etc/group")?);
+    let key = container.user.clone().unwrap_or_else(|| format!("{USER}:{USER}"));
+    let (user, home) = match accounts::look_up(&key, &users, &groups) {
+        Ok(account) => account,
+        Err(text) => return Err(end(kernel, text)),
+    };
+    let mut privileged = user.clone();
+    privileged.effective = privileges;
+    kernel.users.first = Rc::new(privileged);
+    // Only an image can give a directory to its user beforehand.
+    let owner = if container.unpacked.is_some() { [0; 2] } else { user.owner() };
+    add_mounts(kernel, container, owner, is_new)?;
+    let own = [("/data", 0o755), ("/tmp", 0o1777)].into_iter().filter(|_| container.unpacked.is_none());
+    for (path, mode) in own.chain(container.working_dir.as_deref().map(|path| (path, 0o755))) {
+        let result = make_directories(kernel, path.as_ref(), mode, owner);
+        blame(kernel, &format!("the directory {path} cannot be made"), result)?;
+    }
+    (kernel.users.first, kernel.users.home) = (Rc::new(user), container.user.is_some().then_some(home));
+    Ok(())
+}
+
+fn blame<T>(kernel: &mut Kernel, what: &str, result: Result<T>) -> Result<T> {
+    match result {
+        Err(Stop::Error(error)) => Err(end(kernel, format!("{what}: {error}"))),
+        other => other,
+    }
+}
+
+fn end(kernel: &mut Kernel, text: String) -> Stop {
+    kernel.output.end(Ending::Error(text));
+    Errno::INVAL.into()
+}
+
+fn cover_etc(kernel: &mut Kernel) -> Result<()> {
+    let top = Inode::top_of(&Volume::scratch(ETC_DEVICE));
+    etc::add_files(kernel, &top);
+    make_directories(kernel, "/etc".as_ref(), 0o755, [0; 2])?;
+    let (made, own) = (find(kernel, top, b"etc", true)?, find(kernel, kernel.io.root(), b"/etc", true)?);
+    for (name, file) in made.directory()?.entries.take() {
+        if kernel.machine.root == Path::new("/") || NETWORK_FILES.contains(&name.as_slice()) {
+            own.attach(&name, &file);
+            note_mount(kernel, &file, MountAccess::Writable);
+        }
+    }
+    Ok(())
+}
+
+/// Empty if there is no such file.
+fn text_at(kernel: &mut Kernel, path: &str) -> Result<String> {
+    const SIZE_MAX: usize = 16 << 20;
+    let Ok(inode) = find(kernel, kernel.io.root(), path.as_bytes(), true) else { return Ok(String::new()) };
+    let bytes = match (inode.input(), inode.content()) {
+        (Some(input), _) => input.read(kernel, 0, SIZE_MAX)?,
+        (_, Ok(content)) => content.borrow().read(0, SIZE_MAX)?,
+        _ => Vec::new(),
+    };
+    Ok(String::from_utf8_lossy(&bytes).into_owned())
+}
+
+fn add_mounts(kernel: &mut Kernel, container: &Container, owner: Owner, is_new: bool) -> Result<()> {
+    let (disk, mut tops) = (Rc::clone(&kernel.io.fixed().data), Vec::new());
+    // A volume gets the files of the root, and not those of another mount.
+    for (number, mount) in numbered_mounts(container) {
+        let top = if let Some(name) = &mount.volume {
+            let name = volume_directory(name).into_bytes();
+            let top = child(kernel, &disk, &name)
+                .map_or_else(|| make_directory(kernel, &disk, &name, 0o755, owner), Ok)?;
+            let covered = find(kernel, kernel.io.root(), mount.target.as_bytes(), true).ok();
+            let is_blank = is_new && top.directory()?.entries.borrow().is_empty();
+            if let Some(covered) =
+                covered.filter(|it| is_blank && it.is_directory() && container.root.is_some())
+            {
+                let owner = container.unpacked.is_none().then_some(owner);
+                disk.volume.as_preexisting(|| fill_volume(kernel, covered, Rc::clone(&top), owner))?;
+            }
+            top
+        } else if mount.tmpfs {
+            let top = Inode::top_of(&Volume::scratch(FIRST_TMPFS_DEVICE + number));
+            top.mode.update(|mode| mode | 0o1777);
+            top.owner.set(owner);
+            top
+        } else {
+            top_of_layer(kernel, &disk, &layer_name(number))?
+        };
+        tops.push((mount, top));
+    }
+    tops.sort_by_key(|(mount, _)| Path::new(&mount.target).components().count());
+    for (mount, top) in tops {
+        let result = add_mount(kernel, mount, &top, owner);
+        blame(kernel, &format!("the mount at {} does not fit the root", mount.target), result)?;
+        kernel.io.mounts.push(top);
+    }
+    Ok(())
+}
+
+fn add_mount(kernel: &mut Kernel, mount: &Mount, top: &Rc<Inode>, owner: Owner) -> Result<()> {
+    let target = Path::new(&mount.target);
+    make_directories(kernel, target.parent().unwrap_or(target), 0o755, owner)?;
+    let place = place_of(kernel, target)?;
+    match place.inode.as_ref().map(|covered| covered.is_directory()) {
+        _ if place.is_dot() => return Err(Errno::INVAL.into()),
+        Some(true) if !top.is_directory() => return Err(Errno::ISDIR.into()),
+        Some(false) if top.is_directory() => return Err(Errno::NOTDIR.into()),
+        _ => place.directory.attach(&place.name, top),
+    }
+    note_mount(kernel, top, if mount.read_only { MountAccess::ReadOnly } else { MountAccess::Writable });
+    Ok(())
+}
+
+fn note_mount(kernel: &mut Kernel, top: &Inode, access: MountAccess) {
+    top.mounted.set(Some(access));
+    top.names.set(1);
+    if let Some(file) = top.stored.get() {
+        let path = String::from_utf8_lossy(&top.path()).into_owned();
+        top.volume.report(kernel, Call::Machine { change: MachineChange::Mounted { file, path } });
+    }
+}
+
+/// With an `owner`, that gets all files.
+fn fill_volume(kernel: &mut Kernel, covered: Rc<Inode>, top: Rc<Inode>, owner: Option<Owner>) -> Result<()> {
+    set_owner(kernel, &top, owner.unwrap_or(covered.owner.get()))?;
+    set_permissions(kernel, &top, covered.mode.get())?;
+    let mut pending = vec![(covered, top)];
+    while let Some((from, to)) = pending.pop() {
+        for (name, original) in list(kernel, &from)?.into_iter().skip(2).filter(|(_, it)| it.origin.is_some())
+        {
+            let body = match &original.body {
+                Body::Input(input) => Body::File(layers::copy_of(kernel, &original, input)?),
+                Body::Link(target) => Body::Link(target.clone()),
+                Body::Pipe(pipe) => Body::Pipe(Rc::clone(pipe)),
+                Body::Directory(_) => Body::Directory(Directory::default()),
+                _ => unreachable!("a layer has nothing else before its first program"),
+            };
+            let copy = new_inode(kernel, &to.volume, original.mode.get(), body);
+            copy.owner.set(owner.unwrap_or(original.owner.get()));
+            copy.times.set(original.times.get());
+            add_preexisting(kernel, &to, &name, &copy)?;
+            pending.extend(copy.is_directory().then_some((original, copy)));
+        }
+    }
+    Ok(())
+}
+
+fn place_of(kernel: &mut Kernel, path: &Path) -> Result<Place> {
+    let lookup = Lookup { follows_link: true, creates: false };
+    resolve(kernel, kernel.io.root(), path.as_os_str().as_encoded_bytes(), lookup)
+}
+
+fn make_directories(kernel: &mut Kernel, path: &Path, mode: u32, owner: Owner) -> Result<()> {
+    for path in Vec::from_iter(path.ancestors()).into_iter().rev() {
+        let Place { directory, name, inode, .. } = place_of(kernel, path)?;
+        inode.map_or_else(|| make_directory(kernel, &directory, &name, mode, owner), Ok)?.directory()?;
+    }
+    Ok(())
+}
+
+fn make_directory(
+    kernel: &mut Kernel,
+    parent: &Rc<Inode>,
+    name: &[u8],
+    mode: u32,
+    owner: Owner,
+) -> Result<Rc<Inode>> {
+    layers::store(kernel, parent)?;
+    let inode =
+        new_inode(kernel, &parent.volume, libc::S_IFDIR | mode, Body::Directory(Directory::default()));
+    inode.owner.set(owner);
+    add_preexisting(kernel, parent, name, &inode).map(|()| inode)
+}

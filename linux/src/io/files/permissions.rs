@@ -1,0 +1,99 @@
+//! Which user may do what with a file, and the changes of its mode and its owner.
+
+use super::inode::{Inode, MountAccess};
+use super::layers::store;
+use super::reports::{report_attributes, stored_mode};
+use super::volume::VolumeKind;
+use super::watches::notify;
+use crate::io::errors::require;
+use crate::kernel::Kernel;
+use crate::outcome::{Errno, Result};
+use crate::users::capability::{CHOWN, DAC_OVERRIDE, FSETID};
+use crate::users::{Credentials, Owner};
+use libc::{S_ISGID, S_ISUID, S_IXGRP};
+use seaworthy_protocol::host::Call;
+
+impl Inode {
+    /// `access` is a sum of `R_OK`, `W_OK` and `X_OK`.
+    pub(in crate::io) fn check_access(&self, caller: &Credentials, access: i32) -> Result<()> {
+        let (mode, [user, group]) = (self.mode.get(), self.owner.get());
+        if access & libc::W_OK != 0 && matches!(self.kind(), libc::S_IFREG | libc::S_IFDIR | libc::S_IFLNK) {
+            match self.volume.kind {
+                VolumeKind::Proc | VolumeKind::Sys => {
+                    require(!self.is_directory() && mode & 0o200 != 0, Errno::ACCESS)?
+                }
+                _ => self.check_mount()?,
+            }
+        }
+        let permitted = match () {
+            () if caller.may(DAC_OVERRIDE) => 0o6 | u32::from(self.is_directory() || mode & 0o111 != 0),
+            () if caller.user.of_files == user => mode >> 6,
+            () if caller.is_in_group(group) => mode >> 3,
+            () => mode,
+        };
+        require(access as u32 & !permitted == 0, Errno::ACCESS)
+    }
+
+    /// Fails if no user can change it.
+    pub(in crate::io) fn check_mount(&self) -> Result<()> {
+        require(self.volume.is_writable() && self.mount().1 == MountAccess::Writable, Errno::ROFS)
+    }
+
+    /// The rule of the sticky bit, for an entry of this directory.
+    pub(super) fn check_taking(&self, caller: &Credentials, entry: &Self) -> Result<()> {
+        let is_owner = [self, entry].iter().any(|inode| caller.acts_as(inode.owner.get()));
+        require(self.mode.get() & libc::S_ISVTX == 0 || is_owner, Errno::PERM)
+    }
+
+    /// The user and the group that a process gets by executing it.
+    pub(in crate::io) fn given_ids(&self) -> [Option<u32>; 2] {
+        let ([user, group], has) = (self.owner.get(), |bits| self.mode.get() & bits == bits);
+        [has(S_ISUID).then_some(user), has(S_ISGID | S_IXGRP).then_some(group)]
+    }
+
+    /// A directory with the set-group-ID bit gives its group to a new entry.
+    pub(super) fn pass_group_to(&self, entry: &Self) {
+        if self.mode.get() & S_ISGID != 0 {
+            entry.owner.update(|[user, _]| [user, self.owner.get()[1]]);
+            entry.mode.update(|mode| if entry.is_directory() { mode | S_ISGID } else { mode });
+        }
+    }
+}
+
+pub(in crate::io) fn set_permissions(kernel: &mut Kernel, inode: &Inode, permissions: u32) -> Result<()> {
+    inode.check_mount()?;
+    let (caller, owner) = (kernel.credentials(), inode.owner.get());
+    require(caller.acts_as(owner), Errno::PERM)?;
+    let dropped = if caller.is_in_group(owner[1]) || caller.may(FSETID) { 0 } else { S_ISGID };
+    change(kernel, inode, Some(permissions & !dropped), owner)
+}
+
+/// The id -1 changes nothing.
+pub(in crate::io) fn set_owner(kernel: &mut Kernel, inode: &Inode, wanted: Owner) -> Result<()> {
+    inode.check_mount()?;
+    let (caller, old) = (kernel.credentials(), inode.owner.get());
+    let new = [0, 1].map(|index| if wanted[index] == u32::MAX { old[index] } else { wanted[index] });
+    let stays_own =
+        [old[0], new[0]] == [caller.user.of_files; 2] && (new[1] == old[1] || caller.is_in_group(new[1]));
+    require(wanted == [u32::MAX; 2] || stays_own || caller.may(CHOWN), Errno::PERM)?;
+    let mode = inode.mode.get();
+    let dropped = mode & if mode & S_IXGRP == 0 { S_ISUID } else { S_ISUID | S_ISGID };
+    change(kernel, inode, (dropped != 0 && !inode.is_directory()).then_some(mode & !dropped), new)
+}
+
+fn change(kernel: &mut Kernel, inode: &Inode, permissions: Option<u32>, owner: Owner) -> Result<()> {
+    store(kernel, inode)?;
+    kernel.io.linker_names.note_change_of(inode);
+    if inode.owner.replace(owner) != owner {
+        report_attributes(kernel, inode);
+    }
+    if let Some(permissions) = permissions {
+        inode.mode.set(inode.kind() | permissions & 0o7777);
+        if let Some(file) = inode.stored.get() {
+            inode.volume.report(kernel, Call::SetMode { file, mode: stored_mode(inode).1 });
+        }
+    }
+    inode.touch_status(kernel);
+    notify(kernel, inode, libc::IN_ATTRIB);
+    Ok(())
+}

@@ -1,0 +1,169 @@
+//! The calls that read and set the ids of users and groups.
+
+use super::capability::{OF_FILES, SETGID, SETUID};
+use super::{Ids, KEEP_CAPABILITIES, NO_SETUID_FIXUP, permit};
+use crate::kernel::Kernel;
+use crate::memory::Address;
+use crate::outcome::{Errno, Outcome, Result};
+
+/// The id -1.
+const UNCHANGED: u32 = u32::MAX;
+const GROUPS_MAX: u32 = 65_536;
+
+pub(crate) fn getuid(kernel: &mut Kernel) -> Outcome {
+    Ok(kernel.credentials().user.real.into())
+}
+
+pub(crate) fn geteuid(kernel: &mut Kernel) -> Outcome {
+    Ok(kernel.credentials().user.effective.into())
+}
+
+pub(crate) fn getresuid(kernel: &mut Kernel, real: Address, effective: Address, saved: Address) -> Outcome {
+    write_ids(kernel, kernel.credentials().user, [real, effective, saved])
+}
+
+pub(crate) fn setuid(kernel: &mut Kernel, id: u32) -> Outcome {
+    change_user(kernel, |ids, is_privileged| ids.with_one(id, is_privileged))
+}
+
+pub(crate) fn setreuid(kernel: &mut Kernel, real: u32, effective: u32) -> Outcome {
+    change_user(kernel, |ids, is_privileged| ids.with_two(real, effective, is_privileged))
+}
+
+pub(crate) fn setresuid(kernel: &mut Kernel, real: u32, effective: u32, saved: u32) -> Outcome {
+    change_user(kernel, |ids, is_privileged| ids.with_three([real, effective, saved], is_privileged))
+}
+
+pub(crate) fn setfsuid(kernel: &mut Kernel, id: u32) -> Outcome {
+    let before = kernel.credentials().user.of_files;
+    change_user(kernel, |ids, is_privileged| Ok(ids.with_id_of_files(id, is_privileged)))
+        .map(|_| before.into())
+}
+
+pub(crate) fn getgid(kernel: &mut Kernel) -> Outcome {
+    Ok(kernel.credentials().group.real.into())
+}
+
+pub(crate) fn getegid(kernel: &mut Kernel) -> Outcome {
+    Ok(kernel.credentials().group.effective.into())
+}
+
+pub(crate) fn getresgid(kernel: &mut Kernel, real: Address, effective: Address, saved: Address) -> Outcome {
+    write_ids(kernel, kernel.credentials().group, [real, effective, saved])
+}
+
+pub(crate) fn setgid(kernel: &mut Kernel, id: u32) -> Outcome {
+    change_group(kernel, |ids, is_privileged| ids.with_one(id, is_privileged))
+}
+
+pub(crate) fn setregid(kernel: &mut Kernel, real: u32, effective: u32) -> Outcome {
+    change_group(kernel, |ids, is_privileged| ids.with_two(real, effective, is_privileged))
+}
+
+pub(crate) fn setresgid(kernel: &mut Kernel, real: u32, effective: u32, saved: u32) -> Outcome {
+    change_group(kernel, |ids, is_privileged| ids.with_three([real, effective, saved], is_privileged))
+}
+
+pub(crate) fn setfsgid(kernel: &mut Kernel, id: u32) -> Outcome {
+    let before = kernel.credentials().group.of_files;
+    change_group(kernel, |ids, is_privileged| Ok(ids.with_id_of_files(id, is_privileged)))
+        .map(|_| before.into())
+}
+
+pub(crate) fn getgroups(kernel: &mut Kernel, room: i32, address: Address) -> Outcome {
+    let groups = kernel.credentials().groups.clone();
+    if room != 0 && room < groups.len() as i32 {
+        return Err(Errno::INVAL.into());
+    } else if room != 0 && !groups.is_empty() {
+        kernel.memory.write_bytes(address, bytemuck::cast_slice(&groups))?;
+    }
+    Ok(groups.len() as u64)
+}
+
+pub(crate) fn setgroups(kernel: &mut Kernel, count: u32, address: Address) -> Outcome {
+    permit(kernel.credentials().may(SETGID))?;
+    if GROUPS_MAX < count {
+        return Err(Errno::INVAL.into());
+    }
+    let groups =
+        (0..u64::from(count)).map(|index| kernel.memory.read::<u32>(address.wrapping_add(4 * index)));
+    let mut groups = groups.collect::<Result<Vec<_>>>()?;
+    groups.sort_unstable();
+    kernel.change_credentials(|own| {
+        own.groups = groups;
+        Ok(0)
+    })
+}
+
+fn write_ids(kernel: &mut Kernel, ids: Ids, addresses: [Address; 3]) -> Outcome {
+    for (address, id) in addresses.into_iter().zip([ids.real, ids.effective, ids.saved]) {
+        kernel.memory.write(address, &id)?;
+    }
+    Ok(0)
+}
+
+fn change_group(kernel: &mut Kernel, change: impl FnOnce(Ids, bool) -> Result<Ids>) -> Outcome {
+    kernel.change_credentials(|own| {
+        own.group = change(own.group, own.may(SETGID))?;
+        Ok(0)
+    })
+}
+
+/// The capabilities come and go with the id 0.
+fn change_user(kernel: &mut Kernel, change: impl FnOnce(Ids, bool) -> Result<Ids>) -> Outcome {
+    kernel.change_credentials(|own| {
+        let (old, new) = (own.user, change(own.user, own.may(SETUID))?);
+        own.user = new;
+        if own.secure_bits & NO_SETUID_FIXUP != 0 {
+            return Ok(0);
+        }
+        if old.has(0) && !new.has(0) {
+            own.ambient = 0;
+            if own.secure_bits & KEEP_CAPABILITIES == 0 {
+                (own.permitted, own.effective) = (0, 0);
+            }
+        }
+        for (old, new, set) in
+            [(old.effective, new.effective, u64::MAX), (old.of_files, new.of_files, OF_FILES)]
+        {
+            match (old, new) {
+                (0, 1..) => own.effective &= !set,
+                (1.., 0) => own.effective |= own.permitted & set,
+                _ => {}
+            }
+        }
+        Ok(0)
+    })
+}
+
+impl Ids {
+    fn with_one(self, id: u32, is_privileged: bool) -> Result<Self> {
+        if id == UNCHANGED {
+            return Err(Errno::INVAL.into());
+        }
+        permit(is_privileged || [self.real, self.saved].contains(&id))?;
+        Ok(if is_privileged { Self::all(id) } else { Self { effective: id, of_files: id, ..self } })
+    }
+
+    fn with_two(self, real: u32, effective: u32, is_privileged: bool) -> Result<Self> {
+        permit(is_privileged || [UNCHANGED, self.real, self.effective].contains(&real))?;
+        let new = self.with_three([real, effective, UNCHANGED], is_privileged)?;
+        let keeps_saved = real == UNCHANGED && [UNCHANGED, self.real].contains(&effective);
+        Ok(if keeps_saved { new } else { Self { saved: new.effective, ..new } })
+    }
+
+    fn with_three(self, ids: [u32; 3], is_privileged: bool) -> Result<Self> {
+        permit(is_privileged || ids.iter().all(|id| *id == UNCHANGED || self.has(*id)))?;
+        let or = |id, old| if id == UNCHANGED { old } else { id };
+        Ok(Self {
+            real: or(ids[0], self.real),
+            saved: or(ids[2], self.saved),
+            ..Self::all(or(ids[1], self.effective))
+        })
+    }
+
+    /// It reports no refusal.
+    fn with_id_of_files(self, id: u32, is_privileged: bool) -> Self {
+        if id != UNCHANGED && (is_privileged || self.has(id)) { Self { of_files: id, ..self } } else { self }
+    }
+}

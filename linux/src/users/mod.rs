@@ -1,0 +1,188 @@
+//! Users, groups and capabilities, as credentials(7) and capabilities(7) describe them. None of them reaches the real machine.
+
+pub(crate) mod accounts;
+pub(crate) mod id_calls;
+pub(crate) mod capability_calls;
+
+use crate::kernel::Kernel;
+use crate::machine::USER;
+use crate::outcome::{Errno, Outcome, Result};
+use crate::process::Pid;
+use std::rc::Rc;
+
+/// A user and a group.
+pub(crate) type Owner = [u32; 2];
+
+/// The capabilities that have an effect, each as its bit in a set.
+pub(crate) mod capability {
+    pub(crate) const CHOWN: u64 = 1;
+    pub(crate) const DAC_OVERRIDE: u64 = 1 << 1;
+    pub(crate) const FOWNER: u64 = 1 << 3;
+    pub(crate) const FSETID: u64 = 1 << 4;
+    pub(crate) const KILL: u64 = 1 << 5;
+    pub(crate) const SETGID: u64 = 1 << 6;
+    pub(crate) const SETUID: u64 = 1 << 7;
+    pub(crate) const SETPCAP: u64 = 1 << 8;
+    pub(crate) const SYS_CHROOT: u64 = 1 << 18;
+    /// Those that follow the user id for files.
+    pub(super) const OF_FILES: u64 = 0x1_0800_021f;
+    /// Those that Docker leaves to a container.
+    pub(super) const OF_CONTAINERS: u64 = 0xa804_25fb;
+}
+
+/// The secure bits. The next higher bit locks each.
+const NO_ROOT: u64 = 1;
+const NO_SETUID_FIXUP: u64 = 1 << 2;
+const KEEP_CAPABILITIES: u64 = 1 << 4;
+const NO_AMBIENT_RAISE: u64 = 1 << 6;
+
+pub(crate) struct Users {
+    /// Those of the driver, with which each command begins.
+    pub(crate) first: Rc<Credentials>,
+    /// The home directory of that user, if the root has its own accounts.
+    pub(crate) home: Option<String>,
+    /// Whether the kernel acts for the current thread, and not for the driver.
+    pub(crate) is_in_call: bool,
+}
+
+/// Each thread has its own.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Credentials {
+    pub(crate) user: Ids,
+    pub(crate) group: Ids,
+    /// The supplementary groups, sorted.
+    pub(crate) groups: Vec<u32>,
+    pub(crate) effective: u64,
+    pub(crate) permitted: u64,
+    pub(crate) inheritable: u64,
+    pub(crate) ambient: u64,
+    pub(crate) bounding: u64,
+    secure_bits: u64,
+    gains_no_privileges: bool,
+}
+
+/// Those of a user, or of a group.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Ids {
+    pub(crate) real: u32,
+    pub(crate) effective: u32,
+    pub(crate) saved: u32,
+    pub(crate) of_files: u32,
+}
+
+impl Default for Users {
+    fn default() -> Self {
+        let first = Credentials { bounding: 0, ..Credentials::new([USER; 2], Vec::new()) };
+        Self { first: Rc::new(first), home: None, is_in_call: false }
+    }
+}
+
+impl Ids {
+    fn all(id: u32) -> Self {
+        Self { real: id, effective: id, saved: id, of_files: id }
+    }
+
+    pub(crate) fn has(&self, id: u32) -> bool {
+        [self.real, self.effective, self.saved].contains(&id)
+    }
+}
+
+impl Credentials {
+    pub(crate) fn new([user, group]: Owner, groups: Vec<u32>) -> Self {
+        let (user, group, bounding) = (Ids::all(user), Ids::all(group), capability::OF_CONTAINERS);
+        Self { user, group, groups, bounding, ..Self::default() }.after_exec([None; 2])
+    }
+
+    /// That of its new files.
+    pub(crate) fn owner(&self) -> Owner {
+        [self.user.of_files, self.group.of_files]
+    }
+
+    pub(crate) fn may(&self, capability: u64) -> bool {
+        self.effective & capability != 0
+    }
+
+    pub(crate) fn is_in_group(&self, group: u32) -> bool {
+        self.group.of_files == group || self.groups.contains(&group)
+    }
+
+    /// Whether it has the rights of the owner of a file.
+    pub(crate) fn acts_as(&self, [user, _]: Owner) -> bool {
+        self.user.of_files == user || self.may(capability::FOWNER)
+    }
+
+    pub(crate) fn may_signal(&self, Self { user: other, .. }: &Self) -> bool {
+        self.may(capability::KILL)
+            || [self.user.real, self.user.effective].iter().any(|id| [other.real, other.saved].contains(id))
+    }
+
+    /// Those with which `access` checks a path.
+    pub(crate) fn of_real_user(&self) -> Self {
+        let mut real = self.clone();
+        (real.user.of_files, real.group.of_files) = (self.user.real, self.group.real);
+        if self.secure_bits & NO_SETUID_FIXUP == 0 {
+            real.effective = if self.user.real == 0 { self.permitted } else { 0 };
+        }
+        real
+    }
+
+    /// The real and the effective user, and the same for the group.
+    pub(crate) fn shown_ids(&self) -> [u32; 4] {
+        [self.user.real, self.user.effective, self.group.real, self.group.effective]
+    }
+
+    pub(crate) fn has_borrowed_ids(&self) -> bool {
+        self.user.real != self.user.effective || self.group.real != self.group.effective
+    }
+
+    /// `given` has the user and the group of a program with the set-user-ID or the set-group-ID bit.
+    pub(crate) fn after_exec(&self, given: [Option<u32>; 2]) -> Self {
+        let mut new = self.clone();
+        for (ids, given) in [&mut new.user, &mut new.group].into_iter().zip(given) {
+            let effective = given.filter(|_| !self.gains_no_privileges).unwrap_or(ids.effective);
+            *ids = Ids { real: ids.real, ..Ids::all(effective) };
+        }
+        if new.has_borrowed_ids() {
+            new.ambient = 0;
+        }
+        let is_root = self.secure_bits & NO_ROOT == 0 && new.user.has(0);
+        new.permitted = if is_root { new.inheritable | new.bounding } else { new.ambient };
+        if self.gains_no_privileges {
+            new.permitted &= self.permitted;
+        }
+        new.effective = if new.user.effective == 0 { new.permitted } else { new.ambient };
+        new.secure_bits &= !KEEP_CAPABILITIES;
+        new
+    }
+}
+
+impl Kernel {
+    /// Those for which the kernel acts.
+    pub(crate) fn credentials(&self) -> &Credentials {
+        let caller = self.threads.get(&self.tid()).filter(|_| self.users.is_in_call);
+        caller.map_or(&self.users.first, |thread| &thread.credentials)
+    }
+
+    /// For a process that is gone, those of the caller.
+    pub(crate) fn credentials_of(&self, pid: Pid) -> &Credentials {
+        self.processes.get(&pid).map_or(self.credentials(), |process| &process.credentials)
+    }
+
+    pub(crate) fn set_credentials(&mut self, credentials: Credentials) {
+        let credentials = Rc::new(credentials);
+        if self.tid() == self.pid() {
+            self.process_mut().credentials = Rc::clone(&credentials);
+        }
+        self.thread_mut().credentials = credentials;
+    }
+
+    /// Nothing changes if `change` fails.
+    fn change_credentials(&mut self, change: impl FnOnce(&mut Credentials) -> Outcome) -> Outcome {
+        let mut credentials = self.credentials().clone();
+        change(&mut credentials).inspect(|_| self.set_credentials(credentials))
+    }
+}
+
+fn permit(is_permitted: bool) -> Result<()> {
+    if is_permitted { Ok(()) } else { Err(Errno::PERM.into()) }
+}
