@@ -17,6 +17,7 @@
 mod pair;
 mod determinism;
 mod time_spent;
+mod images;
 pub(crate) mod system_file;
 pub mod conformance;
 

@@ -8,6 +8,7 @@ mod ends;
 mod facts_and_properties;
 mod conformance;
 mod folders;
+mod images;
 mod changed_programs;
 mod packs;
 mod promises;

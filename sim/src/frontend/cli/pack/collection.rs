@@ -3,8 +3,8 @@
 use super::{Checks, FORMAT, INDEX, Index, LIMITS, PackedSystem, SAVED};
 use crate::base::short_text::{grouped, printable};
 use crate::base::version::Version;
-use crate::systems::process::system_file::text_and_real_path;
-use seaworthy_protocol::inputs::{Entry, Lookup, PackedInputs, names_in, real_path};
+use crate::systems::process::system_file::{packed_images, text_and_real_path};
+use seaworthy_protocol::inputs::{Entry, Lookup, names_in, real_path};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::io::{self, ErrorKind, Read};
@@ -94,7 +94,7 @@ impl PackedSystem {
     ) -> io::Result<Self> {
         let (text, path) = text_and_real_path(file).map_err(io::Error::other)?;
         let real = |name: &String| real_path(path.parent().unwrap_or(&path), name.as_ref());
-        let mut inputs = PackedInputs::default();
+        let mut inputs = packed_images(file).map_err(io::Error::other)?;
         for lookup in lookups {
             match lookup {
                 Lookup::SystemFile(_) | Lookup::Hidden(_) => {}

@@ -10,6 +10,7 @@ mod conversion;
 mod document;
 mod services;
 mod declaration;
+mod containers;
 mod rules;
 mod requests;
 mod shell_text;
@@ -160,6 +161,16 @@ pub(crate) fn text_and_real_path(name: &str) -> Result<(String, PathBuf), String
     text::read(Path::new(name)).map_err(|mistake| format!("{name}: {}", mistake.message))
 }
 
+/// The inputs of a pack that no host looks up: the images of a system file.
+#[cfg(feature = "system-cli")]
+pub(crate) fn packed_images(name: &str) -> Result<seaworthy_protocol::inputs::PackedInputs, String> {
+    let Commands { roles, container, .. } =
+        Content::read(name, None).map_err(|mistakes| mistakes.to_string())?.commands;
+    let all = roles.into_iter().map(|role| (role.name, role.container)).chain([(String::new(), container)]);
+    let images = all.filter_map(|(role, container)| Some((role, container.unpacked?))).collect();
+    Ok(seaworthy_protocol::inputs::PackedInputs { images, ..Default::default() })
+}
+
 impl Content {
     fn read(name: &str, packed: Option<&PackedFile>) -> Result<Self, Diagnostics> {
         let refusal = |text: &str, mistakes: Vec<Mistake>| {
@@ -188,7 +199,8 @@ impl Content {
         Self::of(text, Document::parse(text, path)?)
     }
 
-    fn of(text: &str, document: Document<'_>) -> Result<Self, Vec<Mistake>> {
+    fn of(text: &str, mut document: Document<'_>) -> Result<Self, Vec<Mistake>> {
+        containers::complete(&mut document)?;
         let mistakes = rules::check(&document);
         if !mistakes.is_empty() {
             return Err(mistakes);

@@ -260,11 +260,6 @@ impl Rules<'_> {
                 );
             }
         }
-        let root = self.commands.container.root.as_ref().map(|root| self.commands.folder.join(root));
-        if let Some(root) = root.filter(|root| self.commands.packed_inputs.is_none() && !root.is_dir()) {
-            let help = "name the folder of an unpacked image, relative to this file";
-            self.add(self.key("root"), format!("{} is no folder", root.display()), help);
-        }
     }
 
     /// The lists whose items are names that the simulator knows.

@@ -223,7 +223,7 @@ fn a_mistake_has_its_place_and_a_remedy() {
             "forbidden_lines.a = 'a'\nlog_files = ['log']\nstart",
             "['log'] this path is not absolute; write \"/data/log\"",
         ),
-        ("start", "root = 'no such folder'\nstart", "[root] /no such folder is no folder"),
+        ("start", "root = 'no such folder'\nstart", "[root] /no such folder is no folder and no file"),
         (
             "start = \"redis-server --dir /data\"",
             "roles = [{ name = 'a' }]",

@@ -101,7 +101,10 @@ fn sign_of_regular_expression(text: &str) -> Option<&str> {
 fn unset_variables(command: &Command<'_>, host: &Commands) -> Vec<Mistake> {
     let own =
         Vec::from_iter(command.given.split_whitespace().chain(host.variables.keys().map(String::as_str)));
-    let known = Vec::from_iter(own.iter().copied().chain(OF_ALL.split(' ')));
+    let containers = host.roles.iter().map(|role| &role.container).chain([&host.container]);
+    let of_images = containers.filter_map(|it| it.unpacked.as_ref()?.config.env.as_ref()).flatten();
+    let of_images = of_images.filter_map(|pair| pair.split('=').next());
+    let known = Vec::from_iter(own.iter().copied().chain(OF_ALL.split(' ')).chain(of_images));
     let warning = |name: &str| {
         let unused = command.required.iter().find(|field| words(command.script).all(|word| word != *field));
         let help = match closest(name, &known).or(unused.map(String::as_str)) {

@@ -1,0 +1,215 @@
+//! The files of a saved image, in a folder or a tar file, and the entries of its layers.
+
+use super::{BYTES_MAX, ENTRIES_MAX, ImageError, Result};
+use sha2::{Digest, Sha256};
+use std::cell::Cell;
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom, Write};
+use std::path::{Component, Path, PathBuf};
+
+/// The most bytes of a manifest or a configuration, and of the headers of one entry. All are read into memory.
+const METADATA_MAX: u64 = 8 << 20;
+
+const GZIP: &[u8] = b"\x1f\x8b";
+const ZSTD: &[u8] = b"\x28\xb5\x2f\xfd";
+
+pub(super) enum Archive {
+    Folder(PathBuf),
+    /// A file without compression, with the position and the size of each member.
+    Tar(File, BTreeMap<PathBuf, (u64, u64)>),
+}
+
+pub(super) type LayerEntry<'a, 'b> = tar::Entry<'a, &'b mut dyn Read>;
+
+impl Archive {
+    /// A compressed one takes space in `cache` until it is dropped.
+    pub(super) fn open(path: &Path, cache: &Path) -> Result<Self> {
+        if path.is_dir() {
+            return Ok(Self::Folder(path.to_owned()));
+        }
+        let (mut file, mut start) = (File::open(path).map_err(ImageError::Unreadable)?, Vec::new());
+        (&file).take(4).read_to_end(&mut start)?;
+        file.rewind()?;
+        if start.starts_with(GZIP) || start == ZSTD {
+            file = without_compression(file, cache)?;
+        }
+        let members = members_of(&file)?;
+        Ok(Self::Tar(file, members))
+    }
+
+    pub(super) fn has(&self, name: &str) -> bool {
+        self.member(name).is_ok()
+    }
+
+    fn member(&self, name: &str) -> Result<io::Take<File>> {
+        let (path, missing) = (normal(name.as_ref()), || ImageError::Damaged(format!("it lacks {name}")));
+        match self {
+            Self::Folder(folder) => {
+                let path = Some(folder.join(path)).filter(|path| path.is_file()).ok_or_else(missing)?;
+                Ok(File::open(path).map_err(ImageError::Unreadable)?.take(u64::MAX))
+            }
+            Self::Tar(file, members) => {
+                let (mut file, (position, size)) =
+                    (file.try_clone()?, *members.get(&path).ok_or_else(missing)?);
+                file.seek(SeekFrom::Start(position))?;
+                Ok(file.take(size))
+            }
+        }
+    }
+
+    /// Returns a member with its SHA-256. A member that is named after one must have it.
+    pub(super) fn json<T: serde::de::DeserializeOwned>(&self, name: &str) -> Result<(T, String)> {
+        let (mut bytes, left) = (Vec::new(), Cell::new(METADATA_MAX));
+        let mut reader = Metered::new(self.member(name)?, &left);
+        reader.read_to_end(&mut bytes)?;
+        let digest = format!("{:x}", reader.hash.finalize());
+        if Path::new(name).file_stem().is_some_and(|stem| stem.len() == digest.len() && *stem != *digest) {
+            return Err(ImageError::Damaged(format!("{name} has a wrong checksum")));
+        }
+        let value = serde_json::from_slice(&bytes)
+            .map_err(|error| ImageError::Damaged(format!("{name}: {error}")))?;
+        Ok((value, digest))
+    }
+
+    /// `digest` is that of the layer without its compression.
+    pub(super) fn read_layer(
+        &self,
+        name: &str,
+        digest: &str,
+        take: &mut dyn FnMut(&mut LayerEntry<'_, '_>) -> Result<()>,
+    ) -> Result<()> {
+        let left = Cell::new(METADATA_MAX);
+        let mut reader = Metered::new(decoder(self.member(name)?)?, &left);
+        // Some tools do not pad the last entry of a layer.
+        let read = read_entries(&mut (&mut reader).chain(&[0_u8; 1024][..]), &left, take);
+        let problem = match read {
+            Ok(()) if format!("sha256:{:x}", reader.hash.finalize()) == digest => return Ok(()),
+            Ok(()) => "its checksum is wrong".to_owned(),
+            Err(ImageError::Damaged(text)) => text,
+            Err(other) => return Err(other),
+        };
+        Err(ImageError::Damaged(format!("the layer {name}: {problem}")))
+    }
+}
+
+/// Reads a tar file to its end.
+fn read_entries(
+    reader: &mut dyn Read,
+    left: &Cell<u64>,
+    take: &mut dyn FnMut(&mut LayerEntry<'_, '_>) -> Result<()>,
+) -> Result<()> {
+    let (mut archive, mut bytes) = (tar::Archive::new(reader), 0_u64);
+    for (count, entry) in archive.entries()?.enumerate() {
+        let mut entry = entry?;
+        bytes = bytes.saturating_add(entry.size());
+        if BYTES_MAX < bytes || ENTRIES_MAX <= count {
+            return Err(ImageError::TooLarge);
+        }
+        left.set(entry.size() + METADATA_MAX);
+        take(&mut entry)?;
+    }
+    io::copy(archive.into_inner(), &mut io::sink())?;
+    Ok(())
+}
+
+/// It reads the entries meanwhile, so that it refuses one that is too large before it writes that.
+fn without_compression(file: File, cache: &Path) -> Result<File> {
+    let (mut plain, left) =
+        (tempfile::tempfile_in(cache).map_err(ImageError::Cache)?, Cell::new(METADATA_MAX));
+    let mut reader = Metered { copy: Some(&plain), ..Metered::new(decoder(file)?, &left) };
+    read_entries(&mut reader, &left, &mut |_| Ok(()))?;
+    plain.rewind()?;
+    Ok(plain)
+}
+
+fn members_of(file: &File) -> Result<BTreeMap<PathBuf, (u64, u64)>> {
+    let (length, left) = (file.metadata()?.len(), Cell::new(METADATA_MAX));
+    let (mut members, mut links) = (BTreeMap::new(), Vec::new());
+    for (count, entry) in tar::Archive::new(Metered::new(file, &left)).entries_with_seek()?.enumerate() {
+        let entry = entry
+            .map_err(|_| ImageError::Damaged("it is no whole tar file, plain or with gzip or zstd".into()))?;
+        let (path, position) = (normal(&entry.path()?), entry.raw_file_position());
+        left.set(METADATA_MAX);
+        if BYTES_MAX < length.max(entry.size()) || ENTRIES_MAX <= count {
+            return Err(ImageError::TooLarge);
+        } else if length < position + entry.size() {
+            return Err(ImageError::Damaged(format!("it ends within {}", path.display())));
+        }
+        // Docker stores a layer once, even if several images have it.
+        match entry.link_name()? {
+            Some(target) if entry.header().entry_type().is_symlink() => {
+                links.push((normal(&path.with_file_name(&*target)), path));
+            }
+            Some(target) => links.push((normal(&target), path)),
+            None => _ = members.insert(path, (position, entry.size())),
+        }
+    }
+    for (target, path) in links {
+        members.extend(members.get(&target).map(|place| (path, *place)));
+    }
+    Ok(members)
+}
+
+/// A relative path without `.` and `..`.
+fn normal(path: &Path) -> PathBuf {
+    let mut normal = PathBuf::new();
+    for part in path.components() {
+        match part {
+            Component::Normal(name) => normal.push(name),
+            Component::ParentDir => _ = normal.pop(),
+            _ => {}
+        }
+    }
+    normal
+}
+
+fn decoder(bytes: impl Read + 'static) -> io::Result<Box<dyn Read>> {
+    let mut bytes = BufReader::with_capacity(1 << 16, bytes);
+    let start = bytes.fill_buf()?;
+    Ok(match [GZIP, ZSTD].map(|magic| start.starts_with(magic)) {
+        [true, _] => Box::new(flate2::bufread::MultiGzDecoder::new(bytes)),
+        [_, true] => Box::new(zstd::Decoder::with_buffer(bytes)?),
+        _ => Box::new(bytes),
+    })
+}
+
+/// Fails after so many bytes as are `left`. It hashes what it reads, or else writes that to `copy`.
+struct Metered<'a, R> {
+    bytes: R,
+    left: &'a Cell<u64>,
+    hash: Sha256,
+    copy: Option<&'a File>,
+}
+
+impl<'a, R> Metered<'a, R> {
+    fn new(bytes: R, left: &'a Cell<u64>) -> Self {
+        Self { bytes, left, hash: Sha256::new(), copy: None }
+    }
+}
+
+impl<R: Read> Read for Metered<'_, R> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let count = self.bytes.read(buffer)?;
+        let excess = || {
+            io::Error::other(format!(
+                "a manifest, a header or padding has more than {} MiB",
+                METADATA_MAX >> 20
+            ))
+        };
+        self.left.set(self.left.get().checked_sub(count as u64).ok_or_else(excess)?);
+        match &mut self.copy {
+            Some(copy) => copy
+                .write_all(&buffer[..count])
+                .map_err(|error| io::Error::other(ImageError::Cache(error)))?,
+            None => self.hash.update(&buffer[..count]),
+        }
+        Ok(count)
+    }
+}
+
+impl<R: Seek> Seek for Metered<'_, R> {
+    fn seek(&mut self, position: SeekFrom) -> io::Result<u64> {
+        self.bytes.seek(position)
+    }
+}

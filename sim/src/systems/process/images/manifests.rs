@@ -1,0 +1,169 @@
+//! Finds an image by its name and its platform. An archive may list its images in Docker's form, in OCI's, or in both.
+
+use super::archive::Archive;
+use super::{ImageError, Result};
+use seaworthy_protocol::images::Config;
+use serde::Deserialize;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+
+const DOCKER_INDEX: &str = "manifest.json";
+const OCI_INDEX: &str = "index.json";
+const PLATFORM: &str = "linux/amd64";
+/// The annotations with the name of an image. If there is the first one, the second has only the tag.
+const NAME_KEYS: [&str; 2] = ["io.containerd.image.name", "org.opencontainers.image.ref.name"];
+const MANIFESTS_MAX: usize = 10_000;
+
+/// An image of an archive.
+pub(super) struct Manifest {
+    /// The SHA-256 of its configuration, which has those of its layers.
+    pub(super) id: String,
+    /// The member and the digest of each, from the lowest one on.
+    pub(super) layers: Vec<(String, String)>,
+    pub(super) config: Config,
+}
+
+/// An item of Docker's index, which names members.
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct Listed {
+    config: String,
+    repo_tags: Option<Vec<String>>,
+    layers: Option<Vec<String>>,
+}
+
+/// An index or a manifest of OCI.
+#[derive(Deserialize)]
+struct OciNode {
+    manifests: Option<Vec<Descriptor>>,
+    config: Option<Descriptor>,
+    layers: Option<Vec<Descriptor>>,
+}
+
+#[derive(Deserialize)]
+struct Descriptor {
+    digest: String,
+    annotations: Option<BTreeMap<String, String>>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Configuration {
+    os: String,
+    architecture: String,
+    variant: String,
+    config: Option<Config>,
+    rootfs: LayerDigests,
+}
+
+#[derive(Default, Deserialize)]
+struct LayerDigests {
+    diff_ids: Option<Vec<String>>,
+}
+
+/// The file that changes whenever the images at a path do. `None` for a plain folder.
+pub(super) fn index_of(path: &Path) -> Option<PathBuf> {
+    if !path.is_dir() {
+        Some(path.to_owned())
+    } else if path.join("oci-layout").is_file() {
+        Some(path.join(OCI_INDEX))
+    } else {
+        let (listed, _) = Archive::Folder(path.to_owned()).json::<Vec<Listed>>(DOCKER_INDEX).ok()?;
+        (!listed.is_empty()).then(|| path.join(DOCKER_INDEX))
+    }
+}
+
+pub(super) fn select(archive: &Archive, name: Option<&str>) -> Result<Manifest> {
+    let all = list(archive)?;
+    let names = BTreeSet::from_iter(all.iter().flat_map(Listed::names).map(|name| short(name)));
+    let names = if names.is_empty() { "none with a name".into() } else { Vec::from_iter(names).join(", ") };
+    let (mut fitting, mut platforms) = (BTreeMap::new(), BTreeSet::new());
+    for listed in &all {
+        if name.is_some_and(|name| listed.names().all(|other| short(other) != short(name))) {
+            continue;
+        }
+        let (configuration, id) = archive.json::<Configuration>(&listed.config)?;
+        match format!("{}/{}", configuration.os, configuration.architecture) {
+            platform if platform == PLATFORM => _ = fitting.entry(id).or_insert((listed, configuration)),
+            platform => _ = platforms.insert(platform),
+        }
+    }
+    // Of the variants of one image, the lowest asks least of the processor.
+    let Some((id, (listed, chosen))) = fitting.iter().min_by_key(|(_, (_, it))| it.variant.clone()) else {
+        return Err(match platforms.is_empty() {
+            true => ImageError::UnknownName(names),
+            false => ImageError::Platform(Vec::from_iter(platforms).join(", ")),
+        });
+    };
+    let is_variant = |(other, it): &(&Listed, Configuration)| {
+        it.variant != chosen.variant && other.repo_tags == listed.repo_tags
+    };
+    if fitting.iter().any(|(other, image)| other != id && !is_variant(image)) {
+        return Err(ImageError::Ambiguous(names));
+    }
+    let [members, digests] =
+        [&listed.layers, &chosen.rootfs.diff_ids].map(|list| list.clone().unwrap_or_default());
+    if members.len() != digests.len() {
+        return Err(ImageError::Damaged(
+            "its manifest and its configuration differ in the number of layers".into(),
+        ));
+    }
+    let config = chosen.config.clone().unwrap_or_default();
+    Ok(Manifest { id: id.clone(), layers: members.into_iter().zip(digests).collect(), config })
+}
+
+fn list(archive: &Archive) -> Result<Vec<Listed>> {
+    if !archive.has(DOCKER_INDEX) && !archive.has(OCI_INDEX) {
+        return Err(ImageError::NoImage);
+    }
+    let mut all: Vec<Listed> =
+        if archive.has(DOCKER_INDEX) { archive.json(DOCKER_INDEX)?.0 } else { Vec::new() };
+    let (mut pending, mut count) = (vec![(OCI_INDEX.to_owned(), None::<String>)], 0);
+    while let Some((member, name)) = pending.pop() {
+        count += 1;
+        if MANIFESTS_MAX < count + pending.len() {
+            return Err(ImageError::Damaged(format!("it lists more than {MANIFESTS_MAX} manifests")));
+        }
+        // An index also lists the platforms that were never pulled.
+        if !archive.has(&member) {
+            continue;
+        }
+        let (OciNode { manifests, config, layers }, _) = archive.json(&member)?;
+        for inner in manifests.into_iter().flatten() {
+            let own = NAME_KEYS.iter().find_map(|key| inner.annotations.as_ref()?.get(*key));
+            pending.push((inner.member(), name.as_ref().or(own).cloned()));
+        }
+        all.extend(config.map(|config| config.member()).filter(|config| archive.has(config)).map(|config| {
+            Listed {
+                config,
+                repo_tags: name.map(|name| vec![name]),
+                layers: layers.map(|layers| layers.iter().map(Descriptor::member).collect()),
+            }
+        }));
+    }
+    if all.is_empty() {
+        Err(ImageError::Damaged("it lacks the manifest or the configuration of each image".into()))
+    } else {
+        Ok(all)
+    }
+}
+
+impl Listed {
+    fn names(&self) -> impl Iterator<Item = &String> {
+        self.repo_tags.iter().flatten()
+    }
+}
+
+impl Descriptor {
+    fn member(&self) -> String {
+        format!("blobs/{}", self.digest.replace(':', "/"))
+    }
+}
+
+/// A name without its digest, and without what tools add by default.
+fn short(name: &str) -> &str {
+    let name = name.split('@').next().unwrap_or(name);
+    let prefixes = ["docker.io/", "localhost/", "library/"];
+    let name = prefixes.into_iter().fold(name, |name, prefix| name.strip_prefix(prefix).unwrap_or(name));
+    name.strip_suffix(":latest").unwrap_or(name)
+}

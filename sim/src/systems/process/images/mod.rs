@@ -1,0 +1,153 @@
+//! Saved images, and the cache into which each is unpacked once. `docs/images.md` is the guide.
+#![allow(clippy::disallowed_methods, reason = "the environment names the cache; no run sees it")]
+
+mod archive;
+mod manifests;
+mod tree;
+
+use archive::Archive;
+use manifests::Manifest;
+use seaworthy_protocol::images::Image;
+use std::collections::BTreeMap;
+use std::fs::{self, File};
+use std::io;
+use std::path::{Path, PathBuf};
+use tree::Tree;
+
+/// Below the user's cache. The number is that of the format.
+const CACHE: &str = "seaworthy/images-1";
+
+/// The most bytes of an archive without its compression, and of the layers of one image.
+const BYTES_MAX: u64 = 32 << 30;
+/// The most entries of either.
+const ENTRIES_MAX: usize = 2_000_000;
+
+/// Each message follows the path of the archive.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum ImageError {
+    #[error("is no saved image: it has neither manifest.json nor index.json")]
+    NoImage,
+    #[error("is damaged, or no saved image: {0}")]
+    Damaged(String),
+    #[error("is too large: the limits are {} GiB and {ENTRIES_MAX} files", BYTES_MAX >> 30)]
+    TooLarge,
+    /// This and the next one have the names of its images.
+    #[error("has several images: {0}")]
+    Ambiguous(String),
+    #[error("has no image of this name, but: {0}")]
+    UnknownName(String),
+    #[error("has this image only for {0}")]
+    Platform(String),
+    #[error("cannot be read: {0}")]
+    Unreadable(io::Error),
+    #[error("cannot be unpacked into the cache: {0}")]
+    Cache(io::Error),
+}
+
+type Result<T> = std::result::Result<T, ImageError>;
+
+impl ImageError {
+    pub(super) fn remedy(&self) -> &'static str {
+        match self {
+            Self::NoImage | Self::Damaged(_) => "save it again, as with `docker save -o images.tar NAME`",
+            Self::TooLarge => "leave out what the test does not need",
+            Self::Ambiguous(_) | Self::UnknownName(_) => "name one of them in `image`",
+            Self::Platform(_) => "pull or build it with `--platform linux/amd64`, and save it again",
+            Self::Unreadable(_) => "check its permissions",
+            Self::Cache(_) => {
+                "set XDG_CACHE_HOME to the absolute path of a writable folder with enough space"
+            }
+        }
+    }
+}
+
+impl From<io::Error> for ImageError {
+    fn from(error: io::Error) -> Self {
+        error.downcast().unwrap_or_else(|error| Self::Damaged(error.to_string()))
+    }
+}
+
+/// Opens each archive once, however many roles name it.
+#[derive(Default)]
+pub(super) struct Images {
+    archives: BTreeMap<PathBuf, Archive>,
+}
+
+impl Images {
+    /// `None` for a plain folder.
+    pub(super) fn unpacked(&mut self, path: &Path, name: Option<&str>) -> Result<Option<Image>> {
+        let Some(index) = manifests::index_of(path) else { return Ok(None) };
+        let cache = cache().map_err(ImageError::Cache)?;
+        let record = cache.join(record_name(&index, name).map_err(ImageError::Unreadable)?);
+        if let Some(image) = recorded(&record) {
+            return Ok(Some(image));
+        }
+        let lock = File::create(cache.join("lock")).map_err(ImageError::Cache)?;
+        lock.lock().map_err(ImageError::Cache)?;
+        if let Some(image) = recorded(&record) {
+            return Ok(Some(image));
+        }
+        if !self.archives.contains_key(path) {
+            self.archives.insert(path.to_owned(), Archive::open(path, &cache)?);
+        }
+        let archive = &self.archives[path];
+        let image = unpack(archive, manifests::select(archive, name)?, &cache)?;
+        let text = serde_json::to_vec(&image).map_err(io::Error::from);
+        text.and_then(|text| fs::write(record, text)).map_err(ImageError::Cache)?;
+        Ok(Some(image))
+    }
+}
+
+/// Only its user can enter it, because an image may hold secrets.
+fn cache() -> io::Result<PathBuf> {
+    let folder_in =
+        |variable| std::env::var_os(variable).map(PathBuf::from).filter(|path| path.is_absolute());
+    let top = folder_in("XDG_CACHE_HOME").or_else(|| Some(folder_in("HOME")?.join(".cache")));
+    let cache = top.ok_or_else(|| io::Error::other("HOME is not set"))?.join(CACHE);
+    let mut builder = fs::DirBuilder::new();
+    #[cfg(unix)]
+    std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
+    builder.recursive(true).create(&cache).map(|()| cache)
+}
+
+/// A record says which image a file has under a name. So a file that has not changed is not read again.
+fn record_name(index: &Path, name: Option<&str>) -> io::Result<String> {
+    let real = index.metadata()?;
+    #[cfg(unix)]
+    let change = {
+        use std::os::unix::fs::MetadataExt;
+        (real.ino(), real.ctime(), real.ctime_nsec())
+    };
+    #[cfg(not(unix))]
+    let change = real.modified()?;
+    let state = format!("{:?}", (index, name, real.len(), change));
+    Ok(format!("{:032x}.json", xxhash_rust::xxh3::xxh3_128(state.as_bytes())))
+}
+
+fn recorded(record: &Path) -> Option<Image> {
+    let image: Image = serde_json::from_slice(&fs::read(record).ok()?).ok()?;
+    image.folder.is_dir().then_some(image)
+}
+
+/// The caller holds the lock. The folder appears as a whole; if it exists, the archive is only checked.
+fn unpack(archive: &Archive, manifest: Manifest, cache: &Path) -> Result<Image> {
+    let (folder, partial) = (cache.join(&manifest.id), cache.join("partial"));
+    let is_new = !folder.is_dir();
+    let write = || -> Result<_> {
+        let mut tree = Tree::new(is_new.then_some(partial.as_path()));
+        for (name, digest) in &manifest.layers {
+            archive.read_layer(name, digest, &mut |entry| tree.add(entry))?;
+            tree.end_layer();
+        }
+        let top = tree.finish().map_err(ImageError::Cache)?;
+        if is_new {
+            fs::rename(&partial, &folder).map_err(ImageError::Cache)?;
+        }
+        Ok(top)
+    };
+    // A process that was killed may have left it.
+    let _ = fs::remove_dir_all(&partial);
+    let top = fs::create_dir(&partial).map_err(ImageError::Cache).and_then(|()| write());
+    let _ = fs::remove_dir_all(&partial);
+    Ok(Image { top: top?, folder, config: manifest.config })
+}

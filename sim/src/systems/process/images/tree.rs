@@ -1,0 +1,226 @@
+//! Applies the layers of an image to a tree in memory, and writes [its flat folder](seaworthy_protocol::images).
+
+use super::archive::LayerEntry;
+use super::{BYTES_MAX, ENTRIES_MAX, ImageError, Result};
+use seaworthy_protocol::images::{ImageFile, text_of};
+use std::collections::BTreeMap;
+use std::fs::{self, File};
+use std::io::{self, BufRead, BufReader, Write};
+use std::path::Path;
+use tar::EntryType;
+
+const KIND: u32 = 0o170_000;
+const PIPE: u32 = 0o010_000;
+const DIRECTORY: u32 = 0o040_000;
+const REGULAR: u32 = 0o100_000;
+const LINK: u32 = 0o120_000;
+
+const WHITEOUT: &str = ".wh.";
+const OPAQUE: &str = ".wh..wh..opq";
+
+const TOP: usize = 0;
+const LINKS_MAX: u32 = 40;
+const PATH_MAX: usize = 4096;
+
+pub(super) struct Tree<'a> {
+    /// Without one, nothing is written.
+    folder: Option<&'a Path>,
+    /// Also those that have lost their names.
+    nodes: Vec<Node>,
+    layer: usize,
+    bytes: u64,
+}
+
+struct Node {
+    file: ImageFile,
+    /// The node of each name, with the last layer that has it.
+    entries: BTreeMap<String, (usize, usize)>,
+}
+
+impl<'a> Tree<'a> {
+    pub(super) fn new(folder: Option<&'a Path>) -> Self {
+        let mut tree = Self { folder, nodes: Vec::new(), layer: 0, bytes: 0 };
+        tree.new_node(DIRECTORY, "top");
+        tree
+    }
+
+    pub(super) fn end_layer(&mut self) {
+        self.layer += 1;
+    }
+
+    pub(super) fn add(&mut self, entry: &mut LayerEntry<'_, '_>) -> Result<()> {
+        self.bytes += entry.size();
+        if BYTES_MAX < self.bytes || ENTRIES_MAX < self.nodes.len() {
+            return Err(ImageError::TooLarge);
+        }
+        let (path, target) =
+            (checked(&entry.path_bytes())?, checked(&entry.link_name_bytes().unwrap_or_default())?);
+        let (kind, mut names) = (entry.header().entry_type(), names_of(&path));
+        let name = match names.pop() {
+            _ if kind.is_pax_global_extensions() => return Ok(()),
+            Some(name) => name,
+            None if kind.is_dir() => return self.set_attributes(TOP, entry),
+            None => return Err(ImageError::Damaged("its root is no directory".into())),
+        };
+        if name.starts_with(WHITEOUT) {
+            self.white_out(&names, name);
+            return Ok(());
+        }
+        let directory = self
+            .directory(&names, true)
+            .ok_or_else(|| ImageError::Damaged(format!("{path} is in no directory")))?;
+        let old = self.nodes[directory].entries.get(name).map(|(node, _)| *node);
+        let node = match kind {
+            EntryType::Link => self.linked(&target).ok_or_else(|| {
+                ImageError::Damaged(format!(
+                    "{path} is a hard link to {target}, which is no file of the image"
+                ))
+            })?,
+            _ if kind.is_dir() || kind.is_file() && path.ends_with('/') => old
+                .filter(|old| self.kind(*old) == DIRECTORY)
+                .unwrap_or_else(|| self.new_node(DIRECTORY, name)),
+            EntryType::Symlink => {
+                let node = self.new_node(LINK, name);
+                self.nodes[node].file.content = target;
+                node
+            }
+            EntryType::Fifo => self.new_node(PIPE, name),
+            // A device becomes an empty file.
+            _ => self.new_file(name, entry)?,
+        };
+        self.nodes[directory].entries.insert(name.to_owned(), (node, self.layer));
+        if kind.is_hard_link() { Ok(()) } else { self.set_attributes(node, entry) }
+    }
+
+    /// Writes the listings, removes the bytes of files without a name, and returns the root directory.
+    pub(super) fn finish(mut self) -> io::Result<ImageFile> {
+        let mut pending = vec![TOP];
+        while let Some(node) = pending.pop() {
+            self.nodes[node].file.links += 1;
+            pending.extend(self.nodes[node].entries.values().map(|(node, _)| *node));
+        }
+        for Node { file, entries } in &self.nodes {
+            match (self.folder, file.mode & KIND, file.links) {
+                (Some(folder), REGULAR, 0) => fs::remove_file(folder.join(&file.content))?,
+                (Some(folder), DIRECTORY, 1..) => {
+                    let listing = BTreeMap::from_iter(
+                        entries.iter().map(|(name, (node, _))| (name, &self.nodes[*node].file)),
+                    );
+                    fs::write(folder.join(&file.content), serde_json::to_vec(&listing)?)?;
+                }
+                _ => {}
+            }
+        }
+        Ok(self.nodes.swap_remove(TOP).file)
+    }
+
+    fn kind(&self, node: usize) -> u32 {
+        self.nodes[node].file.mode & KIND
+    }
+
+    /// Its real name ends like `name`, because gdb and the listing of a pack show it.
+    fn new_node(&mut self, kind: u32, name: &str) -> usize {
+        let plain = name.chars().filter(|next| next.is_ascii_alphanumeric() || "._-+".contains(*next));
+        let content = format!("{}-{}", self.nodes.len(), String::from_iter(plain.take(40)));
+        let file = ImageFile { mode: kind | 0o755, content, ..ImageFile::default() };
+        self.nodes.push(Node { file, entries: BTreeMap::new() });
+        self.nodes.len() - 1
+    }
+
+    fn new_file(&mut self, name: &str, entry: &mut LayerEntry<'_, '_>) -> Result<usize> {
+        let node = self.new_node(REGULAR, name);
+        let Some(folder) = self.folder else { return Ok(node) };
+        let file = &mut self.nodes[node].file;
+        let mut real = File::create_new(folder.join(&file.content)).map_err(ImageError::Cache)?;
+        let mut bytes = BufReader::with_capacity(entry.size().min(1 << 18) as usize, entry);
+        while let count @ 1.. = bytes.fill_buf()?.len() {
+            real.write_all(bytes.buffer()).map_err(ImageError::Cache)?;
+            bytes.consume(count);
+            file.size += count as u64;
+        }
+        Ok(node)
+    }
+
+    fn set_attributes(&mut self, node: usize, entry: &LayerEntry<'_, '_>) -> Result<()> {
+        let (header, kind) = (entry.header(), self.kind(node));
+        let file = &mut self.nodes[node].file;
+        file.mode = kind | if kind == LINK { 0o777 } else { header.mode()? & 0o7777 };
+        let [user, group, time] =
+            [header.uid(), header.gid(), header.mtime()].map(|field| field.unwrap_or(0) as u32);
+        (file.owner, file.time) = ([user, group], time);
+        Ok(())
+    }
+
+    /// Follows links inside the image. With `creates`, the directories on the way belong to this layer.
+    fn directory(&mut self, names: &[&str], creates: bool) -> Option<usize> {
+        let mut pending = Vec::from_iter(names.iter().rev().map(|name| (*name).to_owned()));
+        let (mut way, mut links) = (Vec::new(), 0);
+        while let Some(name) = pending.pop() {
+            if matches!(name.as_str(), "" | "." | "..") {
+                way.pop_if(|_| name == "..");
+                continue;
+            }
+            let current = way.last().copied().unwrap_or(TOP);
+            let known = self.nodes[current].entries.get(&name).map(|(node, _)| *node);
+            let node = known.or_else(|| creates.then(|| self.new_node(DIRECTORY, &name)))?;
+            match self.kind(node) {
+                DIRECTORY => {
+                    self.nodes[current].entries.extend(creates.then_some((name, (node, self.layer))));
+                    way.push(node);
+                }
+                LINK if links < LINKS_MAX => {
+                    let target = &self.nodes[node].file.content;
+                    if target.starts_with('/') {
+                        way.clear();
+                    }
+                    pending.extend(target.rsplit('/').map(str::to_owned));
+                    links += 1;
+                }
+                _ => return None,
+            }
+        }
+        Some(way.pop().unwrap_or(TOP))
+    }
+
+    fn linked(&mut self, target: &str) -> Option<usize> {
+        let mut names = names_of(target);
+        let (name, directory) = (names.pop()?, self.directory(&names, false)?);
+        Some(self.nodes[directory].entries.get(name)?.0).filter(|node| self.kind(*node) != DIRECTORY)
+    }
+
+    /// A whiteout removes only what the lower layers have, wherever it stands in its own.
+    fn white_out(&mut self, directory: &[&str], whiteout: &str) {
+        let Some(directory) = self.directory(directory, false) else { return };
+        let (name, entries) = (&whiteout[WHITEOUT.len()..], &mut self.nodes[directory].entries);
+        let mut pending = match entries.get(name) {
+            _ if whiteout == OPAQUE => vec![directory],
+            Some((node, layer)) if *layer == self.layer => vec![*node],
+            _ => {
+                entries.remove(name);
+                Vec::new()
+            }
+        };
+        while let Some(node) = pending.pop() {
+            self.nodes[node].entries.retain(|_, (_, layer)| *layer == self.layer);
+            pending.extend(self.nodes[node].entries.values().map(|(node, _)| *node));
+        }
+    }
+}
+
+fn checked(path: &[u8]) -> Result<String> {
+    if PATH_MAX < path.len() || path.contains(&0) {
+        return Err(ImageError::Damaged(format!(
+            "a path has a null character, or more than {PATH_MAX} bytes"
+        )));
+    }
+    Ok(text_of(path))
+}
+
+/// Each `..` removes the name before it, if there is one.
+fn names_of(path: &str) -> Vec<&str> {
+    let mut names = Vec::new();
+    for name in path.split('/').filter(|name| !matches!(*name, "" | ".")) {
+        if name == ".." { _ = names.pop() } else { names.push(name) }
+    }
+    names
+}

@@ -1,0 +1,211 @@
+//! Checks the keys of containers, and completes them: a role takes what it lacks from the whole file, and then from its image.
+
+use super::Mistake;
+use super::document::Document;
+use super::schema::example;
+use crate::base::short_text::printable;
+use crate::systems::process::images::{ImageError, Images};
+use seaworthy_protocol::commands::containers::{Container, Mount};
+use seaworthy_protocol::commands::{CommandLine, Commands};
+use seaworthy_protocol::images::Image;
+use seaworthy_protocol::inputs::PackedInputs;
+use std::collections::BTreeMap;
+use std::path::{Component, Path};
+
+const MOUNTS_MAX: usize = 200;
+
+/// A mistake at a key of a role, or else at that of the whole file.
+struct Problem {
+    key: &'static str,
+    message: String,
+    help: String,
+}
+
+/// Where the files of containers are.
+struct Files<'a> {
+    folder: &'a Path,
+    /// See [`PackedInputs::images`]. With a pack, no real file counts.
+    packed: Option<BTreeMap<String, Image>>,
+    images: Images,
+}
+
+pub(super) fn complete(document: &mut Document<'_>) -> Result<(), Vec<Mistake>> {
+    complete_all(&mut document.keys.host).map_err(|(role, Problem { key, message, help })| {
+        let position = role.map(|position| position.to_string()).unwrap_or_default();
+        let paths = [&["roles", &position, key][..], &[key][..]];
+        let written = paths.into_iter().find(|path| document.has_path(path));
+        let span = written.map_or_else(|| document.value(&["roles", &position]), |path| document.key(path));
+        vec![Mistake::at(span, printable(&message, 1_000), help)]
+    })
+}
+
+/// An error has the position of its role.
+fn complete_all(commands: &mut Commands) -> Result<(), (Option<usize>, Problem)> {
+    let read = |path: &Path| serde_json::from_slice::<PackedInputs>(&std::fs::read(path).ok()?).ok();
+    let packed = commands.packed_inputs.as_deref().map(|path| read(path).unwrap_or_default().images);
+    let mut files = Files { folder: &commands.folder, packed, images: Images::default() };
+    let whole = &mut commands.container;
+    check_start(commands.start.as_ref(), whole).map_err(|problem| (None, problem))?;
+    let only_holds_images = whole.image.is_none()
+        && commands.roles.iter().any(|role| role.container.root.is_none() && role.container.image.is_some());
+    for (position, role) in commands.roles.iter_mut().enumerate() {
+        let own = &mut role.container;
+        check_start(role.start.as_ref(), own).map_err(|problem| (Some(position), problem))?;
+        let has_command = own.entrypoint.is_some() || own.command.is_some();
+        *own = inheriting(own.clone(), whole.clone());
+        files.complete(own, &role.name).map_err(|problem| (Some(position), problem))?;
+        if role.start.is_none() && (has_command || commands.start.is_none()) {
+            role.start = command_of(own);
+        }
+    }
+    if only_holds_images {
+        *whole = Container::default();
+    }
+    files.complete(whole, "").map_err(|problem| (None, problem))?;
+    if commands.roles.is_empty() {
+        commands.start = commands.start.take().or_else(|| command_of(whole));
+        commands.ready = commands.ready.take().or_else(|| health_check_of(whole));
+    }
+    commands.ready.take_if(|line| line.is_empty());
+    Ok(())
+}
+
+fn inheriting(own: Container, whole: Container) -> Container {
+    Container {
+        unpacked: None,
+        image: own.image.or(whole.image.filter(|_| own.root.is_none())),
+        root: own.root.or(whole.root),
+        user: own.user.or(whole.user),
+        working_dir: own.working_dir.or(whole.working_dir),
+        stop_signal: own.stop_signal.or(whole.stop_signal),
+        command: own.command.or(whole.command.filter(|_| own.entrypoint.is_none())),
+        entrypoint: own.entrypoint.or(whole.entrypoint),
+        mounts: own.mounts.or(whole.mounts),
+    }
+}
+
+fn check_start(start: Option<&CommandLine>, container: &Container) -> Result<(), Problem> {
+    match start {
+        Some(line) if line.is_empty() => Err(Problem::with_example("start", "`start` is empty")),
+        Some(_) if container.entrypoint.is_some() || container.command.is_some() => Err(Problem::new(
+            "start",
+            "`start` takes the place of `entrypoint` and `command`",
+            "remove it, or remove those",
+        )),
+        _ => Ok(()),
+    }
+}
+
+fn command_of(Container { entrypoint, command, unpacked, .. }: &Container) -> Option<CommandLine> {
+    let config = unpacked.as_ref().map(|image| &image.config).filter(|_| entrypoint.is_none());
+    let entrypoint = entrypoint.as_ref().or_else(|| config?.entrypoint.as_ref());
+    let command = command.as_ref().or_else(|| config?.cmd.as_ref());
+    let words = entrypoint.filter(|words| **words != [""]).into_iter().chain(command).flatten();
+    Some(CommandLine::Arguments(words.cloned().collect())).filter(|line| !line.is_empty())
+}
+
+fn health_check_of(container: &Container) -> Option<CommandLine> {
+    let (kind, words) =
+        container.unpacked.as_ref()?.config.healthcheck.as_ref()?.test.as_ref()?.split_first()?;
+    match kind.as_str() {
+        "CMD" => Some(CommandLine::Arguments(words.to_vec())),
+        "CMD-SHELL" => Some(CommandLine::Arguments(vec!["/bin/sh".into(), "-c".into(), words.join(" ")])),
+        _ => None,
+    }
+}
+
+impl Files<'_> {
+    fn complete(&mut self, container: &mut Container, role: &str) -> Result<(), Problem> {
+        if container.working_dir.as_ref().is_some_and(|path| !path.starts_with('/')) {
+            return Err(Problem::with_example("working_dir", "this path is not absolute"));
+        }
+        let mounts = container.mounts.as_deref().unwrap_or_default();
+        for (position, mount) in mounts.iter().enumerate() {
+            if let Some(problem) = self.problem_of(mount, &mounts[..position]) {
+                return Err(Problem::with_example(
+                    "mounts",
+                    format!("the mount at {} {problem}", mount.target),
+                ));
+            }
+        }
+        container.unpacked = self.image_of(container, role)?;
+        if let Some(Image { config, .. }) = &container.unpacked {
+            let stated = |field: &Option<String>| field.clone().filter(|text| !text.is_empty());
+            let directory = config.working_dir.as_deref().unwrap_or_default().trim_matches('/');
+            container.user.get_or_insert(stated(&config.user).unwrap_or("0".into()));
+            container.working_dir.get_or_insert(format!("/{directory}"));
+            container.stop_signal = container.stop_signal.take().or(stated(&config.stop_signal));
+        } else if container.image.is_some() {
+            return Err(Problem::new(
+                "image",
+                "`image` needs a `root` that is a saved image",
+                format!("save it with `docker save`, and write: {}", example("root")),
+            ));
+        }
+        match (&container.stop_signal, container.stop_signal_number()) {
+            (Some(name), None) => {
+                Err(Problem::with_example("stop_signal", format!("there is no signal {name:?}")))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    fn image_of(&mut self, container: &Container, role: &str) -> Result<Option<Image>, Problem> {
+        let path = match (&self.packed, &container.root) {
+            (Some(images), _) => return Ok(images.get(role).cloned()),
+            (None, Some(root)) => self.folder.join(root),
+            (None, None) => return Ok(None),
+        };
+        if !path.is_dir() && !path.is_file() {
+            let help =
+                "name a folder or a saved image, relative to this file. `docker save -o FILE NAME` saves one";
+            return Err(Problem::new("root", format!("{} is no folder and no file", path.display()), help));
+        }
+        self.images.unpacked(&path, container.image.as_deref()).map_err(|error| {
+            let key = if matches!(error, ImageError::UnknownName(_)) { "image" } else { "root" };
+            Problem::new(key, format!("{} {error}", path.display()), error.remedy())
+        })
+    }
+
+    fn problem_of(&self, mount: &Mount, earlier: &[Mount]) -> Option<String> {
+        let (target, kinds) =
+            (Path::new(&mount.target), [mount.source.is_some(), mount.volume.is_some(), mount.tmpfs]);
+        let source =
+            mount.source.as_ref().map(|source| self.folder.join(source)).filter(|_| self.packed.is_none());
+        Some(
+            if !target.has_root()
+                || target.parent().is_none()
+                || target.components().any(|part| part == Component::ParentDir)
+            {
+                "needs an absolute `target` below /, without `..`".into()
+            } else if target == Path::new("/dev") || target.starts_with("/proc") {
+                "would cover files that the host needs".into()
+            } else if kinds.into_iter().filter(|is_set| *is_set).count() != 1 {
+                "needs exactly one of `source`, `volume` and `tmpfs`".into()
+            } else if earlier.iter().any(|other| Path::new(&other.target) == target) {
+                "has the `target` of another one".into()
+            } else if mount.volume.is_some() && earlier.iter().any(|other| other.volume == mount.volume) {
+                "has the `volume` of another one".into()
+            } else if mount.volume.as_ref().is_some_and(|name| name.contains('/') || 200 < name.len()) {
+                "needs a `volume` of up to 200 bytes without a slash; a path is a `source`".into()
+            } else if MOUNTS_MAX <= earlier.len() {
+                format!("is one more than the limit of {MOUNTS_MAX}")
+            } else {
+                format!(
+                    "shows {}, which is no folder and no file",
+                    source.filter(|path| !path.is_dir() && !path.is_file())?.display()
+                )
+            },
+        )
+    }
+}
+
+impl Problem {
+    fn new(key: &'static str, message: impl Into<String>, help: impl Into<String>) -> Self {
+        Self { key, message: message.into(), help: help.into() }
+    }
+
+    fn with_example(key: &'static str, message: impl Into<String>) -> Self {
+        Self::new(key, message, format!("write it as in: {}", example(key)))
+    }
+}

@@ -1,0 +1,128 @@
+//! Saved images as roots, with their users and mounts.
+
+#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
+
+use super::machine::results;
+use super::system_files::write_scenario;
+use crate::program::CommandResult;
+use crate::test_directory::TestDirectory;
+use std::fs;
+
+const RUN: &str = "--system s.toml run x.json --trace";
+
+/// A folder with `image.tar`, which `make_image.sh` describes.
+fn with_image() -> TestDirectory {
+    let directory = TestDirectory::new();
+    directory.shell(include_str!("make_image.sh")).expect(0, "");
+    directory
+}
+
+fn seaworthy(directory: &TestDirectory, arguments: &str) -> CommandResult {
+    directory.shell(&format!("XDG_CACHE_HOME=$PWD/cache seaworthy {arguments}"))
+}
+
+/// The node gets one of the `actions` per second.
+fn run(directory: &TestDirectory, keys: &str, actions: &[&str]) -> CommandResult {
+    let event = |(second, action)| format!(r#"{{"at": "{second}s", "do": {{"{action}": [1]}}}}"#);
+    let timeline = Vec::from_iter((1..).zip(actions).map(event)).join(",");
+    write_scenario(directory, &format!(r#""duration": "6s", "timeline": [{timeline}]"#));
+    fs::write(directory.path("s.toml"), format!("name = 'test'\nroot = 'image.tar'\n{keys}")).unwrap();
+    seaworthy(directory, RUN)
+}
+
+#[test]
+fn an_image_gives_the_defaults_and_its_layers_apply_in_order() {
+    let directory = with_image();
+    for (keys, printed) in [
+        ("", "cmd /srv $x /home/app 999 7"),
+        ("command = ['$HOME']\nuser = '5:6'\nworking_dir = '/a/b'", "$HOME /a/b $x / 6"),
+        ("entrypoint = ['stat', '-c', '= %u:%g %a %h %Y', 'own']", "999:7 2750 2 1000"),
+        ("start = 'echo = * /opaque/* /outside'", "kept own twin /opaque/new /outside"),
+    ] {
+        assert_eq!(results(run(&directory, keys, &[])), [printed]);
+    }
+    assert!(directory.shell("find . -name outside").stdout.is_empty());
+    run(&directory, "user = 'absent'", &[]).expect(2, "has no user \"absent\"");
+    run(&directory, "start = ['absent']", &[]).expect(2, "absent does not start");
+}
+
+#[test]
+fn changes_of_the_root_and_of_mounts_are_on_the_disk() {
+    let directory = with_image();
+    let keys = r#"user = 'root'
+working_dir = '/'
+install = 'echo i >>/installed'
+mounts = [{target = '/m/bound', source = 'bound'}, {target = '/opaque', volume = 'v'}, {target = '/t', tmpfs = true},
+          {target = '/fixed', source = 'bound/file', read_only = true}]
+start = '''
+if [ -d /srv ]; then
+  for file in /srv/kept /m/bound/file /opaque/new /t/x; do echo more >>$file; done
+  rm /srv/twin; chown 3:4 /srv/own; mv /srv /moved; sync
+  if (: >/fixed) || mv /opaque /o; then exit 1; fi
+else
+  echo = /moved/* /t/* $(stat -c %u:%g /moved/own; cat /installed /moved/* /m/bound/file /opaque/new /fixed)
+fi'''"#;
+    let expected = "/moved/kept /moved/own /t/* 3:4 i kept more own real more new more real";
+    assert_eq!(results(run(&directory, keys, &["kill", "restart", "crash", "restart"])), [expected; 2]);
+    assert_eq!(fs::read(directory.path("bound/file")).unwrap(), b"real\n");
+}
+
+#[test]
+fn a_power_loss_can_undo_a_change_but_keeps_what_the_image_has() {
+    let directory = with_image();
+    let keys = "user = '0'\nstart = 'echo = $(cat kept twin); echo more >>kept; rm -f twin'";
+    run(&directory, keys, &["crash", "restart"]).expect(0, "/srv/kept");
+    let after = |seed| results(seaworthy(&directory, &format!("{RUN} --seed {seed}"))).remove(1);
+    let found = Vec::from_iter((1..=10).map(after));
+    assert!(found.iter().all(|text| text.starts_with("kept")), "{found:?}");
+    for word in ["more", "own"] {
+        assert!((1..10).contains(&found.iter().filter(|text| text.contains(word)).count()), "{found:?}");
+    }
+}
+
+#[test]
+fn a_program_is_linked_again_after_a_change_of_its_library() {
+    let keys = "user = '0'\nstart = 'for n in 1 2 3; do id; done; rm /lib*/*/libc.so.6; id || echo = $?'";
+    assert_eq!(results(run(&with_image(), keys, &[])), ["127"]);
+}
+
+#[test]
+fn a_node_stops_by_the_signal_of_its_image() {
+    let keys = r#"start = ['sh', '-c', 'trap "echo = asked; exit" USR1; sleep 100 & wait']"#;
+    assert_eq!(results(run(&with_image(), keys, &["stop"])), ["asked"]);
+}
+
+#[test]
+fn a_pack_needs_neither_the_image_nor_the_cache() {
+    let directory = with_image();
+    run(&directory, "entrypoint = ['cat', 'kept', 'absent']", &[]).expect(1, "VIOLATION");
+    seaworthy(&directory, "--system s.toml pack -o x.pack").expect(0, "packed");
+    directory.shell("rm -r cache image.tar s.toml").expect(0, "");
+    seaworthy(&directory, "replay x.pack").expect(1, "same violation, same fingerprint");
+}
+
+#[test]
+fn a_wrong_key_or_archive_is_refused() {
+    let directory = with_image();
+    for (keys, message) in [
+        ("image = 'other'", "has no image of this name, but: small:1"),
+        ("stop_signal = 'SIGNONE'", "there is no signal"),
+        ("start = 'x'\ncommand = ['y']", "takes the place of"),
+        ("mounts = [{target = '/x'}]", "needs exactly one of"),
+        ("mounts = [{target = '/x', source = 'absent'}]", "is no folder and no file"),
+        ("mounts = [{target = '/srv/kept', tmpfs = true}]", "does not fit the root"),
+    ] {
+        run(&directory, keys, &[]).expect(2, message);
+    }
+    directory.shell("mv image.tar good").expect(0, "");
+    for (damage, message) in [
+        ("head -c 100000 good", "it ends within"),
+        ("LC_ALL=C sed s/home.app/home_app/ good", "its checksum is wrong"),
+        ("LC_ALL=C sed s/amd64/arm64/ good", "only for linux/arm64"),
+        ("tar c bound", "is no saved image"),
+        ("truncate -s 33G huge; tar c huge | head -c 9999 | gzip", "is too large"),
+    ] {
+        directory.shell(&format!("{damage} >image.tar")).expect(0, "");
+        run(&directory, "", &[]).expect(2, message);
+    }
+}
