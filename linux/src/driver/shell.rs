@@ -161,7 +161,7 @@ impl Shell {
             Err(stop) => {
                 let text = |cause: &str| format!("{program} does not start in {}: {cause}", self.folder);
                 kernel.output.end(match stop {
-                    Stop::Error(Errno::NOENT) if line.script().is_some() => Ending::Error(text(
+                    Stop::Error(Errno::NOENT) if line.script().is_some() => Ending::Unsupported(text(
                         "it is missing, or that directory is. Without a shell, write the command as a list",
                     )),
                     Stop::Error(Errno::NOENT) => Ending::Error(text(&format!(

@@ -68,7 +68,8 @@ impl RealFiles {
 
     pub(super) fn open(&mut self, path: &Path) -> Result<OwnedFd> {
         if self.opened.insert(path.to_owned()) {
-            self.unreported.push(Lookup::Content(text(path)));
+            // Nothing has asked for the entry of an image's file.
+            self.unreported.extend([Lookup::Entry(text(path)), Lookup::Content(text(path))]);
         }
         let real = match &self.pack {
             None => self.absolute(path),

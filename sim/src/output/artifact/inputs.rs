@@ -66,6 +66,14 @@ impl Inputs {
             moves.extend(relative.map(|path| (beside(&saved.file, path), beside(file, path))));
             moves.insert(saved.file.clone(), file.to_owned());
         }
+        // Another user has the same image in another cache.
+        let read = repetition.internal().inputs.iter();
+        let caches: BTreeMap<_, _> =
+            tree_of(read.filter_map(|path| in_image(path)).map(|(cache, id, _)| (id, cache)));
+        moves.extend(self.files.keys().filter_map(|path| {
+            let (_, id, name) = in_image(path)?;
+            Some((path.clone(), format!("{}/{id}/{name}", caches.get(id)?)))
+        }));
         // 0.1.4 has saved the system file as one of the files.
         if let Some(file) = system_file(repetition, Version::New)
             .filter(|file| self.system.is_none() && !self.files.contains_key(*file))
@@ -94,7 +102,7 @@ impl Inputs {
         // A listing looks at all its entries, whose sizes rarely matter.
         for (saved, file) in self.systems(repetition).filter(|_| is_other_run) {
             for (path, before) in saved.entries.iter().map(|(path, before)| (beside(file, path), before)) {
-                match stored_entry(&path) {
+                match stored_entry(moves.get(&path).filter(|_| in_image(&path).is_some()).unwrap_or(&path)) {
                     now if now == *before => continue,
                     Entry::Missing => gone.insert(path),
                     _ if *before == Entry::Missing => new.insert(path),
@@ -114,6 +122,13 @@ impl Inputs {
         }
         sentences
     }
+}
+
+/// The cache, the SHA-256 and the file of a path in [an unpacked image](seaworthy_protocol::images).
+fn in_image(path: &str) -> Option<(&str, &str, &str)> {
+    let (folder, name) = path.rsplit_once('/')?;
+    let (cache, id) = folder.rsplit_once('/')?;
+    (id.len() == 64).then_some((cache, id, name))
 }
 
 impl SystemInputs {

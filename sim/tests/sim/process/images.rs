@@ -23,7 +23,10 @@ fn seaworthy(directory: &TestDirectory, arguments: &str) -> CommandResult {
 
 /// The node gets one of the `actions` per second.
 fn run(directory: &TestDirectory, keys: &str, actions: &[&str]) -> CommandResult {
-    let event = |(second, action)| format!(r#"{{"at": "{second}s", "do": {{"{action}": [1]}}}}"#);
+    let event = |(second, action): (u32, &&str)| {
+        let node = if *action == "stop" { "1" } else { "[1]" };
+        format!(r#"{{"at": "{second}s", "do": {{"{action}": {node}}}}}"#)
+    };
     let timeline = Vec::from_iter((1..).zip(actions).map(event)).join(",");
     write_scenario(directory, &format!(r#""duration": "6s", "timeline": [{timeline}]"#));
     fs::write(directory.path("s.toml"), format!("name = 'test'\nroot = 'image.tar'\n{keys}")).unwrap();
@@ -42,8 +45,10 @@ fn an_image_gives_the_defaults_and_its_layers_apply_in_order() {
         assert_eq!(results(run(&directory, keys, &[])), [printed]);
     }
     assert!(directory.shell("find . -name outside").stdout.is_empty());
-    run(&directory, "user = 'absent'", &[]).expect(2, "has no user \"absent\"");
-    run(&directory, "start = ['absent']", &[]).expect(2, "absent does not start");
+    run(&directory, "user = 'absent'", &[]).expect(1, "has no user \"absent\"");
+    run(&directory, "start = ['absent']", &[]).expect(1, "absent does not start");
+    run(&directory, "mounts = [{target = '/srv/kept', tmpfs = true}]", &[])
+        .expect(1, "does not fit the root");
 }
 
 #[test]
@@ -93,11 +98,15 @@ fn a_node_stops_by_the_signal_of_its_image() {
 }
 
 #[test]
-fn a_pack_needs_neither_the_image_nor_the_cache() {
+fn a_failure_repeats_with_another_cache_and_its_pack_without_the_image() {
     let directory = with_image();
     run(&directory, "entrypoint = ['cat', 'kept', 'absent']", &[]).expect(1, "VIOLATION");
     seaworthy(&directory, "--system s.toml pack -o x.pack").expect(0, "packed");
-    directory.shell("rm -r cache image.tar s.toml").expect(0, "");
+    let elsewhere = directory
+        .shell("rm -r cache; XDG_CACHE_HOME=$PWD/other seaworthy --system s.toml replay")
+        .expect(1, "same fingerprint");
+    assert!(!elsewhere.stderr.contains("warning"), "{}", elsewhere.stderr);
+    directory.shell("rm -r other image.tar s.toml").expect(0, "");
     seaworthy(&directory, "replay x.pack").expect(1, "same violation, same fingerprint");
 }
 
@@ -110,7 +119,6 @@ fn a_wrong_key_or_archive_is_refused() {
         ("start = 'x'\ncommand = ['y']", "takes the place of"),
         ("mounts = [{target = '/x'}]", "needs exactly one of"),
         ("mounts = [{target = '/x', source = 'absent'}]", "is no folder and no file"),
-        ("mounts = [{target = '/srv/kept', tmpfs = true}]", "does not fit the root"),
     ] {
         run(&directory, keys, &[]).expect(2, message);
     }

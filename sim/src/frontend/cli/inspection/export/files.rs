@@ -73,6 +73,9 @@ fn create(
             fs::set_permissions(&path, permissions(0o700))?;
         }
         _ if stored.mode & SPECIAL_KINDS != 0 => return Ok(Some("is a socket or a pipe".into())),
+        _ if stored.attributes.is_some_and(|attributes| attributes.has_bytes_of_origin) => {
+            return Ok(Some("still has the bytes of the root or of a mount".into()));
+        }
         (_, Some(first)) => fs::hard_link(first, path)?,
         (_, None) => {
             let file = File::create_new(path)?;
