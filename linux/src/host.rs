@@ -38,7 +38,7 @@ pub fn main() -> ExitCode {
     }));
     let mut connection = Connection::default();
     let (mut orders, mut script) = (Vec::new(), None);
-    let start: Start = loop {
+    let mut start: Start = loop {
         connection.receive();
         match connection.parse::<Input>().kind {
             InputKind::Start => break connection.parse(),
@@ -53,6 +53,10 @@ pub fn main() -> ExitCode {
             InputKind::Request | InputKind::Copy | InputKind::Other => connection.send_value(&json!({})),
         }
     };
+    // The simulator names a role for a client too.
+    if crate::machine::OPERATOR <= start.node {
+        start.role.clear();
+    }
     let driver: &Driver = Box::leak(Box::default());
     let (machine, stall_points) =
         (launch.machine(&start), launch.commands.stall_points(launch.commands.role_of_host(start.node)));

@@ -92,6 +92,25 @@ fn a_program_is_linked_again_after_a_change_of_its_library() {
 }
 
 #[test]
+fn a_role_has_its_own_root_and_the_health_check_of_its_image() {
+    let directory = with_image();
+    let check = r#""Healthcheck": {"Test": ["CMD-SHELL", "test -e kept"]}, "#;
+    directory
+        .shell(&format!("sed -i 's/.User/{check}&/' config.json; tar rf image.tar config.json"))
+        .expect(0, "");
+    let keys = "name = 'test'\noperations.ask = 'test ! -e /srv/kept && echo = client >&2'\nroles = [
+        {name = 'plain', count = 1, after.boxed = 'ready', start = 'echo = plain $(id -u); sleep 99'},
+        {name = 'boxed', count = 1, root = 'image.tar', start = 'echo = boxed $(id -u); sleep 99'}]";
+    fs::write(directory.path("s.toml"), keys).unwrap();
+    write_scenario(
+        &directory,
+        r#""cluster": {"nodes": 2}, "workload": {"clients": 1, "think_time": "500ms"}"#,
+    );
+    let printed = std::collections::BTreeSet::from_iter(results(seaworthy(&directory, RUN)));
+    assert_eq!(Vec::from_iter(printed), ["boxed 999", "client", "plain 1000"]);
+}
+
+#[test]
 fn a_node_stops_by_the_signal_of_its_image() {
     let keys = r#"start = ['sh', '-c', 'trap "echo = asked; exit" USR1; sleep 100 & wait']"#;
     assert_eq!(results(run(&with_image(), keys, &["stop"])), ["asked"]);

@@ -57,6 +57,9 @@ fn complete_all(commands: &mut Commands) -> Result<(), (Option<usize>, Problem)>
         if role.start.is_none() && (has_command || commands.start.is_none()) {
             role.start = command_of(own);
         }
+        if role.service.ready.is_none() && commands.ready.is_none() && !role.service.job {
+            role.service.ready = health_check_of(own);
+        }
     }
     if only_holds_images {
         *whole = Container::default();
