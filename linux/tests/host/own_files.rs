@@ -81,5 +81,5 @@ fn real_files_cannot_be_changed_and_show_nothing_that_varies() {
 fn a_missing_feature_is_named() {
     let run = run(r#"echo > "$(printf '\377')""#, 1);
     let text = run.last["unsupported"].as_str().unwrap_or_default();
-    assert!(text.contains("a name below /data that is not UTF-8"), "{}", run.last);
+    assert!(text.contains("a name on the disk that is not UTF-8"), "{}", run.last);
 }

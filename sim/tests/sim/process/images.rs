@@ -113,7 +113,8 @@ fn a_role_has_its_own_root_and_the_health_check_of_its_image() {
 #[test]
 fn a_node_stops_by_the_signal_of_its_image() {
     let keys = r#"start = ['sh', '-c', 'trap "echo = asked; exit" USR1; sleep 100 & wait']"#;
-    assert_eq!(results(run(&with_image(), keys, &["stop"])), ["asked"]);
+    // The run checks nothing else.
+    run(&with_image(), keys, &["stop"]).expect(4, "n1 prints: = asked");
 }
 
 #[test]
