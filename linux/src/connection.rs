@@ -126,6 +126,7 @@ impl Kernel {
         match event {
             HostEvent::Terminate
             | HostEvent::Operate { .. }
+            | HostEvent::Test { .. }
             | HostEvent::ChangeMembers { .. }
             | HostEvent::AfterFaults { .. } => self.hooks.on_order(self, event),
             HostEvent::Reseed { seed } => self.reseed(seed),

@@ -71,7 +71,7 @@ impl Output {
         let size = self.size;
         self.push("calls", call);
         // It is text for people too. The size stays, because it must not depend on the real path.
-        if let (Call::Assert { .. }, Some(list)) = (call, self.lists.get_mut("calls")) {
+        if let (Call::Assert { .. } | Call::Test { .. }, Some(list)) = (call, self.lists.get_mut("calls")) {
             let assertion = list.split_off(list.len() - (self.size - size));
             append_with_real_paths(list, &assertion, &self.real_folder);
         }

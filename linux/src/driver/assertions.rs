@@ -38,6 +38,9 @@ impl Assertion {
 /// Takes a line of `/proc/seaworthy`. One without a line break is no mistake if it is not valid: a kill may have cut it.
 pub(super) fn on_statement(kernel: &mut Kernel, line: &[u8]) {
     let text = String::from_utf8_lossy(line.trim_ascii());
+    if super::test_commands::take_line(kernel, &text) {
+        return;
+    }
     match parse(&text) {
         Ok(Statement::Always(assertion)) => assertion.state(kernel),
         Ok(Statement::Mark(name)) => kernel.output.push("marks", &name),

@@ -7,6 +7,7 @@ mod shell;
 mod requests;
 mod node;
 mod watches;
+mod test_commands;
 mod assertions;
 mod forbidden_lines;
 mod certificates;
@@ -121,6 +122,7 @@ impl Hooks for Driver {
     fn on_order(&self, kernel: &mut Kernel, order: HostEvent) {
         self.act(kernel, |user, kernel| match (user, order) {
             (User::Node(node), HostEvent::Terminate) => node.terminate(kernel),
+            (User::Node(node), HostEvent::Test { order }) => node.take_test_order(kernel, order),
             (User::Operator(operator), HostEvent::Operate { command, to }) => {
                 operator.operate(kernel, &command, to.number())
             }
@@ -131,7 +133,7 @@ impl Hooks for Driver {
             (User::Operator(operator), HostEvent::AfterFaults { to }) => {
                 operator.after_faults(kernel, to.number())
             }
-            (User::Command(_), HostEvent::Terminate) => {}
+            (User::Command(_), HostEvent::Terminate | HostEvent::Test { .. }) => {}
             _ => unreachable!("only a node is stopped, and only the operator gets commands"),
         });
     }

@@ -1,6 +1,7 @@
 //! The life of a node: the install of a blank disk, its server, and its end.
 
 use super::shell::{Job, Shell, Variables};
+use super::test_commands::TestCommands;
 use super::watches::Watches;
 use crate::io::{self, Stdio};
 use crate::kernel::Kernel;
@@ -10,6 +11,7 @@ use crate::protocol::Start;
 use seaworthy_protocol::commands::services::JOB_FINISHED;
 use seaworthy_protocol::commands::{CommandLine, Commands, READY};
 use seaworthy_protocol::process_end::FINISHED;
+use seaworthy_protocol::test_commands::TestOrder;
 use serde_json::json;
 
 /// A failure waits so many nanoseconds at most for the end of its node, which a shell or a parent may pass on.
@@ -17,6 +19,7 @@ const PASSING_TIME: u64 = 10_000_000;
 
 pub(super) struct Node {
     pub(super) shell: Shell,
+    tests: TestCommands,
     watches: Watches,
     start: CommandLine,
     stop_signal: i32,
@@ -62,6 +65,7 @@ impl Node {
         let owes_readiness = commands.shows_readiness() && commands.ready_of(role).is_none();
         let stop_signal =
             commands.container_of(&start.role).stop_signal_number().expect("the rules have checked it");
+        let tests = TestCommands::find(kernel, &commands, &start.role, &shell);
         let role = commands.roles.into_iter().find(|role| role.name == start.role);
         let (of_role, install) = role.map_or((None, None), |role| (role.start, role.install));
         let command = of_role.or(commands.start).expect("each role has a command");
@@ -88,6 +92,18 @@ impl Node {
             phase,
             job,
             deadlock: Deadlock::NotFound,
+            tests,
+        }
+    }
+
+    pub(super) fn take_test_order(&mut self, kernel: &mut Kernel, order: TestOrder) {
+        self.tests.orders.push(order);
+        self.advance_tests(kernel);
+    }
+
+    fn advance_tests(&mut self, kernel: &mut Kernel) {
+        if self.phase != Phase::Installing {
+            self.tests.advance(kernel, &self.shell);
         }
     }
 
@@ -107,6 +123,7 @@ impl Node {
     }
 
     pub(super) fn advance(&mut self, kernel: &mut Kernel) -> Option<u64> {
+        self.advance_tests(kernel);
         if let Some(exit) = self.job.exit(kernel) {
             self.after_exit(kernel, exit);
         }
@@ -115,7 +132,11 @@ impl Node {
             kernel.output.push("marks", &READY);
         }
         // The command of a watch could wake the program.
-        if self.tests_itself && self.phase == Phase::Running && self.watches.is_empty() {
+        if self.tests_itself
+            && self.phase == Phase::Running
+            && self.watches.is_empty()
+            && self.tests.is_empty()
+        {
             self.look_for_deadlock(kernel);
         }
         let is_watched = matches!(self.phase, Phase::Running | Phase::Finished);

@@ -177,6 +177,11 @@ impl Shell {
         }
     }
 
+    /// The path that a command means by this one.
+    pub(super) fn absolute(&self, path: &str) -> String {
+        if path.starts_with('/') { path.to_owned() } else { format!("{}/{path}", self.folder) }
+    }
+
     /// The value that a variable would have in a command for this node, with these fields of an operation.
     pub(super) fn variable(&self, name: &str, node: u64, fields: &BTreeMap<String, Value>) -> Option<String> {
         let mut all = self.given.clone();

@@ -20,11 +20,14 @@ pub(crate) mod calls;
 mod pseudo_files;
 mod container;
 mod processes;
+mod folder_listing;
 pub(crate) mod leftovers;
 
 pub(crate) use description::unlock_unmapped;
 pub(crate) use descriptors::{exec, exit, fork};
+pub(crate) use folder_listing::{EntryKind, list_folder};
 pub(crate) use processes::{DriverPipe, Stdio, file_to_map, is_program, open_program, spawn};
+pub(crate) use pseudo_files::STOP_FAULTS_PATH;
 pub(crate) use sockets::driver_stream::DriverStream;
 
 use crate::kernel::Kernel;

@@ -141,6 +141,10 @@ pub struct Commands {
     /// `convergence` requires it, and no other allows it. It has no default.
     #[schemars(length(min = 1), extend("examples" = ["my-client $IP list | sort"]))]
     pub value: Option<String>,
+    /// A folder of test commands, or of templates with them, as a node sees it. They run inside the node, which is never killed, and
+    /// fail by their exit codes. "" means none. The default is /opt/antithesis/test/v1 with `root` or `mounts`, and else none.
+    #[schemars(extend("examples" = ["tests"]))]
+    pub tests: Option<String>,
     /// Properties of your own. Each `check` runs on each node from time to time. The exit code 0 means true, 1 means false, and any
     /// other changes nothing.
     #[schemars(extend("examples" = [[{"name": "it is ready", "holds": "eventually", "check": "test -e /run/ready"}]]))]
@@ -184,6 +188,9 @@ pub struct Role {
     /// Its files and its user.
     #[serde(flatten)]
     pub container: Container,
+    /// Its folder of test commands, or "" for none. The default is the `tests` of the file.
+    #[schemars(extend("examples" = ["tests"]))]
+    pub tests: Option<String>,
     /// The command that runs a node of this role. The default is the `start` of the file.
     #[schemars(extend("examples" = ["my-proxy"]))]
     pub start: Option<CommandLine>,

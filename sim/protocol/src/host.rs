@@ -5,6 +5,7 @@ pub mod machine;
 pub mod shared_extents;
 
 use super::process_end::ProcessReport;
+use super::test_commands::{TestOrder, TestReport};
 use machine::{FileAttributes, MachineChange, MachineStart};
 use seaworthy_core::types::NodeId;
 use serde::{Deserialize, Deserializer, Serialize};
@@ -382,6 +383,9 @@ pub enum Call {
     /// From revision 4 on: a change that the next start of a node can find, or a fault that the program has met.
     #[doc(hidden)]
     Machine { change: MachineChange },
+    /// Only from the host of a system file.
+    #[doc(hidden)]
+    Test { report: TestReport },
 }
 
 /// What happens to a program on its host.
@@ -441,6 +445,9 @@ pub enum HostEvent {
     /// Only at [`HostId::OPERATOR`], of a process that declares `after_faults`: the faults have ended, so do what the node `to` needs.
     /// Try until it succeeds, and then call [`Call::AfterFaultsDone`].
     AfterFaults { to: HostId },
+    /// Only for a node that has reported test commands.
+    #[doc(hidden)]
+    Test { order: TestOrder },
 }
 
 /// A part of a change of the members. Each must be safe to repeat.

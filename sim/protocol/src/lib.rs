@@ -16,3 +16,4 @@ pub mod images;
 pub mod inputs;
 pub mod inspection;
 pub mod stalls;
+pub mod test_commands;

@@ -3,6 +3,7 @@
 mod tree;
 pub(super) mod etc;
 mod mounts;
+mod stop_faults;
 mod process_files;
 mod proc;
 mod sys;
@@ -19,6 +20,7 @@ use std::rc::Rc;
 use tree::{add, add_link, directory_for};
 
 pub(super) use mounts::{DATA, ETC_DEVICE, FIRST_TMPFS_DEVICE, IN_MEMORY, NAMELESS_DEVICE, SEGMENTS_DEVICE};
+pub(crate) use stop_faults::STOP_FAULTS_PATH;
 
 /// Returns the root directory. `top` is that of a writable root, or else becomes `/data`. `seed` differs between the boots of a host.
 pub(super) fn build(kernel: &mut Kernel, top: &Rc<Inode>, seed: u64) -> Rc<Inode> {

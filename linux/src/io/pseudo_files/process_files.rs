@@ -83,6 +83,9 @@ impl Source for Processes {
             b"1" if kernel.machine.has_writable_root => {
                 (LINK, Body::Link(kernel.server_job.to_string().into_bytes()))
             }
+            b"seaworthy-stop-faults" => {
+                (libc::S_IFREG | 0o555, super::stop_faults::program(&directory.volume)?)
+            }
             b"thread-self" => (LINK, Body::Link(format!("{}/task/{}", caller?, kernel.tid()).into_bytes())),
             _ => (
                 DIRECTORY,

@@ -37,6 +37,8 @@ pub struct DeclaredServer {
     pub changes_members: bool,
     /// Whether its operator has something to do for each member once the faults have ended.
     pub operates_after_faults: bool,
+    /// Whether each node states the mark `READY`.
+    pub has_ready_command: bool,
     /// Whether its hosts are processes that handle `copy` and `reseed`.
     pub can_be_copied: bool,
     /// Whether its hosts take the bytes of their files by reference.
@@ -67,6 +69,7 @@ impl Default for DeclaredServer {
             assertions: Vec::new(),
             changes_members: false,
             operates_after_faults: false,
+            has_ready_command: false,
             can_be_copied: false,
             has_shared_extents: false,
             has_costly_operations: false,

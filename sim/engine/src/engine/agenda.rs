@@ -31,6 +31,8 @@ pub(crate) enum ServerEvent {
     SharedStartDue,
     /// A node has come further, so others may start for the first time.
     FirstStarts,
+    /// The setup or the test commands may go on.
+    Tests,
     /// A supervisor starts a node again.
     Supervision {
         node: usize,

@@ -15,6 +15,7 @@ pub(crate) struct Counts {
     pub(crate) faults: SortedMap<FaultKind, u64>,
     /// Whether the time of the faults has ended before the first answer, for which they were waiting.
     pub(crate) has_started_late: bool,
+    pub(crate) has_started_test: bool,
     /// Whether the first assertion was checked before the faults had ended; `None` before it.
     pub(crate) has_asserted_in_time: Option<bool>,
     pub(crate) operator_commands: SortedMap<String, Tries>,

@@ -131,6 +131,9 @@ fn fault_needs(system: &Declaration, kind: FaultKind) -> Option<Need> {
 }
 
 fn action_needs(system: &Declaration, action: &Action) -> Option<Need> {
+    if matches!(action, Action::Test { .. }) && !system.has_machine() {
+        return Some(Need::Other("`test`, which is only for system files".into()));
+    }
     fault_needs(system, action.fault_kind()?).or_else(|| match action {
         Action::ChangeMembership { learn, node, .. }
             if system.server.is_some() && (!learn.is_empty() || node.is_some()) =>

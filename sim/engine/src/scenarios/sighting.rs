@@ -25,6 +25,15 @@ pub enum Seen {
     Leads(bool),
     /// The command `ready` of a system file has succeeded.
     Ready,
+    Listens,
+    /// A program says that the setup is complete.
+    ReadyLine,
+    /// The node has these.
+    TestCommands(Vec<String>),
+    /// The setup and any `first_` are over. The node means nothing.
+    SetupEnded,
+    /// A test command has ended by itself.
+    TestEnded,
     /// An operation on the file at this path gets to a point.
     FilePoint(CrashPoint, String),
 }

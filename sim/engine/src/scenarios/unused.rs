@@ -30,6 +30,8 @@ pub enum UnusedPart {
     NoChange(usize),
     /// A fault that was left out, because no client had had an answer.
     TooEarly(usize),
+    /// The setup or a test command has ruled out the action at this position.
+    HeldByTests(usize),
     /// One that was left out, because too many nodes were down.
     TooManyDown(usize),
     /// One that was left out, because the roles of its nodes rule it out.

@@ -74,6 +74,7 @@ pub(super) fn action_text(action: &Action) -> Option<String> {
         | Action::Wipe(_)
         | Action::BackUp(_)
         | Action::RestoreBackup(_)
+        | Action::Test { .. }
         | Action::Invoke { .. } => return None,
     })
 }

@@ -44,6 +44,7 @@ pub(super) fn kind_of_event(event: &TraceEvent) -> Kind {
         TraceEvent::Packet(_)
         | TraceEvent::Statement { .. }
         | TraceEvent::Note(_)
+        | TraceEvent::Test(_)
         | TraceEvent::Mark(_)
         | TraceEvent::Firing(_) => Kind::Message,
     }

@@ -76,6 +76,10 @@ fn problem(unused: &Unused, part: UnusedPart, scenario: &Scenario) -> Problem {
         UnusedPart::TooEarly(position) => {
             action(position, "no client had had an answer yet, so `faults_after_first_answer` left it out")
         }
+        UnusedPart::HeldByTests(position) => action(
+            position,
+            "faults are left out during the setup, `first_` and `stop_faults`, and none ends a node with test commands",
+        ),
         UnusedPart::TooManyDown(position) => {
             action(position, "other nodes were down or had not recovered, so `limits_nodes_down` left it out")
         }

@@ -7,6 +7,7 @@ use crate::scenarios::diagnostic::json_path::Path;
 use crate::scenarios::message_wording::{count, quoted, shown};
 use crate::scenarios::model::{Action, Fault, Nemesis, ReadModeName};
 use crate::scenarios::scalar::Target;
+use seaworthy_protocol::test_commands::{TestKind, template_of};
 
 impl Validator<'_> {
     pub(super) fn timeline(&mut self) {
@@ -91,6 +92,7 @@ impl Validator<'_> {
             Action::Stop(target) => self.target(&path.key("stop"), *target),
             Action::ResetConnections(target) => self.target(&path.key("reset_connections"), *target),
             Action::CutClient { client, from } => self.cut_client(&path.key("cut_client"), *client, from),
+            Action::Test { command, node } => self.test(&path.key("test"), command, *node),
             Action::Operate { command, node } => self.operate(&path.key("operate"), command, *node),
             Action::Upgrade(targets) => self.targets(&path.key("upgrade"), targets),
             Action::Downgrade(targets) => self.targets(&path.key("downgrade"), targets),
@@ -157,6 +159,20 @@ impl Validator<'_> {
             self.report("E0203", &path.key("command"), message, help);
         }
         self.target(&path.key("node"), node);
+    }
+
+    fn test(&mut self, path: &Path<'_>, command: &str, node: Option<Target>) {
+        let first = self.scenario.test_commands().next().unwrap_or(command);
+        if TestKind::of(command).is_none() {
+            let message = format!("{} is no name of a test command", quoted(command));
+            self.report("E0203", &path.key("command"), message, TestKind::rule());
+        } else if template_of(command) != template_of(first) {
+            let message = format!("{} has another template than {}", quoted(command), quoted(first));
+            self.report("E0203", &path.key("command"), message, "a run uses one template");
+        }
+        if let Some(node) = node {
+            self.target(&path.key("node"), node);
+        }
     }
 
     fn disk_fault(&mut self, path: &Path<'_>, name: &str, target: Target) {

@@ -102,6 +102,7 @@ fn without_faults(scenario: &Scenario) -> Scenario {
                 | Action::ChangeMembership { .. }
                 | Action::TransferLeadership(_)
                 | Action::TakeSnapshot(_)
+                | Action::Test { .. }
                 | Action::Operate { .. }
         )
     });

@@ -39,6 +39,7 @@ mod ignored_campaigns;
 mod simplify_rules;
 mod simplify_values;
 mod wait;
+mod test_setup;
 mod search;
 mod checkpoint;
 mod trials;

@@ -79,7 +79,9 @@ impl ShrunkScenario {
             scenario.name = regression_name(&scenario, property);
         }
         // A shrunk run ends right after its process does. A changed program may need longer to get there.
-        if property == Property::NoPanic && simulator.system().declaration.has_machine() {
+        if (property == Property::NoPanic || scenario.has_setup())
+            && simulator.system().declaration.has_machine()
+        {
             let longer = Scenario {
                 duration: Span(scenario.duration.0 + SPARE_TIME.0).min(MAX_SPAN),
                 ..scenario.clone()

@@ -10,6 +10,7 @@ use super::effort::{Effort, cost_of_run};
 use super::environment::is_worse;
 use super::missed_expectation::is_same_cluster;
 use super::same_failure::{SameFailure, last_answer_of_workload};
+use super::test_setup::keeps_setup;
 use super::trials::{Failing, Outcome, Trial, outcomes};
 use super::{Failure, Options, Premise, Progress, ShrinkError};
 use crate::base::interruption::has_ended_a_run;
@@ -410,7 +411,10 @@ impl<'a> Search<'a> {
             let more = if self.is_of_server() { scenario.duration.0 / 8 } else { scenario.duration.0 };
             scenario.duration = Span(scenario.duration.0 + more + GRACE.0).min(longest);
         }
-        if self.system().validate_scenario(&scenario).is_err() || self.drops_premise(&scenario) {
+        if self.system().validate_scenario(&scenario).is_err()
+            || self.drops_premise(&scenario)
+            || !keeps_setup(&self.best, &scenario)
+        {
             return Outcome::default();
         }
         self.run_candidate(scenario, &trial.seeds, max_steps)

@@ -84,7 +84,7 @@ const USUAL_LIMITS: [Simplification; 6] = [
     |scenario| scenario.cluster.session_lifetime = Cluster::default().session_lifetime,
     |scenario| scenario.cluster.snapshot_interval = Cluster::default().snapshot_interval,
     |scenario| scenario.cluster.trailing_entries = Cluster::default().trailing_entries,
-    |scenario| scenario.shared_start = None,
+    |scenario| scenario.shared_start = scenario.shared_start.filter(|_| scenario.has_setup()),
     // By then the timeline has only the faults that happened. With the flag, an answered operation would have to stay.
     |scenario| scenario.faults_after_first_answer = false,
 ];

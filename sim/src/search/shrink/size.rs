@@ -17,7 +17,7 @@ pub struct Size {
     pub nodes: u64,
     /// The number of faults and other actions, including the rules for single messages and the firings of fault points.
     pub faults: u64,
-    /// The number of client operations.
+    /// The number of client operations and of starts of test commands.
     pub operations: u64,
     /// The number of events that led to the violation, see [`causal_depth`].
     pub events: u64,
@@ -35,15 +35,18 @@ impl Size {
     pub(crate) fn of_run(scenario: &Scenario, report: &RunReport, recording: &Recording) -> Self {
         // The actions of the recovery check are not on the timeline.
         let is_fault = |applied: &&AppliedAction| {
-            !matches!(applied.action, Action::Invoke { .. }) && applied.owner != Owner::RecoveryCheck
+            !matches!(applied.action, Action::Invoke { .. } | Action::Test { .. })
+                && applied.owner != Owner::RecoveryCheck
         };
         let faults = recording.internal().applied.iter().filter(is_fault).count()
             + recording.internal().omitted.faults;
+        let tests = recording.internal().applied.iter().filter(|it| matches!(it.action, Action::Test { .. }));
         let invoked = |event: &&HistoryEvent<_, _>| matches!(event, HistoryEvent::Invoked { .. });
         Self {
             nodes: scenario.cluster.servers(),
             faults: (faults + scenario.rules.len() + recording.internal().firings.len()) as u64,
             operations: (recording.history.iter().filter(invoked).count()
+                + tests.count()
                 + recording.internal().omitted.operations) as u64,
             events: causal_depth(report, recording),
             steps: report.steps,

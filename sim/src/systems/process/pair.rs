@@ -19,7 +19,7 @@ enum Rule {
     Either,
 }
 
-const RULES: [(&str, Rule); 33] = [
+const RULES: [(&str, Rule); 34] = [
     ("/guarantee", Rule::Equal("null")),
     ("/clients", Rule::Equal("true")),
     ("/activation", Rule::Equal("\"when_appended\"")),
@@ -43,6 +43,7 @@ const RULES: [(&str, Rule); 33] = [
     ("/server/survives_lost_disk", Rule::Both),
     ("/server/members", Rule::Both),
     ("/server/after_faults", Rule::Both),
+    ("/server/ready_command", Rule::Both),
     ("/server/assertions", Rule::Joined),
     ("/server/supervised", Rule::Either),
     ("/server/power_loss_keeps_prefix", Rule::Either),

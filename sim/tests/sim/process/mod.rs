@@ -17,6 +17,7 @@ mod inspection;
 mod known_causes;
 mod limits;
 mod little_tested;
+mod test_commands;
 mod opaque_messages_and_stacks;
 mod odd_text;
 mod other_systems;

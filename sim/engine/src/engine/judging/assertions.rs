@@ -3,10 +3,11 @@
 use super::{Judge, Situation};
 use crate::base::excuse::Excuse;
 use crate::base::property::{About, Property, PropertyExt, Quoted, Unchecked, Violation};
-use crate::base::short_text::printable;
+use crate::base::short_text::{printable, without_colors};
 use crate::checking::{Disagreement, Statement, kind_of_fact};
 use crate::interface::host::HostId;
 use crate::interface::replica::Replica;
+use seaworthy_core::types::NodeId;
 
 /// The most characters of an assertion's text in a report.
 const TEXT_MAX: usize = 500;
@@ -34,6 +35,29 @@ impl<R: Replica> Judge<R> {
         };
         self.assertions.insert(name);
         verdict
+    }
+
+    /// A test command has ended by itself. It is an assertion of its own name.
+    pub(crate) fn on_test_end(
+        &mut self,
+        run: &Situation<'_, R>,
+        node: NodeId,
+        command: String,
+        code: i32,
+        output: &str,
+    ) -> Result<(), Violation> {
+        let lines = Vec::from_iter(output.lines().map(str::trim).filter(|line| !line.is_empty()));
+        let text = printable(&without_colors(&lines.join(" | ")), 2 * TEXT_MAX);
+        self.on_assertion(run, node.into(), command, (code != 0).then_some("")).map_err(|violation| {
+            let end = if text.is_empty() { ", and has printed nothing" } else { ": " };
+            Violation {
+                detail: format!(
+                    "the test command exits with {code} on {}{end}{text}",
+                    run.name_of(HostId::from(node))
+                ),
+                ..violation
+            }
+        })
     }
 
     /// Each declared assertion, and whether the run has judged it.

@@ -20,7 +20,9 @@ impl<R: Replica> Judge<R> {
         if self.cannot_recover {
             return Err(Stop::Ended);
         }
-        if run.declaration.has_clients && self.calm_since.is_none() {
+        // Test commands show the recovery as answers do.
+        let has_answers = run.declaration.has_clients || run.counts.has_started_test;
+        if has_answers && self.calm_since.is_none() {
             if !self.has_custom(When::EventuallyAlways) {
                 return Err(Stop::Ended);
             }
@@ -35,7 +37,7 @@ impl<R: Replica> Judge<R> {
         if run.now < start + within {
             return Ok(start + within);
         }
-        if !run.declaration.has_clients {
+        if !has_answers {
             // Values that were equal at the repair may have diverged since.
             self.check_convergence(run)?;
             self.check_final_state(run)?;

@@ -2,6 +2,7 @@
 //! counted and said.
 
 use super::not_judged::Gap;
+use super::test_counts::TestCounts;
 use crate::base::service::{Attendance, Tries};
 use crate::base::short_text::{grouped, listed, printable};
 use serde::{Deserialize, Serialize};
@@ -36,6 +37,8 @@ pub struct Activity {
     pub(crate) runs_with_assertions: Tries,
     /// The faults that the system supports, and that no run has planned.
     pub unplanned_faults: BTreeSet<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub tests: Option<TestCounts>,
 }
 
 impl Activity {
@@ -59,6 +62,9 @@ impl Activity {
         for (node, runs) in &other.silent_nodes {
             *self.silent_nodes.entry(node.clone()).or_default() += runs;
         }
+        if let Some(tests) = &other.tests {
+            self.tests.get_or_insert_default().add(tests);
+        }
         self.unreliable_runs += other.unreliable_runs;
         self.unreliable_requests.add(other.unreliable_requests);
         self.late_starts += other.late_starts;
@@ -72,7 +78,7 @@ impl Activity {
             1 => String::new(),
             _ => format!(" in {} of {} runs", grouped(count), grouped(runs)),
         };
-        let mut gaps = Vec::new();
+        let mut gaps = self.tests.as_ref().map_or_else(Vec::new, TestCounts::gaps);
         let mut add = |what: String, remedy: &str| gaps.push(Gap { what, remedy: remedy.to_owned() });
         // Without any answer, another gap says that.
         let has_answer = self.operations.values().any(|tries| 0 < tries.succeeded);
@@ -97,7 +103,7 @@ impl Activity {
         if 0 < self.runs_with_assertions.tried && self.runs_with_assertions.succeeded == 0 {
             add(
                 "no assertion was checked during a fault".into(),
-                "the first one came after all faults had ended. Begin the test sooner, or declare longer `timeouts`.",
+                "the first one came after all faults had ended. Write the line `ready` to /proc/seaworthy when the test begins.",
             );
         }
         if 0 < self.unreliable_runs {

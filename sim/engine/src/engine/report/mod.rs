@@ -7,6 +7,7 @@ mod old_evidence;
 mod not_judged;
 pub mod excused_ends;
 mod activity;
+mod test_counts;
 mod text;
 
 #[cfg(test)]
@@ -31,6 +32,7 @@ use seaworthy_core::types::NodeId;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
+pub use test_counts::TestCounts;
 pub use text::{headline, property_name, run_identity};
 
 /// How a run ended.

@@ -81,8 +81,9 @@ pub impl Reached {
 
     /// Why runs without a failure show nothing about the system; `None` if they do.
     fn why_unchecked(&self) -> Option<&'static str> {
-        (self.nothing_checked == Some(true))
-            .then_some("the system has no clients, and no fact or property of its own was checked")
+        let of_tests = self.internal.activity.as_ref().and_then(|it| it.tests.as_ref()?.why_unchecked());
+        of_tests.or((self.nothing_checked == Some(true))
+            .then_some("the system has no clients, and no fact or property of its own was checked"))
     }
 
     /// What makes the "ok" of so many runs worth little, the most important first.

@@ -27,7 +27,7 @@ pub mod cut_links;
 pub use super::host::storage::countdown::count_file_operations;
 pub use data_flow::{DataFlow, FileCopy};
 pub use details::{Detail, MessageLabel, NodeSoFar, PlacedDetail};
-pub use events::{Ending, FileCall, HostFaultEvent, Loss, Note, Stall, SyncTarget, TraceEvent};
+pub use events::{Ending, FileCall, HostFaultEvent, Loss, Note, Stall, SyncTarget, TestEvent, TraceEvent};
 pub use line::{EventLine, TraceLine};
 pub use omission::{OmissionExt, RecordingLimit};
 pub use record::{InstructionName, Record, RecordExt, write_content};

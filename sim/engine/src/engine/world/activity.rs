@@ -49,12 +49,14 @@ impl<R: Replica> World<'_, R> {
             ),
             late_starts: (counts.has_started_late && !planned.is_empty()).into(),
             unplanned_faults: tree_of(unplanned),
+            tests: self.test_counts(),
             ..Activity::default()
         };
         // With clients, the answers are checked while faults last.
         if let Some(is_in_time) = counts.has_asserted_in_time
             && !self.declaration.has_clients
             && !planned.is_empty()
+            && !counts.has_started_test
         {
             activity.runs_with_assertions.count(is_in_time);
         }

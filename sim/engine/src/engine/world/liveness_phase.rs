@@ -34,7 +34,10 @@ impl<R: Replica> World<'_, R> {
     /// Begins the read-back once all else has ended, and then the roll call. Returns whether the run must wait for these, or
     /// for the operator.
     fn waits_for_server(&mut self) -> Result<bool, Stop> {
-        if self.members().is_some_and(Members::are_changing) || self.node_awaiting_command().is_some() {
+        if self.members().is_some_and(Members::are_changing)
+            || self.node_awaiting_command().is_some()
+            || self.waits_for_tests()
+        {
             return Ok(true);
         }
         if let Some(standstill) = self.clients.take_standstill() {
@@ -99,6 +102,9 @@ impl<R: Replica> World<'_, R> {
     pub(super) fn on_liveness_deadline(&mut self) -> Result<(), Stop> {
         if self.observers.judge.is_in_calm_period() {
             return Err(Stop::Ended);
+        }
+        if Self::MAY_BE_SERVER && self.servers.is_some() && self.extend_time_of_tests()? {
+            return Ok(());
         }
         let within = self.scenario.liveness.within;
         if self.clients.are_reading_back() {

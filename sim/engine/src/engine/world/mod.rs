@@ -7,6 +7,7 @@ mod setup;
 mod steps;
 mod faults;
 mod operators;
+mod test_commands;
 mod liveness_phase;
 mod activity;
 mod limits;
@@ -305,6 +306,7 @@ impl<'a, R: Replica> World<'a, R> {
                 self.boot(node, true)?;
             }
         }
+        self.wake_tests();
         self.clients.start(self.random, &mut self.client_effects);
         for (position, at) in self.start_nemeses() {
             self.queue.schedule(at, Event::NemesisWake { position });

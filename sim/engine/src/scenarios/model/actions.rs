@@ -302,6 +302,14 @@ actions! {
         #[schemars(range(min = 1))]
         nth: Option<u32>,
     },
+    /// Starts a test command, as soon as the setup and the rules of its kind allow that. Only for a system file.
+    Test {
+        /// The name of its file, after that of its template and a slash if it has one.
+        command: String,
+        /// The node. By default it is the first that has the command.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        node: Option<Target>,
+    },
     /// Lets a fault wait for a system call of the next start of a node. Only for a system file.
     InterruptStart {
         /// The node.

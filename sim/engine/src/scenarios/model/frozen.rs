@@ -44,6 +44,7 @@ pub impl Scenario {
                 operations: Default::default(),
                 read_back: false,
                 last_updates: false,
+                setup: None,
                 limits_nodes_down: false,
                 varied_times: false
             }
@@ -63,6 +64,7 @@ impl super::Scenario {
             ("operations", !self.operations.is_default()),
             ("read_back", self.read_back),
             ("last_updates", self.last_updates),
+            ("setup", self.setup.is_some()),
             ("limits_nodes_down", self.limits_nodes_down),
             ("varied_times", self.varied_times),
         ];

@@ -18,6 +18,7 @@ mod file_fault;
 mod start_fault;
 mod operations;
 mod shared_start;
+mod setup;
 
 pub use actions::Action;
 pub use actions_and_faults::{Nemesis, Rule, RuleExt, TimelineEvent, Verdict};
@@ -28,6 +29,7 @@ pub use fault_points::{FaultPointRule, FaultPointRuleExt};
 pub use file_fault::FileFault;
 pub use operations::Operations;
 pub use scenario::Scenario;
+pub use setup::Setup;
 pub use shared_start::SharedStart;
 pub use start_fault::StartFault;
 

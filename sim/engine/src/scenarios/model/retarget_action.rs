@@ -87,7 +87,7 @@ impl Action {
             | Self::Stop(node)
             | Self::ResetConnections(node)
             | Self::Operate { node, .. } => (Vec::new(), Some(node)),
-            Self::Invoke { node, .. } => (Vec::new(), node.as_mut()),
+            Self::Invoke { node, .. } | Self::Test { node, .. } => (Vec::new(), node.as_mut()),
             Self::Crash(nodes)
             | Self::Kill(nodes)
             | Self::Restart(nodes)

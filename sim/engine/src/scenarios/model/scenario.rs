@@ -137,6 +137,10 @@ scenario! {
     /// Whether clients update old keys again after the read-back, and ask each node for each kind of request. Only for a server.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     last_updates: bool,
+    /// Faults are left out, and test commands wait, until the setup is complete. With a `test` on the timeline, the default is `{}`.
+    /// Only for a system file.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    setup: Option<super::Setup>,
     /// Whether a fault is left out if it could take more nodes down than the server's `max_nodes_down`. Other systems ignore it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     limits_nodes_down: bool,
@@ -182,6 +186,7 @@ impl Scenario {
             operations: Operations::default(),
             read_back: false,
             last_updates: false,
+            setup: None,
             limits_nodes_down: false,
             varied_times: false,
         }

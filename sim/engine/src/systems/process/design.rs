@@ -67,6 +67,7 @@ pub struct ServerJson {
     assertions: Option<Vec<String>>,
     members: Option<bool>,
     after_faults: Option<bool>,
+    ready_command: Option<bool>,
     pub(super) copies: Option<bool>,
     shared_extents: Option<bool>,
     costly_operations: Option<bool>,
@@ -97,6 +98,7 @@ impl ServerJson {
             assertions: self.assertions.clone().unwrap_or_default(),
             changes_members: self.members.unwrap_or(false),
             operates_after_faults: self.after_faults.unwrap_or(false),
+            has_ready_command: self.ready_command.unwrap_or(false),
             ..DeclaredServer::default()
         }
         .builder()

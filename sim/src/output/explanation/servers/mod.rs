@@ -30,7 +30,7 @@ use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::engine::report::{RunReport, RunReportExt};
 use crate::engine::trace::{
-    Detail, EventLine, FileCall, Note, Record, Recording, RecordingExt, TraceEvent, TraceLine,
+    Detail, EventLine, FileCall, Note, Record, Recording, RecordingExt, TestEvent, TraceEvent, TraceLine,
 };
 use crate::scenarios::model::Action;
 use exit_loops::{ExitLoop, exit_loops};
@@ -51,6 +51,7 @@ const YIELDS_MAX: usize = 3;
 const LEADERS_MAX: usize = 3;
 const LOOPS_MAX: usize = 3;
 const NAMES_MAX: usize = 6;
+const TEST_LINES_MAX: usize = 12;
 const RARE_LINES_MAX: usize = 18;
 const PRINTS_PER_NODE: usize = 4;
 const PRINTS_OF_CLIENTS: usize = 2;
@@ -117,6 +118,7 @@ pub(super) fn explain(
     story.add(lead.lines.iter().copied().chain(data_path::data_path(trace, &lead.trails, &operations).1));
     story.add_operations(&operations);
     story.add_disagreement(recording);
+    story.add_test_commands();
     let first = operations.iter().map(|operation| operation.began).min().unwrap_or(0);
     if !lead.tells_loss {
         lead.sentences.extend(stalls::cut_short(&trace[first..], &story.nodes));
@@ -192,6 +194,22 @@ impl Story<'_> {
             self.add_facts([operation.began].into_iter().chain(operation.ended));
             self.add(operation.asked.map(|(line, _)| line));
             self.nodes.extend(operation.node);
+        }
+    }
+
+    /// The last starts and ends. Those of a command that has just failed are the facts.
+    fn add_test_commands(&mut self) {
+        let trace = self.trace;
+        let lines =
+            self.last(trace.len(), TEST_LINES_MAX, &|line| matches!(line.event, Some(TraceEvent::Test(_))));
+        if let Some(&end) = lines.first()
+            && let Some(TraceEvent::Test(TestEvent::Ended { id, command, code: Some(1..) })) =
+                trace[end].event
+        {
+            let began = TraceEvent::Test(TestEvent::Began { id: *id, command: command.clone() });
+            self.add_facts(
+                trace.iter().rposition(|line| line.event == Some(&began)).into_iter().chain([end]),
+            );
         }
     }
 

@@ -163,6 +163,12 @@ impl<'a> Schedule<'a> {
         self.events.iter().map(|event| event.at).chain(ends).fold(self.now, Span::max)
     }
 
+    pub(crate) fn faults_and_repairs(&self) -> impl Iterator<Item = &TimelineEvent> {
+        self.events
+            .iter()
+            .filter(|event| !matches!(event.action, Action::Invoke { .. } | Action::Test { .. }))
+    }
+
     /// Goes to this time of the run, forward or back.
     pub(crate) fn at(&mut self, millis: u64) -> &mut Self {
         self.now = Span::millis(millis);

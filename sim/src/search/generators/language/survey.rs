@@ -1,6 +1,8 @@
 //! What a generator knows about a server from looking at it. The default stands for a server at which nobody has looked.
 
 use crate::base::time::Span;
+use crate::scenarios::model::TimelineEvent;
+use crate::scenarios::suite::{Suite, TestCommand};
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Survey {
@@ -20,6 +22,31 @@ pub(crate) struct ReadyCluster {
     pub(crate) lacks_packets: bool,
     pub(crate) lacks_datagrams: bool,
     pub(crate) lacks_syncs: bool,
+    /// Whether a node has test commands, or has said `ready`.
+    pub(crate) shows_suite: bool,
+    pub(crate) suite: Option<ReadySuite>,
+}
+
+/// The system's own tests at the end of one start.
+#[derive(Clone, Debug)]
+pub(crate) struct ReadySuite {
+    pub(crate) suite: Suite,
+    pub(crate) template: String,
+    /// The start of its `first_`.
+    pub(crate) first: Option<TimelineEvent>,
+    /// When that and the setup are over.
+    pub(crate) end: Span,
+    /// The commands of the template that drive the system.
+    pub(crate) drivers: Vec<(TestCommand, Pace)>,
+}
+
+/// What a burst of one command does in a run without faults.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Pace {
+    /// The time until the first copy has ended; `None` if the survey has not seen that.
+    pub(crate) length: Option<Span>,
+    /// The time of each packet since the burst began, with its two nodes.
+    pub(crate) packets: Vec<(Span, [u64; 2])>,
 }
 
 /// What the cluster has done on each [`Occasion`].

@@ -11,6 +11,7 @@ use crate::scenarios::Scenario;
 use crate::scenarios::model::{CrashPoint, Operations, SharedStart};
 use crate::scenarios::scalar::Target;
 use crate::scenarios::sighting::{Seen, Sighting};
+use crate::scenarios::suite::shows_suite;
 use crate::scenarios::surveyor::Surveyor;
 use crate::search::generators::language::schedule::Schedule;
 use crate::search::generators::language::script::Script;
@@ -29,14 +30,26 @@ const PATIENCE: u64 = 6;
 impl Script<'_> {
     /// Looks at the start of this script's cluster, if the system has a survey. `name` and the seed stand for its settings.
     pub(super) fn survey_start(&mut self, name: &'static str) {
-        let shows_readiness = self.system.declaration.has_clients || self.system.marks.contains(&READY);
-        if let Some(surveyor) = self.system.surveyor.as_ref().filter(|_| shows_readiness) {
-            self.survey.start = surveyor.once((name, self.seed), || self.await_readiness(surveyor));
-        }
+        let system = self.system;
+        let Some(surveyor) = &system.surveyor else { return };
+        let has_clients = system.declaration.has_clients;
+        let start = surveyor.once((name, self.seed), || {
+            if has_clients || system.marks.contains(&READY) && system.suite().is_none() {
+                self.survey.start = self.await_readiness(surveyor);
+            }
+            if let Some(suite) =
+                (!has_clients || self.survey.start.shows_suite).then(|| system.suite()).flatten()
+            {
+                self.survey_suite(surveyor, &suite);
+            }
+            self.survey.start.clone()
+        });
+        self.survey.start = start;
     }
 
     pub(super) fn ready_time(&self) -> Span {
-        Span(self.units(START).0 + self.survey.start.delay.0)
+        let start = &self.survey.start;
+        start.suite.as_ref().map_or(Span(self.units(START).0 + start.delay.0), |suite| suite.end)
     }
 
     /// The start alone, without faults and checks. The clients of the bursts read from each node once per stage, which also starts their programs.
@@ -66,6 +79,13 @@ impl Script<'_> {
         (start.liveness.check, start.cluster.spares) = (false, 0);
         start.operations.skips_backlog = self.scenario.operations.skips_backlog;
         self.system.adapt_commands(&mut start.timeline, &Operations::default(), self.seed);
+        if let Some(ready) = &self.survey.start.suite {
+            start.setup = Some(ready.suite.setup);
+            if let Some(first) = &ready.first {
+                start.timeline.retain(|event| event.at <= first.at);
+                start.timeline.push(first.clone());
+            }
+        }
         start
     }
 
@@ -163,6 +183,8 @@ impl Script<'_> {
         ReadyCluster {
             delay: Span(ready.0 - self.units(START).0),
             ranking: ranking.into_iter().map(NodeId::get).collect(),
+            shows_suite: sightings.iter().any(shows_suite),
+            suite: None,
             has_leader: leads(leader),
             lacks_packets: lacks(|seen| matches!(seen, Seen::PacketTo(_))),
             lacks_datagrams: lacks(|seen| *seen == Seen::SocketCall { is_datagram: true }),

@@ -9,7 +9,10 @@ use crate::search::generators::language::script::Script;
 impl Script<'_> {
     fn stalls_a_self_test(&self) -> bool {
         let tests_itself = !self.system.declaration.has_clients && !self.system.declaration.converges;
-        tests_itself && self.system.draws_fault_points && self.system.fault_points.contains(&STALL)
+        tests_itself
+            && self.survey.start.suite.is_none()
+            && self.system.draws_fault_points
+            && self.system.fault_points.contains(&STALL)
     }
 
     /// Mostly they end before the first fault, so that a long program can finish.

@@ -22,7 +22,7 @@ const STARTS_PER_SERIES: u64 = 16;
 /// so all generators of long runs have the same ones.
 pub(super) fn write(script: &mut Script<'_>, moves: fn(&mut Script<'_>)) {
     let start = script.start_of_long_run(None);
-    if !script.can_share_start() {
+    if !start.can_share_start() {
         script.survey.start.delay = start.survey.start.delay;
         script.server_cluster();
         return moves(script);
@@ -38,10 +38,11 @@ pub(crate) fn strikes_first_start(system: &SystemDescription, scenario: &Scenari
 }
 
 impl Script<'_> {
-    /// Without clients, the start may be all that a program does.
+    /// Without clients or a setup, the start may be all that a program does.
     fn can_share_start(&self) -> bool {
         let system = &self.system.declaration;
-        system.has_clients && system.server.as_ref().is_some_and(|server| server.can_be_copied)
+        (system.has_clients || self.survey.start.suite.is_some())
+            && system.server.as_ref().is_some_and(|server| server.can_be_copied)
     }
 
     fn start_of_long_run(&self, old_nodes: Option<Target>) -> Self {
@@ -71,8 +72,12 @@ impl Script<'_> {
         let own = &mut self.scenario;
         (own.cluster, own.network, own.disk) = (of_start.cluster, of_start.network, of_start.disk);
         own.workload.clone_from(&of_start.workload);
+        own.setup = of_start.setup;
+        // No fault may strike a setup.
+        let is_shared = is_shared || own.setup.is_some();
         self.scenario.shared_start = of_start.shared_start.filter(|_| is_shared && self.can_share_start());
         moves(self);
+        self.add_test_commands();
         if self.scenario.shared_start.is_some() {
             let own = &mut self.scenario;
             let stop = own.workload.as_ref().and_then(|workload| workload.stop);

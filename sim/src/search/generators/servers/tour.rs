@@ -3,6 +3,7 @@
 
 use super::episodes::{BURST_CLIENTS, Strike};
 use super::readiness::is_socket_call;
+use super::suites::openings;
 use crate::base::time::Span;
 use crate::engine::trace::count_file_operations;
 use crate::scenarios::model::{Action, FileFault, Operations};
@@ -32,6 +33,10 @@ impl Script<'_> {
     pub(super) fn tour(&self) -> Tour {
         match self.system.surveyor.as_ref().filter(|_| self.system.declaration.has_clients) {
             Some(surveyor) => surveyor.once(("tour", self.seed), || self.make_tour(surveyor)),
+            // An application starts slowly. But each opening of its tests needs starts of its own.
+            None if self.survey.start.suite.as_ref().is_some_and(|it| openings(&it.suite).len() <= 1) => {
+                Tour { restart: self.units(1), ..Tour::default() }
+            }
             None => Tour::default(),
         }
     }

@@ -143,6 +143,9 @@ impl Script<'_> {
         self.fault_points_at_random();
         self.scenario.fault_points.retain(|rule| rule.name != STALL);
         self.hosts_as_hard_as_linux();
+        if self.strikes_a_service() {
+            return;
+        }
         self.cast_roles();
         let window = self.take_turn();
         // A node that refuses its disk stays down.

@@ -3,12 +3,15 @@
 use super::removal::{EVEN, chance_among, remove_parts};
 use super::timeline::{Entry, Operations, Timeline};
 use crate::base::history::command_name;
+use crate::base::property::Property;
 use crate::base::shared_sort::SharedSort;
 use crate::base::sorted_map::{SortedMap, SortedSet};
 use crate::scenarios::model::{Action, Scenario};
 use crate::scenarios::scalar::Ppm;
 use crate::search::shrink::recording_to_scenario::without_cuts_of_absent_clients;
 use crate::search::shrink::search::Search;
+use crate::search::shrink::test_setup::end_of_setup;
+use seaworthy_protocol::test_commands::TestKind;
 use std::cmp::Reverse;
 
 /// A kind with fewer events is not worth a run.
@@ -65,6 +68,7 @@ fn kinds(timeline: &Timeline) -> SortedMap<Kind, Vec<usize>> {
                 let own = [Kind::Command(command_name(command)), Kind::Client(*client)];
                 own.into_iter().chain(has_other_key.then_some(Kind::OtherKeys)).collect()
             }
+            Action::Test { command, .. } => vec![Kind::Command(command.clone())],
             fault => Vec::from_iter(fault.fault_kind().map(|kind| Kind::Fault(kind.name()))),
         };
         own.into_iter().for_each(|kind| kinds.get_or_default(kind).push(position));
@@ -75,15 +79,25 @@ fn kinds(timeline: &Timeline) -> SortedMap<Kind, Vec<usize>> {
 /// Goes through all events once. Returns whether any was removed.
 pub(super) fn drop_some(search: &mut Search<'_>, round: Round) -> bool {
     let timeline = timeline_of_best(search);
-    let is_operation = |entry: &Entry| matches!(entry.event.action, Action::Invoke { .. });
+    let is_operation =
+        |entry: &Entry| matches!(entry.event.action, Action::Invoke { .. } | Action::Test { .. });
     let repairs = timeline.repairs();
     let operations = timeline.0.iter().filter(|entry| is_operation(entry)).count();
     let faults = repairs.iter().filter(|is_repair| !**is_repair).count() - operations;
     let (needed_operations, needed_faults) = if round == Round::First { (3, 2) } else { (12, 8) };
+    let setup = end_of_setup(&search.best);
+    let is_fixed = |entry: &Entry| match &entry.event.action {
+        Action::Test { command, .. } => {
+            let is_last = TestKind::of(command).is_some_and(TestKind::is_last);
+            entry.event.at < setup || is_last && search.is_about(Property::custom(command))
+        }
+        _ => false,
+    };
     let chance = |(entry, is_repair): (&Entry, &bool)| match entry.operation.as_ref().and_then(|it| it.rank) {
         // Without the operation that has the wrong answer, the run has nothing left to fail.
         Some(0) => Ppm::ONE,
         Some(_) => EVEN,
+        None if is_fixed(entry) => Ppm::ONE,
         None if *is_repair && round == Round::First => Ppm::ONE,
         // It is tried after its fault, which takes it along.
         None if *is_repair => Ppm::new(900_000),

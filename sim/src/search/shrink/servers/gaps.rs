@@ -8,6 +8,7 @@ use crate::scenarios::model::{Action, Scenario};
 use crate::search::moved_times::with_times;
 use crate::search::shrink::candidate_runs::has_last_phase;
 use crate::search::shrink::search::Search;
+use crate::search::shrink::test_setup::end_of_setup;
 use std::ops::Range;
 
 /// A gap in which an operation usually ends.
@@ -59,8 +60,9 @@ pub(super) fn has_random_events(scenario: &Scenario) -> bool {
 pub(super) fn excess(scenario: &Scenario, first: Span, most: Span) -> Vec<Range<Span>> {
     // Any other run ends when it fails.
     let end = has_last_phase(scenario).then_some(scenario.duration);
-    let (mut excess, mut previous, mut allowed) = (Vec::new(), Span::ZERO, first);
-    for at in scenario.timeline.iter().map(|event| event.at).chain(end) {
+    let setup = end_of_setup(scenario);
+    let (mut excess, mut previous, mut allowed) = (Vec::new(), setup, first);
+    for at in scenario.timeline.iter().map(|event| event.at).chain(end).filter(|at| setup <= *at) {
         if previous.0 + allowed.0 + allowed.0 / 4 < at.0 {
             excess.push(Span(previous.0 + allowed.0)..at);
         }

@@ -72,6 +72,12 @@ pub(super) fn check(
         failed = failed.or(matches!(result, CheckResult::Failed(_)).then_some(name));
         report(name, result);
     }
+    let mut calls = run.steps.iter().flat_map(|step| step.list("calls"));
+    // The service with the tests may start after the end of the first run.
+    let is_application = !declaration.has_clients && !declaration.roles.0.is_empty();
+    if failed.is_none() && (is_application || calls.any(|call| call["type"] == "test")) {
+        super::test_commands::check(&system.simulator(), report);
+    }
 }
 
 /// A supervisor may start a node again and again for a minute. So the first run has none, and ends at the first exit.

@@ -10,6 +10,7 @@ mod rules;
 mod spelling;
 mod short_runs;
 mod first_run;
+mod test_commands;
 mod transcribed_run;
 mod cluster;
 mod step;

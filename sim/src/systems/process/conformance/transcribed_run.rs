@@ -161,7 +161,7 @@ impl Run {
 }
 
 impl Step {
-    fn list(&self, field: &str) -> &[Value] {
+    pub(super) fn list(&self, field: &str) -> &[Value] {
         self.output[field].as_array().map_or(&[], Vec::as_slice)
     }
 

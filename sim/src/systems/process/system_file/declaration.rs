@@ -35,8 +35,9 @@ pub(super) fn of(keys: &Keys) -> Value {
     if host.has_clients() && !host.has_workloads {
         hello["commands"] = templates(keys).into();
     }
+    let names_tests = host.tests.is_some() || host.roles.iter().any(|role| role.tests.is_some());
     let own_marks = [
-        host.tests_itself().then_some(FINISHED),
+        (host.tests_itself() && !names_tests).then_some(FINISHED),
         host.shows_readiness().then_some(READY),
         host.roles.iter().any(|role| role.service.job).then_some(JOB_FINISHED),
     ];
@@ -47,6 +48,9 @@ pub(super) fn of(keys: &Keys) -> Value {
     }
     if let Some(size) = services::fixed_size(host) {
         hello["cluster_sizes"] = json!([size]);
+    }
+    if host.shows_readiness() {
+        hello["server"]["ready_command"] = true.into();
     }
     hello["system_file"] = json!({"has_leads": host.leads.is_some()});
     hello

@@ -5,11 +5,13 @@
 
 mod files;
 mod hosts;
+mod test_commands;
 mod notes;
 
 pub use files::{FileCall, SyncTarget};
 pub use hosts::{Ending, HostFaultEvent};
 pub use notes::{Note, Stall};
+pub use test_commands::TestEvent;
 
 use crate::base::history::ClientId;
 use crate::interface::host::HostId;
@@ -72,6 +74,7 @@ pub enum TraceEvent {
     Damage(String),
     /// A change that the power loss before it has undone.
     Loss(Loss),
+    Test(TestEvent),
 }
 
 impl TraceEvent {
@@ -105,6 +108,7 @@ impl TraceEvent {
             Self::Fault(fault) => format!("{node} host: {fault}"),
             Self::Ended(ending) => format!("{node} host: {ending}"),
             Self::Damage(damage) => format!("{node} host: {damage}"),
+            Self::Test(event) => format!("{node} test: {event}"),
             Self::Loss(loss) => format!("{node} loses {loss}"),
         }
     }

@@ -9,7 +9,7 @@ use crate::scenarios::model::Action;
 impl<R: Replica> World<'_, R> {
     #[inline(always)]
     pub(crate) fn holds_faults_back(&self) -> bool {
-        self.awaits_first_answer() || self.is_in_shared_start()
+        self.awaits_first_answer() || self.is_in_shared_start() || self.tests_hold_faults_back()
     }
 
     #[inline(always)]
@@ -17,6 +17,11 @@ impl<R: Replica> World<'_, R> {
         self.scenario.faults_after_first_answer
             && (self.counts.operations.ok == 0 || self.awaits_first_starts())
             && self.declaration.has_clients
+    }
+
+    #[inline(always)]
+    pub(super) fn tests_hold_faults_back(&self) -> bool {
+        self.servers.as_ref().is_some_and(|servers| servers.tests.hold_faults_back(self.now))
     }
 
     /// Whether an action of the timeline comes too early.

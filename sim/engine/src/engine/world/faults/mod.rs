@@ -56,7 +56,9 @@ impl<R: Replica> World<'_, R> {
         let scenario = Rc::clone(&self.scenario);
         let action = &scenario.timeline[position].action;
         if self.leaves_out(action) {
-            self.observers.judge.scenario_use.note_unused(UnusedPart::TooEarly(position));
+            let part =
+                if self.tests_hold_faults_back() { UnusedPart::HeldByTests } else { UnusedPart::TooEarly };
+            self.observers.judge.scenario_use.note_unused(part(position));
             return Ok(());
         }
         let faults =
@@ -85,6 +87,7 @@ impl<R: Replica> World<'_, R> {
             let part = match (has_target, aimed.is_empty()) {
                 (false, _) => UnusedPart::NoTarget,
                 _ if is_spared => UnusedPart::Spared,
+                (true, true) if self.has_test_commands() => UnusedPart::HeldByTests,
                 (true, true) => UnusedPart::TooManyDown,
                 (true, false) => UnusedPart::NoChange,
             };
@@ -166,7 +169,7 @@ impl<R: Replica> World<'_, R> {
                 _ => action,
             };
             self.observers.record_action(owner, action);
-            if !matches!(action, Action::Invoke { .. }) {
+            if !matches!(action, Action::Invoke { .. } | Action::Test { .. }) {
                 self.observers.judge.note_change();
             }
             self.apply_resolved_action(owner, action)
@@ -265,6 +268,7 @@ impl<R: Replica> World<'_, R> {
             | Action::WallClockForward { .. }
             | Action::WallClockBack { .. }
             | Action::Operate { .. } => self.apply_server_action(owner, action)?,
+            Action::Test { command, node } => self.request_test(command, *node),
             Action::Upgrade(_) | Action::Downgrade(_) => self.change_version(owner, action)?,
         }
         Ok(())
@@ -327,6 +331,37 @@ impl<R: Replica> World<'_, R> {
         }
     }
 
+    /// Ends the faults that are in force. Later ones still happen.
+    pub(super) fn repair_for_a_while(&mut self) -> Result<(), Stop> {
+        if self.phase == Phase::Healed {
+            return Ok(());
+        }
+        self.observers.judge.touch(Nodes::MAX, self.now);
+        self.heal_network()?;
+        for node in 0..self.hosts.len() {
+            if 0 < self.hosts[node].incarnation {
+                self.heal_host(node)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn heal_network(&mut self) -> Result<(), Stop> {
+        self.network.end_faults_of(&self.scenario);
+        self.observers.judge.note_change_of_links();
+        self.release_clogged();
+        self.heal_clients(Owner::Timeline);
+        if Self::MAY_BE_SERVER && self.servers.is_some() { self.heal_servers() } else { Ok(()) }
+    }
+
+    fn heal_host(&mut self, node: usize) -> Result<(), Stop> {
+        let id = self.hosts[node].id;
+        self.hosts[node].crash_mid_step = false;
+        self.heal_disk(node)?;
+        self.resume(id);
+        self.restart(id)
+    }
+
     /// Ends all faults, and begins the liveness phase.
     pub(super) fn heal_everything(&mut self) -> Result<(), Stop> {
         self.follow_recoveries();
@@ -336,31 +371,22 @@ impl<R: Replica> World<'_, R> {
         self.observers.judge.touch(Nodes::MAX, self.now);
         let (judge, run) = self.judge();
         judge.scenario_use.note_unmatched_rules(&run);
-        self.network.end_faults_of(&self.scenario);
-        self.observers.judge.note_change_of_links();
-        self.release_clogged();
-        self.heal_clients(Owner::Timeline);
-        if Self::MAY_BE_SERVER && self.servers.is_some() {
-            self.heal_servers()?;
-        }
+        self.heal_network()?;
         // A server does not show its members, so its quorum is known only if they never change.
         let may_change = self.declaration.changes_members() && self.scenario.may_change_members();
-        if self.scenario.liveness.surviving_quorum && !may_change {
+        if self.scenario.liveness.surviving_quorum && !may_change && !self.has_test_commands() {
             self.shut_down_all_but_a_quorum()?;
         }
         let skips_starts =
             self.declaration.skips_futile_starts && self.scenario.liveness.check && !may_change;
         for node in 0..self.hosts.len() {
-            let id = self.hosts[node].id;
-            self.hosts[node].crash_mid_step = false;
             self.hosts[node].supervisor.begin_anew();
             self.hosts[node].supervisor.futile.deadline =
                 skips_starts.then(|| self.now + self.scenario.liveness.within);
-            self.heal_disk(node)?;
-            self.resume(id);
-            self.restart(id)?;
+            self.heal_host(node)?;
         }
         self.note(Record::Healed);
+        self.wake_tests();
         if self.scenario.liveness.check {
             self.observers.observe(&Fact::Healed)?;
         }

@@ -43,6 +43,7 @@ impl<R: Replica> World<'_, R> {
 
     /// Removes the targets of aimed actions that are beyond the limit.
     pub(super) fn within_limit(&mut self, aimed: Vec<Action>) -> Vec<Action> {
+        let aimed = self.sparing_test_commands(aimed);
         let Some((limit, _)) = self.limit_of_nodes_down() else { return aimed };
         self.follow_recoveries();
         let mut down = Vec::from_iter(
@@ -60,6 +61,15 @@ impl<R: Replica> World<'_, R> {
                 |action| if can_end_process(&action) { action.map_targets(admit) } else { vec![action] },
             )
             .collect()
+    }
+
+    /// Test commands keep their state on their node, so no fault ends it.
+    fn sparing_test_commands(&self, aimed: Vec<Action>) -> Vec<Action> {
+        let Some(servers) = self.servers.as_ref().filter(|it| it.tests.exist()) else { return aimed };
+        let admit = &mut |target| Vec::from_iter((!servers.tests.are_at(target)).then_some(target));
+        let spare =
+            |action: Action| if can_end_process(&action) { action.map_targets(admit) } else { vec![action] };
+        aimed.into_iter().flat_map(spare).collect()
     }
 
     fn counts_as_down(&self, Host { id, process, disk, standing, crash_mid_step, .. }: &Host<R>) -> bool {

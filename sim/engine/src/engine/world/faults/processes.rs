@@ -96,6 +96,7 @@ impl<R: Replica> World<'_, R> {
     fn go_down(&mut self, node: usize, pending: usize, how: Ending) -> Result<(), Stop> {
         let (id, replica) = (self.hosts[node].id, self.hosts[node].replica.take());
         self.hosts[node].go_down();
+        self.lose_tests_of(id);
         if replica.is_none() && self.servers.is_some() {
             self.note_host(id, |_| TraceEvent::Ended(how));
             return Ok(());

@@ -26,6 +26,7 @@ use crate::engine::trace::{HostFaultEvent, TraceEvent, logged_text};
 use crate::engine::world::Phase;
 use crate::engine::world::operators::command_after_faults::CommandAfterFaults;
 use crate::engine::world::operators::members::Members;
+use crate::engine::world::test_commands::Tests;
 use crate::interface::host::{Call, HostEvent, HostId};
 use crate::interface::process_end::{ProcessEnd, ProcessReport};
 use crate::interface::replica::Replica;
@@ -46,6 +47,7 @@ pub(crate) struct Servers<R: Replica> {
     pub(crate) clients: SortedMap<HostId, ClientHost<R>>,
     pub(crate) streams: Streams,
     pub(crate) members: Members,
+    pub(crate) tests: Tests,
     pub(crate) after_faults: CommandAfterFaults,
     /// The links between the hosts of clients and of nodes that are cut, in both directions.
     pub(crate) client_cuts: Vec<(Owner, HostId, HostId)>,
@@ -77,6 +79,7 @@ impl<R: Replica> ServersIfAny<R> {
                 streams: Streams::new(&scenario.host_faults),
                 members: Members::founded_by(scenario.cluster.nodes),
                 after_faults: CommandAfterFaults::default(),
+                tests: Tests::of(scenario),
                 client_cuts: Vec::new(),
                 clogged: Vec::new(),
                 interruptions: SortedMap::new(),
@@ -121,7 +124,7 @@ impl<R: Replica> World<'_, R> {
     }
 
     /// Does nothing unless the run keeps its records.
-    pub(super) fn note_sighting(&mut self, node: NodeId, seen: impl FnOnce(&mut Self) -> Seen) {
+    pub(crate) fn note_sighting(&mut self, node: NodeId, seen: impl FnOnce(&mut Self) -> Seen) {
         if self.observers.trace.records.is_some() {
             let sighting = Sighting { at: self.now, node, seen: seen(self) };
             self.servers().sightings.push(sighting);
@@ -148,6 +151,7 @@ impl<R: Replica> World<'_, R> {
                 Ok(())
             }
             ServerEvent::FirstStarts => self.make_first_starts(),
+            ServerEvent::Tests => self.advance_tests(),
             ServerEvent::SyncDue(node) => self.end_due_sync(node),
             ServerEvent::Supervision { node, incarnation } => self.supervise(node, incarnation),
             ServerEvent::MemberStep { after } => self.attempt_step(after),
@@ -254,6 +258,7 @@ impl<R: Replica> World<'_, R> {
                     | Call::PartOfWrite { .. }
                     | Call::Machine { .. }
                     | Call::Assert { .. }
+                    | Call::Test { .. }
                     | Call::Report(ProcessReport::ChildEnd(_) | ProcessReport::Deadlock { .. })
             )
         };
@@ -314,6 +319,7 @@ impl<R: Replica> World<'_, R> {
                 Call::MembersChanged { .. } | Call::Operated { .. } | Call::AfterFaultsDone { .. } => {
                     self.on_result_of_operator(host, call).map(|()| Flow::GoesOn)?
                 }
+                Call::Test { report } => self.on_test_report(at, report).map(|()| Flow::GoesOn)?,
                 Call::Unsupported { text } => return Err(self.unsupported(host, &text)),
                 Call::Create { .. }
                 | Call::Link { .. }

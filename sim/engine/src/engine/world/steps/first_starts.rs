@@ -20,6 +20,7 @@ impl<R: Replica> World<'_, R> {
         host.milestone = host.milestone.max(Some(milestone));
         if Milestone::Ready <= milestone {
             self.note_sighting(node, |_| Seen::Ready);
+            self.wake_tests();
         }
         if self.awaits_first_starts() {
             self.queue.schedule_for_server(self.now, ServerEvent::FirstStarts);

@@ -32,6 +32,9 @@ impl<R: Replica> World<'_, R> {
         if let Some(node) = host.node() {
             let is_datagram = matches!(call, Call::Datagram { to, .. } if to.node().is_some());
             self.note_sighting(node, |_| Seen::SocketCall { is_datagram });
+            if matches!(call, Call::Listen { .. }) {
+                self.note_sighting(node, |_| Seen::Listens);
+            }
         }
         let rest = match call {
             Call::Datagram { to, port, from_port, data } => {

@@ -1,0 +1,187 @@
+//! Finds the test commands of a node, and runs those that the simulator asks for.
+
+use super::shell::{Job, Shell, Variables};
+use crate::io::{self, DriverPipe, EntryKind, Stdio};
+use crate::kernel::Kernel;
+use crate::output::Ending;
+use seaworthy_protocol::commands::{CommandLine, Commands, NAME_RULE, is_name};
+use seaworthy_protocol::host::Call;
+use seaworthy_protocol::test_commands::{TestKind, TestOrder, TestReport};
+use std::time::Duration;
+
+/// Where an image has its templates.
+const USUAL_FOLDER: &str = "/opt/antithesis/test/v1";
+
+/// The end of a command's output that a violation quotes.
+const OUTPUT_BYTES_MAX: usize = 400;
+
+/// A longer request to stop the faults counts as this one, which outlasts each run.
+const QUIET_TIME_MAX: Duration = Duration::from_secs(365 * 86_400);
+
+#[derive(Default)]
+pub(super) struct TestCommands {
+    /// Absolute; `None` if the node has no commands.
+    folder: Option<String>,
+    running: Vec<RunningCommand>,
+    /// They wait for the end of `install`.
+    pub(super) orders: Vec<TestOrder>,
+}
+
+struct RunningCommand {
+    id: u64,
+    job: Job,
+    pipe: DriverPipe,
+    last_output: Vec<u8>,
+    /// A command that has ended can leave processes, which still print.
+    has_ended: bool,
+}
+
+#[derive(Default)]
+struct Listing {
+    commands: Vec<String>,
+    ignored: Vec<String>,
+}
+
+impl TestCommands {
+    pub(super) fn find(kernel: &mut Kernel, commands: &Commands, role: &str, shell: &Shell) -> Self {
+        let container = commands.container_of(role);
+        let role = commands.roles.iter().find(|it| it.name == role);
+        let named = role.and_then(|role| role.tests.as_deref()).or(commands.tests.as_deref());
+        let folder = match named {
+            None if container.root.is_some() || container.mounts.is_some() => USUAL_FOLDER.to_owned(),
+            None | Some("") => return Self::default(),
+            Some(path) => shell.absolute(path),
+        };
+        let mut listing = Listing::default();
+        let mistake = match (listing.add(kernel, &folder, ""), named) {
+            (Err(mistake), _) => mistake,
+            (Ok(()), _) if !listing.commands.is_empty() => {
+                report(kernel, TestReport::Found { commands: listing.commands, ignored: listing.ignored });
+                return Self { folder: Some(folder), ..Self::default() };
+            }
+            (Ok(()), None) => return Self::default(),
+            (Ok(()), Some(_)) if io::list_folder(kernel, &folder).is_none() => {
+                format!("`tests` names {folder}, which is no folder")
+            }
+            (Ok(()), Some(_)) => {
+                format!("`tests` names {folder}, which has no command: {}", TestKind::rule())
+            }
+        };
+        kernel.output.end(Ending::Error(mistake));
+        Self::default()
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.folder.is_none()
+    }
+
+    fn obey(&mut self, kernel: &mut Kernel, shell: &Shell, order: TestOrder) {
+        match order {
+            TestOrder::Start { id, command } => {
+                let folder = self.folder.as_ref().expect("the node has reported the command");
+                let pipe = DriverPipe::new(kernel);
+                let stdio = [Stdio::Null, Stdio::Pipe(pipe.clone()), Stdio::Pipe(pipe.clone())];
+                let variables =
+                    Variables::from([("ANTITHESIS_STOP_FAULTS".into(), io::STOP_FAULTS_PATH.into())]);
+                let line = CommandLine::Arguments(vec![format!("{folder}/{command}")]);
+                let job = shell.run_line(kernel, &line, variables, stdio);
+                self.running.push(RunningCommand {
+                    id,
+                    job,
+                    pipe,
+                    last_output: Vec::new(),
+                    has_ended: false,
+                });
+            }
+            TestOrder::Kill { id } => {
+                self.running
+                    .iter()
+                    .filter(|it| it.id == id)
+                    .for_each(|it| it.job.signal(kernel, libc::SIGKILL));
+            }
+        }
+    }
+
+    pub(super) fn advance(&mut self, kernel: &mut Kernel, shell: &Shell) {
+        std::mem::take(&mut self.orders).into_iter().for_each(|order| self.obey(kernel, shell, order));
+        self.running.retain_mut(|command| {
+            command.advance(kernel);
+            !command.has_ended || command.job.has_processes(kernel)
+        });
+    }
+}
+
+impl RunningCommand {
+    fn advance(&mut self, kernel: &mut Kernel) {
+        let printed = self.pipe.take(kernel);
+        kernel.output.print(&printed);
+        self.last_output.extend(printed);
+        self.last_output.drain(..self.last_output.len().saturating_sub(OUTPUT_BYTES_MAX));
+        let Some(exit) = self.job.exit(kernel).filter(|_| !self.has_ended) else { return };
+        self.has_ended = true;
+        if self.last_output.last().is_some_and(|byte| *byte != b'\n') {
+            kernel.output.print(b"\n");
+        }
+        let (code, text) = (exit.shell_code(), String::from_utf8_lossy(&self.last_output));
+        let output = match text.trim().split_once('\n') {
+            _ if code == 0 => "",
+            Some((_, whole_lines)) if self.last_output.len() == OUTPUT_BYTES_MAX => whole_lines,
+            _ => text.trim(),
+        };
+        report(kernel, TestReport::Ended { id: self.id, code, output: output.to_owned() });
+    }
+}
+
+impl Listing {
+    /// `template` is empty, or ends with a slash.
+    fn add(&mut self, kernel: &mut Kernel, folder: &str, template: &str) -> Result<(), String> {
+        for (file, kind) in io::list_folder(kernel, &format!("{folder}/{template}")).unwrap_or_default() {
+            let name = format!("{template}{file}");
+            match (kind, TestKind::of(&file)) {
+                _ if file.starts_with("helper_") || file.starts_with('.') || file == "__pycache__" => {}
+                (EntryKind::Folder, _) if template.is_empty() => {
+                    self.add(kernel, folder, &format!("{name}/"))?
+                }
+                (EntryKind::Folder, _) | (EntryKind::Other, None) => {}
+                (EntryKind::Program, Some(_)) if is_name(&name) => self.commands.push(name),
+                (EntryKind::Program, Some(_)) => {
+                    return Err(format!("the test command {name:?} needs another name: {NAME_RULE}"));
+                }
+                (EntryKind::Program, None) | (EntryKind::Other, Some(_)) => self.ignored.push(name),
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Faults and test commands may begin.
+pub(super) fn complete_setup(kernel: &mut Kernel) {
+    report(kernel, TestReport::Ready);
+}
+
+/// Takes a line of `/proc/seaworthy`. Returns whether it was `ready` or `stop_faults SECONDS`.
+pub(super) fn take_line(kernel: &mut Kernel, line: &str) -> bool {
+    match line.split_once(' ').unwrap_or((line, "")) {
+        ("ready", "") => complete_setup(kernel),
+        ("stop_faults", seconds) => {
+            match seconds.trim().parse().ok().and_then(|seconds| Duration::try_from_secs_f64(seconds).ok()) {
+                Some(time) => {
+                    report(
+                        kernel,
+                        TestReport::StopFaults { microseconds: time.min(QUIET_TIME_MAX).as_micros() as u64 },
+                    );
+                }
+                None => kernel.output.end(Ending::Error(format!(
+                    "a program has asked to stop the faults for {:?}, which is no number of seconds",
+                    &seconds[..seconds.floor_char_boundary(OUTPUT_BYTES_MAX)]
+                ))),
+            }
+        }
+        _ => return false,
+    }
+    true
+}
+
+fn report(kernel: &mut Kernel, report: TestReport) {
+    kernel.output.call(&Call::Test { report });
+}

@@ -1,0 +1,28 @@
+//! What the driver sees of a folder. That is what a program sees, with its root and its mounts.
+
+use super::files::paths::{find, list};
+use crate::kernel::Kernel;
+use std::rc::Rc;
+
+/// A link counts as its target.
+pub(crate) enum EntryKind {
+    Folder,
+    /// A file that some user may execute.
+    Program,
+    Other,
+}
+
+/// The entries in the order of their names; `None` if the absolute path leads to no folder.
+pub(crate) fn list_folder(kernel: &mut Kernel, path: &str) -> Option<Vec<(String, EntryKind)>> {
+    let folder = find(kernel, kernel.io.root(), path.as_bytes(), true).ok()?;
+    let mut entries = Vec::from_iter(list(kernel, &folder).ok()?.into_iter().map(|(name, _)| {
+        let kind = match find(kernel, Rc::clone(&folder), &name, true) {
+            Ok(inode) if inode.is_directory() => EntryKind::Folder,
+            Ok(inode) if inode.kind() == libc::S_IFREG && inode.mode.get() & 0o111 != 0 => EntryKind::Program,
+            _ => EntryKind::Other,
+        };
+        (String::from_utf8_lossy(&name).into_owned(), kind)
+    }));
+    entries.sort_by(|(one, _), (other, _)| one.cmp(other));
+    Some(entries)
+}

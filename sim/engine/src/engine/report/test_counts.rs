@@ -1,0 +1,101 @@
+//! What the test commands have done in one run, or in several.
+
+use super::not_judged::Gap;
+use crate::base::service::Tries;
+use crate::base::short_text::{first_items, grouped, printable};
+use seaworthy_protocol::test_commands::TestKind;
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// About the most characters of the names in one gap.
+const NAMES_WIDTH: usize = 400;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct TestCounts {
+    /// For each command of the nodes, how often it has begun, and has ended with 0.
+    pub commands: BTreeMap<String, Tries>,
+    /// Those among the commands that lack either a kind or the permission to execute.
+    pub(crate) ignored_files: BTreeSet<String>,
+    /// The commands that have ended by themselves, without `first_`.
+    pub(crate) ended: u64,
+    /// The commands that have run during or after a fault.
+    pub(crate) after_fault: u64,
+    /// The runs that were meant to have a fault.
+    pub(crate) runs_for_faults: u64,
+    pub incomplete_setups: u64,
+    pub(crate) are_on_all_nodes: bool,
+}
+
+impl TestCounts {
+    pub(super) fn add(&mut self, other: &Self) {
+        other
+            .commands
+            .iter()
+            .for_each(|(name, tries)| self.commands.entry(name.clone()).or_default().add(*tries));
+        self.ignored_files.extend(other.ignored_files.iter().cloned());
+        self.ended += other.ended;
+        self.after_fault += other.after_fault;
+        self.runs_for_faults += other.runs_for_faults;
+        self.incomplete_setups += other.incomplete_setups;
+        self.are_on_all_nodes |= other.are_on_all_nodes;
+    }
+
+    pub(super) fn why_unchecked(&self) -> Option<&'static str> {
+        if self.commands.is_empty() {
+            None
+        } else if self.ended == 0 {
+            Some("no test command has ended, apart from any `first_`")
+        } else {
+            (0 < self.runs_for_faults && self.after_fault == 0).then_some("no test command has met a fault")
+        }
+    }
+
+    pub(super) fn gaps(&self) -> Vec<Gap> {
+        let mut gaps = Vec::new();
+        let mut add = |what: String, remedy: &str| gaps.push(Gap { what, remedy: remedy.to_owned() });
+        if 0 < self.incomplete_setups {
+            add(
+                format!("the setup was never complete in {} of the runs", grouped(self.incomplete_setups)),
+                "they have had no fault and no test command. --trace shows which node is not ready.",
+            );
+        }
+        let without_success = |has_begun: bool| {
+            let wanted =
+                self.commands.iter().filter(|(_, it)| it.succeeded == 0 && (0 < it.tried) == has_begun);
+            names(wanted.map(|(name, _)| name))
+        };
+        if let Some(names) = without_success(true) {
+            add(
+                format!("{names} never ended with 0"),
+                "a command that is killed has no verdict. --trace shows what it prints.",
+            );
+        }
+        if let Some(names) = without_success(false) {
+            add(
+                format!("{names} never began"),
+                "a run has only some of the commands, and `finally_` needs all others to end. Make more runs.",
+            );
+        }
+        gaps.extend(self.gaps_of_folders());
+        gaps
+    }
+
+    /// Those that no further run can close.
+    pub fn gaps_of_folders(&self) -> impl Iterator<Item = Gap> {
+        let ignored = names(self.ignored_files.iter()).map(|names| Gap {
+            what: format!("the tests leave out {names}"),
+            remedy: format!("{}. Begin other names with helper_.", TestKind::rule()),
+        });
+        let spared = self.are_on_all_nodes.then(|| Gap {
+            what: "no node is ever killed".into(),
+            remedy: "each has test commands. Give them to one role, and `tests = \"\"` to the others.".into(),
+        });
+        ignored.into_iter().chain(spared)
+    }
+}
+
+fn names<'a>(all: impl Iterator<Item = &'a String>) -> Option<String> {
+    let names = Vec::from_iter(all.map(|name| format!("`{}`", printable(name, 100))));
+    (!names.is_empty()).then(|| first_items(&names, NAMES_WIDTH, ""))
+}

@@ -1,0 +1,307 @@
+//! Runs the user's own tests: it waits for the setup, starts the commands of the timeline, and passes their results to the judge.
+
+mod queue;
+
+use super::{Phase, Stop, World};
+use crate::base::fault::FaultKind;
+use crate::base::node_sets::{Nodes, only};
+use crate::base::short_text::{is_name, printable};
+use crate::base::time::{Span, Time};
+use crate::engine::agenda::ServerEvent;
+use crate::engine::event::Event;
+use crate::engine::host::Standing;
+use crate::engine::report::{Cutoff, TestCounts};
+use crate::engine::trace::{TestEvent, TraceEvent};
+use crate::interface::host::HostEvent;
+use crate::interface::replica::Replica;
+use crate::scenarios::Scenario;
+use crate::scenarios::scalar::Target;
+use crate::scenarios::sighting::Seen;
+use queue::{Queue, Running, Start};
+use seaworthy_core::types::NodeId;
+use seaworthy_protocol::commands::services::Milestone;
+use seaworthy_protocol::test_commands::{TestKind, TestOrder, TestReport, template_of};
+
+/// A command that runs alone gets at least so long. The last ones wait for the recovery by themselves, often for minutes.
+const PATIENCE: Span = Span::seconds(600);
+
+/// A run goes on for so many election timeouts after its faults, in which a restart can fail.
+const CALM_TIMEOUTS: u64 = 2;
+
+#[derive(Debug, Default)]
+pub(crate) struct Tests {
+    stage: Stage,
+    /// The commands of all nodes that have started.
+    found: Vec<Start>,
+    has_ready_line: bool,
+    /// The starts of the timeline that are not in the queue yet.
+    requests: Vec<(String, Option<Target>)>,
+    queue: Queue,
+    last_start: Time,
+    /// A node that asks to stop the faults, and for how long.
+    quiet_requests: Vec<(NodeId, Span)>,
+    quiet_until: Time,
+    counts: TestCounts,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum Stage {
+    /// The scenario waits for no setup.
+    #[default]
+    Unused,
+    Setup,
+    First,
+    Drivers,
+}
+
+impl Tests {
+    pub(crate) fn of(scenario: &Scenario) -> Self {
+        Self { stage: if scenario.has_setup() { Stage::Setup } else { Stage::Unused }, ..Self::default() }
+    }
+
+    pub(crate) fn hold_faults_back(&self, now: Time) -> bool {
+        matches!(self.stage, Stage::Setup | Stage::First) || now < self.quiet_until
+    }
+
+    pub(crate) fn are_at(&self, node: Target) -> bool {
+        self.found.iter().any(|it| Target::from(it.node) == node)
+    }
+
+    pub(crate) fn exist(&self) -> bool {
+        !self.found.is_empty()
+    }
+
+    /// Fails with the reason if a request names no command.
+    fn enqueue_requests(&mut self) -> Result<(), String> {
+        for (command, node) in std::mem::take(&mut self.requests) {
+            let is_meant =
+                |it: &&Start| it.command == command && node.is_none_or(|node| node == it.node.into());
+            let start = self.found.iter().find(is_meant).ok_or_else(|| {
+                let place = if node.is_some() { "its node does not have" } else { "no node has" };
+                let command = printable(&command, 100);
+                format!("the scenario starts the test command `{command}`, which {place}; `process check` lists them")
+            })?;
+            self.queue.waiting.push(start.clone());
+        }
+        Ok(())
+    }
+
+    fn choose_template(&mut self, scenario: &Scenario) {
+        let template = scenario.test_commands().next().map(template_of);
+        let mut own = self.found.iter().filter(|it| Some(template_of(&it.command)) == template);
+        self.queue.template_has_driver = own.clone().any(|it| it.kind.is_driver());
+        self.queue.template_has_first = own.any(|it| it.kind == TestKind::First);
+    }
+
+    /// A scenario that names no `first_` gets one before its other commands.
+    fn add_missing_first(&mut self, scenario: &Scenario) {
+        let is_named = scenario.test_commands().any(|name| TestKind::of(name) == Some(TestKind::First));
+        let next = self.queue.waiting.first().filter(|_| !is_named && !self.queue.has_begun(TestKind::First));
+        let template = next.map(|start| template_of(&start.command));
+        let is_wanted =
+            |it: &&Start| it.kind == TestKind::First && Some(template_of(&it.command)) == template;
+        let first = self.found.iter().find(is_wanted).cloned();
+        self.queue.waiting.extend(first);
+    }
+}
+
+impl<R: Replica> World<'_, R> {
+    fn tests(&mut self) -> &mut Tests {
+        &mut self.servers().tests
+    }
+
+    pub(crate) fn has_test_commands(&self) -> bool {
+        self.servers.as_ref().is_some_and(|servers| servers.tests.exist())
+    }
+
+    /// Lets the commands go on after the current event, which may be in the middle of a step.
+    pub(crate) fn wake_tests(&mut self) {
+        if self.servers.as_ref().is_some_and(|servers| servers.tests.stage != Stage::Unused) {
+            self.queue.schedule_for_server(self.now, ServerEvent::Tests);
+        }
+    }
+
+    pub(crate) fn request_test(&mut self, command: &str, node: Option<Target>) {
+        self.tests().requests.push((command.to_owned(), node));
+        self.wake_tests();
+    }
+
+    pub(crate) fn lose_tests_of(&mut self, node: NodeId) {
+        if let Some(servers) = self.servers.as_mut() {
+            servers.tests.queue.lose_node(node);
+            self.wake_tests();
+        }
+    }
+
+    pub(crate) fn on_test_report(&mut self, node: NodeId, report: TestReport) -> Result<(), Stop> {
+        match report {
+            TestReport::Found { commands, ignored } => {
+                self.note_sighting(node, |_| Seen::TestCommands(commands.clone()));
+                let tests = self.tests();
+                tests.counts.ignored_files.extend(ignored);
+                tests.found.retain(|it| it.node != node);
+                for command in commands {
+                    let kind = TestKind::of(&command).filter(|_| is_name(&command));
+                    let kind = kind.expect("the host has checked the name");
+                    tests.counts.commands.entry(command.clone()).or_default();
+                    tests.found.push(Start { command, kind, node });
+                }
+            }
+            TestReport::Ended { id, code, output } => self.on_test_end(node, id, code, &output)?,
+            TestReport::Ready if self.tests().has_ready_line => return Ok(()),
+            TestReport::Ready => {
+                self.tests().has_ready_line = true;
+                self.note_sighting(node, |_| Seen::ReadyLine);
+                self.note_host(node, |_| TraceEvent::Test(TestEvent::Ready));
+            }
+            TestReport::StopFaults { microseconds } => {
+                self.tests().quiet_requests.push((node, Span(microseconds.saturating_mul(1_000))));
+            }
+        }
+        self.queue.schedule_for_server(self.now, ServerEvent::Tests);
+        Ok(())
+    }
+
+    fn on_test_end(&mut self, node: NodeId, id: u64, code: i32, output: &str) -> Result<(), Stop> {
+        let ended = self.tests().queue.running.extract_if(.., |it| it.id == id).next();
+        let Running { start: Start { command, kind, .. }, is_killed, .. } =
+            ended.expect("only a command that runs can end");
+        let has_met_fault = self.planned_faults().any(|kind| self.counts.faults.contains_key(&kind))
+            || self.effects.fault_points.points.iter().any(|point| 0 < point.fired);
+        self.tests().counts.after_fault += u64::from(has_met_fault);
+        let code = (!is_killed).then_some(code);
+        self.note_host(node, |_| TraceEvent::Test(TestEvent::Ended { id, command: command.clone(), code }));
+        let Some(code) = code else { return Ok(()) };
+        self.note_sighting(node, |_| Seen::TestEnded);
+        let counts = &mut self.tests().counts;
+        counts.ended += u64::from(kind != TestKind::First);
+        counts.commands.entry(command.clone()).or_default().succeeded += u64::from(code == 0);
+        let (judge, run) = self.judge();
+        Ok(judge.on_test_end(&run, node, command, code, output)?)
+    }
+
+    fn planned_faults(&self) -> impl Iterator<Item = FaultKind> {
+        let is_fault =
+            |kind: &FaultKind| !matches!(kind, FaultKind::Heal | FaultKind::Restart | FaultKind::Operate);
+        self.scenario.enabled_faults().into_iter().filter(is_fault)
+    }
+
+    fn is_setup_complete(&mut self) -> bool {
+        let has_ready_line = self.tests().has_ready_line;
+        let has_ready = self.declaration.server.as_ref().is_some_and(|server| server.has_ready_command);
+        let mut founders = self.hosts.iter().filter(|host| {
+            host.standing != Standing::Outside && !self.scenario.late_nodes.contains(&host.id.get())
+        });
+        founders.all(|host| 0 < host.incarnation && (!has_ready || Some(Milestone::Ready) <= host.milestone))
+            && (has_ready_line || !self.scenario.setup.is_some_and(|setup| setup.ready_line))
+    }
+
+    pub(crate) fn advance_tests(&mut self) -> Result<(), Stop> {
+        for (node, length) in std::mem::take(&mut self.tests().quiet_requests) {
+            self.note_host(node, |_| TraceEvent::Test(TestEvent::StopsFaults(length)));
+            self.tests().quiet_until =
+                self.tests().quiet_until.max(Time(self.now.0.saturating_add(length.0)));
+            self.repair_for_a_while()?;
+        }
+        let scenario = std::rc::Rc::clone(&self.scenario);
+        if self.tests().stage == Stage::Setup && self.is_setup_complete() {
+            self.tests().stage = Stage::First;
+            self.tests().choose_template(&scenario);
+        }
+        if matches!(self.tests().stage, Stage::Unused | Stage::Setup) {
+            return Ok(());
+        }
+        self.tests().enqueue_requests().map_err(|reason| self.undecided(reason))?;
+        if self.tests().queue.awaits_first() {
+            self.tests().add_missing_first(&scenario);
+        } else if std::mem::replace(&mut self.tests().stage, Stage::Drivers) == Stage::First {
+            self.note_sighting(self.hosts[0].id, |_| Seen::SetupEnded);
+            if scenario.setup.is_some_and(|setup| setup.ends_run) {
+                return Err(Stop::Ended);
+            }
+        }
+        self.start_tests();
+        if self.may_end_tests() && self.tests().queue.is_eventually_next() {
+            self.end_drivers();
+        }
+        Ok(())
+    }
+
+    /// A last command may rely on it that all nodes return.
+    fn may_end_tests(&self) -> bool {
+        self.phase == Phase::Healed
+            && self.scenario.liveness.check
+            && !self.hosts.iter().any(|host| host.disk.faults.is_damaged)
+    }
+
+    fn start_tests(&mut self) {
+        let up: Nodes =
+            self.hosts.iter().filter(|host| host.replica.is_some()).map(|host| only(host.id)).sum();
+        let may_end = self.may_end_tests();
+        while let Some((id, start)) = self.tests().queue.begin_next(may_end, &|node| up & only(node) != 0) {
+            let Start { command, node, .. } = start;
+            self.counts.has_started_test = true;
+            self.tests().last_start = self.now;
+            self.tests().counts.commands.entry(command.clone()).or_default().tried += 1;
+            self.observers.trace.note_bytes(command.as_bytes());
+            self.note_host(node, |_| TraceEvent::Test(TestEvent::Began { id, command: command.clone() }));
+            self.tell(node.into(), HostEvent::Test { order: TestOrder::Start { id, command } });
+        }
+    }
+
+    fn end_drivers(&mut self) {
+        for (node, id) in self.tests().queue.end_drivers() {
+            self.tell(node.into(), HostEvent::Test { order: TestOrder::Kill { id } });
+        }
+        self.start_tests();
+    }
+
+    /// Whether the time after the faults must go on for the test commands.
+    pub(crate) fn waits_for_tests(&self) -> bool {
+        let calm = Span(self.scenario.cluster.election_timeout_max.0.saturating_mul(CALM_TIMEOUTS));
+        let is_early = self.now.0.saturating_sub(self.scenario.duration.0) < calm.0;
+        self.servers.as_ref().map(|servers| &servers.tests).is_some_and(|tests| {
+            let is_busy = !tests.requests.is_empty() || !tests.queue.running.is_empty();
+            is_busy || self.counts.has_started_test && (is_early || !tests.queue.waiting.is_empty())
+        })
+    }
+
+    /// The time to recover is over. Returns whether the commands get more.
+    pub(crate) fn extend_time_of_tests(&mut self) -> Result<bool, Stop> {
+        let Some(Running { start, is_killed, .. }) = self.tests().queue.running.first() else {
+            return Ok(false);
+        };
+        let (command, is_alone, is_killed) = (start.command.clone(), !start.kind.meets_faults(), *is_killed);
+        let within = self.scenario.liveness.within;
+        let limit = if is_alone || is_killed { within.max(PATIENCE) } else { within };
+        if self.tests().last_start + limit <= self.now {
+            if is_alone || is_killed {
+                return Err(
+                    self.undecided(format!("the test command `{command}` has not ended within {limit}"))
+                );
+            }
+            self.end_drivers();
+        }
+        self.queue.schedule_last(self.now + Span::seconds(1), Event::LivenessDeadline);
+        Ok(true)
+    }
+
+    fn undecided(&mut self, reason: String) -> Stop {
+        self.servers().unsupported = Some(reason);
+        Stop::Cutoff(Cutoff::Steps)
+    }
+
+    /// `None` if the verdict rests on no setup and no test command.
+    pub(crate) fn test_counts(&self) -> Option<TestCounts> {
+        let tests = &self.servers.as_ref()?.tests;
+        // A shrunk or kept failure may need no fault.
+        let is_random =
+            self.scenario.shared_start.is_some() && !self.scenario.is_shrunk() && !self.scenario.varied_times;
+        (tests.stage != Stage::Unused || tests.exist() && !self.declaration.has_clients).then(|| TestCounts {
+            incomplete_setups: (tests.stage == Stage::Setup).into(),
+            runs_for_faults: (is_random || self.planned_faults().next().is_some()).into(),
+            are_on_all_nodes: self.hosts.iter().all(|host| tests.are_at(host.id.into())),
+            ..tests.counts.clone()
+        })
+    }
+}

@@ -1,0 +1,132 @@
+//! The rules of the kinds of test commands. A start waits here until they allow it, so no scenario can break them.
+
+use seaworthy_core::types::NodeId;
+use seaworthy_protocol::test_commands::TestKind;
+
+/// The most commands of one kind that run at once.
+const RUNNING_MAX: usize = 8;
+
+#[derive(Clone, Debug)]
+pub(super) struct Start {
+    pub(super) command: String,
+    pub(super) kind: TestKind,
+    pub(super) node: NodeId,
+}
+
+#[derive(Debug)]
+pub(super) struct Running {
+    pub(super) id: u64,
+    pub(super) start: Start,
+    pub(super) is_killed: bool,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Queue {
+    pub(super) waiting: Vec<Start>,
+    pub(super) running: Vec<Running>,
+    /// The kind of each command that has begun. Its position is the id.
+    begun: Vec<TestKind>,
+    /// Whether a command has not ended by itself.
+    has_lost_command: bool,
+    pub(super) template_has_first: bool,
+    pub(super) template_has_driver: bool,
+}
+
+impl Queue {
+    pub(super) fn has_begun(&self, kind: TestKind) -> bool {
+        self.begun.contains(&kind)
+    }
+
+    pub(super) fn count_running(&self, is_wanted: impl Fn(TestKind) -> bool) -> usize {
+        self.running.iter().filter(|it| is_wanted(it.start.kind)).count()
+    }
+
+    pub(super) fn awaits_first(&self) -> bool {
+        self.template_has_first
+            && (!self.has_begun(TestKind::First) || 0 < self.count_running(|kind| kind == TestKind::First))
+    }
+
+    /// In a template without drivers, `anytime_` takes their place.
+    fn has_driven(&self) -> bool {
+        self.begun.iter().any(|kind| kind.meets_faults())
+    }
+
+    /// Begins the first waiting command that may run beside the others.
+    pub(super) fn begin_next(
+        &mut self,
+        may_end: bool,
+        is_up: &dyn Fn(NodeId) -> bool,
+    ) -> Option<(u64, Start)> {
+        let mut waiting = std::mem::take(&mut self.waiting);
+        waiting.retain(|start| !self.rules_out(start.kind));
+        self.waiting = waiting;
+        // Drivers keep their order, or else parallel ones would keep a serial one waiting.
+        let next_driver = self.waiting.iter().position(|start| start.kind.is_driver() && is_up(start.node));
+        let may_begin = |position: &usize| {
+            let Start { kind, node, .. } = self.waiting[*position];
+            is_up(node)
+                && match kind {
+                    TestKind::First => true,
+                    _ if self.awaits_first() || RUNNING_MAX <= self.count_running(|it| it == kind) => false,
+                    TestKind::Anytime => self.has_driven() || !self.template_has_driver,
+                    TestKind::Eventually | TestKind::Finally => {
+                        let is_alone =
+                            self.running.is_empty() && self.waiting.iter().all(|it| it.kind.is_last());
+                        may_end && self.has_driven() && is_alone
+                    }
+                    _ => {
+                        let excludes =
+                            |it: TestKind| it.is_driver() && [it, kind] != [TestKind::ParallelDriver; 2];
+                        next_driver == Some(*position) && self.count_running(excludes) == 0
+                    }
+                }
+        };
+        let position = (0..self.waiting.len()).find(may_begin)?;
+        let (id, start) = (self.begun.len() as u64, self.waiting.remove(position));
+        self.begun.push(start.kind);
+        self.running.push(Running { id, start: start.clone(), is_killed: false });
+        Some((id, start))
+    }
+
+    /// Whether no command of this kind can begin in the rest of the run.
+    fn rules_out(&self, kind: TestKind) -> bool {
+        self.begun.last().is_some_and(|it| it.is_last())
+            || match kind {
+                TestKind::First => self.has_begun(TestKind::First),
+                TestKind::SingletonDriver => self.begun.iter().any(|it| it.is_driver()),
+                TestKind::ParallelDriver | TestKind::SerialDriver => {
+                    self.has_begun(TestKind::SingletonDriver)
+                }
+                TestKind::Finally => self.has_lost_command,
+                TestKind::Anytime | TestKind::Eventually => false,
+            }
+    }
+
+    pub(super) fn is_eventually_next(&self) -> bool {
+        let last = self.waiting.iter().find(|start| start.kind.is_last());
+        self.has_driven() && last.is_some_and(|start| start.kind == TestKind::Eventually)
+    }
+
+    /// Leaves only the last commands. Returns the node and the id of each command to kill.
+    pub(super) fn end_drivers(&mut self) -> Vec<(NodeId, u64)> {
+        self.waiting.retain(|start| start.kind.is_last());
+        let mut killed = Vec::new();
+        for running in self.running.iter_mut().filter(|it| !it.is_killed) {
+            (running.is_killed, self.has_lost_command) = (true, true);
+            killed.push((running.start.node, running.id));
+        }
+        killed
+    }
+
+    /// Forgets the commands of a node whose main process has ended. A `first_` begins anew, since the others rely on its work.
+    pub(super) fn lose_node(&mut self, node: NodeId) {
+        for Running { start, .. } in self.running.extract_if(.., |it| it.start.node == node) {
+            if start.kind == TestKind::First {
+                self.begun.clear();
+                self.waiting.insert(0, start);
+            } else {
+                self.has_lost_command = true;
+            }
+        }
+    }
+}

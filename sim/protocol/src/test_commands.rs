@@ -1,0 +1,101 @@
+//! The user's own tests: programs that run inside a node, and whose exit codes are the verdict. `docs/test-commands.md` is the guide.
+//!
+//! A command is named `TEMPLATE/FILE`, or `FILE` if it lies directly in the folder of tests.
+
+use serde::{Deserialize, Serialize};
+
+/// When a command runs, and beside which others. The start of its file's name says so.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TestKind {
+    /// Once, alone and without faults, after the setup.
+    First,
+    /// Beside others of its kind.
+    ParallelDriver,
+    /// Beside no other driver.
+    SerialDriver,
+    /// Once, as the only driver of its run.
+    SingletonDriver,
+    /// Beside any driver.
+    Anytime,
+    /// After the faults. Commands that still run are killed.
+    Eventually,
+    /// After the faults, if all commands have ended by themselves.
+    Finally,
+}
+
+const PREFIXES: [(&str, TestKind); 7] = [
+    ("first_", TestKind::First),
+    ("parallel_driver_", TestKind::ParallelDriver),
+    ("serial_driver_", TestKind::SerialDriver),
+    ("singleton_driver_", TestKind::SingletonDriver),
+    ("anytime_", TestKind::Anytime),
+    ("eventually_", TestKind::Eventually),
+    ("finally_", TestKind::Finally),
+];
+
+impl TestKind {
+    /// `None` if the name is not that of a command.
+    pub fn of(command: &str) -> Option<Self> {
+        let file = command.rsplit('/').next()?;
+        PREFIXES.iter().find(|(prefix, _)| file.starts_with(prefix)).map(|(_, kind)| *kind)
+    }
+
+    /// The remedy for a name without a kind.
+    pub fn rule() -> String {
+        format!(
+            "a test command is an executable file whose name begins with one of {}",
+            PREFIXES.map(|(prefix, _)| prefix).join(", ")
+        )
+    }
+
+    /// Whether it is one of the three kinds of drivers.
+    pub fn is_driver(self) -> bool {
+        matches!(self, Self::ParallelDriver | Self::SerialDriver | Self::SingletonDriver)
+    }
+
+    /// Whether it runs while faults happen.
+    pub fn meets_faults(self) -> bool {
+        self.is_driver() || self == Self::Anytime
+    }
+
+    /// Whether it ends its run.
+    pub fn is_last(self) -> bool {
+        matches!(self, Self::Eventually | Self::Finally)
+    }
+}
+
+/// Empty for a command that lies directly in the folder of tests.
+pub fn template_of(command: &str) -> &str {
+    command.rsplit_once('/').map_or("", |(template, _)| template)
+}
+
+/// What the simulator asks of a node.
+#[allow(missing_docs)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum TestOrder {
+    Start {
+        id: u64,
+        command: String,
+    },
+    /// Kills a command with all its processes. [`TestReport::Ended`] follows.
+    Kill {
+        id: u64,
+    },
+}
+
+/// What a node tells the simulator.
+#[allow(missing_docs)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum TestReport {
+    /// In the first step of each start of a node that has commands. `ignored` are the files that lack either a kind or the
+    /// permission to execute.
+    Found { commands: Vec<String>, ignored: Vec<String> },
+    /// The exit code is that which a shell would give. `output` has the last lines of a command that has failed.
+    Ended { id: u64, code: i32, output: String },
+    /// A program says that the setup is complete.
+    Ready,
+    /// A program asks for a time without faults.
+    StopFaults { microseconds: u64 },
+}

@@ -1,0 +1,125 @@
+//! The tests that a system brings along. Only a run shows them: a node finds its commands in its own files, and nothing announces
+//! that a program will say `ready`.
+
+use super::model::{Action, Setup, TimelineEvent};
+use super::scalar::Target;
+use super::sighting::{Seen, Sighting};
+use super::{Scenario, SystemDescription};
+use crate::base::time::Span;
+use seaworthy_protocol::test_commands::{TestKind, template_of};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// A setup may take so long, or [`TIMEOUTS_MAX`] of the longest election timeouts.
+const TIME_MAX: Span = Span::seconds(120);
+const TIMEOUTS_MAX: u64 = 30;
+
+/// Without a sign of readiness, the nodes get this time after the last of them has begun to use the network.
+const MARGIN: Span = Span::seconds(2);
+
+#[derive(Clone, Debug)]
+pub(crate) struct Suite {
+    /// None if the main process of a node is the test.
+    pub(crate) commands: Vec<TestCommand>,
+    pub(crate) setup: Setup,
+    /// No command may begin before this time. It is zero if the system says when it is ready.
+    pub(crate) earliest: Span,
+    /// When the setup was complete.
+    pub(crate) ready: Span,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct TestCommand {
+    pub(crate) name: String,
+    pub(crate) kind: TestKind,
+    /// Those that have it.
+    pub(crate) nodes: Vec<u64>,
+}
+
+impl SystemDescription {
+    /// `None` if no node has test commands or says `ready`. The first call makes a run.
+    pub(crate) fn suite(&self) -> Option<Suite> {
+        let surveyor = self.surveyor.as_ref()?;
+        surveyor.once(("suite", 0), || {
+            let mut scenario = self.scenario_for_tests(Setup { ready_line: true, ends_run: true });
+            scenario.duration = TIME_MAX.max(Span(TIMEOUTS_MAX * scenario.cluster.election_timeout_max.0));
+            scenario.liveness.check = false;
+            let sightings = surveyor.run(&scenario).sightings;
+            let ready_line = sightings.iter().any(|it| it.seen == Seen::ReadyLine);
+            let earliest = if ready_line { Span::ZERO } else { guessed_readiness(&sightings) };
+            let signs =
+                [Seen::Ready, Seen::ReadyLine].map(|sign| last_first(&sightings, |seen| *seen == sign));
+            sightings.iter().any(shows_suite).then(|| Suite {
+                commands: TestCommand::all_in(&sightings),
+                setup: Setup { ready_line, ends_run: false },
+                earliest,
+                ready: signs.into_iter().fold(earliest, Span::max),
+            })
+        })
+    }
+
+    /// It has no faults and no clients.
+    pub(crate) fn scenario_for_tests(&self, setup: Setup) -> Scenario {
+        Scenario {
+            setup: Some(setup),
+            workload: None,
+            read_back: false,
+            last_updates: false,
+            ..self.calm_scenario(3)
+        }
+    }
+}
+
+pub(crate) fn shows_suite(sighting: &Sighting) -> bool {
+    matches!(sighting.seen, Seen::TestCommands(_) | Seen::ReadyLine)
+}
+
+/// A time by which all nodes probably work; zero if all have used the network before the last command `ready` has succeeded.
+fn guessed_readiness(sightings: &[Sighting]) -> Span {
+    let connects = last_first(sightings, |seen| matches!(seen, Seen::SocketCall { .. }));
+    let last = connects.max(last_first(sightings, |seen| *seen == Seen::Listens));
+    if last < last_first(sightings, |seen| *seen == Seen::Ready) {
+        return Span::ZERO;
+    }
+    Span((last.0 + last.0 / 2 + MARGIN.0).next_multiple_of(Span::millis(100).0))
+}
+
+/// The last time at which a node has done something for the first time.
+fn last_first(sightings: &[Sighting], is_wanted: impl Fn(&Seen) -> bool) -> Span {
+    let mut nodes = BTreeSet::new();
+    let first = sightings.iter().filter(|it| is_wanted(&it.seen) && nodes.insert(it.node));
+    first.map(|it| it.at.since_start()).max().unwrap_or_default()
+}
+
+impl Suite {
+    pub(crate) fn templates(&self) -> Vec<&str> {
+        Vec::from_iter(BTreeSet::from_iter(self.commands.iter().map(|it| template_of(&it.name))))
+    }
+
+    pub(crate) fn select(&self, template: &str, is_wanted: impl Fn(TestKind) -> bool) -> Vec<&TestCommand> {
+        self.commands.iter().filter(|it| template_of(&it.name) == template && is_wanted(it.kind)).collect()
+    }
+}
+
+impl TestCommand {
+    /// In the order of their names.
+    pub(crate) fn all_in(sightings: &[Sighting]) -> Vec<Self> {
+        let mut nodes = BTreeMap::<&String, BTreeSet<u64>>::new();
+        for sighting in sightings {
+            if let Seen::TestCommands(names) = &sighting.seen {
+                names.iter().for_each(|name| _ = nodes.entry(name).or_default().insert(sighting.node.get()));
+            }
+        }
+        let command = |(name, nodes): (&String, BTreeSet<u64>)| {
+            Some(Self { name: name.clone(), kind: TestKind::of(name)?, nodes: Vec::from_iter(nodes) })
+        };
+        nodes.into_iter().filter_map(command).collect()
+    }
+
+    /// Without a node, it runs on the first that has it.
+    pub(crate) fn start(&self, at: Span, node: Option<u64>) -> TimelineEvent {
+        TimelineEvent {
+            at,
+            action: Action::Test { command: self.name.clone(), node: node.map(Target::Node) },
+        }
+    }
+}

@@ -1,0 +1,78 @@
+//! Tries each test command of a system file in a run without faults.
+
+use super::CheckResult;
+use crate::base::randomness::Randomness;
+use crate::base::short_text::printable;
+use crate::base::time::Span;
+use crate::engine::report::ReachedExt;
+use crate::engine::world::Options;
+use crate::scenarios::model::SharedStart;
+use crate::scenarios::suite::{Suite, TestCommand};
+use crate::scenarios::{Scenario, SystemDescription};
+use crate::simulator::Simulator;
+use seaworthy_protocol::test_commands::{TestKind, template_of};
+use std::collections::BTreeSet;
+
+const NAME: &str = "test commands";
+
+/// The time of `first_` and a driver, before an `eventually_` ends them.
+const DRIVING_TIME: Span = Span::seconds(5);
+
+/// Reports each command under its own name.
+pub(super) fn check(simulator: &Simulator, report: &mut dyn FnMut(&'static str, CheckResult)) {
+    let Some(suite) = simulator.system().suite() else { return };
+    let mut warnings = BTreeSet::new();
+    if Span::ZERO < suite.earliest {
+        warnings.insert(format!(
+            "nothing says when the setup is complete, so they begin at {}. Give each role a command `ready`.",
+            suite.earliest
+        ));
+    }
+    for command in &suite.commands {
+        // The released form of a result has a static name, and a program checks one system.
+        let name = printable(&command.name, 100).leak();
+        let Some(scenario) = trial(simulator.system(), &suite, command) else {
+            report(
+                name,
+                CheckResult::Failed("it never runs: its template has no driver and no `anytime_`".into()),
+            );
+            continue;
+        };
+        let (run, _) = simulator.simulate_with(&scenario, Randomness::seeded(0), 0, Options::default());
+        let counts =
+            run.reached.internal().activity.as_ref().and_then(|it| it.tests.clone()).unwrap_or_default();
+        warnings.extend(counts.gaps_of_folders().map(|gap| format!("{}: {}", gap.what, gap.remedy)));
+        let tries = counts.commands.get(&command.name).copied().unwrap_or_default();
+        let result = match (&run.violation, run.cutoff) {
+            (Some(found), _) => CheckResult::Failed(format!(
+                "a run without faults violates {}: {}",
+                found.property, found.detail
+            )),
+            (_, Some(cutoff)) => CheckResult::Failed(run.reached.why_undecided(cutoff).to_owned()),
+            _ if 0 < tries.succeeded => CheckResult::Passed,
+            _ if 0 < counts.incomplete_setups => {
+                CheckResult::Failed(format!("the setup was not complete after {}", run.virtual_time))
+            }
+            _ if tries.tried == 0 => {
+                CheckResult::Warning("it has not begun, because a driver has not ended".into())
+            }
+            _ => CheckResult::Warning(format!("it has not ended within {}", scenario.liveness.within)),
+        };
+        report(name, result);
+    }
+    warnings.into_iter().for_each(|text| report(NAME, CheckResult::Warning(text)));
+}
+
+/// The command, after a driver if it needs one. The run adds a `first_` by itself.
+fn trial(system: &SystemDescription, suite: &Suite, command: &TestCommand) -> Option<Scenario> {
+    let workers = suite.select(template_of(&command.name), TestKind::meets_faults);
+    let driver = *workers.iter().min_by_key(|it| !it.kind.is_driver())?;
+    let before = (command.kind == TestKind::Anytime || command.kind.is_last()).then_some(driver);
+    let until = Span((suite.ready.0 + 1).next_multiple_of(Span::millis(1).0));
+    Some(Scenario {
+        shared_start: Some(SharedStart { seed: 0, until }),
+        duration: Span(until.0 + DRIVING_TIME.0),
+        timeline: before.into_iter().chain([command]).map(|it| it.start(until, None)).collect(),
+        ..system.scenario_for_tests(suite.setup)
+    })
+}

@@ -1,0 +1,213 @@
+//! The user's own tests: the rules of the kinds, the verdicts, and the search with them.
+
+#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
+
+use crate::test_directory::TestDirectory;
+use std::fs;
+use std::os::unix::fs::PermissionsExt;
+
+/// The store says at each connection how often it was asked. With the bug, a restart forgets that.
+const STORE: &str = r#"
+name = "test"
+cluster_sizes = [2]
+bugs = ["forgets"]
+unsupported_faults = ["crash", "corrupt_disk", "fill_disk", "fail_sync"]
+
+[[roles]]
+name = "store"
+count = 1
+start = '''
+[ -z "$BUGS" ] || rm -f /data/count
+exec perl -MSocket -e '$SIG{PIPE} = "IGNORE"; socket S, PF_INET, SOCK_STREAM, 0; setsockopt S, SOL_SOCKET, SO_REUSEADDR, 1;
+    bind S, sockaddr_in(7000, INADDR_ANY); listen S, 9; open F, ">>/data/count";
+    while (1) { accept C, S or next; syswrite F, "x"; print C -s F, "\n"; close C }'
+'''
+
+[[roles]]
+name = "tester"
+tests = "tests"
+start = "sleep 9; touch /data/setup; echo ready >/proc/seaworthy"
+"#;
+
+const COUNT: &str = r#"last=$(</data/last)
+read -t 1 now </dev/tcp/10.0.0.1/7000 || exit 0
+echo $now >/data/last; echo "$now after $last"; [ $now -gt $last ]"#;
+
+const COUNTING: [(&str, &str); 3] = [
+    ("first_prepare", "[ -e /data/setup ]; sleep 1; echo 0 >/data/last"),
+    ("serial_driver_count", COUNT),
+    ("eventually_answers", "until read -t 1 now </dev/tcp/10.0.0.1/7000; do sleep 1; done"),
+];
+
+struct Suite(TestDirectory);
+
+impl Suite {
+    fn new(file: &str, commands: &[(&str, &str)]) -> Self {
+        let directory = TestDirectory::new();
+        fs::write(directory.path("seaworthy.toml"), file).unwrap();
+        for (name, script) in commands {
+            let path = directory.path(&format!("tests/{name}"));
+            fs::create_dir_all(path.parent().unwrap()).unwrap();
+            fs::write(&path, format!("#!/bin/bash -e\n{script}\n")).unwrap();
+            fs::set_permissions(&path, fs::Permissions::from_mode(0o755)).unwrap();
+        }
+        Self(directory)
+    }
+
+    #[track_caller]
+    fn expect(&self, command: &str, code: i32, parts: &[&str]) {
+        let result = self.0.run(command).expect(code, "");
+        let text = Vec::from_iter((result.stdout + &result.stderr).split_whitespace()).join(" ");
+        assert!(parts.iter().all(|part| text.contains(part)), "{text}");
+    }
+
+    /// Writes `x.json`. Each event has its second, and an action or the name of a command.
+    fn scenario(&self, events: &[(u32, &str)]) -> &Self {
+        let events = events.iter().map(|(at, what)| match what.starts_with('{') {
+            true => format!(r#"{{"at": "{at}s", "do": {what}}}"#),
+            false => format!(r#"{{"at": "{at}s", "do": {{"test": {{"command": "{what}"}}}}}}"#),
+        });
+        let scenario = format!(
+            r#"{{"name": "x", "claim": "It works.", "cluster": {{"nodes": 2}}, "duration": "30s", "liveness": {{"within": "20s"}},
+                "setup": {{"ready_line": true}}, "timeline": [{}]}}"#,
+            Vec::from_iter(events).join(", ")
+        );
+        fs::write(self.0.path("x.json"), scenario).unwrap();
+        self
+    }
+
+    /// What happens to these commands if all are started at once. The last word of a name is the time that it takes.
+    fn course(names: &[&str], started: &[usize]) -> String {
+        let suite = Self::new(STORE, &Vec::from_iter(names.iter().map(|name| (*name, "sleep ${0##*_}"))));
+        suite.scenario(&Vec::from_iter(started.iter().map(|number| (0, names[*number]))));
+        let trace = suite.0.run("replay x.json --seed 1 --trace").stdout;
+        let events = trace.lines().filter_map(|line| Some(line.split_once("test: #")?.1.split_once(' ')?.1));
+        let short = Vec::from_iter(events).join(" ").replace("_driver", "");
+        short.replace(" begins", "(").replace(" exits with 0", ")").replace(" is killed", "!")
+    }
+}
+
+#[test]
+fn no_scenario_breaks_the_rules_of_the_kinds() {
+    let names = [
+        "first_1",
+        "first_2",
+        "parallel_driver_1",
+        "serial_driver_1",
+        "singleton_driver_1",
+        "anytime_9",
+        "eventually_1",
+        "finally_1",
+        "parallel_driver_999",
+    ];
+    for (started, course) in [
+        (
+            &[7, 5, 2, 2, 3, 4, 3, 1, 0][..],
+            "first_2( first_2) parallel_1( anytime_9( parallel_1( parallel_1) parallel_1) serial_1( serial_1) serial_1( serial_1) \
+             anytime_9) finally_1( finally_1)",
+        ),
+        (&[4, 4, 2], "first_1( first_1) singleton_1( singleton_1)"),
+        (&[8, 3, 6, 7], "first_1( first_1) parallel_999( parallel_999! eventually_1( eventually_1)"),
+        (&[8, 7], "first_1( first_1) parallel_999( parallel_999!"),
+        (&[5, 6], "first_1( first_1)"),
+    ] {
+        assert_eq!(Suite::course(&names, started), course);
+    }
+}
+
+#[test]
+fn a_sweep_finds_a_bug_and_its_shrunk_run_passes_without_it() {
+    let suite = Suite::new(STORE, &COUNTING);
+    suite.expect("sweep windows --seeds 5 --jobs 1", 0, &[]);
+    suite.expect("sweep servers --seeds 1 --jobs 1", 0, &[]);
+    let parts = ["serial_driver_count", "the test command exits with 1", "1 after"];
+    suite.expect("sweep windows --seeds 3 --jobs 1 --inject forgets", 1, &parts);
+    suite.expect("keep -o kept.json --jobs 1", 0, &[]);
+    let kept = fs::read_to_string(suite.0.path("kept.json")).unwrap();
+    assert!(kept.contains("first_prepare") && kept.matches("\"test\"").count() <= 5, "{kept}");
+    suite.expect("sweep kept.json --seeds 2 --inject forgets", 1, &parts);
+    fs::write(suite.0.path("seaworthy.toml"), STORE.replace("rm -f", ":")).unwrap();
+    suite.expect("sweep kept.json --seeds 2", 0, &[]);
+}
+
+#[test]
+fn faults_spare_the_setup_the_first_command_and_the_host_of_the_tests() {
+    let once = "read now </dev/tcp/10.0.0.1/7000";
+    let suite = Suite::new(STORE, &[("first_a", "sleep 2"), ("serial_driver_a", once)]);
+    let (kill, driver) = (r#"{"kill": ["all"]}"#, "serial_driver_a");
+    suite.scenario(&[(0, driver), (5, kill), (10, kill), (20, driver)]);
+    suite.expect("sweep x.json --seeds 1", 4, &["no test command has met a fault"]);
+    suite.scenario(&[(0, driver), (15, kill), (20, driver)]).expect(
+        "sweep x.json --seeds 1",
+        1,
+        &["Connection refused"],
+    );
+}
+
+#[test]
+fn a_command_can_stop_the_faults_for_a_while() {
+    let ask = "read -t 1 now </dev/tcp/10.0.0.1/7000";
+    let script =
+        format!("$ANTITHESIS_STOP_FAULTS 5; $ANTITHESIS_STOP_FAULTS 0.5; sleep 4; {ask}; sleep 4; ! {ask}");
+    let kill = r#"{"kill": [1]}"#;
+    Suite::new(STORE, &[("serial_driver_a", &script)])
+        .scenario(&[(10, kill), (10, r#"{"isolate": 1}"#), (11, "serial_driver_a"), (13, kill), (17, kill)])
+        .expect("sweep x.json --seeds 1", 0, &[]);
+}
+
+#[test]
+fn commands_that_never_end_are_no_success() {
+    let suite = Suite::new(STORE, &[("parallel_driver_a", "sleep 9999")]);
+    suite.expect(
+        "sweep windows --seeds 2",
+        4,
+        &["no test command has ended", "`parallel_driver_a` never ended with 0"],
+    );
+    let suite = Suite::new(STORE, &[("anytime_a", "true"), ("eventually_a", "sleep 9999")]);
+    suite.expect("sweep windows --seeds 1", 3, &["`eventually_a` has not ended within"]);
+}
+
+#[test]
+fn the_first_check_tries_each_command_of_each_template() {
+    let commands = [
+        ("a/first_x", "touch /data/a"),
+        ("a/singleton_driver_x", "[ -e /data/a ]"),
+        ("a/finally_x", "echo early; echo it is wrong >&2; exit 3"),
+        ("a/paralel_driver_x", "false"),
+        ("a/helper_x", "false"),
+        ("b/anytime_x", "[ ! -e /data/a ]"),
+        ("c/eventually_x", "true"),
+    ];
+    let parts = [
+        "FAILED a/finally_x:",
+        "early | it is wrong",
+        "ok a/first_x ok a/singleton_driver_x ok b/anytime_x",
+        "FAILED c/eventually_x: it never runs",
+        "leave out `a/paralel_driver_x`:",
+    ];
+    Suite::new(STORE, &commands).expect("process check", 1, &parts);
+    Suite::new(STORE, &[]).expect("process check", 1, &["tests, which is no folder"]);
+}
+
+#[test]
+fn faults_wait_for_a_main_process_that_says_when_its_test_begins() {
+    let file = |line: &str| {
+        let (store, _) = STORE.split_once("tests = ").unwrap();
+        let store = store.replace("[\"crash\"", "[\"pause\", \"isolate\", \"crash\"");
+        format!(
+            "{store}start = '''sleep 70; {line} echo 0 >/data/last
+            for round in $(seq 20); do tests/count && ok=1 || ok=0; echo always $ok it grows >/proc/seaworthy; sleep 3; done'''"
+        )
+    };
+    let suite = |line: &str| Suite::new(&file(line), &[("count", COUNT)]);
+    suite("echo ready >/proc/seaworthy;").expect(
+        "sweep windows --seeds 2 --inject forgets",
+        1,
+        &["it grows"],
+    );
+    suite("").expect(
+        "sweep servers --seeds 2 --inject forgets",
+        0,
+        &["no assertion was checked during a fault"],
+    );
+}
