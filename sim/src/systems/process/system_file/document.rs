@@ -29,9 +29,7 @@ impl<'a> Document<'a> {
         host.folder = path.parent().unwrap_or(path).to_owned();
         host.has_workloads = !keys.workloads.is_null();
         if host.has_clients() && !host.has_workloads {
-            let listed =
-                keys.commands.iter().flatten().filter_map(|it| it.get("type").unwrap_or(it).as_str());
-            let names = Vec::from_iter(host.operations.keys().map(String::as_str).chain(listed));
+            let names = Vec::from_iter(host.operations.keys().map(String::as_str));
             host.guarantee.get_or_insert(usual_guarantee(&names));
         }
         Ok(Self { keys, root: Spanned::new(0..0, DeValue::Table(table)) })
