@@ -69,9 +69,15 @@ impl<R: Replica> World<'_, R> {
         {
             self.reach(node, Milestone::Finished);
         }
+        // Such a node counts as ready when it starts. The trace must not say that a command has succeeded.
+        let roles = self.declaration.roles;
+        let lacks_command = !roles.0.is_empty()
+            && self.declaration.has_machine()
+            && !roles.deployment_of(node).checks_readiness;
         let (observers, effects, mut fired) = (&mut self.observers, &mut self.effects, false);
         for event in effects.marks_and_firings.drain(..) {
             match event {
+                MarkOrFiring::Mark(position) if lacks_command && effects.marks.name(position) == READY => {}
                 MarkOrFiring::Mark(position) => {
                     let (node, name) = (effects.fault_points.node, effects.marks.name(position));
                     observers.trace.note_mark(observers.now, observers.steps, node, name);
