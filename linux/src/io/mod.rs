@@ -46,6 +46,7 @@ use files::locks::Locks;
 use files::mappings::{Mappings, report_mapped_writes};
 use files::real_files::RealFiles;
 use files::real_tmp::Wanted;
+use files::shared_volumes::{SharedVolumes, find_shared_volumes};
 use files::syncs::{self, Syncs};
 use files::volume::Volume;
 use files::watches::Watches;
@@ -78,6 +79,7 @@ pub(crate) struct Io {
     pub(crate) has_used_changeable_path: bool,
     /// Whether it has used a path or a descriptor of the disk.
     pub(crate) has_used_disk: bool,
+    shared_volumes: SharedVolumes,
     wanted_in_tmp: Wanted,
     mappings: Mappings,
     syncs: Syncs,
@@ -141,7 +143,9 @@ pub(crate) fn start(kernel: &mut Kernel, start: &Start, commands: &Commands) -> 
         unlocked: kernel.scheduler.new_channel(),
     });
     leftovers::load(kernel, &start.host)?;
-    writable.map_or(Ok(()), |container| container::set_up(kernel, container, &start.host))
+    writable.map_or(Ok(()), |container| container::set_up(kernel, container, &start.host))?;
+    find_shared_volumes(kernel, commands);
+    Ok(())
 }
 
 /// Takes an event of the disk or the network.
@@ -165,6 +169,7 @@ pub(crate) fn is_reachable(kernel: &Kernel) -> bool {
 /// A step ends. What mappings have written so far survives a kill.
 pub(crate) fn before_output(kernel: &mut Kernel) {
     report_lookups(kernel);
+    kernel.io.shared_volumes.reported.clear();
     let result = report_mapped_writes(kernel);
     if kernel.io.fixed.as_ref().is_some_and(|fixed| fixed.data.volume.has_lacked_space.take()) {
         kernel.report(MachineChange::MetFullDisk);

@@ -7,6 +7,7 @@ pub(super) mod content;
 pub(super) mod volume;
 pub(super) mod inode;
 pub(super) mod paths;
+pub(super) mod shared_volumes;
 pub(super) mod real_files;
 pub(super) mod inputs;
 pub(super) mod real_tmp;

@@ -3,10 +3,12 @@
 use super::inode::{Body, Inode, Name};
 use super::own_folder::on_real_path;
 use super::real_tmp::refuse_leftover;
+use super::shared_volumes::note_look;
 use super::volume::VolumeKind;
 use crate::io::errors::require;
 use crate::kernel::Kernel;
 use crate::outcome::{Errno, Result};
+use seaworthy_protocol::host::machine::Look;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
@@ -105,6 +107,7 @@ fn step(
     kernel.io.has_used_disk |= directory.volume.kind == VolumeKind::Disk && (!is_of_layer || lookup.creates);
     directory.check_access(kernel.credentials(), libc::X_OK)?;
     require(name.len() <= NAME_MAX, Errno::NAMETOOLONG)?;
+    note_look(kernel, &directory, || Look::Name(String::from_utf8_lossy(name).into_owned()));
     let mut inode = match name {
         b"." => Some(Rc::clone(&directory)),
         b".." => Some(directory.parent()),
@@ -142,6 +145,7 @@ pub(in crate::io) fn child(kernel: &mut Kernel, directory: &Rc<Inode>, name: &[u
 /// The entries of a directory, with `.` and `..`.
 pub(in crate::io) fn list(kernel: &mut Kernel, directory: &Rc<Inode>) -> Result<Vec<(Name, Rc<Inode>)>> {
     let body = directory.directory()?;
+    note_look(kernel, directory, || Look::Content);
     let mut names: BTreeSet<Name> = body.entries.borrow().keys().cloned().collect();
     names.extend(body.source.iter().flat_map(|source| source.names(kernel)));
     let mut entries = vec![(b".".to_vec(), Rc::clone(directory)), (b"..".to_vec(), directory.parent())];

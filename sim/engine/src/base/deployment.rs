@@ -21,6 +21,8 @@ pub struct Deployment {
     pub checks_readiness: bool,
     pub is_job: bool,
     pub address: Option<Ipv4Addr>,
+    /// The names of its volumes that other nodes mount too.
+    pub shared_volumes: Vec<String>,
 }
 
 impl Deployment {
@@ -31,6 +33,7 @@ impl Deployment {
         checks_readiness: false,
         is_job: false,
         address: None,
+        shared_volumes: Vec::new(),
     };
 
     /// Whether its nodes never get this fault, because it or one of its parts is named.

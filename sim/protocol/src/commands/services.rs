@@ -88,6 +88,15 @@ impl Commands {
             || self.roles.iter().any(|role| role.service.ready.is_some() || !role.service.after.is_empty())
     }
 
+    /// The volumes of a role that more than one node may mount.
+    pub fn shared_volumes<'a>(&self, role: &'a Role) -> Vec<&'a str> {
+        fn volumes(role: &Role) -> impl Iterator<Item = &str> {
+            role.container.mounts.iter().flatten().filter_map(|mount| mount.volume.as_deref())
+        }
+        let users = |name: &str| self.roles.iter().filter(|it| volumes(it).any(|own| own == name)).count();
+        volumes(role).filter(|name| role.count != Some(1) || 1 < users(name)).collect()
+    }
+
     /// Whether another role waits for the end of this one.
     pub fn prepares_others(&self, role: &Role) -> bool {
         self.roles.iter().any(|other| other.service.after.get(&role.name) == Some(&Milestone::Finished))

@@ -85,6 +85,8 @@ pub enum MachineChange {
     Origin { file: u64, path: String },
     /// Programs see this file or directory of the disk at this path. Reports use it.
     Mounted { file: u64, path: String },
+    /// A program has looked at this file or directory of a volume that other nodes mount too.
+    Looked { file: u64, look: Look },
     /// The program has met the host fault of this name, which it carries out itself.
     MetFault(String),
     /// A further open file has got the error of a sync that has failed.
@@ -93,6 +95,18 @@ pub enum MachineChange {
     MetFullDisk,
     /// See [`MachineStart::awaited_call`].
     MadeAwaitedCall,
+}
+
+/// What a program learns of a file or a directory.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Look {
+    /// What this name in the directory stands for, if anything.
+    Name(String),
+    /// The bytes of the file, or all names in the directory.
+    Content,
+    /// The same, and each later change, as through a mapping or inotify.
+    Watch,
 }
 
 /// The mark of a run in which a program has logged that a certificate is not valid at the date of its host.

@@ -27,6 +27,7 @@ mod signals;
 mod user_timeout;
 mod system_files;
 mod services;
+mod shared_volumes;
 mod survey;
 mod requests;
 mod search_first;

@@ -1,9 +1,11 @@
 //! The process of a server, as far as its operating system keeps it.
 
 use super::storage::DiskFailure;
+use super::storage::files::VolumePath;
 use crate::base::time::{Span, Time};
 use crate::interface::host::HostEvent;
 use crate::scenarios::model::StartFault;
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 /// What ends with the process of a node.
@@ -27,6 +29,8 @@ pub(crate) struct Process {
     /// Whether a call has met its full disk. A kernel without a machine does not say, so there it is assumed.
     pub(crate) has_met_full_disk: bool,
     pub(crate) fault_times: FaultTimes,
+    /// The parts of shared volumes that it has mapped, or watches with inotify.
+    pub(crate) watched_paths: BTreeSet<VolumePath>,
     /// When one of its connections was last refused, reset or timed out.
     pub(crate) connection_failed_at: Option<Time>,
     /// Whether it has changed a file or used the network.

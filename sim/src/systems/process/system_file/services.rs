@@ -53,6 +53,7 @@ fn deployment(host: &Commands, role: &Role) -> Deployment {
         checks_readiness: host.ready_of(Some(role)).is_some(),
         is_job: service.job,
         address: service.address,
+        shared_volumes: host.shared_volumes(role).into_iter().map(str::to_owned).collect(),
     }
 }
 

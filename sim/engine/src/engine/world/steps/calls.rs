@@ -401,6 +401,7 @@ impl<R: Replica> World<'_, R> {
 
     /// Ends the run undecided, because a host needs `what`.
     pub(crate) fn unsupported(&mut self, host: HostId, what: &str) -> Stop {
+        let host = self.judge().1.name_of(host);
         self.servers().unsupported = Some(format!("{host} needs what cannot be simulated: {what}"));
         Stop::Cutoff(Cutoff::Steps)
     }

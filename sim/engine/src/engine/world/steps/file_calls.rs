@@ -80,6 +80,7 @@ impl<R: Replica> World<'_, R> {
             self.hosts[node].process.syncs.push(PendingSync { due, id: number, file, last_change, bytes });
             return Ok(Flow::GoesOn);
         }
+        self.note_change_of_volume(node, &call)?;
         self.files(node).change(now, &call).map_err(|text| mistake(host, text))?;
         self.follow_file_call(node, &call);
         if let Some(tear) = tear {

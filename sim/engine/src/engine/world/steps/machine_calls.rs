@@ -28,12 +28,14 @@ impl<R: Replica> World<'_, R> {
             }
             MachineChange::Preexisting(call) => {
                 let now = self.now;
+                self.note_change_of_volume(node()?, &call)?;
                 self.files(node()?).add_preexisting(now, &call).map_err(|text| mistake(host, text))?;
             }
             MachineChange::Origin { file, path } => {
                 _ = self.files(node()?).machine.origins.insert(path, file)
             }
             MachineChange::Mounted { file, path } => _ = self.files(node()?).mounted.insert(file, path),
+            MachineChange::Looked { file, look } => self.on_look(node()?, file, &look)?,
             MachineChange::MetFault(name) => {
                 let mut kinds = self.scenario.host_faults.iter().map(|fault| fault.kind());
                 let kind = kinds.find(|kind| kind.name() == name);

@@ -117,6 +117,7 @@ impl<R: Replica> World<'_, R> {
     /// What a new process finds; `None` if the system is no server.
     fn host_start(&mut self, id: HostId, seed: u64, local: Instant) -> Option<HostStart> {
         let node = id.node().filter(|_| self.declaration.has_machine());
+        node.inspect(|node| self.hand_over_volumes(*node));
         let machine = node.map(|node| self.machine_start(node, seed, local));
         let (shares, mut blank) =
             (self.declaration.server.as_ref()?.has_shared_extents, ServerFiles::new(false, &[]));
@@ -132,7 +133,9 @@ impl<R: Replica> World<'_, R> {
         let faults = faults.filter(|fault| !id.node().is_some_and(|node| self.spares(node, fault.kind())));
         let mut start = blank_start();
         start.id = id;
-        start.is_blank = listed.iter().all(|stored| stored.file == ROOT);
+        let mut names = listed.iter().filter(|stored| stored.file == ROOT).flat_map(|top| top.entries.keys());
+        start.is_blank =
+            names.all(|name| node.is_some_and(|node| self.shared_volume_at(node, name).is_some()));
         start.keeps_log = self.options.record;
         start.disk_size = design.disk_size;
         (start.max_data, start.max_log) = (limits.data.bytes, limits.log.bytes);

@@ -10,11 +10,13 @@ pub(crate) mod loss;
 mod power_loss;
 mod damage;
 mod machine;
+mod volumes;
 
 #[cfg(test)]
 mod tests;
 
 pub(crate) use power_loss::{Losses, Tear};
+pub(crate) use volumes::VolumePath;
 
 use crate::base::host_fault::HostFault;
 use crate::base::shared_sort::tree_of;
