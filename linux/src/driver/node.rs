@@ -25,6 +25,8 @@ pub(super) struct Node {
     stop_signal: i32,
     tests_itself: bool,
     is_job: bool,
+    /// Whether it may wait for good, as a service with `tail -f` does.
+    may_idle: bool,
     /// Whether it must still state that it is ready, for lack of a command that tells.
     owes_readiness: bool,
     phase: Phase,
@@ -62,6 +64,9 @@ impl Node {
         let tests_itself =
             commands.tests_itself() && !role.is_some_and(|role| commands.prepares_others(role));
         let is_job = role.is_some_and(|role| role.service.job);
+        let is_application = commands.roles.iter().all(|role| role.count.is_some());
+        let may_idle =
+            role.is_some_and(|role| is_application && !is_job || !commands.shared_volumes(role).is_empty());
         let owes_readiness = commands.shows_readiness() && commands.ready_of(role).is_none();
         let stop_signal =
             commands.container_of(&start.role).stop_signal_number().expect("the rules have checked it");
@@ -87,6 +92,7 @@ impl Node {
             start: command,
             tests_itself,
             is_job,
+            may_idle,
             owes_readiness,
             stop_signal,
             phase,
@@ -147,7 +153,7 @@ impl Node {
 
     fn look_for_deadlock(&mut self, kernel: &mut Kernel) {
         match self.deadlock {
-            Deadlock::NotFound if kernel.is_deadlocked() => {
+            Deadlock::NotFound if !self.may_idle && kernel.is_deadlocked() => {
                 kernel.ask_for_stacks();
                 self.deadlock = Deadlock::AwaitsStacks;
             }
