@@ -10,6 +10,7 @@ mod harm;
 mod habits;
 mod paths;
 mod starters;
+mod compose;
 #[cfg(unix)]
 mod output_files;
 #[cfg(unix)]

@@ -2,14 +2,20 @@
 
 use super::values::seed;
 use crate::search::generators::{MESSAGE_ORDERS, SWARM, TRANSITIONS};
+use clap::builder::ArgPredicate;
 use clap::{Args, ValueEnum};
 use std::path::PathBuf;
 
 #[derive(Debug, Args)]
 pub(crate) struct NewArguments {
     /// File to create; it must not exist yet. "-" is standard output
-    #[arg(value_name = "FILE")]
+    #[arg(value_name = "FILE", required = false, required_unless_present = "compose")]
+    #[arg(default_value_if("compose", ArgPredicate::IsPresent, "seaworthy.toml"))]
     pub(crate) file: PathBuf,
+    /// Create a system file, by default seaworthy.toml, from this compose file or its JSON
+    #[arg(long, value_name = "COMPOSE_FILE")]
+    #[arg(conflicts_with_all = ["random", "system", "language", "kind", "server", "program", "seed", "inject"])]
+    pub(crate) compose: Vec<PathBuf>,
     /// Create a project of this name instead, with a small protocol under test
     #[arg(long, conflicts_with = "random")]
     pub(crate) system: bool,

@@ -91,7 +91,7 @@ impl SystemArguments {
             Command::Process(ProcessArguments { command: ProcessCommand::Check { words } }) => {
                 words.is_empty()
             }
-            Command::New(arguments) => !arguments.system,
+            Command::New(arguments) => !arguments.system && arguments.compose.is_empty(),
             Command::Sweep(_) | Command::Merge(_) | Command::Bugs(_) | Command::Process(_) => true,
             Command::Shrink(_)
             | Command::Harm(_)

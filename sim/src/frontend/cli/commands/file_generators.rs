@@ -10,6 +10,7 @@ use crate::search::sweep::Source;
 use crate::simulator::Simulator;
 use std::fs::OpenOptions;
 use std::io::{ErrorKind, Write};
+use std::path::Path;
 
 /// Prints the JSON Schema of scenario files, or of system files.
 pub(crate) fn schema(is_of_system: bool, output: &mut Output) -> Result<Exit, Error> {
@@ -39,6 +40,15 @@ pub(crate) fn new(
         output.flush()?;
         return Ok(Exit::Ok);
     }
+    create_file(path, &text)?;
+    let (shown, name) = (path.display(), path_argument(path));
+    output.line(format_args!("wrote {shown}; to run it: {} run {name}{seed}", program()))?;
+    output.flush()?;
+    Ok(Exit::Ok)
+}
+
+/// Writes a file that must not exist yet.
+pub(super) fn create_file(path: &Path, text: &str) -> Result<(), Error> {
     let shown = path.display();
     let mut file = OpenOptions::new().write(true).create_new(true).open(path).map_err(|error| {
         Error::Input(match error.kind() {
@@ -47,10 +57,7 @@ pub(crate) fn new(
         })
     })?;
     writeln!(file, "{}", text.trim_end())?;
-    let name = path_argument(path);
-    output.line(format_args!("wrote {shown}; to run it: {} run {name}{seed}", program()))?;
-    output.flush()?;
-    Ok(Exit::Ok)
+    Ok(())
 }
 
 /// The text of a scenario with these bugs injected.

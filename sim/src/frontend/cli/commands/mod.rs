@@ -23,6 +23,7 @@ mod explain;
 mod file_generators;
 mod sdk_files;
 mod starter;
+mod compose;
 #[cfg(all(unix, feature = "cli"))]
 mod go;
 mod completions;
@@ -90,6 +91,7 @@ pub(super) fn dispatch(simulator: &Simulator, mut arguments: Arguments) -> Resul
         Command::Explain { name } => explain::explain(simulator.system(), name.as_deref(), &mut output),
         Command::Schema { system } => file_generators::schema(system, &mut output),
         Command::New(arguments) if arguments.system => starter::create(&arguments, &mut output),
+        Command::New(arguments) if !arguments.compose.is_empty() => compose::convert(&arguments, &mut output),
         Command::New(arguments) => file_generators::new(simulator, &arguments, &mut output),
         Command::Completions(arguments) => {
             completions::completions(simulator.system(), arguments.shell, &mut output)

@@ -1,0 +1,56 @@
+//! The faults with which an application begins: those that its compose file claims to survive.
+
+use super::model::Service;
+use super::remarks::Remarks;
+use std::collections::BTreeSet;
+
+pub(super) const OF_FILE: &str = r#"# Faults and deadlines are scaled to these times. Raise them if your own timeouts and leases are much longer.
+timeouts = { heartbeat_interval = "200ms", election_timeout_min = "1s", election_timeout_max = "2s" }
+# Remove a name, here or in a role, to test that fault too.
+unsupported_faults = [
+    "slow_disk", "fail_sync", "fill_disk", "corrupt_disk", "zero_tail", "rename_before_data", # disks
+    "clock_jump", "clock_drift", # clocks
+    "leftovers", "time_wait", # A container starts with new shared memory and sockets.
+]
+"#;
+
+/// The label and the annotation with which Antithesis exempts a service.
+const EXEMPTIONS: [&str; 2] = ["com.antithesis.exclude_from_faults", "com.antithesis.exclude.faults"];
+
+/// The `unsupported_faults` of a role.
+pub(super) fn of_role(name: &str, service: &Service, remarks: &mut Remarks) -> BTreeSet<&'static str> {
+    let mut faults = BTreeSet::new();
+    if !service.restarts() {
+        remarks.note(name, "never killed or stopped, for lack of `restart`");
+        faults.extend(["kill", "stop", "crash"]);
+    } else if service.depends_on.is_empty()
+        || service.volumes.iter().any(|it| it.kind == "volume" && !it.read_only)
+    {
+        // The usual images of databases do not sync what their first start writes.
+        remarks.note(name, "no power loss (`crash`), since it may keep data");
+        faults.insert("crash");
+    }
+    for (table, entries) in [("labels", &service.labels), ("annotations", &service.annotations)] {
+        for (key, value) in entries {
+            if !EXEMPTIONS.contains(&key.as_str()) {
+                remarks.leave_out(name, format!("`{table}`"));
+                continue;
+            }
+            for word in value.split(|c: char| c.is_whitespace() || ",[]\"'".contains(c)) {
+                match word.to_lowercase().as_str() {
+                    "" => {}
+                    "network" => faults.extend(["network"]),
+                    "kill" => faults.extend(["kill", "crash"]),
+                    "stop" => faults.extend(["stop"]),
+                    "pause" => faults.extend(["pause", "stall"]),
+                    "all" => faults.extend(["network", "kill", "crash", "stop", "pause", "stall"]),
+                    _ => remarks.refuse(
+                        name,
+                        format!("`{key}`: {word:?} is none of network, kill, pause, stop and all"),
+                    ),
+                }
+            }
+        }
+    }
+    faults
+}

@@ -1,0 +1,105 @@
+//! `seaworthy new --compose`: turns a compose file into a system file. `docs/compose.md` is the guide.
+
+mod model;
+mod reading;
+mod toml_text;
+mod remarks;
+mod mounts;
+mod faults;
+mod roles;
+
+use super::file_generators::create_file;
+use crate::base::program::program;
+use crate::base::quorums::MAX_NODES;
+use crate::base::safe_text::{path_argument, shell_quoted};
+use crate::frontend::cli::arguments::new::NewArguments;
+use crate::frontend::cli::terminal::output::stderr_line;
+use crate::frontend::cli::{Error, Exit, Output};
+use model::Project;
+use remarks::Remarks;
+use std::collections::BTreeSet;
+use std::path::Path;
+use toml_text::quoted;
+
+/// The archive beside the system file.
+const IMAGES: &str = "images.tar";
+
+/// Creates the system file. An existing file is not changed.
+pub(crate) fn convert(arguments: &NewArguments, output: &mut Output) -> Result<Exit, Error> {
+    let path = &arguments.file;
+    let project = reading::read(&arguments.compose).map_err(Error::Input)?;
+    let folder = (path.with_file_name(".").canonicalize())
+        .map_err(|error| Error::Input(format!("cannot create {}: {error}", path.display())))?;
+    let mut remarks = Remarks::default();
+    let text = system_file(&project, &folder, &mut remarks);
+    if let Some(refusal) = remarks.refusal() {
+        return Err(Error::Input(refusal));
+    }
+    let advice = remarks.lines().into_iter().chain(next_steps(&project, arguments));
+    if path == "-" {
+        output.line(text.trim_end())?;
+        for line in advice {
+            stderr_line!("{line}");
+        }
+    } else {
+        create_file(path, &text)?;
+        output.line(format_args!("wrote {}", path.display()))?;
+        for line in advice {
+            output.line(line)?;
+        }
+    }
+    output.flush()?;
+    Ok(Exit::Ok)
+}
+
+fn system_file(project: &Project, folder: &Path, remarks: &mut Remarks) -> String {
+    let nodes: u64 = project.running().map(|(_, service)| u64::from(service.count())).sum();
+    if !(1..=MAX_NODES).contains(&nodes) {
+        remarks
+            .refuse(&project.name, format!("it has {nodes} containers, and a system has 1 to {MAX_NODES}"));
+        return String::new();
+    }
+    for (name, _) in project.services.iter().filter(|(_, service)| service.count() == 0) {
+        remarks.leave_out(name, "a service with 0 replicas");
+    }
+    if 1 < BTreeSet::from_iter(project.running().flat_map(|(_, service)| service.networks.keys())).len() {
+        remarks.note(&project.name, "the networks are one, so each service reaches all others");
+    }
+    let roles = project.running().map(|(name, _)| roles::role(project, name, folder, remarks));
+    format!(
+        "name = {}\nroot = \"{IMAGES}\"\n{}{}",
+        quoted(&project.name),
+        faults::OF_FILE,
+        String::from_iter(roles)
+    )
+}
+
+fn next_steps(project: &Project, arguments: &NewArguments) -> Vec<String> {
+    let files = arguments.compose.iter().filter(|file| *file != "-");
+    let compose = String::from_iter(files.map(|file| format!(" -f {}", path_argument(file))));
+    let mut lines = vec!["\nSave the images, and again whenever one changes:".to_owned()];
+    for (is_built, command) in [(true, "build"), (false, "pull --ignore-buildable --policy missing")] {
+        if project.running().any(|(_, service)| service.build.is_some() == is_built) {
+            lines.push(format!("  docker compose{compose} {command}"));
+        }
+    }
+    let mut images = BTreeSet::new();
+    for (name, service) in project.running() {
+        let saved = project.saved_image(name);
+        if let Some(pinned) = service.image.as_ref().filter(|image| image.contains('@')) {
+            lines.push(format!("  docker tag {} {}", shell_quoted(pinned), shell_quoted(&saved)));
+        }
+        images.insert(format!(" {}", shell_quoted(&saved)));
+    }
+    let archive = path_argument(arguments.file.with_file_name(IMAGES));
+    lines.push(format!("  docker save -o {archive}{}", String::from_iter(images)));
+    let is_default = arguments.file == Path::new("seaworthy.toml") || arguments.file == Path::new("-");
+    let system =
+        if is_default { String::new() } else { format!(" --system {}", path_argument(&arguments.file)) };
+    lines.push(
+        "Unless a service has /opt/antithesis/test/v1, name its folder of test commands with `tests`. Then:"
+            .into(),
+    );
+    lines.push(format!("  {0}{system} process check && {0}{system} sweep --max-failures 1", program()));
+    lines
+}

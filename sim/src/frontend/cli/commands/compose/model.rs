@@ -1,0 +1,135 @@
+//! The JSON of `docker compose config`, in which each key has its long form.
+
+use serde::Deserialize;
+use serde_json::Value;
+use std::collections::BTreeMap;
+
+pub(super) struct Project {
+    pub(super) name: String,
+    pub(super) services: BTreeMap<String, Service>,
+    /// The whole JSON, for its `volumes`, `secrets` and `configs`.
+    pub(super) resources: Value,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub(super) struct Service {
+    pub(super) image: Option<String>,
+    pub(super) build: Option<Value>,
+    pub(super) entrypoint: Option<Vec<String>>,
+    pub(super) command: Option<Vec<String>>,
+    /// `None` for a variable that Compose was to pass on, and has not found.
+    pub(super) environment: BTreeMap<String, Option<String>>,
+    pub(super) user: Option<String>,
+    pub(super) working_dir: Option<String>,
+    pub(super) stop_signal: Option<String>,
+    pub(super) hostname: Option<String>,
+    pub(super) container_name: Option<String>,
+    pub(super) networks: BTreeMap<String, Option<Attachment>>,
+    /// Each is `SERVICE` or `SERVICE:ALIAS`.
+    pub(super) links: Vec<String>,
+    pub(super) depends_on: BTreeMap<String, Dependency>,
+    pub(super) healthcheck: Healthcheck,
+    restart: Option<String>,
+    scale: Option<u32>,
+    pub(super) deploy: Deploy,
+    pub(super) volumes: Vec<Volume>,
+    /// Each is a path, perhaps with a colon and options.
+    pub(super) tmpfs: Vec<String>,
+    pub(super) secrets: Vec<FileUse>,
+    pub(super) configs: Vec<FileUse>,
+    pub(super) labels: BTreeMap<String, String>,
+    pub(super) annotations: BTreeMap<String, String>,
+    #[serde(flatten)]
+    pub(super) other: BTreeMap<String, Value>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub(super) struct Attachment {
+    pub(super) aliases: Vec<String>,
+    pub(super) ipv4_address: Option<String>,
+    #[serde(flatten)]
+    pub(super) other: BTreeMap<String, Value>,
+}
+
+#[derive(Deserialize)]
+pub(super) struct Dependency {
+    pub(super) condition: Condition,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Deserialize)]
+pub(super) enum Condition {
+    #[serde(rename = "service_started")]
+    Started,
+    #[serde(rename = "service_healthy")]
+    Healthy,
+    #[serde(rename = "service_completed_successfully")]
+    Completed,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub(super) struct Healthcheck {
+    pub(super) test: Vec<String>,
+    pub(super) disable: bool,
+    #[serde(flatten)]
+    pub(super) other: BTreeMap<String, Value>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub(super) struct Deploy {
+    replicas: Option<u32>,
+    restart_policy: Option<Value>,
+    #[serde(flatten)]
+    pub(super) other: BTreeMap<String, Value>,
+}
+
+#[derive(Deserialize)]
+pub(super) struct Volume {
+    #[serde(rename = "type")]
+    pub(super) kind: String,
+    pub(super) source: Option<String>,
+    pub(super) target: String,
+    #[serde(default)]
+    pub(super) read_only: bool,
+    #[serde(default, rename = "volume")]
+    pub(super) options: Value,
+}
+
+/// A secret or a config that a service gets.
+#[derive(Deserialize)]
+pub(super) struct FileUse {
+    pub(super) source: String,
+    pub(super) target: Option<String>,
+}
+
+impl Project {
+    pub(super) fn running(&self) -> impl Iterator<Item = (&String, &Service)> {
+        self.services.iter().filter(|(_, service)| 0 < service.count())
+    }
+
+    /// The name of a service's image in the archive.
+    pub(super) fn saved_image(&self, service: &str) -> String {
+        // `docker save` keeps no name with a digest, and saves all tags of a name that has none.
+        match self.services[service].image.as_ref().filter(|image| !image.contains('@')) {
+            Some(image) if image.rsplit('/').next().is_some_and(|last| last.contains(':')) => image.clone(),
+            Some(image) => format!("{image}:latest"),
+            None => format!("{}-{service}:latest", self.name).to_lowercase(),
+        }
+    }
+}
+
+impl Service {
+    pub(super) fn count(&self) -> u32 {
+        self.scale.or(self.deploy.replicas).unwrap_or(1)
+    }
+
+    pub(super) fn restarts(&self) -> bool {
+        match &self.deploy.restart_policy {
+            Some(policy) => policy["condition"] != "none",
+            None => self.restart.as_deref().is_some_and(|policy| !["", "no"].contains(&policy)),
+        }
+    }
+}

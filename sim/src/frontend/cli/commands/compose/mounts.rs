@@ -1,0 +1,122 @@
+//! The volumes, bind mounts, secrets and configs of a service, as the `mounts` of its role.
+
+use super::model::{Project, Volume};
+use super::remarks::Remarks;
+use super::toml_text::quoted;
+use std::path::{Path, PathBuf};
+use xxhash_rust::xxh3::xxh3_64;
+
+/// They would let a run depend on the real machine.
+const TIME_ZONE_FILES: [&str; 2] = ["/etc/localtime", "/etc/timezone"];
+const ENGINE_SOCKETS: [&str; 3] = ["docker.sock", "podman.sock", "containerd.sock"];
+
+/// Each is a table of TOML. `folder` is that of the system file.
+pub(super) fn mounts(project: &Project, name: &str, folder: &Path, remarks: &mut Remarks) -> Vec<String> {
+    let (service, mut mounts) = (&project.services[name], Vec::new());
+    let mut add = |target: &str, content: &str, is_read_only: bool| {
+        let access = if is_read_only { ", read_only = true" } else { "" };
+        mounts.push(format!("{{ target = {}, {content}{access} }}", quoted(target)));
+    };
+    for volume in &service.volumes {
+        if volume.source.as_deref().is_some_and(|source| TIME_ZONE_FILES.contains(&source)) {
+            remarks.leave_out(name, "the time zone of the real machine");
+            continue;
+        }
+        match content(project, name, volume, folder, remarks) {
+            Ok(content) => add(&volume.target, &content, volume.read_only),
+            Err(reason) => remarks.refuse(name, format!("the mount at {}: {reason}", volume.target)),
+        }
+    }
+    for entry in &service.tmpfs {
+        add(entry.split(':').next().unwrap_or_default(), "tmpfs = true", false);
+    }
+    for (key, files, parent) in
+        [("secrets", &service.secrets, "/run/secrets"), ("configs", &service.configs, "/")]
+    {
+        for file in files {
+            let target = Path::new(parent).join(file.target.as_ref().unwrap_or(&file.source));
+            match project.resources[key][&file.source]["file"].as_str() {
+                Some(path) => add(&target.to_string_lossy(), &real_source(path, folder), true),
+                None => remarks.refuse(name, format!("`{key}.{}`: it must come from a `file`", file.source)),
+            }
+        }
+    }
+    mounts
+}
+
+/// The key that says what a mount shows.
+fn content(
+    project: &Project,
+    name: &str,
+    volume: &Volume,
+    folder: &Path,
+    remarks: &mut Remarks,
+) -> Result<String, String> {
+    let source = match (volume.kind.as_str(), &volume.source) {
+        ("tmpfs", _) => return Ok("tmpfs = true".into()),
+        ("volume", None) => return Ok(new_volume(&format!("{name}{}", volume.target))),
+        ("volume" | "bind", Some(source)) => source,
+        (kind, _) => return Err(format!("the type `{kind}` is not supported")),
+    };
+    let is_same = |other: &&Volume| other.source == volume.source;
+    let users = Vec::from_iter(
+        project
+            .running()
+            .filter_map(|(_, service)| Some((service.count(), service.volumes.iter().find(is_same)?))),
+    );
+    let is_shared = 1 < users.iter().map(|(count, _)| count).sum::<u32>()
+        && users.iter().any(|(_, other)| !other.read_only);
+    let (path, shown) = (Path::new(source), relative(source, folder));
+    let content = if volume.kind == "volume" {
+        let declared = &project.resources["volumes"][source];
+        if !volume.options["subpath"].is_null() {
+            return Err("`subpath` is not supported".into());
+        } else if volume.options["nocopy"] == true {
+            remarks.leave_out(name, "`nocopy`");
+        }
+        if declared["external"] == true || !declared["driver_opts"].is_null() {
+            remarks.note(name, format!("the volume {source} is a new one in each run"));
+        }
+        format!("volume = {}", quoted(source))
+    } else if ENGINE_SOCKETS.iter().any(|socket| path.ends_with(socket)) {
+        return Err(format!("{source} is the socket of a container engine, and there is none"));
+    } else if ["/dev", "/proc", "/sys"].iter().any(|top| path.starts_with(top)) {
+        return Err(format!("a host cannot show {source} of the real machine"));
+    } else if !path.exists() || is_shared && path.read_dir().is_ok_and(|mut names| names.next().is_none()) {
+        // Docker makes a missing folder.
+        remarks.note(name, format!("{shown} is missing or empty, so a volume takes its place"));
+        new_volume(&shown)
+    } else {
+        if is_shared {
+            remarks.note(name, format!("no container sees what another one writes to {shown}"));
+        }
+        return Ok(real_source(source, folder));
+    };
+    if 1 < project.services[name].volumes.iter().filter(is_same).count() {
+        return Err(format!("a service can mount {shown} only once"));
+    } else if is_shared {
+        remarks.note(name, format!("{shown} is handed on at the first start; a later write that another container would see ends the run undecided"));
+    }
+    Ok(content)
+}
+
+/// A volume that is named after a path.
+fn new_volume(path: &str) -> String {
+    let words = path.replace(|c: char| !c.is_ascii_alphanumeric(), "-");
+    let name = format!("{}-{:06x}", &words[words.len().saturating_sub(40)..], xxh3_64(path.as_bytes()) >> 40);
+    format!("volume = {}", quoted(name.trim_start_matches('-')))
+}
+
+fn real_source(path: &str, folder: &Path) -> String {
+    format!("source = {}", quoted(&relative(path, folder)))
+}
+
+/// A path from `folder`, so that the system file works in another checkout. One that shares only the root with it stays as it is.
+fn relative(path: &str, folder: &Path) -> String {
+    let mut ancestors = folder.ancestors().filter(|ancestor| ancestor.parent().is_some()).enumerate();
+    match ancestors.find_map(|(up, ancestor)| Some((up, Path::new(path).strip_prefix(ancestor).ok()?))) {
+        Some((0, rest)) => Path::new(".").join(rest).display().to_string(),
+        Some((up, rest)) => PathBuf::from_iter(vec![".."; up]).join(rest).display().to_string(),
+        None => path.to_owned(),
+    }
+}

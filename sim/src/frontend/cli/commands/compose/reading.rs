@@ -1,0 +1,90 @@
+//! Gets the JSON of a compose project. Compose itself resolves the YAML, so its variables, anchors and includes mean what they do there.
+
+use super::model::{Project, Service};
+use crate::base::short_text::printable;
+use crate::frontend::cli::terminal::output::note;
+use serde::Deserialize;
+use serde_json::Value;
+use std::fs::File;
+use std::io::{self, Read};
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+const SIZE_MAX: u64 = 16 << 20;
+const LINE_MAX: usize = 500;
+
+/// The ways to start Compose.
+const PROGRAMS: [(&str, &[&str]); 2] = [("docker", &["compose"]), ("docker-compose", &[])];
+
+/// `files` are compose files, or the one file with the output of Compose.
+pub(super) fn read(files: &[PathBuf]) -> Result<Project, String> {
+    let first = &files[0];
+    let mut json = content(first).map_err(|error| format!("cannot read {}: {error}", first.display()))?;
+    if 1 < files.len() && files.iter().any(|file| file == Path::new("-")) {
+        return Err("`--compose -` cannot be combined with further files".into());
+    } else if 1 < files.len() || first != Path::new("-") && !json.trim_ascii_start().starts_with(b"{") {
+        json = resolve(files)?;
+    }
+    parse(&json).map_err(|mistake| {
+        format!(
+            "this is not the output of `docker compose config --format json`: {}",
+            printable(&mistake, LINE_MAX)
+        )
+    })
+}
+
+fn content(path: &Path) -> io::Result<Vec<u8>> {
+    let input: Box<dyn Read> = if path == "-" { Box::new(io::stdin()) } else { Box::new(File::open(path)?) };
+    let mut bytes = Vec::new();
+    if SIZE_MAX < input.take(SIZE_MAX + 1).read_to_end(&mut bytes)? as u64 {
+        return Err(io::Error::other(format!("it has more than {} MiB", SIZE_MAX >> 20)));
+    }
+    Ok(bytes)
+}
+
+fn resolve(files: &[PathBuf]) -> Result<Vec<u8>, String> {
+    // Docker may be installed without Compose.
+    let is_installed = |(program, words): &(&str, &[&str])| {
+        let help = Command::new(program).args(*words).args(["config", "--help"]).output();
+        help.is_ok_and(|help| String::from_utf8_lossy(&help.stdout).contains("--format"))
+    };
+    let (program, words) = PROGRAMS.into_iter().find(is_installed).ok_or(
+        "a compose file is read by `docker compose` or `docker-compose`, version 2 or later, and neither is installed. \
+         Install one, or give the output of `docker compose config --format json` from another machine",
+    )?;
+    let mut command = Command::new(program);
+    command.args(words).args(files.iter().flat_map(|file| [Path::new("-f"), file]));
+    let output = (command.args(["config", "--format", "json"]).output())
+        .map_err(|error| format!("cannot start {program}: {error}"))?;
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    let lines = Vec::from_iter(stderr.lines().map(|line| printable(line, LINE_MAX)));
+    if !output.status.success() {
+        return Err(format!("Compose does not accept the file: {}", lines.join("\n")));
+    }
+    lines.iter().for_each(|line| note(format_args!("Compose says: {line}")));
+    Ok(output.stdout)
+}
+
+fn parse(json: &[u8]) -> Result<Project, String> {
+    let resources = unescaped(serde_json::from_slice(json).map_err(|error| error.to_string())?);
+    let services = resources["services"].as_object().ok_or("it has no `services`")?;
+    let services = services.iter().map(|(name, keys)| match Service::deserialize(keys) {
+        Ok(service) if service.image.is_some() || service.build.is_some() => Ok((name.clone(), service)),
+        Ok(_) => Err(format!("the service {name} has neither `image` nor `build`")),
+        Err(error) => Err(format!("the service {name}: {error}")),
+    });
+    let name = resources["name"].as_str().ok_or("it has no `name`")?.to_owned();
+    Ok(Project { name, services: services.collect::<Result<_, _>>()?, resources })
+}
+
+/// Compose doubles each dollar sign of its output, so that this is a compose file too.
+fn unescaped(value: Value) -> Value {
+    match value {
+        Value::String(text) => text.replace("$$", "$").into(),
+        Value::Array(items) => items.into_iter().map(unescaped).collect(),
+        Value::Object(fields) => {
+            fields.into_iter().map(|(key, value)| (key.replace("$$", "$"), unescaped(value))).collect()
+        }
+        other => other,
+    }
+}

@@ -1,0 +1,99 @@
+//! What the system file lacks of a compose file, and what cannot work.
+
+use super::model::Service;
+use crate::base::short_text::printable;
+use serde_json::{Value, json};
+use std::collections::{BTreeMap, BTreeSet};
+
+const LINE_MAX: usize = 1_000;
+
+/// For each text, the services to which it applies.
+type ByText = BTreeMap<String, BTreeSet<String>>;
+
+#[derive(Default)]
+pub(super) struct Remarks {
+    refused: ByText,
+    dropped: ByText,
+    notes: ByText,
+}
+
+impl Remarks {
+    pub(super) fn refuse(&mut self, service: &str, reason: impl Into<String>) {
+        self.refused.entry(reason.into()).or_default().insert(service.to_owned());
+    }
+
+    pub(super) fn leave_out(&mut self, service: &str, what: impl Into<String>) {
+        self.dropped.entry(what.into()).or_default().insert(service.to_owned());
+    }
+
+    pub(super) fn note(&mut self, service: &str, text: impl Into<String>) {
+        self.notes.entry(text.into()).or_default().insert(service.to_owned());
+    }
+
+    /// Refuses or drops each key that has no counterpart.
+    pub(super) fn on_other_keys(&mut self, name: &str, service: &Service) {
+        let of_networks = service.networks.values().flatten().map(|network| ("networks.", &network.other));
+        for (table, keys) in
+            [("", &service.other), ("deploy.", &service.deploy.other)].into_iter().chain(of_networks)
+        {
+            let unset = [Value::Null, json!(false), json!([]), json!({})];
+            for (key, value) in keys.iter().filter(|(_, value)| !unset.contains(value)) {
+                match obstacle(key, value) {
+                    Some(reason) => self.refuse(name, format!("`{table}{key}`: {reason}")),
+                    None => self.leave_out(name, format!("`{table}{key}`{}", consequence(key))),
+                }
+            }
+        }
+        if !service.healthcheck.other.is_empty() {
+            self.leave_out(name, "the times and retries of `healthcheck`");
+        }
+    }
+
+    pub(super) fn refusal(&self) -> Option<String> {
+        let lines =
+            section("these parts of the compose file cannot work, so nothing was written:", &self.refused);
+        (!lines.is_empty()).then(|| {
+            lines.join("\n")
+                + "\nRemove them in a copy, or with `!reset` in a second file after another --compose"
+        })
+    }
+
+    pub(super) fn lines(&self) -> Vec<String> {
+        [section("\nDropped:", &self.dropped), section("\nNotes:", &self.notes)].concat()
+    }
+}
+
+fn section(title: &str, remarks: &ByText) -> Vec<String> {
+    let lines = remarks.iter().map(|(text, services)| {
+        printable(&format!("  {}: {text}", Vec::from_iter(services.iter().cloned()).join(", ")), LINE_MAX)
+    });
+    (!remarks.is_empty()).then(|| title.to_owned()).into_iter().chain(lines).collect()
+}
+
+fn obstacle(key: &str, value: &Value) -> Option<&'static str> {
+    const NO_DEVICES: &str = "a host has no devices of the real machine";
+    match key {
+        "privileged" | "cap_add" => Some("no program can administer its host"),
+        "network_mode" | "pid" => Some("each service has its own host, with its own network and processes"),
+        "ipc" if value != "private" && value != "shareable" => Some("services share no memory"),
+        "devices" | "gpus" => Some(NO_DEVICES),
+        "resources" if !value["reservations"]["devices"].is_null() => Some(NO_DEVICES),
+        "use_api_socket" | "provider" | "models" => Some("there is no container engine"),
+        "volumes_from" => Some("name each volume in `volumes` instead"),
+        "env_file" | "extends" => Some("`docker compose config` must resolve it first"),
+        _ => None,
+    }
+}
+
+/// For a key whose absence a program may notice.
+fn consequence(key: &str) -> &'static str {
+    match key {
+        "post_start" | "pre_start" | "pre_stop" => {
+            "; its commands do not run, unless you add them to the role's own"
+        }
+        "extra_hosts" | "external_links" | "dns" => "; only the names and `aliases` of roles resolve",
+        "read_only" => "; the root is writable",
+        "ulimits" => "; `max_descriptors` sets the limit on open files",
+        _ => "",
+    }
+}

@@ -1,0 +1,134 @@
+//! A service as a role.
+
+use super::model::{Condition, Project, Service};
+use super::remarks::Remarks;
+use super::toml_text::{key, list, quoted, texts};
+use super::{faults, mounts};
+use std::collections::BTreeSet;
+use std::path::Path;
+
+/// With other values than those of the host, assertions would be lost.
+const HOST_VARIABLES: [&str; 3] =
+    ["ANTITHESIS_OUTPUT_DIR", "ANTITHESIS_SDK_LOCAL_OUTPUT", "ANTITHESIS_STOP_FAULTS"];
+
+/// While PostgreSQL's image prepares a database, a temporary server answers on the Unix socket. A kill then leaves it half made.
+const POSTGRESQL_CHECK: [&str; 3] = ["pg_isready", "-h", "127.0.0.1"];
+
+/// Its table of TOML. `folder` is that of the system file.
+pub(super) fn role(project: &Project, name: &str, folder: &Path, remarks: &mut Remarks) -> String {
+    let service = &project.services[name];
+    remarks.on_other_keys(name, service);
+    let mut dependents = project.running().filter_map(|(_, other)| other.depends_on.get(name));
+    let is_job = dependents.any(|dependency| dependency.condition == Condition::Completed);
+    let mut addresses = service.networks.values().flatten().filter_map(|it| it.ipv4_address.as_deref());
+    let (aliases, mounts) = (aliases(project, name), mounts::mounts(project, name, folder, remarks));
+    let faults = faults::of_role(name, service, remarks);
+    let text = |value: &Option<String>| value.as_deref().filter(|text| !text.is_empty()).map(quoted);
+    let keys = [
+        ("name", Some(quoted(name))),
+        ("count", Some(service.count().to_string())),
+        ("image", Some(quoted(&project.saved_image(name)))),
+        ("entrypoint", service.entrypoint.as_ref().map(texts)),
+        ("command", service.command.as_ref().map(texts)),
+        ("user", text(&service.user)),
+        ("working_dir", text(&service.working_dir)),
+        ("stop_signal", text(&service.stop_signal)),
+        ("hostname", text(&service.hostname)),
+        ("aliases", (!aliases.is_empty()).then(|| texts(aliases))),
+        ("address", addresses.next().map(quoted)),
+        ("mounts", (!mounts.is_empty()).then(|| list(&mounts))),
+        ("after", after(project, name, remarks)),
+        ("ready", ready(name, service, remarks).map(texts)),
+        ("job", is_job.then(|| "true".into())),
+        ("supervised", service.restarts().then(|| "true".into())),
+        ("unsupported_faults", (!faults.is_empty()).then(|| texts(faults))),
+    ];
+    if addresses.next().is_some() {
+        remarks.refuse(name, "a second `ipv4_address`: a host has one address");
+    }
+    let mut lines =
+        String::from_iter(keys.into_iter().filter_map(|(key, value)| Some(format!("{key} = {}\n", value?))));
+    for (variable, value) in &service.environment {
+        match value {
+            _ if HOST_VARIABLES.contains(&variable.as_str()) => {
+                remarks.leave_out(name, format!("the variable {variable}, which Seaworthy sets"))
+            }
+            // With dotted keys, a line that the user appends still belongs to the role.
+            Some(value) => {
+                lines += &format!("variables.{} = {}\n", key(variable), quoted(&value.replace('$', "$$")))
+            }
+            None => remarks.leave_out(name, format!("the variable {variable}, which has no value")),
+        }
+    }
+    format!("\n[[roles]]\n{lines}")
+}
+
+fn aliases<'a>(project: &'a Project, name: &str) -> BTreeSet<&'a str> {
+    let service = &project.services[name];
+    let own = service.networks.values().flatten().flat_map(|it| &it.aliases).chain(&service.container_name);
+    let links = project.running().flat_map(|(_, other)| &other.links);
+    let linked = links.filter_map(|link| link.strip_prefix(name)?.strip_prefix(':'));
+    own.map(String::as_str)
+        .chain(linked)
+        .filter(|alias| *alias != name && Some(*alias) != service.hostname.as_deref())
+        .collect()
+}
+
+fn after(project: &Project, name: &str, remarks: &mut Remarks) -> Option<String> {
+    let mut entries = Vec::new();
+    for (other, dependency) in &project.services[name].depends_on {
+        let milestone = match dependency.condition {
+            Condition::Started => "started",
+            Condition::Healthy => "ready",
+            Condition::Completed => "finished",
+        };
+        if project.running().any(|(running, _)| running == other) {
+            entries.push(format!("{} = \"{milestone}\"", key(other)));
+        } else {
+            remarks.leave_out(name, format!("the wait for {other}, which does not run"));
+        }
+    }
+    (!entries.is_empty()).then(|| format!("{{ {} }}", entries.join(", ")))
+}
+
+/// `None` leaves it to the image, and no words switch its check off.
+fn ready(name: &str, service: &Service, remarks: &mut Remarks) -> Option<Vec<String>> {
+    let test = Vec::from_iter(service.healthcheck.test.iter().map(String::as_str));
+    let mut ask_over_tcp = || {
+        remarks
+            .note(name, "`pg_isready` asks over TCP, so that no fault comes before the database is prepared");
+        POSTGRESQL_CHECK
+    };
+    let owned = |words: &[&str]| Some(words.iter().map(|word| (*word).to_owned()).collect());
+    match &test[..] {
+        _ if service.healthcheck.disable => owned(&[]),
+        ["NONE", ..] => owned(&[]),
+        [] if is_plain_postgresql(service) => owned(&ask_over_tcp()),
+        [] => None,
+        // Of two hosts, the later one counts.
+        ["CMD", "pg_isready", rest @ ..] => owned(&[&ask_over_tcp()[..], rest].concat()),
+        ["CMD-SHELL", script] if script.split(' ').next() == Some("pg_isready") => {
+            owned(&["/bin/sh", "-c", &script.replacen("pg_isready", &ask_over_tcp().join(" "), 1)])
+        }
+        ["CMD", words @ ..] => owned(words),
+        // A script of a system file would end at its first failing command.
+        ["CMD-SHELL", words @ ..] => owned(&[&["/bin/sh", "-c"], words].concat()),
+        _ => {
+            remarks.refuse(name, "`healthcheck.test`: it must begin with CMD, CMD-SHELL or NONE");
+            None
+        }
+    }
+}
+
+/// Whether it runs the official image, which has no check of its own, as a server at the usual port.
+fn is_plain_postgresql(service: &Service) -> bool {
+    let repository =
+        service.image.as_ref().and_then(|image| image.rsplit('/').next()?.split([':', '@']).next());
+    let words = service.command.as_deref().unwrap_or_default();
+    repository == Some("postgres")
+        && service.entrypoint.is_none()
+        && words.first().is_none_or(|first| first == "postgres" || first.starts_with('-'))
+        && !words
+            .iter()
+            .any(|word| word.starts_with("-p") || word.contains("port=") || word.contains("config"))
+}

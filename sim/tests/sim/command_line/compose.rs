@@ -1,0 +1,95 @@
+//! `new --compose`, with the JSON that Compose prints.
+
+#![cfg(unix)]
+
+use crate::program::CommandResult;
+use crate::test_directory::TestDirectory;
+use serde_json::{Value, json};
+use std::fs;
+
+fn convert(directory: &TestDirectory, services: Value) -> CommandResult {
+    let folder = directory.path("").canonicalize().unwrap();
+    let project = json!({"name": "shop", "services": services, "secrets": {"key": {"file": "HERE/key"}}});
+    fs::write(directory.path("c.json"), project.to_string().replace("HERE", folder.to_str().unwrap()))
+        .unwrap();
+    directory.run("new --compose c.json")
+}
+
+#[test]
+fn each_service_becomes_a_role_and_no_file_is_overwritten() {
+    let directory = TestDirectory::new();
+    let services = json!({
+        "db": {
+            "image": "postgres:15", "restart": "always", "ports": [{"target": 5432}], "container_name": "shop-db",
+            "networks": {"default": {"aliases": ["pg"], "ipv4_address": "10.20.20.2"}}, "secrets": [{"source": "key"}],
+            "volumes": [{"type": "volume", "source": "data", "target": "/var/lib/db"}], "tmpfs": ["/cache:size=1m"],
+        },
+        "migrate": {
+            "image": "tool@sha256:12", "entrypoint": [], "command": ["migrate"], "healthcheck": {"disable": true},
+            "depends_on": {"db": {"condition": "service_healthy"}}, "annotations": {"com.antithesis.exclude.faults": "all"},
+        },
+        "web": {
+            "build": {"context": "HERE"}, "deploy": {"replicas": 2, "restart_policy": {}, "resources": {}}, "links": ["db:sql"],
+            "depends_on": {"migrate": {"condition": "service_completed_successfully"}}, "user": "app", "privileged": false,
+            "healthcheck": {"test": ["CMD-SHELL", "curl $$HOSTNAME"], "interval": "1s"},
+            "labels": {"com.antithesis.exclude_from_faults": "network, pause"},
+            "environment": {"ANTITHESIS_OUTPUT_DIR": "/out", "MODE": "test", "UNSET": null},
+            "volumes": [{"type": "bind", "source": "HERE", "target": "/app", "read_only": true},
+                {"type": "bind", "source": "HERE/uploads", "target": "/uploads"}],
+        },
+    });
+    let printed = convert(&directory, services).expect(0, "").stdout;
+    convert(&directory, json!({"a": {"image": "a"}})).expect(2, "already exists, and was not changed");
+    insta::assert_snapshot!(format!(
+        "{printed}\n{}",
+        fs::read_to_string(directory.path("seaworthy.toml")).unwrap()
+    ));
+}
+
+#[test]
+fn all_that_cannot_work_is_refused_by_its_name() {
+    let directory = TestDirectory::new();
+    let services = json!({
+        "a": {"image": "a", "privileged": true, "cap_add": ["NET_ADMIN"], "network_mode": "host"},
+        "b": {"image": "a", "pid": "host", "devices": [{}], "secrets": [{"source": "other"}],
+            "labels": {"com.antithesis.exclude_from_faults": "netwrok"},
+            "volumes": [{"type": "bind", "source": "HERE/docker.sock", "target": "/s"}]},
+    });
+    let parts = [
+        "a: `privileged`",
+        "a: `cap_add`",
+        "a: `network_mode`",
+        "b: `pid`",
+        "b: `devices`",
+        "secrets.other",
+        "netwrok",
+        "docker.sock",
+    ];
+    parts.iter().fold(convert(&directory, services), |result, part| result.expect(2, part));
+    convert(&directory, json!({"a": {"image": "a", "scale": 16}})).expect(2, "it has 16 containers");
+    convert(&directory, json!({"a": {"image": "a", "command": "short"}}))
+        .expect(2, "the service a: invalid type");
+    directory
+        .shell("echo services: | seaworthy new --compose -")
+        .expect(2, "not the output of `docker compose config");
+    assert!(!directory.path("seaworthy.toml").exists());
+}
+
+#[test]
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+fn arguments_and_variables_reach_the_program_as_they_are() {
+    for text in ["$HOME ${IP} $$ $(id) \"a\" \\n", "'''\n[[roles]]\t\u{1b}[0m\u{7f}é # \"\"\"\\"] {
+        let (directory, escaped) = (TestDirectory::new(), text.replace('$', "$$"));
+        fs::write(directory.path("expected"), text.repeat(2)).unwrap();
+        let command = ["sh", "-c", r#"printf %s "$$0$$TEXT" | cmp - expected"#, &escaped];
+        convert(
+            &directory,
+            json!({"a": {"image": "a", "command": command, "environment": {"TEXT": escaped, "a.b": ""}}}),
+        )
+        .expect(0, "");
+        // Without an image, the role has the programs of this machine.
+        directory
+            .shell("sed -i '/^root =/d; /^image =/d' seaworthy.toml; seaworthy process check")
+            .expect(0, "");
+    }
+}
