@@ -3,13 +3,14 @@
 use crate::io::calls::{
     control, extended_attributes, locking, metadata, names, older, opening, polling, space, transfers,
 };
-use crate::io::endpoints::{epoll, eventfd, inotify, signalfd, timerfd};
+use crate::io::endpoints::{devices, epoll, eventfd, inotify, signalfd, timerfd};
 use crate::io::sockets::{message_calls, option_calls, setup_calls};
 use crate::kernel::Kernel;
 use crate::memory::{mapping_calls, segments};
 use crate::outcome::{Errno, Outcome, Stop, unsupported};
 use crate::process::{attributes, creation, ending, execution, scheduling};
 use crate::real::cpu::Registers;
+use crate::real::voidstar::MESSAGE_CALL;
 use crate::signals::{frame, signal_calls};
 use crate::users::{capability_calls, id_calls};
 use crate::{clock, futex, machine, timers};
@@ -396,6 +397,9 @@ impl SystemCall {
     pub(crate) fn perform(&self, kernel: &mut Kernel) -> Outcome {
         match self.known {
             Some(call) => perform(kernel, call, self.values),
+            None if self.number == MESSAGE_CALL => {
+                devices::sdk_message(kernel, self.values[0], self.values[1] as usize)
+            }
             None => Err(missing(kernel, (self.number as u32).into(), &self.name())),
         }
     }

@@ -4,7 +4,7 @@ use crate::kernel::Kernel;
 use crate::protocol::Request;
 use seaworthy_protocol::host::HostEvent;
 
-/// The last three hooks run within a system call. They may only note what has happened, or tell the simulator.
+/// The last four hooks run within a system call. They may only note what has happened, or tell the simulator.
 pub(crate) trait Hooks {
     /// No thread can run, or the step is over. Returns the time at which it must be called again.
     fn advance(&self, kernel: &mut Kernel) -> Option<u64>;
@@ -26,6 +26,9 @@ pub(crate) trait Hooks {
 
     /// A program has written to the file with this id.
     fn on_file_write(&self, kernel: &mut Kernel, file: u64, path: &dyn Fn() -> Vec<u8>, bytes: &[u8]);
+
+    /// A program has sent a message in the format of Antithesis. One that is not whole lacks its line break.
+    fn on_sdk_message(&self, kernel: &mut Kernel, message: &[u8], is_whole: bool);
 
     /// A program has written a line to `/proc/seaworthy`, or has closed that file within a line.
     fn on_statement(&self, kernel: &mut Kernel, line: &[u8]);

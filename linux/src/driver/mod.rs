@@ -10,6 +10,7 @@ mod watches;
 mod test_commands;
 mod assertions;
 mod forbidden_lines;
+mod sdk_messages;
 mod certificates;
 mod answer;
 mod operations;
@@ -42,6 +43,7 @@ pub(crate) struct Driver {
     /// `None` before the start, and while it acts.
     user: Cell<Option<User>>,
     forbidden_lines: RefCell<ForbiddenLines>,
+    sdk_messages: RefCell<sdk_messages::SdkMessages>,
 }
 
 /// The user of a host.
@@ -172,6 +174,10 @@ impl Hooks for Driver {
             forbidden_lines.on_log_write(kernel, file, &path, bytes);
             certificates::on_logged(kernel, bytes);
         }
+    }
+
+    fn on_sdk_message(&self, kernel: &mut Kernel, message: &[u8], is_whole: bool) {
+        self.sdk_messages.borrow_mut().on_message(kernel, message, is_whole);
     }
 
     fn on_statement(&self, kernel: &mut Kernel, line: &[u8]) {

@@ -25,6 +25,7 @@ pub(crate) mod leftovers;
 
 pub(crate) use description::unlock_unmapped;
 pub(crate) use descriptors::{exec, exit, fork};
+pub(crate) use files::sdk_files::SDK_FOLDER;
 pub(crate) use folder_listing::{EntryKind, list_folder};
 pub(crate) use processes::{DriverPipe, Stdio, file_to_map, is_program, open_program, spawn};
 pub(crate) use pseudo_files::STOP_FAULTS_PATH;

@@ -9,7 +9,9 @@ pub(crate) mod floats;
 pub(crate) mod pages;
 pub(crate) mod turns;
 pub(crate) mod copying;
+mod elf_library;
 pub(crate) mod vdso;
+pub(crate) mod voidstar;
 pub(crate) mod confinement;
 pub(crate) mod heap;
 

@@ -1,7 +1,7 @@
 //! The library through which a program reads the virtual clocks without a trap, in place of Linux's vDSO.
 
+use super::elf_library::{Form, library};
 use super::{PROGRAM_END, call};
-use bytemuck::bytes_of;
 use rustix::io::Errno;
 use std::arch::global_asm;
 use std::mem::offset_of;
@@ -94,7 +94,7 @@ pub(crate) fn install() -> Result<&'static ClockPage, Errno> {
         let start = &raw const seaworthy_vdso_start;
         let code = std::slice::from_raw_parts(start, &raw const seaworthy_vdso_end as usize - start as usize);
         call(libc::SYS_mmap, [ADDRESS, 2 * 4096, writable, flags, u64::MAX])?;
-        super::pages::write(ADDRESS, &library(code));
+        super::pages::write(ADDRESS, &library(Form::Vdso, "linux-vdso.so.1", &FUNCTIONS, code));
         call(libc::SYS_mprotect, [ADDRESS, 4096, (libc::PROT_READ | libc::PROT_EXEC) as u64])?;
         Ok(&*(CLOCK_PAGE as *const ClockPage))
     }
@@ -110,55 +110,4 @@ pub(super) fn unshare_clock() -> Result<(), Errno> {
     unsafe { call(libc::SYS_mmap, [CLOCK_PAGE, 4096, writable, flags, u64::MAX]) }?;
     super::pages::write(CLOCK_PAGE, &bytes);
     Ok(())
-}
-
-/// The least ELF file in which the loaders of glibc, musl and Go find the functions.
-fn library(code: &[u8]) -> Vec<u8> {
-    use elf::abi::*;
-    const SEGMENTS: u64 = 64;
-    const DYNAMIC: u64 = 0x100;
-    const HASH: u64 = 0x200;
-    const VERSION: u64 = 0x240;
-    const SYMBOL_VERSIONS: u64 = 0x280;
-    const SYMBOLS: u64 = 0x300;
-    const NAMES: u64 = 0x400;
-    const CODE: u64 = 0x500;
-    let mut file = vec![0; 4096];
-    let mut put = |offset: u64, bytes: &[u8]| file[offset as usize..][..bytes.len()].copy_from_slice(bytes);
-
-    put(0, b"\x7fELF\x02\x01\x01");
-    put(16, bytes_of(&[ET_DYN, EM_X86_64, 1]));
-    put(32, bytes_of(&SEGMENTS));
-    // The sizes of this header and of a segment's, the number of segments, and the size of a section's header.
-    put(52, bytes_of(&[64_u16, 56, 2, 64]));
-    let segment = |kind: u32, flags: u32, start: u64, size: u64| {
-        [u64::from(kind) | u64::from(flags) << 32, start, start, start, size, size, 8]
-    };
-    let segments =
-        [segment(PT_LOAD, PF_R | PF_X, 0, 4096), segment(PT_DYNAMIC, PF_R, DYNAMIC, HASH - DYNAMIC)];
-    put(SEGMENTS, bytes_of(&segments));
-
-    let mut names = b"\0linux-vdso.so.1\0LINUX_2.6\0".to_vec();
-    for (index, name) in (0..).zip(FUNCTIONS) {
-        let kind = u64::from(STB_GLOBAL << 4 | STT_FUNC);
-        // The symbol's section only has to be defined.
-        let symbol = [names.len() as u64 | kind << 32 | 1 << 48, CODE + 8 * index, 8];
-        put(SYMBOLS + 24 * (index + 1), bytes_of(&symbol));
-        names.extend(name.bytes().chain([0]));
-    }
-    put(NAMES, &names);
-    // One bucket, whose chain has all symbols.
-    put(HASH, bytes_of(&[1_u32, 5, 1, 0, 2, 3, 4, 0]));
-    // The one version has the index 2. Its hash and the place of its name follow.
-    put(VERSION, bytes_of(&[1_u16, 0, 2, 1]));
-    put(VERSION + 8, bytes_of(&[0x03ae_75f6_u32, 20, 0, 17, 0]));
-    put(SYMBOL_VERSIONS, bytes_of(&[0_u16, 2, 2, 2, 2]));
-    let tags =
-        [DT_SONAME, DT_HASH, DT_SYMTAB, DT_SYMENT, DT_STRTAB, DT_STRSZ, DT_VERDEF, DT_VERDEFNUM, DT_VERSYM];
-    let values = [1, HASH, SYMBOLS, 24, NAMES, names.len() as u64, VERSION, 1, SYMBOL_VERSIONS];
-    for (index, (tag, value)) in (0..).zip(tags.into_iter().zip(values)) {
-        put(DYNAMIC + 16 * index, bytes_of(&[tag as u64, value]));
-    }
-    put(CODE, code);
-    file
 }

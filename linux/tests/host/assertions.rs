@@ -4,7 +4,7 @@ use crate::simulator::{Host, Run, run};
 use serde_json::json;
 
 /// Each as its result, its name and its text.
-fn assertions(run: &Run) -> Vec<String> {
+pub(crate) fn assertions(run: &Run) -> Vec<String> {
     let text = |value: &serde_json::Value| value.as_str().unwrap_or_default().to_owned();
     let calls = run.calls_of(&["assert"]);
     calls

@@ -13,6 +13,7 @@ mod own_files;
 mod workloads;
 mod requests;
 mod assertions;
+mod sdk_messages;
 mod members;
 
 use std::process::Command;

@@ -2,6 +2,8 @@
 //! The documentation for users is at `seaworthy_sim::host`.
 
 pub mod machine;
+#[doc(hidden)]
+pub mod sdk;
 pub mod shared_extents;
 
 use super::process_end::ProcessReport;
@@ -371,6 +373,9 @@ pub enum Call {
         #[serde(default, skip_serializing_if = "String::is_empty")]
         text: String,
     },
+    /// What a Linux program has said through an SDK of Antithesis.
+    #[doc(hidden)]
+    Sdk { notice: sdk::SdkNotice },
     /// The result of the [`HostEvent::ChangeMembers`] with this `id`.
     MembersChanged { id: u64, done: bool },
     /// The command of a [`HostEvent::AfterFaults`] has succeeded for this node.

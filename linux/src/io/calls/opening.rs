@@ -9,10 +9,11 @@ use crate::io::endpoints::devices::OpenDevice;
 use crate::io::endpoints::pipe_end::{PipeEnd, pipe_inode};
 use crate::io::errors::{is_error, only_flags, require};
 use crate::io::files::changes::{create, new_inode, resize};
-use crate::io::files::inode::{Body, Inode};
+use crate::io::files::inode::{Body, Device, Inode};
 use crate::io::files::layers::store_bytes;
 use crate::io::files::mappings::report_mapped_writes;
 use crate::io::files::paths::{Lookup, resolve};
+use crate::io::files::sdk_files::takes_messages;
 use crate::io::files::volume::VolumeKind;
 use crate::io::files::watches::notify;
 use crate::io::pipe::Pipe;
@@ -150,6 +151,10 @@ pub(in crate::io) fn open_inode(
         }
         Body::Device(device) => {
             let device = Rc::new(OpenDevice::new(kernel, *device, inode.id()));
+            Description::new(kernel, inode, Some(device), flags)
+        }
+        Body::File(_) if takes_messages(&inode) => {
+            let device = Rc::new(OpenDevice::new(kernel, Device::SdkMessages, inode.id()));
             Description::new(kernel, inode, Some(device), flags)
         }
         Body::Input(input) => {

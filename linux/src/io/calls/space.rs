@@ -84,7 +84,8 @@ fn sync_file(kernel: &mut Kernel, fd: i32, scope: fn(&Inode, u64) -> Scope) -> O
     sync_scopes(kernel, |kernel| {
         let description = description(kernel, fd)?;
         let inode = &description.inode;
-        require(description.endpoint.is_none() && inode.volume.kind != VolumeKind::Proc, Errno::INVAL)?;
+        let is_file = description.endpoint.is_none() || inode.kind() == libc::S_IFREG;
+        require(is_file && inode.volume.kind != VolumeKind::Proc, Errno::INVAL)?;
         Ok(inode.on_disk().map(|file| (scope(inode, file), Some(description.id))))
     })
 }

@@ -94,7 +94,7 @@ pub(crate) fn pwritev2(
 /// A character device accepts a position, and ignores it.
 fn has_positions(description: &Description) -> bool {
     description.endpoint.is_none()
-        || description.endpoint_as::<OpenDevice>().is_some() && description.inode.kind() == libc::S_IFCHR
+        || description.endpoint_as::<OpenDevice>().is_some() && description.inode.kind() != libc::S_IFIFO
 }
 
 fn transfer(

@@ -1,14 +1,16 @@
-//! The devices of `/dev`, the log, and `/proc/seaworthy`.
+//! The devices of `/dev`, the log, `/proc/seaworthy`, and what takes the messages of SDKs.
 
 use crate::io::buffers::Buffers;
 use crate::io::description::Endpoint;
 use crate::io::files::inode::Device;
 use crate::io::wait_queue::{Events, READABLE, WRITABLE, WaitQueue};
 use crate::kernel::Kernel;
-use crate::outcome::{Errno, Result};
+use crate::memory::Address;
+use crate::outcome::{Errno, Outcome, Result, unsupported};
 use std::cell::RefCell;
 
 const PART_SIZE: usize = 64 << 10;
+const LINE_MAX: usize = 64 << 20;
 
 pub(in crate::io) struct OpenDevice {
     device: Device,
@@ -25,11 +27,20 @@ impl OpenDevice {
         let queue = (device == Device::Log).then(|| WaitQueue::new(kernel));
         Self { device, id, open_line: RefCell::default(), queue }
     }
+
+    fn end_line(&self, kernel: &mut Kernel) {
+        let line = self.open_line.take();
+        match self.device {
+            Device::Statements => kernel.hooks.on_statement(kernel, &line),
+            Device::SdkMessages => kernel.hooks.on_sdk_message(kernel, &line, line.ends_with(b"\n")),
+            _ => {}
+        }
+    }
 }
 
 impl Endpoint for OpenDevice {
     fn read(&self, kernel: &mut Kernel, buffers: &mut Buffers) -> Result<()> {
-        while buffers.left() > 0 && !matches!(self.device, Device::Null | Device::Log | Device::Statements) {
+        while buffers.left() > 0 && matches!(self.device, Device::Zero | Device::Full | Device::Random) {
             let mut bytes = vec![0; buffers.left().min(PART_SIZE)];
             if self.device == Device::Random {
                 kernel.random.fill(&mut bytes);
@@ -50,13 +61,14 @@ impl Endpoint for OpenDevice {
                     kernel.hooks.on_print(kernel, self.id, &bytes);
                 }
             }
-            Device::Statements => {
+            Device::Statements | Device::SdkMessages => {
                 while buffers.left() > 0 {
                     for piece in buffers.take(kernel, PART_SIZE)?.split_inclusive(|byte| *byte == b'\n') {
                         self.open_line.borrow_mut().extend_from_slice(piece);
                         if piece.ends_with(b"\n") {
-                            kernel.hooks.on_statement(kernel, &self.open_line.take());
+                            self.end_line(kernel);
                         }
+                        check_length(self.open_line.borrow().len())?;
                     }
                 }
             }
@@ -73,8 +85,21 @@ impl Endpoint for OpenDevice {
     }
 
     fn close(&self, kernel: &mut Kernel) {
-        if self.device == Device::Statements {
-            kernel.hooks.on_statement(kernel, &self.open_line.take());
-        }
+        self.end_line(kernel);
     }
+}
+
+/// The system call of the SDKs' library.
+pub(crate) fn sdk_message(kernel: &mut Kernel, message: Address, length: usize) -> Outcome {
+    check_length(length)?;
+    let bytes = kernel.memory.read_bytes(message, length)?;
+    kernel.hooks.on_sdk_message(kernel, &bytes, true);
+    Ok(0)
+}
+
+fn check_length(length: usize) -> Result<()> {
+    if LINE_MAX < length {
+        return Err(unsupported(format!("an assertion or an event of more than {} MiB", LINE_MAX >> 20)));
+    }
+    Ok(())
 }

@@ -97,6 +97,8 @@ pub(in crate::io) enum Device {
     Log,
     /// `/proc/seaworthy`, which takes assertions and marks.
     Statements,
+    /// A file that takes the messages of an SDK of Antithesis.
+    SdkMessages,
 }
 
 #[derive(Default)]

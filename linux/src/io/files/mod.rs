@@ -6,6 +6,7 @@
 pub(super) mod content;
 pub(super) mod volume;
 pub(super) mod inode;
+pub(super) mod sdk_files;
 pub(super) mod paths;
 pub(super) mod shared_volumes;
 pub(super) mod real_files;

@@ -3,6 +3,7 @@
 use super::inode::{Body, Inode, Name};
 use super::own_folder::on_real_path;
 use super::real_tmp::refuse_leftover;
+use super::sdk_files;
 use super::shared_volumes::note_look;
 use super::volume::VolumeKind;
 use crate::io::errors::require;
@@ -123,6 +124,9 @@ fn step(
     if is_of_layer && kernel.is_linking() {
         kernel.io.linker_names.add(&directory, name);
         kernel.io.has_used_changeable_path |= inode.as_ref().is_some_and(|inode| inode.content().is_ok());
+    }
+    if lookup.follows_link {
+        inode = sdk_files::cover(kernel, &directory, name, inode)?;
     }
     match inode.as_ref().filter(|_| lookup.follows_link).map(|inode| &inode.body) {
         Some(Body::Link(target)) => {

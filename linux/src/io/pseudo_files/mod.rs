@@ -12,6 +12,7 @@ use super::files::inode::{Body, Device, Directory, Inode};
 use super::files::inputs::RealFolder;
 use super::files::own_folder;
 use super::files::real_tmp::RealTmp;
+use super::files::sdk_files::{SDK_DEVICE, SDK_FOLDER};
 use super::files::volume::{Volume, VolumeKind};
 use crate::kernel::Kernel;
 use mounts::{DEV, INPUTS, PROC, RUN, SHARED_MEMORY, SYS, TMP, VAR_TMP};
@@ -49,6 +50,7 @@ pub(super) fn build(kernel: &mut Kernel, top: &Rc<Inode>, seed: u64) -> Rc<Inode
     let empty = || Body::Directory(Directory::default());
     let dev = mount(kernel, DEV.path, Volume::new(VolumeKind::Inputs, DEV.device, 0), 0o755, empty());
     add_devices(kernel, &dev);
+    mount(kernel, SDK_FOLDER, Volume::scratch(SDK_DEVICE), 0o1777, empty());
     mount(kernel, SHARED_MEMORY.path, Volume::scratch(SHARED_MEMORY.device), 0o1777, empty());
     if !is_writable || real_root == Path::new("/") {
         for place in [TMP, VAR_TMP] {

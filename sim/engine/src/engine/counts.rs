@@ -3,13 +3,14 @@
 use crate::base::fault::FaultKind;
 use crate::base::service::Tries;
 use crate::base::sorted_map::SortedMap;
-use crate::engine::report::{MessageCounts, OperationCounts};
+use crate::engine::report::{MessageCounts, OperationCounts, SdkUse};
 
 #[derive(Debug, Default)]
 pub(crate) struct Counts {
     pub(crate) messages: MessageCounts,
     pub(crate) operations: OperationCounts,
     pub(crate) elections: u64,
+    pub(crate) sdk: Option<Box<SdkUse>>,
     /// The most that one `file_fault` has counted.
     pub(crate) file_operations: u32,
     pub(crate) faults: SortedMap<FaultKind, u64>,

@@ -68,6 +68,7 @@ impl From<&Summary> for Exit {
             (tally.panics > 0, Self::Internal),
             (tally.not_deterministic > 0, Self::NotDeterministic),
             (tally.violations + tally.expectations > 0, Self::Failed),
+            (summary.hidden_failures().next().is_some(), Self::Failed),
             (tally.cutoffs > 0, Self::Undecided),
             (tally.runs == 0 || summary.reached.why_unchecked().is_some(), Self::NothingRan),
         ])

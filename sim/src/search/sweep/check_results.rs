@@ -41,9 +41,16 @@ impl Summary {
         for (name, runs) in self.known_causes.values().flat_map(|cause| &cause.violated) {
             *violated.entry(name).or_default() += runs;
         }
+        for hidden in self.reached.internal().sdk.iter().flat_map(|sdk| sdk.hidden_failures.values()) {
+            *violated.entry(&hidden.property).or_default() += hidden.runs;
+        }
         let not_judged = &self.reached.internal().not_judged;
         let mut counted: BTreeSet<&str> = tree_of(not_judged.excuses.keys().map(|name| &**name));
         counted.extend(self.checks.iter().flat_map(|checks| &checks.names).map(String::as_str));
+        let sdk = self.reached.internal().sdk.as_deref();
+        let unreached = sdk.iter().flat_map(|sdk| sdk.unreached());
+        let reached = sdk.iter().flat_map(|sdk| &sdk.assertions).filter(|(_, runs)| 0 < **runs);
+        counted.extend(unreached.chain(reached.map(|(name, _)| name)).map(String::as_str));
         let names: BTreeSet<&str> = tree_of(counted.iter().chain(violated.keys()).copied());
         let with_verdict = self.tally.runs - self.tally.panics - self.tally.not_deterministic;
         let result = |name| {
@@ -57,8 +64,8 @@ impl Summary {
             let expected = expected.copied().unwrap_or(0);
             let held =
                 [violated, expected, sum(&excuses)].into_iter().fold(with_verdict, u64::saturating_sub);
-            let held =
-                (counted.contains(name) && not_judged.is_counted() || with_verdict == 0).then_some(held);
+            let is_counted = counted.contains(name) && not_judged.is_counted();
+            let held = (is_counted || with_verdict == 0).then_some(held);
             CheckResult { name, rule, held, violated, expected, excuses }
         };
         let applies = |result: &CheckResult<'_>| {
@@ -71,6 +78,10 @@ impl Summary {
     fn excuses_of(&self, name: &str) -> Vec<(Excuse, u64)> {
         let counts = self.reached.internal().not_judged.excuses.get(name).into_iter().flatten();
         let mut excuses = Vec::from_iter(counts.map(|(excuse, runs)| (*excuse, *runs)));
+        let checked = self.reached.internal().sdk.as_ref().and_then(|sdk| sdk.assertions.get(name));
+        if let Some(checked) = checked.filter(|checked| excuses.is_empty() && **checked < self.tally.runs) {
+            excuses.push((Excuse::NoOccasion, self.tally.runs - checked));
+        }
         excuses.sort_shared_by_key(|(_, runs)| u64::MAX - runs);
         excuses
     }

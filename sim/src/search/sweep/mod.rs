@@ -42,6 +42,8 @@ mod known_file;
 mod known_cause;
 mod known_runs;
 #[cfg(feature = "system-cli")]
+mod hidden_failures;
+#[cfg(feature = "system-cli")]
 mod failures_by_cause;
 mod plan;
 #[cfg(feature = "system-cli")]
@@ -69,6 +71,8 @@ pub(crate) use failing_run::{ExaminedRun, explanation, shares_state};
 pub(crate) use failure_record::FailureRecord;
 #[cfg(feature = "system-cli")]
 pub(crate) use failures_by_cause::FailuresByCause;
+#[cfg(feature = "system-cli")]
+pub(crate) use hidden_failures::behind_assertion;
 pub(crate) use known_cause::KnownCause;
 pub(crate) use known_file::KnownFile;
 #[cfg(feature = "system-cli")]

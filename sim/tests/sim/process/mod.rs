@@ -18,6 +18,7 @@ mod known_causes;
 mod limits;
 mod little_tested;
 mod test_commands;
+mod sdk_assertions;
 mod opaque_messages_and_stacks;
 mod odd_text;
 mod other_systems;

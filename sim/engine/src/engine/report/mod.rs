@@ -2,6 +2,7 @@
 
 mod json;
 mod reached;
+mod sdk_use;
 mod evidence;
 mod old_evidence;
 mod not_judged;
@@ -28,6 +29,7 @@ pub use old_evidence::{
     evidence_in_old_miss, evidence_in_old_panic, evidence_in_old_run, evidence_in_old_text,
 };
 pub use reached::{InternalReached, Reached, ReachedExt};
+pub use sdk_use::{HiddenFailure, SdkUse};
 use seaworthy_core::types::NodeId;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;

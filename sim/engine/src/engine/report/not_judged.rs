@@ -3,6 +3,7 @@
 mod gaps;
 
 pub use gaps::Gap;
+pub(super) use gaps::unreached_assertions;
 
 use crate::base::excuse::Excuse;
 use crate::base::property::PropertyRule;

@@ -1,7 +1,7 @@
 //! What a run has reached in the code of the system, what it has not used of its scenario, and what it has not judged.
 
 use super::excused_ends::ExcusedEnds;
-use super::{Activity, Cutoff, Gap, NotJudged};
+use super::{Activity, Cutoff, Gap, NotJudged, SdkUse};
 use crate::base::fault::FaultKind;
 use crate::base::property::Evidence;
 use crate::base::service::Attendance;
@@ -48,6 +48,9 @@ pub struct InternalReached {
     pub not_judged: NotJudged,
     #[serde(default, skip_serializing_if = "ExcusedEnds::is_empty")]
     pub excused_ends: ExcusedEnds,
+    /// `None` unless a program has used an SDK of Antithesis.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sdk: Option<Box<SdkUse>>,
     /// `None` unless the system is a server.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub activity: Option<Box<Activity>>,
@@ -89,6 +92,7 @@ pub impl Reached {
     /// What makes the "ok" of so many runs worth little, the most important first.
     fn gaps(&self, runs: u64) -> Vec<Gap> {
         let mut gaps = self.internal.not_judged.gaps(runs);
+        gaps.extend(self.internal.sdk.as_ref().and_then(|sdk| sdk.gap()));
         gaps.extend(self.internal.activity.iter().flat_map(|activity| activity.gaps(runs)));
         gaps
     }
@@ -106,6 +110,10 @@ pub impl Reached {
         self.internal.unsupported = self.internal.unsupported.take().max(other.internal.unsupported.clone());
         self.internal.not_judged.add(&other.internal.not_judged);
         self.internal.excused_ends.add(&other.internal.excused_ends);
+        if let Some(sdk) = &other.internal.sdk {
+            self.internal.sdk.get_or_insert_default().add(sdk);
+            sdk.marks.keys().for_each(|name| _ = self.marks.entry(name.clone()).or_default());
+        }
         match (&mut self.internal.activity, &other.internal.activity) {
             (Some(sum), Some(activity)) => sum.add(activity),
             (sum @ None, activity) => sum.clone_from(activity),
@@ -123,6 +131,21 @@ pub impl Reached {
                 }
             }
         }
+    }
+
+    /// The marks and the assertions of SDKs that a run has reached after its `beginning`.
+    fn beyond(mut self, beginning: &Self) -> Self {
+        let subtract = |counts: &mut BTreeMap<String, u64>, earlier: &BTreeMap<String, u64>| {
+            for (name, count) in counts {
+                *count = count.saturating_sub(earlier.get(name).copied().unwrap_or(0));
+            }
+        };
+        subtract(&mut self.marks, &beginning.marks);
+        if let Some((sdk, earlier)) = self.internal.sdk.as_mut().zip(beginning.internal.sdk.as_ref()) {
+            subtract(&mut sdk.assertions, &earlier.assertions);
+        }
+        let internal = InternalReached { sdk: self.internal.sdk, ..InternalReached::default() };
+        Self { marks: self.marks, internal, ..Self::default() }
     }
 
     /// No counts yet, for these declared names.

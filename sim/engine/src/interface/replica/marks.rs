@@ -31,6 +31,10 @@ impl Marks {
         self.0.len() - 1
     }
 
+    pub(crate) fn is_half_full(&self) -> bool {
+        MARKS_MAX / 2 <= self.0.len()
+    }
+
     pub(crate) fn name(&self, position: usize) -> &str {
         &self.0[position].0
     }

@@ -10,6 +10,7 @@ use crate::scenarios::SystemDescription;
 use crate::search::sweep::Source;
 use crate::simulator::Simulator;
 use clap::Args;
+use seaworthy_protocol::host::sdk::name_of_message;
 use serde_json::Value;
 
 #[derive(Debug, Args)]
@@ -79,6 +80,10 @@ impl WithoutArguments {
 }
 
 fn find_property(system: &SystemDescription, name: &str) -> Result<Property, Error> {
+    // The message of an SDK may be any text, also one that resembles a property or a rule.
+    if let Some(message) = name.strip_prefix("assertion=").filter(|_| system.declaration.may_assert()) {
+        return Ok(Property::custom(&name_of_message(message)));
+    }
     let custom = system.custom_properties().find(|property| property.name() == name);
     let kind_of_fact = || name.strip_prefix("facts_agree: ").map(Property::custom);
     if let Some(known) =
@@ -90,7 +95,8 @@ fn find_property(system: &SystemDescription, name: &str) -> Result<Property, Err
     let near = nearest(name, system.checked_properties().map(Property::name));
     let is_own = name.contains(' ') || near.is_none() && !name.contains('.');
     if is_own && (system.declaration.may_assert() || name.contains('#')) {
-        return Ok(Property::custom(name));
+        let is_kind_of_fact = name.contains('#');
+        return Ok(Property::custom(&if is_kind_of_fact { name.into() } else { name_of_message(name) }));
     }
     let right = match near {
         Some(near) => format!("did you mean {near:?}?"),

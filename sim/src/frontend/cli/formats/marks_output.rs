@@ -3,7 +3,7 @@
 use super::human_output::grouped;
 use super::rows::{COLUMNS, list};
 use crate::base::short_text::{first_items, printable};
-use crate::engine::report::Reached;
+use crate::engine::report::{Reached, ReachedExt};
 use crate::frontend::cli::terminal::output::{FAINT, Output, Style, UNSURE, is_quiet, print_diagnostics};
 use crate::search::sweep::{Batch, Summary};
 use std::collections::BTreeMap;
@@ -27,6 +27,10 @@ pub(crate) fn print_sweep(output: &mut Output, reached: &Reached, all_rows: bool
     };
     print_list(output, FAINT, "marks:", counts(&reached.marks))?;
     print_list(output, FAINT, "fault points fired:", counts(&reached.fault_points_fired))?;
+    if let Some(sdk) = &reached.internal().sdk {
+        print_list(output, FAINT, "assertions checked:", counts(&sdk.assertions))?;
+        print_untested(output, "assertions never reached:", sdk.unreached().map(shown).collect())?;
+    }
     print_untested(output, "marks never reached:", zeros(&reached.marks).map(shown).collect())?;
     let silent = zeros(&reached.fault_points_fired).map(|name| match reached.fault_points_asked.get(name) {
         None | Some(0) => format!("{} (never asked)", shown(name)),

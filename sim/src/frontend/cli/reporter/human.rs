@@ -111,13 +111,28 @@ impl Reporter for Human {
         not_judged_output::print_sweep(output, summary, self.all_rows)?;
         human_output::undecided(output, summary)?;
         human_output::known_causes(output, summary)?;
+        hidden_failures(output, summary)?;
         let [speed, verdict] = human_output::sweep_verdict(summary);
         if !is_quiet() {
             cpu_time_output::print(output, &summary.cpu_seconds)?;
             output.line(speed)?;
         }
+        if summary.tally.failed() == 0 && summary.hidden_failures().next().is_some() {
+            return output.line(format_args!("{BAD}FAILED{BAD:#}: a known cause hides a new one"));
+        }
         output.line(verdict)
     }
+}
+
+fn hidden_failures(output: &mut Output, summary: &Summary) -> io::Result<()> {
+    for (cause, hidden) in summary.hidden_failures() {
+        let headline = printable(hidden.headline.lines().next().unwrap_or_default(), LINE_MAX);
+        let runs = counted(hidden.runs, "run");
+        output.line(format_args!("{BAD}after a false assertion{BAD:#}, in {runs}: {headline}"))?;
+        output.line(format_args!("  Run:     {}", hidden.command))?;
+        output.line(format_args!("  Cause:   {cause}"))?;
+    }
+    Ok(())
 }
 
 /// Prints the id of the cause that was just shown, how many runs have it, the next smallest of them, and an empty line.

@@ -48,6 +48,10 @@ pub(super) fn check(
             report(key, CheckResult::Warning(advice.into()));
         }
     }
+    for language in run.report.reached.internal().sdk.iter().flat_map(|sdk| &sdk.languages) {
+        // The released result has no text for a check that passes.
+        report(format!("heard from Antithesis's {language}").leak(), CheckResult::Passed);
+    }
     if let Some(paths) = run.hidden_paths().filter(|_| run.report.fails()) {
         report(
             "hidden files",

@@ -103,6 +103,11 @@ impl NotJudged {
     }
 }
 
+pub(in crate::engine::report) fn unreached_assertions<'a>(names: impl Iterator<Item = &'a String>) -> Gap {
+    let names = Vec::from_iter(names.map(|name| format!("\"{}\"", printable(name, NAMES_WIDTH))));
+    gap(Missing::OwnCheck, Excuse::NoOccasion, &names)
+}
+
 fn is_of_clients(excuse: Excuse) -> bool {
     matches!(excuse, Excuse::NoClients | Excuse::NoAnswer)
 }

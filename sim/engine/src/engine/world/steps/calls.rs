@@ -259,6 +259,7 @@ impl<R: Replica> World<'_, R> {
                     | Call::Machine { .. }
                     | Call::Assert { .. }
                     | Call::Test { .. }
+                    | Call::Sdk { .. }
                     | Call::Report(ProcessReport::ChildEnd(_) | ProcessReport::Deadlock { .. })
             )
         };
@@ -313,6 +314,10 @@ impl<R: Replica> World<'_, R> {
                     self.on_report(host, ProcessReport::End(ProcessEnd::of_panic(text)))?
                 }
                 Call::Report(report) => self.on_report(host, report)?,
+                Call::Sdk { notice } => {
+                    self.on_sdk_notice(notice);
+                    Flow::GoesOn
+                }
                 Call::Assert { name, holds, text } => {
                     self.assert(host, name, (!holds).then_some(&text)).map(|()| Flow::GoesOn)?
                 }
@@ -395,6 +400,9 @@ impl<R: Replica> World<'_, R> {
             return Err(mistake(host, "the name of an assertion must be one line of 1 to 100 bytes".into()));
         }
         self.counts.has_asserted_in_time.get_or_insert(self.phase == Phase::Faults);
+        if let Some(runs) = self.counts.sdk.as_mut().and_then(|sdk| sdk.assertions.get_mut(&name)) {
+            *runs = 1;
+        }
         let (judge, run) = self.judge();
         Ok(judge.on_assertion(&run, host, name, failure)?)
     }

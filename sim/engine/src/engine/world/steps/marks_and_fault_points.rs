@@ -108,6 +108,10 @@ impl<R: Replica> World<'_, R> {
         if let Some(count) = marks.get_mut(FINISHED).filter(|_| self.servers.is_some()) {
             *count = 1.min(*count);
         }
+        let sdk = self.counts.sdk.take();
+        for (name, count) in sdk.iter().flat_map(|sdk| &sdk.marks).filter(|(_, count)| 0 < **count) {
+            *marks.entry(name.clone()).or_default() += count;
+        }
         let points = self.effects.fault_points.points.iter();
         Reached {
             nothing_checked,
@@ -116,7 +120,7 @@ impl<R: Replica> World<'_, R> {
             ),
             fault_points_fired: tree_of(points.map(|point| (point.name.clone(), point.fired))),
             marks,
-            internal: InternalReached { unused, excused_ends, ..InternalReached::default() },
+            internal: InternalReached { unused, excused_ends, sdk, ..InternalReached::default() },
         }
     }
 }

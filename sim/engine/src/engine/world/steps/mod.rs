@@ -7,6 +7,7 @@ mod effects;
 mod observations;
 mod stated_facts;
 mod marks_and_fault_points;
+mod sdk_notices;
 mod client_messages;
 mod syncs;
 mod blocking_sync;

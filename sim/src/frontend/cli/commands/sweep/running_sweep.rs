@@ -3,6 +3,7 @@
 use super::further_processes::FurtherProcesses;
 use super::live_output::LiveOutput;
 use crate::base::interruption::end_started_runs;
+use crate::engine::report::{Reached, ReachedExt};
 use crate::engine::run::ProcessUse;
 use crate::frontend::cli::arguments::SweepArguments;
 use crate::frontend::cli::formats::failure::{save, save_first};
@@ -17,7 +18,7 @@ use crate::search::protocol_coverage::Coverage;
 use crate::search::sweep::skipped_scenarios::skipped_scenarios;
 use crate::search::sweep::{
     Batch, ExaminedRun, Failure, FailuresByCause, KnownFile, Limits, NumberedRuns, Outcome, Runner,
-    RunsInTurns, Summary, has_slow_runs, runs,
+    RunsInTurns, Summary, behind_assertion, has_slow_runs, runs,
 };
 use crate::simulator::Simulator;
 use std::io;
@@ -109,6 +110,8 @@ struct EndedRun {
     /// `None` also if its cause is known.
     failure: Option<Failure>,
     coverage: Option<Coverage>,
+    /// See [`behind_assertion`].
+    behind: Option<Reached>,
 }
 
 impl NumberedRuns for RunningSweep<'_> {
@@ -135,7 +138,9 @@ impl NumberedRuns for RunningSweep<'_> {
         }
         let failure =
             failure.filter(|_| !matches!(&outcome, Outcome::Finished(report) if self.known.covers(report)));
-        Some(EndedRun { position, seed, outcome, failure, coverage: covered.into_inner() })
+        let behind =
+            behind_assertion(self.simulator, source, &outcome).filter(|_| !interrupt::is_terminated());
+        Some(EndedRun { position, seed, outcome, failure, behind, coverage: covered.into_inner() })
     }
 
     fn has_failed(run: &EndedRun) -> bool {
@@ -157,7 +162,7 @@ impl<'a> RunningSweep<'a> {
     /// Counts a run. A failure that is not known is recorded and saved, and `recording` says how if its cause is new.
     fn count(
         &self,
-        EndedRun { position, seed, outcome, coverage, .. }: EndedRun,
+        EndedRun { position, seed, outcome, coverage, behind, .. }: EndedRun,
         recording: ProcessUse,
         summary: &mut Summary,
         failures: &mut FailuresByCause<'a>,
@@ -165,6 +170,9 @@ impl<'a> RunningSweep<'a> {
     ) -> io::Result<()> {
         let mut run =
             ExaminedRun::unrecorded(self.simulator, (&self.batches[position].source, seed), outcome);
+        if let Some(behind) = &behind {
+            summary.reached.add(behind);
+        }
         if let Some((all, own)) = summary.coverage.as_mut().zip(coverage) {
             all.add(own);
         }

@@ -1,0 +1,174 @@
+//! Turns the messages of Antithesis's SDKs into assertions and marks. `docs/antithesis.md` has their meanings.
+
+use super::assertions::Assertion;
+use crate::kernel::Kernel;
+use crate::output::Ending;
+use seaworthy_protocol::host::Call;
+use seaworthy_protocol::host::sdk::{SdkNotice, name_of_message};
+use serde::Deserialize;
+use serde_json::Value;
+use serde_json::value::RawValue;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Go without cgo states this as false at each start. It is about the hosted service, and no bug of the program.
+const CGO_NOTICE: &str = "Go application under test compiled with CGO enabled";
+
+/// The bytes of a message that the trace shows.
+const SHOWN_MAX: usize = 4_000;
+
+#[derive(Default)]
+pub(super) struct SdkMessages {
+    /// What the simulator knows. Each process declares all its assertions again.
+    declared: BTreeSet<SdkNotice>,
+}
+
+/// The value of `antithesis_assert`.
+#[derive(Deserialize)]
+struct Assert<'a> {
+    message: Option<String>,
+    id: Option<String>,
+    assert_type: AssertType,
+    /// False if it is only declared.
+    hit: bool,
+    must_hit: bool,
+    condition: Option<bool>,
+    #[serde(default)]
+    location: Value,
+    #[serde(borrow)]
+    details: Option<&'a RawValue>,
+}
+
+#[derive(Clone, Copy, Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum AssertType {
+    Always,
+    Sometimes,
+    Reachability,
+}
+
+impl SdkMessages {
+    /// Takes a message of the library, or a line of a file. Unless it `is_whole`, a kill may have cut it.
+    pub(super) fn on_message(&mut self, kernel: &mut Kernel, bytes: &[u8], is_whole: bool) {
+        let text = String::from_utf8_lossy(bytes.trim_ascii());
+        // .NET may begin a file with a byte order mark.
+        let text = text.trim_start_matches('\u{feff}');
+        let Err(mistake) = self.take_objects(kernel, &with_numbers_of_json(text)) else { return };
+        // To go on would lose an assertion.
+        if is_whole && ["antithesis_assert", "antithesis_setup"].iter().any(|key| text.contains(key)) {
+            kernel.output.end(Ending::Error(format!(
+                "a message for Antithesis is not valid: {mistake}; it must be one line of JSON, and is {}",
+                shown(text)
+            )));
+        } else {
+            kernel.output.log(shown(text));
+        }
+    }
+
+    /// Processes that share a description may write two objects before a line break.
+    fn take_objects(&mut self, kernel: &mut Kernel, text: &str) -> serde_json::Result<()> {
+        for object in serde_json::Deserializer::from_str(text).into_iter::<BTreeMap<String, &RawValue>>() {
+            for (key, value) in object? {
+                match key.as_str() {
+                    "antithesis_assert" => self.on_assert(kernel, &serde_json::from_str(value.get())?)?,
+                    "antithesis_sdk" => self.declare(kernel, language(&serde_json::from_str(value.get())?)),
+                    "antithesis_setup" => on_setup(kernel, &serde_json::from_str(value.get())?),
+                    // Its assertion comes in a message of its own.
+                    "antithesis_guidance" => {}
+                    _ => kernel.output.log(shown(&format!("event {key}: {value}"))),
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn on_assert(&mut self, kernel: &mut Kernel, assert: &Assert<'_>) -> serde_json::Result<()> {
+        use AssertType::{Always, Reachability, Sometimes};
+        let missing = <serde_json::Error as serde::de::Error>::missing_field;
+        let message = assert.message.as_ref().or(assert.id.as_ref()).ok_or_else(|| missing("message"))?;
+        if message == CGO_NOTICE {
+            return Ok(());
+        }
+        let name = name_of_message(message);
+        let result = match (assert.assert_type, assert.hit) {
+            (Always | Sometimes, true) => Some(assert.condition.ok_or_else(|| missing("condition"))?),
+            (Reachability, true) => Some(assert.must_hit),
+            // Unreachable code is checked for as long as the program runs.
+            (Reachability, false) if !assert.must_hit => Some(true),
+            (_, false) => None,
+        };
+        match (assert.assert_type, assert.must_hit) {
+            (Sometimes, _) | (Reachability, true) => {
+                match result {
+                    Some(true) => kernel.output.call(&Call::Sdk { notice: SdkNotice::MarkReached(name) }),
+                    _ => self.declare(kernel, SdkNotice::Mark(name)),
+                }
+                return Ok(());
+            }
+            (Always, true) => self.declare(kernel, SdkNotice::Assertion(name.clone())),
+            (_, false) => self.declare(kernel, SdkNotice::OptionalAssertion(name.clone())),
+        }
+        let Some(holds) = result else { return Ok(()) };
+        let text = if holds { String::new() } else { assert.place_and_details() };
+        if !holds {
+            kernel.output.log(shown(&format!("the assertion {message:?} is false: {text}")));
+        }
+        Assertion { name, holds, text }.state(kernel);
+        Ok(())
+    }
+
+    fn declare(&mut self, kernel: &mut Kernel, notice: SdkNotice) {
+        if self.declared.insert(notice.clone()) {
+            kernel.output.call(&Call::Sdk { notice });
+        }
+    }
+}
+
+impl Assert<'_> {
+    /// Such as `at bank.py:4 in transfer with {"total": 299}`.
+    fn place_and_details(&self) -> String {
+        let named = |key: &str| self.location[key].as_str().filter(|text| !text.is_empty());
+        let line = self.location["begin_line"].as_u64().filter(|line| *line != 0);
+        let line = line.map_or_else(String::new, |line| format!(":{line}"));
+        let parts = [
+            named("file").or_else(|| named("class")).map(|file| format!("at {file}{line}")),
+            named("function").map(|function| format!("in {function}")),
+            self.details.filter(|details| details.get() != "{}").map(|details| format!("with {details}")),
+        ];
+        Vec::from_iter(parts.into_iter().flatten()).join(" ")
+    }
+}
+
+fn on_setup(kernel: &mut Kernel, fields: &BTreeMap<String, &RawValue>) {
+    if fields.get("status").is_some_and(|status| status.get() == r#""complete""#) {
+        kernel.output.log("the setup is complete");
+    }
+}
+
+fn language(sdk: &Value) -> SdkNotice {
+    let [name, version] =
+        [&sdk["language"]["name"], &sdk["sdk_version"]].map(|text| text.as_str().unwrap_or("unknown"));
+    SdkNotice::Language(name_of_message(&format!("{name} SDK {version}")))
+}
+
+fn shown(text: &str) -> &str {
+    &text[..text.floor_char_boundary(SHOWN_MAX)]
+}
+
+/// Puts the numbers in quotes that Python and C++ print, and that JSON lacks.
+fn with_numbers_of_json(text: &str) -> String {
+    const NUMBERS: [&str; 7] = ["NaN", "Infinity", "-Infinity", "nan", "-nan", "inf", "-inf"];
+    let (mut json, mut rest, mut is_in_string) = (String::new(), text.chars(), false);
+    loop {
+        if !is_in_string && let Some(number) = NUMBERS.iter().find(|it| rest.as_str().starts_with(**it)) {
+            json.extend(["\"", number, "\""]);
+            rest = rest.as_str()[number.len()..].chars();
+        }
+        let Some(next) = rest.next() else { return json };
+        json.push(next);
+        match next {
+            '"' => is_in_string = !is_in_string,
+            '\\' => json.extend(rest.next()),
+            _ => {}
+        }
+    }
+}

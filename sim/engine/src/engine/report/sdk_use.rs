@@ -1,0 +1,65 @@
+//! What programs have declared through the SDKs of Antithesis. Unlike the names of a system file, these are known only from runs.
+
+use super::not_judged::{Gap, unreached_assertions};
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// That of one run, or the sum of several.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct SdkUse {
+    /// Such as `Go SDK 0.9.0`.
+    pub languages: BTreeSet<String>,
+    /// For each assertion, the runs that have checked it.
+    pub assertions: BTreeMap<String, u64>,
+    /// Those of them that some run should check.
+    pub(crate) required: BTreeSet<String>,
+    /// The declared marks of a run, with what its table of marks has had no room for. Empty for a sweep.
+    #[serde(skip)]
+    pub(crate) marks: BTreeMap<String, u64>,
+    /// By the ids of their causes. Empty for a run.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub hidden_failures: BTreeMap<String, HiddenFailure>,
+}
+
+/// A failure that a run shows only if it goes on after a false assertion.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct HiddenFailure {
+    pub property: String,
+    /// That of one such run, to which the next two fields belong.
+    pub seed: u64,
+    pub headline: String,
+    /// It makes the run without the assertions that fail before.
+    pub command: String,
+    pub runs: u64,
+}
+
+impl SdkUse {
+    pub(super) fn add(&mut self, other: &Self) {
+        self.languages.extend(other.languages.iter().cloned());
+        self.required.extend(other.required.iter().cloned());
+        for (name, runs) in &other.assertions {
+            let sum = self.assertions.entry(name.clone()).or_default();
+            *sum = sum.saturating_add(*runs);
+        }
+        for (cause, failure) in &other.hidden_failures {
+            let sum = self.hidden_failures.get(cause).map_or_else(
+                || failure.clone(),
+                |known| HiddenFailure {
+                    runs: known.runs.saturating_add(failure.runs),
+                    ..known.min(failure).clone()
+                },
+            );
+            self.hidden_failures.insert(cause.clone(), sum);
+        }
+    }
+
+    /// The assertions that some run should have checked, and none has.
+    pub fn unreached(&self) -> impl Iterator<Item = &String> {
+        self.required.iter().filter(|name| self.assertions.get(*name) == Some(&0))
+    }
+
+    pub(super) fn gap(&self) -> Option<Gap> {
+        self.unreached().next().map(|_| unreached_assertions(self.unreached()))
+    }
+}

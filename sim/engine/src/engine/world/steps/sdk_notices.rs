@@ -1,0 +1,31 @@
+//! Notes what programs declare through the SDKs of Antithesis.
+
+use crate::engine::world::World;
+use crate::interface::replica::Replica;
+use seaworthy_protocol::host::sdk::SdkNotice;
+
+impl<R: Replica> World<'_, R> {
+    pub(super) fn on_sdk_notice(&mut self, notice: SdkNotice) {
+        let sdk = self.counts.sdk.get_or_insert_default();
+        match notice {
+            SdkNotice::Language(name) => _ = sdk.languages.insert(name),
+            SdkNotice::OptionalAssertion(name) | SdkNotice::Assertion(name)
+                if self.declaration.unchecked.has_custom(&name) => {}
+            SdkNotice::OptionalAssertion(name) => _ = sdk.assertions.entry(name).or_default(),
+            SdkNotice::Assertion(name) => {
+                sdk.required.insert(name.clone());
+                sdk.assertions.entry(name).or_default();
+            }
+            SdkNotice::Mark(name) => _ = sdk.marks.entry(name).or_default(),
+            // The SDKs have no limit on the number of names. Further ones are counted, and have no line in the trace.
+            SdkNotice::MarkReached(name) if self.effects.marks.is_half_full() => {
+                *sdk.marks.entry(name).or_default() += 1;
+            }
+            SdkNotice::MarkReached(name) => {
+                self.effects.mark_by_text(&name);
+                self.observe_marks_and_firings();
+            }
+            _ => {}
+        }
+    }
+}

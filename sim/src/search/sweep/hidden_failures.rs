@@ -1,0 +1,62 @@
+//! Looks behind a false assertion of an SDK of Antithesis.
+//!
+//! A suite may have one that fails in every run, because it ends no run of the hosted service. Here it does. So a sweep repeats such a
+//! run without that assertion, and lists what fails then.
+
+use super::{Failure, Outcome, Source, Summary, catch_panic};
+use crate::base::program::program;
+use crate::base::property::{Property, PropertyExt};
+use crate::base::safe_text::{path_argument, shell_quoted};
+use crate::engine::report::{HiddenFailure, Reached, ReachedExt, RunReportExt};
+use crate::simulator::Simulator;
+use std::collections::BTreeMap;
+
+/// Of one run.
+const REPETITIONS_MAX: usize = 16;
+
+/// What a run reaches and violates only after its false assertion; `None` if it has not ended with one of an SDK.
+pub(crate) fn behind_assertion(simulator: &Simulator, source: &Source, first: &Outcome) -> Option<Reached> {
+    let (Outcome::Finished(report), Some(mut violated)) = (first, false_assertion(first)) else {
+        return None;
+    };
+    let (mut simulator, seed) = (simulator.clone(), report.seed);
+    let mut command = format!("{} run {} --seed {seed}", program(), path_argument(source.argument()));
+    let (mut failures, mut further, mut last) = (BTreeMap::new(), Reached::default(), report.reached.clone());
+    for _ in 0..REPETITIONS_MAX {
+        simulator = simulator.without(Property::custom(&violated));
+        command += &format!(" --without assertion={}", shell_quoted(&violated));
+        let again = catch_panic(|| simulator.simulate(&source.scenario(seed), seed));
+        let Some(again) = again.ok().filter(|again| !again.is_interrupted()) else { break };
+        further.add(&again.reached.clone().beyond(&last));
+        last.clone_from(&again.reached);
+        let outcome = Outcome::Finished(again);
+        if let Some(failure) = Failure::of(source.name(), source.argument(), seed, &outcome)
+            && let Some(cause) = failure.cause_id(&outcome.evidence())
+            && let Some(found) = failure.cause.violation()
+        {
+            let property = found.property.name().to_owned();
+            let headline = failure.headline_from(&outcome.evidence());
+            failures
+                .insert(cause, HiddenFailure { property, seed, headline, command: command.clone(), runs: 1 });
+        }
+        let Some(next) = false_assertion(&outcome) else { break };
+        violated = next;
+    }
+    further.internal_mut().sdk.get_or_insert_default().hidden_failures = failures;
+    Some(further)
+}
+
+fn false_assertion(outcome: &Outcome) -> Option<String> {
+    let Outcome::Finished(report) = outcome else { return None };
+    let (sdk, found) = (report.reached.internal().sdk.as_ref()?, report.violation.as_ref()?);
+    let name = found.property.custom_name()?;
+    (report.fails() && sdk.assertions.contains_key(name)).then(|| name.to_owned())
+}
+
+impl Summary {
+    /// Those whose cause is not known, with its id.
+    pub(crate) fn hidden_failures(&self) -> impl Iterator<Item = (&String, &HiddenFailure)> {
+        let all = self.reached.internal().sdk.iter().flat_map(|sdk| &sdk.hidden_failures);
+        all.filter(|(cause, _)| !self.known_causes.contains_key(*cause))
+    }
+}
