@@ -1,6 +1,6 @@
 //! Open files without positions, other than sockets, and the calls that make them.
 
-pub(super) mod devices;
+pub(crate) mod devices;
 pub(super) mod pipe_end;
 pub(crate) mod eventfd;
 pub(crate) mod timerfd;
