@@ -60,8 +60,6 @@ impl Shell {
             ("USER", "user".to_owned()),
             ("HOSTNAME", kernel.machine.name()),
             ("TZ", "UTC0".to_owned()),
-            ("ANTITHESIS_OUTPUT_DIR", crate::io::SDK_FOLDER.to_owned()),
-            ("ANTITHESIS_SDK_LOCAL_OUTPUT", format!("{}/sdk.jsonl", crate::io::SDK_FOLDER)),
             // AddressSanitizer looks for leaks by tracing its own process, which a host cannot do.
             ("LSAN_OPTIONS", "detect_leaks=0".to_owned()),
             ("IDS", list(&start.nodes, |id| id.to_string())),
@@ -88,6 +86,11 @@ impl Shell {
                 given.insert("JOINS".into(), start.host.joins.to_string());
             }
         }
+        // With the values of an image, assertions would be lost.
+        given.extend(variables([
+            ("ANTITHESIS_OUTPUT_DIR", crate::io::SDK_FOLDER.to_owned()),
+            ("ANTITHESIS_SDK_LOCAL_OUTPUT", format!("{}/sdk.jsonl", crate::io::SDK_FOLDER)),
+        ]));
         Self { given, ..shell }
     }
 
