@@ -7,6 +7,8 @@ declare -A package_of=(
     [git]=git [jq]=jq [python3]=python3 [c++]=g++ [make]=make [strings]=binutils [valgrind]=valgrind
     # For the tests of the command line.
     [redis-server]=redis-server [script]=bsdutils [kill]=procps [gdb]=gdb
+    # For images, and programs with musl.
+    [buildah]=buildah [busybox]=busybox-static [patch]=patch [musl-gcc]=musl-tools
     # For the disks and networks of real servers.
     [mkfs.ext4]=e2fsprogs [xfs_io]=xfsprogs [mount]=mount [unshare]=util-linux [ip]=iproute2
 )
