@@ -126,7 +126,8 @@ impl SdkMessages {
 impl Assert<'_> {
     /// Such as `at bank.py:4 in transfer with {"total": 299}`.
     fn place_and_details(&self) -> String {
-        let named = |key: &str| self.location[key].as_str().filter(|text| !text.is_empty());
+        // Java without its instrumentor gives each key as its own value.
+        let named = |key: &str| self.location[key].as_str().filter(|text| !["", key].contains(text));
         let line = self.location["begin_line"].as_u64().filter(|line| *line != 0);
         let line = line.map_or_else(String::new, |line| format!(":{line}"));
         let parts = [
@@ -140,7 +141,7 @@ impl Assert<'_> {
 
 fn on_setup(kernel: &mut Kernel, fields: &BTreeMap<String, &RawValue>) {
     if fields.get("status").is_some_and(|status| status.get() == r#""complete""#) {
-        kernel.output.log("the setup is complete");
+        super::test_commands::complete_setup(kernel);
     }
 }
 
