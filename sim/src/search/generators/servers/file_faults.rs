@@ -97,7 +97,11 @@ impl Script<'_> {
             Occasion::Command(command) if fault == FileFault::FailSync && !self.draw.one_in(4) => {
                 self.commands_with_failing_syncs(command, node, short);
             }
-            Occasion::Command(command) => self.command_beside_writes(command, node, 1, short),
+            Occasion::Command(command) => {
+                // New writes meet the command, but they can also repair its damage.
+                let writes = self.draw.any_of(&[0, 0, 2]);
+                self.command_beside_writes(command, node, writes, short);
+            }
             Occasion::Stop => {
                 self.schedule.act(Action::Stop(node));
                 self.schedule.wait(short);
@@ -127,26 +131,28 @@ impl Script<'_> {
         self.schedule.wait(self.beats(1));
     }
 
-    /// A second attempt may succeed, although the first one has lost data. That shows only after a power loss, which is costly.
-    /// So several syncs fail before it, one after the other.
+    /// A second attempt may succeed, although the first one has lost data. That shows only if the power fails before another update
+    /// writes the same page. Few of the syncs matter, so several fail in turn.
     fn commands_with_failing_syncs(&mut self, command: usize, node: Target, window: Span) {
-        self.command_beside_writes(command, node, 2, window);
-        let first = self.draw.between(1, 6) as u32;
-        for nth in first..first + self.draw.between(0, 5) as u32 {
-            self.burst(window, 3);
-            self.schedule.act(Action::FileFault { node, fault: FileFault::FailSync, nth, counts_all: false });
-            self.command_beside_writes(command, node, 2, window);
+        let most = if self.is_short() && !self.survey.tour.starts_slowly() { 5 } else { 2 };
+        for turn in 0..most {
+            if turn != 0 {
+                self.strike(Strike::PowerLoss, node, Span::millis(10));
+                self.schedule.wait(self.time_to_return());
+                self.writes(&self.all_nodes(), self.beats(2), 4);
+                self.schedule.wait(self.beats(1));
+                self.await_file_operation(node, FileFault::FailSync, Occasion::Command(command));
+            }
+            (0..2).for_each(|_| self.command_beside_writes(command, node, 0, window));
+            // After an error, a server often waits before it tries again.
+            self.schedule.wait(self.units(2));
         }
     }
 
-    fn command_beside_writes(&mut self, command: usize, node: Target, attempts: u32, window: Span) {
-        let command = &self.system.declaration.operator_commands()[command];
-        for _ in 0..attempts {
-            self.schedule.act(Action::Operate { command: command.clone(), node });
-            // New writes meet the command, but they can also repair its damage.
-            let writes = self.draw.any_of(&[0, 0, 2]);
-            self.burst(window, writes);
-        }
+    fn command_beside_writes(&mut self, command: usize, node: Target, writes: u64, window: Span) {
+        let command = self.system.declaration.operator_commands()[command].clone();
+        self.schedule.act(Action::Operate { command, node });
+        self.burst(window, writes);
     }
 
     /// Lets a fault wait for any of the operations of an occasion.

@@ -61,16 +61,20 @@ impl Script<'_> {
         };
         let is_update = |it: &Sighting| it.seen == Seen::Answer { is_update: true };
         let updates = delays(&occasions[0].1, &is_update);
-        let restart =
-            occasions.iter().find(|(occasion, _)| *occasion == Occasion::Start).map(|(_, times)| {
-                let calls = delays(times, &|it| it.node.get() == leader && is_socket_call(it));
-                calls.first().copied().unwrap_or(Span(times.end.0 - times.start.0))
-            });
+        let start =
+            occasions.iter().find(|(occasion, _)| *occasion == Occasion::Start).map(|(_, times)| times);
+        let is_answer = |it: &Sighting| it.node.get() == leader && matches!(it.seen, Seen::Answer { .. });
+        let recovery = start.and_then(|times| delays(times, &is_answer).first().copied());
+        let restart = start.map(|times| {
+            let calls = delays(times, &|it| it.node.get() == leader && is_socket_call(it));
+            calls.first().copied().unwrap_or(Span(times.end.0 - times.start.0))
+        });
         let work = |(occasion, times): &(Occasion, Range<Span>)| file_work(*occasion, leader, &during(times));
         Tour {
             update: updates.last().map(|last| Span(last.0 / updates.len() as u64)),
             failover: delays(&absence, &|it| it.node.get() != leader && is_update(it)).first().copied(),
             restart: restart.filter(|_| run.is_whole).unwrap_or_default(),
+            recovery: recovery.unwrap_or_default(),
             files: run.is_whole.then(|| occasions.iter().map(work).collect()),
         }
     }

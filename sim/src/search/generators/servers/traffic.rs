@@ -22,8 +22,12 @@ impl Script<'_> {
 
     /// Enough for nodes to start and to answer, even if all of them were down.
     pub(super) fn time_to_return(&self) -> Span {
-        let election = if self.scenario.cluster.nodes == 1 { self.beats(2) } else { self.time_to_elect() };
-        whole_micros(Span(self.survey.tour.restart.0 * 3 / 2 + election.0))
+        let tour = &self.survey.tour;
+        let (start, election) = match self.scenario.cluster.nodes {
+            1 => (tour.restart.max(tour.recovery), self.beats(2)),
+            _ => (tour.restart, self.time_to_elect()),
+        };
+        whole_micros(Span(start.0 * 3 / 2 + election.0))
     }
 
     /// Any time up to `most`. Each order of magnitude is as likely.
@@ -46,7 +50,7 @@ impl Script<'_> {
         wanted.div_ceil(self.scenario.cluster.nodes)
     }
 
-    fn client_at(&self, node: u64, number: u64) -> u32 {
+    pub(super) fn client_at(&self, node: u64, number: u64) -> u32 {
         (node - 1 + number % self.clients_per_node() * self.scenario.cluster.nodes) as u32
     }
 
