@@ -140,7 +140,8 @@ impl Script<'_> {
             false => self.beats(1),
         };
         let apart = Span(self.time_to_return().0 + self.beats(2).0);
-        let (of_victim, of_leader) = self.draw.of(&[((0, apart.0), 3), ((apart.0, 0), 1)]);
+        let (of_victim, of_leader) =
+            self.draw.in_turn(&[(0, apart.0), (0, apart.0), (apart.0, 0), (0, apart.0)]);
         self.take_out(first, self.victim, Span(lead.0 + together.0 + of_victim));
         self.writes(&self.nodes_but(&[self.victim]), lead, 8);
         self.take_out(second, self.leader, Span(together.0 + of_leader));

@@ -46,8 +46,6 @@ pub(super) fn write(script: &mut Script<'_>) {
 
 impl Script<'_> {
     fn absences_of_one(&mut self, strike: Strike, backlog: u64) {
-        // A slow server may still be working on the backlog when the faults end.
-        self.scenario.liveness.within.0 += self.units(backlog / u64::from(BURST_CLIENTS)).0 / 2;
         let first_episode = self.units(START + 1);
         self.episodes(&|script| {
             // A long backlog takes most of the time of a run, so there is only one.
@@ -131,7 +129,7 @@ impl Script<'_> {
         self.draw.in_turn(&all)
     }
 
-    fn endings_at_files(&self) -> Vec<FileFault> {
+    pub(super) fn endings_at_files(&self) -> Vec<FileFault> {
         [FileFault::Kill, FileFault::Crash].into_iter().filter(|it| self.system.supports(it.kind())).collect()
     }
 
@@ -140,6 +138,8 @@ impl Script<'_> {
         if backlog == 0 && !self.draw.one_in(4) {
             self.use_growing_state();
         }
+        // A slow server may still be working on the backlog when the faults end.
+        self.scenario.liveness.within.0 += self.units(backlog / u64::from(BURST_CLIENTS)).0 / 2;
         let length = self.miss_updates(backlog);
         self.strike(strike, node, length);
         let sequel = self.any_sequel(backlog);
