@@ -11,6 +11,7 @@ mod outages;
 mod quorums;
 mod elections;
 mod contention;
+mod rivalry;
 mod self_tests;
 mod suites;
 mod drivers;

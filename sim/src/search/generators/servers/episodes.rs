@@ -331,12 +331,16 @@ impl Script<'_> {
 
     /// Enough for the others to miss a leader, to elect another, and to answer clients.
     pub(super) fn time_to_elect(&self) -> Span {
-        match self.survey.tour.failover {
-            // A server without a leader goes on at once.
-            Some(time) if 3 * time.0 < self.timeouts(1).0 => {
-                self.beats(2).max(whole_micros(Span(2 * time.0)))
-            }
-            time => whole_micros(Span(self.units(1).max(time.unwrap_or_default()).0 * 5 / 4)),
+        let time = self.survey.tour.failover.unwrap_or_default();
+        match self.is_leaderless() {
+            true => self.beats(2).max(whole_micros(Span(2 * time.0))),
+            false => whole_micros(Span(self.units(1).max(time).0 * 5 / 4)),
         }
+    }
+
+    /// Whether the cluster goes on at once without its busiest node.
+    pub(super) fn is_leaderless(&self) -> bool {
+        !self.survey.start.has_leader
+            && self.survey.tour.failover.is_some_and(|time| 3 * time.0 < self.timeouts(1).0)
     }
 }

@@ -2,9 +2,10 @@
 
 use super::episodes::Strike;
 use crate::base::time::Span;
-use crate::scenarios::model::{Action, Distribution};
+use crate::scenarios::model::{Action, Distribution, FileFault};
 use crate::scenarios::scalar::{Target, targets};
 use crate::search::generators::language::script::Script;
+use crate::search::generators::language::survey::Occasion;
 
 /// What happens to the disk of the shared node while its first quorum commits.
 #[derive(Clone, Copy)]
@@ -13,32 +14,66 @@ enum DiskTrouble {
     SlowSync,
     FailedSync,
     TornWrite,
+    FullDisk,
+    /// It is killed during a write, so that its next process may read what is not durable.
+    UnsyncedData,
+    /// The operator gives a command, such as a compaction.
+    Command,
+    /// It ends at a file operation of such a command.
+    InterruptedCommand,
+    /// It loses power, and ends again at a file operation of its recovery.
+    InterruptedStart,
 }
+
+const TROUBLES: [DiskTrouble; 10] = {
+    use DiskTrouble::*;
+    [
+        SlowSync,
+        FailedSync,
+        SlowSync,
+        TornWrite,
+        Command,
+        FullDisk,
+        InterruptedCommand,
+        UnsyncedData,
+        InterruptedStart,
+        Command,
+    ]
+};
 
 impl Script<'_> {
     /// The shared node gets the `ending`, if any, between its two quorums.
     pub(super) fn bare_quorums(&mut self, ending: Option<Strike>) {
-        let all = self.all_nodes();
         let trouble = match ending.filter(|_| !self.survey.start.lacks_syncs) {
-            Some(Strike::PowerLoss) => self.draw.in_turn(&[
-                DiskTrouble::SlowSync,
-                DiskTrouble::FailedSync,
-                DiskTrouble::SlowSync,
-                DiskTrouble::TornWrite,
-            ]),
+            Some(Strike::PowerLoss) => self.draw.in_turn(&TROUBLES),
             _ => DiskTrouble::None,
         };
+        let most = if self.is_leaderless() { 6 } else { 3 };
+        let changes = if self.survey.tour.starts_slowly() { 1 } else { self.draw.between(1, most) };
+        self.change_quorums(ending, &vec![trouble; changes as usize + usize::from(ending.is_none())]);
+    }
+
+    /// Without elections, a change of the quorum takes so little time that one run has room for many troubles.
+    pub(super) fn series_of_disk_troubles(&mut self) {
+        let count = if self.survey.tour.starts_slowly() { 2 } else { 10 };
+        let kinds = [self.draw.in_turn(&TROUBLES), self.draw.any_of(&TROUBLES)];
+        let troubles = Vec::from_iter((0..count).map(|_| self.draw.any_of(&kinds)));
+        self.use_one_key();
+        self.change_quorums(self.allowed_strikes(&Strike::ENDINGS).first().copied(), &troubles);
+    }
+
+    /// Makes one change for each of the troubles.
+    fn change_quorums(&mut self, ending: Option<Strike>, troubles: &[DiskTrouble]) {
+        let all = self.all_nodes();
         let (resets, leaves_writes) = (!self.draw.one_in(4), ending.is_none() || self.draw.one_in(3));
         let leader = if self.is_short() { self.leader } else { self.any_node() };
         let mut quorum = self.nodes_but(&[leader]);
         quorum.rotate_left(self.draw.below(all.len() as u64 - 1) as usize);
         quorum.truncate(all.len() / 2);
         quorum.push(leader);
-        let most = if self.time_to_elect() < self.units(1) { 6 } else { 3 };
-        let changes = if self.survey.tour.starts_slowly() { 1 } else { self.draw.between(1, most) };
         self.writes(&[leader], self.beats(1), 2);
         self.schedule.act(Action::Partition { groups: vec![targets(&quorum)] });
-        for change in 0..changes + u64::from(ending.is_none()) {
+        for (change, &trouble) in troubles.iter().enumerate() {
             // Only the first leader is known. Mostly it is left behind.
             let shared =
                 if change == 0 && !self.draw.one_in(5) { quorum[0] } else { self.draw.any_of(&quorum) };
@@ -54,6 +89,9 @@ impl Script<'_> {
                         node: Target::Node(shared),
                         sync: self.scenario.disk.sync.clone(),
                     });
+                }
+                if matches!(trouble, DiskTrouble::FullDisk) {
+                    self.schedule.act(Action::FreeDisk(Target::Node(shared)));
                 }
                 self.schedule.act(Action::Restart(targets(&[shared])));
             }
@@ -75,7 +113,30 @@ impl Script<'_> {
     fn commit_with(&mut self, trouble: DiskTrouble, shared: u64, quorum: &[u64]) {
         let node = Target::Node(shared);
         match trouble {
-            DiskTrouble::None => {}
+            DiskTrouble::None | DiskTrouble::InterruptedCommand | DiskTrouble::InterruptedStart => {}
+            DiskTrouble::Command => {
+                self.give_any_command(node);
+                let delay = self.moment_within(self.beats(2));
+                self.schedule.wait(delay);
+            }
+            DiskTrouble::FullDisk => {
+                self.schedule.act(Action::FillDisk(node));
+                if self.draw.one_in(2) {
+                    // Whole records then follow one that was cut short.
+                    self.writes(quorum, self.beats(2), 4);
+                    self.schedule.act(Action::FreeDisk(node));
+                    self.restart_and_wait(node);
+                }
+            }
+            DiskTrouble::UnsyncedData => {
+                let nth = self.draw.between(1, 8) as u32;
+                self.schedule.act(Action::FileFault { node, fault: FileFault::Kill, nth, counts_all: true });
+                let others = Vec::from_iter(quorum.iter().copied().filter(|it| *it != shared));
+                self.writes(&others, self.beats(1), 1);
+                self.restart_and_wait(node);
+                // The others send again what it has not acknowledged. A further write would make it sync.
+                return self.schedule.wait(self.heartbeat());
+            }
             DiskTrouble::SlowSync => {
                 self.schedule.act(Action::SlowDisk { node, sync: Distribution::Constant(self.beats(6)) });
             }
@@ -84,14 +145,43 @@ impl Script<'_> {
                 self.use_values_of(600);
                 self.schedule.act(Action::TearWrite { node, nth: 1, counts_all: true });
                 self.writes(quorum, self.beats(3), 10);
-                self.schedule.act(Action::Restart(vec![node]));
-                self.schedule.wait(self.time_to_return());
+                self.restart_and_wait(node);
             }
         }
         let count = self.draw.any_of(&[1, 2, 4, 6]);
         self.writes(quorum, self.beats(1), count);
         self.schedule.wait(self.beats(1));
         self.read_at(&self.nodes_but(quorum));
+        self.after_commit(trouble, node);
+    }
+
+    fn after_commit(&mut self, trouble: DiskTrouble, node: Target) {
+        let (commands, faults) = (self.system.declaration.operator_commands(), self.endings_at_files());
+        match trouble {
+            DiskTrouble::Command if self.draw.one_in(2) => {
+                self.give_any_command(node);
+                self.schedule.wait(self.beats(2));
+            }
+            DiskTrouble::InterruptedCommand if !commands.is_empty() && !faults.is_empty() => {
+                let (position, fault) =
+                    (self.draw.below(commands.len() as u64) as usize, self.draw.any_of(&faults));
+                self.await_file_operation(node, fault, Occasion::Command(position));
+                self.schedule.act(Action::Operate { command: commands[position].clone(), node });
+                self.schedule.wait(self.beats(2));
+            }
+            DiskTrouble::InterruptedStart if !faults.is_empty() => {
+                let fault = self.draw.any_of(&faults);
+                self.schedule.act(Action::Crash(vec![node]));
+                self.await_file_operation(node, fault, Occasion::Start);
+                self.restart_and_wait(node);
+            }
+            _ => {}
+        }
+    }
+
+    fn restart_and_wait(&mut self, node: Target) {
+        self.schedule.act(Action::Restart(vec![node]));
+        self.schedule.wait(self.time_to_return());
     }
 
     /// The nodes that are `left` take writes which reach no quorum, or only just.

@@ -50,6 +50,8 @@ enum Window {
     LostDisk,
     Members,
     WallClock,
+    Rivalry,
+    DiskSeries,
 }
 
 /// The order of the runs. It repeats, without the windows that a system lacks.
@@ -90,6 +92,9 @@ const ORDER: [Window; 35] = [
     WallClock,
     TornRecord,
 ];
+
+/// For a cluster without a leader, every second run has one of these.
+const LEADERLESS: [Window; 3] = [Rivalry, DiskSeries, Rivalry];
 
 pub(crate) fn write(script: &mut Script<'_>) {
     let (round, place) = (script.seed / RUNS_PER_ROUND, script.seed % RUNS_PER_ROUND);
@@ -146,13 +151,14 @@ impl Script<'_> {
         if self.strikes_a_service() {
             return;
         }
-        self.cast_roles();
         let window = self.take_turn();
+        self.cast_roles(window);
         // A node that refuses its disk stays down.
         self.scenario.liveness.check = window != DamagedDisk;
         self.choose_operations();
         // Other writes can hide a loss, and an idle cluster has bugs of its own.
-        let stop = (!self.has_holding_clients() && self.draw.one_in(2)).then(|| self.units(START));
+        let stop = (!self.has_holding_clients() && (LEADERLESS.contains(&window) || self.draw.one_in(2)))
+            .then(|| self.units(START));
         self.scenario.workload.iter_mut().for_each(|workload| workload.stop = stop);
         self.schedule.now = self.units(START);
         self.open(window);
@@ -172,13 +178,14 @@ impl Script<'_> {
     }
 
     /// Chooses the leader and the victim, and how far to trust the tour.
-    fn cast_roles(&mut self) {
+    fn cast_roles(&mut self, window: Window) {
         let mut ranking = self.survey.start.ranking.clone();
         if ranking.is_empty() {
             ranking = self.all_nodes();
         }
         // The busiest node need not be the leader, and the tour may then have missed the election.
-        let is_doubted = !self.survey.start.has_leader && self.draw.one_in(4);
+        let is_doubted =
+            !self.survey.start.has_leader && !LEADERLESS.contains(&window) && self.draw.one_in(4);
         if is_doubted {
             ranking.swap(0, self.draw.below(self.scenario.cluster.nodes) as usize);
         }
@@ -193,7 +200,10 @@ impl Script<'_> {
     /// The window of this seed. A sweep can begin with any round, so each begins with the first turns, which find most. Its other
     /// turns go on from those of the round before.
     fn take_turn(&mut self) -> Window {
-        let order = Vec::from_iter(ORDER.into_iter().filter(|window| self.has_window(*window)));
+        let pairs =
+            ORDER.into_iter().filter(|window| self.has_window(*window)).zip(LEADERLESS.into_iter().cycle());
+        let order =
+            Vec::from_iter(pairs.flat_map(<[Window; 2]>::from).filter(|window| self.has_window(*window)));
         let (round, place) = (self.seed / RUNS_PER_ROUND, self.seed % RUNS_PER_ROUND);
         let window = order[place as usize % order.len()];
         let among =
@@ -206,9 +216,8 @@ impl Script<'_> {
     }
 
     fn has_window(&self, window: Window) -> bool {
-        let can_end = Strike::ENDINGS.into_iter().any(|strike| self.allows_strike(strike));
-        let can_lose_a_peer =
-            self.has_peers() && Strike::ALL.into_iter().any(|strike| self.allows_strike(strike));
+        let can_end = !self.allowed_strikes(&Strike::ENDINGS).is_empty();
+        let can_lose_a_peer = self.has_peers() && !self.allowed_strikes(&Strike::ALL).is_empty();
         match window {
             Contention => true,
             BriefFaults => self.system.declaration.has_clients || self.has_peers(),
@@ -226,6 +235,8 @@ impl Script<'_> {
                     && 2 < self.scenario.cluster.nodes
                     && self.system.supports(FaultKind::Partition)
             }
+            Rivalry => self.is_leaderless() && self.has_window(BareQuorums) && self.can_spare_a_node(),
+            DiskSeries => can_end && self.has_window(Rivalry) && self.works_on_files(),
             Command => can_end && self.system.supports(FaultKind::Operate),
             UnsyncedData => !self.survey.start.lacks_syncs && self.allows(Move::KillThenPowerLoss),
             DamagedDisk => self.works_on_files() && self.allows(Move::DamagedDisk),
@@ -280,6 +291,8 @@ impl Script<'_> {
                 self.writes(&self.all_nodes(), self.beats(4), 16);
                 self.damaged_disk();
             }
+            Rivalry => self.rivalry(),
+            DiskSeries => self.series_of_disk_troubles(),
             LostDisk => self.lost_disk(),
             Members => self.change_members(),
             WallClock => self.wrong_clock_and_outage(),
