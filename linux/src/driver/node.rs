@@ -134,7 +134,9 @@ impl Node {
             self.after_exit(kernel, exit);
         }
         report_failures(kernel);
-        if self.phase == Phase::Running && std::mem::take(&mut self.owes_readiness) {
+        // A program may end with 0 in its first step. The end of a job is a later milestone.
+        let has_started = self.phase == Phase::Running || self.phase == Phase::Finished && !self.is_job;
+        if has_started && std::mem::take(&mut self.owes_readiness) {
             kernel.output.push("marks", &READY);
         }
         // The command of a watch could wake the program.
