@@ -229,7 +229,7 @@ impl Network {
 
     /// Whether messages of this link are held back at the receiver.
     pub fn is_clogged(&self, from: NodeId, to: NodeId) -> bool {
-        !(self.clogs[position(from)].is_empty() && self.clogs[position(to)].is_empty())
+        (!self.clogs[position(from)].is_empty() || !self.clogs[position(to)].is_empty())
             && !self.links[position(from) * self.nodes + position(to)].never_clogs
     }
 
