@@ -6,14 +6,13 @@ pub mod machine;
 pub mod sdk;
 pub mod shared_extents;
 
+pub use super::host_id::{HostId, HostIdExt, host_with_number};
 use super::process_end::ProcessReport;
 use super::test_commands::{TestOrder, TestReport};
 use machine::{FileAttributes, MachineChange, MachineStart};
-use seaworthy_core::types::NodeId;
 use serde::{Deserialize, Deserializer, Serialize};
 use shared_extents::SharedExtent;
 use std::collections::BTreeMap;
-use std::fmt;
 
 /// The number of the root directory.
 pub const ROOT: u64 = 1;
@@ -23,62 +22,6 @@ pub const WINDOW: u64 = 256 << 10;
 
 /// With the host fault `short_write`, the most bytes that one send takes from a writer that does not block.
 pub const SEND_BUFFER: usize = 32 << 10;
-
-/// The host of a node, of a client, or of the operator.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(transparent)]
-pub struct HostId(u64);
-
-impl HostId {
-    /// The host from which operator commands come.
-    pub const OPERATOR: Self = Self(100);
-
-    /// The host of the client with this number, from 1.
-    pub fn of_client(client: u32) -> Self {
-        Self(Self::OPERATOR.0 + u64::from(client))
-    }
-
-    /// `None` for a client and the operator.
-    pub fn node(self) -> Option<NodeId> {
-        NodeId::try_new(self.0).filter(|_| self < Self::OPERATOR)
-    }
-
-    /// `None` for a node, and 0 for the operator.
-    pub fn client(self) -> Option<u32> {
-        u32::try_from(self.0.checked_sub(Self::OPERATOR.0)?).ok()
-    }
-}
-
-/// The host with this number in the protocol of servers.
-pub const fn host_with_number(number: u64) -> HostId {
-    HostId(number)
-}
-
-#[doc(hidden)]
-#[easy_ext::ext(HostIdExt)]
-pub impl HostId {
-    /// That in the protocol of servers.
-    #[inline]
-    fn number(self) -> u64 {
-        self.0
-    }
-}
-
-impl From<NodeId> for HostId {
-    fn from(node: NodeId) -> Self {
-        Self(node.get())
-    }
-}
-
-impl fmt::Display for HostId {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.client() {
-            Some(0) => f.write_str("the operator"),
-            Some(client) => write!(f, "c{client}"),
-            None => write!(f, "n{}", self.0),
-        }
-    }
-}
 
 /// What a program finds when it starts. It keeps its own copy of the files, and answers reads from that.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -134,7 +77,7 @@ pub struct HostStart {
 /// A start whose fields are all empty or zero. Other crates cannot construct one.
 pub fn blank_start() -> HostStart {
     HostStart {
-        id: HostId(0),
+        id: host_with_number(0),
         is_blank: false,
         keeps_log: false,
         disk_size: 0,

@@ -8,6 +8,7 @@
 #![forbid(unsafe_code)]
 
 pub mod process_end;
+mod host_id;
 pub mod host;
 pub mod workloads;
 pub mod requests;

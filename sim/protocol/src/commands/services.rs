@@ -1,7 +1,7 @@
 //! The keys with which a role is a service of an application. `docs/services.md` is the guide.
 
 use super::{CommandLine, Commands, Role};
-use crate::host::{HostId, HostIdExt};
+use crate::host_id::{HostId, HostIdExt};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;

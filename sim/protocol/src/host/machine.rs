@@ -1,13 +1,13 @@
 //! What the simulator keeps of a node's machine between two starts of its program, from revision 4 on.
 
-use super::{Call, HostId, StoredFile};
+use super::{Call, HostId, HostIdExt, StoredFile};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
 /// The address of the host with this number: `10.0.0.N` for a node, and `10.0.1.N` for a client.
 pub fn address_of(host: u64) -> Ipv4Addr {
-    let index = host.checked_sub(HostId::OPERATOR.0).map_or(host, |client| 256 + client);
+    let index = host.checked_sub(HostId::OPERATOR.number()).map_or(host, |client| 256 + client);
     Ipv4Addr::from_bits(0x0a00_0000 + index as u32)
 }
 

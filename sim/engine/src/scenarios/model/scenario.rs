@@ -154,6 +154,19 @@ fn default_duration() -> Span {
 }
 
 impl Scenario {
+    /// The name at each start of a test command on the timeline.
+    pub fn test_commands(&self) -> impl Iterator<Item = &str> {
+        self.timeline.iter().filter_map(|event| match &event.action {
+            super::Action::Test { command, .. } => Some(command.as_str()),
+            _ => None,
+        })
+    }
+
+    /// Whether its faults wait for a setup.
+    pub fn has_setup(&self) -> bool {
+        self.setup.is_some() || self.test_commands().next().is_some()
+    }
+
     /// A scenario with every default: three nodes, no clients, no faults.
     pub fn named(name: &str, claim: &str) -> Self {
         Self {

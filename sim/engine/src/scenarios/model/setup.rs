@@ -1,6 +1,5 @@
 //! The part of a run in which an application gets ready for its test.
 
-use super::{Action, Scenario};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -14,19 +13,4 @@ pub struct Setup {
     /// Whether the run ends as soon as faults could begin.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub ends_run: bool,
-}
-
-impl Scenario {
-    /// The name at each start of a test command on the timeline.
-    pub fn test_commands(&self) -> impl Iterator<Item = &str> {
-        self.timeline.iter().filter_map(|event| match &event.action {
-            Action::Test { command, .. } => Some(command.as_str()),
-            _ => None,
-        })
-    }
-
-    /// Whether its faults wait for a setup.
-    pub fn has_setup(&self) -> bool {
-        self.setup.is_some() || self.test_commands().next().is_some()
-    }
 }
