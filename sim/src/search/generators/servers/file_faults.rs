@@ -123,12 +123,20 @@ impl Script<'_> {
         // Followers get writes for as long as their leader is there.
         let followers = self.nodes_but(&[self.leader]);
         let nodes = if followers.is_empty() || self.draw.one_in(3) { vec![self.leader] } else { followers };
-        let nth = self.draw.between(1, 2) as u32;
-        for node in targets(&nodes) {
-            self.schedule.act(Action::TearWrite { node, nth, counts_all: true });
+        // Each workload may have its own kind of record.
+        self.scenario.operations.workloads.clear();
+        let is_cheap = self.scenario.cluster.nodes == 1 && !self.survey.tour.starts_slowly();
+        for turn in 0..if is_cheap { 5 } else { 1 } {
+            if turn != 0 {
+                self.restart_and_wait(Target::All);
+            }
+            let nth = self.draw.between(1, 2) as u32;
+            for node in targets(&nodes) {
+                self.schedule.act(Action::TearWrite { node, nth, counts_all: true });
+            }
+            self.writes(&self.all_nodes(), self.beats(8), if bytes == 0 { 24 * u64::from(nth) } else { 12 });
+            self.schedule.wait(self.beats(1));
         }
-        self.writes(&self.all_nodes(), self.beats(8), if bytes == 0 { 24 * u64::from(nth) } else { 12 });
-        self.schedule.wait(self.beats(1));
     }
 
     /// A second attempt may succeed, although the first one has lost data. That shows only if the power fails before another update

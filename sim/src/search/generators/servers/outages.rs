@@ -198,8 +198,7 @@ impl Script<'_> {
     /// the other nodes could hide what it lacks.
     pub(super) fn write_and_restart(&mut self) {
         let Some(ending) = self.any_strike(&Strike::ENDINGS) else { return };
-        self.schedule.act(Action::Restart(vec![Target::All]));
-        self.schedule.wait(self.time_to_return());
+        self.restart_and_wait(Target::All);
         self.writes(&self.all_nodes(), self.beats(4), 10);
         self.schedule.wait(self.beats(1));
         self.schedule.act(ending.action(Target::All, Span::ZERO));

@@ -179,7 +179,7 @@ impl Script<'_> {
         }
     }
 
-    fn restart_and_wait(&mut self, node: Target) {
+    pub(super) fn restart_and_wait(&mut self, node: Target) {
         self.schedule.act(Action::Restart(vec![node]));
         self.schedule.wait(self.time_to_return());
     }

@@ -13,6 +13,7 @@ use crate::scenarios::model::{Action, Scenario};
 use crate::scenarios::scalar::Target;
 use crate::scenarios::{SystemDescription, bundled};
 use crate::search::generators::language::draw::Draw;
+use crate::search::generators::language::script::Script;
 use crate::search::generators::tests::{any_design, systems};
 use crate::search::generators::{FILE_FAULTS, FULL_RAFT, Generator, RETURNS, SERVERS, WINDOWS};
 use crate::search::sweep::{Mix, built_in_names};
@@ -112,6 +113,29 @@ fn short_runs_are_valid_and_the_first_fifty_have_nearly_each_kind_of_fault() {
         let later = &kinds(&all) - &kinds(&all[..50]);
         assert!(later.len() <= 4, "{sizes:?}: {later:?}");
         assert_eq!(all.iter().filter(|scenario| scenario.shared_start.is_none()).count(), 6);
+    }
+}
+
+#[test]
+fn only_a_cluster_that_needs_no_leader_gets_rival_updates_and_they_are_valid() {
+    for (nodes, without) in
+        [(3, FaultKind::Wipe), (4, FaultKind::Crash), (5, FaultKind::Rule), (3, FaultKind::Drop)]
+    {
+        let declared = DeclaredServer { can_be_copied: true, revision: 4, ..Default::default() };
+        let mut system =
+            server_with(declared.builder().operator_command("compact").without_fault(without.name()));
+        system.declaration.design.cluster_sizes = vec![nodes];
+        let has_rivals = |seed, failover| {
+            let mut script = Script::new(seed, &system);
+            script.survey.tour.failover = Some(failover);
+            super::windows::write_after_tour(&mut script);
+            let scenario = script.finish("windows");
+            assert_eq!(system.validate_scenario(&scenario), Ok(()), "{scenario}");
+            10 < scenario.timeline.iter().filter(|event| matches!(event.action, Action::Sever { .. })).count()
+        };
+        let count = |failover| (0..90).filter(|seed| has_rivals(*seed, failover)).count();
+        assert!(25 < count(Span::millis(5)));
+        assert_eq!(count(Span::seconds(2)), 0);
     }
 }
 

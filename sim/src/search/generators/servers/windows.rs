@@ -97,8 +97,12 @@ const ORDER: [Window; 35] = [
 const LEADERLESS: [Window; 3] = [Rivalry, DiskSeries, Rivalry];
 
 pub(crate) fn write(script: &mut Script<'_>) {
+    script.survey.tour = script.start_of_short_runs(script.seed / RUNS_PER_ROUND * STARTS_PER_ROUND).tour();
+    write_after_tour(script);
+}
+
+pub(super) fn write_after_tour(script: &mut Script<'_>) {
     let (round, place) = (script.seed / RUNS_PER_ROUND, script.seed % RUNS_PER_ROUND);
-    script.survey.tour = script.start_of_short_runs(round * STARTS_PER_ROUND).tour();
     let step = if script.survey.tour.starts_slowly() { 2 } else { 1 };
     let number = place * STARTS_PER_ROUND / RUNS_PER_ROUND / step * step;
     let start = script.start_of_short_runs(round * STARTS_PER_ROUND + number);
