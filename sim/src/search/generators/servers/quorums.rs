@@ -25,6 +25,7 @@ enum DiskTrouble {
     InterruptedStart,
 }
 
+/// A long run has only the first four.
 const TROUBLES: [DiskTrouble; 10] = {
     use DiskTrouble::*;
     [
@@ -45,7 +46,10 @@ impl Script<'_> {
     /// The shared node gets the `ending`, if any, between its two quorums.
     pub(super) fn bare_quorums(&mut self, ending: Option<Strike>) {
         let trouble = match ending.filter(|_| !self.survey.start.lacks_syncs) {
-            Some(Strike::PowerLoss) => self.draw.in_turn(&TROUBLES),
+            Some(Strike::PowerLoss) if self.is_short() && self.scenario.disk.files => {
+                self.draw.in_turn(&TROUBLES)
+            }
+            Some(Strike::PowerLoss) => self.draw.in_turn(&TROUBLES[..4]),
             _ => DiskTrouble::None,
         };
         let most = if self.is_leaderless() { 6 } else { 3 };
