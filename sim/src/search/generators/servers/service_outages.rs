@@ -2,6 +2,7 @@
 //! in turn.
 
 use super::{STALL, START};
+use crate::base::shared_sort::SharedSort;
 use crate::base::time::Span;
 use crate::scenarios::model::{Action, Distribution, FaultPointRule};
 use crate::scenarios::scalar::{Ppm, Target};
@@ -83,13 +84,16 @@ impl Script<'_> {
                     && (1 < size || outage == Pause || outage.ends_process())
                     && self.allows_outage_of(outage, nodes[0])
             };
-            // Later services build on the earlier ones, and are more often the user's own code.
-            for nodes in services.iter().rev().filter(is_possible) {
-                // Several nodes can also get in each other's way.
-                turns.extend(vec![(outage, nodes.clone()); nodes.len().min(2)]);
-            }
+            // Later services build on the earlier ones, and are more often the user's own code. Several nodes can also get in each
+            // other's way.
+            let possible = services.iter().rev().filter(is_possible);
+            let victims = Vec::from_iter(possible.flat_map(|nodes| vec![nodes; nodes.len().min(2)]));
+            let rotated = victims.iter().cycle().skip(position).take(victims.len());
+            turns.extend(rotated.enumerate().map(|(pass, nodes)| (pass, (outage, (*nodes).clone()))));
         }
-        turns
+        // A short sweep then has each kind of outage, and strikes each service.
+        turns.sort_shared_by_key(|(pass, _)| *pass);
+        turns.into_iter().map(|(_, turn)| turn).collect()
     }
 
     fn allows_outage_of(&self, outage: Outage, node: u64) -> bool {
