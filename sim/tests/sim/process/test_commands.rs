@@ -118,7 +118,11 @@ fn no_scenario_breaks_the_rules_of_the_kinds() {
 #[test]
 fn a_sweep_finds_a_bug_and_its_shrunk_run_passes_without_it() {
     let suite = Suite::new(STORE, &COUNTING);
-    suite.expect("sweep windows --seeds 5 --jobs 1", 0, &[]);
+    suite.expect(
+        "sweep windows --seeds 5 --jobs 1",
+        0,
+        &["test commands that ended with 0:", "first_prepare 5 of 5"],
+    );
     suite.expect("sweep servers --seeds 1 --jobs 1", 0, &[]);
     let parts = ["serial_driver_count", "the test command exits with 1", "1 after"];
     suite.expect("sweep windows --seeds 3 --jobs 1 --inject forgets", 1, &parts);

@@ -9,7 +9,7 @@ use crate::frontend::cli::formats::human_output::LINE_MAX;
 use crate::frontend::cli::formats::human_output::counted;
 use crate::frontend::cli::formats::{
     cpu_time_output, excused_ends_output, human_output, marks_output, not_judged_output, sweep_coverage,
-    sweep_table,
+    sweep_table, test_commands_output,
 };
 use crate::frontend::cli::terminal::output::{BAD, is_quiet};
 use crate::search::sweep::{CauseGroup, ExaminedRun, Outcome, Plan, Source, Summary};
@@ -39,6 +39,7 @@ impl Reporter for Human {
     fn verdict_of_single_run(&self, output: &mut Output, report: &RunReport) -> io::Result<()> {
         human_output::run(output, report)?;
         marks_output::print_run(output, &report.reached)?;
+        test_commands_output::print(output, &report.reached, "  ")?;
         excused_ends_output::print(output, &report.reached, "  ", Some("--format json"))?;
         not_judged_output::print_run(output, report)
     }
@@ -106,6 +107,7 @@ impl Reporter for Human {
             sweep_coverage::print(covered, output)?;
         }
         marks_output::print_sweep(output, &summary.reached, self.all_rows)?;
+        test_commands_output::print(output, &summary.reached, "")?;
         excused_ends_output::print(output, &summary.reached, "", (!self.all_rows).then_some("--all-rows"))?;
         human_output::untested_faults(output, summary)?;
         not_judged_output::print_sweep(output, summary, self.all_rows)?;

@@ -48,10 +48,6 @@ pub(super) fn check(
             report(key, CheckResult::Warning(advice.into()));
         }
     }
-    for language in run.report.reached.internal().sdk.iter().flat_map(|sdk| &sdk.languages) {
-        // The released result has no text for a check that passes.
-        report(format!("heard from Antithesis's {language}").leak(), CheckResult::Passed);
-    }
     if let Some(paths) = run.hidden_paths().filter(|_| run.report.fails()) {
         report(
             "hidden files",
@@ -79,8 +75,13 @@ pub(super) fn check(
     let mut calls = run.steps.iter().flat_map(|step| step.list("calls"));
     // The service with the tests may start after the end of the first run.
     let is_application = !declaration.has_clients && !declaration.roles.0.is_empty();
+    let mut reached = run.report.reached.clone();
     if failed.is_none() && (is_application || calls.any(|call| call["type"] == "test")) {
-        super::test_commands::check(&system.simulator(), report);
+        super::test_commands::check(&system.simulator(), &mut reached, report);
+    }
+    for language in reached.internal().sdk.iter().flat_map(|sdk| &sdk.languages) {
+        // The released result has no text for a check that passes.
+        report(format!("heard from Antithesis's {language}").leak(), CheckResult::Passed);
     }
 }
 

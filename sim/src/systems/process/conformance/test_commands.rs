@@ -4,7 +4,7 @@ use super::CheckResult;
 use crate::base::randomness::Randomness;
 use crate::base::short_text::printable;
 use crate::base::time::Span;
-use crate::engine::report::ReachedExt;
+use crate::engine::report::{Reached, ReachedExt};
 use crate::engine::world::Options;
 use crate::scenarios::model::SharedStart;
 use crate::scenarios::suite::{Suite, TestCommand};
@@ -18,13 +18,17 @@ const NAME: &str = "test commands";
 /// The time of `first_` and a driver, before an `eventually_` ends them.
 const DRIVING_TIME: Span = Span::seconds(5);
 
-/// Reports each command under its own name.
-pub(super) fn check(simulator: &Simulator, report: &mut dyn FnMut(&'static str, CheckResult)) {
+/// Reports each command under its own name, and adds what its run has reached.
+pub(super) fn check(
+    simulator: &Simulator,
+    reached: &mut Reached,
+    report: &mut dyn FnMut(&'static str, CheckResult),
+) {
     let Some(suite) = simulator.system().suite() else { return };
     let mut warnings = BTreeSet::new();
     if Span::ZERO < suite.earliest {
         warnings.insert(format!(
-            "nothing says when the setup is complete, so they begin at {}. Give each role a command `ready`.",
+            "nothing says when the setup is complete, so they begin at {}. Give each role a command `ready`, or let the role of the tests write `ready` to /proc/seaworthy.",
             suite.earliest
         ));
     }
@@ -39,6 +43,7 @@ pub(super) fn check(simulator: &Simulator, report: &mut dyn FnMut(&'static str, 
             continue;
         };
         let (run, _) = simulator.simulate_with(&scenario, Randomness::seeded(0), 0, Options::default());
+        reached.add(&run.reached);
         let counts =
             run.reached.internal().activity.as_ref().and_then(|it| it.tests.clone()).unwrap_or_default();
         warnings.extend(counts.gaps_of_folders().map(|gap| format!("{}: {}", gap.what, gap.remedy)));

@@ -21,7 +21,7 @@ const EXEMPTIONS: [&str; 2] = ["com.antithesis.exclude_from_faults", "com.antith
 pub(super) fn of_role(name: &str, service: &Service, remarks: &mut Remarks) -> BTreeSet<&'static str> {
     let mut faults = BTreeSet::new();
     if !service.restarts() {
-        remarks.note(name, "never killed or stopped, for lack of `restart`");
+        remarks.note(name, "never killed or stopped, for lack of `restart`; see its `unsupported_faults`");
         faults.extend(["kill", "stop", "crash"]);
     } else if service.depends_on.is_empty()
         || service.volumes.iter().any(|it| it.kind == "volume" && !it.read_only)
