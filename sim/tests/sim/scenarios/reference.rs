@@ -165,6 +165,7 @@ fn valid_scenario(line: &str) -> String {
         problem.message == "there is no fault point `short_batch`"
             || problem.message == "there is no fault point `stall`"
             || problem.message.contains("which is only for servers")
+            || problem.message.contains("which is only for system files")
             || problem.message.ends_with("it has only one version")
             || problem.code == "E0222"
     });
