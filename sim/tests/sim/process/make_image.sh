@@ -8,7 +8,8 @@ ldd 1/bin/* | grep -o '[[:space:]]/[^ ]*' | sort -u | xargs cp --parents -t 1
 printf 'root:x:0:0::/:\napp:x:999:999::/home/app:\n' >1/etc/passwd
 echo 'extra:x:7:app' >1/etc/group
 for path in 1/srv/kept 1/srv/gone 1/opaque/old 2/srv/own 2/srv/.wh.gone 2/opaque/new 2/opaque/.wh..wh..opq 2/up; do
-  basename "$path" >"$path"
+  name=${path##*/}
+  echo "$name" >"$path"
 done
 echo real >bound/file
 chmod 2750 2/srv/own
