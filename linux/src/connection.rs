@@ -142,6 +142,7 @@ impl Kernel {
             | HostEvent::Ended { .. }
             | HostEvent::Failed { .. }
             | HostEvent::Writable { .. }
+            | HostEvent::Withheld { .. }
             | HostEvent::Datagram { .. }
             | HostEvent::DatagramRefused { .. }
             | HostEvent::Synced { .. }

@@ -17,6 +17,8 @@ impl Channel {
     pub(crate) const SIGNALS: Self = Self(0);
     /// Woken whenever a process ends, or leaves the memory of its parent.
     pub(crate) const CHILDREN: Self = Self(1);
+    /// Woken whenever the host gets a part of what has arrived during its pause.
+    pub(crate) const WITHHELD: Self = Self(2);
 }
 
 /// What happens at a time.
@@ -59,7 +61,7 @@ impl Scheduler {
             keeps_current: false,
             yielding: None,
             yields: 0,
-            last_channel: Channel::CHILDREN.0,
+            last_channel: Channel::WITHHELD.0,
             random: Random::new(seed, "scheduler"),
         }
     }

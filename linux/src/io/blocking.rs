@@ -3,6 +3,7 @@
 use super::buffers::Buffers;
 use super::description::{Description, limit_wait};
 use super::errors::is_error;
+use super::withheld::await_next_part;
 use crate::kernel::Kernel;
 use crate::outcome::{Errno, Outcome, Result, Stop, Wait};
 
@@ -30,6 +31,7 @@ impl Patience {
         let mut wait = Wait::forever();
         description.add_causes(kernel, &mut wait);
         match self {
+            _ if description.has_withheld(kernel) => await_next_part(),
             Self::Unlimited => wait.into(),
             Self::Limited(timeout) if kernel.clock.now() < kernel.attempt().began + timeout => {
                 limit_wait(&mut wait, Some(kernel.attempt().began + timeout));

@@ -73,6 +73,11 @@ pub(super) trait Endpoint: Any {
         wait.channels.extend(self.queue().map(|queue| queue.channel));
     }
 
+    /// Whether something [withheld](super::withheld) may change its readiness.
+    fn has_withheld(&self, _: &Kernel) -> bool {
+        false
+    }
+
     /// The answer to `FIONREAD`.
     fn unread_bytes(&self) -> Result<usize> {
         Err(Errno::NOTTY.into())
@@ -141,6 +146,11 @@ impl Description {
         if let Some(endpoint) = &self.endpoint {
             endpoint.add_causes(kernel, wait);
         }
+    }
+
+    pub(super) fn has_withheld(&self, kernel: &Kernel) -> bool {
+        !kernel.io.withheld.streams.is_empty()
+            && self.endpoint.as_ref().is_some_and(|endpoint| endpoint.has_withheld(kernel))
     }
 
     /// Gives up one reference. Whatever keeps a description beyond a call must end with this, or the file is never closed.

@@ -13,6 +13,7 @@ mod files;
 mod description;
 mod descriptors;
 mod blocking;
+mod withheld;
 mod regular;
 pub(crate) mod endpoints;
 pub(crate) mod sockets;
@@ -87,6 +88,7 @@ pub(crate) struct Io {
     locks: Locks,
     watches: Watches,
     network: Network,
+    withheld: withheld::Withheld,
 }
 
 /// What stays the same while a host runs.
@@ -154,6 +156,7 @@ pub(crate) fn on_event(kernel: &mut Kernel, event: HostEvent) {
     match event {
         HostEvent::Synced { id, failed } => syncs::on_synced(kernel, id, failed),
         HostEvent::Disk { is_full } => kernel.io.fixed().data.volume.is_full.set(is_full),
+        HostEvent::Withheld { streams } => withheld::on_withheld(kernel, streams),
         event => sockets::events::on_event(kernel, event),
     }
 }

@@ -393,6 +393,9 @@ pub enum HostEvent {
     /// Only at [`HostId::OPERATOR`], of a process that declares `after_faults`: the faults have ended, so do what the node `to` needs.
     /// Try until it succeeds, and then call [`Call::AfterFaultsDone`].
     AfterFaults { to: HostId },
+    /// From revision 4 on, after a pause: these streams have events that have arrived, and come in the next steps. It replaces
+    /// the last such list.
+    Withheld { streams: Vec<u64> },
     /// Only for a node that has reported test commands.
     #[doc(hidden)]
     Test { order: TestOrder },

@@ -9,6 +9,7 @@ use crate::io::files::inode::{Body, Device};
 use crate::io::sockets::interfaces;
 use crate::io::sockets::socket::Socket;
 use crate::io::wait_queue::WRITABLE;
+use crate::io::withheld::await_next_part;
 use crate::kernel::Kernel;
 use crate::outcome::{Errno, Outcome, unsupported};
 
@@ -130,6 +131,7 @@ pub(crate) fn ioctl(kernel: &mut Kernel, fd: i32, command: u32, argument: u64) -
             );
         }
         (libc::FIONREAD, _) => match &description.endpoint {
+            Some(endpoint) if endpoint.has_withheld(kernel) => return Err(await_next_part()),
             Some(endpoint) => endpoint.unread_bytes()? as i32,
             None if description.inode.is_directory() => return Err(Errno::NOTTY.into()),
             None => description.inode.size().wrapping_sub(description.offset.get()) as i32,

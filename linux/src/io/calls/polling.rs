@@ -5,6 +5,7 @@ use crate::io::description::limit_wait;
 use crate::io::descriptors::description;
 use crate::io::errors::require;
 use crate::io::wait_queue::{Events, FAILED, HUNG_UP, READABLE, WRITABLE};
+use crate::io::withheld::await_next_part;
 use crate::kernel::Kernel;
 use crate::memory::Address;
 use crate::outcome::{Errno, Outcome, Stop, Wait};
@@ -34,14 +35,20 @@ fn await_any(
     numbers: impl Iterator<Item = i32>,
     timeout: Option<u64>,
 ) -> Outcome {
-    if ready > 0 || timeout.is_some_and(|timeout| time_left(kernel, timeout) == 0) {
+    if ready > 0 {
         return Ok(ready as u64);
     }
     let mut wait = Wait::forever().never_restarted();
     for fd in numbers {
         if let Ok(description) = description(kernel, fd) {
+            if description.has_withheld(kernel) {
+                return Err(await_next_part());
+            }
             description.add_causes(kernel, &mut wait);
         }
+    }
+    if timeout.is_some_and(|timeout| time_left(kernel, timeout) == 0) {
+        return Ok(0);
     }
     limit_wait(&mut wait, timeout.map(|timeout| kernel.attempt().began + timeout));
     Err(wait.into())

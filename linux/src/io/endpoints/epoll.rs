@@ -7,6 +7,7 @@ use crate::io::errors::{only_flags, require};
 use crate::io::wait_queue::{
     Events, FAILED, HUNG_UP, READABLE, ReadyList, Trigger, WaitQueue, WatchKey, events_if,
 };
+use crate::io::withheld::await_next_part;
 use crate::kernel::Kernel;
 use crate::memory::Address;
 use crate::outcome::{Errno, Outcome, Result, Wait};
@@ -144,6 +145,15 @@ fn wait(kernel: &mut Kernel, fd: i32, events: Address, room: i32, timeout: Optio
         let epoll = description.endpoint_as::<Epoll>().filter(|_| room > 0).ok_or(Errno::INVAL)?;
         let count = epoll.report(kernel, events, room as u64)?;
         let deadline = timeout.map(|timeout| kernel.attempt().began + timeout);
+        if count == 0 && description.has_withheld(kernel) {
+            // As after SIGCONT on Linux. So an event loop can run its overdue timers before it reads.
+            let is_overdue = deadline.is_some_and(|deadline| deadline < kernel.io.withheld.since);
+            return Err(if is_overdue && timeout != Some(0) {
+                Errno::INTR.into()
+            } else {
+                await_next_part()
+            });
+        }
         if count > 0 || deadline.is_some_and(|deadline| deadline <= kernel.clock.now()) {
             return Ok(count);
         }
@@ -236,6 +246,14 @@ impl Endpoint for Epoll {
 
     fn changes_silently(&self) -> bool {
         true
+    }
+
+    fn has_withheld(&self, kernel: &Kernel) -> bool {
+        self.watches
+            .borrow()
+            .values()
+            .filter_map(|watch| watch.description.upgrade())
+            .any(|it| it.has_withheld(kernel))
     }
 
     fn add_causes(&self, kernel: &Kernel, wait: &mut Wait) {

@@ -125,6 +125,10 @@ impl Endpoint for Socket {
         Some(&self.queue)
     }
 
+    fn has_withheld(&self, kernel: &Kernel) -> bool {
+        self.stream().is_some_and(|stream| kernel.io.withheld.streams.contains(&stream))
+    }
+
     fn unread_bytes(&self) -> Result<usize> {
         require(self.state.get() != State::Listening, Errno::INVAL)?;
         let inbox = self.inbox.borrow();

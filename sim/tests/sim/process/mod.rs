@@ -26,6 +26,7 @@ mod reports;
 mod same_commands;
 mod signals;
 mod user_timeout;
+mod paused_reads;
 mod system_files;
 mod services;
 mod shared_volumes;

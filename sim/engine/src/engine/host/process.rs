@@ -19,6 +19,8 @@ pub(crate) struct Process {
     pub(crate) inbox: Vec<HostEvent>,
     /// Whether they have waited during a pause.
     pub(crate) has_backlog: bool,
+    /// Whether its next step has its overdue timers, and no event of a stream.
+    pub(crate) begins_with_timers: bool,
     pub(crate) syncs: Vec<PendingSync>,
     /// For how long, after the action `hang_sync`.
     pub(crate) next_sync_hangs: Option<Span>,

@@ -11,12 +11,7 @@ pub(crate) fn take_part(
     is_of_client: &dyn Fn(u64) -> bool,
     draw: &mut dyn FnMut(u64) -> u64,
 ) -> Vec<HostEvent> {
-    let mut streams = Vec::new();
-    for stream in inbox.iter().filter_map(stream_of) {
-        if !streams.contains(&stream) {
-            streams.push(stream);
-        }
-    }
+    let streams = streams_of(inbox);
     // The newest request before all news is the hardest order for a node.
     let request = inbox.iter().rev().filter_map(stream_of).find(|stream| is_of_client(*stream));
     let chosen = request
@@ -31,6 +26,22 @@ pub(crate) fn take_part(
         stream => stream == chosen && count.checked_sub(1).map(|left| count = left).is_some(),
     };
     inbox.extract_if(.., is_taken).collect()
+}
+
+/// Takes the events that belong to no stream.
+pub(crate) fn take_without_stream(inbox: &mut Vec<HostEvent>) -> Vec<HostEvent> {
+    inbox.extract_if(.., |event| stream_of(event).is_none()).collect()
+}
+
+/// In the order of their first events.
+pub(crate) fn streams_of(inbox: &[HostEvent]) -> Vec<u64> {
+    let mut streams = Vec::new();
+    for stream in inbox.iter().filter_map(stream_of) {
+        if !streams.contains(&stream) {
+            streams.push(stream);
+        }
+    }
+    streams
 }
 
 /// `None` also for a new connection, because those wait in one queue.

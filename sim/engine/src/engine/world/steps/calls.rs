@@ -196,6 +196,12 @@ impl<R: Replica> World<'_, R> {
             self.hosts[position(id)].process.inbox.insert(0, HostEvent::LateTimers);
             self.wake_soon(id.into());
             self.queue.schedule(self.now, Event::Backlog { node: id });
+        } else if has_both && self.declaration.has_machine() {
+            // Before a call times out, the kernel must know what has arrived.
+            let process = &mut self.hosts[position(id)].process;
+            (process.has_backlog, process.begins_with_timers) = (true, true);
+            self.wake_soon(id.into());
+            self.queue.schedule(self.now, Event::Backlog { node: id });
         } else {
             self.queue.schedule(self.now, Event::Backlog { node: id });
             self.wake_soon(id.into());
@@ -226,7 +232,14 @@ impl<R: Replica> World<'_, R> {
         let is_of_client =
             |stream| servers.streams.peer(id.into(), stream).is_some_and(|peer| peer.node().is_none());
         let draw = &mut |bound| random.below(Stream::Disk(id), bound);
-        let events = backlog::take_part(&mut process.inbox, &is_of_client, draw);
+        let mut events = if std::mem::take(&mut process.begins_with_timers) {
+            backlog::take_without_stream(&mut process.inbox)
+        } else {
+            backlog::take_part(&mut process.inbox, &is_of_client, draw)
+        };
+        if self.declaration.has_machine() {
+            events.push(HostEvent::Withheld { streams: backlog::streams_of(&process.inbox) });
+        }
         process.has_backlog = !process.inbox.is_empty();
         if process.has_backlog {
             self.queue.schedule_for_server(self.now + BACKLOG_STEP, ServerEvent::Wake(id.into()));

@@ -1,0 +1,29 @@
+//! What has arrived during a pause, and reaches the sockets only in the next steps.
+//!
+//! The simulator hands it over in parts, so that a program reads its connections in any order. On Linux, all of it is there at once.
+//! So a call that would find nothing waits for its part, as if its thread had resumed a little later.
+
+use crate::kernel::Kernel;
+use crate::outcome::{Stop, Wait};
+use crate::scheduler::Channel;
+
+#[derive(Default)]
+pub(super) struct Withheld {
+    pub(super) streams: Vec<u64>,
+    /// When the pause has ended.
+    pub(super) since: u64,
+}
+
+pub(super) fn on_withheld(kernel: &mut Kernel, streams: Vec<u64>) {
+    let withheld = &mut kernel.io.withheld;
+    if withheld.streams.is_empty() {
+        withheld.since = kernel.clock.now();
+    }
+    withheld.streams = streams;
+    kernel.scheduler.wake(Channel::WITHHELD);
+}
+
+/// No signal interrupts this wait, because Linux would not wait at all.
+pub(super) fn await_next_part() -> Stop {
+    Wait::on(Channel::WITHHELD).uninterruptible().into()
+}
