@@ -24,7 +24,12 @@ def servers() -> list[dict[str, Any]]:
 
     The command in `control` must pass.
     """
-    return list(json.loads(NOTES.read_text()))
+    listed = list(json.loads(NOTES.read_text()))
+    for finding in (finding for server in listed for finding in server["findings"]):
+        # A change of the search could lose a finding that a generator has to make.
+        if not any("/scenarios" in word and (ROOT / word).exists() for word in finding["command"].split()):
+            sys.exit(f"this command runs no kept scenario: {finding['command']}")
+    return listed
 
 
 def has_result(command: str, code: int, text: str, environment: dict[str, str]) -> bool:
