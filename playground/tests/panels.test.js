@@ -121,7 +121,7 @@ screenTest("a panic is explained by the restart and the log", async (page) => {
   await page.click("#show-output");
   await shows(page, "#output", `${HOSTILE} cannot be read`);
   await page.fill("#search", "no line has this");
-  await shows(page, "#output h2", "0 of");
+  await shows(page, "#output h2", /^n1\s*0 of/);
 });
 
 screenTest("the facts of clients are on their lanes", async (page) => {

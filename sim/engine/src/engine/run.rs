@@ -1,6 +1,7 @@
 //! Runs one scenario in a world.
 
 use crate::base::declaration::Declaration;
+use crate::base::playground::IS_PLAYGROUND;
 use crate::base::randomness::Randomness;
 use crate::checking::Visibility;
 use crate::engine::call_watcher::CallWatcher;
@@ -95,8 +96,10 @@ pub fn run_with_or_without_bugs<R: Replica, WithBugs: Replica<Application = R::A
     random: &mut Randomness,
     settings: Settings<'_>,
 ) -> (RunReport, Recording) {
-    match scenario.injected.is_empty() {
-        true => run_world::<R>(&(), specification, scenario, random, settings),
-        false => run_world::<WithBugs>(&(), specification, scenario, random, settings),
+    // Without a bug both make the same run, so the download of the playground needs only one.
+    if !IS_PLAYGROUND && scenario.injected.is_empty() {
+        run_world::<R>(&(), specification, scenario, random, settings)
+    } else {
+        run_world::<WithBugs>(&(), specification, scenario, random, settings)
     }
 }
