@@ -65,7 +65,7 @@ impl Simulator {
     }
 
     /// The same without one rule.
-    #[cfg(feature = "system-cli")]
+    #[cfg(any(test, feature = "system-cli"))]
     pub(crate) fn without_rule(mut self, rule: &'static crate::base::property::PropertyRule) -> Self {
         self.system.declaration.unchecked.rules.push(rule);
         self

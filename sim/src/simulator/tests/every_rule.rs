@@ -1,10 +1,10 @@
 //! The rules that only a whole run can break. The file of this name in the engine has all others.
 
+use crate::Simulator;
 use crate::base::property::rule::RULES;
 use crate::engine::report::RunReport;
 use crate::scenarios::Scenario;
 use crate::search::sweep::Source;
-use crate::{Raft, System};
 use seaworthy_engine::testing;
 
 fn broken_in(report: &RunReport) -> Option<&'static str> {
@@ -16,8 +16,7 @@ fn runs_break_their_rule() {
     for (name, scenarios, bug) in testing::RULES_OF_RUNS {
         let others =
             RULES.iter().filter(|rule| rule.name != *name && rule.risk.is_some() && !rule.is_essential);
-        let simulator =
-            others.fold(System::<Raft>::new(), |system, rule| system.without_rule(rule.name)).simulator();
+        let simulator = others.fold(Simulator::default(), Simulator::without_rule);
         let source = Source::find(scenarios, simulator.system()).unwrap();
         let source = bug.iter().fold(source, |source, bug| source.with_bug(bug));
         let is_broken = |seed| {

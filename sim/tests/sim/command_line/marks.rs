@@ -2,7 +2,6 @@
 
 use crate::program::CommandResult;
 use crate::test_directory::{TestDirectory, json};
-use seaworthy_sim::{Raft, Sweep};
 use std::fs;
 
 impl TestDirectory {
@@ -30,7 +29,9 @@ fn places(result: &CommandResult) -> Vec<String> {
 
 #[test]
 fn the_default_mix_reaches_every_mark_of_our_raft() {
-    Sweep::<Raft>::random().seeds(0..12).reaches_all_marks().assert_holds();
+    let summary =
+        TestDirectory::new().run("sweep --seeds 0..0 --swarm-seeds 12").expect(0, "log_truncated (").text();
+    assert!(!summary.contains("never reached"), "{summary}");
 }
 
 #[test]

@@ -3,6 +3,7 @@
 #![cfg(all(target_os = "linux", target_arch = "x86_64"))]
 
 use super::system_files::system;
+use crate::amount::plain_or_gate;
 use crate::test_directory::{TestDirectory, json};
 use seaworthy_sim::time::Span;
 use serde_json::Value;
@@ -43,11 +44,11 @@ fn ready_time(scenario: &Value) -> u64 {
 
 #[test]
 fn faults_wait_for_the_last_node_that_answers_and_for_no_standby() {
-    for (nodes, condition, expected) in
-        [(1, "1", 4..5), (1, "now > 40", 40..70), (2, "ID == 1 || now > 8", 9..20), (2, "ID == 1", 4..5)]
-    {
+    let cases =
+        [(1, "1", 4..5), (2, "ID == 1 || now > 8", 9..20), (1, "now > 40", 40..70), (2, "ID == 1", 4..5)];
+    for (nodes, condition, expected) in cases.into_iter().take(plain_or_gate(2, usize::MAX)) {
         let directory = answering_if(nodes, condition, "");
-        for generator in ["windows", "returns"] {
+        for generator in ["windows", "returns"].into_iter().take(plain_or_gate(1, usize::MAX)) {
             let ready = ready_time(&scenario(&directory, generator, 0));
             assert!(expected.contains(&ready), "{generator} with {condition}: {ready}");
         }
@@ -67,8 +68,8 @@ fn the_command_ready_decides_if_there_is_one() {
 
 #[test]
 fn a_server_without_files_gets_no_fault_of_its_disk() {
-    let result =
-        answering_if(1, "1", "unchecked = ['register']").run("sweep windows --seeds 8 --format json");
+    let result = answering_if(1, "1", "unchecked = ['register']")
+        .run(&format!("sweep windows --seeds {} --format json", plain_or_gate(3, 8)));
     let faults = json(&result.expect(0, "").stdout).to_string();
     assert!(faults.contains(r#""crash":"#), "{faults}");
     for fault in ["crash_at", "fail_sync", "fill_disk", "hang_sync", "tear_write"] {

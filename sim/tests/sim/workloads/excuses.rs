@@ -67,7 +67,7 @@ fn a_weaker_promise_excuses_the_server_that_needs_it_and_no_other() {
         let found = random(workload.clone(), behaviour).seeds(0..200).assert_violates(property);
         assert_eq!(found.rule(), rule, "{behaviour}: {}", found.detail);
     };
-    for (stronger, weaker, allowed, mistake) in rows() {
+    for (stronger, weaker, allowed, mistake) in rows().into_iter().step_by(plain_or_gate(3, 1)) {
         random(weaker.clone(), allowed[0]).seeds(0..short_or_full(plain_or_gate(1, 4), 20)).assert_holds();
         breaks(&stronger, allowed);
         breaks(&weaker, mistake);

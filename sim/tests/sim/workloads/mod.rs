@@ -92,7 +92,7 @@ fn the_default_sweep_finds_each_mistake_by_its_own_rule() {
     let properties =
         [Property::REGISTER, Property::COUNTER, Property::TRANSACTIONS, Property::LOG, Property::QUEUE];
     let mut wrong = Vec::new();
-    for (rule, workload, behaviour) in mistakes() {
+    for (rule, workload, behaviour) in mistakes().into_iter().step_by(plain_or_gate(4, 1)) {
         let property = properties.into_iter().find(|it| rule.starts_with(&it.to_string())).unwrap();
         let mut sweep = random(workload, behaviour).seeds(0..200);
         if rule == "transactions.lost_update" {
