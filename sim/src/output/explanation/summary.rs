@@ -91,7 +91,10 @@ pub(super) fn notation(run: &Steps, shown: impl Iterator<Item = usize>) -> Vec<S
         }
     }
     let notes = [
-        (has_requests, "s1.2 is request 2 of session 1. Session 0 is none: s0.3 Register opens one for c3."),
+        (
+            has_requests,
+            "s1.2 is request 2 of session 1. With `s0.N Register`, client N asks for a new session.",
+        ),
         (
             has_unknown_writes,
             "To see writes and disks, add `const DEBUG_FORMS: DebugForms<Self> = DebugForms::ALL;` to your `Replica`.",

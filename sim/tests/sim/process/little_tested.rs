@@ -197,8 +197,7 @@ fn the_read_back_waits_as_long_as_a_queue_may_take_to_redeliver() {
     };
     let put = r#"{"invoke": {"client": 1, "command": {"type": "put", "value": 7}}}"#;
     let fields = format!(r#""duration": "2s", "read_back": true, "timeline": [{{"at": "1s", "do": {put}}}]"#);
-    let hint =
-        "The read-back has waited 60s. If the queue redelivers later than that, declare `redelivers_within`";
+    let hint = "The final reads have waited 60s. If the queue redelivers later than that, declare `redelivers_within`";
     has(&output(&file(""), &fields, "run x.json", 1), &[hint]);
     output(&file(", redelivers_within = '90s'"), &fields, "run x.json", 0);
 }

@@ -146,7 +146,7 @@ const CLAIMS: &[(&str, Check)] = &[
         let next = it.operations.iter().find(|operation| took < operation.began && it.records.lines[operation.began].host == f[0]);
         Some(next.is_none_or(|operation| !operation.command.starts_with("confirm")))
     }),
-    ("It did not come again while the read-back waited, although the server declares `redelivers`", |it, _| {
+    ("It did not come again during the final reads, although the server declares `redelivers`", |it, _| {
         let last = it.operations.iter().rfind(|operation| Some(operation.answer) == it.value)?;
         Some(last.ended < it.wrong?.ended)
     }),

@@ -120,10 +120,7 @@ fn a_message_that_does_not_come_again_is_told_from_its_take() {
         || Sweep::<Server>::generator("servers").inject("never redelivers").seeds(0..200).assert_holds();
     let panic = std::panic::catch_unwind(sweep).unwrap_err();
     let text = Vec::from_iter(panic.downcast_ref::<String>().unwrap().split_whitespace()).join(" ");
-    assert!(
-        text.contains("and did not confirm it. It did not come again while the read-back waited"),
-        "{text}"
-    );
+    assert!(text.contains("and did not confirm it. It did not come again during the final reads"), "{text}");
     assert!(!text.contains("answered without it"), "{text}");
 }
 

@@ -344,17 +344,17 @@ rules! {
     /// name of the property, so those do not name their rule.
     OF_PROCESSES:
     NODE_KEEPS_RUNNING = NoPanic, "no_panic.exit",
-        "A node ends only after SIGTERM, after a fault of its disk, or under a supervisor.";
+        "A node ends only after SIGTERM, after a disk fault, or under a supervisor.";
     SUPERVISED_NODE_EXITS = NoPanic, "no_panic.supervised",
         "A node with a supervisor may exit, but does not panic.";
     NO_EXIT_LOOP = NoPanic, "no_panic.exit_loop",
         "After the last fault a node with a supervisor soon stays up.";
     NO_CRASH_AFTER_FAULT = NoPanic, "no_panic.crash_after_fault",
-        "After SIGTERM or a fault of its disk a node may exit or panic, but has no memory fault, nil pointer or the like.";
+        "After SIGTERM or a disk fault, a node may exit or panic, but has no memory fault, nil pointer or the like.";
     EXIT_FOLLOWS_FAULT = NoPanic, "no_panic.unrelated_exit",
-        "A node that ends after a fault of its disk has met that fault, and ends soon after it.";
+        "A node that ends after a disk fault has met that fault, and ends soon after it.";
     NO_FAILED_CHILD = NoPanic, "no_panic.child",
-        "No process of a running node crashes, and none panics without SIGTERM or a fault of its disk.";
+        "No process of a running node crashes, and none panics without SIGTERM or a disk fault.";
     NO_DEADLOCK = NoPanic, "no_panic.deadlock",
         "Something can always wake a program that tests itself.";
 }

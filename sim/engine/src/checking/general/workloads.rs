@@ -133,7 +133,7 @@ impl<A: Application> WorkloadChecker<A> {
         };
         let mut detail = anomaly.sentence(&name) + more;
         if anomaly.rule == Rule::QueueLost {
-            detail += &format!(". The read-back has waited {}", self.patience);
+            detail += &format!(". The final reads have waited {}", self.patience);
             if self.settings.promises.redelivers {
                 detail += ". If the queue redelivers later than that, declare `redelivers_within`";
             }

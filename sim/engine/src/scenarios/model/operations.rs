@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct Operations {
-    /// The workloads from which operations are drawn. By default, all that the server declares.
+    /// The workloads from which operations are generated. By default, all that the server declares.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub workloads: Vec<Kind>,
     /// The number of keys, counters and lists for which clients compete at a time.
@@ -28,7 +28,7 @@ pub struct Operations {
     pub skips_backlog: bool,
     /// The most bytes of a value in a register, a log or a queue. 0: all values are numbers.
     pub value_size: u64,
-    /// Whether clients only put messages into a queue, and leave them to the read-back. Then no fault interrupts a take, which
+    /// Whether clients only put messages into a queue, and leave them to the final reads. Then no fault interrupts a take, which
     /// would excuse the loss of a message.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub only_puts: bool,

@@ -114,7 +114,7 @@ scenario! {
     /// has had an answer are left out, and no fault point fires until then. A system without clients ignores it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     faults_after_first_answer: bool,
-    /// Makes the start the same for every seed, so that a sweep of a system file can begin its runs from copies. Faults that are
+    /// Makes the start the same for every seed, so that a sweep of a system file can begin its runs from checkpoints. Faults that are
     /// due in it are left out. Only for a server.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     shared_start: Option<SharedStart>,
@@ -134,7 +134,7 @@ scenario! {
     /// end early if an answer has missed an update. Only for a server.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     read_back: bool,
-    /// Whether clients update old keys again after the read-back, and ask each node for each kind of request. Only for a server.
+    /// Whether clients update old keys again after the final reads, and ask each node for each kind of request. Only for a server.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     last_updates: bool,
     /// Faults are left out, and test commands wait, until the setup is complete. With a `test` on the timeline, the default is `{}`.

@@ -141,7 +141,7 @@ impl Case<'_> {
         let take = others.iter().find(|it| it.is_take)?;
         let (client, message, at) = (take.client.0, take.answer.as_ref()?, self.time(take.ended?));
         Some(format!(
-            "c{client} took {message} at {at}, and did not confirm it. It did not come again while the read-back waited, although the server declares `redelivers`."
+            "c{client} took {message} at {at}, and did not confirm it. It did not come again during the final reads, although the server declares `redelivers`."
         ))
     }
 

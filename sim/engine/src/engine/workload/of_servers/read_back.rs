@@ -240,7 +240,7 @@ impl LastReads {
         if task.insists_since.is_some_and(|since| since + patience <= now) {
             let command = task.command(false, self.lock.as_ref()).checked();
             let detail = format!(
-                "no node has answered `{command}` for {patience}, in the read-back after the last fault"
+                "no node has answered `{command}` for {patience}, in the final reads after the last fault"
             );
             return Some(rule::OPERATIONS_END.violation(None, detail).with_unanswered(task.last_operation));
         }
