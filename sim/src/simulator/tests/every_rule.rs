@@ -1,10 +1,10 @@
 //! The rules that only a whole run can break. The file of this name in the engine has all others.
 
-use crate::Simulator;
 use crate::base::property::rule::RULES;
 use crate::engine::report::RunReport;
 use crate::scenarios::Scenario;
 use crate::search::sweep::Source;
+use crate::simulator::Simulator;
 use seaworthy_engine::testing;
 
 fn broken_in(report: &RunReport) -> Option<&'static str> {
