@@ -4,6 +4,7 @@ use super::{Answer, ClientEvent, Judge, Situation};
 use crate::base::declaration::Declaration;
 use crate::base::excuse::Excuse;
 use crate::base::node_role::NodeRoles;
+use crate::base::playground::IS_PLAYGROUND;
 use crate::base::property::{Property, Sentence, Violation};
 use crate::base::time::Time;
 use crate::checking::convergent::{
@@ -63,8 +64,10 @@ impl<R: Replica> Judge<R> {
         run: &Situation<'_, R>,
         event: &ClientEvent<R::Application>,
     ) -> Result<(), Violation> {
-        let Some(convergence) =
-            self.convergence.as_mut().filter(|_| self.checkers.is_some() && !self.has_lost_needed_data)
+        let Some(convergence) = self
+            .convergence
+            .as_mut()
+            .filter(|_| !IS_PLAYGROUND && self.checkers.is_some() && !self.has_lost_needed_data)
         else {
             return Ok(());
         };
@@ -125,7 +128,7 @@ impl<R: Replica> Judge<R> {
         run: &Situation<'a, R>,
     ) -> Option<(&'a ConvergentHistory<R::Application>, Nodes<'a, R>)> {
         let Convergence { history, states } =
-            self.convergence.as_deref().filter(|_| self.checkers.is_some())?;
+            self.convergence.as_deref().filter(|_| !IS_PLAYGROUND && self.checkers.is_some())?;
         Some((history, Nodes { hosts: run.hosts, states }))
     }
 }
