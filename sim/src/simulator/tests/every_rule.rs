@@ -16,7 +16,7 @@ fn runs_break_their_rule() {
     for (name, scenarios, bug) in testing::RULES_OF_RUNS {
         let others =
             RULES.iter().filter(|rule| rule.name != *name && rule.risk.is_some() && !rule.is_essential);
-        let simulator = others.fold(Simulator::default(), Simulator::without_rule);
+        let simulator = others.copied().fold(Simulator::default(), Simulator::without_rule);
         let source = Source::find(scenarios, simulator.system()).unwrap();
         let source = bug.iter().fold(source, |source, bug| source.with_bug(bug));
         let is_broken = |seed| {
