@@ -153,9 +153,7 @@ impl NodeOutput {
         parse_fast(line).or_else(|mistake| {
             let error = serde_json::from_str::<Value>(line).unwrap_or_default()["error"].clone();
             let only_error = serde_json::json!({"deadline": null, "error": error});
-            // Through its text, because reading a `Value` would compile one more reader of each field.
-            let output =
-                parse_fast::<Self>(&only_error.to_string()).ok().filter(|output| output.error.is_some());
+            let output = Self::deserialize(only_error).ok().filter(|output| output.error.is_some());
             output.ok_or_else(|| invalid(&mistake, input, line))
         })
     }
