@@ -35,6 +35,28 @@ pub(super) fn of(release: &str, archive: &str) -> &'static [Cause] {
             ("shrunk.json", "ok expected violation: *[monotonicity.snapshot_in_use]"),
             ("kept.json", "VIOLATION *[monotonicity.snapshot_in_use]"),
         ],
+        ("22c8f7f2", "saved-failures") => {
+            &[("failure", "VIOLATION *[vote_once.granted]"), ("kept.json", "VIOLATION *[vote_once.granted]")]
+        }
+        ("22c8f7f2", "pack") => &[
+            ("tiny.pack", "VIOLATION no_panic *killed by SIGSEGV"),
+            ("tiny.pack", "same violation"),
+            ("lock.jsonl", "VIOLATION *: lock.two_holders"),
+        ],
+        ("22c8f7f2", "services") => &[
+            ("app.toml process check", "ok * parallel_driver_ask"),
+            ("failure-register", "VIOLATION register *[register.lost]"),
+            ("failure-register", "same violation"),
+            ("failure-test", "VIOLATION \"eventually_answers\" *n2 (tests)"),
+            ("failure-test", "same violation"),
+            ("failure-exit", "VIOLATION no_panic *the index is missing after a restart"),
+            ("failure-exit", "same violation"),
+            ("1 kept-register.json", "VIOLATION register *[register.lost]"),
+            ("kept-test.json", "VIOLATION \"eventually_answers\""),
+            ("known.txt failure-exit/scenario.json", "known cause no_panic-479be706 in "),
+            ("known-loss.txt kept-register.json", "known cause register.lost-6678e521 in "),
+            ("shard-2.json", "known cause no_panic-479be706 in 5 runs"),
+        ],
         _ => &[],
     }
 }

@@ -19,6 +19,10 @@ const THIRD: &str = "681aaf6e";
 const FOURTH: &str = "373902bf";
 const FIFTH: &str = "d74d3336";
 const SIXTH: &str = "280ac651";
+const SEVENTH: &str = "22c8f7f2";
+
+/// A pack has a Linux program.
+const RUNS_PACKS: bool = cfg!(all(target_os = "linux", target_arch = "x86_64"));
 
 /// Its bug shows only if a snapshot is half sent at a fixed time, and snapshots are sent faster than it assumes.
 const OUTDATED: &str = "scenarios/planted/snapshots-mixed.json";
@@ -103,11 +107,15 @@ fn assert_stored_exit_codes(release: &str) {
     let mut archives = names_in(&releases().join(release));
     // The tests of the SDKs run the archives that need their tools.
     archives.retain(|name| name.ends_with(".tar.gz") && !name.starts_with("sdk-"));
-    let least = if release == SIXTH { 3 } else { 4 };
+    let least = match release {
+        SEVENTH => 2,
+        SIXTH => 3,
+        _ => 4,
+    };
     assert!(least <= archives.len());
     for archive in &archives {
         let name = archive.strip_prefix("sim-").and_then(|name| name.strip_suffix(".tar.gz")).unwrap();
-        if name == "process" && cfg!(not(unix)) {
+        if name == "process" && cfg!(not(unix)) || name == "pack" && !RUNS_PACKS {
             continue;
         }
         assert_stored_results(&TestDirectory::unpacked(release, name), release, name);
@@ -124,10 +132,12 @@ fn assert_stored_results(directory: &TestDirectory, release: &str, name: &str) {
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 #[test]
 fn linux_programs_give_their_stored_exit_codes_and_causes() {
-    let directory = TestDirectory::of_archive(SIXTH, "sdk-program");
-    // Rust links with `cc`, so the machine has it.
-    directory.shell("./build").expect(0, "");
-    assert_stored_results(&directory, SIXTH, "program");
+    for (release, name) in [(SIXTH, "program"), (SEVENTH, "services")] {
+        let directory = TestDirectory::of_archive(release, &format!("sdk-{name}"));
+        // Rust links with `cc`, so the machine has it.
+        directory.shell("./build").expect(0, "");
+        assert_stored_results(&directory, release, name);
+    }
 }
 
 #[test]
@@ -164,7 +174,9 @@ fn every_file_of_a_later_release_gives_its_stored_exit_code() {
     let mut later = names_in(&releases());
     later.retain(|name| name != FIRST && name != "README.md");
     assert!(
-        [SECOND, THIRD, FOURTH, FIFTH, SIXTH].iter().all(|release| later.iter().any(|name| name == release))
+        [SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH]
+            .iter()
+            .all(|release| later.iter().any(|name| name == release))
     );
     later.iter().for_each(|release| assert_stored_exit_codes(release));
 }
@@ -180,6 +192,7 @@ fn every_record_of_a_saved_failure_is_read() {
         (FIFTH, "saved-failures"),
         (FIFTH, "harm"),
         (SIXTH, "saved-failures"),
+        (SEVENTH, "saved-failures"),
     ] {
         let directory = TestDirectory::unpacked(release, name);
         let mut replays = directory.stored_commands();
@@ -191,7 +204,10 @@ fn every_record_of_a_saved_failure_is_read() {
             let file = |name: &str| format!("{folder}/{name}");
             let saved = artifact::read(&directory.path(folder), &Default::default()).unwrap();
             let result = serde_json::to_value(&saved.result).unwrap();
-            assert_contains(&result, &json(&directory.read(&file("result.json"))), &place);
+            let mut stored = json(&directory.read(&file("result.json")));
+            // The public record has no field for it. Another test reads it.
+            stored.as_object_mut().unwrap().remove("evidence");
+            assert_contains(&result, &stored, &place);
 
             let history: Vec<HistoryRecord> = saved.history().unwrap().map(Result::unwrap).collect();
             let stored = json_lines(&directory.read(&file("history.jsonl")));
@@ -204,6 +220,7 @@ fn every_record_of_a_saved_failure_is_read() {
             let same =
                 if result["verdict"] == "violation" { "same violation" } else { "same missed expectation" };
             let version = match release {
+                SEVENTH => "0.1.5",
                 SIXTH => "0.1.4",
                 FIFTH => "0.1.3",
                 FOURTH => "0.1.2",
@@ -213,6 +230,18 @@ fn every_record_of_a_saved_failure_is_read() {
             directory.run(&arguments).expect(1, same).expect(1, &format!("was saved by seaworthy {version}"));
         }
     }
+}
+
+#[test]
+fn the_evidence_of_a_saved_failure_is_read_and_is_written_again() {
+    let directory = TestDirectory::unpacked(SEVENTH, "saved-failures");
+    let stored = json(&directory.read("failure/result.json"));
+    directory.run(&format!("run failure/scenario.json --seed {}", stored["seed"])).expect(1, "VIOLATION");
+    let written = json(&directory.read(directory.artifact().join("result.json").to_str().unwrap()));
+    assert_contains(&written["evidence"], &stored["evidence"], "evidence");
+
+    directory.edit("failure/result.json", |result| result["evidence"]["rule"] = "vote_once.other".into());
+    directory.run("replay failure").expect(2, "there is no rule \"vote_once.other\"");
 }
 
 /// The trace is compressed, so its lines were counted with `zstd -dc`.
@@ -230,6 +259,7 @@ fn a_saved_trace_has_all_its_lines() {
         (FOURTH, &fourth),
         (FIFTH, &fifth),
         (SIXTH, &sixth),
+        (SEVENTH, &[("failure", 48)]),
     ] {
         let directory = TestDirectory::unpacked(release, "saved-failures");
         for &(folder, lines) in traces {
