@@ -22,7 +22,7 @@ use std::fs;
 use std::path::Path;
 
 /// Each with the number of its transcripts.
-const RELEASES: [(&str, usize); 2] = [("d74d3336", 13), ("280ac651", 15)];
+const RELEASES: [(&str, usize); 3] = [("d74d3336", 13), ("280ac651", 15), ("22c8f7f2", 13)];
 
 const INPUT: &str = ">";
 const OUTPUT: &str = "<";
