@@ -8,15 +8,17 @@ mod script_interface;
 use crate::program::{CommandResult, PROGRAM, shell};
 use script_interface::{assert_kept, lost_facts, released_results};
 
-const FOLDERS: [&str; 4] = [
+const FOLDERS: [&str; 5] = [
     "tests/released/681aaf6e/scripts",
     "tests/released/373902bf/scripts",
     "tests/released/d74d3336/scripts",
     "tests/released/280ac651/scripts",
+    "tests/released/22c8f7f2/scripts",
 ];
 
 /// The same for the commands that run system files.
-const SYSTEM_FILES: [&str; 1] = ["tests/released/280ac651/system-files"];
+const SYSTEM_FILES: [&str; 2] =
+    ["tests/released/280ac651/system-files", "tests/released/22c8f7f2/system-files"];
 
 /// The ends of the lines with which the test reports a result that was corrected. Each needs a line in the changelog.
 const CORRECTED: &[&str] = &[
@@ -94,6 +96,20 @@ fn each_kind_of_change_to_system_files_is_noticed() {
         ("rm */files/*/*/inputs.json", "inputs.json .files.* is a text"),
     ];
     assert_noticed(SYSTEM_FILES[0], &changes);
+}
+
+#[test]
+fn a_known_cause_that_stops_matching_and_a_change_to_services_are_noticed() {
+    let unknown = (r#"sed -i.old 's/^"known":1/"known":0/' */stdout"#, r#"stdout has the line "known":1"#);
+    let evidence = ("sed -i.old s/evidence/proof/ */files/*/*/result.json", ".evidence.rule exists");
+    assert_noticed(FOLDERS[4], &[unknown, evidence]);
+    let changes = [
+        unknown,
+        ("sed -i.old s/SIGINT/SIGTERM/ */stdout", "<<db gets SIGINT>>"),
+        ("sed -i.old /first_a/d */stdout", "<<first_a runs at 1>>"),
+        ("rm */files/*/*.pack", "./seaworthy.out/HASH.pack exists"),
+    ];
+    assert_noticed(SYSTEM_FILES[1], &changes);
 }
 
 /// Each change is a command that edits the results, and the end of a fact that is then lost.
