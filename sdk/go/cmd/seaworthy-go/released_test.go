@@ -12,7 +12,7 @@ import (
 	"seaworthy/go/lab/settings"
 )
 
-// These tests have the commands, flags and defaults of 0.1.2 to 0.1.4, on which scripts rely. Add cases, and change none.
+// These tests have the commands, flags and defaults of 0.1.2 to 0.1.5, on which scripts rely. Add cases, and change none.
 
 func TestTheHelpHasTheReleasedFlags(t *testing.T) {
 	for command, patterns := range map[string][]string{
@@ -69,6 +69,7 @@ func TestALabKeepsItsFlagsAndDefaults(t *testing.T) {
 	for arguments, want := range map[string]string{
 		"":                 "sweep --for 1min --max-failures 1",
 		"--seeds 3":        "sweep --max-failures 1 --seeds 3",
+		"--runs 3":         "sweep --max-failures 1 --runs 3",
 		"--max-failures=2": "sweep --for 1min --max-failures=2",
 		"replay folder":    "replay folder",
 	} {
