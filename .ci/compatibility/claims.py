@@ -170,8 +170,9 @@ class Claims:
         if syntax.type(declared) != "_":
             return f"let _: *mut {syntax.type(declared)} = {reference};"
         # Programs can use the fields of a struct that has no public path.
+        # They cannot name the variants of such an enum.
         (item,) = self.crate.items([declared["resolved_path"]["id"]])
-        fields = self.crate.fields(item["inner"]["struct"]["kind"])
+        fields = self.crate.fields(item["inner"]["struct"]["kind"]) if "struct" in item["inner"] else []
         return " ".join(self.field_type(syntax, f"&mut ({reference}).{each['name']}", each) for each in fields)
 
     def inside(self, block: Json) -> tuple[Syntax, Generics]:
