@@ -86,4 +86,10 @@ RELEASES = [
         [*CRATES_WITH_FEATURES, TOKIO],
         further_crates=(LINUX,),
     ),
+    Release(
+        "22c8f7f2",
+        "22c8f7f2bbd023cc8b18a1be56d28eeb7415e4f1",
+        [*CRATES_WITH_FEATURES, TOKIO],
+        further_crates=(LINUX,),
+    ),
 ]
