@@ -106,6 +106,7 @@ jobs:
           - { release: 373902bf, program: seaworthy-server }
           - { release: d74d3336, program: seaworthy-server }
           - { release: 280ac651, program: seaworthy-server }
+          - { release: 22c8f7f2, program: seaworthy-server }
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     permissions:
@@ -120,8 +121,8 @@ jobs:
           fetch-depth: 0
       - run: rustup default 1.95
       - run: cargo build --locked -p seaworthy-server
-      - run: git worktree add ../release "$RELEASE" && cd ../release && cargo build --locked -p "$PROGRAM"
-      - run: .ci/upgrade "../release/target/debug/$PROGRAM" target/debug/seaworthy-server
+      - run: .ci/compatibility/build-release "$RELEASE" --package "$PROGRAM"
+      - run: .ci/upgrade "target/releases/$RELEASE/target/debug/$PROGRAM" target/debug/seaworthy-server
 
   speed-beside-turmoil:
     runs-on: ubuntu-24.04
