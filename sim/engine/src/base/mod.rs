@@ -7,6 +7,7 @@ pub mod serialized_name;
 pub mod shared_sort;
 pub mod safe_text;
 pub mod short_text;
+pub(crate) mod interned_text;
 pub mod sorted_map;
 pub mod catch_panic;
 pub mod internal_error;

@@ -21,11 +21,11 @@ pub use table::Property;
 pub use table::{Definition, TABLE};
 pub use violation::Violation;
 
+use super::interned_text::interned;
 use broken_rules::BrokenRules;
 use seaworthy_core::types::NodeId;
-use std::collections::BTreeSet;
 use std::fmt;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 /// The name of a custom property. Each name is stored once for the whole process, so that a [`Property`] is `Copy`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize)]
@@ -33,11 +33,7 @@ pub struct PropertyName(pub &'static str);
 
 impl PropertyName {
     fn new(name: &str) -> Self {
-        static NAMES: Mutex<BTreeSet<&str>> = Mutex::new(BTreeSet::new());
-        let mut names = NAMES.lock().unwrap_or_else(PoisonError::into_inner);
-        let name = names.get(name).copied().unwrap_or_else(|| name.to_owned().leak());
-        names.insert(name);
-        Self(name)
+        Self(interned(name))
     }
 }
 
