@@ -29,6 +29,8 @@ pub(crate) use fuzz_input::FuzzInput;
 pub(crate) use inputs::hash as hash_of_input;
 pub use json_lines_reader::JsonLines;
 pub use read::find_artifact;
+#[cfg(feature = "system-cli")]
+pub(crate) use read::system_of;
 pub(crate) use read::{Artifact, read};
 pub use record::{HistoryKind, HistoryRecord, ResultRecord, TraceRecord};
 pub(crate) use replay_comparison::compare;
@@ -174,6 +176,7 @@ pub(crate) fn write_sparing(
 ) -> Result<PathBuf, ArtifactError> {
     let target = folder_for(input, out, scenario, report);
     if recording.is_none() && target.exists() {
+        renew_result(out, &target).map_err(at(&target))?;
         return Ok(target);
     }
     // All that takes time or memory comes first, so that a process which ends meanwhile leaves no unfinished folder.
@@ -196,6 +199,14 @@ pub(crate) fn write_sparing(
         }
     }
     Ok(target)
+}
+
+/// Writes the same result again, because its time says which failure is the last one.
+fn renew_result(out: &Path, folder: &Path) -> io::Result<()> {
+    let (staging, path) = (platform::temporary_folder(out)?, folder.join(RESULT));
+    let (fresh, content) = (staging.as_ref().join(RESULT), fs::read(&path)?);
+    to_file(&fresh, |file| file.write_all(&content))?;
+    fs::rename(fresh, path)
 }
 
 /// Scenarios that differ in their expectations or injected bugs can give the same run. The later ones get `<fingerprint>-2`

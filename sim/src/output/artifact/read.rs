@@ -72,6 +72,13 @@ pub(crate) fn read(dir: &Path, system: &SystemDescription) -> Result<Artifact, A
     Ok(Artifact { dir: dir.to_owned(), scenario, result, evidence })
 }
 
+/// The name of the system whose run is saved in `dir`; `None` if its result is damaged.
+#[cfg(feature = "system-cli")]
+pub(crate) fn system_of(dir: &Path) -> Option<String> {
+    let result: serde_json::Value = serde_json::from_slice(&bounded(&dir.join(RESULT)).ok()?).ok()?;
+    result["system"].as_str().map(str::to_owned)
+}
+
 /// Refuses a run that this program cannot repeat, or cannot judge.
 fn check_program(dir: &Path, result: &ResultRecord, system: &SystemDescription) -> Result<(), ArtifactError> {
     let what = match result.run.violation.as_ref().map(|found| found.property) {

@@ -119,6 +119,20 @@ fn an_artifact_is_replaced_and_other_files_in_its_folder_stay() {
 }
 
 #[test]
+fn a_run_that_fails_again_without_a_recording_keeps_its_files_and_becomes_the_newest() {
+    let (out, dir) = written();
+    let modified = || dir.join(RESULT).metadata().unwrap().modified().unwrap();
+    let (content, earlier) =
+        (fs::read(dir.join(RESULT)).unwrap(), modified() - std::time::Duration::from_secs(100));
+    File::options().write(true).open(dir.join(RESULT)).unwrap().set_modified(earlier).unwrap();
+    write_sparing(None, out.path(), &scenario(), &sample(7, Verdict::Violation), None).unwrap();
+    assert!(earlier < modified());
+    assert_eq!(fs::read(dir.join(RESULT)).unwrap(), content);
+    assert!(dir.join(TRACE).exists());
+    assert_eq!(fs::read_dir(out.path()).unwrap().count(), 1);
+}
+
+#[test]
 fn an_artifact_is_found_by_its_folder_or_by_the_scenario_in_it() {
     let (out, dir) = written();
     assert_eq!(find_artifact(&dir), Some(dir.clone()));

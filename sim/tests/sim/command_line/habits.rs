@@ -74,9 +74,27 @@ fn a_failure_is_found_as_the_last_one_or_by_the_beginning_of_its_fingerprint() {
     directory.run("shrink ab").expect(2, "ab is ambiguous: write one of ab2");
     directory.run("replay ab1 --out other").expect(2, "no saved failure in other begins with ab1");
 
-    // The last failure is now one of another system.
+    // The last failure is one of another system.
     let line = "sed -i.old s/seaworthy-core/other/ seaworthy.out/ab2*/result.json; seaworthy replay";
-    directory.shell(line).expect(1, "seed 3 ·");
+    let note = "the newest failure, seaworthy.out/ab20000000000000, is a run of other";
+    directory.shell(line).expect(1, "seed 3 ·").expect(1, note);
+}
+
+#[test]
+fn the_last_failure_is_not_passed_over_if_only_its_test_has_its_property() {
+    let directory = TestDirectory::new();
+    directory
+        .shell("seaworthy run failing.json; touch -t 200101010000 seaworthy.out/*/result.json")
+        .expect(0, "Replay:");
+    directory
+        .run("run elections/first-election --seed 10 --inject votes_twice --out new")
+        .expect(1, "vote_once");
+    let edit = r#"s/"property": "vote_once"/"property": {"custom": "one leader"}/; s/"program": .*/"program": "cargo test mine",/"#;
+    directory.shell(&format!("sed -i.old '{edit}' new/*/result.json; mv new/* seaworthy.out")).expect(0, "");
+    for command in ["replay", "replay seaworthy.out", "shrink", "keep"] {
+        let result = directory.run(command).expect(2, "violates the property \"one leader\"");
+        result.expect(2, "It was made by: cargo test mine");
+    }
 }
 
 #[test]

@@ -5,7 +5,7 @@ use crate::engine::report::Fingerprint;
 use crate::frontend::cli::Error;
 use crate::frontend::cli::arguments::FailureArguments;
 use crate::frontend::cli::terminal::output::note;
-use crate::output::artifact::{ArtifactError, RESULT, read};
+use crate::output::artifact::{RESULT, system_of};
 use crate::scenarios::SystemDescription;
 use std::path::{Path, PathBuf};
 
@@ -30,16 +30,20 @@ pub(crate) fn full_target(system: &SystemDescription, arguments: &FailureArgumen
     Ok(found.unwrap_or_else(|| target.clone()))
 }
 
-/// The newest failure in `folder`. Several programs may share the folder, so those of other systems count only if there
-/// is no other: reading one then names its program.
+/// The newest failure of this system in `folder`, also if only its test can repeat it. Several programs may share the folder,
+/// so the failures of other systems count only if there is no other: reading one then names its program.
 fn last(system: &SystemDescription, folder: &Path) -> Option<String> {
     let saved = newest_first(folder);
-    let is_own = |path: &&PathBuf| !matches!(read(path, system), Err(ArtifactError::OtherProgram { .. }));
-    let own = saved.iter().find(is_own);
-    if let Some(path) = own {
-        note(format_args!("the last failure of {} is {}", system.name(), path.display()));
+    let newest = saved.first()?;
+    let other_system = |path: &Path| system_of(path).filter(|name| name != system.name());
+    let Some(own) = saved.iter().find(|path| other_system(path).is_none()) else {
+        return Some(newest.display().to_string());
+    };
+    if let Some(name) = other_system(newest) {
+        note(format_args!("the newest failure, {}, is a run of {}", newest.display(), name.escape_debug()));
     }
-    own.or(saved.first()).map(|path| path.display().to_string())
+    note(format_args!("the last failure of {} is {}", system.name(), own.display()));
+    Some(own.display().to_string())
 }
 
 /// The failure for `9c1f`, which is in `out`, or for `folder/9c1f`; `None` if `path` does not have this form.
