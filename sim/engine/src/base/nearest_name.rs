@@ -16,10 +16,15 @@ const OPPOSITES: [[&str; 2]; 7] = [
 
 /// The name that is most similar to `given`, and not its opposite; `None` if there is none.
 pub fn nearest<'a>(given: &str, names: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
-    nearest_of(given, &mut names.into_iter())
+    nearest_of(given, &mut names.into_iter(), &|_| true)
 }
 
-fn nearest_of<'a>(given: &str, names: &mut dyn Iterator<Item = &'a str>) -> Option<&'a str> {
+/// The same, but a name that only has a part in common with `given` must also be plausible.
+pub fn nearest_of<'a>(
+    given: &str,
+    names: &mut dyn Iterator<Item = &'a str>,
+    is_plausible: &dyn Fn(&str) -> bool,
+) -> Option<&'a str> {
     // The comparison takes time proportional to the product of the lengths, and no name is that long.
     if given.chars().nth(40).is_some() {
         return None;
@@ -35,7 +40,7 @@ fn nearest_of<'a>(given: &str, names: &mut dyn Iterator<Item = &'a str>) -> Opti
         let related = |name: &str| name.contains(&given) || given.contains(name);
         let mut related =
             names.iter().filter(|name| given.len() > 3 && name.len() > 3 && related(&plain(name)));
-        related.next().filter(|_| related.next().is_none()).copied()
+        related.next().filter(|_| related.next().is_none()).copied().filter(|name| is_plausible(name))
     })
 }
 

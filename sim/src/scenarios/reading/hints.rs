@@ -1,6 +1,33 @@
 //! What was meant by a word that scenarios do not have. The most similar name can mean something else, so these go by meaning.
 
 use crate::base::nearest_name::words;
+use crate::base::time::Span;
+
+/// The fields that mean what other tools call `name`. A place has at most one of them.
+pub(super) fn fields_for(name: &str) -> &'static [&'static str] {
+    match words(name).join("_").as_str() {
+        "until" | "end" | "end_at" | "end_time" | "to_time" | "stop" | "stop_at" | "before" => {
+            &["before", "stop"]
+        }
+        "since" | "begin" | "start" | "start_at" | "start_time" | "from_time" | "after" | "at" | "time"
+        | "when" => &["after", "start", "at"],
+        "duration" | "length" | "lasts" => &["for"],
+        "interval" | "period" => &["every"],
+        "action" | "do" | "effect" | "then" => &["verdict", "do", "fault"],
+        "type" | "message" | "message_type" | "msg" => &["kind", "fault"],
+        "sender" | "source" | "src" => &["from"],
+        "receiver" | "destination" | "dest" | "dst" => &["to"],
+        "delay" | "lag" => &["latency"],
+        "drop" | "drops" | "drop_rate" | "packet_loss" => &["loss"],
+        _ => &[],
+    }
+}
+
+/// The bounds of a range of durations such as `2s..4s`, `2s-4s` or `2s to 4s`.
+pub(super) fn range_in(text: &str) -> Option<[&str; 2]> {
+    let (min, max) = ["..=", "..", "-", " to "].into_iter().find_map(|between| text.split_once(between))?;
+    Some([min.trim(), max.trim()]).filter(|bounds| bounds.iter().all(|bound| bound.parse::<Span>().is_ok()))
+}
 
 /// The action that does what other tools call `name`; empty if there is none.
 pub(super) fn action_for(name: &str) -> &'static str {
@@ -14,6 +41,9 @@ pub(super) fn action_for(name: &str) -> &'static str {
         "start" | "start_node" | "recover" | "revive" | "uncrash" => r#"{ "restart": 1 }"#,
         "freeze" | "suspend" | "sleep" => r#"{ "pause": 1 }"#,
         "unpause" | "unfreeze" | "continue" | "wake" => r#"{ "resume": 1 }"#,
+        "request" | "command" | "operation" | "propose" | "submit" | "read" | "write" => {
+            r#"{ "invoke": { "client": 1, "command": "SET a 1" } }"#
+        }
         "disconnect" => r#"{ "isolate": 1 }"#,
         "connect" | "reconnect" | "unpartition" | "unisolate" | "uncut" | "heal_partition"
         | "stop_partition" | "end_partition" | "repair" => r#""heal""#,

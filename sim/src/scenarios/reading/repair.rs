@@ -106,7 +106,7 @@ impl Repair<'_> {
                 self.unknown.push(path.key(name).to_string());
                 // It may belong in another section. Elements of lists are judged by themselves.
                 let sections = schema_tree::scenario().sections_with(name, "");
-                for section in sections.iter().filter(|section| !section.contains("[]")) {
+                for (section, _) in sections.iter().filter(|(section, _)| !section.contains("[]")) {
                     self.unknown.push(format!("{section}.{name}").trim_start_matches('.').to_owned());
                 }
             }

@@ -90,10 +90,10 @@ impl SchemaNode {
         }
     }
 
-    /// The sections, at `path` or below, that have a field or variant `name`: `cluster`, `timeline[].do`. The contents of
-    /// variants are no sections.
-    pub(super) fn sections_with(&self, name: &str, path: &str) -> Vec<String> {
-        let here = self.under(name).map(|_| path.trim_start_matches('.').to_owned());
+    /// The sections, at `path` or below, that have a field or variant `name`: `cluster`, `timeline[].do`. Each
+    /// comes with the values that it allows there. The contents of variants are no sections.
+    pub(super) fn sections_with(&self, name: &str, path: &str) -> Vec<(String, &Self)> {
+        let here = self.under(name).map(|form| (path.trim_start_matches('.').to_owned(), form));
         let below = match &self.kind {
             Kind::Object(fields) => fields
                 .iter()

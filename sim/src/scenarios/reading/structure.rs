@@ -1,8 +1,9 @@
 //! Checks a JSON tree against the schema: fields, names and types of values.
 
-use super::hints::{action_for, target_for};
+use super::hints::{action_for, fields_for, range_in, target_for};
+use super::normalize::normalize;
 use super::schema_tree::{self, Field, Kind, SchemaNode, Variant};
-use crate::base::nearest_name::nearest;
+use crate::base::nearest_name::{nearest, nearest_of};
 use crate::base::time::Span;
 use crate::scenarios::diagnostic::json_path::{Path, bytes};
 use crate::scenarios::diagnostic::{Diagnostics, Problem};
@@ -16,11 +17,13 @@ use std::ops::Range;
 /// Adds an error to `diagnostics` for each place where `tree`, which stands at `path`, does not match the schema `form`.
 /// Recurses: the caller has limited the depth of the tree.
 pub(super) fn check(tree: &Value<'_>, form: &SchemaNode, path: &Path<'_>, diagnostics: &mut Diagnostics) {
-    Checker { diagnostics }.value(tree, form, None, path);
+    Checker { diagnostics, is_trial: false }.value(tree, form, None, path);
 }
 
 struct Checker<'d> {
     diagnostics: &'d mut Diagnostics,
+    /// Whether it only tries a value in another place. It then tries no further places, whose number could double at each level.
+    is_trial: bool,
 }
 
 impl Checker<'_> {
@@ -116,29 +119,13 @@ impl Checker<'_> {
             self.diagnostics.omit(1);
             return None;
         }
-        let free = || fields.iter().filter(|field| !seen.contains(field.name.as_str()));
-        let near = nearest(name, free().map(|field| field.name.as_str()));
-        // `"crash": [1]` beside `at`, where `"do": {"crash": [1]}` was meant.
-        let holder = free().find(|field| match &field.form.kind {
-            Kind::Choice(variants) => variants.iter().any(|variant| variant.name == name),
-            _ => false,
-        });
-        let (meant, help) = match (near, holder) {
-            (Some(near), _) => (Some(near), format!("did you mean {}?", quoted(near))),
-            (None, Some(field)) => (
-                Some(field.name.as_str()),
-                format!("put it into `{0}`: `\"{0}\": {{ \"{name}\": ... }}`", field.name),
-            ),
-            (None, None) if fields.is_empty() => (None, "this object has no fields: write `{}`".into()),
-            (None, None) => {
-                let all = alternatives(fields.iter().map(|field| field.name.as_str()));
-                (None, format!("the fields here are {}", all.replace(" or ", " and ")))
-            }
-        };
-        let help = match right_section(name) {
-            Some(section) if near.is_some() => format!("{section}; or {help}"),
-            Some(section) if holder.is_none() => section,
-            _ => help,
+        let free = Vec::from_iter(fields.iter().filter(|field| !seen.contains(field.name.as_str())));
+        let (meant, help) = if self.is_trial {
+            (None, String::new())
+        } else if let Some((field, help)) = meant_field(property, &free, path) {
+            (Some(field.name.as_str()), help)
+        } else {
+            (None, help_without_a_field(property, fields, path))
         };
         self.report("E0105", &path.key(name), key(property), format!("unknown field {}", quoted(name)), help);
         meant
@@ -154,6 +141,17 @@ impl Checker<'_> {
         let name = property.name.as_str();
         match variants.iter().find(|variant| variant.name == name) {
             None => return self.unknown_variant(name, key(property), form, variants, path),
+            // A text in the place of a distribution is short for `constant`.
+            Some(_)
+                if form.schema_name == "Distribution"
+                    && let Value::StringLit(text) = &property.value
+                    && let Some([min, max]) = range_in(&text.value) =>
+            {
+                let message = format!("{} is not a duration", quoted(&text.value));
+                let help =
+                    format!(r#"write a range as `{{ "uniform": {{ "min": "{min}", "max": "{max}" }} }}`"#);
+                self.report("E0109", &path.key(name), bytes(&property.value), message, help);
+            }
             Some(Variant { content: Some(content), .. }) => {
                 self.value(&property.value, content, None, &path.key(name));
             }
@@ -166,7 +164,8 @@ impl Checker<'_> {
         for surplus in object.properties.iter().skip(1) {
             let name = surplus.name.as_str();
             if variants.iter().all(|variant| variant.name != name) {
-                let help = right_section(name).unwrap_or_else(|| format!("{} has a single field", form.noun));
+                let section = if self.is_trial { None } else { right_section(surplus, path) };
+                let help = followed_by(format!("{} has a single field", form.noun), section);
                 self.report(
                     "E0105",
                     &path.key(name),
@@ -214,17 +213,25 @@ impl Checker<'_> {
             .iter()
             .find(|variant| variant.content.as_ref().and_then(|content| content.under(name)).is_some());
         let known = if form.schema_name == "Action" { action_for(name) } else { "" };
-        let help = match (nearest(name, names()), holder, right_section(name)) {
+        let own_kind = || format!("write one of your own as `{{ \"other\": \"{}\" }}`", shown(name, 200));
+        let help = match (nearest(name, names()), holder) {
             _ if !known.is_empty() => format!("write `{known}`"),
-            (Some(near), ..) => format!("did you mean {}?", quoted(near)),
-            (None, ..) if form.schema_name == "MessageKind" => format!(
-                "a message of Raft is {}; write one of your own as `{{ \"other\": \"{}\" }}`",
-                alternatives(names().filter(|name| *name != "other")),
-                shown(name, 40)
-            ),
-            (None, Some(variant), _) => format!("it is a field, as in `{}`", variant.example()),
-            (None, None, Some(section)) => format!("{section}; {} is {}", form.noun, alternatives(names())),
-            (None, None, None) => format!("{} is {}", form.noun, alternatives(names())),
+            (Some(near), _) if form.schema_name == "MessageKind" => {
+                format!("did you mean Raft's {}? If not, {}", quoted(near), own_kind())
+            }
+            (Some(near), _) => format!("did you mean {}?", quoted(near)),
+            (None, _) if form.schema_name == "MessageKind" => {
+                let of_raft = alternatives(names().filter(|name| *name != "other"));
+                format!("{}; a message of Raft is {of_raft}", own_kind())
+            }
+            (None, Some(variant)) => format!("it is a field, as in `{}`", variant.example()),
+            (None, None) => {
+                let sections = schema_tree::scenario().sections_with(name, "");
+                followed_by(
+                    format!("{} is {}", form.noun, alternatives(names())),
+                    belongs_in(name, &sections),
+                )
+            }
         };
         self.report("E0106", path, span, format!("{} is not {}", quoted(name), form.noun), help);
     }
@@ -317,6 +324,9 @@ impl Checker<'_> {
                 let names = alternatives(fields.iter().map(|field| field.name.as_str()));
                 format!("use an object in braces with the fields {}", names.replace(" or ", " and "))
             }
+            (Kind::Choice(_), _) if form.schema_name == "Distribution" => {
+                r#"as in `"150ms"`, or `{ "uniform": { "min": "100ms", "max": "200ms" } }`"#.into()
+            }
             (Kind::Object(_), _) => format!("use an object in braces, as in `{}`", form.example()),
             _ => format!("as in `{}`", form.example()),
         };
@@ -325,18 +335,81 @@ impl Checker<'_> {
     }
 }
 
-/// Says where a misplaced field belongs; `None` if no section has it, or too many to be of help.
-fn right_section(name: &str) -> Option<String> {
+/// The field among the `free` ones of this place that an unknown one stands for, and the help that names it.
+fn meant_field<'f>(
+    property: &ObjectProp<'_>,
+    free: &[&'f Field],
+    path: &Path<'_>,
+) -> Option<(&'f Field, String)> {
+    let name = property.name.as_str();
+    let named = |name: &str| free.iter().copied().find(|field| field.name == name);
+    if let Some(field) = fields_for(name).iter().find_map(|name| named(name)) {
+        return Some((
+            field,
+            format!("did you mean {}? {}", quoted(&field.name), sentence(&field.description)),
+        ));
+    }
+    if name == "seed" && path.to_string().is_empty() {
+        let help =
+            "the seed of a run is the option `--seed`; `seeds` lists those that every sweep runs first";
+        return named("seeds").map(|field| (field, help.into()));
+    }
+    let takes_value = |name: &str| named(name).is_some_and(|field| fits(&property.value, &field.form));
+    if let Some(near) = nearest_of(name, &mut free.iter().map(|field| field.name.as_str()), &takes_value) {
+        return named(near).map(|field| (field, format!("did you mean {}?", quoted(near))));
+    }
+    // `"crash": [1]` beside `at`, where `"do": {"crash": [1]}` was meant.
+    let holder = free.iter().find(|field| match &field.form.kind {
+        Kind::Choice(variants) => variants.iter().any(|variant| variant.name == name),
+        _ => false,
+    })?;
+    Some((holder, format!("put it into `{0}`: `\"{0}\": {{ \"{name}\": ... }}`", holder.name)))
+}
+
+/// Lists the fields of this place, and then names any section that would take the unknown one.
+fn help_without_a_field(property: &ObjectProp<'_>, fields: &[Field], path: &Path<'_>) -> String {
+    let all = alternatives(fields.iter().map(|field| field.name.as_str()));
+    match right_section(property, path) {
+        // At the top level, only the section around the field is missing.
+        Some(section) if path.to_string().is_empty() => section,
+        section if fields.is_empty() => followed_by("this object has no fields: write `{}`".into(), section),
+        section => followed_by(format!("the fields here are {}", all.replace(" or ", " and ")), section),
+    }
+}
+
+/// Says where a field of the object at `path` belongs; `None` if no section would take it with its value.
+fn right_section(property: &ObjectProp<'_>, path: &Path<'_>) -> Option<String> {
+    let (name, path) = (property.name.as_str(), path.to_string());
     if name == "for" {
         return Some("only `pause` and a nemesis take `for`: end other faults by a later event".into());
     }
-    let sections = schema_tree::scenario().sections_with(name, "");
-    let place = match sections.first()?.as_str() {
+    // A field of a rule or an event is about that element, and would mean something else outside of its list.
+    let list = path.split_once('[').map_or("", |(list, _)| list);
+    let mut sections = schema_tree::scenario().sections_with(name, "");
+    sections.retain(|(section, form)| section.starts_with(list) && fits(&property.value, form));
+    belongs_in(name, &sections)
+}
+
+/// `None` if there is no section, or too many to be of help.
+fn belongs_in(name: &str, sections: &[(String, &SchemaNode)]) -> Option<String> {
+    let place = match sections.first()?.0.as_str() {
         "" => "at the top level of the scenario".into(),
         _ if 4 < sections.len() => return None,
-        _ => format!("in {}", alternatives(sections.iter().map(String::as_str))),
+        _ => format!("in {}", alternatives(sections.iter().map(|(section, _)| section.as_str()))),
     };
     Some(format!("{} belongs {place}", quoted(name)))
+}
+
+fn followed_by(help: String, more: Option<String>) -> String {
+    more.map_or_else(|| help.clone(), |more| format!("{help}; {more}"))
+}
+
+/// Whether `value` would be accepted in a place of this form.
+fn fits(value: &Value<'_>, form: &SchemaNode) -> bool {
+    let (mut value, mut errors) = (value.clone(), Diagnostics::new("", ""));
+    normalize(&mut value, form, &mut errors);
+    Checker { diagnostics: &mut errors, is_trial: true }.value(&value, form, None, &Path::ROOT);
+    errors.problems.is_empty()
 }
 
 /// Whether values of `form` are written without brackets and braces.

@@ -42,13 +42,69 @@ fn a_misplaced_field_is_told_its_section() {
         (r#""pre_vote": false"#, "`pre_vote` belongs in `cluster`"),
         (r#""cluster": { "clients": 2 }"#, "`clients` belongs in `workload`"),
         (r#""cluster": { "duration": "1s" }"#, "`duration` belongs at the top level"),
-        (r#""timeline": { "do": { "crash": 1, "at": "1s" } }"#, "`at` belongs in `expect[]` or `timeline[]`"),
+        (r#""timeline": { "do": { "crash": 1, "at": "1s" } }"#, "`at` belongs in `timeline[]`"),
         (r#""expect": "heal""#, "`heal` belongs in `timeline[].do`"),
         (r#""network": { "latency": { "min": "1ms", "max": "2ms" } }"#, r#"as in `{ "uniform""#),
         (r#""crash": "leader""#, "`crash` belongs in `timeline[].do`"),
     ] {
         assert!(mistake(lines).contains(help), "{}", mistake(lines));
     }
+}
+
+/// The help for the only mistake in these lines.
+fn help(lines: &str) -> String {
+    let text = mistake(lines);
+    let helps = Vec::from_iter(text.lines().filter_map(|line| line.split_once("= help: ")));
+    assert_eq!(helps.len(), 1, "{text}");
+    helps[0].1.to_owned()
+}
+
+#[test]
+fn a_hint_prefers_the_fields_of_the_place_of_the_mistake() {
+    let rule = |field: &str| format!(r#""rules": [{{ {field}, "verdict": "drop" }}]"#);
+    let nemesis = |fields: &str| format!(r#""nemesis": [{{ "fault": "crash", {fields} }}]"#);
+    let uniform = r#"write a range as `{ "uniform": { "min": "2s", "max": "4s" } }`"#;
+    for (lines, beginning) in [
+        (rule(r#""until": "3s""#), "did you mean `before`? Only messages sent before this time"),
+        (rule(r#""from_time": "1s""#), "did you mean `after`?"),
+        (rule(r#""from_moment": "1s""#), "the fields here are `after`, `before`, `from`,"),
+        (rule(r#""from_node": 1"#), "did you mean `from`?"),
+        (rule(r#""frm": "1s""#), "did you mean `from`?"),
+        (rule(r#""kind": "Append""#), r#"write one of your own as `{ "other": "Append" }`"#),
+        (
+            rule(r#""kind": "Timeout""#),
+            r#"did you mean Raft's `TimeoutNow`? If not, write one of your own as"#,
+        ),
+        (r#""rules": [{ "action": "drop" }]"#.into(), "did you mean `verdict`?"),
+        (r#""network": { "delay": { "min": "1ms", "max": "50ms" } }"#.into(), "did you mean `latency`?"),
+        (r#""network": { "drop": 0.1 }"#.into(), "did you mean `loss`?"),
+        (r#""workload": { "operations": 500 }"#.into(), "the fields here are `attempt_timeout`, `clients`,"),
+        (r#""workload": { "until": "1s" }"#.into(), "did you mean `stop`?"),
+        (r#""seed": 42"#.into(), "the seed of a run is the option `--seed`"),
+        (r#""nodes": 5"#.into(), "`nodes` belongs in `cluster`"),
+        (nemesis(r#""every": "1s", "duration": "1s""#), "did you mean `for`?"),
+        (
+            nemesis(r#""every": "1s", "for": "1s", "until": "3s""#),
+            "the fields here are `every`, `fault` and `for`",
+        ),
+        (nemesis(r#""every": "2s..4s", "for": "1s""#), uniform),
+        (nemesis(r#""every": "1s", "for": "2s - 4s""#), uniform),
+        (nemesis(r#""every": ["2s", "4s"], "for": "1s""#), r#"as in `"150ms"`, or `{ "uniform""#),
+        (r#""duration": "2s..4s""#.into(), "a duration is a number and a unit"),
+        (r#""timeline": [{ "at": "1s", "do": { "request": "SET a 1" } }]"#.into(), r#"write `{ "invoke": "#),
+    ] {
+        let help = help(&lines);
+        assert!(help.starts_with(beginning), "{lines}: {help}");
+        assert_eq!(help.contains("belongs"), beginning.contains("belongs"), "{lines}: {help}");
+    }
+    assert!(help(r#""cluster": { "clients": 2 }"#).starts_with("the fields here are "));
+    assert_eq!(help(r#""nodes": 5"#), "`nodes` belongs in `cluster`");
+}
+
+#[test]
+fn a_misplaced_field_within_others_is_tried_in_each_section_only_once() {
+    let nested = format!("{}1{}", r#""nodes": [{ "#.repeat(30) + r#""a": "#, "}]".repeat(30));
+    assert!(help(&nested).starts_with("the fields here are "));
 }
 
 #[test]
