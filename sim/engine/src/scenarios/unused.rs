@@ -1,7 +1,8 @@
 //! The parts of a scenario that had no effect in a run.
 
+use super::message_wording::{alternatives, instead_of};
 use crate::base::node_role::NodeRoles;
-use crate::interface::replica::MessageKind;
+use crate::interface::replica::{MessageKind, MessageKindExt, MessageName};
 
 /// What a run has not used of its scenario.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -18,6 +19,10 @@ pub struct Unused {
 pub enum UnusedPart {
     /// A rule that matched no message.
     Rule(usize),
+    /// A rule whose kind is only the beginning of the name of a message that it covers.
+    ShortKindInRule(usize),
+    /// The same for an expectation.
+    ShortKindInExpectation(usize),
     /// A rule by which no fault point fired.
     FaultPoint(usize),
     /// A rule for `stall` whose function no program has.
@@ -45,6 +50,23 @@ pub enum UnusedPart {
 }
 
 impl Unused {
+    /// Whether the run has sent a message that this kind covers.
+    pub fn was_sent(&self, kind: MessageKind) -> bool {
+        self.kinds_sent.iter().any(|sent| kind.covers(*sent))
+    }
+
+    /// What to write in place of a name that no message of the run has had.
+    pub fn instead_of_kind(&self, name: MessageName) -> String {
+        let sent = Vec::from_iter(self.kinds_sent.iter().map(ToString::to_string));
+        let wrapped = format!("({name:?})");
+        let wrappers =
+            Vec::from_iter(sent.iter().map(String::as_str).filter(|sent| sent.ends_with(&wrapped)));
+        if wrappers.is_empty() {
+            return instead_of(name.as_str(), "sent", &sent);
+        }
+        format!("write {}, as the trace does", alternatives(wrappers))
+    }
+
     /// The part that also holds for a run which has ended early.
     pub fn gone_places(&self) -> Self {
         let parts = self.parts.iter().copied().filter(|part| matches!(part, UnusedPart::PlaceGone(_)));

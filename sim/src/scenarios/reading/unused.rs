@@ -2,12 +2,12 @@
 
 use super::normalize::normalize;
 use super::{json_syntax, node_roles, schema_tree};
-use crate::interface::replica::MessageKind;
+use crate::interface::replica::{MessageKind, MessageKindExt};
 use crate::scenarios::diagnostic::LIMIT;
 use crate::scenarios::diagnostic::json_path;
-use crate::scenarios::message_wording::quoted;
-use crate::scenarios::model::{Action, Scenario};
-use crate::scenarios::{Diagnostics, Problem, Unused, UnusedPart, instead_of};
+use crate::scenarios::message_wording::{alternatives, quoted};
+use crate::scenarios::model::{Action, Predicate, Scenario};
+use crate::scenarios::{Diagnostics, Problem, Unused, UnusedPart};
 
 /// The warnings about `scenario`, which was read from the text of `file`; `None` if there are none.
 pub(crate) fn warnings_about(
@@ -60,6 +60,16 @@ fn problem(unused: &Unused, part: UnusedPart, scenario: &Scenario) -> Problem {
             "if a sweep says so too, the test does not reach that code any more",
         ),
         UnusedPart::Rule(position) => rule_problem(unused, position, scenario.rules[position].kind),
+        UnusedPart::ShortKindInRule(position) => {
+            let kind = scenario.rules[position].kind.expect("this rule has a kind");
+            short_kind_problem(unused, kind, format!("rules[{position}].kind.other"))
+        }
+        UnusedPart::ShortKindInExpectation(position) => {
+            let Predicate::Delivered(kind) = scenario.expect[position].that else {
+                unreachable!("only `delivered` has a kind")
+            };
+            short_kind_problem(unused, kind, format!("expect[{position}].that.delivered.other"))
+        }
         UnusedPart::FaultPoint(position) => Problem {
             code: "W0002",
             message: "no fault point fired by this rule".into(),
@@ -107,14 +117,24 @@ fn problem(unused: &Unused, part: UnusedPart, scenario: &Scenario) -> Problem {
 
 fn rule_problem(unused: &Unused, position: usize, kind: Option<MessageKind>) -> Problem {
     let (code, message) = ("W0002", "this rule matched no message".into());
-    let Some(kind @ MessageKind::Other(_)) = kind.filter(|kind| !unused.kinds_sent.contains(kind)) else {
+    let Some(MessageKind::Other(name)) = kind.filter(|kind| !unused.was_sent(*kind)) else {
         let help = "no message that was sent before the end of `duration` met all its conditions".into();
         return Problem { code, message, path: format!("rules[{position}]"), help };
     };
-    let sent: Vec<String> = unused.kinds_sent.iter().map(ToString::to_string).collect();
-    let name = kind.to_string();
-    let help = format!("no {} was sent; {}", quoted(&name), instead_of(&name, "sent", &sent));
+    let help = format!("no {} was sent; {}", quoted(name.as_str()), unused.instead_of_kind(name));
     Problem { code, message, path: format!("rules[{position}].kind.other"), help }
+}
+
+fn short_kind_problem(unused: &Unused, kind: MessageKind, path: String) -> Problem {
+    let longer = unused.kinds_sent.iter().filter(|sent| kind.abbreviates(**sent));
+    let names = Vec::from_iter(longer.map(ToString::to_string));
+    let names = alternatives(names.iter().map(String::as_str));
+    let help = match unused.kinds_sent.contains(&kind) {
+        true => "to keep a rule from those messages, give them an earlier rule with the verdict `deliver`",
+        false => "write the whole name; its beginning still works",
+    };
+    let message = format!("{} also stands for {names}", quoted(&kind.to_string()));
+    Problem { code: "W0001", message, path, help: help.into() }
 }
 
 fn why_no_change(action: &Action) -> &'static str {

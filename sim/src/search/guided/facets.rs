@@ -178,7 +178,7 @@ impl<F: FnMut(usize, Option<(Time, NodeId)>)> Reader<F> {
     }
 
     fn deliver(&mut self, at: Time, message: &MessageFacts) {
-        let kind = u64::from(message.kind.number());
+        let kind = u64::from(message.kind.whole_number());
         let input = kind | u64::from(message.granted) << 8 | u64::from(0 < message.entries) << 9;
         self.begin_step(message.to, input);
         self.size(Facet::EntriesInMessage, 0, u64::from(message.entries));
@@ -199,7 +199,7 @@ impl<F: FnMut(usize, Option<(Time, NodeId)>)> Reader<F> {
 
     fn send(&mut self, at: Time, message: &MessageFacts, arrival: Time) {
         self.link(message).messages.push((at, arrival));
-        self.step.iter_mut().for_each(|step| step.sent |= 1 << (message.kind.number() % 64));
+        self.step.iter_mut().for_each(|step| step.sent |= 1 << (message.kind.whole_number() % 64));
     }
 
     fn begin_step(&mut self, id: NodeId, input: u64) {

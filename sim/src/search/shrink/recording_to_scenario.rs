@@ -4,8 +4,8 @@ use crate::base::history::{ClientId, HistoryEvent, RecordedEvent};
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::{Span, Time};
 use crate::engine::network::{LossCause, Owner};
-use crate::engine::trace::{AppliedAction, Record, Recording, RecordingExt};
-use crate::interface::replica::{MessageFacts, MessageKind};
+use crate::engine::trace::{AppliedAction, Detail, MessageLabel, Record, Recording, RecordingExt};
+use crate::interface::replica::{MessageFacts, MessageKind, MessageKindExt};
 use crate::scenarios::model::{Action, FileFault, ReadModeName, Rule, Scenario, TimelineEvent, Verdict};
 use crate::scenarios::scalar::Target;
 use seaworthy_core::raft::ReadMode;
@@ -224,6 +224,7 @@ fn begins_step(record: &Record) -> bool {
 /// A message between nodes.
 pub(super) struct SentMessage {
     pub(super) at: Time,
+    /// With the kind that rules see, such as `Message(Append)`.
     pub(super) facts: MessageFacts,
     /// What became of it; `None` if its link was cut, which is on the timeline.
     verdict: Option<Verdict>,
@@ -233,12 +234,28 @@ pub(super) struct SentMessage {
 pub(super) fn sent_messages(recording: &Recording) -> Vec<SentMessage> {
     let mut in_flight: Vec<(Time, MessageFacts)> = Vec::new();
     let mut sent: Vec<SentMessage> = Vec::new();
-    for line in &recording.trace {
+    let details = recording.internal().details.iter();
+    let mut inner_kinds = details
+        .filter_map(|placed| match placed.detail {
+            Detail::Label(MessageLabel::Wraps(inner)) => Some((placed.lines_before - 1, inner)),
+            _ => None,
+        })
+        .peekable();
+    for (position, line) in recording.trace.iter().enumerate() {
         let at = line.at;
+        let inner = inner_kinds.next_if(|(line, _)| *line == position).map(|(_, inner)| inner);
+        let whole = |message: MessageFacts| MessageFacts {
+            kind: inner.map_or(message.kind, |inner| message.kind.wrapping(inner)),
+            ..message
+        };
         match line.record {
             Some(Record::Sent { message, arrival }) => {
                 in_flight.push((arrival, message));
-                sent.push(SentMessage { at, facts: message, verdict: Some(Verdict::Delay(arrival - at)) });
+                sent.push(SentMessage {
+                    at,
+                    facts: whole(message),
+                    verdict: Some(Verdict::Delay(arrival - at)),
+                });
             }
             Some(Record::Duplicated { message, arrival }) => {
                 in_flight.push((arrival, message));
@@ -252,7 +269,11 @@ pub(super) fn sent_messages(recording: &Recording) -> Vec<SentMessage> {
                     continue;
                 }
                 let is_dropped = matches!(cause, LossCause::Random | LossCause::Full | LossCause::Rule);
-                sent.push(SentMessage { at, facts: message, verdict: is_dropped.then_some(Verdict::Drop) });
+                sent.push(SentMessage {
+                    at,
+                    facts: whole(message),
+                    verdict: is_dropped.then_some(Verdict::Drop),
+                });
             }
             Some(Record::Delivered { message }) => in_flight.retain(|way| *way != (at, message)),
             _ => {}
@@ -263,15 +284,25 @@ pub(super) fn sent_messages(recording: &Recording) -> Vec<SentMessage> {
 
 /// A rule for each message that was lost, duplicated, or did not arrive after the `usual` latency.
 pub(super) fn message_rules(recording: &Recording, usual: Span) -> Vec<Rule> {
+    let sent = sent_messages(recording);
+    let mut kinds: Vec<MessageKind> = Vec::new();
+    for message in &sent {
+        if !kinds.contains(&message.facts.kind) {
+            kinds.push(message.facts.kind);
+        }
+    }
     let mut counts: SortedMap<(NodeId, NodeId, MessageKind), u64> = SortedMap::new();
     let rule = |SentMessage { facts, verdict, .. }| {
-        let count = counts.get_or_default((facts.from, facts.to, facts.kind));
-        *count += 1;
+        // A rule for `Message` also counts each `Message(Append)`.
+        for kind in kinds.iter().filter(|kind| kind.covers(facts.kind)) {
+            *counts.get_or_default((facts.from, facts.to, *kind)) += 1;
+        }
+        let count = *counts.get_or_default((facts.from, facts.to, facts.kind));
         verdict
             .filter(|verdict| *verdict != Verdict::Delay(usual))
-            .map(|verdict| rule_for(&facts, *count, verdict))
+            .map(|verdict| rule_for(&facts, count, verdict))
     };
-    sent_messages(recording).into_iter().filter_map(rule).collect()
+    sent.into_iter().filter_map(rule).collect()
 }
 
 fn rule_for(message: &MessageFacts, nth: u64, verdict: Verdict) -> Rule {

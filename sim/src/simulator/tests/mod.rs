@@ -8,6 +8,7 @@ mod recovery_check;
 mod limits;
 mod time_limits;
 mod late_nodes;
+mod message_kinds;
 mod first_answer;
 mod expected_violation;
 mod recording_limit;

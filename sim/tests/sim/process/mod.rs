@@ -20,6 +20,7 @@ mod little_tested;
 mod test_commands;
 mod sdk_assertions;
 mod opaque_messages_and_stacks;
+mod message_kinds;
 mod odd_text;
 mod other_systems;
 mod reports;

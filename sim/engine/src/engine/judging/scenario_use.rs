@@ -9,7 +9,8 @@ use crate::base::observation::LogFacts;
 use crate::base::property::{About, Property};
 use crate::base::time::Time;
 use crate::engine::host::position;
-use crate::interface::replica::{MessageKind, Replica, WriteFacts};
+use crate::engine::trace::InnerKinds;
+use crate::interface::replica::{MessageKind, MessageKindExt, Replica, WriteFacts};
 use crate::scenarios::evaluate_expectations::Missed;
 use crate::scenarios::message_wording::quoted;
 use crate::scenarios::model::Workload;
@@ -17,6 +18,7 @@ use crate::scenarios::model::{Predicate, Scenario};
 use crate::scenarios::{Unused, UnusedPart, instead_of};
 use seaworthy_core::types::NodeId;
 use seaworthy_protocol::stalls::PlaceUse;
+use std::fmt::Debug;
 
 /// What a run has used of its scenario so far.
 #[derive(Debug)]
@@ -24,6 +26,8 @@ pub(crate) struct ScenarioUse {
     unused: Unused,
     /// Whether the kinds of messages are noted.
     pub(crate) watches_kinds: bool,
+    /// `None` unless the scenario names a kind that Raft does not have, or a search reads the records of the run.
+    pub(crate) inner_kinds: Option<InnerKinds>,
     pub(crate) watches_snapshots: bool,
     kinds_delivered: Vec<MessageKind>,
     /// The nodes that have installed a snapshot.
@@ -34,8 +38,9 @@ impl ScenarioUse {
     pub(super) fn new(scenario: &Scenario, has_store_commands: bool) -> Self {
         let expects =
             |wanted: fn(&Predicate) -> bool| scenario.expect.iter().any(|expected| wanted(&expected.that));
-        let names_own_kind =
-            scenario.rules.iter().any(|rule| matches!(rule.kind, Some(MessageKind::Other(_))));
+        let named = named_kinds(scenario).map(|(kind, _)| kind);
+        let own_kinds = Vec::from_iter(named.filter(|kind| matches!(kind, MessageKind::Other(_))));
+        let names_own_kind = !own_kinds.is_empty();
         let ignored = scenario.workload.iter().filter(|_| !has_store_commands).flat_map(|workload| {
             let usual = Workload::default();
             let fields =
@@ -45,9 +50,18 @@ impl ScenarioUse {
         Self {
             unused: Unused { parts: ignored.collect(), ..Unused::default() },
             watches_kinds: names_own_kind || expects(|that| matches!(that, Predicate::Delivered(_))),
+            inner_kinds: names_own_kind.then(|| InnerKinds::for_named(own_kinds)),
             watches_snapshots: expects(|that| matches!(that, Predicate::InstalledSnapshot(_))),
             kinds_delivered: Vec::new(),
             installed: Vec::new(),
+        }
+    }
+
+    /// Turns `Message` into `Message(Append)`, if anything in this run tells them apart.
+    #[inline(always)]
+    pub(crate) fn add_inner_kind(&mut self, kind: &mut MessageKind, message: &dyn Debug) {
+        if let Some(kinds) = &mut self.inner_kinds {
+            *kind = kinds.whole_kind(*kind, message);
         }
     }
 
@@ -104,13 +118,10 @@ impl ScenarioUse {
                     Missed::new(format!("the mark {}", quoted(name)), format!("no node has reached it{hint}"))
                 })
             }
-            Predicate::Delivered(kind) => (!kinds_delivered.contains(kind)).then(|| {
-                let sent: Vec<String> = unused.kinds_sent.iter().map(ToString::to_string).collect();
+            Predicate::Delivered(kind) => (!kinds_delivered.iter().any(|it| kind.covers(*it))).then(|| {
                 let found = match kind {
-                    _ if unused.kinds_sent.contains(kind) => "one was sent, but none has arrived".to_owned(),
-                    MessageKind::Other(name) => {
-                        format!("none was sent; {}", instead_of(name.as_str(), "sent", &sent))
-                    }
+                    _ if unused.was_sent(*kind) => "one was sent, but none has arrived".to_owned(),
+                    MessageKind::Other(name) => format!("none was sent; {}", unused.instead_of_kind(*name)),
                     _ => "none was sent".to_owned(),
                 };
                 Missed::new(format!("a message {kind} to be delivered"), found)
@@ -136,6 +147,11 @@ impl ScenarioUse {
         self.note_unmatched_rules(run);
         let mut unused = std::mem::take(&mut self.unused);
         unused.roles = run.declaration.roles;
+        for (kind, part) in named_kinds(&run.scenario) {
+            if unused.kinds_sent.iter().any(|sent| kind.abbreviates(*sent)) {
+                unused.parts.push(part);
+            }
+        }
         let triggers = run.effects.fault_points.triggers.iter().enumerate();
         for (position, trigger) in triggers.clone() {
             let parts = [
@@ -218,6 +234,19 @@ impl<R: Replica> Situation<'_, R> {
         };
         is_missing.then_some(help)
     }
+}
+
+/// The kinds of messages in the rules and the expectations, each with the part that says that its name is too short.
+fn named_kinds(scenario: &Scenario) -> impl Iterator<Item = (MessageKind, UnusedPart)> {
+    let rules = scenario.rules.iter().enumerate();
+    let of_rules =
+        rules.filter_map(|(position, rule)| Some((rule.kind?, UnusedPart::ShortKindInRule(position))));
+    of_rules.chain(scenario.expect.iter().enumerate().filter_map(
+        |(position, expected)| match expected.that {
+            Predicate::Delivered(kind) => Some((kind, UnusedPart::ShortKindInExpectation(position))),
+            _ => None,
+        },
+    ))
 }
 
 fn add_once<T: PartialEq>(all: &mut Vec<T>, one: T) {

@@ -1,7 +1,7 @@
 //! The rules of a scenario for single messages.
 
 use crate::base::time::{Span, Time};
-use crate::interface::replica::MessageFacts;
+use crate::interface::replica::{MessageFacts, MessageKindExt};
 use crate::scenarios::model::{Rule, Verdict};
 use seaworthy_core::types::NodeId;
 
@@ -108,7 +108,7 @@ impl Rules {
 /// Whether a message that is sent now counts for the `nth` of a rule.
 pub fn matches(rule: &Rule, now: Time, message: &MessageFacts) -> bool {
     applies_to_link(rule, now, message.from, message.to)
-        && rule.kind.is_none_or(|kind| kind == message.kind)
+        && rule.kind.is_none_or(|kind| kind.covers(message.kind))
         && rule.term.is_none_or(|term| term == message.term.0)
         && rule.with_entries.is_none_or(|with| with == (message.entries > 0))
 }

@@ -84,7 +84,7 @@ pub enum Detail {
     SoFar(NodeId, Box<NodeSoFar>),
 }
 
-/// What tells a message from others of its kind. Fingerprints and the rules of scenarios know only the kind.
+/// What tells a message from others of its kind. Fingerprints know only the kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum MessageLabel {
     /// The kind of the message inside.

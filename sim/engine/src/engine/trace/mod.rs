@@ -13,6 +13,7 @@ mod marks_and_firings;
 mod recorded_run;
 mod omission;
 mod details;
+mod inner_kinds;
 mod data_flow;
 pub mod long_values;
 mod written_log;
@@ -28,6 +29,7 @@ pub use super::host::storage::countdown::count_file_operations;
 pub use data_flow::{DataFlow, FileCopy};
 pub use details::{Detail, MessageLabel, NodeSoFar, PlacedDetail};
 pub use events::{Ending, FileCall, HostFaultEvent, Loss, Note, Stall, SyncTarget, TestEvent, TraceEvent};
+pub(crate) use inner_kinds::{InnerKinds, whole_kind};
 pub use line::{EventLine, TraceLine};
 pub use omission::{OmissionExt, RecordingLimit};
 pub use record::{InstructionName, Record, RecordExt, write_content};
@@ -39,11 +41,12 @@ pub use written_log::{Write, WrittenLog, entries_text};
 
 use crate::base::history::{Completion, HistoryEvent, RecordedEvent};
 use crate::base::safe_text::in_one_line;
-use crate::base::short_text::{debug_up_to, printable};
+use crate::base::short_text::printable;
 use crate::base::time::Time;
 use crate::interface::replica::{MessageKind, MessageName};
 use fingerprint_hasher::FingerprintHasher;
-use own_words::{Place, Values, guarded};
+use inner_kinds::{beginning_of, inner_kind};
+use own_words::{Place, Values};
 use seaworthy_core::encoding::Encoding;
 use seaworthy_core::types::NodeId;
 use std::fmt::{Debug, Display};
@@ -51,9 +54,6 @@ use std::fmt::{Debug, Display};
 /// The most lines that the nodes of a run can log, and the most characters in each.
 const LOGGED_LINES_MAX: usize = 500_000;
 const LOGGED_LENGTH_MAX: usize = 500;
-
-/// The bytes of a message in which its label is looked for.
-const LABELLED_BYTES: usize = 512;
 
 /// The text of a write that the system does not describe.
 pub const UNKNOWN_WRITE: &str = "a record";
@@ -235,8 +235,10 @@ impl Trace {
             let text = self.values.shorten(Place::Message(message.from, message.to, name), text);
             self.value_bytes += text.len();
             match message.kind {
-                MessageKind::Other(_) if MessageName::new(&text) == name => {
-                    line.text += &text[name.as_str().len()..]
+                MessageKind::Other(whole)
+                    if MessageName::new(&text) == name && text.starts_with(whole.as_str()) =>
+                {
+                    line.text += &text[whole.as_str().len()..]
                 }
                 MessageKind::Other(_) => line.text += &format!(" {text}"),
                 _ => line.text += &format!(": {text}"),
@@ -247,9 +249,8 @@ impl Trace {
     /// Reads the label of the message that the last line sends. The line gets the kind inside a wrapper.
     pub(crate) fn label_message(&mut self, kind: MessageKind, message: &dyn Debug) -> Option<MessageLabel> {
         match kind {
-            MessageKind::Other(name) => {
-                let inner =
-                    MessageName::new(value_names::wrapped_kind(name.as_str(), &beginning_of(message))?);
+            MessageKind::Other(_) => {
+                let inner = inner_kind(kind, &beginning_of(message))?;
                 if !self.values.are_whole {
                     self.lines.as_mut()?.last_mut()?.text += &format!("({inner:?})");
                 }
@@ -327,19 +328,6 @@ impl Trace {
 /// A text of the system as an event has it.
 pub(crate) fn logged_text(text: &str) -> String {
     printable(text, LOGGED_LENGTH_MAX)
-}
-
-/// `Ping`, or `Raft(Append)` for a message that wraps another one.
-pub(crate) fn kind_text(kind: MessageKind, message: &dyn Debug) -> String {
-    let (kind, text) = (kind.to_string(), beginning_of(message));
-    value_names::wrapped_kind(&kind, &text).map_or_else(|| kind.clone(), |inner| format!("{kind}({inner})"))
-}
-
-/// The beginning of the `Debug` form of a message, up to a whole word.
-fn beginning_of(message: &dyn Debug) -> String {
-    let mut text = guarded(&|| Some(debug_up_to(&message, LABELLED_BYTES))).unwrap_or_default();
-    text.truncate(text.trim_end_matches(|c: char| c == '…' || c.is_alphanumeric()).len());
-    text
 }
 
 /// Puts the text of each record before the remarks in its line.

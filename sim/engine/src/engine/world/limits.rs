@@ -6,7 +6,7 @@ use crate::base::short_text::grouped;
 use crate::engine::agenda::AnyEvent;
 use crate::engine::event::Event;
 use crate::engine::report::Cutoff;
-use crate::engine::trace::{Record, kind_text};
+use crate::engine::trace::{Record, whole_kind};
 use crate::interface::replica::Replica;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -46,8 +46,9 @@ impl<R: Replica> World<'_, R> {
         };
         let count = messages().count();
         let sample = messages().step_by(count / SAMPLE + 1);
-        let mut kinds =
-            sample.map(|(from, to, message)| kind_text(R::describe_message(from, to, message).kind, message));
+        let mut kinds = sample.map(|(from, to, message)| {
+            whole_kind(R::describe_message(from, to, message).kind, message).to_string()
+        });
         Some(format!("the {} messages in flight are {}", grouped(count as u64), shares(&mut kinds)?))
     }
 }

@@ -152,6 +152,7 @@ impl<'a, R: Replica> World<'a, R> {
     /// Keeps the records of the trace, which costs much less than a recording.
     pub(crate) fn keep_records(&mut self) {
         self.observers.trace.records = Some(Vec::with_capacity(1 << 12));
+        self.observers.judge.scenario_use.inner_kinds.get_or_insert_default();
     }
 
     /// Schedules the timeline, the expectations and the end of the run.

@@ -70,7 +70,8 @@ pub enum MessageKind {
     Stale,
     /// Tells the leader that the sender's disk is blank.
     Blank,
-    /// A kind that Raft does not have, by its name: `{"other": "Prepare"}`.
+    /// A kind that Raft does not have, by its name in traces: `{"other": "Prepare"}`. `"Message(Append)"` is an `Append` inside a
+    /// `Message`, and `"Message"` includes all that it wraps.
     #[serde(rename = "other")]
     Other(MessageName),
 }
@@ -112,8 +113,39 @@ pub impl MessageKind {
             Self::ReadIndexReply => 10,
             Self::Stale => 11,
             Self::Blank => 12,
-            Self::Other(name) => xxh3_64(name.as_bytes()) as u8,
+            Self::Other(name) => xxh3_64(name.stem()) as u8,
         }
+    }
+
+    /// The same from the whole name, which also tells wrapped kinds apart.
+    #[inline]
+    fn whole_number(&self) -> u8 {
+        match self {
+            Self::Other(name) => xxh3_64(name.as_bytes()) as u8,
+            raft => raft.number(),
+        }
+    }
+
+    /// The kind of a message of this kind that wraps an `inner` one, such as `Message(Append)`.
+    fn wrapping(&self, inner: MessageName) -> MessageKind {
+        match self {
+            Self::Other(name) => Self::Other(name.wrapping(inner)),
+            raft => *raft,
+        }
+    }
+
+    /// Whether a scenario that names this kind means a message of the kind `sent`.
+    #[inline]
+    fn covers(&self, sent: MessageKind) -> bool {
+        match (self, &sent) {
+            (Self::Other(name), Self::Other(sent)) => name.includes(sent) || name.as_bytes() == sent.stem(),
+            _ => *self == sent,
+        }
+    }
+
+    /// Whether it covers `sent` only as the beginning of its name, as `vote` covers `vote-reply`.
+    fn abbreviates(&self, sent: MessageKind) -> bool {
+        matches!((self, &sent), (Self::Other(name), Self::Other(whole)) if self.covers(sent) && !name.includes(whole))
     }
 }
 

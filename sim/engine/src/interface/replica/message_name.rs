@@ -1,58 +1,118 @@
 //! The name of a kind of message that Raft does not have.
 
+use crate::base::interned_text::interned;
+use crate::base::short_text::printable;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use std::cmp::Ordering;
 use std::fmt::{self, Write};
 
-/// The most characters of a name.
-const LENGTH_MAX: usize = 26;
+/// The most bytes of a name that needs no lookup. With more, every record of a message would be larger.
+const INLINE_MAX: usize = 23;
 
-/// The name of a kind of message: up to 26 ASCII letters, digits and underscores, such as `Prepare`.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema)]
+/// The most bytes of a [stem](MessageName::stem).
+const STEM_MAX: usize = 26;
+
+/// The name of a kind of message as traces print it, such as `Prepare`, or `Message(Append)` for an `Append` inside a `Message`.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(from = "String", into = "String")]
 #[schemars(inline)]
-pub struct MessageName([u8; LENGTH_MAX]);
+pub struct MessageName(Text);
+
+/// A text is inline whenever it fits, so equal texts have equal forms.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+enum Text {
+    /// It is padded with zeros.
+    Inline([u8; INLINE_MAX]),
+    Interned(&'static str),
+}
 
 impl MessageName {
-    /// The first word of a text. The rest of the text is not formatted.
+    /// The first word of a text. The rest of the text is not formatted. For any other name, convert a `String`.
     pub fn new(text: impl fmt::Display) -> Self {
-        let mut word = FirstWord { bytes: [0; LENGTH_MAX], length: 0 };
+        let mut word = FirstWord(Builder::default());
         // An error only means that the word has ended.
         let _ = write!(word, "{text}");
-        Self(word.bytes)
+        word.0.finish()
     }
 
     /// The name as text.
     pub fn as_str(&self) -> &str {
-        str::from_utf8(self.as_bytes()).expect("a name is ASCII")
+        str::from_utf8(self.as_bytes()).expect("a name has whole characters")
+    }
+
+    /// The name of a message of this kind that wraps one of the kind `inner`.
+    pub(super) fn wrapping(self, inner: Self) -> Self {
+        Self::from(format!("{self:?}({inner:?})"))
+    }
+
+    /// Whether `other` is this name, alone or with the kind that it wraps.
+    pub(super) fn includes(&self, other: &Self) -> bool {
+        matches!(other.as_bytes().strip_prefix(self.as_bytes()), Some([] | [b'(', ..]))
+    }
+
+    /// The ASCII letters, digits and underscores at its beginning, and at most 26 of them. Only this part goes into
+    /// fingerprints. The scenarios that 0.1.5 and its predecessors wrote have no more of a name.
+    pub(super) fn stem(&self) -> &[u8] {
+        let bytes = self.as_bytes();
+        let is_in_stem = |byte: &&u8| byte.is_ascii_alphanumeric() || **byte == b'_';
+        &bytes[..bytes.iter().take(STEM_MAX).take_while(is_in_stem).count()]
     }
 
     pub(super) fn as_bytes(&self) -> &[u8] {
-        &self.0[..self.0.partition_point(|byte| *byte != 0)]
+        match &self.0 {
+            Text::Inline(bytes) => &bytes[..bytes.partition_point(|byte| *byte != 0)],
+            Text::Interned(text) => text.as_bytes(),
+        }
     }
 }
 
-struct FirstWord {
-    bytes: [u8; LENGTH_MAX],
+/// Collects a name, and allocates only for a long one.
+#[derive(Default)]
+struct Builder {
+    inline: [u8; INLINE_MAX],
     length: usize,
+    /// All that follows the inline part.
+    rest: String,
 }
+
+impl Builder {
+    fn push(&mut self, text: &str) {
+        match self.inline.get_mut(self.length..self.length + text.len()) {
+            Some(free) if self.rest.is_empty() => {
+                free.copy_from_slice(text.as_bytes());
+                self.length += text.len();
+            }
+            _ => self.rest += text,
+        }
+    }
+
+    fn finish(mut self) -> MessageName {
+        let beginning = MessageName(Text::Inline(self.inline));
+        if self.rest.is_empty() {
+            return beginning;
+        }
+        self.rest.insert_str(0, beginning.as_str());
+        MessageName(Text::Interned(interned(&self.rest)))
+    }
+}
+
+struct FirstWord(Builder);
 
 impl Write for FirstWord {
     fn write_str(&mut self, text: &str) -> fmt::Result {
-        for byte in text.bytes() {
-            if self.length == LENGTH_MAX || !(byte.is_ascii_alphanumeric() || byte == b'_') {
-                return Err(fmt::Error);
-            }
-            self.bytes[self.length] = byte;
-            self.length += 1;
-        }
-        Ok(())
+        let end = text.find(|character: char| !character.is_alphanumeric() && character != '_');
+        self.0.push(&text[..end.unwrap_or(text.len())]);
+        end.map_or(Ok(()), |_| Err(fmt::Error))
     }
 }
 
+/// The whole text is the name. Its control characters are replaced, as in a trace.
 impl From<String> for MessageName {
     fn from(text: String) -> Self {
-        Self::new(text)
+        let mut name = Builder::default();
+        name.push(&printable(&text, usize::MAX));
+        name.finish()
     }
 }
 
@@ -62,8 +122,55 @@ impl From<MessageName> for String {
     }
 }
 
+impl Ord for MessageName {
+    fn cmp(&self, other: &Self) -> Ordering {
+        self.as_bytes().cmp(other.as_bytes())
+    }
+}
+
+impl PartialOrd for MessageName {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
 impl fmt::Debug for MessageName {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.as_str())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_word_of_any_length_and_script_is_kept_however_it_is_written() {
+        for length in 0..60 {
+            for letter in ["a", "ß"] {
+                let word = letter.repeat(length);
+                let whole = MessageName::from(word.clone());
+                assert_eq!(whole.as_str(), word);
+                for split in 0..=length {
+                    let (first, second) = word.split_at(split * letter.len());
+                    assert_eq!(MessageName::new(format_args!("{first}{second} {{ term: 1 }}")), whole);
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn json_keeps_the_whole_name_and_fingerprints_get_its_stem() {
+        for (text, stem) in [
+            ("Message(Append)", "Message"),
+            ("append-entries", "append"),
+            ("InstallSnapshotChunkResponse", "InstallSnapshotChunkRespon"),
+            ("Größe", "Gr"),
+        ] {
+            let name: MessageName = serde_json::from_value(text.into()).unwrap();
+            assert_eq!(serde_json::to_value(name).unwrap(), text);
+            assert_eq!(name.stem(), stem.as_bytes());
+        }
+        assert_eq!(MessageName::from("a\0b\n".to_owned()).as_str(), "a b");
     }
 }

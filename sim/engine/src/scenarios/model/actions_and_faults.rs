@@ -2,7 +2,7 @@
 
 use super::{Action, Distribution, Fault};
 use crate::base::time::Span;
-use crate::interface::replica::MessageKind;
+use crate::interface::replica::{MessageKind, MessageKindExt};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -64,7 +64,7 @@ pub impl Rule {
         self.nth.is_none()
             && wider(&self.from, &later.from)
             && wider(&self.to, &later.to)
-            && wider(&self.kind, &later.kind)
+            && self.kind.is_none_or(|kind| later.kind.is_some_and(|later| kind.covers(later)))
             && wider(&self.term, &later.term)
             && wider(&self.with_entries, &later.with_entries)
             && self.after.unwrap_or_default() <= later.after.unwrap_or_default()

@@ -149,7 +149,7 @@ struct Kind(MessageKind);
 impl Kind {
     fn named(name: &str) -> Self {
         let known = MessageKind::deserialize(StrDeserializer::<UnknownKind>::new(name));
-        Self(known.unwrap_or_else(|_| MessageKind::Other(MessageName::new(name))))
+        Self(known.unwrap_or_else(|_| MessageKind::Other(MessageName::from(name.to_owned()))))
     }
 }
 

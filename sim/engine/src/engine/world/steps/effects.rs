@@ -118,7 +118,7 @@ impl<R: Replica> World<'_, R> {
 
     /// Sends a message through the network.
     fn send(&mut self, from: NodeId, to: NodeId, message: R::Message) -> Result<(), Stop> {
-        let facts = R::describe_message(from, to, &message);
+        let mut facts = R::describe_message(from, to, &message);
         let now = self.now.max(self.hosts[position(from)].busy_until);
         assert!(position(to) < self.hosts.len(), "{from} sent a message to {to}, which does not exist");
         let released = Fact::Released {
@@ -131,7 +131,13 @@ impl<R: Replica> World<'_, R> {
         self.observers
             .observe(&released)
             .inspect_err(|_| self.observers.note_detail(|| Detail::Forbidden(facts)))?;
+        let outer = facts.kind;
+        self.observers.judge.scenario_use.add_inner_kind(&mut facts.kind, &message);
         let route = self.route(now, &facts)?;
+        // Users read the records of a recording, so those have the kind of `describe_message`. The inner one is a label.
+        if self.options.record {
+            facts.kind = outer;
+        }
         match route.arrival {
             Err(cause) => {
                 self.counts.messages.dropped += 1;

@@ -81,9 +81,14 @@ impl<R: Replica> World<'_, R> {
         match event {
             Event::Deliver { from, to, message } => {
                 self.counts.messages.delivered += 1;
-                let facts = R::describe_message(from, to, &message);
+                let mut facts = R::describe_message(from, to, &message);
+                let outer = facts.kind;
+                self.observers.judge.scenario_use.add_inner_kind(&mut facts.kind, &message);
                 if self.observers.judge.scenario_use.watches_kinds {
                     self.observers.judge.scenario_use.note_delivered(facts.kind);
+                }
+                if self.options.record {
+                    facts.kind = outer;
                 }
                 if matches!(facts.kind, MessageKind::PreVote | MessageKind::RequestVote) {
                     self.observers

@@ -8,7 +8,7 @@ use crate::base::version::Version;
 use crate::engine::inspection;
 use crate::interface::host::{Call, HostEvent, HostId, HostStart};
 use crate::interface::replica::guarantees::{ClientCommand, CommandAndAnswer, Guarantees};
-use crate::interface::replica::{Boot, Effects, Input, InputOf, MessageFacts, Replica, ReplyOf};
+use crate::interface::replica::{Boot, Effects, Input, InputOf, MessageFacts, MessageKind, Replica, ReplyOf};
 use crate::systems::process::annotations::{Annotator, state_facts, take_stall};
 use crate::systems::process::connection::Connection;
 use crate::systems::process::hello::{Hello, ProcessFeature};
@@ -245,7 +245,7 @@ impl Replica for AnyReplica {
     }
 
     fn describe_message(from: NodeId, to: NodeId, message: &Message) -> MessageFacts {
-        MessageFacts::named(from, to, message.fields.kind.as_str())
+        MessageFacts { kind: MessageKind::Other(message.fields.kind), ..MessageFacts::named(from, to, "") }
     }
 }
 
