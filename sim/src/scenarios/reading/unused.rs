@@ -64,12 +64,7 @@ fn problem(unused: &Unused, part: UnusedPart, scenario: &Scenario) -> Problem {
             let kind = scenario.rules[position].kind.expect("this rule has a kind");
             short_kind_problem(unused, kind, format!("rules[{position}].kind.other"))
         }
-        UnusedPart::ShortKindInExpectation(position) => {
-            let Predicate::Delivered(kind) = scenario.expect[position].that else {
-                unreachable!("only `delivered` has a kind")
-            };
-            short_kind_problem(unused, kind, format!("expect[{position}].that.delivered.other"))
-        }
+        UnusedPart::ShortKindInExpectation(position) => short_delivery_problem(unused, position, scenario),
         UnusedPart::FaultPoint(position) => Problem {
             code: "W0002",
             message: "no fault point fired by this rule".into(),
@@ -123,6 +118,13 @@ fn rule_problem(unused: &Unused, position: usize, kind: Option<MessageKind>) -> 
     };
     let help = format!("no {} was sent; {}", quoted(name.as_str()), unused.instead_of_kind(name));
     Problem { code, message, path: format!("rules[{position}].kind.other"), help }
+}
+
+fn short_delivery_problem(unused: &Unused, position: usize, scenario: &Scenario) -> Problem {
+    let Predicate::Delivered(kind) = scenario.expect[position].that else {
+        unreachable!("only `delivered` has a kind")
+    };
+    short_kind_problem(unused, kind, format!("expect[{position}].that.delivered.other"))
 }
 
 fn short_kind_problem(unused: &Unused, kind: MessageKind, path: String) -> Problem {

@@ -147,7 +147,7 @@ impl ScenarioUse {
         self.note_unmatched_rules(run);
         let mut unused = std::mem::take(&mut self.unused);
         unused.roles = run.declaration.roles;
-        for (kind, part) in named_kinds(&run.scenario) {
+        for (kind, part) in named_kinds(run.scenario) {
             if unused.kinds_sent.iter().any(|sent| kind.abbreviates(*sent)) {
                 unused.parts.push(part);
             }
