@@ -3,14 +3,17 @@
 use crate::base::catch_panic::catch_panic;
 use crate::base::declaration::Declaration;
 use crate::base::property::{Property, PropertyExt, PropertyRule};
+use crate::base::randomness::Randomness;
 use crate::engine::breakpoint::Handover;
-use crate::engine::run::run_with_or_without_bugs;
+use crate::engine::report::RunReport;
+use crate::engine::run::{Settings, run_replica};
 use crate::engine::specification::{
     Specification, SpecificationExt, TestedApplication, checker_of, commands_from,
 };
+use crate::engine::trace::Recording;
 use crate::interface::custom_property::{Cluster, CustomProperty, PropertyResult, When};
 use crate::interface::replica::Replica;
-use crate::scenarios::SystemDescription;
+use crate::scenarios::{Scenario, SystemDescription};
 use crate::search::sweep::spawn_for_runs;
 use crate::simulator::Simulator;
 use crate::systems::builtin::{self};
@@ -38,6 +41,21 @@ pub trait Simulated: 'static {
     fn describe(description: SystemDescription, _: &Specification<Self::Application>) -> SystemDescription {
         description
     }
+
+    /// Makes one run.
+    #[doc(hidden)]
+    fn run_scenario(
+        specification: &Specification<Self::Application>,
+        scenario: &Scenario,
+        random: &mut Randomness,
+        settings: Settings<'_>,
+    ) -> (RunReport, Recording) {
+        if scenario.injected.is_empty() {
+            run_replica::<Self::Replica>(&(), specification, scenario, random, settings)
+        } else {
+            run_replica::<Self::ReplicaWithBugs>(&(), specification, scenario, random, settings)
+        }
+    }
 }
 
 impl<S: Replicas> Simulated for S {
@@ -51,6 +69,15 @@ impl<S: Replicas> Simulated for S {
         specification: &Specification<S::Application>,
     ) -> SystemDescription {
         if S::OWN_BUGS.is_none() { builtin::describe(description, specification) } else { description }
+    }
+
+    fn run_scenario(
+        specification: &Specification<Self::Application>,
+        scenario: &Scenario,
+        random: &mut Randomness,
+        settings: Settings<'_>,
+    ) -> (RunReport, Recording) {
+        S::run(specification, scenario, random, settings)
     }
 }
 
@@ -205,14 +232,7 @@ impl<S: Simulated> System<S> {
     pub fn simulator(self) -> Simulator {
         Simulator::new(self.description(), move |scenario, random, settings| {
             let specification = &self.specification;
-            let mut run = || {
-                run_with_or_without_bugs::<S::Replica, S::ReplicaWithBugs>(
-                    specification,
-                    scenario,
-                    random,
-                    settings,
-                )
-            };
+            let mut run = || S::run_scenario(specification, scenario, random, settings);
             if S::Replica::NEEDS_NEW_THREAD { on_new_thread(&mut run) } else { run() }
         })
     }

@@ -54,25 +54,41 @@ impl Handover {
     }
 }
 
-/// Returns the step from which on the new run must call [`before_step`].
+/// Returns the step from which on the new run must call [`announce`].
 pub(crate) fn begin_run() -> u64 {
     DUE.set(None);
     OF_THIS_RUN.set(REQUESTED.take());
     OF_THIS_RUN.get().map_or(u64::MAX, |breakpoint| breakpoint.step)
 }
 
+/// A node is about to take a step. The call of its code must follow [`stop_if_due`].
+#[cold]
+pub(crate) fn announce(number: u64, node: NodeId) {
+    if let Some(inspector) = super::inspection::current() {
+        inspector.before_step(number, node);
+    }
+    if let Some(breakpoint) = OF_THIS_RUN.get().filter(|_| !WAS_REACHED.get()) {
+        DUE.set(Some(NextStep { number, requested: breakpoint.step, node }));
+    }
+}
+
+/// Stops this process if the step that was announced is that of the breakpoint.
+#[inline]
+pub(crate) fn stop_if_due<N, I>(node: &N, input: &I) {
+    if let Some((stop, step)) = take_due_stop() {
+        before_step(stop, step, node, input);
+    }
+}
+
+fn take_due_stop() -> Option<(fn(NextStep), NextStep)> {
+    Some((OF_THIS_RUN.get()?.stop?, take_due()?))
+}
+
 /// In this frame, a debugger sees the node and its input. Before a start, they are its disk and its settings.
 #[cold]
 #[inline(never)]
-pub(crate) fn before_step<N, I>(number: u64, id: NodeId, node: &N, input: &I) {
-    if let Some(inspector) = super::inspection::current() {
-        inspector.before_step(number, id);
-    }
-    let Some(breakpoint) = OF_THIS_RUN.get().filter(|_| !WAS_REACHED.get()) else { return };
-    DUE.set(Some(NextStep { number, requested: breakpoint.step, node: id }));
-    if let Some(stop) = breakpoint.stop {
-        stop(take_due().expect("it was set"));
-    }
+fn before_step<N, I>(stop: fn(NextStep), step: NextStep, node: &N, input: &I) {
+    stop(step);
     std::hint::black_box((node, input));
 }
 

@@ -20,4 +20,5 @@ pub mod report;
 pub mod inspection;
 pub mod breakpoint;
 pub mod call_watcher;
+pub mod erased;
 pub mod run;

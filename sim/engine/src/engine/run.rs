@@ -1,20 +1,24 @@
 //! Runs one scenario in a world.
 
 use crate::base::declaration::Declaration;
-use crate::base::playground::IS_PLAYGROUND;
 use crate::base::randomness::Randomness;
 use crate::checking::Visibility;
 use crate::engine::call_watcher::CallWatcher;
+use crate::engine::erased::Erased;
 use crate::engine::report::RunReport;
-use crate::engine::specification::Specification;
+use crate::engine::specification::{Specification, TestedApplication};
 use crate::engine::trace::{Recording, RecordingLimit};
 use crate::engine::world::{Options, World, WorldExt};
-use crate::interface::replica::Replica;
+use crate::interface::replica::{Replica, ReplicaType};
 use crate::scenarios::Scenario;
+use seaworthy_core::kv::Store;
 use std::any::Any;
 
 /// The default limit of steps. The longest runs of the swarm take some hundred thousand.
 pub const DEFAULT_MAX_STEPS: u64 = 20_000_000;
+
+/// Whether [`run_replica`] runs all replicas of an application in one world. `build.rs` decides that.
+pub const HAS_SHARED_WORLD: bool = cfg!(shared_world);
 
 /// How a run is observed.
 #[derive(Clone, Copy)]
@@ -67,17 +71,59 @@ impl Default for Options {
     }
 }
 
-/// Runs a scenario with replicas `R`.
+/// Runs a scenario with replicas `R`, in the world that takes the least time to compile.
+///
+/// If the engine is optimized, all replicas of an application share one world, and the engine has that of the store. Otherwise
+/// the crate of the caller compiles a world for `R`, with its own optimizations. The run is the same.
+pub fn run_replica<R: Replica<Application: TestedApplication>>(
+    context: &dyn Any,
+    specification: &Specification<R::Application>,
+    scenario: &Scenario,
+    random: &mut Randomness,
+    settings: Settings<'_>,
+) -> (RunReport, Recording) {
+    // The compiler skips what only a false constant leads to.
+    if !HAS_SHARED_WORLD {
+        run_world(ReplicaType::<R>::OWN, context, specification, scenario, random, settings)
+    } else if R::Application::IS_BUILT_IN_STORE {
+        let (replica_type, specification) = (of_store(Erased::type_of::<R>()), of_store(specification));
+        run_world_of_store(replica_type, context, specification, scenario, random, settings)
+    } else {
+        run_world(Erased::type_of::<R>(), context, specification, scenario, random, settings)
+    }
+}
+
+/// A value whose application is the store, in the type that says so.
+pub(crate) fn of_store<T: Any>(value: &dyn Any) -> &T {
+    value.downcast_ref().expect("the application is the store")
+}
+
+/// It has no type parameter, so this crate compiles it. As an inline function without a caller, it is not compiled at all.
+#[cfg_attr(shared_world, inline(never))]
+#[cfg_attr(not(shared_world), inline)]
+fn run_world_of_store(
+    replica_type: &'static ReplicaType<Erased<Store>>,
+    context: &dyn Any,
+    specification: &Specification<Store>,
+    scenario: &Scenario,
+    random: &mut Randomness,
+    settings: Settings<'_>,
+) -> (RunReport, Recording) {
+    run_world(replica_type, context, specification, scenario, random, settings)
+}
+
+/// Runs a scenario in a `World<R>`, which the crate of the caller compiles.
 pub fn run_world<R: Replica>(
+    replica_type: &'static ReplicaType<R>,
     context: &dyn Any,
     specification: &Specification<R::Application>,
     scenario: &Scenario,
     random: &mut Randomness,
     Settings { options, visibility, declaration, keeps_records, watcher, limit, hides_refusals, .. }: Settings<'_>,
 ) -> (RunReport, Recording) {
-    let scenario = declaration.design.in_force(scenario);
+    let (scenario, declaration) = (declaration.design.in_force(scenario), declaration.clone());
     let mut world =
-        World::<R>::with_declaration(declaration.clone(), context, specification, scenario, random, options);
+        World::with_declaration(replica_type, declaration, context, specification, scenario, random, options);
     if keeps_records {
         world.keep_records();
     }
@@ -87,19 +133,4 @@ pub fn run_world<R: Replica>(
     world.watcher = watcher;
     world.limit_recording(limit);
     world.with_visibility(visibility).run()
-}
-
-/// Runs a scenario with replicas `WithBugs` if it injects a bug, and else with replicas `R`.
-pub fn run_with_or_without_bugs<R: Replica, WithBugs: Replica<Application = R::Application>>(
-    specification: &Specification<R::Application>,
-    scenario: &Scenario,
-    random: &mut Randomness,
-    settings: Settings<'_>,
-) -> (RunReport, Recording) {
-    // Without a bug both make the same run, so the download of the playground needs only one.
-    if !IS_PLAYGROUND && scenario.injected.is_empty() {
-        run_world::<R>(&(), specification, scenario, random, settings)
-    } else {
-        run_world::<WithBugs>(&(), specification, scenario, random, settings)
-    }
 }

@@ -35,6 +35,10 @@ use std::sync::Arc;
 ///
 /// If commands have an [`Encoding`] of their own instead, implement [`DefaultSpecification`].
 pub trait TestedApplication: Application {
+    /// Whether it is the key-value store, whose worlds the engine has compiled.
+    #[doc(hidden)]
+    const IS_BUILT_IN_STORE: bool = false;
+
     /// How it is tested unless a `System` says otherwise.
     fn specification() -> Specification<Self>;
 }
@@ -43,6 +47,8 @@ impl<A: Application> TestedApplication for A
 where
     <A::Command as Encoding>::Method: DefaultSpecification<A>,
 {
+    const IS_BUILT_IN_STORE: bool = <A::Command as Encoding>::Method::IS_OF_BUILT_IN_STORE;
+
     fn specification() -> Specification<A> {
         <A::Command as Encoding>::Method::specification()
     }
@@ -51,6 +57,10 @@ where
 /// Provides the specification of `A`. The trait is implemented for the [`Encoding::Method`] of its commands, so that
 /// `impl DefaultSpecification<Mine> for ByHand` does not conflict with the implementation for all types with derives.
 pub trait DefaultSpecification<A: Application> {
+    /// Whether `A` is the key-value store.
+    #[doc(hidden)]
+    const IS_OF_BUILT_IN_STORE: bool = false;
+
     /// See [`Specification::new`].
     fn specification() -> Specification<A>;
 }
@@ -243,6 +253,8 @@ where
 }
 
 impl DefaultSpecification<Store> for ByHand {
+    const IS_OF_BUILT_IN_STORE: bool = true;
+
     fn specification() -> Specification<Store> {
         Specification {
             text: TextForm {

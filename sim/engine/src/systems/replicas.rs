@@ -1,8 +1,13 @@
 //! The replicas for which the type of a system stands.
 
-use super::builtin::raft_replica::RaftReplica;
-use crate::engine::specification::TestedApplication;
+use super::builtin::{self, raft_replica::RaftReplica};
+use crate::base::randomness::Randomness;
+use crate::engine::report::RunReport;
+use crate::engine::run::{Settings, run_replica};
+use crate::engine::specification::{Specification, TestedApplication};
+use crate::engine::trace::Recording;
 use crate::interface::replica::Replica;
+use crate::scenarios::Scenario;
 use seaworthy_core::Raft;
 use seaworthy_core::injected_bug::InjectedBugs;
 
@@ -14,6 +19,13 @@ pub trait Replicas: 'static {
     type ReplicaWithBugs: Replica<Application = Self::Application>;
     /// `None` for our Raft, which has the bugs of the catalogue.
     const OWN_BUGS: Option<&'static [&'static str]>;
+
+    fn run(
+        specification: &Specification<Self::Application>,
+        scenario: &Scenario,
+        random: &mut Randomness,
+        settings: Settings<'_>,
+    ) -> (RunReport, Recording);
 }
 
 impl<A: TestedApplication> Replicas for Raft<A> {
@@ -21,6 +33,15 @@ impl<A: TestedApplication> Replicas for Raft<A> {
     type Replica = RaftReplica<A>;
     type ReplicaWithBugs = RaftReplica<A, InjectedBugs>;
     const OWN_BUGS: Option<&'static [&'static str]> = None;
+
+    fn run(
+        specification: &Specification<Self::Application>,
+        scenario: &Scenario,
+        random: &mut Randomness,
+        settings: Settings<'_>,
+    ) -> (RunReport, Recording) {
+        builtin::run(specification, scenario, random, settings)
+    }
 }
 
 impl<R: Replica<Application: TestedApplication>> Replicas for R {
@@ -28,4 +49,13 @@ impl<R: Replica<Application: TestedApplication>> Replicas for R {
     type Replica = R;
     type ReplicaWithBugs = R;
     const OWN_BUGS: Option<&'static [&'static str]> = Some(R::BUGS);
+
+    fn run(
+        specification: &Specification<Self::Application>,
+        scenario: &Scenario,
+        random: &mut Randomness,
+        settings: Settings<'_>,
+    ) -> (RunReport, Recording) {
+        run_replica::<R>(&(), specification, scenario, random, settings)
+    }
 }

@@ -21,6 +21,6 @@ impl Default for SystemDescription {
 impl Default for Simulator {
     #[cfg_attr(not(feature = "cli"), inline)]
     fn default() -> Self {
-        Self::new(SystemDescription::default(), seaworthy_engine::systems::builtin::run)
+        System::<Raft>::new().simulator()
     }
 }

@@ -6,10 +6,11 @@ use crate::base::design::Design;
 use crate::base::randomness::Randomness;
 use crate::base::time::Span;
 use crate::engine::report::{RunReport, Verdict};
-use crate::engine::run::{Settings, run_world};
+use crate::engine::run::Settings;
 use crate::engine::specification::TestedApplication;
 use crate::engine::world::frozen::Stop;
 use crate::engine::world::{Options, World, WorldExt};
+use crate::interface::replica::ReplicaType;
 use crate::scenarios::{Scenario, SystemDescription};
 use crate::search::generators::tests::any_design;
 use crate::search::generators::{MEMBERSHIP, MESSAGE_ORDERS, RECONFIGURATIONS, STAGED};
@@ -31,8 +32,7 @@ fn scenario(fields: &str) -> Scenario {
 
 fn run(design: Design, fields: &str) -> RunReport {
     let (system, random) = (system(design), &mut Randomness::seeded(1));
-    run_world::<RaftReplica>(
-        &(),
+    seaworthy_engine::systems::builtin::run(
         &Store::specification(),
         &scenario(fields),
         random,
@@ -51,6 +51,7 @@ fn random_runs_pass_and_keep_to_the_declared_sizes_while_members_change() {
         let declaration = &system.declaration;
         let sizes = &declaration.design.cluster_sizes;
         let mut world = World::<RaftReplica>::with_declaration(
+            ReplicaType::OWN,
             declaration.clone(),
             &(),
             &Store::specification(),

@@ -6,7 +6,7 @@ use crate::base::property::Property;
 use crate::base::randomness::Randomness;
 use crate::base::server_design::{DeclaredServer, ServerDesign};
 use crate::engine::report::{ReachedExt, RunReport, Verdict, headline};
-use crate::engine::run::{Settings, run_world};
+use crate::engine::run::{Settings, run_replica};
 use crate::engine::specification::TestedApplication;
 use crate::engine::trace::Recording;
 use crate::engine::world::Options;
@@ -40,7 +40,7 @@ fn run_as(
         options: Options { record: true, ..Options::default() },
         ..Settings::of(&system.declaration)
     };
-    run_world::<ToyServer>(&(), &Store::specification(), &scenario, &mut Randomness::seeded(seed), settings)
+    run_replica::<ToyServer>(&(), &Store::specification(), &scenario, &mut Randomness::seeded(seed), settings)
 }
 
 fn run(more: &str, events: &[(&str, &str)], seed: u64) -> (RunReport, Recording) {

@@ -4,6 +4,7 @@ mod raft;
 mod verdicts;
 mod every_rule;
 mod designs;
+mod shared_world;
 mod recovery_check;
 mod limits;
 mod time_limits;

@@ -3,7 +3,7 @@
 use super::toy_server::ToyServer;
 use crate::base::fault::FaultKind;
 use crate::engine::report::{RunReportExt, Verdict, headline};
-use crate::engine::run::run_world;
+use crate::engine::run::run_replica;
 use crate::engine::specification::TestedApplication;
 use crate::frontend::system::System;
 use crate::scenarios::Scenario;
@@ -48,7 +48,7 @@ fn toy_with(commands: &[&str]) -> Simulator {
     server.operator_commands = Vec::from_iter(commands.iter().map(|name| (*name).to_owned()));
     system.declaration.design.upgrades = true;
     Simulator::new(system, |scenario, random, settings| {
-        run_world::<ToyServer>(&(), &Store::specification(), scenario, random, settings)
+        run_replica::<ToyServer>(&(), &Store::specification(), scenario, random, settings)
     })
 }
 

@@ -4,7 +4,7 @@ use super::puppet::{SCRIPT, timeline};
 use super::server::{DESIGN, Server};
 use seaworthy_engine::base::declaration::Declaration;
 use seaworthy_engine::base::randomness::Randomness;
-use seaworthy_engine::engine::run::{Settings, run_world};
+use seaworthy_engine::engine::run::{Settings, run_replica};
 use seaworthy_engine::engine::specification::TestedApplication;
 use seaworthy_sim::ServerDesign;
 use seaworthy_sim::explanation::Explanation;
@@ -90,7 +90,13 @@ pub(super) fn run_recorded(scenario: &serde_json::Value, seed: u64) -> (RunRepor
         (serde_json::from_value(scenario.clone()).unwrap(), Declaration::of::<Server>());
     let mut settings = Settings::of(&declaration);
     settings.options.record = true;
-    run_world::<Server>(&(), &Workloads::specification(), &scenario, &mut Randomness::seeded(seed), settings)
+    run_replica::<Server>(
+        &(),
+        &Workloads::specification(),
+        &scenario,
+        &mut Randomness::seeded(seed),
+        settings,
+    )
 }
 
 pub(super) fn what_happened(report: &RunReport, recording: &Recording) -> Option<String> {

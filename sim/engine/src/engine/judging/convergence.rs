@@ -12,8 +12,8 @@ use crate::checking::convergent::{
 };
 use crate::engine::host::{Host, position};
 use crate::engine::specification::TextForm;
-use crate::interface::replica::Replica;
 use crate::interface::replica::guarantees::{CommandAndAnswer, Guarantees};
+use crate::interface::replica::{Replica, ReplicaType};
 use seaworthy_core::types::NodeId;
 use std::collections::VecDeque;
 use xxhash_rust::xxh3::xxh3_64;
@@ -39,12 +39,16 @@ struct States<R: Replica> {
 
 impl<R: Replica> Convergence<R> {
     /// `None` if the system promises only linearizability.
-    pub(super) fn new(declaration: &Declaration, text: &TextForm<R::Application>) -> Option<Box<Self>> {
+    pub(super) fn new(
+        replica_type: &ReplicaType<R>,
+        declaration: &Declaration,
+        text: &TextForm<R::Application>,
+    ) -> Option<Box<Self>> {
         if !(declaration.converges || declaration.read_your_writes || declaration.monotonic_reads) {
             return None;
         }
         let is_checked = |property| declaration.checks(property);
-        let mut guarantees = R::guarantees();
+        let mut guarantees = (replica_type.guarantees)();
         guarantees.update_id.take_if(|_| !is_checked(Property::NO_LOST_UPDATES));
         let sessions = SessionGuarantees::new(
             guarantees.read_your_writes.filter(|_| is_checked(Property::READ_YOUR_WRITES)),

@@ -85,7 +85,7 @@ impl<R: Replica> Judge<R> {
                 view: &host.view,
                 application: replica.application(),
                 commands,
-                replica,
+                replica: (run.replica_type.own_node)(replica),
             })
         });
         let (now, answered) = (run.now, &operations.answered);

@@ -39,7 +39,7 @@ use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::checking::{Checkers, FactsAgree, Observation, Visibility};
 use crate::engine::specification::{Specification, TextForm};
-use crate::interface::replica::Replica;
+use crate::interface::replica::{Replica, ReplicaType};
 use crate::scenarios::model::Scenario;
 use client_operations::ClientOperations;
 use convergence::Convergence;
@@ -96,6 +96,7 @@ pub(crate) struct Judge<R: Replica> {
 impl<R: Replica> Judge<R> {
     /// `config` has the settings of the nodes. Unless the run `is_checked`, the built-in checkers are left out.
     pub(crate) fn new(
+        replica_type: &ReplicaType<R>,
         scenario: &Scenario,
         declaration: &Declaration,
         specification: &Specification<R::Application>,
@@ -114,7 +115,7 @@ impl<R: Replica> Judge<R> {
             custom: (!custom.is_empty()
                 || declaration.roles.any_deployment(|it| it.supervised == Some(true)))
             .then(|| CustomProperties::new(custom, declaration, nodes)),
-            convergence: Convergence::new(declaration, &specification.text),
+            convergence: Convergence::new(replica_type, declaration, &specification.text),
             expectations: Expectations::new(scenario),
             scenario_use: ScenarioUse::new(scenario, specification.has_store_commands),
             last_completions: SortedMap::new(),

@@ -110,7 +110,7 @@ impl ScenarioUse {
             Predicate::Marked(name) => {
                 let reached: Vec<String> = run.effects.marks.names().map(str::to_owned).collect();
                 (!reached.contains(name)).then(|| {
-                    let hint = match nearest(name, R::MARKS.iter().copied()) {
+                    let hint = match nearest(name, run.replica_type.marks.iter().copied()) {
                         Some(declared) if declared == name => String::new(),
                         Some(near) => format!("; did you mean {}?", quoted(near)),
                         None => format!("; {}", instead_of(name, "reached", &reached)),

@@ -7,13 +7,14 @@ use crate::engine::host::Host;
 use crate::engine::host::position;
 use crate::engine::network::Network;
 use crate::interface::host::HostId;
-use crate::interface::replica::{Effects, Replica};
+use crate::interface::replica::{Effects, Replica, ReplicaType};
 use crate::scenarios::model::Scenario;
 
 /// The state of a run at one moment.
 pub(crate) struct Situation<'a, R: Replica> {
     pub(crate) now: Time,
     pub(crate) scenario: &'a Scenario,
+    pub(crate) replica_type: &'a ReplicaType<R>,
     pub(crate) declaration: &'a Declaration,
     pub(crate) hosts: &'a [Host<R>],
     pub(crate) network: &'a Network,

@@ -13,7 +13,7 @@ use crate::engine::report::{RunReport, RunReportExt, Verdict};
 use crate::engine::specification::Specification;
 use crate::engine::trace::{Recording, RecordingLimit};
 use crate::engine::world::WorldExt;
-use crate::interface::replica::Replica;
+use crate::interface::replica::{Replica, ReplicaType};
 use crate::scenarios::model::{Expectation, Scenario};
 use seaworthy_core::Application;
 use std::any::Any;
@@ -49,6 +49,7 @@ impl<A: Application> StartOfRun<A> {
     /// The run that goes on after the violation in `first`; `None` if it does not end with an expected violation.
     pub(super) fn run_to_expected_violation<R: Replica<Application = A>>(
         mut self,
+        replica_type: &'static ReplicaType<R>,
         context: &dyn Any,
         scenario: &Scenario,
         options: Options,
@@ -57,7 +58,8 @@ impl<A: Application> StartOfRun<A> {
         let mut property = unexpected_violation(first)?;
         while self.switch_off(property) {
             let mut random = self.random.clone();
-            let mut world = World::<R>::with_declaration(
+            let mut world = World::with_declaration(
+                replica_type,
                 self.declaration.clone(),
                 context,
                 &self.specification,

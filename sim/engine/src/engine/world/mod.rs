@@ -40,7 +40,7 @@ use crate::engine::report::Cutoff;
 use crate::engine::specification::{Specification, TestedApplication};
 use crate::engine::trace::Record;
 use crate::engine::workload::{ClientEffect, Clients};
-use crate::interface::replica::{Effects, Replica, deviations};
+use crate::interface::replica::{Effects, Replica, ReplicaType, deviations};
 use crate::scenarios::model::{Action, Scenario, TimelineEvent};
 use expected_violation::StartOfRun;
 use operators::Operators;
@@ -78,6 +78,7 @@ const MAX_PENDING: usize = 200_000;
 pub struct World<'a, R: Replica> {
     /// It is owned if it was converted from the released form, or fitted to the design.
     scenario: Rc<Cow<'a, Scenario>>,
+    replica_type: &'static ReplicaType<R>,
     declaration: Declaration,
     /// Each node gets this when it starts: the connection to a process.
     context: &'a dyn Any,
@@ -321,6 +322,7 @@ impl<'a, R: Replica> World<'a, R> {
         let run = Situation {
             now: self.now,
             scenario: &self.scenario,
+            replica_type: self.replica_type,
             declaration: &self.declaration,
             hosts: &self.hosts,
             network: &self.network,
@@ -384,6 +386,7 @@ pub impl<'a, R: Replica> World<'a, R> {
         R::Application: TestedApplication,
     {
         Self::with_declaration(
+            ReplicaType::OWN,
             Declaration::of::<R>(),
             &(),
             &R::Application::specification(),
@@ -394,6 +397,7 @@ pub impl<'a, R: Replica> World<'a, R> {
     }
 
     fn with_declaration(
+        replica_type: &'static ReplicaType<R>,
         declaration: Declaration,
         context: &'a dyn Any,
         specification: &Specification<R::Application>,
@@ -408,10 +412,19 @@ pub impl<'a, R: Replica> World<'a, R> {
         let founders = nodes.iter().copied().take(cluster.nodes as usize);
         let (learners, voters): (Vec<_>, Vec<_>) = founders.partition(learns);
         let membership = Membership { learners, ..Membership::new(voters) };
-        let bugs = deviations(&R::declared_bugs(), scenario.injected.iter().map(String::as_str));
+        let bugs = deviations(&(replica_type.declared_bugs)(), scenario.injected.iter().map(String::as_str));
         let settings = config(scenario, &declaration.capabilities, nodes[0], 0);
-        let judge = Judge::new(scenario, &declaration, specification, &settings, &membership, options.check);
+        let judge = Judge::new(
+            replica_type,
+            scenario,
+            &declaration,
+            specification,
+            &settings,
+            &membership,
+            options.check,
+        );
         let mut world = Self {
+            replica_type,
             context,
             bugs,
             break_at: crate::engine::breakpoint::begin_run(),
@@ -422,7 +435,10 @@ pub impl<'a, R: Replica> World<'a, R> {
             now: Time::ZERO,
             queue: Agenda::new(),
             servers: ServersIfAny::new(&declaration, scenario),
-            hosts: nodes.iter().map(|node| host(scenario, &declaration, *node, &membership, bugs)).collect(),
+            hosts: nodes
+                .iter()
+                .map(|node| host(replica_type, scenario, &declaration, *node, &membership, bugs))
+                .collect(),
             network: Network::of(scenario),
             clients: Clients::new(scenario, specification.command_source(scenario, &declaration))
                 .for_system(&declaration, scenario),

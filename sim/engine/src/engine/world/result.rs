@@ -20,11 +20,11 @@ impl<R: Replica> World<'_, R> {
     pub fn run(mut self) -> (RunReport, Recording) {
         let start = self.start.take().filter(|_| self.steps() == 0);
         let start = start.map(|start| (start, self.scenario.clone()));
-        let (context, options) = (self.context, self.options);
+        let (replica_type, context, options) = (self.replica_type, self.context, self.options);
         let first = self.run_to_first_stop();
         start
             .and_then(|(start, scenario)| {
-                start.run_to_expected_violation::<R>(context, &scenario, options, &first.0)
+                start.run_to_expected_violation(replica_type, context, &scenario, options, &first.0)
             })
             .unwrap_or(first)
     }
@@ -121,7 +121,7 @@ impl<R: Replica> World<'_, R> {
             ..reached.internal
         };
         let report = RunReport {
-            system: R::SYSTEM.to_owned(),
+            system: self.replica_type.system.to_owned(),
             scenario: self.scenario.name.clone(),
             seed: 0,
             verdict,

@@ -13,7 +13,7 @@ use crate::engine::host::process::{Process, Supervisor};
 use crate::engine::host::storage::files::ServerFiles;
 use crate::engine::host::storage::{Disk, Settings};
 use crate::engine::host::{Host, Standing, Timer, base_sync};
-use crate::interface::replica::{InitialState, Replica};
+use crate::interface::replica::{InitialState, Replica, ReplicaType};
 use crate::scenarios::model::{ClusterExt, Scenario};
 use crate::scenarios::scalar::Ppm;
 use seaworthy_core::config::Config;
@@ -26,6 +26,7 @@ use std::sync::Arc;
 
 /// The host of a node that has not started, with the initial disk of the scenario.
 pub(super) fn host<R: Replica>(
+    replica_type: &ReplicaType<R>,
     scenario: &Scenario,
     declaration: &Declaration,
     id: NodeId,
@@ -68,9 +69,10 @@ pub(super) fn host<R: Replica>(
         busy_until: Time::ZERO,
         disk: Disk::new(
             Settings::new(&scenario.disk, id, bugs),
-            if founds { R::founding_disk(&founder) } else { R::DurableState::default() },
+            if founds { (replica_type.founding_disk)(&founder) } else { (replica_type.blank_disk)() },
             base_sync(scenario, id),
         )
+        .with_blank(replica_type.blank_disk)
         .with_files(declaration.server.as_ref().filter(|_| !IS_PLAYGROUND).map(|server| {
             let faults =
                 scenario.host_faults.iter().copied().filter(|fault| !deployment.rules_out(fault.kind()));

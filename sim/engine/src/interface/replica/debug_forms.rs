@@ -7,16 +7,16 @@ use std::fmt::Debug;
 /// can say that they have it: `const DEBUG_FORMS: DebugForms<Self> = DebugForms::ALL;`.
 #[non_exhaustive]
 pub struct DebugForms<R: Replica> {
-    pub(crate) write: Option<fn(&R::Write) -> &dyn Debug>,
-    pub(crate) durable: Option<fn(&R::DurableState) -> &dyn Debug>,
+    pub(crate) write: fn(&R::Write) -> Option<&dyn Debug>,
+    pub(crate) durable: fn(&R::DurableState) -> Option<&dyn Debug>,
 }
 
 impl<R: Replica> DebugForms<R> {
     /// Traces show only that a record is written.
-    pub const NONE: Self = Self { write: None, durable: None };
+    pub const NONE: Self = Self { write: |_| None, durable: |_| None };
 }
 
 impl<R: Replica<Write: Debug, DurableState: Debug>> DebugForms<R> {
     /// Traces show each write, and the disk of each node.
-    pub const ALL: Self = Self { write: Some(|write| write), durable: Some(|durable| durable) };
+    pub const ALL: Self = Self { write: |write| Some(write), durable: |durable| Some(durable) };
 }

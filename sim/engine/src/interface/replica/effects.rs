@@ -173,6 +173,23 @@ impl<R: Replica> Effects<R> {
         true
     }
 
+    /// Exchanges the fields whose types are the same for all replicas of the application.
+    #[inline]
+    pub(crate) fn swap_all_but_writes_and_sends(
+        &mut self,
+        other: &mut Effects<impl Replica<Application = R::Application>>,
+    ) {
+        macro_rules! swap {
+            ($($field:ident)+) => {
+                // A field that the list lacks does not compile.
+                let Self { writes: _, sends: _, $($field),+ } = self;
+                $(std::mem::swap($field, &mut other.$field);)+
+            };
+        }
+        swap!(replies applied background_work calls shown logged is_recorded violation internal_error written marks
+            fault_points marks_and_firings facts);
+    }
+
     #[inline]
     pub(crate) fn counts(&self) -> [usize; 3] {
         [self.writes.len(), self.applied.len(), self.replies.len()]

@@ -20,7 +20,7 @@ pub type Reflects<A> = fn(CommandAndAnswer<'_, A>, CommandAndAnswer<'_, A>) -> O
 pub type CommandAndAnswer<'a, A> = (&'a <A as Application>::Command, &'a <A as Application>::Answer);
 
 type AreEqual<R> = dyn Fn([&R; 2]) -> bool;
-type Contains<R, A> = fn(&R, &<A as Application>::Command, &<A as Application>::Answer) -> bool;
+type Contains<R, A> = dyn Fn(&R, &<A as Application>::Command, &<A as Application>::Answer) -> bool;
 type UpdateId<A> = dyn Fn(CommandAndAnswer<'_, A>) -> Option<String>;
 
 /// The result of [`Replica::guarantees`]. `docs/other-guarantees.md` is the guide.
@@ -37,9 +37,9 @@ pub struct Guarantees<R: Replica> {
 pub(crate) struct ConvergentState<R: Replica> {
     pub(crate) are_equal: Box<AreEqual<R>>,
     pub(crate) text: Box<dyn Fn(&R) -> String>,
-    pub(crate) contains: Contains<R, R::Application>,
+    pub(crate) contains: Box<Contains<R, R::Application>>,
     /// Whether a node has reported its value.
-    pub(crate) shows_value: fn(&R) -> bool,
+    pub(crate) shows_value: Box<dyn Fn(&R) -> bool>,
     /// Whether `contains` can be false for the update with this answer.
     pub(crate) can_follow: fn(&<R::Application as Application>::Answer) -> bool,
 }
@@ -68,8 +68,8 @@ impl<A: Application, R: Replica<Application = A>> Guarantees<R> {
         let state = ConvergentState {
             are_equal: Box::new(move |[one, other]| value(one) == value(other)),
             text: Box::new(move |node| format!("{:?}", value(node))),
-            contains,
-            shows_value: |_| true,
+            contains: Box::new(contains),
+            shows_value: Box::new(|_| true),
             can_follow: |_| true,
         };
         Self { requests: Requests::AtMostOnce, state: Some(state), ..Self::linearizability() }
@@ -82,7 +82,21 @@ impl<A: Application, R: Replica<Application = A>> Guarantees<R> {
         shows_value: fn(&R) -> bool,
         can_follow: fn(&A::Answer) -> bool,
     ) -> Self {
+        let shows_value = Box::new(shows_value);
         Self { state: self.state.map(|state| ConvergentState { shows_value, can_follow, ..state }), ..self }
+    }
+
+    /// The same for a replica that wraps this one, which `inner` returns.
+    pub(crate) fn of_wrapper<W: Replica<Application = A>>(self, inner: fn(&W) -> &R) -> Guarantees<W> {
+        let Self { requests, state, update_id, read_your_writes, monotonic_reads } = self;
+        let state = state.map(|state| ConvergentState {
+            are_equal: Box::new(move |[one, other]| (state.are_equal)([inner(one), inner(other)])),
+            text: Box::new(move |node| (state.text)(inner(node))),
+            contains: Box::new(move |node, update, answer| (state.contains)(inner(node), update, answer)),
+            shows_value: Box::new(move |node| (state.shows_value)(inner(node))),
+            can_follow: state.can_follow,
+        });
+        Guarantees { requests, state, update_id, read_your_writes, monotonic_reads }
     }
 
     /// No two acknowledged updates have the same id; `None` is no id. A node that has lost its fifth update gives that number

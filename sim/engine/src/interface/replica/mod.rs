@@ -10,6 +10,7 @@ mod injected_bug;
 mod message_facts;
 mod message_name;
 mod storage_format;
+mod replica_type;
 pub mod guarantees;
 pub mod disk_content;
 pub mod kv_service;
@@ -24,6 +25,7 @@ pub use injected_bug::{DirectedScenario, InjectedBug, InjectedBugExt};
 pub use message_facts::{MessageFacts, MessageKind, MessageKindExt};
 pub use message_name::MessageName;
 pub use no_clients::NoClients;
+pub use replica_type::ReplicaType;
 pub use seaworthy_core::raft::{Input, Instruction};
 pub use service::Service;
 #[doc(hidden)]

@@ -3,25 +3,61 @@
 pub mod raft_replica;
 pub mod bug_catalogue;
 
+use crate::base::playground::IS_PLAYGROUND;
 use crate::base::randomness::Randomness;
 use crate::engine::report::RunReport;
-use crate::engine::run::{Settings, run_with_or_without_bugs};
-use crate::engine::specification::TestedApplication;
+use crate::engine::run::{Settings, of_store, run_world};
+use crate::engine::specification::{Specification, TestedApplication};
 use crate::engine::trace::Recording;
+use crate::interface::replica::ReplicaType;
 use crate::scenarios::Scenario;
 use raft_replica::RaftReplica;
 use seaworthy_core::injected_bug::InjectedBugs;
 use seaworthy_core::kv::Store;
 
-/// Runs a scenario on this Raft with the key-value store.
-///
+/// Runs a scenario on this Raft with the application `A`. It has worlds of its own types, which are the fastest.
+pub fn run<A: TestedApplication>(
+    specification: &Specification<A>,
+    scenario: &Scenario,
+    random: &mut Randomness,
+    settings: Settings<'_>,
+) -> (RunReport, Recording) {
+    if A::IS_BUILT_IN_STORE {
+        run_with_store(of_store(specification), scenario, random, settings)
+    } else {
+        run_with_or_without_bugs(specification, scenario, random, settings)
+    }
+}
+
 /// Without the feature `builtin` it is `#[inline]`, so that a crate which tests another system compiles no world for this one.
+#[cfg_attr(feature = "builtin", inline(never))]
 #[cfg_attr(not(feature = "builtin"), inline)]
-pub fn run(scenario: &Scenario, random: &mut Randomness, settings: Settings<'_>) -> (RunReport, Recording) {
-    run_with_or_without_bugs::<RaftReplica, RaftReplica<Store, InjectedBugs>>(
-        &Store::specification(),
-        scenario,
-        random,
-        settings,
-    )
+fn run_with_store(
+    specification: &Specification<Store>,
+    scenario: &Scenario,
+    random: &mut Randomness,
+    settings: Settings<'_>,
+) -> (RunReport, Recording) {
+    run_with_or_without_bugs(specification, scenario, random, settings)
+}
+
+fn run_with_or_without_bugs<A: TestedApplication>(
+    specification: &Specification<A>,
+    scenario: &Scenario,
+    random: &mut Randomness,
+    settings: Settings<'_>,
+) -> (RunReport, Recording) {
+    // Without a bug both make the same run, so the download of the playground needs only one.
+    if !IS_PLAYGROUND && scenario.injected.is_empty() {
+        run_world(ReplicaType::<RaftReplica<A>>::OWN, &(), specification, scenario, random, settings)
+    } else {
+        run_world(
+            ReplicaType::<RaftReplica<A, InjectedBugs>>::OWN,
+            &(),
+            specification,
+            scenario,
+            random,
+            settings,
+        )
+    }
 }

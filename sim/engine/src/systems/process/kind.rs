@@ -8,9 +8,10 @@ use super::replica::ProcessReplica;
 use super::workloads;
 use crate::base::randomness::Randomness;
 use crate::engine::report::RunReport;
-use crate::engine::run::{Settings, run_world};
+use crate::engine::run::{Settings, run_replica, run_world};
 use crate::engine::specification::{Specification, TestedApplication};
 use crate::engine::trace::Recording;
+use crate::interface::replica::ReplicaType;
 use crate::scenarios::{CommandText, Scenario};
 use seaworthy_core::kv::Store;
 use std::cell::RefCell;
@@ -56,9 +57,9 @@ impl Kind {
         settings: Settings<'_>,
     ) -> (RunReport, Recording) {
         match self {
-            Self::Raft(store) => run_world::<ProcessReplica>(connection, store, scenario, random, settings),
+            Self::Raft(store) => run_replica::<ProcessReplica>(connection, store, scenario, random, settings),
             Self::Other(commands) => {
-                run_world::<AnyReplica>(connection, commands, scenario, random, settings)
+                run_world(ReplicaType::<AnyReplica>::OWN, connection, commands, scenario, random, settings)
             }
         }
     }

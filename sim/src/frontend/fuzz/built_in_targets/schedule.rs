@@ -10,6 +10,7 @@ use crate::engine::world::{Options, World, WorldExt};
 use crate::frontend::fuzz::fuzz_target::program_of;
 use crate::frontend::system::{Simulated, System};
 use crate::interface::replica::MessageKind;
+use crate::interface::replica::ReplicaType;
 use crate::scenarios::model::{
     Action, CRASH_POINTS, Cluster, Disks, Distribution, Liveness, Network, ReadModeName, Rule, Scenario,
     TimelineEvent, Verdict as MessageVerdict, Workload,
@@ -65,7 +66,8 @@ fn assert_holds<S: Simulated>(
 ) -> RunReport {
     let options = Options { max_steps, ..Options::default() };
     let mut random = Randomness::from_bytes(randomness);
-    let mut world = World::<S::Replica>::with_declaration(
+    let mut world = World::with_declaration(
+        ReplicaType::<S::Replica>::OWN,
         system.declaration(),
         &(),
         &system.specification,

@@ -4,7 +4,6 @@ use crate::base::declaration::Declaration;
 use crate::base::design::Design;
 use crate::base::server_design::ServerDesign;
 use crate::engine::report::{Verdict, headline};
-use crate::engine::run::run_world;
 use crate::engine::specification::TestedApplication;
 use crate::scenarios::SystemDescription;
 use crate::search::generators::tests::{any_design, systems};
@@ -83,7 +82,7 @@ fn two_equal_versions_of_our_raft_pass() {
     let mut system = SystemDescription::default();
     (system.declaration.design.upgrades, system.declaration.design.downgrades) = (true, true);
     let simulator = Simulator::new(system, |scenario, random, settings| {
-        run_world::<RaftReplica<Store>>(&(), &Store::specification(), scenario, random, settings)
+        seaworthy_engine::systems::builtin::run(&Store::specification(), scenario, random, settings)
     });
     let (mut upgrades, runs) = (0, short_or_full(100, 500));
     for seed in 0..runs {

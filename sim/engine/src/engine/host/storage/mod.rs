@@ -77,6 +77,8 @@ use std::collections::VecDeque;
 pub struct Disk<R: Replica> {
     settings: Settings,
     durable: R::DurableState,
+    /// Makes the durable state of a blank disk.
+    blank: fn() -> R::DurableState,
     /// The copy that [`Disk::back_up`] made last.
     backup: Option<R::DurableState>,
     pending: VecDeque<(WriteSeq, R::Write)>,
@@ -141,6 +143,7 @@ impl<R: Replica> Disk<R> {
             settings,
             storage: settings.storage(&durable),
             durable,
+            blank: R::DurableState::default,
             backup: None,
             pending: VecDeque::new(),
             syncing: 0,
@@ -151,6 +154,10 @@ impl<R: Replica> Disk<R> {
             countdown: None,
             sync,
         }
+    }
+
+    pub(crate) fn with_blank(self, blank: fn() -> R::DurableState) -> Self {
+        Self { blank, ..self }
     }
 
     pub(crate) fn with_files(self, files: Option<ServerFiles>) -> Self {
@@ -331,7 +338,7 @@ impl<R: Replica> Disk<R> {
 
     /// Deletes all data. The disk is blank afterwards.
     pub fn wipe(&mut self) {
-        self.durable = R::DurableState::default();
+        self.durable = (self.blank)();
         self.files = self.files.as_ref().map(ServerFiles::blank);
         (self.storage, self.faults) = (self.settings.storage(&self.durable), DiskFaults::default());
     }

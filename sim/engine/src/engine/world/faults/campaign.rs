@@ -1,7 +1,6 @@
 //! Tells a node to campaign. If it ignores that input, its clock jumps forward until its timer has expired.
 
 use super::{Stop, World};
-use crate::base::capabilities::CapabilitiesExt;
 use crate::base::fault::FaultKind;
 use crate::base::time::Span;
 use crate::engine::trace::Record;
@@ -26,7 +25,7 @@ struct Activity {
 impl<R: Replica> World<'_, R> {
     pub(crate) fn campaign(&mut self, node: usize) -> Result<(), Stop> {
         self.observers.note(Record::Campaign { node: self.hosts[node].id });
-        if R::CAPABILITIES.shows_raft_state() {
+        if self.replica_type.shows_raft_state() {
             // A Raft handles the input, and has reasons to do nothing: it is a learner, or it installs a snapshot.
             return self.step_replica(node, Input::Campaign);
         }

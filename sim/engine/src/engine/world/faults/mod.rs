@@ -15,7 +15,7 @@ mod shared_start;
 mod repair;
 
 use super::{Phase, Stop, World};
-use crate::base::capabilities::{Activation, CapabilitiesExt};
+use crate::base::capabilities::Activation;
 use crate::base::fault::FaultKind;
 use crate::base::history::ClientId;
 use crate::base::observation::LogFacts;
@@ -297,7 +297,7 @@ impl<R: Replica> World<'_, R> {
                 self.queue.schedule(now, Event::Campaign { node });
                 self.observers.touch(node);
                 // For other systems it is counted when it has had an effect.
-                self.count_fault_if(FaultKind::Campaign, R::CAPABILITIES.shows_raft_state());
+                self.count_fault_if(FaultKind::Campaign, self.replica_type.shows_raft_state());
             }
             Action::JumpClock { by, .. } => {
                 host.clock.jump(*by);

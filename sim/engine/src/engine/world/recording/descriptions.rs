@@ -32,6 +32,8 @@ pub(crate) struct Descriptions<R: Replica> {
     changes: Vec<(usize, NodeId, DiskChange<R>)>,
     /// The number of writes to each disk, by which the size of a copy is estimated if the system does not describe it.
     writes: Vec<usize>,
+    /// The bytes of one write, for that estimate.
+    write_size: usize,
     /// The disks before these changes.
     disks: Vec<R::DurableState>,
     /// Whether the durable state says anything. That of a Raft is shown as its log, and a server has files instead.
@@ -54,7 +56,7 @@ impl<R: Replica> Descriptions<R> {
                 observers.trace.add_remark(&format_args!("disk {text}"));
             } else {
                 observers.trace.value_bytes +=
-                    self.writes[position(host.id)].saturating_mul(size_of::<R::Write>()).min(DISK_BYTES_MAX);
+                    self.writes[position(host.id)].saturating_mul(self.write_size).min(DISK_BYTES_MAX);
             }
             self.add(host.id, DiskChange::Loaded(host.disk.durable().clone()), observers);
         }
@@ -99,7 +101,8 @@ impl<R: Replica> World<'_, R> {
                 states: vec![None; self.hosts.len()],
                 changes: Vec::new(),
                 writes: vec![0; self.hosts.len()],
-                disks: vec![R::DurableState::default(); self.hosts.len()],
+                write_size: self.replica_type.write_size,
+                disks: vec![(self.replica_type.blank_disk)(); self.hosts.len()],
                 shows_disks: self.observers.trace.has_own_words() && !self.servers.is_some(),
             });
         }
@@ -137,10 +140,10 @@ impl<R: Replica> World<'_, R> {
         let (Some(descriptions), host) = (&mut self.descriptions, &self.hosts[node]) else { return };
         let (observers, id) = (&mut self.observers, host.id);
         for (_, write) in &self.effects.writes {
-            let whole = match (guarded(&|| R::write_text(write)), R::DEBUG_FORMS.write) {
+            let whole = match (guarded(&|| R::write_text(write)), (R::DEBUG_FORMS.write)(write)) {
                 (Some(text), _) => text,
                 _ if !observers.trace.has_own_words() => continue,
-                (None, Some(form)) => observers.trace.values.format(form(write)),
+                (None, Some(form)) => observers.trace.values.format(form),
                 (None, None) => UNKNOWN_WRITE.to_owned(),
             };
             observers.trace.value_bytes += whole.len();
@@ -233,7 +236,7 @@ fn split_state(text: &str) -> (&str, &str) {
 }
 
 fn disk_text<R: Replica>(durable: &R::DurableState) -> Option<String> {
-    let debug_form = || Some(debug_up_to(&(R::DEBUG_FORMS.durable?)(durable), DISK_BYTES_MAX));
+    let debug_form = || Some(debug_up_to(&(R::DEBUG_FORMS.durable)(durable)?, DISK_BYTES_MAX));
     guarded(&|| R::durable_text(durable).or_else(debug_form))
 }
 

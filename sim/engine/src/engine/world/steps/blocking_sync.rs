@@ -4,7 +4,6 @@
 //! of that step. A node that needs no other does, so its sync takes no time, and no crash interrupts it.
 
 use super::{Stop, World};
-use crate::base::capabilities::CapabilitiesExt;
 use crate::engine::event::Event;
 use crate::interface::replica::Replica;
 use seaworthy_core::role::Role;
@@ -30,7 +29,7 @@ impl<R: Replica> World<'_, R> {
     /// Whether the step that a node has just taken may have decided something by its own writes.
     pub(super) fn relies_on_own_writes(&mut self, node: usize) -> bool {
         let (view, design) = (&self.hosts[node].view, &self.declaration.design);
-        let decides = if R::CAPABILITIES.shows_raft_state() {
+        let decides = if self.replica_type.shows_raft_state() {
             view.role == Role::Leader && design.quorums.commits_alone(view.node, &view.membership.voters)
         } else {
             self.highest_applied < view.applied

@@ -1,7 +1,6 @@
 //! Messages between clients and nodes, and the effects of clients.
 
 use super::{Stop, World};
-use crate::base::capabilities::CapabilitiesExt;
 use crate::base::fault::FaultKind;
 use crate::base::history::{ClientId, Completion, HistoryEvent};
 use crate::base::observation::Fact;
@@ -51,7 +50,7 @@ impl<R: Replica> World<'_, R> {
             return;
         };
         let writes = is_write.then_some(id);
-        if !R::CAPABILITIES.shows_raft_state() && is_write && result.is_ok() {
+        if !self.replica_type.shows_raft_state() && is_write && result.is_ok() {
             self.answered_last_write = Some(from);
         }
         let sent = self.now.max(host.busy_until);

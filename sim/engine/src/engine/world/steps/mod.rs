@@ -28,7 +28,7 @@ use crate::engine::host::{PendingRequest, position};
 use crate::engine::network::LossCause;
 use crate::engine::trace::Record;
 use crate::interface::custom_property::ActiveFault;
-use crate::interface::replica::{Effects, Input, InputOf, MessageKind, Replica, Work};
+use crate::interface::replica::{Effects, Input, InputOf, MessageKind, Replica, ReplicaType, Work};
 use seaworthy_core::Application;
 use seaworthy_core::membership::Change;
 use seaworthy_core::raft::Instruction;
@@ -212,7 +212,7 @@ impl<R: Replica> World<'_, R> {
         let host = &mut self.hosts[node];
         let replica = host.replica.as_mut().expect("only a node that is up takes steps");
         if self.break_at <= self.observers.steps {
-            breakpoint::before_step(self.observers.steps, host.id, replica, &input);
+            self.replica_type.before_step(self.observers.steps, host.id, replica, &input);
         }
         self.watcher.inspect(|watcher| watcher.before_call());
         step(replica, host.clock.read(self.now), input, &mut self.effects);
@@ -244,6 +244,18 @@ impl<R: Replica> World<'_, R> {
         if self.observers.judge.follows_faults() {
             let (judge, run) = self.judge();
             judge.note_if_slow(&run, ActiveFault::SlowHost(run.hosts[node].id), run.hosts[node].busy_until);
+        }
+    }
+}
+
+impl<R: Replica> ReplicaType<R> {
+    /// Lets the breakpoint stop before a step of `id`.
+    #[cold]
+    fn before_step<N, I>(&self, step: u64, id: NodeId, node: &N, input: &I) {
+        breakpoint::announce(step, id);
+        // The adapter of an erased replica stops itself, where a debugger sees the user's types.
+        if !self.is_erased {
+            breakpoint::stop_if_due(node, input);
         }
     }
 }

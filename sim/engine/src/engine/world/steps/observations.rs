@@ -1,7 +1,6 @@
 //! Reports a step of a node to the judge and the trace.
 
 use super::{Stop, World};
-use crate::base::capabilities::CapabilitiesExt;
 use crate::base::observation::{Fact, View};
 use crate::base::short_text::short_debug;
 use crate::checking::Observation;
@@ -107,7 +106,7 @@ impl<R: Replica> World<'_, R> {
             view.clone_from(shown);
         } else {
             let replica = host.replica.as_ref().expect("it has just taken a step");
-            if !R::CAPABILITIES.shows_raft_state() {
+            if !self.replica_type.shows_raft_state() {
                 show_applied(replica, self.effects.applied.last(), view);
             }
             replica.view(view);

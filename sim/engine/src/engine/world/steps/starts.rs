@@ -6,7 +6,6 @@ use crate::base::fault::FaultKind;
 use crate::base::observation::{Fact, View};
 use crate::base::randomness::Stream;
 use crate::base::version::Version;
-use crate::engine::breakpoint;
 use crate::engine::host::process::FaultTimes;
 use crate::engine::host::storage::files::ServerFiles;
 use crate::engine::host::storage::{DiskFailure, StartFailure};
@@ -102,11 +101,11 @@ impl<R: Replica> World<'_, R> {
             version,
         };
         let Some(node) = id.node() else {
-            return R::boot(&boot, local, &R::DurableState::default(), &mut self.effects);
+            return R::boot(&boot, local, &(self.replica_type.blank_disk)(), &mut self.effects);
         };
         let durable = self.hosts[position(node)].disk.durable();
         if self.break_at <= self.observers.steps {
-            breakpoint::before_step(self.observers.steps, node, durable, &boot);
+            self.replica_type.before_step(self.observers.steps, node, durable, &boot);
         }
         self.watcher.inspect(|watcher| watcher.before_call());
         let replica = R::boot(&boot, local, durable, &mut self.effects);

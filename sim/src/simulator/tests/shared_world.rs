@@ -1,0 +1,48 @@
+//! A replica makes the same run in the shared world as in a world of its own type.
+
+use crate::amount::plain_or_gate;
+use crate::base::randomness::Randomness;
+use crate::engine::run::{HAS_SHARED_WORLD, Settings, run_replica};
+use crate::engine::specification::TestedApplication;
+use crate::engine::trace::RecordingExt;
+use crate::engine::world::Options;
+use crate::scenarios::SystemDescription;
+use crate::search::generators::{MEMBERSHIP, STAGED, SWARM};
+use crate::systems::builtin::raft_replica::RaftReplica;
+use seaworthy_core::injected_bug::InjectedBugs;
+use seaworthy_core::kv::Store;
+use seaworthy_engine::systems::builtin;
+
+/// Our Raft uses most of the trait: files, snapshots, work that takes time, leases, marks and injected bugs.
+#[test]
+fn our_raft_has_the_same_report_and_recording_in_both_worlds() {
+    assert!(
+        std::hint::black_box(HAS_SHARED_WORLD),
+        "the engine needs level 2, or no test uses its shared world"
+    );
+    let (system, specification) = (SystemDescription::default(), Store::specification());
+    let options = Options { record: true, max_steps: 5_000, ..Options::default() };
+    let settings = Settings { options, ..Settings::of(&system.declaration) };
+    let (mut failed, mut with_files) = (0, 0);
+    for seed in 0..plain_or_gate(60, 300) {
+        let mut scenario = [SWARM, STAGED, MEMBERSHIP][seed as usize % 3].scenario(seed, &system);
+        if seed % 2 == 1 {
+            scenario.injected.push(system.bugs[seed as usize / 2 % system.bugs.len()].name.to_owned());
+        }
+        let random = || Randomness::seeded(seed);
+        let (report, recording) = builtin::run(&specification, &scenario, &mut random(), settings);
+        let (shared_report, shared) = run_replica::<RaftReplica<Store, InjectedBugs>>(
+            &(),
+            &specification,
+            &scenario,
+            &mut random(),
+            settings,
+        );
+        assert_eq!(shared_report, report, "seed {seed}");
+        assert!(shared.trace == recording.trace && shared.history == recording.history, "seed {seed}");
+        assert_eq!(shared.internal().details.len(), recording.internal().details.len(), "seed {seed}");
+        failed += u32::from(report.violation.is_some());
+        with_files += u32::from(scenario.disk.files);
+    }
+    assert!(0 < failed && 0 < with_files, "{failed} runs have failed, and {with_files} had files");
+}
