@@ -95,7 +95,7 @@
 //! # Modules
 //! | for | modules |
 //! |---|---|
-//! | the system under test | [`replica`], [`host`], [`workloads`], [`capabilities`], [`replica::guarantees`], [`observation`], [`system`], [`specification`], [`custom_property`]; [`raft_replica`] and `process` are two such systems |
+//! | the system under test | [`replica`], [`host`], [`workloads`], [`capabilities`], [`replica::guarantees`], [`observation`], [`raft_state`], [`system`], [`specification`], [`custom_property`]; [`raft_replica`] and `process` are two such systems |
 //! | what happens in a run | [`scenario`], [`fault`], [`swarm`], [`time`], [`randomness`] |
 //! | running | [`cargo_test`], [`fuzz_message_orders!`], [`run`], [`sweep`], [`shrink`] |
 //! | results | [`report`], [`property`], [`history`], [`explanation`], [`artifact`], [`viewer`], `link` |
@@ -157,8 +157,8 @@ pub use released::documented_modules::{
     artifact, fault, observation, property, report, run, scenario, shrink, swarm, sweep, viewer,
 };
 pub use released::engine_modules::{
-    capabilities, custom_property, history, host, raft_replica, randomness, replica, specification, time,
-    workloads,
+    capabilities, custom_property, history, host, raft_replica, raft_state, randomness, replica,
+    specification, time, workloads,
 };
 #[cfg(feature = "process")]
 pub use systems::process;

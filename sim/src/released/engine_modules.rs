@@ -99,6 +99,16 @@ pub mod replica {
     }
 }
 
+pub mod raft_state {
+    //! All that a Raft needs besides the [`prelude`](crate::prelude) to show its state: `use seaworthy_sim::raft_state::*;`.
+    //! `docs/your-raft.md` is the guide.
+
+    pub use crate::base::observation::{FollowerView, HardStateFact, LogFacts, Promise, SnapshotFact};
+    pub use crate::interface::replica::{InitialState, MessageFacts, MessageKind, RaftMessage, WriteFacts};
+    pub use seaworthy_core::membership::{Change, Membership};
+    pub use seaworthy_core::types::{Bytes, EntryId, LogIndex};
+}
+
 pub mod raft_replica {
     //! `seaworthy-core` as a [`Replica`](crate::Replica): the simulator runs the same code as the real server.
 

@@ -47,7 +47,7 @@ pub enum Shows {
     /// `state_machine_safety`, `replicas_agree`, `exactly_once`, `order` and `node_availability`.
     AppliedEntries,
     /// Also role, term, vote, log, commit index and followers, through the `view` and `describe_…` methods of
-    /// [`Replica`](crate::interface::replica::Replica): all properties.
+    /// [`Replica`](crate::interface::replica::Replica): all properties. `docs/your-raft.md` is the guide.
     RaftState,
 }
 

@@ -7,7 +7,9 @@ use seaworthy_core::membership::Membership;
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, SessionId, Term, Token};
 use seaworthy_core::{config::Usage, role::Role};
+use std::hash::Hash;
 use std::sync::Arc;
+use xxhash_rust::xxh3::Xxh3Default;
 
 /// One fact about a run.
 #[derive(Clone, Debug)]
@@ -246,6 +248,17 @@ impl LogFacts {
     /// The first index that a write of these entries replaces.
     pub(crate) fn first_index(&self) -> LogIndex {
         self.entries.first().map_or(self.base.index.next(), |entry| entry.id.index)
+    }
+
+    /// Adds an entry. `content` is what tells it from any other entry, such as its bytes or the token of its request; `None` for a
+    /// no-op entry.
+    pub fn push(&mut self, id: EntryId, content: Option<impl Hash>) {
+        let hash = |content| {
+            let mut hasher = Xxh3Default::new();
+            Hash::hash(&content, &mut hasher);
+            hasher.digest()
+        };
+        self.entries.push(EntryFact { id, payload: content.map_or(0, hash), bytes: 0 });
     }
 
     /// Removes all entries and keeps the allocated memory.

@@ -49,6 +49,9 @@ pub(crate) struct Host<R: Replica> {
     /// Events that arrived during a pause and are not handled yet, in order.
     pub(crate) backlog: VecDeque<Event<R>>,
     pub(crate) disk: Disk<R>,
+    /// Whether it is a founder of a Raft whose first disk had no snapshot. Until it is lost, its disk counts as having one of the
+    /// empty log.
+    pub(crate) implies_snapshot: bool,
     /// When the current or the latest sync ends.
     pub(crate) sync_due: Time,
     pub(crate) cpu: Cpu,

@@ -64,6 +64,7 @@ pub(super) fn host<R: Replica>(
         pauses: 0,
         crash_mid_step: false,
         backlog: VecDeque::new(),
+        implies_snapshot: false,
         sync_due: Time::ZERO,
         cpu: Cpu::of(&scenario.cpu, id),
         busy_until: Time::ZERO,

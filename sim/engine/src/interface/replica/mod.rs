@@ -9,6 +9,7 @@ mod no_clients;
 mod injected_bug;
 mod message_facts;
 mod message_name;
+mod raft_message;
 mod storage_format;
 mod replica_type;
 pub mod guarantees;
@@ -25,6 +26,7 @@ pub use injected_bug::{DirectedScenario, InjectedBug, InjectedBugExt};
 pub use message_facts::{MessageFacts, MessageKind, MessageKindExt};
 pub use message_name::MessageName;
 pub use no_clients::NoClients;
+pub use raft_message::RaftMessage;
 pub use replica_type::ReplicaType;
 pub use seaworthy_core::raft::{Input, Instruction};
 pub use service::Service;
@@ -86,6 +88,8 @@ use std::ops::AddAssign;
 /// It gets Raft's properties if it declares [`Shows::RaftState`](crate::base::capabilities::Shows::RaftState) and implements
 /// [`view`](Self::view), [`describe_message`](Self::describe_message), [`describe_write`](Self::describe_write) and
 /// [`describe_durable`](Self::describe_durable). With leases it also needs [`lease_until`](Self::lease_until).
+/// `docs/your-raft.md` is the guide. With only `role` and `term` in its view, a system can declare
+/// [`Design::one_leader_per_term`].
 pub trait Replica: Sized + 'static {
     /// The name of the system, such as `raft-rs 0.7`. Saved runs carry it: only a program that contains the system can
     /// repeat them.
@@ -192,6 +196,7 @@ pub trait Replica: Sized + 'static {
 
     /// Updates the state that checkers see; `view` is that of the step before. Every system may set `role` and `term`, by
     /// which faults find the leader, and `usage`. Without roles, the last node that answered a write counts as leader.
+    /// With a [`service`](Self::service), `applied` and `state_hash` are set already.
     fn view(&self, _view: &mut View) {}
 
     /// The durable state with which a founding member starts. Other nodes start with a blank disk.
@@ -247,8 +252,8 @@ pub trait Replica: Sized + 'static {
         WriteFacts::Other
     }
 
-    /// Describes a durable state, for checkers. Its log goes into `log`. A founding member has a snapshot from the
-    /// start, which ends before the first entry and holds the membership: a disk without one counts as blank.
+    /// Describes a durable state, for checkers. Its log goes into `log`. A disk without a snapshot counts as blank,
+    /// unless it is that of a founding member which has had none from the start, and was not lost.
     fn describe_durable<'a>(
         _durable: &'a Self::DurableState,
         _log: &mut LogFacts,

@@ -47,28 +47,55 @@ impl<A: Application> Service<A> {
         request: &Request<A::Command>,
         effects: &mut Effects<R>,
     ) {
-        (self.applied, self.requests) = (self.applied.next(), self.requests.next());
-        let (outcome, request, executed) = match self.read(request) {
-            Some(outcome) => (outcome, None, false),
-            None => {
-                let result = self.machine.apply(self.requests, &request.encode());
-                (result.outcome, result.request, result.executed)
-            }
-        };
-        effects.applied.push(AppliedEntry { request, executed, ..self.last_entry() });
+        self.requests = self.requests.next();
+        let (entry, outcome) = self.run(Term::ZERO, self.requests, request);
+        effects.applied.push(entry);
         effects.reply(token, Ok(outcome));
+    }
+
+    /// Replaces [`apply`](Self::apply) and [`apply_empty`](Self::apply_empty) in a Raft that
+    /// [shows its state](crate::base::capabilities::Shows::RaftState). Applies the next entry of the log, which has this `term`,
+    /// and a request with its token unless it is a no-op.
+    pub fn apply_in_term<R: Replica<Application = A>>(
+        &mut self,
+        term: Term,
+        request: Option<&(Token, Request<A::Command>)>,
+        effects: &mut Effects<R>,
+    ) {
+        let Some((token, request)) = request else { return effects.applied.push(self.next_entry(term)) };
+        // The checkers of a Raft follow its sessions by the indexes of its log.
+        let (entry, outcome) = self.run(term, self.applied.next(), request);
+        effects.applied.push(entry);
+        effects.reply(*token, Ok(outcome));
+    }
+
+    /// Runs the request of the next entry. Sessions get their ids and ages from `number`.
+    fn run(
+        &mut self,
+        term: Term,
+        number: LogIndex,
+        request: &Request<A::Command>,
+    ) -> (AppliedEntry, Outcome<A::Answer>) {
+        if let Some(outcome) = self.read(request) {
+            return (self.next_entry(term), outcome);
+        }
+        let result = self.machine.apply(number, &request.encode());
+        (
+            AppliedEntry { request: result.request, executed: result.executed, ..self.next_entry(term) },
+            result.outcome,
+        )
     }
 
     /// Applies the next entry, which holds no request: a no-op that fills a gap, or an entry of the protocol itself. So
     /// [`applied`](Self::applied) and the indexes in reports stay those of the protocol's log.
     pub fn apply_empty<R: Replica<Application = A>>(&mut self, effects: &mut Effects<R>) {
-        self.applied = self.applied.next();
-        effects.applied.push(self.last_entry());
+        effects.applied.push(self.next_entry(Term::ZERO));
     }
 
-    /// The entry that was applied last, without its request.
-    fn last_entry(&self) -> AppliedEntry {
-        let id = EntryId { term: Term::ZERO, index: self.applied };
+    /// Counts an entry as applied. Returns it without its request, and with the current state.
+    fn next_entry(&mut self, term: Term) -> AppliedEntry {
+        self.applied = self.applied.next();
+        let id = EntryId { term, index: self.applied };
         AppliedEntry { id, request: None, executed: false, state_hash: self.machine.hash() }
     }
 

@@ -106,9 +106,7 @@ impl<R: Replica> World<'_, R> {
             view.clone_from(shown);
         } else {
             let replica = host.replica.as_ref().expect("it has just taken a step");
-            if !self.replica_type.shows_raft_state() {
-                show_applied(replica, self.effects.applied.last(), view);
-            }
+            show_applied(replica, self.replica_type.shows_raft_state(), &self.effects.applied, view);
             replica.view(view);
             let lease = replica.lease_until();
             view.lease_until = (lease > Instant::default()).then(|| host.clock.earliest(lease)).flatten();
@@ -131,12 +129,15 @@ impl<R: Replica> World<'_, R> {
     }
 }
 
-/// Fills in the view of a node without Raft state, as if its log held just the applied entries.
-fn show_applied(replica: &impl Replica, last: Option<&AppliedEntry>, view: &mut View) {
+/// Fills in what a node has applied. Without Raft's state, its log seems to hold just these entries.
+#[inline(always)]
+fn show_applied(replica: &impl Replica, shows_raft_state: bool, applied: &[AppliedEntry], view: &mut View) {
     if let Some(service) = replica.service() {
         (view.applied, view.state_hash) = (LogIndex(service.applied() as u64), service.machine().hash());
-    } else if let Some(last) = last {
+    } else if let Some(last) = applied.last().filter(|_| !shows_raft_state) {
         (view.applied, view.state_hash) = (last.id.index, last.state_hash);
     }
-    (view.commit, view.last.index) = (view.applied, view.applied);
+    if !shows_raft_state {
+        (view.commit, view.last.index) = (view.applied, view.applied);
+    }
 }

@@ -3,7 +3,7 @@
 use super::calls::Servers;
 use super::{Stop, World};
 use crate::base::fault::FaultKind;
-use crate::base::observation::{Fact, View};
+use crate::base::observation::{Fact, SnapshotFact, View};
 use crate::base::randomness::Stream;
 use crate::base::version::Version;
 use crate::engine::host::process::FaultTimes;
@@ -17,7 +17,7 @@ use crate::interface::host::{HostId, HostIdExt, HostStart, ROOT, WINDOW, blank_s
 use crate::interface::replica::{Boot, Replica};
 use crate::scenarios::model::ClusterExt;
 use seaworthy_core::role::Role;
-use seaworthy_core::types::{Instant, NodeId};
+use seaworthy_core::types::{EntryId, Instant, NodeId};
 use seaworthy_protocol::commands::services::Milestone;
 use seaworthy_protocol::host::machine::{AwaitedCall, MachineStart};
 
@@ -54,7 +54,17 @@ impl<R: Replica> World<'_, R> {
         host.process.has_met_full_disk = host.disk.faults.is_full && !self.declaration.has_machine();
         host.process.fault_times = FaultTimes::default();
         self.log.clear();
-        let (hard_state, snapshot) = R::describe_durable(host.disk.durable(), &mut self.log);
+        let (hard_state, mut snapshot) = R::describe_durable(host.disk.durable(), &mut self.log);
+        let initial = host.incarnation == 0;
+        host.implies_snapshot |= initial
+            && snapshot.is_none()
+            && self.replica_type.shows_raft_state()
+            && self.founders.contains(host.id);
+        if host.implies_snapshot && snapshot.is_none() {
+            let of_empty_log = SnapshotFact { last: EntryId::ZERO, membership: &self.founders, data: 0 };
+            snapshot = Some(of_empty_log).filter(|_| !host.wiped);
+            host.view.snapshot = snapshot.map(|snapshot| snapshot.last);
+        }
         let log = &self.log;
         let last = log.entries.last().map_or(log.base, |entry| entry.id);
         self.observers.note(Record::Booted { node: host.id, hard_state, last });
@@ -64,7 +74,6 @@ impl<R: Replica> World<'_, R> {
         if let Some(descriptions) = &mut self.descriptions {
             descriptions.on_boot(host, &mut self.observers);
         }
-        let initial = host.incarnation == 0;
         self.observers.observe(&Fact::Booted { node: host.id, hard_state, snapshot, log, initial })?;
         let (id, local, version) = (host.id, host.clock.read(self.now), host.next_version);
         self.hosts[node].replica = Some(self.start_program(id.into(), seed, version, local));
