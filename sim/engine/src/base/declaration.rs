@@ -335,6 +335,7 @@ impl Declaration {
     pub(crate) fn has_all(&self, needs: &[Need]) -> bool {
         needs.iter().all(|need| match need {
             Need::AppliedEntries => self.capabilities.shows != Shows::Answers,
+            Need::Terms => self.capabilities.shows_raft_state() || self.design.one_leader_per_term,
             Need::RaftState => self.capabilities.shows_raft_state(),
             Need::FollowerReads => self.capabilities.has(Feature::FollowerReads),
             Need::Linearizability => {

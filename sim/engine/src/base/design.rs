@@ -39,6 +39,7 @@ pub struct DeclaredDesign {
     pub names_current_leader: bool,
     pub removal_is_final: bool,
     pub learners_campaign: bool,
+    pub one_leader_per_term: bool,
     pub answers_every_request: bool,
     pub recovers_answer_rate: bool,
     /// Whether it has an old version besides the new one.
@@ -128,6 +129,13 @@ impl Design {
     /// A learner may campaign after a candidate with an older log has asked for its vote.
     pub fn learners_campaign(mut self) -> Self {
         self.declared.learners_campaign = true;
+        self
+    }
+
+    /// No two nodes ever show the role of a leader with the same term. This switches on `election_safety` for a system that shows
+    /// only `role` and `term` in its [`view`](crate::interface::replica::Replica::view).
+    pub fn one_leader_per_term(mut self) -> Self {
+        self.declared.one_leader_per_term = true;
         self
     }
 

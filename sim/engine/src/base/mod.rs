@@ -27,6 +27,7 @@ pub mod node_role;
 pub mod deployment;
 pub mod invalid_field;
 pub mod declaration;
+pub mod missing_checks;
 pub mod design;
 pub mod workloads;
 pub mod server_design;

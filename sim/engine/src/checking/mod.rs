@@ -58,6 +58,7 @@ use crate::base::property::{Property, PropertyRule, Sentence, Violation, reporte
 use crate::base::quorums::Quorum;
 use general::crash_consistency::CrashConsistency;
 use general::exactly_once::ExactlyOnce;
+use general::leaders_of_terms::LeadersOfTerms;
 use general::replicas_agree::ReplicasAgree;
 use general::session_lifetime::SessionLifetime;
 use general::without_raft_state::WithoutRaftState;
@@ -76,7 +77,7 @@ use raft::{durability, log_matching, snapshot_matches_log};
 use seaworthy_core::kv;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::raft::AppliedEntry;
-use seaworthy_core::types::{LogIndex, NodeId, Token};
+use seaworthy_core::types::{LogIndex, NodeId, Term, Token};
 
 /// All checkers of one run.
 #[derive(Debug)]
@@ -84,6 +85,8 @@ pub struct Checkers {
     visibility: Visibility,
     /// Replaces the checkers of nodes if the system shows no Raft state, or that state cannot be trusted any more.
     without_raft_state: Option<WithoutRaftState>,
+    /// `None` if the system shows Raft's state, from which `election_safety` has its own record.
+    leaders_of_terms: Option<LeadersOfTerms>,
     /// The first broken rule that is switched off, and that other checkers rely on.
     abandoned_after: Option<&'static PropertyRule>,
     system: Capabilities,
@@ -113,6 +116,7 @@ impl Checkers {
         Self {
             visibility: Visibility::All,
             without_raft_state: None,
+            leaders_of_terms: None,
             abandoned_after: None,
             system: Capabilities::FULL_RAFT,
             limits,
@@ -140,6 +144,7 @@ impl Checkers {
         if !system.shows_raft_state() {
             self.visibility = Visibility::Clients;
             self.without_raft_state = Some(WithoutRaftState::new(system.shows, declaration.roles));
+            self.leaders_of_terms = Some(LeadersOfTerms::default());
         }
         self.observed.design = declaration.design.clone();
         self.observed.unchecked = declaration.unchecked.clone();
@@ -219,6 +224,9 @@ impl Checkers {
     }
 
     fn observe_without_raft_state(&mut self, fact: &Fact<'_>) -> Result<(), Violation> {
+        if let (Fact::Stepped { view, .. }, Some(leaders)) = (fact, &mut self.leaders_of_terms) {
+            leaders.on_step(&self.observed, view)?;
+        }
         if let Some(checkers) = &mut self.without_raft_state {
             checkers.observe(fact, &self.limits, &self.observed.unchecked)?;
             self.observe_service(fact)?;
@@ -389,6 +397,11 @@ impl Checkers {
     pub fn has_converged(&self) -> bool {
         self.liveness.missing(self.visible_cluster(), &self.observed.unchecked).is_none()
             && self.lagging_node_without_raft_state().is_none()
+    }
+
+    /// The first term that has had two leaders, if the system has not declared that it has one per term.
+    pub(crate) fn two_leaders(&self) -> Option<(Term, [NodeId; 2])> {
+        self.leaders_of_terms.as_ref()?.undeclared
     }
 
     /// Whether so many voters of a Raft have lost their disks that the others are no quorum.

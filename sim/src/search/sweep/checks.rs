@@ -2,6 +2,7 @@
 
 use crate::base::capabilities::{CapabilitiesExt, Shows};
 use crate::base::declaration::Declaration;
+use crate::base::missing_checks::MissingChecks;
 use crate::base::program::program;
 use crate::base::property::{Evidence, PropertyExt, PropertyRule, rule};
 use crate::base::workloads::promises;
@@ -17,6 +18,9 @@ pub(crate) struct Checks {
     pub(super) names: Vec<String>,
     /// By name, the runs that have violated it and have not failed for that, because their scenario expects a violation.
     pub(super) expected_violations: BTreeMap<String, u64>,
+    /// Those that the system does not get.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) missing: Vec<MissingChecks>,
     /// Whether the system shows the state of a Raft.
     pub(crate) is_raft: bool,
     /// What the commands begin with that repeat the runs.
@@ -44,7 +48,15 @@ impl Checks {
             names.extend(PropertyRule::all_of(property).filter(is_listed).map(|rule| rule.name.to_owned()));
         }
         let (is_raft, program) = (system.shows_raft_state(), program().to_owned());
-        Self { names, expected_violations: BTreeMap::new(), is_raft, program, files: BTreeSet::new() }
+        let missing = system.declaration.missing_checks();
+        Self {
+            names,
+            expected_violations: BTreeMap::new(),
+            missing,
+            is_raft,
+            program,
+            files: BTreeSet::new(),
+        }
     }
 
     pub(super) fn count(&mut self, report: &RunReport) {
@@ -80,10 +92,11 @@ pub(super) fn violated_names(
     [found.property.name()].into_iter().chain(rule.map(|rule| rule.name))
 }
 
-/// Every system has `liveness`, but only the rules about parts that it has. A weaker promise waives rules of a workload.
+/// A system has only those rules of a property that are about parts which it shows. A weaker promise waives rules of a workload.
 fn applies(checked: &PropertyRule, declaration: &Declaration) -> bool {
     let capabilities = &declaration.capabilities;
     let needs = [
+        (rule::ELECTED_ONCE, capabilities.shows_raft_state()),
         (rule::HAS_LEADER, capabilities.shows_raft_state()),
         (rule::OPERATIONS_END, declaration.has_clients),
         (rule::MEMBERS_CATCH_UP, capabilities.shows != Shows::Answers),

@@ -15,6 +15,12 @@ impl Summary {
         self.checks = Some(Checks::of(system));
     }
 
+    /// The checks that the system does not get.
+    #[cfg(feature = "system-cli")]
+    pub(crate) fn missing_checks(&self) -> &[crate::base::missing_checks::MissingChecks] {
+        self.checks.as_ref().map_or(&[], |checks| &checks.missing)
+    }
+
     pub(crate) fn count_reached(&mut self, position: usize, report: &RunReport) {
         self.reached.add(&report.reached);
         self.checks.iter_mut().for_each(|checks| checks.count(report));

@@ -19,7 +19,7 @@ enum Rule {
     Either,
 }
 
-const RULES: [(&str, Rule); 34] = [
+const RULES: [(&str, Rule); 35] = [
     ("/guarantee", Rule::Equal("null")),
     ("/clients", Rule::Equal("true")),
     ("/activation", Rule::Equal("\"when_appended\"")),
@@ -37,6 +37,7 @@ const RULES: [(&str, Rule); 34] = [
     ("/unchecked", Rule::Joined),
     ("/unsupported_faults", Rule::Joined),
     ("/answers_every_request", Rule::Both),
+    ("/one_leader_per_term", Rule::Both),
     ("/names_current_leader", Rule::Both),
     ("/recovers_answer_rate", Rule::Both),
     ("/server/detects_damage", Rule::Both),

@@ -26,6 +26,20 @@ fn a_correct_process_without_clients_passes() {
 }
 
 #[test]
+fn two_leaders_of_a_term_are_a_warning_until_the_process_declares_that_it_has_one() {
+    let Some(seaworthy) = with_template() else { return };
+    let all_lead = "output.update(leads=True, shown_term=3)";
+    let warning = ["n1 and n2 were both leaders of term 3", "`one_leader_per_term`"];
+    seaworthy.expect(&detector("", all_lead), "run a.json", 0, &warning);
+    seaworthy.expect(&detector("", all_lead), "sweep a.json --seeds 2", 0, &["two leaders in 2 of 2 runs"]);
+    let declared = r#""one_leader_per_term":true"#;
+    let violation = ["VIOLATION election_safety", "[election_safety.one_leader]"];
+    seaworthy.expect(&detector(declared, all_lead), "run a.json", 1, &violation);
+    let own_terms = "output.update(leads=True, shown_term=event['node'])";
+    seaworthy.expect(&detector(declared, own_terms), "run a.json", 0, &[]);
+}
+
+#[test]
 fn a_node_that_contradicts_itself_is_found_replayed_and_shrunk() {
     let Some(seaworthy) = Seaworthy::with_python() else { return };
     let (system, expected) =

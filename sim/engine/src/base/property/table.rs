@@ -30,6 +30,8 @@ pub struct Definition {
 #[derive(Clone, Copy)]
 pub(crate) enum Need {
     AppliedEntries,
+    /// Roles and terms, of which each has one leader.
+    Terms,
     RaftState,
     FollowerReads,
     CheckQuorum,
@@ -117,7 +119,7 @@ properties! {
     // Programs match on all variants, so this part gets no more rows.
     variants {
         /// At most one leader is ever elected in a term (Raft §5.2).
-        ElectionSafety = "election_safety", needs [RaftState];
+        ElectionSafety = "election_safety", needs [Terms];
         /// A node grants at most one vote in a term (Raft §5.2).
         VoteOnce = "vote_once", needs [RaftState];
         /// A node becomes leader only with votes that a quorum has sent it (Raft §5.2).

@@ -12,6 +12,7 @@ pub(super) mod exactly_once;
 pub(super) mod session_lifetime;
 pub(super) mod replicas_agree;
 pub(super) mod facts_agree;
+pub(super) mod leaders_of_terms;
 pub(super) mod bounded_resources;
 pub(super) mod crash_consistency;
 pub(super) mod unneeded_files_deleted;

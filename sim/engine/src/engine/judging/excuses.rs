@@ -2,6 +2,7 @@
 
 use super::{Judge, Situation, Stop};
 use crate::base::capabilities::Shows;
+use crate::base::declaration::Declaration;
 use crate::base::excuse::Excuse;
 use crate::base::property::{Definition, Property, PropertyExt, PropertyRule, TABLE, rule};
 use crate::base::service::Attendance;
@@ -9,9 +10,10 @@ use crate::base::time::Time;
 use crate::base::workloads::{Kind, KindExt};
 use crate::checking::Checkers;
 use crate::engine::host::position;
-use crate::engine::report::NotJudged;
+use crate::engine::report::{NotJudged, TwoLeaders};
 use crate::interface::custom_property::When;
 use crate::interface::replica::Replica;
+use seaworthy_core::types::NodeId;
 
 type Judged = Result<(), Excuse>;
 
@@ -36,6 +38,17 @@ struct Ending<'a, R: Replica> {
 }
 
 impl<R: Replica> Judge<R> {
+    /// Two leaders of one term that were no violation, because the system lacks the declaration.
+    pub(crate) fn two_leaders(&self, declaration: &Declaration) -> Option<TwoLeaders> {
+        let (term, nodes) = self.checkers.as_ref()?.two_leaders()?;
+        Some(TwoLeaders {
+            term: term.0,
+            nodes: nodes.map(NodeId::get),
+            runs: 1,
+            in_rust: declaration.is_linked,
+        })
+    }
+
     /// What a run has not judged that has ended for this reason.
     pub(crate) fn not_judged(
         &self,

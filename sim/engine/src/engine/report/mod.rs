@@ -8,6 +8,7 @@ mod old_evidence;
 mod not_judged;
 pub mod excused_ends;
 mod activity;
+mod two_leaders;
 mod test_counts;
 mod text;
 
@@ -36,6 +37,7 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 pub use test_counts::TestCounts;
 pub use text::{headline, property_name, run_identity};
+pub use two_leaders::TwoLeaders;
 
 /// How a run ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -1,7 +1,7 @@
 //! What a run has reached in the code of the system, what it has not used of its scenario, and what it has not judged.
 
 use super::excused_ends::ExcusedEnds;
-use super::{Activity, Cutoff, Gap, NotJudged, SdkUse};
+use super::{Activity, Cutoff, Gap, NotJudged, SdkUse, TwoLeaders};
 use crate::base::fault::FaultKind;
 use crate::base::property::Evidence;
 use crate::base::service::Attendance;
@@ -48,6 +48,9 @@ pub struct InternalReached {
     pub not_judged: NotJudged,
     #[serde(default, skip_serializing_if = "ExcusedEnds::is_empty")]
     pub excused_ends: ExcusedEnds,
+    /// `None` unless a term has had two leaders, and that was not checked.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub two_leaders: Option<TwoLeaders>,
     /// `None` unless a program has used an SDK of Antithesis.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sdk: Option<Box<SdkUse>>,
@@ -91,7 +94,8 @@ pub impl Reached {
 
     /// What makes the "ok" of so many runs worth little, the most important first.
     fn gaps(&self, runs: u64) -> Vec<Gap> {
-        let mut gaps = self.internal.not_judged.gaps(runs);
+        let mut gaps = Vec::from_iter(self.internal.two_leaders.map(|leaders| leaders.gap(runs)));
+        gaps.extend(self.internal.not_judged.gaps(runs));
         gaps.extend(self.internal.sdk.as_ref().and_then(|sdk| sdk.gap()));
         gaps.extend(self.internal.activity.iter().flat_map(|activity| activity.gaps(runs)));
         gaps
@@ -110,6 +114,8 @@ pub impl Reached {
         self.internal.unsupported = self.internal.unsupported.take().max(other.internal.unsupported.clone());
         self.internal.not_judged.add(&other.internal.not_judged);
         self.internal.excused_ends.add(&other.internal.excused_ends);
+        let two_leaders = self.internal.two_leaders.into_iter().chain(other.internal.two_leaders);
+        self.internal.two_leaders = two_leaders.reduce(TwoLeaders::add);
         if let Some(sdk) = &other.internal.sdk {
             self.internal.sdk.get_or_insert_default().add(sdk);
             sdk.marks.keys().for_each(|name| _ = self.marks.entry(name.clone()).or_default());

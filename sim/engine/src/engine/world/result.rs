@@ -117,6 +117,7 @@ impl<R: Replica> World<'_, R> {
             evidence,
             activity,
             attendance,
+            two_leaders: self.observers.judge.two_leaders(&self.declaration),
             doubts_skipped_starts: self.hosts.iter().any(|host| host.supervisor.futile.are_in_doubt()),
             ..reached.internal
         };

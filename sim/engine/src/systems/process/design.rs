@@ -22,6 +22,7 @@ pub struct DesignJson {
     names_current_leader: Option<bool>,
     removal_is_final: Option<bool>,
     learners_campaign: Option<bool>,
+    one_leader_per_term: Option<bool>,
     answers_every_request: Option<bool>,
     recovers_answer_rate: Option<bool>,
     downgrades: Option<bool>,
@@ -118,6 +119,7 @@ impl From<DesignJson> for Design {
             names_current_leader: json.names_current_leader.unwrap_or(false),
             removal_is_final: json.removal_is_final.unwrap_or(false),
             learners_campaign: json.learners_campaign.unwrap_or(false),
+            one_leader_per_term: json.one_leader_per_term.unwrap_or(false),
             answers_every_request: json.answers_every_request.unwrap_or(false),
             recovers_answer_rate: json.recovers_answer_rate.unwrap_or(false),
             // It counts only together with an old program.

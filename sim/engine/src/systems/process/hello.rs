@@ -243,7 +243,6 @@ impl Hello {
         });
         let mut unchecked = self.unchecked.0.clone();
         unchecked.extend(self.unavailable().iter().map(|(property, _)| property));
-        unchecked.extend((!self.has(ProcessFeature::CheckQuorum)).then_some(Property::Availability));
         let (shows, implied): (_, &[_]) = match self.promises {
             Some(_) => (Shows::Answers, &[]),
             None if self.initial_logs == Some(false) => (Shows::RaftState, &[Feature::MinorityDown]),

@@ -1,11 +1,12 @@
 //! `seaworthy list`: the scenarios, injected bugs, properties and rules of the system under test.
 
 use crate::base::nearest_name::nearest;
-use crate::base::property::rule::{OF_PROCESSES, OF_ROLL_CALL};
+use crate::base::property::rule::{ELECTED_ONCE, OF_PROCESSES, OF_ROLL_CALL};
 use crate::base::property::{Property, PropertyExt, PropertyRule};
 use crate::base::short_text::printable;
 use crate::engine::report::SCHEMA_VERSION;
 use crate::frontend::cli::arguments::{HumanOrJson, ListArguments};
+use crate::frontend::cli::formats::not_judged_output::print_missing_checks;
 use crate::frontend::cli::terminal::output::{GOOD, is_quiet, note};
 use crate::frontend::cli::{Error, Exit, Output, print_skipped};
 use crate::interface::custom_property::When;
@@ -45,6 +46,10 @@ pub(crate) fn list(
             output.line(format_args!("{GOOD}{title}:{GOOD:#}"))?;
         }
         print(&entries, arguments.format, if has_titles { "  " } else { "" }, output)?;
+        // Scripts take each line of JSON, and each name of the quiet list, for a property that is checked.
+        if title == "properties" && arguments.format == HumanOrJson::Human && !is_quiet() {
+            print_missing_checks(output, &system.declaration.missing_checks())?;
+        }
         output.flush()?;
     }
     Ok(Exit::Ok)
@@ -117,7 +122,10 @@ pub(super) fn properties(system: &SystemDescription) -> Vec<Entry> {
 pub(super) fn rules(system: &SystemDescription) -> Vec<Entry> {
     let rules = system.checked_properties().flat_map(PropertyRule::all_of);
     let is_of_servers = |rule: &&PropertyRule| OF_PROCESSES.contains(rule) || OF_ROLL_CALL.contains(rule);
-    let applies = |rule: &&PropertyRule| system.declaration.server.is_some() || !is_of_servers(rule);
+    let applies = |rule: &&PropertyRule| {
+        (system.declaration.server.is_some() || !is_of_servers(rule))
+            && (system.shows_raft_state() || *rule != ELECTED_ONCE)
+    };
     let checked = rules.filter(applies).filter(|rule| !system.declaration.unchecked.names(rule));
     checked
         .map(|rule| Entry {

@@ -3,6 +3,7 @@
 #[cfg(feature = "cli")]
 use super::check_output::{CheckedHistory, HistoryRecord};
 use super::shrink_output::ShownSize;
+use crate::base::missing_checks::MissingChecks;
 use crate::engine::report::{
     FoundViolation, Reached, ReachedExt, RunRecord, RunReport, RunReportExt, SCHEMA_VERSION, WithEvidence,
 };
@@ -45,6 +46,8 @@ enum Line<'a> {
         #[serde(flatten)]
         summary: &'a Summary,
         causes: Vec<CauseGroup>,
+        #[serde(skip_serializing_if = "<[_]>::is_empty")]
+        missing_checks: &'a [MissingChecks],
     },
     /// One shard of a sweep.
     #[serde(rename = "sweep")]
@@ -240,7 +243,8 @@ pub(crate) fn failure(output: &mut Output, failure: &WithEvidence<Failure>) -> i
 
 /// Prints the summary of a sweep.
 pub(crate) fn sweep(output: &mut Output, summary: &Summary) -> io::Result<()> {
-    print_sweep(output, &Line::Sweep { summary, causes: summary.causes() }, summary)
+    let line = Line::Sweep { summary, causes: summary.causes(), missing_checks: summary.missing_checks() };
+    print_sweep(output, &line, summary)
 }
 
 /// Prints the summary of a shard, with the fields that `merge` needs.

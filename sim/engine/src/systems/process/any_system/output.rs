@@ -37,6 +37,7 @@ pub struct NodeOutput {
     pub(super) replies: Vec<Reply>,
     #[serde(default, deserialize_with = "or_default")]
     pub(super) leads: bool,
+    pub(super) shown_term: Option<Number>,
     pub(super) value: Option<Value>,
     #[serde(default, deserialize_with = "versions")]
     pub(super) versions: Option<Versions>,

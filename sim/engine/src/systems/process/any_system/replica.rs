@@ -22,7 +22,7 @@ use crate::systems::process::workloads;
 use seaworthy_core::raft::Refusal;
 use seaworthy_core::role::Role;
 use seaworthy_core::state_machine::{Operation, Outcome, Request};
-use seaworthy_core::types::{Instant, NodeId, Token, WriteSeq};
+use seaworthy_core::types::{Instant, NodeId, Term, Token, WriteSeq};
 use serde_json::value::RawValue;
 use serde_json::{Map, Value, json};
 use std::cell::RefCell;
@@ -39,6 +39,8 @@ pub struct AnyReplica {
     annotator: Annotator,
     deadline: Instant,
     leads: bool,
+    /// The last that it has shown since its start.
+    term: Term,
     /// The last that it has reported since its start.
     value: Option<Value>,
     versions: Option<Versions>,
@@ -108,6 +110,7 @@ impl Replica for AnyReplica {
             annotator: Annotator::default(),
             deadline: Instant::NEVER,
             leads: false,
+            term: Term::ZERO,
             value: None,
             versions: None,
             requests: Vec::new(),
@@ -226,6 +229,7 @@ impl Replica for AnyReplica {
 
     fn view(&self, view: &mut View) {
         view.role = if self.leads { Role::Leader } else { Role::Follower };
+        view.term = self.term;
     }
 
     fn state_text(&self) -> Option<String> {
@@ -298,6 +302,7 @@ impl AnyReplica {
         self.annotator.take(output.annotations(), &self.hello, effects)?;
         self.deadline = output.deadline.map_or(Instant::NEVER, |deadline| Instant(deadline.0 * MICROSECOND));
         self.leads = output.leads;
+        self.term = output.shown_term.map_or(self.term, |term| Term(term.0));
         let ends = output.take_ends();
         self.value = output.value.or(self.value.take());
         self.versions = output.versions.or(self.versions.take());

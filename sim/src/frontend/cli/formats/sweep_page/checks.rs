@@ -2,6 +2,7 @@
 
 use super::SweepPage;
 use super::markup::{NAME_MAX, Text, list_within};
+use crate::base::missing_checks::MissingChecks;
 use crate::base::property::{PropertyExt, TABLE};
 use crate::base::serialized_name::serialized_name;
 use crate::base::shared_sort::SharedSort;
@@ -69,9 +70,16 @@ pub(super) fn section(page: &SweepPage<'_>, shown: usize) -> String {
             table(&rules)
         ),
     };
+    let missing = page
+        .summary
+        .missing_checks()
+        .iter()
+        .map(|group| format!("<li>{}</li>\n", Text(&group.text(), usize::MAX)));
+    let head = format!("<p>The {}:</p>\n<ul id=\"missing\">", MissingChecks::TITLE);
+    let missing = list_within(BYTES_MAX, &head, missing, "</ul>");
     format!(
         "<section id=\"checks\"><h2>Properties and assertions</h2>\n<p>{}. <span class=\"faint\">The columns count runs.\
-         {without_verdict} A run judges a check only if something in it could have violated the check.</span></p>\n{}{rules}</section>\n",
+         {without_verdict} A run judges a check only if something in it could have violated the check.</span></p>\n{}{rules}{missing}</section>\n",
         totals(&properties),
         table(&properties),
     )

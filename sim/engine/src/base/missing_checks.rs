@@ -1,0 +1,140 @@
+//! The checks that a system does not get, although it could if it showed or declared more.
+
+use crate::base::declaration::Declaration;
+use crate::base::property::{Need, TABLE};
+use serde::{Deserialize, Serialize};
+
+/// The properties that are off for one reason.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MissingChecks {
+    pub properties: Vec<String>,
+    /// What the system must show or declare, as an instruction without a full stop.
+    pub remedy: String,
+}
+
+impl MissingChecks {
+    /// The title of a list of them.
+    pub const TITLE: &str = "checks that this system does not get";
+
+    /// `vote_once, leader_quorum: show the state of Raft`
+    pub fn text(&self) -> String {
+        format!("{}: {}", self.properties.join(", "), self.remedy)
+    }
+
+    /// All of them, in the lines that a test prints for the system of this name; `None` if there are none.
+    pub fn note(system: &str, all: &[Self]) -> Option<String> {
+        let rows = String::from_iter(all.iter().map(|group| format!("\n  - {}", group.text())));
+        (!all.is_empty()).then(|| format!("note: {system}: {}:{rows}", Self::TITLE))
+    }
+}
+
+impl Declaration {
+    /// In the order of the table of properties. Those that are switched off are left out, and so are those that are about
+    /// another kind of system.
+    pub fn missing_checks(&self) -> Vec<MissingChecks> {
+        let mut all = Vec::<MissingChecks>::new();
+        for row in TABLE.iter().filter(|row| !row.is_essential && !self.unchecked.contains(row.property)) {
+            let unmet = row.needs.iter().filter(|need| !self.has_all(&[**need]));
+            let Some(remedies) = unmet.map(|need| self.remedy(*need)).collect::<Option<Vec<_>>>() else {
+                continue;
+            };
+            let (name, remedy) = (row.name.to_owned(), remedies.join(", and "));
+            match all.iter_mut().find(|group| group.remedy == remedy) {
+                Some(group) => group.properties.push(name),
+                None if remedy.is_empty() => {}
+                None => all.push(MissingChecks { properties: vec![name], remedy }),
+            }
+        }
+        all
+    }
+
+    /// How the system can meet a need; `None` if its kind rules that out.
+    fn remedy(&self, need: Need) -> Option<&'static str> {
+        let orders_requests = self.has_clients && !self.converges;
+        let (is_possible, in_rust, in_process) = match need {
+            Need::Terms => (
+                !self.converges,
+                "show `role` and `term` in `view`, and declare `Design::one_leader_per_term`",
+                "show `leads` and the term, and declare `one_leader_per_term`",
+            ),
+            Need::AppliedEntries => (
+                orders_requests,
+                "apply requests with a `Service`, and declare `Shows::AppliedEntries`",
+                AS_RAFT_NODE,
+            ),
+            Need::RaftState => (
+                orders_requests,
+                "if it is a Raft, show its votes, log and messages (docs/your-raft.md)",
+                AS_RAFT_NODE,
+            ),
+            Need::FollowerReads => (
+                orders_requests,
+                "answer reads at followers (`Feature::FollowerReads`)",
+                "answer reads at followers (the feature `follower_reads`)",
+            ),
+            Need::CheckQuorum => (
+                orders_requests,
+                "let a leader without a quorum step down (`Feature::CheckQuorum`)",
+                "let a leader without a quorum step down (the feature `check_quorum`)",
+            ),
+            Need::SteadyRate => {
+                (self.has_clients, "declare `Design::recovers_answer_rate`", "declare `recovers_answer_rate`")
+            }
+            Need::ReadYourWrites | Need::MonotonicReads => (
+                self.converges && self.has_clients,
+                "promise it in `guarantees`",
+                "promise it in `session_guarantees`",
+            ),
+            Need::Linearizability | Need::Clients | Need::Convergence | Need::Workload(_) => return None,
+        };
+        // A server shows nothing but the bytes on its sockets and in its files.
+        (is_possible && self.server.is_none()).then_some(if self.is_linked { in_rust } else { in_process })
+    }
+}
+
+const AS_RAFT_NODE: &str = "if it is a Raft, derive it from `RaftNode` (sdk/README.md)";
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::capabilities::{Capabilities, Shows};
+    use crate::base::design::Design;
+    use crate::base::property::{Property, PropertyExt};
+    use crate::base::server_design::ServerDesign;
+
+    fn in_rust(capabilities: Capabilities, design: Design) -> Declaration {
+        Declaration { is_linked: true, ..Declaration::new(capabilities) }.with_design(design).unwrap()
+    }
+
+    fn names(declaration: &Declaration) -> Vec<String> {
+        declaration.missing_checks().into_iter().flat_map(|group| group.properties).collect()
+    }
+
+    #[test]
+    fn each_check_of_a_full_raft_is_either_made_or_named() {
+        let full = in_rust(Capabilities::FULL_RAFT, Design::new().recovers_answer_rate());
+        assert_eq!(full.missing_checks(), []);
+        for shows in [Shows::Answers, Shows::AppliedEntries, Shows::RaftState] {
+            for design in [Design::new(), Design::new().one_leader_per_term()] {
+                let system = in_rust(Capabilities { shows, ..Capabilities::BASIC }, design);
+                let missing = names(&system);
+                for row in TABLE.iter().filter(|row| full.checks(row.property) && !row.is_essential) {
+                    let is_named = missing.iter().any(|name| name == row.name);
+                    assert_ne!(system.checks(row.property), is_named, "{} with {shows:?}", row.name);
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn a_check_that_is_switched_off_or_for_another_kind_of_system_is_not_named() {
+        let mut basic = in_rust(Capabilities::BASIC, Design::new());
+        assert_eq!(names(&basic)[0], Property::ElectionSafety.name());
+        basic.unchecked.by_user.push(Property::ElectionSafety);
+        assert_eq!(names(&basic)[0], Property::VoteOnce.name());
+        let convergent = Declaration { converges: true, ..basic.clone() }.completed().unwrap();
+        assert_eq!(names(&convergent), ["read_your_writes", "monotonic_reads", "answer_rate"]);
+        let server = in_rust(Capabilities::BASIC, Design::new().server(ServerDesign::new()));
+        assert_eq!(server.missing_checks(), []);
+    }
+}

@@ -1,0 +1,42 @@
+//! Two leaders of one term, in a system that has not asked for that check.
+
+use super::Gap;
+use crate::base::short_text::grouped;
+use serde::{Deserialize, Serialize};
+
+/// Those of one run. For a sweep, those of one such run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct TwoLeaders {
+    pub(crate) term: u64,
+    pub(crate) nodes: [u64; 2],
+    /// The number of runs that have had two leaders of a term.
+    pub(crate) runs: u64,
+    /// Whether the system is in Rust, which decides what its user must write.
+    pub(crate) in_rust: bool,
+}
+
+impl TwoLeaders {
+    /// The result does not depend on the order of the runs.
+    pub(super) fn add(self, other: Self) -> Self {
+        Self { runs: self.runs.saturating_add(other.runs), ..self.min(other) }
+    }
+
+    /// The warning for so many runs.
+    pub(super) fn gap(&self, runs: u64) -> Gap {
+        let Self { term, nodes: [first, second], .. } = self;
+        let example = format!("n{first} and n{second} were both leaders of term {term}");
+        let what = match runs {
+            1 => example,
+            _ => format!("a term had two leaders in {} of {} runs", grouped(self.runs), grouped(runs)),
+        };
+        let line = match self.in_rust {
+            true => "add `fn design() -> Design { Design::new().one_leader_per_term() }` to your `Replica`",
+            false => "declare `one_leader_per_term` (docs/declarations.md)",
+        };
+        let remedy = format!(
+            "election_safety is off for this system. To make this a failure, {line}. If two leaders are legal, \
+             switch election_safety off by its name."
+        );
+        Gap { what, remedy }
+    }
+}
