@@ -50,6 +50,11 @@ func (n *Node) Write(key string, value any, options ...Option) {
 	n.output[listWrites] = n.output.item(listWrites).text("key", key).json("value", text).options(options, "text").end()
 }
 
+// ShowTerm sets the term of the node until it restarts. With [System.OneLeaderPerTerm], no two nodes may lead in one term.
+func (n *Node) ShowTerm(term uint64) {
+	n.output[fieldShownTerm] = encode(term)
+}
+
 // ShowValue shows what must become equal on all nodes of a convergent system. The order of a slice counts.
 func (n *Node) ShowValue(value any) {
 	n.output[fieldValue] = encodeNilAsEmpty(value)

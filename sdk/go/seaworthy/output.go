@@ -20,6 +20,7 @@ const (
 	listNotes
 	fieldAtomic // The first that is no list.
 	fieldStateText
+	fieldShownTerm
 	fieldValue
 	fieldVersions
 	fieldWantsSnapshot
@@ -31,7 +32,7 @@ var outputKeys = [...]string{
 	listWrites: "writes", listSends: "sends", listReplies: "replies", listReads: "reads", listFollowers: "followers",
 	listMarks: "marks", listAsked: "asked", listFacts: "facts", listUnmet: "unmet", listNotes: "notes",
 	fieldAtomic: "atomic", fieldStateText: "state_text", fieldValue: "value", fieldVersions: "versions",
-	fieldWantsSnapshot: "wants_snapshot", fieldApplied: "applied", fieldMembership: "membership",
+	fieldWantsSnapshot: "wants_snapshot", fieldApplied: "applied", fieldMembership: "membership", fieldShownTerm: "shown_term",
 }
 
 // item begins an object in a list. It counts only if the result is stored there, so a panic leaves the list valid.

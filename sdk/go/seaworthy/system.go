@@ -43,6 +43,7 @@ type System struct {
 	NoInitialLogs      bool     `json:"-"` // Every run begins with empty disks.
 
 	// For other systems.
+	OneLeaderPerTerm    bool `json:"one_leader_per_term,omitempty"`
 	AnswersEveryRequest bool `json:"answers_every_request,omitempty"`
 	RecoversAnswerRate  bool `json:"recovers_answer_rate,omitempty"`
 

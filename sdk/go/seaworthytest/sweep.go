@@ -88,13 +88,18 @@ func sweep(ctx context.Context, options Options) error {
 	}
 	command := commandIn(ctx, root, program, append([]string{"--system", shell.Line(system)}, options.arguments(root)...)...)
 	command.Env = append(command.Environ(), "SEAWORTHY_COMMAND="+shell.Line([]string{program}))
-	report, err := command.CombinedOutput()
+	var stdout, stderr strings.Builder
+	command.Stdout, command.Stderr = &stdout, &stderr
+	err = command.Run()
+	report := stderr.String() + stdout.String()
 	switch code := command.ProcessState.ExitCode(); {
 	case code == 1 || code == 5: // A violation, or two runs of one seed that differ.
-		return errors.New(withHeadline(string(report)))
+		return errors.New(withHeadline(report))
 	case ctx.Err() != nil:
 		return fmt.Errorf("the sweep was stopped before the deadline of the test; raise `go test -timeout`, or sweep less:\n%s", report)
 	case code == 0:
+		// The warnings, and the checks that the system does not get.
+		fmt.Fprint(os.Stderr, stderr.String())
 		return nil
 	}
 	return fmt.Errorf("%s has ended without a verdict (%w):\n%s", shell.Line(command.Args), err, report)

@@ -42,6 +42,7 @@ class Hello(TypedDict, total=False):
     initial_logs: bool
 
     # For other systems.
+    one_leader_per_term: bool
     guarantee: Literal["linearizability", "convergence"]
     clients: bool
     commands: Sequence[Json]

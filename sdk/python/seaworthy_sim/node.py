@@ -39,6 +39,10 @@ class Node(BaseNode):
         """Stores a value; None removes the key. Writes become durable later, in order. Traces show `text`, if given."""
         self.writes.append({"key": key, "value": json_copy(value), "text": text})
 
+    def show_term(self, term: int) -> None:
+        """Sets the node's term until it restarts. With `one_leader_per_term`, no two nodes may lead in one term."""
+        self._output_fields["shown_term"] = term
+
     def show_value(self, value: Any) -> None:
         """With convergence: what must become equal on all nodes. The order of a list counts."""
         self._output_fields["value"] = json_copy(value)

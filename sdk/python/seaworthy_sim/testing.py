@@ -6,6 +6,7 @@ import shlex
 import shutil
 import subprocess
 import sys
+import warnings
 from collections.abc import Sequence
 
 StrPath = str | os.PathLike[str]
@@ -24,7 +25,8 @@ def sweep(
     names, each run with `seeds` seeds. Without any, the bundled ones run, and about 100 random ones for each of
     `swarm_seeds`. `options` are further flags of the sweep. The defaults are those of its flag `--test-defaults`.
 
-    A sweep without a verdict, for example because nothing was run, raises RuntimeError.
+    A sweep without a verdict, for example because nothing was run, raises RuntimeError. One that passes shows its
+    warnings, and the checks that the system does not get.
     """
     __tracebackhide__ = True
     words: Sequence[StrPath] = [sys.executable, system] if isinstance(system, (str, os.PathLike)) else system
@@ -46,6 +48,10 @@ def sweep(
         raise AssertionError(f"{headline[0]}\n{report}" if headline and headline.start() else report)
     if result.returncode != 0:
         raise RuntimeError(f"{shlex.join(command)} has ended with exit code {result.returncode}:\n{report}")
+    if notes := result.stderr.strip():
+        # pytest lists this although the test passes. Unlike `warnings.warn`, no filter can make it an error.
+        caller = sys._getframe(1)
+        warnings.showwarning(UserWarning(notes), UserWarning, caller.f_code.co_filename, caller.f_lineno)
 
 
 def _program() -> str:

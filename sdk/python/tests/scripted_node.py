@@ -117,6 +117,8 @@ class Other(Scripted, Node):
                 self.refuse(number + 1, leader=3)
             case "leads":
                 self.leads = number == 1
+            case "show_term":
+                self.show_term(number)
             case "show_value":
                 self.show_value(value)
                 self.show_versions({text: number} if text else {})

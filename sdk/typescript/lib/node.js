@@ -44,6 +44,11 @@ class Node extends BaseNode {
     Host.of(this).add("writes", { key, value: jsonCopy(value), text: options?.text });
   }
 
+  /** @type {api.Node["showTerm"]} */
+  showTerm(term) {
+    Host.of(this).output.shown_term = term;
+  }
+
   /** @type {api.Node["showValue"]} */
   showValue(value) {
     Host.of(this).output.value = jsonCopy(value);

@@ -74,6 +74,8 @@ function judge(words, { status, signal, stdout, stderr }, stackStartFn) {
   if (status === 1 || status === 5) throw new AssertionError({ message: `${withHeadline(report)}\n`, stackStartFn });
   if (status !== 0)
     throw new Error(`${shellJoin(words)} has ended with ${signal ?? `exit code ${status}`}:\n${report}`);
+  // The warnings, and the checks that the system does not get.
+  process.stderr.write(stderr);
 }
 
 /**

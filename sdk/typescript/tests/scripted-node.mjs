@@ -52,6 +52,7 @@ const actions = (node, sender, { text, number, value }) => ({
     node.refuse(number + 1, { leader: 3 });
   },
   leads: () => (node.leads = number === 1),
+  show_term: () => node.showTerm(number),
   show_value() {
     node.showValue(value);
     node.showVersions(text ? { [text]: number } : {});

@@ -126,6 +126,8 @@ export class Node<Message extends { type: string } = Tagged, Command = Tagged> e
   refuse(token: number, options?: { leader?: number | null }): void;
   /** Stores a value; `null` removes the key. Writes become durable later, in order. Traces show `text`, if given. */
   write(key: string, value: unknown, options?: { text?: string }): void;
+  /** Sets the node's term until it restarts. With `one_leader_per_term`, no two nodes may lead in one term. */
+  showTerm(term: number): void;
   /** With convergence: what must become equal on all nodes. The order of an array counts. */
   showValue(value: unknown): void;
   /** With convergence: which updates the node has. */

@@ -29,6 +29,7 @@ export interface Hello {
   names_current_leader?: boolean;
   removal_is_final?: boolean;
   learners_campaign?: boolean;
+  one_leader_per_term?: boolean;
   answers_every_request?: boolean;
   recovers_answer_rate?: boolean;
   downgrades?: boolean;

@@ -39,6 +39,8 @@ func (o other) act(a action) {
 	case "refuse":
 		o.Refuse(token, 0)
 		o.Refuse(token+1, 3)
+	case "show_term":
+		o.ShowTerm(uint64(a.Number))
 	case "leads":
 		o.Leads = a.Number == 1
 	case "show_value":

@@ -174,6 +174,11 @@ public final class Hello {
         return set("learners_campaign", true);
     }
 
+    /** No two nodes lead in the same term, which they show with {@link Node#showTerm}. */
+    public Hello oneLeaderPerTerm() {
+        return set("one_leader_per_term", true);
+    }
+
     /** Every node replies to every request. Without this, only a steady leader must reply. */
     public Hello answersEveryRequest() {
         return set("answers_every_request", true);

@@ -53,6 +53,11 @@ public abstract non-sealed class Node extends BaseNode {
         addRecord(Codec.object("key", key, "value", value, "text", text));
     }
 
+    /** Sets the node's term until it restarts. With {@link Hello#oneLeaderPerTerm}, no two nodes may lead in one term. */
+    public final void showTerm(long term) {
+        set("shown_term", term);
+    }
+
     /** With convergence: what must become equal on all nodes. The order of a collection counts, so sort a set. */
     public final void showValue(Object value) {
         set("value", value);

@@ -130,15 +130,17 @@ public final class Sweep {
     private static void execute(List<String> command) throws IOException, InterruptedException {
         // The timeout of a test could not interrupt a read from a pipe.
         Path log = Files.createTempFile("seaworthy", ".log");
+        Path errorLog = Files.createTempFile("seaworthy", ".log");
         ProcessBuilder builder =
-                new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile());
+                new ProcessBuilder(command).redirectError(errorLog.toFile()).redirectOutput(log.toFile());
         builder.environment().put("SEAWORTHY_COMMAND", Launcher.shellWords(command.subList(0, 1)));
         Process process = null;
         try {
             process = builder.start();
             process.getOutputStream().close();
             int code = process.waitFor();
-            String report = new String(Files.readAllBytes(log), UTF_8).strip();
+            String notes = new String(Files.readAllBytes(errorLog), UTF_8);
+            String report = (notes + new String(Files.readAllBytes(log), UTF_8)).strip();
             if (code == EXIT_VIOLATION || code == EXIT_NOT_DETERMINISTIC) {
                 throw new AssertionError(withHeadline(report));
             }
@@ -146,11 +148,14 @@ public final class Sweep {
                 throw new IllegalStateException(
                         Launcher.shellWords(command) + " has ended with exit code " + code + ":\n" + report);
             }
+            // The warnings, and the checks that the system does not get.
+            System.err.print(notes);
         } finally {
             if (process != null) {
                 process.destroy();
             }
             Files.delete(log);
+            Files.delete(errorLog);
         }
     }
 }

@@ -186,6 +186,7 @@ public final class ScriptedNode {
                     refuse(number + 1, 3);
                 }
                 case "leads" -> leads = number == 1;
+                case "show_term" -> showTerm(number);
                 case "show_value" -> {
                     showValue(value);
                     showVersions(text == null ? Map.of() : Map.of(text, number));
