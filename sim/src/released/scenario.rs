@@ -5,7 +5,8 @@ use crate::scenarios::model::frozen::{Scenario, ScenarioExt};
 use crate::scenarios::{Diagnostics, Problem, SystemDescription};
 use std::path::Path;
 
-/// Reads a scenario for the built-in system from the text of the file `name`, which is only used in messages.
+/// Reads a scenario for the built-in system from the text of the file `name`, which is only used in messages. For your own system,
+/// use [`Sweep::json`](crate::Sweep::json) or [`SystemDescription::parse`].
 ///
 /// # Errors
 /// If the text is not valid: the first place that is not JSON, or else every place that does not have the form of a
@@ -19,7 +20,7 @@ pub fn parse(name: &str, text: &str) -> Result<Scenario, Diagnostics> {
 /// # Errors
 /// As [`parse`].
 pub fn parse_with_warnings(name: &str, text: &str) -> Result<(Scenario, Diagnostics), Diagnostics> {
-    SystemDescription::default().parse(name, text)
+    SystemDescription::default().parse(name, text).map_err(with_way_for_own_system)
 }
 
 /// Reads a scenario for the built-in system from a file.
@@ -27,7 +28,18 @@ pub fn parse_with_warnings(name: &str, text: &str) -> Result<(Scenario, Diagnost
 /// # Errors
 /// As [`parse`]; or if the file is missing, a directory, larger than 4 MiB, or no text.
 pub fn load(path: &Path) -> Result<Scenario, Diagnostics> {
-    SystemDescription::default().load(path).map(|(scenario, _)| scenario)
+    SystemDescription::default().load(path).map(|(scenario, _)| scenario).map_err(with_way_for_own_system)
+}
+
+/// Adds to each mistake that another system may accept how to read the scenario for that one.
+fn with_way_for_own_system(mut all: Diagnostics) -> Diagnostics {
+    // Commands, injected bugs, features and fault points.
+    const OF_SYSTEM: [&str; 4] = ["E0203", "E0214", "E0220", "E0221"];
+    for problem in all.problems.iter_mut().filter(|problem| OF_SYSTEM.contains(&problem.code)) {
+        problem.help += ". This function reads a scenario for the built-in Raft. For your own system, use \
+                         `Sweep::json(text)`, or `simulator().system().parse(name, text)`";
+    }
+    all
 }
 
 /// Checks a scenario that was built in Rust, as [`parse`] does for files.

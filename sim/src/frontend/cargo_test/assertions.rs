@@ -3,18 +3,23 @@
 use super::crash_notice::CrashNotice;
 use super::demanded_marks::DemandedMarks;
 use super::failure_message::failure_message;
+use super::repeated_failure::{fails_again, short_message};
+use crate::base::missing_checks::MissingChecks;
 use crate::base::program::test_name;
 use crate::base::property::Property;
 use crate::base::safe_text::safe_text;
 use crate::engine::report::{FoundViolation, ReachedExt, RunReport, RunReportExt, Verdict};
 use crate::output::artifact::out_of_environment;
-use crate::scenarios::Scenario;
+use crate::scenarios::{Scenario, SystemDescription};
 use crate::search::sweep::{Batch, KnownFile, Options, Outcome, RunsInTurns, Source, Summary, runs};
 use crate::simulator::Simulator;
+use std::collections::BTreeSet;
 use std::io::{self, Write};
 use std::num::NonZeroUsize;
 use std::ops::ControlFlow;
+use std::panic::Location;
 use std::path::Path;
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 /// The first run whose report is `wanted` or that has none, with its source and seed. `count` gets each report
@@ -87,6 +92,7 @@ pub(super) fn find_violation(
 }
 
 /// Runs all seeds until one fails. The error is the message for the test.
+#[track_caller]
 pub(super) fn check(
     simulator: &Simulator,
     batches: &[Batch],
@@ -113,6 +119,7 @@ pub(super) fn check(
     }
     if first.is_none() {
         let not_judged = &summary.reached.internal().not_judged;
+        name_missing_checks(simulator.system());
         for gap in summary.reached.gaps(runs(batches)) {
             print_now(&format!("warning: {test}{}: {}", gap.what, gap.remedy));
         }
@@ -122,11 +129,21 @@ pub(super) fn check(
         }
     }
     match first {
+        Some(run) if fails_again(Location::caller()) => Err(short_message(simulator, run, out)),
         Some(run) => Err(failure_message(simulator, run, out, &mut print_now)),
         None => match summary.reached.why_unchecked() {
             Some(why) => Err(why.to_owned()),
             None => marks.check(simulator.system().marks, &summary.reached),
         },
+    }
+}
+
+/// Prints the checks that a system does not get, unless another test of this program has printed the same.
+fn name_missing_checks(system: &SystemDescription) {
+    static PRINTED: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
+    let Some(note) = MissingChecks::note(system.name(), &system.declaration.missing_checks()) else { return };
+    if PRINTED.lock().expect("nothing panics with the lock").insert(note.clone()) {
+        print_now(&note);
     }
 }
 

@@ -14,7 +14,7 @@ use crate::search::sweep::{ExaminedRun, Failure, Outcome, Source, compare_with_c
 use crate::simulator::Simulator;
 use std::fs;
 use std::num::NonZeroUsize;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 /// How long a failing test looks for a smaller scenario.
@@ -34,8 +34,7 @@ pub(super) fn failure_message(
     }
     let mut run = ExaminedRun::new(simulator, (source, seed), outcome, Some(WHOLE_HISTORY));
     run.save(out);
-    // A test may run in another folder than its reader.
-    let folder = run.folder().map(|folder| folder.canonicalize().unwrap_or_else(|_| folder.to_owned()));
+    let folder = absolute_folder(&run);
     let mut lines = Vec::new();
     if let Outcome::Finished(report) = &run.outcome {
         let (word, rest) = headline(report);
@@ -50,16 +49,24 @@ pub(super) fn failure_message(
         let breaks_rule = report.evidence().can_be_followed();
         lines.extend(violated.filter(|_| breaks_rule).map(|folder| harm_line(simulator.system(), folder)));
     }
-    lines.extend(
-        run.failure()
-            .and_then(|failure| failure.cause_id(&failure.evidence))
-            .map(|id| format!("Cause:   {id}")),
-    );
+    lines.extend(last_lines(simulator, &run));
+    lines.join("\n")
+}
+
+/// The cause of a saved run, and the commands that repeat it.
+pub(super) fn last_lines(simulator: &Simulator, run: &ExaminedRun<'_>) -> Vec<String> {
+    let cause = run.failure().and_then(|failure| failure.cause_id(&failure.evidence));
+    let mut lines = Vec::from_iter(cause.map(|id| format!("Cause:   {id}")));
     lines.extend(run.advice());
-    if let (Some(program), Some(folder)) = (simulator.system().program, folder) {
+    if let (Some(program), Some(folder)) = (simulator.system().program, absolute_folder(run)) {
         lines.push(format!("Replay:  {program} replay {}", path_argument(folder)));
     }
-    lines.join("\n")
+    lines
+}
+
+/// A test may run in another folder than its reader.
+fn absolute_folder(run: &ExaminedRun<'_>) -> Option<PathBuf> {
+    run.folder().map(|folder| folder.canonicalize().unwrap_or_else(|_| folder.to_owned()))
 }
 
 /// The command that follows a broken rule to its harm, with the checks of this test.

@@ -21,6 +21,7 @@ mod scenarios;
 mod assertions;
 mod demanded_marks;
 mod failure_message;
+mod repeated_failure;
 mod crash_notice;
 #[cfg(feature = "process")]
 mod system_file;
@@ -35,9 +36,10 @@ use crate::engine::specification::SpecificationExt;
 use crate::frontend::system::{Simulated, System};
 use crate::interface::custom_property::{Cluster, PropertyResult};
 use crate::output::artifact::out_of_environment;
+use crate::output::outline::outline;
 use crate::scenarios::model::frozen::{Scenario, ScenarioExt};
 use crate::search::generators::{MESSAGE_ORDERS, SWARM, TRANSITIONS};
-use crate::search::sweep::KnownFile;
+use crate::search::sweep::{Batch, KnownFile};
 use crate::simulator::Simulator;
 use assertions::{check, find_violation};
 use demanded_marks::DemandedMarks;
@@ -94,6 +96,11 @@ impl<S: Simulated> Sweep<S> {
     /// A sweep of a scenario that was built in code.
     pub fn scenario(scenario: Scenario) -> Self {
         Self::of(Scenarios::InCode(Box::new(scenario.current())))
+    }
+
+    /// A sweep of the scenario in this text, which is read like a file for the system of the sweep.
+    pub fn json(text: impl Into<String>) -> Self {
+        Self::of(Scenarios::Json(text.into()))
     }
 
     /// A sweep of a scenario file, or of all `.json` files in a folder and below it. It names the other files, and fails if
@@ -228,6 +235,9 @@ impl<S: Simulated> Sweep<S> {
     /// If a property does not hold, an expectation is missed, a run is undecided, a scenario is not valid, or there are no
     /// seeds. The message contains the seed, an explanation, and the command that replays the run. Also if no run reaches a
     /// demanded mark, unless `SEAWORTHY_SEED` selects a single seed.
+    ///
+    /// If a test catches the panic and the same call fails again, as while proptest shrinks its input, the run is saved, but not
+    /// recorded or shrunk.
     #[track_caller]
     pub fn assert_holds(self) {
         self.runs.assert_holds(&self.system.simulator());
@@ -241,6 +251,27 @@ impl<S: Simulated> Sweep<S> {
     pub fn assert_violates(self, property: Property) -> FoundViolation {
         self.runs.assert_violates(&self.system.simulator(), property)
     }
+
+    /// Makes the run of one seed, and returns it in a few lines for a snapshot test: the faults, the leaders, the operations of
+    /// the timeline with their answers, and the verdict. The text changes only if the run does.
+    ///
+    /// ```
+    /// use seaworthy_sim::prelude::*;
+    ///
+    /// let scenario = r#"{
+    ///     "name": "one-write", "claim": "A write is answered.", "duration": "1s",
+    ///     "timeline": [{ "at": "0s", "do": { "campaign": 2 } }]
+    /// }"#;
+    /// assert!(Sweep::<Raft>::json(scenario).outline(7).contains("n2 leads term 1"));
+    /// ```
+    ///
+    /// # Panics
+    /// If the scenario is not valid, or the sweep has more than one scenario or generator. A violation is no reason to panic.
+    #[track_caller]
+    #[must_use]
+    pub fn outline(self, seed: u64) -> String {
+        self.runs.outline(&self.system.simulator(), seed)
+    }
 }
 
 impl Runs {
@@ -251,10 +282,30 @@ impl Runs {
         let marks = if seed_of_environment().is_none() { self.marks } else { DemandedMarks::default() };
         let path = self.known.or_else(|| std::env::var_os("SEAWORTHY_KNOWN").map(PathBuf::from));
         let known = KnownFile::read(path.as_deref());
-        if let Err(failure) =
-            batches.and_then(|batches| check(simulator, &batches, &marks, &known?, &out_of_environment()))
-        {
+        // A closure would hide the caller from `check`.
+        let result = match (batches, known) {
+            (Ok(batches), Ok(known)) => check(simulator, &batches, &marks, &known, &out_of_environment()),
+            (Err(mistake), _) | (_, Err(mistake)) => Err(mistake),
+        };
+        if let Err(failure) = result {
             panic!("{}", safe_text(&failure));
+        }
+    }
+
+    #[track_caller]
+    fn outline(self, simulator: &Simulator, seed: u64) -> String {
+        let batches = batches(simulator, self.scenarios, &self.seeds)
+            .and_then(|all| with_bugs(simulator, all, &self.bugs));
+        // A scenario with injected bugs is followed by its control.
+        let is_control = |batch: &Batch| batch.source.is_control();
+        match batches.as_deref() {
+            Ok([batch, others @ ..]) if others.iter().all(is_control) => {
+                let scenario = batch.source.scenario(seed);
+                let (report, recording) = simulator.simulate_recorded(&scenario, seed);
+                outline(&scenario, &report, &recording)
+            }
+            Ok(all) => panic!("an outline needs one scenario or generator, but this sweep has {}", all.len()),
+            Err(mistake) => panic!("{}", safe_text(mistake)),
         }
     }
 

@@ -13,6 +13,8 @@ pub(super) enum Scenarios {
     Mix,
     Generator(String),
     InCode(Box<Scenario>),
+    /// The text of a scenario file.
+    Json(String),
     /// A file or a folder.
     Path(String),
     /// A bundled scenario or a topic.
@@ -46,6 +48,11 @@ pub(super) fn batches(
         }
         Scenarios::Bundled(name) => find_sources(&bundled_name(&name), system),
         Scenarios::AllBundled => bundled_sources(system),
+        Scenarios::Json(text) => {
+            let (scenario, file) =
+                system.parse_scenario("Sweep::json", &text).map_err(|all| all.to_string())?;
+            Ok(vec![Source::parsed(&scenario.name.clone(), None, (scenario, file))])
+        }
         Scenarios::InCode(scenario) => {
             system
                 .validate_scenario(&scenario)

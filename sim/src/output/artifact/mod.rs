@@ -241,6 +241,11 @@ pub(crate) fn unfinished_prefix(process: u32) -> String {
     format!(".unfinished-{process}-")
 }
 
+/// Whether the saved failure in this folder has its recording.
+pub(crate) fn has_trace(folder: &Path) -> bool {
+    folder.join(TRACE).exists()
+}
+
 /// Whether both paths lead to one file, also through links.
 pub(crate) fn is_same_file(one: &Path, other: &Path) -> bool {
     #[cfg(unix)]

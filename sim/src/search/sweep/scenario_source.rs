@@ -101,7 +101,12 @@ impl Source {
     /// Whether the scenario has injected bugs, or is the control of one that has.
     #[cfg(feature = "system-cli")]
     pub(crate) fn tests_checkers(&self) -> bool {
-        matches!(self, Self::Fixed { argument, scenario, .. } if !scenario.injected.is_empty() || argument.ends_with(WITHOUT_BUGS))
+        matches!(self, Self::Fixed { scenario, .. } if !scenario.injected.is_empty()) || self.is_control()
+    }
+
+    /// Whether it is a scenario from which its injected bugs were removed.
+    pub(crate) fn is_control(&self) -> bool {
+        self.argument().ends_with(WITHOUT_BUGS)
     }
 
     /// Name of the scenario, or of the generator, such as `"swarm"`.

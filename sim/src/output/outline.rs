@@ -1,0 +1,84 @@
+//! A run in a few lines, for snapshot tests.
+//!
+//! Users commit this text, so its wording must not change. It has no times, no version, and no sentence of a report.
+
+use crate::base::history::{Completion, HistoryEvent};
+use crate::base::property::PropertyExt;
+use crate::base::time::Time;
+use crate::engine::report::{RunReport, RunReportExt, Verdict};
+use crate::engine::trace::{Record, Recording, RecordingExt};
+use crate::scenarios::Scenario;
+use crate::scenarios::model::Action;
+use seaworthy_core::role::Role;
+use seaworthy_core::types::Term;
+use std::collections::BTreeMap;
+
+/// The actions, the leaders and the operations of the timeline in their order, and then the counts and the verdict.
+pub(crate) fn outline(scenario: &Scenario, report: &RunReport, recording: &Recording) -> String {
+    let mut events = Vec::from_iter(actions(recording).chain(leaders(recording)));
+    events.extend(operations_of_timeline(scenario, recording));
+    events.sort_by_key(|(at, _)| *at);
+    let counts = report.operations;
+    let counts = format!("operations: {} ok, {} failed, {} unknown", counts.ok, counts.fail, counts.info);
+    Vec::from_iter(events.into_iter().map(|(_, text)| text).chain([counts, verdict(report)])).join("\n")
+}
+
+/// As a scenario writes them, with numbers in place of roles such as `leader`.
+fn actions(recording: &Recording) -> impl Iterator<Item = (Time, String)> {
+    let applied = recording.internal().applied.iter();
+    applied.filter(|applied| !matches!(applied.action, Action::Invoke { .. })).map(|applied| {
+        (applied.at, format!("do {}", serde_json::to_string(&applied.action).expect("an action is JSON")))
+    })
+}
+
+fn leaders(recording: &Recording) -> impl Iterator<Item = (Time, String)> {
+    recording.trace.iter().filter_map(|line| match line.record? {
+        Record::Became { node, term: Term::ZERO, role: Role::Leader } => {
+            Some((line.at, format!("{node} leads")))
+        }
+        Record::Became { node, term, role: Role::Leader } => {
+            Some((line.at, format!("{node} leads term {term}")))
+        }
+        _ => None,
+    })
+}
+
+/// Each at the time of its end. The clients of the workload have the lowest numbers.
+fn operations_of_timeline(scenario: &Scenario, recording: &Recording) -> Vec<(Time, String)> {
+    let of_workload = scenario.workload.as_ref().map_or(0, |workload| workload.clients);
+    let (mut open, mut ended) = (BTreeMap::new(), Vec::new());
+    for event in &recording.history {
+        match event {
+            HistoryEvent::Invoked { client, command, .. } if of_workload < client.0 => {
+                open.insert(client, &command.text);
+            }
+            HistoryEvent::Invoked { .. } => {}
+            HistoryEvent::Completed { client, completion, at, .. } => {
+                let Some(command) = open.remove(client) else { continue };
+                let end = match completion {
+                    Completion::Ok(answer) => format!("→ {answer}"),
+                    Completion::Failed => "failed".to_owned(),
+                    Completion::Unknown => "has an unknown outcome".to_owned(),
+                };
+                ended.push((*at, format!("client {}: {command} {end}", client.0)));
+            }
+        }
+    }
+    ended
+}
+
+fn verdict(report: &RunReport) -> String {
+    let violated = || {
+        let property = report.violation.as_ref().map_or("", |found| found.property.name());
+        report.evidence().rule.map_or(property, |rule| rule.name)
+    };
+    match report.verdict {
+        Verdict::Ok if report.violation.is_some() => {
+            format!("ok, with the expected violation of {}", violated())
+        }
+        Verdict::Ok => "ok".to_owned(),
+        Verdict::Violation => format!("violation of {}", violated()),
+        Verdict::Expectation => "missed expectation".to_owned(),
+        Verdict::Cutoff => "undecided".to_owned(),
+    }
+}
