@@ -11,6 +11,7 @@ pub mod primary_backup;
 // The starter of `--kind convergent`, which .ci/packages builds and tests as a crate of its own.
 #[cfg(clippy)]
 pub mod gossip_counter;
+pub mod raft_starter;
 pub mod optimized_log;
 pub mod viewstamped;
 pub mod chain_replication;

@@ -22,7 +22,7 @@ pub(crate) struct NewArguments {
     /// Language of that project
     #[arg(long, default_value = "rust", ignore_case = true, requires = "system", conflicts_with = "random")]
     pub(crate) language: Language,
-    /// What its protocol guarantees
+    /// Its protocol: a primary with backups, a counter that spreads by gossip, or a Raft in Rust
     #[arg(
         long,
         default_value = "linearizable",
@@ -74,6 +74,7 @@ pub(crate) enum Language {
 pub(crate) enum Kind {
     Linearizable,
     Convergent,
+    Raft,
 }
 
 impl NewArguments {

@@ -15,9 +15,14 @@ pub(crate) fn create(arguments: &NewArguments, output: &mut Output) -> Result<Ex
     if arguments.server && matches!(arguments.language, Language::Typescript | Language::Java) {
         return Err(Error::Input("a starter for a server needs --language rust, python or go".into()));
     }
+    if matches!(kind, Kind::Raft) && starter.is_some() {
+        return Err(Error::Input(
+            "the starter with a Raft needs --language rust; docs/tutorial.md writes a Raft in Python".into(),
+        ));
+    }
     let of_kind = match kind {
         _ if arguments.server => "server/",
-        Kind::Linearizable => "linearizable/",
+        Kind::Linearizable | Kind::Raft => "linearizable/",
         Kind::Convergent => "convergent/",
     };
     let shown = path_argument(folder);
@@ -55,7 +60,11 @@ pub(crate) fn create(arguments: &NewArguments, output: &mut Output) -> Result<Ex
         output.line(format_args!("wrote {shown}; its protocol in {node} has a bug. To find it:"))?;
         output.line(format_args!("cd {shown} && {test_command}"))?;
     } else {
-        let node = if arguments.server { "src/store.rs" } else { "src/lib.rs" };
+        let node = match kind {
+            _ if arguments.server => "src/store.rs",
+            Kind::Raft => "src/raft.rs",
+            Kind::Linearizable | Kind::Convergent => "src/lib.rs",
+        };
         output.line(format_args!(
             "wrote {shown}; its protocol in {node} has a bug. To find it, by a sweep or by the fuzzer:"
         ))?;

@@ -47,6 +47,9 @@ pub(super) fn files(name: &str, kind: Kind, is_server: bool) -> Result<Vec<(Stri
         Kind::Linearizable => {
             ("\"primary-backup\"", included!("primary_backup.rs"), included!("template/simulation.rs"), "")
         }
+        Kind::Raft => {
+            ("\"small-raft\"", included!("raft_starter/mod.rs"), included!("template/raft/simulation.rs"), "")
+        }
         Kind::Convergent => (
             "\"gossip-counter\"",
             included!("gossip_counter.rs"),
@@ -79,8 +82,15 @@ pub(super) fn files(name: &str, kind: Kind, is_server: bool) -> Result<Vec<(Stri
         ("\nDEPENDENCIES", dependencies),
         (system, &format!("{name:?}")),
     ];
-    let store = is_server.then_some(("src/store.rs", included!("tokio_starter/store.rs")));
-    Ok(files.into_iter().chain(store).map(|(path, text)| (path.to_owned(), fill_in(text, &values))).collect())
+    let further: &[_] = match kind {
+        _ if is_server => &[("src/store.rs", included!("tokio_starter/store.rs"))],
+        Kind::Raft => &[
+            ("src/raft.rs", included!("raft_starter/raft.rs")),
+            ("scenarios/longer-log.json", included!("template/raft/longer-log.json")),
+        ],
+        Kind::Linearizable | Kind::Convergent => &[],
+    };
+    Ok(files.iter().chain(further).map(|(path, text)| ((*path).to_owned(), fill_in(text, &values))).collect())
 }
 
 /// The sources from which this program was built, which are the ones that fit its template.
