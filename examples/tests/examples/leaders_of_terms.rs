@@ -60,7 +60,7 @@ fn run<const IS_DECLARED: bool>(
     let text = json!({ "name": "a", "claim": "b", "duration": "1s", "injected": bugs, "timeline": timeline });
     let simulator = system.simulator();
     let (scenario, _) = simulator.system().parse("a.json", &text.to_string()).unwrap();
-    serde_json::to_value(RunRecord::new(&simulator.run(&scenario, 0))).unwrap()
+    serde_json::to_value(RunRecord::new(&simulator.run(&scenario, 0), None)).unwrap()
 }
 
 fn rivals() -> [Value; 3] {

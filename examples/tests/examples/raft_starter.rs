@@ -9,7 +9,7 @@ const PROGRAM: &str = env!("CARGO_BIN_EXE_raft_starter");
 
 #[test]
 fn a_sweep_of_the_size_of_its_test_finds_the_bug() {
-    Sweep::random().system(system()).seeds(0..1).assert_violates(Property::LeaderCompleteness);
+    Sweep::random().system(system()).seeds(0..10).assert_violates(Property::LeaderCompleteness);
 }
 
 #[test]

@@ -10,7 +10,6 @@ use crate::search::generators::tests::{any_design, systems};
 use crate::search::generators::{FULL_RAFT, UPGRADES};
 use crate::search::sweep::Mix;
 use crate::simulator::Simulator;
-use crate::systems::builtin::raft_replica::RaftReplica;
 use seaworthy_core::kv::Store;
 use std::collections::BTreeSet;
 
