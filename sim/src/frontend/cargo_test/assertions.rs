@@ -3,21 +3,20 @@
 use super::crash_notice::CrashNotice;
 use super::demanded_marks::DemandedMarks;
 use super::failure_message::failure_message;
-use super::repeated_failure::{fails_again, short_message};
+use super::repeated_assertion::Assertion;
 use crate::base::missing_checks::MissingChecks;
 use crate::base::program::test_name;
 use crate::base::property::Property;
 use crate::base::safe_text::safe_text;
 use crate::engine::report::{FoundViolation, ReachedExt, RunReport, RunReportExt, Verdict};
 use crate::output::artifact::out_of_environment;
-use crate::scenarios::{Scenario, SystemDescription};
+use crate::scenarios::Scenario;
 use crate::search::sweep::{Batch, KnownFile, Options, Outcome, RunsInTurns, Source, Summary, runs};
 use crate::simulator::Simulator;
 use std::collections::BTreeSet;
 use std::io::{self, Write};
 use std::num::NonZeroUsize;
 use std::ops::ControlFlow;
-use std::panic::Location;
 use std::path::Path;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -112,38 +111,43 @@ pub(super) fn check(
     for (id, cause) in summary.known_causes.iter().filter(|(_, cause)| first.is_none() || 0 < cause.runs) {
         print_now(&format!("{test}{}", cause.line(id)));
     }
-    for (position, batch) in batches.iter().enumerate() {
-        if let Some(warnings) = summary.unused_warnings(position, &batch.source) {
-            print_now(&warnings.to_string());
+    let mut assertion = Assertion::begin(batches);
+    if first.is_none() {
+        let system = simulator.system();
+        MissingChecks::note(system.name(), &system.declaration.missing_checks())
+            .into_iter()
+            .for_each(print_once);
+        for gap in summary.reached.gaps(runs(batches)) {
+            print_once(format!("warning: {test}{}: {}", gap.what, gap.remedy));
         }
     }
-    if first.is_none() {
-        let not_judged = &summary.reached.internal().not_judged;
-        name_missing_checks(simulator.system());
-        for gap in summary.reached.gaps(runs(batches)) {
-            print_now(&format!("warning: {test}{}: {}", gap.what, gap.remedy));
+    // Generated scenarios often have parts without an effect, and each would repeat these lines.
+    if !assertion.has_run {
+        for (position, batch) in batches.iter().enumerate() {
+            summary.unused_warnings(position, &batch.source).inspect(|all| print_now(&all.to_string()));
         }
-        if let Some(text) = not_judged.text() {
+        if let Some(text) = summary.reached.internal().not_judged.text().filter(|_| first.is_none()) {
             // The test harness shows this only on request, because the test has passed.
             eprintln!("never judged: {}", safe_text(&text));
         }
     }
-    match first {
-        Some(run) if fails_again(Location::caller()) => Err(short_message(simulator, run, out)),
+    let result = match first {
+        Some(run) if assertion.fails_again() => Err(assertion.short_message(simulator, run, out)),
         Some(run) => Err(failure_message(simulator, run, out, &mut print_now)),
         None => match summary.reached.why_unchecked() {
             Some(why) => Err(why.to_owned()),
             None => marks.check(simulator.system().marks, &summary.reached),
         },
-    }
+    };
+    assertion.end();
+    result
 }
 
-/// Prints the checks that a system does not get, unless another test of this program has printed the same.
-fn name_missing_checks(system: &SystemDescription) {
+/// Prints a text at once, unless a test of this program has printed it before.
+fn print_once(text: String) {
     static PRINTED: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
-    let Some(note) = MissingChecks::note(system.name(), &system.declaration.missing_checks()) else { return };
-    if PRINTED.lock().expect("nothing panics with the lock").insert(note.clone()) {
-        print_now(&note);
+    if PRINTED.lock().expect("nothing panics with the lock").insert(text.clone()) {
+        print_now(&text);
     }
 }
 

@@ -49,23 +49,21 @@ pub(super) fn failure_message(
         let breaks_rule = report.evidence().can_be_followed();
         lines.extend(violated.filter(|_| breaks_rule).map(|folder| harm_line(simulator.system(), folder)));
     }
-    lines.extend(last_lines(simulator, &run));
+    lines.extend(cause_line(&run));
+    lines.extend(run.advice());
+    if let (Some(program), Some(folder)) = (simulator.system().program, folder) {
+        lines.push(format!("Replay:  {program} replay {}", path_argument(folder)));
+    }
     lines.join("\n")
 }
 
-/// The cause of a saved run, and the commands that repeat it.
-pub(super) fn last_lines(simulator: &Simulator, run: &ExaminedRun<'_>) -> Vec<String> {
-    let cause = run.failure().and_then(|failure| failure.cause_id(&failure.evidence));
-    let mut lines = Vec::from_iter(cause.map(|id| format!("Cause:   {id}")));
-    lines.extend(run.advice());
-    if let (Some(program), Some(folder)) = (simulator.system().program, absolute_folder(run)) {
-        lines.push(format!("Replay:  {program} replay {}", path_argument(folder)));
-    }
-    lines
+pub(super) fn cause_line(run: &ExaminedRun<'_>) -> Option<String> {
+    let failure = run.failure()?;
+    Some(format!("Cause:   {}", failure.cause_id(&failure.evidence)?))
 }
 
 /// A test may run in another folder than its reader.
-fn absolute_folder(run: &ExaminedRun<'_>) -> Option<PathBuf> {
+pub(super) fn absolute_folder(run: &ExaminedRun<'_>) -> Option<PathBuf> {
     run.folder().map(|folder| folder.canonicalize().unwrap_or_else(|_| folder.to_owned()))
 }
 
@@ -74,9 +72,16 @@ fn harm_line(system: &SystemDescription, folder: &Path) -> String {
     let Unchecked { by_user, rules, .. } = &system.declaration.unchecked;
     let names = by_user.iter().map(|property| property.name()).chain(rules.iter().map(|rule| rule.name));
     let without = String::from_iter(names.map(|name| format!(" --without {}", shell_quoted(name))));
-    let (program, remark) =
-        system.program.map_or(("cargo run --", "  # needs System::main"), |program| (program, ""));
-    format!("Harm:    {program}{without} harm {}{remark}", path_argument(folder))
+    let arguments = format!("{without} harm {}", path_argument(folder));
+    format!("Harm:    {}", command_line(system, arguments.trim_start()))
+}
+
+/// The command that passes these arguments to the command line of the system.
+pub(super) fn command_line(system: &SystemDescription, arguments: &str) -> String {
+    match system.program {
+        Some(program) => format!("{program} {arguments}"),
+        None => format!("cargo run -- {arguments}  # needs System::main"),
+    }
 }
 
 /// Shrinks a failure, and saves it as a regression test and as a page. Returns its explanation; `None` if it cannot be

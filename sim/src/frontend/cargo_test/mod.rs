@@ -21,7 +21,7 @@ mod scenarios;
 mod assertions;
 mod demanded_marks;
 mod failure_message;
-mod repeated_failure;
+mod repeated_assertion;
 mod crash_notice;
 #[cfg(feature = "process")]
 mod system_file;

@@ -1,57 +1,79 @@
-//! Failures of an assertion that has failed before in the same test.
+//! An assertion that one test makes many times, as a property test does for its generated scenarios.
 //!
-//! A property test catches the panic, and tries hundreds of smaller inputs. Recording and shrinking each of them would take far
-//! longer than its run. So only the first failure gets a whole report. The others are saved without a trace, each in place of
+//! Such a test catches the panic of a failure, and tries hundreds of smaller inputs. Recording and shrinking each of them would take
+//! far longer than its run. So only the first failure gets a whole report. The others are saved without a trace, each in place of
 //! the one before, and the last one is that of the smallest input.
 
+use super::failure_message::{absolute_folder, cause_line, command_line};
 use crate::base::program::test_name;
+use crate::base::safe_text::path_argument;
 use crate::engine::report::{headline, run_identity};
 use crate::output::artifact::has_trace;
-use crate::search::sweep::{ExaminedRun, Outcome, Source};
+use crate::search::sweep::{Batch, ExaminedRun, Outcome, Source};
 use crate::simulator::Simulator;
-use std::cell::{Cell, RefCell};
+use std::cell::Cell;
 use std::panic::Location;
 use std::path::{Path, PathBuf};
 
 thread_local! {
-    /// The test and the assertion that have failed last on this thread.
-    static LAST_ASSERTION: RefCell<Option<(String, &'static Location<'static>)>> = const { RefCell::new(None) };
-    /// The folder of the last repeated failure of that assertion.
-    static LAST_FOLDER: Cell<Option<PathBuf>> = const { Cell::new(None) };
+    static LAST: Cell<Option<Assertion>> = const { Cell::new(None) };
 }
 
-/// Notes that the assertion at this place fails. Returns whether it is the one that has failed last in this test.
-pub(super) fn fails_again(assertion: &'static Location<'static>) -> bool {
-    let this = Some((test_name(), assertion));
-    let is_repeated = LAST_ASSERTION.replace(this.clone()) == this;
-    if !is_repeated {
-        LAST_FOLDER.set(None);
-    }
-    is_repeated
+/// A call of `assert_holds` in the source of a test, with what its earlier executions have left.
+pub(super) struct Assertion {
+    test: String,
+    place: &'static Location<'static>,
+    pub(super) has_run: bool,
+    has_failed: bool,
+    /// The folder of its last failure, unless that has a whole report.
+    short_failure: Option<PathBuf>,
 }
 
-/// Saves a run that is not ok, and returns its message.
-pub(super) fn short_message(
-    simulator: &Simulator,
-    (source, seed, outcome): (&Source, u64, Outcome),
-    out: &Path,
-) -> String {
-    if let Some(folder) = LAST_FOLDER.take() {
-        // A folder that stays does no harm.
-        let _ = std::fs::remove_dir_all(folder);
+impl Assertion {
+    /// That of the caller. A loop over files is no repetition, since each file has its own mistakes.
+    #[track_caller]
+    pub(super) fn begin(batches: &[Batch]) -> Self {
+        let (test, place) = (test_name(), Location::caller());
+        let is_generated = batches.iter().all(|batch| batch.source.file().is_none());
+        let earlier = LAST.take().filter(|last| is_generated && (&last.test, last.place) == (&test, place));
+        earlier.unwrap_or(Self { test, place, has_run: false, has_failed: false, short_failure: None })
     }
-    let mut run = ExaminedRun::unrecorded(simulator, (source, seed), outcome);
-    run.save(out);
-    // One with a trace was there before.
-    LAST_FOLDER.set(run.folder().filter(|folder| !has_trace(folder)).map(Path::to_owned));
-    let mut lines = Vec::new();
-    if let Outcome::Finished(report) = &run.outcome {
+
+    /// Keeps it for its next execution.
+    pub(super) fn end(self) {
+        LAST.set(Some(Self { has_run: true, ..self }));
+    }
+
+    /// Notes a failure. Returns whether there was one before.
+    pub(super) fn fails_again(&mut self) -> bool {
+        std::mem::replace(&mut self.has_failed, true)
+    }
+
+    /// Saves a run that is not ok, and returns its message.
+    pub(super) fn short_message(
+        &mut self,
+        simulator: &Simulator,
+        (source, seed, outcome): (&Source, u64, Outcome),
+        out: &Path,
+    ) -> String {
+        if let Some(folder) = self.short_failure.take() {
+            // A folder that stays does no harm.
+            let _ = std::fs::remove_dir_all(folder);
+        }
+        let mut run = ExaminedRun::unrecorded(simulator, (source, seed), outcome);
+        run.save(out);
+        // One with a trace was there before.
+        self.short_failure = run.folder().filter(|folder| !has_trace(folder)).map(Path::to_owned);
+        let Outcome::Finished(report) = &run.outcome else { return run.advice().join("\n") };
         let (word, rest) = headline(report);
-        lines.extend([format!("{word} {rest}"), run_identity(report)]);
+        let mut lines = vec![format!("{word} {rest}"), run_identity(report)];
+        lines.push(
+            "This assertion has failed before in this test, so this run was not shrunk or explained.".into(),
+        );
+        lines.extend(cause_line(&run));
+        // The seed alone would not repeat a generated scenario.
+        let replay = |folder| command_line(simulator.system(), &format!("replay {}", path_argument(folder)));
+        lines.extend(absolute_folder(&run).map(|folder| format!("Replay:  {}", replay(folder))));
+        lines.join("\n")
     }
-    lines.push(
-        "This assertion has failed before in this test, so this run was not shrunk or explained.".to_owned(),
-    );
-    lines.extend(super::failure_message::last_lines(simulator, &run));
-    lines.join("\n")
 }
