@@ -38,6 +38,7 @@ impl Replica for Node {
             peers: boot.founders.nodes().filter(|node| *node != boot.config.id).map(NodeId::get).collect(),
             heartbeat_interval: boot.config.heartbeat_interval,
             election_timeout: boot.config.election_timeout_min..boot.config.election_timeout_max,
+            max_batch_entries: boot.config.max_batch_entries,
             seed: boot.config.seed,
         };
         let raft = Raft::new(config, disk.clone(), Duration::from_nanos(now.0));

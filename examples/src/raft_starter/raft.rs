@@ -9,9 +9,6 @@ use std::time::Duration;
 /// The number of a node.
 pub type Id = u64;
 
-/// The most entries in one message.
-const BATCH: usize = 64;
-
 /// An entry of the log. Its index is its position, counted from 1.
 #[derive(Clone, Debug)]
 pub struct Entry<C> {
@@ -127,6 +124,8 @@ pub struct Config {
     pub peers: Vec<Id>,
     pub heartbeat_interval: Duration,
     pub election_timeout: std::ops::Range<Duration>,
+    /// The most entries in one message.
+    pub max_batch_entries: usize,
     /// For the random election timeouts.
     pub seed: u64,
 }
@@ -270,7 +269,8 @@ impl<C: Clone> Raft<C> {
         let Role::Leader { followers } = &mut self.role else { return };
         let progress = followers.get_mut(&peer).expect("each peer is a follower");
         let previous = progress.next - 1;
-        let entries: Vec<_> = self.state.log[previous..].iter().take(BATCH).cloned().collect();
+        let entries: Vec<_> =
+            self.state.log[previous..].iter().take(self.config.max_batch_entries).cloned().collect();
         // If this message is lost, the follower rejects the next one.
         progress.next += entries.len();
         let body = Body::Append { previous: self.position(previous), entries, commit: self.commit };
