@@ -8,6 +8,7 @@ pub mod shared_sort;
 pub mod safe_text;
 pub mod short_text;
 pub(crate) mod interned_text;
+pub mod log_template;
 pub mod sorted_map;
 pub mod catch_panic;
 pub mod internal_error;

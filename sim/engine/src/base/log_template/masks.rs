@@ -1,0 +1,211 @@
+//! Puts `#` for what varies in a text: times, numbers, addresses, ids, keys and values.
+
+use super::is_among;
+use super::varying_words::{is_hexadecimal, lasting_part};
+
+/// The extensions by which a word is the name of a source file.
+pub(crate) const SOURCE_EXTENSIONS: &str =
+    "rs py go java kt scala clj js mjs cjs ts mts c cc cpp h hpp cs rb ex exs erl ml hs zig swift lua";
+
+/// The folders whose content has other paths on another machine.
+const MACHINE_FOLDERS: &str =
+    "home Users root tmp private mnt work workspace workspaces build builds github __w nix";
+
+/// What follows one of these in quotes or after `=` is data, as in `user "ann"` and `requestId=qwerty`.
+const DATA_NAMES: &str = "id ids uid uuid key keys value val user username email customer account tenant owner sku session token \
+    hash checksum digest nonce etag thread node peer leader member";
+
+/// After one of these, it is a part of the program, as in `config key "port"`.
+const PROGRAM_NAMES: &str =
+    "config configuration setting settings required unknown missing err error event rule check";
+
+/// A short number after one of these says which error it is.
+const CODE_NAMES: &str = "errno code status sqlstate signal http rc invariant";
+const CODE_DIGITS_MAX: usize = 5;
+
+/// A number may be written with any of these.
+const UNITS: &str = "ns us µs ms sec secs second seconds millisecond milliseconds min minute minutes hour hours byte bytes \
+    kB MB GB KiB MiB GiB";
+
+/// Before one of these, `a` is a key and no article.
+const AFTER_KEYS: &str =
+    "is was has had does did not in at on of for from to by with and or but after before while because";
+
+/// The most bytes of an item of a list.
+const ITEM_MAX: usize = 80;
+
+pub(super) fn masked(text: &str) -> String {
+    let text = without_folders_and_mail(text);
+    let (mut result, mut rest, mut before) = (String::new(), text.as_str(), ["", ""]);
+    while let Some(start) = rest.find(is_in_word) {
+        let (gap, from_word) = rest.split_at(start);
+        let (text, after) = from_word.split_at(length_of_word(from_word));
+        let word = Word { before, gap, text, after, follows_mask: result.ends_with('#') };
+        let (lasting, value) = (word.lasting_part(), word.data_after());
+        if lasting.is_empty() {
+            push_mask(&mut result, gap);
+        } else {
+            result.extend([gap, lasting, if lasting.len() < text.len() { "#" } else { "" }]);
+        }
+        (rest, before) = (after, [before[1], text]);
+        if let Some((start, end)) = value {
+            result.extend([&after[..start], "#"]);
+            (rest, before) = (&after[end..], ["", "#"]);
+        }
+    }
+    result.push_str(rest);
+    without_repeated_items(&result.replace("[]", "[#]"))
+}
+
+/// A word with its surroundings.
+struct Word<'a> {
+    /// The two words before it.
+    before: [&'a str; 2],
+    /// The text between the last of those and this one.
+    gap: &'a str,
+    text: &'a str,
+    after: &'a str,
+    /// Whether the last word was masked.
+    follows_mask: bool,
+}
+
+impl<'a> Word<'a> {
+    fn lasting_part(&self) -> &'a str {
+        if self.is_error_code() || self.is_article() {
+            self.text
+        } else if self.is_part_of_value()
+            || self.gap.ends_with('=') && is_among(self.text, "true false null nil")
+        {
+            ""
+        } else {
+            lasting_part(self.text)
+        }
+    }
+
+    fn is_error_code(&self) -> bool {
+        let name = last_part(self.before[1]);
+        let is_named = is_among(name, CODE_NAMES)
+            || is_among(name, "err error") && (self.gap.starts_with('=') || !self.after.starts_with(' '));
+        let goes_on =
+            self.after.strip_prefix(['.', ':', '-', '/']).is_some_and(|it| it.starts_with(is_in_word));
+        is_named
+            && self.text.starts_with(|c: char| c.is_ascii_digit())
+            && self.text.len() <= CODE_DIGITS_MAX
+            && !self.text.contains(char::is_lowercase)
+            && self.gap.chars().all(|c| " :=\"'(-".contains(c))
+            && !goes_on
+    }
+
+    fn is_article(&self) -> bool {
+        let next = self.after.strip_prefix(' ').map_or("", |next| &next[..length_of_word(next)]);
+        self.text.eq_ignore_ascii_case("a")
+            && (self.gap.ends_with(' ') || self.before[1].is_empty())
+            && next.starts_with(char::is_lowercase)
+            && !(is_among(next, AFTER_KEYS) || next.ends_with("ed") || is_among(self.before[1], DATA_NAMES))
+    }
+
+    /// For a unit, the name in `for user ann`, the letters of an id or an IPv6 address, and the padding of a large value, as in `7_32_kqx…`.
+    fn is_part_of_value(&self) -> bool {
+        let is_random = |word: &str| 5 <= word.len() && word.contains(char::is_alphabetic);
+        let is_number = |word: &str| word.parse::<u64>().is_ok();
+        let next = self.after.strip_prefix(['-', ':']).map_or("", |next| &next[..length_of_word(next)]);
+        let is_joined = self.follows_mask && ["-", ":", "::"].contains(&self.gap)
+            || is_hexadecimal(next) && 4 <= next.len() && 4 <= self.text.len();
+        self.follows_mask && self.gap == " " && is_among(self.text, UNITS)
+            || self.gap == " "
+                && self.before[0] == "for"
+                && is_among(self.before[1], "key user customer tenant")
+            || self.follows_mask && is_random(self.before[1]) && ["-", "_"].contains(&self.gap)
+            || is_joined && is_hexadecimal(self.text)
+            || self.gap == "_" && self.before.into_iter().all(is_number) && 12 <= self.text.len()
+    }
+
+    /// Where the data begins and ends in the text after it, if it names some.
+    fn data_after(&self) -> Option<(usize, usize)> {
+        let name = last_part(self.text);
+        let qualifier =
+            if name == self.text { self.before[1] } else { &self.text[..self.text.len() - name.len()] };
+        // In `error: key "x"`, the first word says nothing about the second.
+        let is_qualified = (name != self.text || self.gap.len() == 1 || self.gap == "` ") && self.gap != ".";
+        if !is_among(name, DATA_NAMES) || is_qualified && is_among(qualifier, PROGRAM_NAMES) {
+            return None;
+        }
+        let quoted = [" ", "=", ": ", "\":", "\": ", "': ", "(", " ("].iter().find_map(|separator| {
+            let rest = self.after.strip_prefix(separator)?;
+            let quote = ["\"", "'", "`", "\\\""].into_iter().find(|quote| rest.starts_with(quote))?;
+            Some((separator.len() + quote.len(), rest[quote.len()..].split_once(quote)?.0))
+        });
+        let assigned =
+            || Some((1, self.after.strip_prefix('=')?.split([' ', ',', ';', ')', '}', '"']).next()?));
+        let (start, value) = quoted.or_else(assigned)?;
+        (!value.is_empty() && !value.contains(' ') && !value.starts_with(['=', '[']))
+            .then_some((start, start + value.len()))
+    }
+}
+
+/// One mask stands for all parts of a time, an address or a list, and for the sign of a number.
+fn push_mask(result: &mut String, gap: &str) {
+    if !(result.ends_with('#') && gap.len() <= 2 && gap.chars().all(|c| " .,:-+/_@".contains(c))) {
+        let is_sign = 1 < gap.len() || result.is_empty();
+        result.extend([gap.strip_suffix(['-', '+']).filter(|_| is_sign).unwrap_or(gap), "#"]);
+    }
+}
+
+fn is_in_word(character: char) -> bool {
+    character.is_alphanumeric() || character == '#'
+}
+
+/// `can't` is one word.
+fn length_of_word(text: &str) -> usize {
+    let length = text.find(|c| !is_in_word(c)).unwrap_or(text.len());
+    let has_ending =
+        |ending: &&str| text[length..].strip_prefix(ending).is_some_and(|it| it.starts_with(' '));
+    length + ["'t", "'s"].into_iter().find(has_ending).filter(|_| 1 < length).map_or(0, str::len)
+}
+
+/// `Id` of `requestId`, and `ID` of `requestID`.
+fn last_part(name: &str) -> &str {
+    let is_hump = |[one, next]: &[u8; 2]| one.is_ascii_lowercase() && next.is_ascii_uppercase();
+    name.as_bytes().array_windows().rposition(is_hump).map_or(name, |at| &name[at + 1..])
+}
+
+/// Of a path that differs between machines, only the last name stays. Other paths tell bugs apart, as `/data/wal` and `/data/index` do.
+fn without_folders_and_mail(text: &str) -> String {
+    let is_end = |c: char| c.is_whitespace() || "\"'`()[]{}<>=,;".contains(c);
+    String::from_iter(text.split_inclusive(is_end).flat_map(|piece| {
+        let (word, end) = piece.split_at(piece.trim_end_matches(is_end).len());
+        let domain = word.split_once('@').map_or("", |(_, domain)| domain);
+        if !word.contains(['/', ':']) && domain.contains('.') && domain.ends_with(char::is_alphabetic) {
+            return ["#", end];
+        }
+        let Some(path) = word.trim_start_matches("file://").strip_prefix('/') else { return [word, end] };
+        let (top, name) = (path.split('/').next().unwrap_or(path), path.rsplit('/').next().unwrap_or(path));
+        let extension =
+            name.split(':').next().and_then(|file| file.rsplit_once('.')).map_or("", |(_, it)| it);
+        let differs = is_among(top, MACHINE_FOLDERS) || is_among(extension, SOURCE_EXTENSIONS);
+        [if differs && !name.is_empty() { name } else { word }, end]
+    }))
+}
+
+/// `[node#, node#, node#]` becomes `[node#]`, because the length of a list varies too.
+fn without_repeated_items(text: &str) -> String {
+    let (mut result, mut rest) = (String::new(), text);
+    while let Some(start) = rest.find([',', ' ']) {
+        let after = rest[start + 1..].trim_start();
+        result.push_str(&rest[..start]);
+        let is_repeated = |item: &&str| {
+            result.ends_with(item)
+                && item.contains('#')
+                && !result[..result.len() - item.len()].ends_with(is_in_word)
+                && !after[item.len()..].starts_with(|c: char| is_in_word(c) || c == '=')
+        };
+        match (1..=ITEM_MAX).filter_map(|length| after.get(..length)).find(is_repeated) {
+            Some(item) => rest = &after[item.len()..],
+            None => {
+                result.push_str(&rest[start..rest.len() - after.len()]);
+                rest = after;
+            }
+        }
+    }
+    result + rest
+}

@@ -1,0 +1,70 @@
+//! Turns a line of a log into its **template**: the line without what varies between two runs of the same code.
+//!
+//! Ids of causes are made from templates, and users commit ids. So a change that gives a line another template needs an upgrade
+//! step. A word stays unless it is known to vary, because a mask too many can merge two bugs.
+
+mod level;
+mod fields;
+mod header;
+mod masks;
+mod varying_words;
+
+pub use level::Level;
+pub(crate) use masks::SOURCE_EXTENSIONS;
+
+use super::playground::IS_PLAYGROUND;
+use super::short_text::{printable, without_colors};
+use fields::Fields;
+use masks::masked;
+
+/// The most characters of a template.
+const LENGTH_MAX: usize = 1_000;
+
+/// The rest of a longer line is not read.
+const READ_BYTES_MAX: usize = 16 << 10;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct LogLine {
+    /// Such as `error cannot open /data/#.log err="disk full" term=#`. It is printable.
+    pub template: String,
+    /// `None` if the line states none.
+    pub level: Option<Level>,
+    /// The lines of those fields that have several, such as a stack. They are no part of the template.
+    pub inner_lines: Vec<String>,
+}
+
+/// See [`LogLine::template`].
+pub fn template(line: &str) -> String {
+    LogLine::read(line).template
+}
+
+impl LogLine {
+    /// Reads JSON, logfmt or plain text, which may end with JSON.
+    pub fn read(line: &str) -> Self {
+        if IS_PLAYGROUND {
+            return Self { template: line.to_owned(), ..Self::default() };
+        }
+        let line = without_colors(&line[..line.floor_char_boundary(READ_BYTES_MAX)]);
+        let (text, Fields { level, message, others, inner_lines }) = Fields::at_end_of(line.trim());
+        let (level_in_text, words) = header::without_times_and_threads(text);
+        let mut others = Vec::from_iter(others.iter().map(|field| masked(field)));
+        // Some libraries write fields in the order of a hash map.
+        others.sort();
+        others.dedup();
+        let parts = [masked(&words), level.map_or("", Level::name).to_owned(), masked(&message)];
+        let parts = Vec::from_iter(parts.into_iter().chain(others).filter(|part| !part.is_empty()));
+        Self {
+            template: printable(&parts.join(" "), LENGTH_MAX),
+            level: level_in_text.or(level),
+            inner_lines,
+        }
+    }
+}
+
+/// Whether a list with spaces between its words has this one, in any case.
+pub(crate) fn is_among(word: &str, list: &str) -> bool {
+    list.split(' ').any(|listed| listed.eq_ignore_ascii_case(word))
+}
+
+#[cfg(test)]
+mod tests;
