@@ -2,6 +2,7 @@
 
 use super::cause_id::is_id;
 use crate::base::short_text::printable;
+use seaworthy_history::formats::decode_text;
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::Read;
@@ -25,9 +26,11 @@ impl KnownFile {
         if BYTES_MAX < bytes.len() as u64 {
             return Err(cannot("it is larger than 1 MiB"));
         }
-        let text = String::from_utf8(bytes).map_err(|_| cannot("it is not UTF-8"))?;
+        let text = decode_text(&bytes).map_err(|error| cannot(&error.to_string()))?;
+        // A file may mix the ends of its lines, and one that was joined from two has a second byte order mark.
+        let text = text.replace("\r\n", "\n").replace('\r', "\n").replace('\u{feff}', "");
         let mut known = Self::default();
-        for (number, line) in (1..).zip(text.trim_start_matches('\u{feff}').lines().map(str::trim)) {
+        for (number, line) in (1..).zip(text.lines().map(str::trim)) {
             if !line.is_empty() && !line.starts_with('#') {
                 known.add(line).map_err(|mistake| format!("{}:{number}: {mistake}", path.display()))?;
             }

@@ -76,6 +76,27 @@ fn a_test_passes_with_a_known_cause_whose_rule_is_counted_as_violated() {
 }
 
 #[test]
+fn the_file_may_have_any_ends_of_lines_a_byte_order_mark_or_utf_16() {
+    let directory = with_known_expectation();
+    let sweep = format!("{SWEEP} --known known.txt");
+    let clean = result(&directory, &sweep, 0)["known_causes"].clone();
+    let text = fs::read_to_string(directory.path("known.txt")).unwrap();
+    let marked = format!("\u{feff}{text}");
+    let utf_16 = |text: &str, bytes: fn(u16) -> [u8; 2]| Vec::from_iter(text.encode_utf16().flat_map(bytes));
+    for bytes in [
+        text.replace("\r\n", "\r").into_bytes(),
+        text.replacen("\r\n", "\r", 2).into_bytes(),
+        marked.clone().into_bytes(),
+        utf_16(&marked, u16::to_le_bytes),
+        utf_16(&marked, u16::to_be_bytes),
+        utf_16(&text, u16::to_le_bytes),
+    ] {
+        fs::write(directory.path("known.txt"), bytes).unwrap();
+        assert_eq!(result(&directory, &sweep, 0)["known_causes"], clean);
+    }
+}
+
+#[test]
 fn a_mistake_in_the_file_is_refused_with_its_line() {
     let directory = TestDirectory::new();
     let sweep = format!("{SWEEP} --known known.txt");
