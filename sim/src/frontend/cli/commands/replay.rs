@@ -168,7 +168,7 @@ fn by_artifact(
     } else if let Some(similar @ SimilarRuns { found: Some(run), .. }) = &similar {
         return show_similar(simulator, arguments, (similar, run), output).inspect(|_| warn_of_changes());
     } else if comparison.outcome == ReplayOutcome::Fixed
-        && similar.as_ref().is_some_and(|runs| runs.passed == 0)
+        && similar.as_ref().is_some_and(|runs| !runs.confirm_fix_of(&artifact))
     {
         comparison.outcome = ReplayOutcome::Undecided;
     }
@@ -190,7 +190,7 @@ fn by_artifact(
         if let Some(difference) = comparison.difference.as_ref().filter(is_first) {
             human_output::difference(output, difference)?;
         }
-        similar.map_or(Ok(()), |similar| output.line(similar.counts()))?;
+        similar.map_or(Ok(()), |similar| similar.print(output))?;
         output.line(replay_summary(&artifact, comparison.outcome, &report))?;
     }
     output.flush()?;

@@ -1,31 +1,63 @@
 //! Looks for a saved failure in similar runs, when its own seed does not show it any more.
 
+use crate::base::program::program;
+use crate::base::property::Property;
+use crate::base::safe_text::path_argument;
+use crate::base::short_text::printable;
 use crate::engine::report::{RunReport, RunReportExt, Verdict};
+use crate::engine::trace::RecordingLimit;
 use crate::frontend::cli::arguments::ReplayArguments;
 use crate::frontend::cli::formats::human_output::counted;
 use crate::frontend::cli::terminal::interrupt;
-use crate::frontend::cli::terminal::output::note;
-use crate::frontend::cli::{Error, threads};
-use crate::output::artifact::Artifact;
+use crate::frontend::cli::terminal::output::{BAD, note, stderr_line};
+use crate::frontend::cli::{Error, Output, threads};
+use crate::output::artifact::{Artifact, write};
 use crate::scenarios::Scenario;
 use crate::search::moved_times::with_varied_times;
 use crate::search::similar_runs::similar_run;
-use crate::search::sweep::{catch_panic, run_parallel_ordered};
+use crate::search::sweep::{Failure, Outcome, catch_panic, run_parallel_ordered};
 use crate::simulator::Simulator;
 use serde::Serialize;
+use std::io;
 use std::ops::ControlFlow;
+use std::path::{Path, PathBuf};
 
 /// The result of the search. In JSON, it is the field `similar_runs`.
 #[derive(Default, Serialize)]
 pub(super) struct SimilarRuns {
     pub(super) tried: u64,
-    pub(super) passed: u64,
+    passed: u64,
     undecided: u64,
     other_failures: u64,
     /// The first run that breaks the saved rule, or else the first that violates the saved property.
     #[serde(skip)]
     pub(super) found: Option<(Scenario, u64)>,
+    /// The other failures, by their causes.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    other_causes: Vec<OtherCause>,
 }
+
+/// The similar runs that fail for one cause, which is not the saved one.
+#[derive(Serialize)]
+struct OtherCause {
+    /// `None` for a panic of the simulator.
+    id: Option<String>,
+    /// That of the first run, like all that follows.
+    headline: String,
+    runs: u64,
+    /// `None` until the run is saved, and if that fails.
+    artifact: Option<PathBuf>,
+    #[serde(skip)]
+    property: Option<Property>,
+    #[serde(skip)]
+    run: (Scenario, u64),
+}
+
+/// They have a folder of their own, so that the last saved failure stays the one that is replayed.
+const OTHER_FAILURES: &str = "other-failures";
+
+/// The most characters of a headline.
+const LINE_MAX: usize = 400;
 
 /// How much of a saved failure a run shows.
 #[derive(PartialEq, Eq)]
@@ -74,7 +106,7 @@ impl SimilarRuns {
         let (mut result, interrupted) = (Self::default(), interrupt::watch_and_end_long_runs());
         run_parallel_ordered(most, threads(arguments.jobs), interrupted, &run, &mut |_, (report, run)| {
             result.tried += 1;
-            match report.map(|report| (Likeness::of(artifact, &report), report.verdict)) {
+            match report.as_ref().map(|report| (Likeness::of(artifact, report), report.verdict)) {
                 Ok((Likeness::Rule, _)) => {
                     result.found = Some(run);
                     return ControlFlow::Break(());
@@ -82,15 +114,69 @@ impl SimilarRuns {
                 Ok((Likeness::Property, _)) => result.found = result.found.take().or(Some(run)),
                 Ok((_, Verdict::Ok)) => result.passed += 1,
                 Ok((_, Verdict::Cutoff)) => result.undecided += 1,
-                _ => result.other_failures += 1,
+                _ => result.add_other(run, &report.map_or_else(Outcome::Panicked, Outcome::Finished)),
             }
             ControlFlow::Continue(())
         });
+        if result.found.is_none() {
+            result.save_others(simulator, &arguments.failure.out.join(OTHER_FAILURES));
+        }
         Ok(result)
     }
 
+    fn add_other(&mut self, run: (Scenario, u64), outcome: &Outcome) {
+        self.other_failures += 1;
+        let failure = Failure::of(&run.0.name, "", run.1, outcome).expect("the run has failed");
+        let (id, property) =
+            (failure.cause_id(&outcome.evidence()), failure.cause.violation().map(|it| it.property));
+        if let Some(cause) = self.other_causes.iter_mut().find(|cause| cause.id == id) {
+            cause.runs += 1;
+        } else {
+            let headline = failure.headline_from(&outcome.evidence());
+            self.other_causes.push(OtherCause { id, headline, runs: 1, artifact: None, property, run });
+        }
+    }
+
+    fn save_others(&mut self, simulator: &Simulator, out: &Path) {
+        for cause in self.other_causes.iter_mut().take_while(|_| !interrupt::is_interrupted()) {
+            let (scenario, seed) = &cause.run;
+            let Ok((report, recording)) =
+                catch_panic(|| simulator.run_recorded_within(RecordingLimit::END_ONLY, scenario, *seed))
+            else {
+                continue;
+            };
+            cause.artifact = write(out, scenario, &report, &recording)
+                .inspect_err(|error| {
+                    stderr_line!("{BAD}warning:{BAD:#} the failing run could not be saved: {error}")
+                })
+                .ok();
+        }
+    }
+
+    /// Whether they show that the saved failure is gone. Another failure of its property may be the same bug in other words.
+    pub(super) fn confirm_fix_of(&self, artifact: &Artifact) -> bool {
+        let saved = artifact.result.run.violation.as_ref().map(|found| found.property);
+        0 < self.passed && self.other_causes.iter().all(|cause| saved.is_none() || cause.property != saved)
+    }
+
+    /// Prints each other cause, and then the counts.
+    pub(super) fn print(&self, output: &mut Output) -> io::Result<()> {
+        for OtherCause { id, headline, runs, artifact, .. } in &self.other_causes {
+            let headline = printable(headline.lines().next().unwrap_or_default(), LINE_MAX);
+            output.line(format_args!(
+                "{BAD}another failure{BAD:#}, in {}: {headline}",
+                counted(*runs, "similar run")
+            ))?;
+            if let Some(folder) = artifact {
+                output.line(format_args!("  Replay:  {} replay {}", program(), path_argument(folder)))?;
+            }
+            id.iter().try_for_each(|id| output.line(format_args!("  Cause:   {id}")))?;
+        }
+        output.line(self.counts())
+    }
+
     /// As in `48 of 50 similar runs pass; 2 undecided`.
-    pub(super) fn counts(&self) -> String {
+    fn counts(&self) -> String {
         let rest = [(self.undecided, "undecided"), (self.other_failures, "with another failure")];
         let rest =
             rest.iter().filter(|(count, _)| 0 < *count).map(|(count, what)| format!("; {count} {what}"));
