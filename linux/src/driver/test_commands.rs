@@ -12,8 +12,11 @@ use std::time::Duration;
 /// Where an image has its templates.
 const USUAL_FOLDER: &str = "/opt/antithesis/test/v1";
 
-/// The end of a command's output that a violation quotes.
-const OUTPUT_BYTES_MAX: usize = 400;
+/// The end of a command's output in which the simulator looks for the cause of its failure.
+const OUTPUT_BYTES_MAX: usize = 16 << 10;
+
+/// The most bytes of a wrong request that an error quotes.
+const QUOTED_BYTES_MAX: usize = 400;
 
 /// A longer request to stop the faults counts as this one, which outlasts each run.
 const QUIET_TIME_MAX: Duration = Duration::from_secs(365 * 86_400);
@@ -173,7 +176,7 @@ pub(super) fn take_line(kernel: &mut Kernel, line: &str) -> bool {
                 }
                 None => kernel.output.end(Ending::Error(format!(
                     "a program has asked to stop the faults for {:?}, which is no number of seconds",
-                    &seconds[..seconds.floor_char_boundary(OUTPUT_BYTES_MAX)]
+                    &seconds[..seconds.floor_char_boundary(QUOTED_BYTES_MAX)]
                 ))),
             }
         }

@@ -34,6 +34,8 @@ pub struct ProcessEnd {
     pub code: Option<i64>,
     /// What tells it from other ends.
     pub signature: Box<Signature>,
+    /// The templates of the lines that say why it has ended. `None` for a crash, which only its stack explains.
+    pub templates: Option<Vec<String>>,
 }
 
 /// What tells a panic, a crash or an exit from others, also after an edit or a rebuild. So it has no line, no folder, and no word of
@@ -41,7 +43,7 @@ pub struct ProcessEnd {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Signature {
-    /// The program's own message, without the values in it.
+    /// The first words of the program's own message, as the ids of 0.1.5 have them.
     pub words: String,
     /// The innermost functions of the program's own code, from the inside out.
     pub functions: Vec<String>,

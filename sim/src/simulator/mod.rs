@@ -2,6 +2,7 @@
 
 pub(crate) mod cpu_part;
 mod standbys;
+mod standstill_logs;
 #[cfg(feature = "process")]
 mod survey_runs;
 pub(crate) mod futile_starts;
@@ -97,7 +98,8 @@ impl Simulator {
 
     /// Runs `scenario`, which must be valid for the system, with the random numbers of `seed`.
     pub(crate) fn simulate(&self, scenario: &Scenario, seed: u64) -> RunReport {
-        self.simulate_with(scenario, Randomness::seeded(seed), seed, Options::default()).0
+        let (report, _) = self.simulate_with(scenario, Randomness::seeded(seed), seed, Options::default());
+        self.with_logs_of_standstill(scenario, report)
     }
 
     /// The same with [`Settings::hides_refusals`].
@@ -111,7 +113,8 @@ impl Simulator {
     pub(crate) fn run_keeping_outputs(&self, scenario: &Scenario, seed: u64) -> RunReport {
         let settings =
             Settings { process_use: ProcessUse::KeepOutputs { seed }, ..self.settings(Options::default()) };
-        self.run_with_settings(scenario, Randomness::seeded(seed), seed, settings).0
+        let (report, _) = self.run_with_settings(scenario, Randomness::seeded(seed), seed, settings);
+        self.with_logs_of_standstill(scenario, report)
     }
 
     /// The same run, to verify determinism. A system in another process gets one process per node this time.

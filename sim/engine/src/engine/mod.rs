@@ -15,6 +15,7 @@ pub mod specification;
 pub mod trace;
 pub mod panic_place;
 pub(crate) mod panic_signature;
+pub(crate) mod printed_cause;
 pub(crate) mod panic_kind;
 pub mod report;
 pub mod inspection;

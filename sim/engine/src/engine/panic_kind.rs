@@ -1,7 +1,9 @@
 //! Reads from the message of a panic, in any language, whether the program has meant it.
 
-use super::panic_place::{message_pattern, place_of_panic};
+use super::panic_place::place_of_panic;
 use super::panic_signature::signature_of_text;
+use super::printed_cause::templates_of_text;
+use crate::base::log_template::template;
 use crate::base::short_text::printable;
 use crate::interface::process_end::{EndKind, ProcessEnd};
 
@@ -64,9 +66,9 @@ pub(crate) fn is_crash(message: &str) -> bool {
         || EXCEPTIONS.split(' ').any(|name| Some(name) == exception)
 }
 
-/// A message without its numbers, and its place in the source if that is known.
+/// The template of a message, and its place in the source if that is known.
 pub(crate) fn common_words(message: &str, place: Option<&str>) -> String {
-    let pattern = printable(&message_pattern(message), MESSAGE_MAX);
+    let pattern = printable(&template(message), MESSAGE_MAX);
     place.map_or_else(|| pattern.clone(), |place| format!("{pattern} ({place})"))
 }
 
@@ -76,7 +78,8 @@ pub(crate) impl ProcessEnd {
     fn of_exit(text: String) -> ProcessEnd {
         let place = common_words(text.lines().next().unwrap_or_default(), None);
         let signature = Box::new(signature_of_text(&text));
-        Self { kind: EndKind::Exit, signature, source_line: place_of_panic(&text), text, place, code: None }
+        let (source_line, templates) = (place_of_panic(&text), Some(templates_of_text(&text)));
+        Self { kind: EndKind::Exit, signature, templates, source_line, text, place, code: None }
     }
 
     /// A panic, of which only its message and its stack are known.
@@ -89,6 +92,7 @@ pub(crate) impl ProcessEnd {
         Self {
             kind,
             signature,
+            templates: Some(templates_of_text(&text)),
             place: common_words(message, place.as_deref()),
             source_line: place,
             text,

@@ -1,8 +1,6 @@
 //! Reads from the text of a panic, in any language, where in the source it has happened.
 
-/// The extensions by which a word is the name of a source file.
-const EXTENSIONS: &str =
-    "rs py go java kt scala clj js mjs cjs ts mts c cc cpp h hpp cs rb ex exs erl ml hs zig swift lua";
+use crate::base::log_template::SOURCE_EXTENSIONS;
 
 /// Parts of the frames of standard libraries. The mistake is in their caller.
 const LIBRARIES: [&str; 7] =
@@ -31,19 +29,6 @@ pub(crate) fn place_of_panic(stack: &str) -> Option<String> {
     let [of_rust, of_first_line] = ends.map(|end| end.map(|(_, place)| place).filter(is_place));
     let stated = of_rust.filter(|place| place.contains(".rs:")).or(of_first_line);
     stated.map(str::to_owned).or_else(|| place_in_stack(&Vec::from_iter(stack.lines().skip(1))))
-}
-
-/// The first line with `#` for each number; if that is only a word such as `AssertionError`, also the first line of its stack.
-pub fn message_pattern(text: &str) -> String {
-    let line = text.lines().next().unwrap_or_default();
-    let mut characters: Vec<char> =
-        line.chars().map(|one| if one.is_ascii_digit() { '#' } else { one }).collect();
-    characters.dedup_by(|one, next| (*one, *next) == ('#', '#'));
-    let is_one_word = line.split_once(": ").is_some_and(|(_, message)| !message.contains(' '));
-    match text.lines().nth(1).filter(|frame| is_one_word && frame.starts_with("    ")) {
-        Some(frame) => format!("{} {}", String::from_iter(characters), frame.trim()),
-        None => String::from_iter(characters),
-    }
 }
 
 /// The place of the innermost frame of the system's own code. Of a chain of exceptions, the first that was thrown counts.
@@ -102,7 +87,7 @@ pub(crate) fn place_in(line: &str) -> Option<String> {
             let (path, number) = (pair[0], pair[1].parse::<u32>().ok()?);
             let (_, extension) = path.rsplit_once('.')?;
             let file = if path.starts_with('/') { path.rsplit('/').next()? } else { path };
-            EXTENSIONS.split(' ').any(|known| known == extension).then(|| format!("{file}:{number}"))
+            SOURCE_EXTENSIONS.split(' ').any(|known| known == extension).then(|| format!("{file}:{number}"))
         })
     })
 }

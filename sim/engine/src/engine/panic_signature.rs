@@ -1,6 +1,6 @@
 //! Makes the [`Signature`] of a panic, in any language, where its text or its frames enter.
 //!
-//! Users commit ids that are made from it. So a change that gives a panic another signature needs an upgrade step.
+//! It is frozen, because users commit ids that are made from it. Its `words` are only in the ids of 0.1.5.
 
 use super::panic_place::{function_in, is_assertion, place_in, place_of_panic};
 use seaworthy_protocol::process_end::{Frame, Signature};

@@ -11,7 +11,7 @@ use crate::base::safe_text::safe_text;
 use crate::engine::report::{FoundViolation, ReachedExt, RunReport, RunReportExt, Verdict};
 use crate::output::artifact::out_of_environment;
 use crate::scenarios::Scenario;
-use crate::search::sweep::{Batch, KnownFile, Options, Outcome, RunsInTurns, Source, Summary, runs};
+use crate::search::sweep::{Batch, Failure, KnownFile, Options, Outcome, RunsInTurns, Source, Summary, runs};
 use crate::simulator::Simulator;
 use std::collections::BTreeSet;
 use std::io::{self, Write};
@@ -109,8 +109,10 @@ pub(super) fn check(
     let test = Some(test_name()).filter(|name| !name.is_empty()).map_or_else(String::new, |name| name + ": ");
     // After a failure, the other causes may not have had their runs.
     for (id, cause) in summary.known_causes.iter().filter(|(_, cause)| first.is_none() || 0 < cause.runs) {
-        print_now(&format!("{test}{}", cause.line(id)));
+        print_now(&format!("{test}{}", cause.text(id)));
     }
+    let failure = first.as_ref().and_then(|(source, seed, outcome)| Failure::of_run(source, *seed, outcome));
+    known.warnings(failure.as_slice()).iter().for_each(|text| print_once(format!("warning: {test}{text}")));
     let mut assertion = Assertion::begin(batches);
     if first.is_none() {
         let system = simulator.system();

@@ -22,7 +22,7 @@ pub enum ReplayOutcome {
     Same,
     /// The same property is violated or the same expectation is missed, but the fingerprint differs.
     SameFailure,
-    /// Another property is violated, a process ends in another way, or another expectation is missed.
+    /// Another property is violated, a process or a test command ends in another way, or another expectation is missed.
     OtherFailure,
     /// The run does not fail any more, and this version of the simulator saved it.
     Fixed,
@@ -79,20 +79,30 @@ impl Artifact {
             || self.result.run.missed == report.missed
     }
 
-    /// Whether a panic or an exit in `report` is unrelated to the saved one. An edit moves lines and changes numbers, so the same place
-    /// is enough, and so are the same words with the same exit code in the same function.
+    /// Whether a panic, an exit or a failed test command in `report` is unrelated to the saved one. An edit moves lines and changes
+    /// numbers, so the same place is enough, and so are the same templates with the same exit code in the same function.
     pub(crate) fn has_other_end_than(&self, report: &RunReport) -> bool {
         let (saved, new) = (&self.evidence, report.evidence());
+        // Any change of a server may change what it logs during the same standstill.
         let Some(found) =
-            self.result.run.violation.as_ref().filter(|found| found.property == Property::NoPanic)
+            self.result.run.violation.as_ref().filter(|found| found.property != Property::Liveness)
         else {
             return false;
         };
-        let has_same_words = match (&saved.message, &new.message) {
-            (Some(saved), Some(new)) => lasting_words(saved).eq(lasting_words(new)),
-            // A release up to 0.1.4 has saved only a text, which has the message somewhere.
-            (None, Some(new)) => lasting_words(new).all(|word| found.detail.contains(word)),
-            (saved, None) => saved.is_none(),
+        let has_same_words = match (saved.templates.0.as_ref().zip(new.templates.0.as_ref()), &new.message) {
+            (Some((before, now)), _) => before == now,
+            _ if found.property != Property::NoPanic => return false,
+            // A release up to 0.1.5 has saved no templates, and one up to 0.1.4 only a text that has the message somewhere.
+            (None, Some(message)) => {
+                let text = saved.message.as_ref().unwrap_or(&found.detail);
+                message
+                    .split_whitespace()
+                    .filter(|word| !word.contains(['#', '/', '=']))
+                    .all(|word| text.contains(word))
+                    || saved.signature == new.signature
+                        && saved.signature.as_ref().is_some_and(|it| !it.words.is_empty())
+            }
+            (None, None) => saved.message.is_none(),
         };
         let has_same_code = saved.exit_code.zip(new.exit_code).is_none_or(|(saved, new)| saved == new);
         // Without a line, the function may be an address, or the caller into which a rebuild has inlined it.
@@ -102,11 +112,6 @@ impl Artifact {
         !(saved.place.is_some() && saved.place == new.place
             || has_same_words && has_same_code && has_same_function)
     }
-}
-
-/// The words of a message without those that have a number or are a path, which differ between runs and machines.
-fn lasting_words(message: &str) -> impl Iterator<Item = &str> {
-    message.split_whitespace().filter(|word| !word.contains(['#', '/']))
 }
 
 fn outcome(saved: &RunRecord, report: &RunReport, misses_the_same: bool) -> ReplayOutcome {

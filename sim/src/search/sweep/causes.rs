@@ -3,9 +3,10 @@
 use super::{Failure, FailureCause, Outcome, Summary};
 use crate::base::property::{Evidence, Property};
 use crate::base::shared_sort::SharedSort;
-use crate::base::sorted_map::SortedSet;
-use crate::engine::panic_place::message_pattern;
-use crate::engine::report::{FoundViolationExt, RunReportExt, WithEvidence, evidence_of_panic};
+use crate::base::sorted_map::SortedMap;
+use crate::engine::report::{
+    FoundViolationExt, RunReportExt, WithEvidence, evidence_of_panic, kind_of_panic,
+};
 use serde::Serialize;
 use std::borrow::Cow;
 
@@ -19,6 +20,10 @@ pub(crate) struct CauseGroup {
     /// Those of the other runs: one place can panic with several messages.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     other_ids: Vec<String>,
+    /// What the runs of each id have printed, if that is known.
+    #[serde(skip)]
+    #[cfg_attr(not(feature = "system-cli"), allow(dead_code))]
+    printed: SortedMap<String, String>,
     /// The innermost functions of a crash without a message, whose name does not tell it from others.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     functions: Vec<String>,
@@ -46,13 +51,23 @@ impl CauseGroup {
         self.id.iter().chain(&self.other_ids)
     }
 
+    /// What tells one of its ids from the others; `None` if it has only one.
+    pub(crate) fn form_of(&self, id: &String) -> Option<&String> {
+        self.printed.get(id).filter(|_| !self.other_ids.is_empty())
+    }
+
     /// Its name for people.
     pub(crate) fn title(&self) -> String {
         if let (Some(property), Some(function)) = (self.property, self.functions.first()) {
             let place = self.place.as_ref().map_or_else(String::new, |place| format!(" ({place})"));
             return format!("{property} in {function}{place}");
         }
-        Vec::from_iter([self.rule.unwrap_or(&self.name)].into_iter().chain(self.after.as_deref())).join(" ")
+        let printed = self.id.as_ref().and_then(|id| self.printed.get(id)).filter(|_| self.place.is_none());
+        let name = self.property.zip(printed).map(|(property, printed)| {
+            format!("{}: {printed}", self.rule.map_or_else(|| property.to_string(), str::to_owned))
+        });
+        let name = name.as_deref().or(self.rule).unwrap_or(&self.name);
+        Vec::from_iter([name].into_iter().chain(self.after.as_deref())).join(" ")
     }
 }
 
@@ -71,9 +86,13 @@ impl Failure {
 
     /// What failures with the same cause have in common: what shrinking keeps of a violation and the circumstances of a wrong
     /// answer, the place of a panic, or the missed expectation with its scenario.
-    /// Crashes also have the same innermost functions.
+    /// Crashes also have the same innermost functions, and failures without a place the same templates.
     pub(crate) fn cause_key(&self, evidence: &Evidence) -> String {
-        format!("{}\n{}", self.cause_name(evidence), evidence.functions().join("\n"))
+        let name = match &self.cause {
+            FailureCause::Violation(found) if evidence.printed().is_some() => found.printed_cause(evidence),
+            _ => self.cause_name(evidence),
+        };
+        format!("{name}\n{}\n{:?}", evidence.functions().join("\n"), evidence.disk_fault)
     }
 
     fn cause_name(&self, evidence: &Evidence) -> String {
@@ -143,13 +162,17 @@ impl Summary {
             let property = smallest.cause.violation().map(|found| found.property);
             let after = evidence.circumstances();
             let id = smallest.cause_id(&evidence);
-            let others = runs.iter().map(|(.., position)| &self.failures[*position]);
-            let mut other_ids = SortedSet::from_iter(
-                others.filter_map(|failure| failure.cause_id(&self.evidence_of(failure))),
-            )
-            .into_iter()
-            .collect::<Vec<_>>();
-            other_ids.retain(|other| Some(other) != id.as_ref());
+            let (mut other_ids, mut printed) = (Vec::new(), SortedMap::new());
+            for failure in runs.iter().map(|(.., position)| &self.failures[*position]) {
+                let evidence = self.evidence_of(failure);
+                let Some(own) = failure.cause_id(&evidence) else { continue };
+                other_ids.extend(Some(own.clone()).filter(|own| Some(own) != id.as_ref()));
+                if let Some(text) = evidence.printed() {
+                    printed.insert(own, text);
+                }
+            }
+            other_ids.sort_shared();
+            other_ids.dedup();
             let of_crash = evidence
                 .signature
                 .as_ref()
@@ -157,6 +180,7 @@ impl Summary {
             CauseGroup {
                 id,
                 other_ids,
+                printed,
                 functions: of_crash.map(|signature| signature.functions.clone()).unwrap_or_default(),
                 name: match &place {
                     _ if rule.is_some() && property != Some(Property::NoPanic)
@@ -166,7 +190,7 @@ impl Summary {
                         smallest.short_name()
                     }
                     Some(place) if !place.contains(".rs:") || of_crash.is_some() => {
-                        format!("{}: {}", smallest.short_name(), message_pattern(detail))
+                        format!("{}: {}", smallest.short_name(), kind_of_panic(detail))
                     }
                     _ => smallest.cause_name(&evidence),
                 },

@@ -3,6 +3,7 @@
 //! A suite may have one that fails in every run, because it ends no run of the hosted service. Here it does. So a sweep repeats such a
 //! run without that assertion, and lists what fails then.
 
+use super::known_runs::matches;
 use super::{Failure, Outcome, Source, Summary, catch_panic};
 use crate::base::program::program;
 use crate::base::property::{Property, PropertyExt};
@@ -36,8 +37,11 @@ pub(crate) fn behind_assertion(simulator: &Simulator, source: &Source, first: &O
         {
             let property = found.property.name().to_owned();
             let headline = failure.headline_from(&outcome.evidence());
-            failures
-                .insert(cause, HiddenFailure { property, seed, headline, command: command.clone(), runs: 1 });
+            let former_id = failure.former_cause_id(&outcome.evidence()).filter(|id| *id != cause);
+            failures.insert(
+                cause,
+                HiddenFailure { property, seed, headline, command: command.clone(), runs: 1, former_id },
+            );
         }
         let Some(next) = false_assertion(&outcome) else { break };
         violated = next;
@@ -57,6 +61,8 @@ impl Summary {
     /// Those whose cause is not known, with its id.
     pub(crate) fn hidden_failures(&self) -> impl Iterator<Item = (&String, &HiddenFailure)> {
         let all = self.reached.internal().sdk.iter().flat_map(|sdk| &sdk.hidden_failures);
-        all.filter(|(cause, _)| !self.known_causes.contains_key(*cause))
+        all.filter(|(id, hidden)| {
+            !hidden.former_id.iter().chain([*id]).any(|id| matches(&self.known_causes, id))
+        })
     }
 }

@@ -1,30 +1,73 @@
 //! Counts the runs that have failed for a known cause. Such a run is neither ok nor one of the failures of a [`Summary`], so that the
 //! summary stays small however frequent the cause is.
 
+use super::cause_id::is_wordless;
 use super::checks::violated_names;
-use super::known_cause::{KnownCause, KnownRun};
+use super::known_cause::{Form, KnownCause, KnownRun};
 use super::{Failure, KnownFile, Outcome, Summary, Tally};
 use crate::base::property::Evidence;
-use crate::engine::report::{RunReport, RunReportExt};
+use crate::base::short_text::listed;
+use crate::engine::report::{RunReport, RunReportExt, WithEvidence};
+use std::collections::{BTreeMap, BTreeSet};
 
 impl KnownFile {
     /// Whether a run has failed for a listed cause.
     pub(crate) fn covers(&self, report: &RunReport) -> bool {
         let id = || {
             let outcome = Outcome::Finished(report.clone());
-            Failure::of(&report.scenario, "", report.seed, &outcome)?.cause_id(&outcome.evidence())
+            Failure::of(&report.scenario, "", report.seed, &outcome)?.id_in(&self.0, &outcome.evidence())
         };
-        !self.0.is_empty() && report.fails() && id().is_some_and(|id| self.0.contains_key(&id))
+        !self.0.is_empty() && report.fails() && id().is_some()
     }
+
+    /// One for each listed id that matches nothing, with the ids of those `failures` that it has matched in 0.1.5.
+    pub(crate) fn warnings(&self, failures: &[WithEvidence<Failure>]) -> Vec<String> {
+        let warning = |id: &String| {
+            let matched = failures.iter().filter(|it| it.former_cause_id(&it.evidence).as_ref() == Some(id));
+            let new = BTreeSet::from_iter(matched.filter_map(|it| it.cause_id(&it.evidence)));
+            let advice = match new.len() {
+                0 => "Delete its line".to_owned(),
+                1 => format!("If the failure is the bug that you know, replace it with {}", listed(new)),
+                _ => format!("Replace it with the ids of the bugs that you know, among {}", listed(new)),
+            };
+            format!(
+                "the known cause {id} matches nothing: 0.1.5 made it from an exit code alone, so it covered unrelated bugs. {advice}"
+            )
+        };
+        self.0.keys().filter(|id| is_wordless(id)).map(warning).collect()
+    }
+}
+
+impl Failure {
+    /// Its id if that is `listed`, or else its id of 0.1.5 if that is.
+    fn id_in<T>(&self, listed: &BTreeMap<String, T>, evidence: &Evidence) -> Option<String> {
+        let ids = [self.cause_id(evidence), self.former_cause_id(evidence)];
+        ids.into_iter().flatten().find(|id| matches(listed, id))
+    }
+}
+
+/// Whether a failure with this id is one of the `listed` causes.
+pub(super) fn matches<T>(listed: &BTreeMap<String, T>, id: &str) -> bool {
+    listed.contains_key(id) && !is_wordless(id)
 }
 
 impl KnownCause {
     fn of_run(failure: &Failure, evidence: &Evidence, steps: u64) -> Self {
         let names = failure.cause.violation().into_iter().flat_map(|found| violated_names(found, evidence));
-        let shortest = Some(KnownRun { steps, argument: failure.argument.clone(), seed: failure.seed });
-        let mut cause = Self { runs: 1, shortest, ..Self::default() };
+        let shortest = KnownRun { steps, argument: failure.argument.clone(), seed: failure.seed };
+        let mut cause = Self { runs: 1, shortest: Some(shortest.clone()), ..Self::default() };
         cause.violated.extend(names.map(|name| (name.to_owned(), 1)));
         cause.places.extend(evidence.place.clone());
+        let text = evidence.printed().or_else(|| evidence.message.clone());
+        let text = text.or_else(|| evidence.templates.0.as_ref().map(|_| "nothing is printed".to_owned()));
+        let text =
+            text.map(|text| evidence.circumstances().iter().fold(text, |text, after| text + " " + after));
+        cause.forms.extend(failure.cause_id(evidence).zip(text).map(|(id, text)| Form {
+            id,
+            text,
+            runs: 1,
+            shortest,
+        }));
         cause
     }
 }
@@ -69,10 +112,9 @@ impl Summary {
     /// Changes the counts if the cause of a counted failure is known, and returns whether it is.
     fn move_to_known(&mut self, position: usize, failure: &Failure) -> bool {
         let evidence = self.evidence_of(failure);
-        let (id, run) =
-            (failure.cause_id(&evidence), KnownCause::of_run(failure, &evidence, self.size_of(failure)));
-        let Some(cause) = id.and_then(|id| self.known_causes.get_mut(&id)) else { return false };
-        cause.add(&run);
+        let Some(id) = failure.id_in(&self.known_causes, &evidence) else { return false };
+        let run = KnownCause::of_run(failure, &evidence, self.size_of(failure));
+        self.known_causes.entry(id).or_default().add(&run);
         // A check has found this failure.
         self.reached.nothing_checked = self.reached.nothing_checked.and(Some(false));
         for tally in [&mut self.tally, &mut self.scenarios[position].tally] {

@@ -2,7 +2,7 @@
 
 use super::summary::UNDECIDED_KEPT;
 use super::{Summary, UndecidedRun};
-use crate::engine::panic_place::message_pattern;
+use crate::base::log_template::template;
 
 impl Summary {
     /// What one of the listed runs has needed that is not supported, if that has ended it.
@@ -19,7 +19,7 @@ impl Summary {
     pub(crate) fn stop_if_undecided(&mut self) -> bool {
         let Self { tally, undecided, planned, .. } = &*self;
         // The host and the place may differ.
-        let cause = |run| self.why_undecided(run).split(", at ").next().map(message_pattern);
+        let cause = |run| self.why_undecided(run).split(", at ").next().map(template);
         self.stopped_undecided = tally.runs == UNDECIDED_KEPT as u64
             && tally.cutoffs == tally.runs
             && tally.runs < *planned

@@ -15,6 +15,7 @@ mod promises;
 mod harm;
 mod inspection;
 mod known_causes;
+mod cause_ids;
 mod limits;
 mod little_tested;
 mod test_commands;

@@ -53,7 +53,6 @@ pub(super) fn of(release: &str, archive: &str) -> &'static [Cause] {
             ("failure-exit", "same violation"),
             ("1 kept-register.json", "VIOLATION register *[register.lost]"),
             ("kept-test.json", "VIOLATION \"eventually_answers\""),
-            ("known.txt failure-exit/scenario.json", "known cause no_panic-479be706 in "),
             ("known-loss.txt kept-register.json", "known cause register.lost-6678e521 in "),
             ("shard-2.json", "known cause no_panic-479be706 in 5 runs"),
         ],

@@ -28,8 +28,15 @@ const RUNS_PACKS: bool = cfg!(all(target_os = "linux", target_arch = "x86_64"));
 const OUTDATED: &str = "scenarios/planted/snapshots-mixed.json";
 
 /// The stored commands that have another result, each after its release and archive. Each needs a line in the changelog.
-const CORRECTED: &[(&str, &str, &str)] =
-    &[(FIRST, "scenarios", "run scenarios/planted/snapshots-mixed.json exits with 1")];
+const CORRECTED: &[(&str, &str, &str)] = &[
+    (FIRST, "scenarios", "run scenarios/planted/snapshots-mixed.json exits with 1"),
+    // Its known id was made from an exit code alone.
+    (
+        SEVENTH,
+        "services",
+        "--system json-log-a.toml sweep -j 1 --seeds 3 --known known.txt failure-exit/scenario.json exits with 1",
+    ),
+];
 
 fn releases() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released")

@@ -24,7 +24,7 @@ pub struct Evidence {
     /// The message of a panic without a place, with `#` for each number.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub kind_of_panic: Option<String>,
-    /// How a process has ended, or the message of a panic, with `#` for each number. It has no words of the violation around it.
+    /// The template of how a process has ended, or of the message of a panic or an assertion. It has no words of the violation around it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub message: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -32,6 +32,11 @@ pub struct Evidence {
     /// That of a panic, a crash, an exit or a deadlock.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub signature: Option<Signature>,
+    #[serde(skip_serializing_if = "Templates::are_unknown")]
+    pub templates: Templates,
+    /// That of the node whose process has ended, if the system has roles.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub role: Option<String>,
     /// For a missed expectation, the name of its scenario and its condition, as JSON.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub condition: Option<String>,
@@ -62,12 +67,31 @@ pub struct Evidence {
     /// Whether no operation leads to the wrong answer.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub never_written: bool,
-    /// The gravest fault of a server's disk before a wrong answer.
+    /// The gravest fault of a server's disk before a wrong answer or a failed test command.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub disk_fault: Option<DiskFault>,
     /// The key of two facts that differ, with `#` for what varies: `the leader of term #`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub kind_of_fact: Option<String>,
+}
+
+/// The templates of the printed lines that say why a process has ended, a test command has failed, or a server stands still.
+///
+/// `None` for other failures, and for those that a release up to 0.1.5 has stored. Empty if the program has printed nothing.
+#[derive(Clone, Debug, Default, Eq, Serialize, Deserialize)]
+pub struct Templates(pub Option<Vec<String>>);
+
+impl Templates {
+    fn are_unknown(&self) -> bool {
+        self.0.is_none()
+    }
+}
+
+/// Reports are compared to find out whether a run repeats. Only a recorded run has its whole log, so that must not count.
+impl PartialEq for Templates {
+    fn eq(&self, _: &Self) -> bool {
+        true
+    }
 }
 
 /// The gravest comes first.
@@ -91,6 +115,8 @@ impl Evidence {
         message: None,
         exit_code: None,
         signature: None,
+        templates: Templates(None),
+        role: None,
         condition: None,
         expected: None,
         operations: Vec::new(),
@@ -115,9 +141,15 @@ impl Evidence {
         self.rule.map_or(property.name(), |rule| rule.name)
     }
 
-    /// What the panics of one cause have in common.
+    /// The place of a panic, or else its kind.
     pub fn cause_of_panic(&self) -> &str {
         self.place.as_deref().or(self.kind_of_panic.as_deref()).unwrap_or_default()
+    }
+
+    /// Its role and its templates in one line; `None` if it has no template.
+    pub fn printed(&self) -> Option<String> {
+        let templates = self.templates.0.as_ref().filter(|templates| !templates.is_empty())?.join(" | ");
+        Some(self.role.as_ref().map_or_else(String::new, |role| format!("{role}: ")) + &templates)
     }
 
     /// The innermost functions of a panic or a crash, as far as they are known.

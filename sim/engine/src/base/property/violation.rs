@@ -47,9 +47,15 @@ impl Violation {
         self
     }
 
-    /// Adds the message of a panic or an exit, with `#` for each number.
-    pub(crate) fn with_message(mut self, pattern: String) -> Self {
-        self.evidence.message = Some(pattern);
+    /// Adds the template of the message of a panic or an exit.
+    pub(crate) fn with_message(mut self, template: String) -> Self {
+        self.evidence.message = Some(template);
+        self
+    }
+
+    /// Adds the templates of the printed lines that say why it has happened.
+    pub(crate) fn with_templates(mut self, templates: Vec<String>) -> Self {
+        self.evidence.templates.0 = Some(templates);
         self
     }
 

@@ -11,7 +11,7 @@ use crate::base::time::{Span, Time};
 use crate::engine::host::process::Supervisor;
 use crate::engine::host::storage::DiskFailure;
 use crate::engine::host::{Host, Standing, position};
-use crate::engine::panic_place::{message_pattern, place_of_panic};
+use crate::engine::panic_place::place_of_panic;
 use crate::engine::panic_signature::signature_of_threads;
 use crate::engine::report::excused_ends::{EndExcuse, ExcusedEnds};
 use crate::interface::host::HostId;
@@ -93,15 +93,24 @@ fn is_loop_excused<R: Replica>(run: &Situation<'_, R>) -> bool {
     run.hosts.iter().any(|host| host.shut_down) || run.declaration.unchecked.names(rule::NO_EXIT_LOOP)
 }
 
-fn violation_by(end: &ProcessEnd, rule: Option<&'static PropertyRule>, id: HostId, what: &str) -> Violation {
+fn violation_by<R: Replica>(
+    run: &Situation<'_, R>,
+    end: &ProcessEnd,
+    rule: Option<&'static PropertyRule>,
+    id: HostId,
+    what: &str,
+) -> Violation {
     let detail = format!("{what}: {}", end.text).about(&[&Quoted(&end.text)]);
     let mut violation = match rule {
         Some(rule) => rule.violation(None, detail),
         None => Violation::new(Property::NoPanic, detail),
     };
-    (violation.evidence.message, violation.evidence.exit_code) =
-        (Some(message_pattern(&end.place)), end.code);
+    let role = id.node().map(|node| run.declaration.roles.of(node).name).filter(|name| !name.is_empty());
+    let evidence = &mut violation.evidence;
+    (evidence.exit_code, evidence.role) = (end.code, role.map(str::to_owned));
+    evidence.templates.0.clone_from(&end.templates);
     Violation { node: id.node(), ..violation }
+        .with_message(end.place.clone())
         .at_place(end.source_line.clone())
         .with_signature((*end.signature).clone())
 }
@@ -116,7 +125,7 @@ impl<R: Replica> Judge<R> {
     ) -> Result<Exit, Violation> {
         let ProcessEnd { kind, place, .. } = end;
         let name = run.name_of(id);
-        let violation = violation_by(end, None, id, &format!("{name} has ended"));
+        let violation = violation_by(run, end, None, id, &format!("{name} has ended"));
         let Some(node) = id.node().filter(|_| *kind != EndKind::SetupError) else { return Err(violation) };
         let (host, unchecked) = (&run.hosts[position(node)], &run.declaration.unchecked);
         let is_explained_exception = self.explains_exception(run, node, end);
@@ -137,7 +146,7 @@ impl<R: Replica> Judge<R> {
         let (exit, reason, excuse) = match (explain(run, host), supervisor) {
             (Explanation::Fault(fault), _) if is_forbidden_crash(run, end) => {
                 let what = format!("{name} has crashed {}", fault.words());
-                return Err(violation_by(end, Some(rule::NO_CRASH_AFTER_FAULT), id, &what));
+                return Err(violation_by(run, end, Some(rule::NO_CRASH_AFTER_FAULT), id, &what));
             }
             (Explanation::Fault(EndExcuse::Stop), _) => {
                 (Exit::Stopped, (*kind != EndKind::Exit).then_some(EndExcuse::Stop), None)
@@ -159,6 +168,7 @@ impl<R: Replica> Judge<R> {
             }
             (Explanation::Unrelated(why), _) => {
                 return Err(violation_by(
+                    run,
                     end,
                     Some(rule::EXIT_FOLLOWS_FAULT),
                     id,
@@ -212,6 +222,7 @@ impl<R: Replica> Judge<R> {
             }
             _ if run.declaration.unchecked.names(rule::NO_FAILED_CHILD) => Ok(()),
             _ => Err(violation_by(
+                run,
                 end,
                 Some(rule::NO_FAILED_CHILD),
                 id,

@@ -21,7 +21,7 @@ use crate::base::property::{Evidence, Property, PropertyRule};
 use crate::base::time::{Span, Time};
 pub use activity::Activity;
 pub(crate) use evidence::violation_by_panic;
-pub use evidence::{WithEvidence, evidence_of_panic, with_evidence};
+pub use evidence::{WithEvidence, evidence_of_panic, kind_of_panic, with_evidence};
 pub use json::check_schema_version;
 pub use json::{Fingerprint, RunRecord, SCHEMA_VERSION, VERSION};
 pub use not_judged::{Gap, NotJudged};
@@ -166,10 +166,15 @@ pub impl RunReport {
     }
 
     /// The [cause](FoundViolation::cause) of its violation, if any. The function of a crash stands for a line that is not known.
+    /// The logs of a standstill do not count, because most runs lack them.
     fn cause(&self) -> Option<String> {
-        let evidence = self.evidence();
+        let (evidence, found) = (self.evidence(), self.violation.as_ref()?);
         let function = evidence.functions().first().filter(|_| evidence.place.is_none());
-        let cause = self.violation.as_ref()?.cause(evidence);
+        let cause = if found.property == Property::Liveness {
+            found.cause(evidence)
+        } else {
+            found.printed_cause(evidence)
+        };
         Some(function.map_or_else(|| cause.clone(), |function| format!("{cause} in {function}")))
     }
 
@@ -246,6 +251,14 @@ pub impl FoundViolation {
                 format!("{}: {}", self.property, evidence.kind_of_fact.as_deref().unwrap_or_default())
             }
             _ => evidence.rule.map_or_else(|| self.property.to_string(), |rule| rule.name.to_owned()),
+        }
+    }
+
+    /// The same, but without a place it rests on what the program has printed, if that is known.
+    fn printed_cause(&self, evidence: &Evidence) -> String {
+        match evidence.printed().filter(|_| evidence.place.is_none()) {
+            Some(printed) => format!("{}: {printed}", evidence.rule_name(self.property)),
+            None => self.cause(evidence),
         }
     }
 }

@@ -3,7 +3,7 @@
 use super::{Stop, World, frozen};
 use crate::base::internal_error;
 use crate::base::interruption::RunDeadline;
-use crate::base::property::{DiskFault, Evidence, Property};
+use crate::base::property::{DiskFault, Evidence, Property, Violation};
 use crate::base::shared_sort::tree_of;
 use crate::base::time::Time;
 use crate::base::workloads::{Kind, KindExt};
@@ -86,12 +86,12 @@ impl<R: Replica> World<'_, R> {
             Stop::Cutoff(cutoff) => (None, None, Some(cutoff)),
         };
         let (at, step) = (self.now, self.observers.steps);
-        if let Some(violation) =
-            violation.as_mut().filter(|it| self.servers.is_some() && is_wrong_answer(it.property))
+        if let Some(violation) = violation.as_mut().filter(|it| self.servers.is_some() && is_wrong_answer(it))
             && let Some(fault) = DiskFault::gravest(&|kind| self.counts.faults.contains_key(kind))
         {
             violation.add_disk_fault(fault);
         }
+        let violation = violation.map(|violation| self.with_logs_of_standstill(violation));
         let missing_declaration =
             violation.as_ref().and_then(|violation| violation.rule.and(violation.declaration));
         let missing_declaration = missing_declaration.filter(|name| !self.declaration.design.has(name));
@@ -159,6 +159,20 @@ impl<R: Replica> World<'_, R> {
         })
     }
 
+    /// Adds what the nodes of a server have logged in the second half of the time since the last fault. Before that, they may still
+    /// complain of the faults.
+    fn with_logs_of_standstill(&self, violation: Violation) -> Violation {
+        match self.servers.as_ref() {
+            Some(servers)
+                if Self::MAY_BE_SERVER && self.options.record && violation.property == Property::Liveness =>
+            {
+                let since = Time(self.scenario.duration.0.min(self.now.0).midpoint(self.now.0));
+                violation.with_templates(servers.logs.templates_of_standstill(since))
+            }
+            _ => violation,
+        }
+    }
+
     /// Adds the expectation that was missed, as its scenario has it.
     fn with_condition(&mut self, mut evidence: Box<Evidence>) -> Box<Evidence> {
         let missed = self.judge().0.missed_expectation();
@@ -218,6 +232,8 @@ impl<R: Replica> World<'_, R> {
     }
 }
 
-fn is_wrong_answer(property: Property) -> bool {
-    property == Property::Linearizability || Kind::of(property).is_some()
+/// A failed test command counts as one: it is the only property of a user that has templates.
+fn is_wrong_answer(Violation { property, evidence, .. }: &Violation) -> bool {
+    let is_of_test_command = property.custom_name().is_some() && evidence.templates.0.is_some();
+    *property == Property::Linearizability || Kind::of(*property).is_some() || is_of_test_command
 }

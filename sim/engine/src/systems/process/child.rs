@@ -3,7 +3,7 @@
 use super::debugger;
 use super::hello::{Hello, ReadHello};
 use super::input::{HELLO, RESET};
-use super::last_panic::last_panic;
+use super::last_panic::{last_panic, templates_of_end};
 use super::line::{QUOTED_MAX, invalid, quote, quote_line};
 use super::own_core;
 use super::pipes::{Allowance, NoLine, Pipes};
@@ -204,7 +204,8 @@ impl Child {
             self.overrun = self.describe_overrun(&cause, timeout);
             let property = if let NoLine::Closed(_) = cause { Property::NoPanic } else { Property::ProcessProtocol };
             let has_ended = matches!(cause, NoLine::Closed(Some(_)));
-            let printed = has_ended.then(|| last_panic(&String::from_utf8_lossy(self.pipes.stderr()))).flatten();
+            let stderr = has_ended.then(|| String::from_utf8_lossy(self.pipes.stderr()).into_owned());
+            let printed = stderr.as_deref().and_then(last_panic);
             let (panic, place, signature) = printed.map(|(text, place, signature)| (Some(text), place, signature)).unwrap_or_default();
             let exit_code = if let NoLine::Closed(Some(status)) = &cause { status.code().map(i64::from) } else { None };
             let what = match cause {
@@ -224,6 +225,7 @@ impl Child {
             let detail = format!("the process {what}{inputs}").about(&[&panic.as_deref().map(Quoted), &Quoted(&inputs)]);
             let mut violation = Violation::new(property, detail).at_place(place).with_signature(signature);
             violation.evidence.exit_code = exit_code;
+            violation.evidence.templates.0 = stderr.as_deref().map(templates_of_end);
             violation
         })
     }

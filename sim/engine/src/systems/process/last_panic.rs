@@ -4,6 +4,7 @@ use super::line::QUOTED_MAX;
 use crate::base::short_text::printable;
 use crate::engine::panic_place::{place_in, place_in_stack};
 use crate::engine::panic_signature::signature_of;
+use crate::engine::printed_cause::{templates_of_exit, templates_of_panic};
 use seaworthy_protocol::process_end::Signature;
 
 /// The first line of the stack that Python prints.
@@ -45,6 +46,13 @@ pub(super) fn last_panic(stderr: &str) -> Option<(String, Option<String>, Signat
         .map(|panic| (panic.text(), panic.place.clone(), panic.signature()))
 }
 
+/// The templates of that panic, or else of the last lines.
+pub(super) fn templates_of_end(stderr: &str) -> Vec<String> {
+    let lines = Vec::from_iter(stderr.lines());
+    let panic = panics(&lines).find(|panic| panic.form != Form::GoLog);
+    panic.map_or_else(|| templates_of_exit(stderr), |panic| panic.templates(&lines))
+}
+
 /// From the last one to the first.
 pub(super) fn panics<'a>(lines: &'a [&'a str]) -> impl Iterator<Item = PrintedPanic<'a>> {
     (0..lines.len()).rev().filter_map(|start| panic_at(&lines[start..]))
@@ -55,6 +63,12 @@ impl PrintedPanic<'_> {
         // Rust has its place in the first line, and prints a stack only on request.
         let stack = if self.form == Form::Rust { std::slice::from_ref(&self.first) } else { self.rest };
         signature_of(self.message, self.place.as_deref(), stack)
+    }
+
+    /// `lines` are those in which it was found.
+    pub(super) fn templates(&self, lines: &[&str]) -> Vec<String> {
+        let before = &lines[..lines.len().saturating_sub(self.rest.len() + 1)];
+        templates_of_panic(if self.form == Form::Sanitizer { &[] } else { before }, self.message, self.rest)
     }
 
     pub(super) fn text(&self) -> String {

@@ -1,10 +1,12 @@
 //! Reads a line that a process has printed, and makes the violation for one that is not valid.
 
 use super::opaque::without_payloads;
+use crate::base::log_template::template;
 use crate::base::property::{About, Property, Quoted, Violation};
 use crate::base::short_text::printable;
-use crate::engine::panic_place::{message_pattern, place_of_panic};
+use crate::engine::panic_place::place_of_panic;
 use crate::engine::panic_signature::signature_of_text;
+use crate::engine::printed_cause::templates_of_text;
 use memchr::memmem::Finder;
 use serde::de::{DeserializeOwned, IgnoredAny};
 use serde_json::Value;
@@ -42,7 +44,8 @@ pub(super) fn error_or_invalid(mistake: &str, input: &str, line: &str) -> Violat
             Violation::new(Property::NoPanic, detail)
                 .at_place(place_of_panic(&error))
                 .with_signature(signature_of_text(&error))
-                .with_message(message_pattern(&error))
+                .with_templates(templates_of_text(&error))
+                .with_message(template(error.lines().next().unwrap_or_default()))
         }
         None => invalid(mistake, input, line),
     }

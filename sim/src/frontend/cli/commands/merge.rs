@@ -5,6 +5,7 @@ use crate::base::program::program;
 use crate::base::short_text::printable;
 use crate::engine::report::RunReportExt;
 use crate::frontend::cli::arguments::MergeArguments;
+use crate::frontend::cli::formats::failure::warn_of_known;
 use crate::frontend::cli::formats::human_output::LINE_MAX;
 use crate::frontend::cli::formats::sweep_page::SweepPage;
 use crate::frontend::cli::inputs::input_files::{InputFile, find_files};
@@ -48,6 +49,7 @@ pub(crate) fn merge(
         }
     };
     summary.add_known(&known);
+    warn_of_known(&known, &summary);
     // A failure that was saved on another machine is replayed by its seed.
     for failure in &mut summary.failures {
         failure.artifact.take_if(|folder| !folder.exists());

@@ -3,11 +3,12 @@
 use crate::engine::report::{RunReport, property_name};
 use crate::engine::trace::Recording;
 use crate::frontend::cli::terminal::interrupt::is_interrupted;
-use crate::frontend::cli::terminal::output::{BAD, Output, is_quiet, note, stderr_line};
+use crate::frontend::cli::terminal::output::{BAD, Output, UNSURE, is_quiet, note, stderr_line};
 use crate::output::explanation::Explanation;
 use crate::scenarios::{Scenario, journal};
 use crate::search::sweep::{
-    ExaminedRun, FailureRecord, Panic, Source, explanation, has_slow_controls, has_slow_runs, panic_report,
+    ExaminedRun, FailureRecord, KnownFile, Panic, Source, Summary, explanation, has_slow_controls,
+    has_slow_runs, panic_report,
 };
 use crate::simulator::Simulator;
 use std::io;
@@ -19,6 +20,14 @@ pub(crate) fn save(run: &mut ExaminedRun<'_>, out: &Path) {
     journal::add_failure(|| run.failure().map(FailureRecord::journal_entry));
     if let Some(Err(error)) = &run.artifact {
         stderr_line!("{BAD}warning:{BAD:#} the failing run could not be saved: {error}");
+    }
+}
+
+/// Warns of each listed id that matches nothing.
+pub(crate) fn warn_of_known(known: &KnownFile, summary: &Summary) {
+    let failures = Vec::from_iter(summary.failures.iter().map(|failure| summary.with_evidence(failure)));
+    for warning in known.warnings(&failures) {
+        stderr_line!("{UNSURE}warning:{UNSURE:#} {warning}");
     }
 }
 

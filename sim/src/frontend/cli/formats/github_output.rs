@@ -24,7 +24,7 @@ pub(crate) fn error(
 /// Prints the known causes as warnings, and the verdict of the whole sweep as a notice.
 pub(crate) fn verdict(output: &mut Output, summary: &Summary) -> io::Result<()> {
     for (id, cause) in &summary.known_causes {
-        output.workflow_command(&format!("warning title=seaworthy::{}", data(&cause.line(id))))?;
+        output.workflow_command(&format!("warning title=seaworthy::{}", data(&cause.text(id))))?;
     }
     let (_, word, rest) = human_output::verdict_of(summary);
     output.workflow_command(&format!("notice title=seaworthy::{}", data(&format!("{word}{rest}"))))

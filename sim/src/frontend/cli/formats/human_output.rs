@@ -128,13 +128,14 @@ pub(crate) fn undecided(output: &mut Output, summary: &Summary) -> io::Result<()
     }
 }
 
-/// Prints each known cause, with the command for its shortest run.
+/// Prints each known cause, with the command for its shortest run, and its forms.
 pub(crate) fn known_causes(output: &mut Output, summary: &Summary) -> io::Result<()> {
     for (id, cause) in &summary.known_causes {
         output.line(format_args!("{UNSURE}{}{UNSURE:#}", cause.line(id)))?;
         if let Some(run) = cause.shortest.as_ref().filter(|_| !is_quiet()) {
             output.line(format_args!("  {}", replay_command(&run.argument, run.seed)))?;
         }
+        cause.lines_of_forms(id).iter().try_for_each(|line| output.line(format_args!("  {line}")))?;
     }
     Ok(())
 }

@@ -124,7 +124,7 @@ fn of_known_causes(summary: &Summary) -> Suite {
     let mut suite = Suite::default();
     for (id, cause) in &summary.known_causes {
         let kind = if cause.runs == 0 { "did_not_appear" } else { "known" };
-        suite.case("known causes", id, &Case::Skipped, kind, &cause.line(id));
+        suite.case("known causes", id, &Case::Skipped, kind, &cause.text(id));
     }
     suite
 }

@@ -139,7 +139,11 @@ fn hidden_failures(output: &mut Output, summary: &Summary) -> io::Result<()> {
 
 /// Prints the id of the cause that was just shown, how many runs have it, the next smallest of them, and an empty line.
 fn other_runs(output: &mut Output, cause: &CauseGroup, summary: &Summary) -> io::Result<()> {
-    cause.ids().try_for_each(|id| output.line(format_args!("Cause:   {id}")))?;
+    for id in cause.ids() {
+        let form =
+            cause.form_of(id).map_or_else(String::new, |form| format!("  {}", printable(form, LINE_MAX)));
+        output.line(format_args!("Cause:   {id}{form}"))?;
+    }
     let others = &cause.failures[1..];
     if !others.is_empty() {
         let (runs, name) = (counted(cause.failures.len() as u64, "run"), printable(&cause.title(), LINE_MAX));

@@ -2,7 +2,7 @@
 //! fill the report.
 
 use super::lines::{ending, ends_process, nodes_in, time};
-use super::logs::pattern;
+use crate::base::log_template::template;
 use crate::engine::trace::{Detail, Ending, EventLine, Record, Recording, RecordingExt, TraceEvent};
 use seaworthy_core::types::NodeId;
 
@@ -25,7 +25,7 @@ pub(super) fn exit_loops(recording: &Recording, trace: &[EventLine]) -> Vec<Exit
         (placed.lines_before..trace.len()).find(|line| ends_process(&trace[*line], node))
     }));
     let way = |line: usize| match ending(&trace[line], trace[line].node?)? {
-        Ending::Exit { excuse, reason } => Some((excuse, pattern(reason))),
+        Ending::Exit { excuse, reason } => Some((excuse, template(reason))),
         _ => None,
     };
     let is_repeated = |one: &usize, next: &usize| supervised.contains(one) && way(*one) == way(*next);

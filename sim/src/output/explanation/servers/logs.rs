@@ -1,5 +1,6 @@
 //! Chooses from the log of a server the lines that are rare in its run. Those that repeat say little about one failure.
 
+use crate::base::log_template::template;
 use crate::base::shared_sort::SharedSort;
 use crate::base::short_text::printable;
 use crate::engine::trace::{EventLine, TraceEvent, TraceLine};
@@ -18,9 +19,6 @@ const REPETITIONS_MAX: usize = 3;
 /// The most lines of one step. The last ones say what it has achieved.
 const LINES_PER_STEP: usize = 5;
 
-/// The words by which lines are told apart.
-const WORDS_MAX: usize = 12;
-
 /// Parts of words that make a line more likely to matter.
 const ALARMS: [&str; 8] = ["warn", "error", "fatal", "panic", "fail", "corrupt", "trunc", "ignor"];
 
@@ -29,7 +27,7 @@ const MONTHS: &str = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec";
 /// The fields of a line in JSON that say nothing about its event.
 const PLAIN_FIELDS: [&str; 7] = ["ts", "t", "time", "timestamp", "@timestamp", "caller", "logger"];
 
-/// The lines of one node that differ only in their numbers.
+/// The lines of one node that have the same template.
 #[derive(Default)]
 struct Pattern {
     count: usize,
@@ -50,7 +48,7 @@ pub(super) fn rare_lines(
     let (mut patterns, mut usual) = (BTreeMap::<_, Pattern>::new(), BTreeSet::new());
     let mut in_all = BTreeMap::<String, usize>::new();
     for (line, text) in texts {
-        let words = pattern(text);
+        let words = template(text);
         *in_all.entry(words.clone()).or_default() += 1;
         if *line < serving {
             usual.insert(words);
@@ -74,7 +72,7 @@ pub(super) fn rare_lines(
     let is_new = |line: &usize| {
         let text = texts[texts.partition_point(|(other, _)| other < line)].1;
         let count = steps.entry(trace[*line].step).or_default();
-        let is_new = *count < LINES_PER_STEP && seen.insert(pattern(text));
+        let is_new = *count < LINES_PER_STEP && seen.insert(template(text));
         *count += usize::from(is_new);
         is_new
     };
@@ -102,21 +100,13 @@ pub(super) fn without_stacks<'a>(texts: &[(usize, &'a str)]) -> Vec<(usize, &'a 
     kept
 }
 
-/// The last `count` of these lines that differ in more than their numbers.
+/// The last `count` of these lines that have different templates.
 pub(super) fn last_different(
     texts: &mut dyn DoubleEndedIterator<Item = &(usize, &str)>,
     count: usize,
 ) -> Vec<usize> {
     let mut seen = BTreeSet::new();
-    texts.rev().filter(|(_, text)| seen.insert(pattern(text))).take(count).map(|(line, _)| *line).collect()
-}
-
-/// The first words without a digit.
-pub(super) fn pattern(text: &str) -> String {
-    let text = without_time(text);
-    let words = text.split(|c: char| !c.is_alphanumeric());
-    let words = words.filter(|word| !word.is_empty() && !word.contains(|c: char| c.is_ascii_digit()));
-    Vec::from_iter(words.take(WORDS_MAX)).join(" ")
+    texts.rev().filter(|(_, text)| seen.insert(template(text))).take(count).map(|(line, _)| *line).collect()
 }
 
 /// The text of a line as a report shows it.

@@ -21,6 +21,7 @@ use crate::engine::host::process::Interruption;
 use crate::engine::judging::Judge;
 use crate::engine::network::Owner;
 use crate::engine::panic_kind::ProcessEndExt;
+use crate::engine::printed_cause::RecentLogs;
 use crate::engine::report::Cutoff;
 use crate::engine::trace::{HostFaultEvent, TraceEvent, logged_text};
 use crate::engine::world::Phase;
@@ -62,6 +63,8 @@ pub(crate) struct Servers<R: Replica> {
     /// See [`Settings::hides_refusals`](crate::engine::run::Settings::hides_refusals).
     pub(crate) hides_refusals: bool,
     pub(crate) sightings: Vec<Sighting>,
+    /// Empty unless the run is recorded.
+    pub(crate) logs: RecentLogs,
 }
 
 /// The hosts, if the system is a server. A Raft is none.
@@ -87,6 +90,7 @@ impl<R: Replica> ServersIfAny<R> {
                 own_random: None,
                 hides_refusals: false,
                 sightings: Vec::new(),
+                logs: RecentLogs::default(),
             })
         }))
     }
@@ -431,6 +435,9 @@ impl<R: Replica> World<'_, R> {
     fn note_print(&mut self, host: HostId, at: NodeId, line: &str) {
         if !self.options.record {
             return;
+        }
+        if let Some((node, servers)) = host.node().zip(self.servers.as_mut()) {
+            servers.logs.add(node, self.now, line);
         }
         let text = logged_text(&without_colors(line));
         match host.node() {

@@ -2,10 +2,10 @@
 
 use super::fatal_panic::{FatalPanic, fatal_panic};
 use crate::base::short_text::{printable, without_colors};
-use crate::engine::panic_kind::ProcessEndExt;
-use crate::engine::panic_kind::common_words;
+use crate::engine::panic_kind::{ProcessEndExt, common_words};
 use crate::engine::panic_place::{EARLIER_LINES, place_of_panic};
 use crate::engine::panic_signature::{innermost, signature_of, signature_of_text};
+use crate::engine::printed_cause::{templates_of_abort, templates_of_exit};
 use crate::interface::host::Call;
 use crate::interface::process_end::{EndKind, Frame, ProcessEnd, ProcessReport, Signature};
 use crate::systems::process::line::message_and_stack;
@@ -95,15 +95,28 @@ impl ExitJson {
             let text = without_colors(&self.text);
             // The cause is in the last line.
             let (earlier, last) = text.trim_end().rsplit_once('\n').unwrap_or(("", text.trim_end()));
-            let end = ProcessEnd::of_exit(exit_text(self.code, last, earlier));
             let kind = match self.code {
                 code if CRASH_CODES.contains(&code) => EndKind::Crash,
                 code if ABORT_CODES.contains(&code) => EndKind::Panic,
                 _ => EndKind::Exit,
             };
-            let signature = Box::new(signature_of_text(last));
-            // The log before an exit names places that have nothing to do with it.
-            ProcessEnd { kind, signature, source_line: place_of_panic(last), code: Some(self.code), ..end }
+            // A long stack has pushed its message out of the last lines, but not out of what its process has printed.
+            let printed = failures.iter().map(|failure| without_colors(&failure.printed.concat()));
+            let longer = printed.rev().find(|printed| printed.trim_end().ends_with(text.trim_end()));
+            ProcessEnd {
+                kind,
+                text: exit_text(self.code, last, earlier),
+                place: format!("exit code #: {}", common_words(last, None))
+                    .trim_end_matches([':', ' '])
+                    .to_owned(),
+                // The log before an exit names places that have nothing to do with it.
+                source_line: place_of_panic(last),
+                code: Some(self.code),
+                signature: Box::new(signature_of_text(last)),
+                templates: Some(templates_of_exit(
+                    longer.as_ref().filter(|_| !last.is_empty()).unwrap_or(&text),
+                )),
+            }
         })
     }
 }
@@ -122,6 +135,13 @@ impl FailureJson {
             self.kind
         };
         let (source_line, signature) = self.origin(how, panic.as_ref());
+        let templates = match (how, &panic) {
+            (FailureKind::Crash, _) | (FailureKind::Exit, None) => None,
+            (_, Some(panic)) => Some(panic.templates.clone()),
+            (FailureKind::Abort, None) => {
+                Some(templates_of_abort(&printed)).filter(|lines| !lines.is_empty())
+            }
+        };
         let (kind, text, place) = match (how, panic) {
             (FailureKind::Exit, None) => return None,
             (FailureKind::Exit, Some(panic)) => {
@@ -136,8 +156,9 @@ impl FailureJson {
             }
             (FailureKind::Abort, Some(panic)) => (panic.kind, self.with_stack(&last_lines), panic.place),
             (FailureKind::Abort, None) => {
-                let words = Vec::from_iter(self.text.lines().take(1).chain(lines.last().copied())).join(": ");
-                (EndKind::Panic, self.with_stack(&last_lines), common_words(&words, None))
+                let parts = self.text.lines().take(1).chain(lines.last().copied());
+                let place = Vec::from_iter(parts.map(|line| common_words(line, None))).join(": ");
+                (EndKind::Panic, self.with_stack(&last_lines), place)
             }
             (FailureKind::Crash, _) => {
                 let place = common_words(self.text.lines().next().unwrap_or_default(), None);
@@ -151,6 +172,7 @@ impl FailureJson {
             source_line,
             code: Some(self.code),
             signature: Box::new(signature),
+            templates,
         })
     }
 

@@ -5,6 +5,7 @@
 
 use crate::engine::panic_kind::{common_words, is_crash};
 use crate::engine::panic_signature::signature_of_text;
+use crate::engine::printed_cause::templates_of_text;
 use crate::interface::process_end::{EndKind, Signature};
 use crate::systems::process::last_panic::{Form, PrintedPanic, TRACEBACK, panics};
 
@@ -24,6 +25,7 @@ pub(super) struct FatalPanic {
     pub(super) place: String,
     pub(super) source_line: Option<String>,
     pub(super) signature: Signature,
+    pub(super) templates: Vec<String>,
     /// Scripts end by an exception where other programs exit with 1.
     pub(super) is_exception: bool,
     pub(super) is_of_sanitizer: bool,
@@ -40,6 +42,7 @@ pub(super) fn fatal_panic(writes: &[String], code: i64) -> Option<FatalPanic> {
             place,
             source_line: None,
             signature: signature_of_text(line),
+            templates: templates_of_text(line),
             is_exception: false,
             is_of_sanitizer: false,
         });
@@ -74,6 +77,7 @@ pub(super) fn fatal_panic(writes: &[String], code: i64) -> Option<FatalPanic> {
         text,
         place,
         signature: panic.signature(),
+        templates: panic.templates(&lines),
         source_line: panic.place,
         is_exception,
         is_of_sanitizer,

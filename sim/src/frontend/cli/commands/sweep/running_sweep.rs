@@ -6,7 +6,7 @@ use crate::base::interruption::end_started_runs;
 use crate::engine::report::{Reached, ReachedExt};
 use crate::engine::run::ProcessUse;
 use crate::frontend::cli::arguments::SweepArguments;
-use crate::frontend::cli::formats::failure::{save, save_first};
+use crate::frontend::cli::formats::failure::{save, save_first, warn_of_known};
 use crate::frontend::cli::formats::kept_tests::note_sweep;
 use crate::frontend::cli::formats::marks_output::warn_of_unused;
 use crate::frontend::cli::terminal::interrupt;
@@ -87,6 +87,7 @@ pub(super) fn run_batches<'a>(
     summary.set_wall_time(started.elapsed());
     sweep.live.into_inner().expect(NEVER_POISONED).finish(&summary);
     warn_of_unused(&summary, batches, 0..batches.len());
+    warn_of_known(known, &summary);
     note_sweep(&summary, batches);
     Ok((summary, failures))
 }

@@ -34,13 +34,16 @@ pub(super) fn undecided(page: &SweepPage<'_>) -> String {
 
 pub(super) fn known_causes(page: &SweepPage<'_>) -> String {
     let row = |(id, cause): (&String, &KnownCause)| {
-        let runs = if cause.runs == 0 { "did not appear".to_owned() } else { grouped(cause.runs) };
+        let runs = cause.absence(id).map_or_else(|| grouped(cause.runs), str::to_owned);
+        let forms = cause.lines_of_forms(id);
+        let forms =
+            String::from_iter(forms.iter().map(|line| format!("<small>{}</small>", Text(line, LINE_MAX))));
         let command = cause.shortest.as_ref().map(|run| {
             format!("{} replay {} --seed {}", page.program, path_argument(&run.argument), run.seed)
         });
         format!(
             "<tr><th><span class=\"id\">{}</span><small>{}</small></th><td class=\"number\">{runs}</td>\
-             <td>{}<small><code>{}</code></small></td></tr>\n",
+             <td>{}<small><code>{}</code></small>{forms}</td></tr>\n",
             Text(id, NAME_MAX),
             Text(&Vec::from_iter(cause.places.iter().cloned()).join(", "), NAME_MAX),
             Text(&cause.reason, LINE_MAX),

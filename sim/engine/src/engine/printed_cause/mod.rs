@@ -1,0 +1,91 @@
+//! Chooses from what a program has printed the lines that tell its failure from others, and returns their templates.
+//!
+//! The last line often says only that the program ends. So the errors before it count too. An unrelated error may then give one bug a
+//! second id, which costs less than one id for two bugs.
+
+mod entry;
+mod vocabulary;
+mod recent_logs;
+
+pub(crate) use recent_logs::RecentLogs;
+
+use crate::base::playground::IS_PLAYGROUND;
+use entry::{Entry, Weight, entries};
+
+/// So many entries before the last one are searched.
+const ENTRIES_MAX: usize = 40;
+
+const TEMPLATES_MAX: usize = 6;
+
+/// So many other entries may lie between an error and an earlier one that explains it.
+const GAP_MAX: usize = 3;
+
+/// For a program that has exited after it has printed `text`.
+pub(crate) fn templates_of_exit(text: &str) -> Vec<String> {
+    let entries = entries(&Vec::from_iter(text.lines()));
+    entries.split_last().map_or_else(Vec::new, |(last, earlier)| with_causes(last, earlier, true))
+}
+
+/// For a program that has aborted after it has printed `text`. Its stack is known, so an ordinary line adds nothing.
+#[cfg_attr(not(feature = "process"), allow(dead_code))]
+pub(crate) fn templates_of_abort(text: &str) -> Vec<String> {
+    let entries = entries(&Vec::from_iter(text.lines()));
+    let last_error = entries.iter().rposition(|entry| entry.weight == Weight::Error);
+    let last_error = last_error.filter(|at| entries.len() <= at + 1 + GAP_MAX);
+    last_error.map_or_else(Vec::new, |at| with_causes(&entries[at], &entries[..at], false))
+}
+
+/// For a panic or an exception, with the lines that were printed `before` and `after` its message.
+pub(crate) fn templates_of_panic(before: &[&str], message: &str, after: &[&str]) -> Vec<String> {
+    if IS_PLAYGROUND {
+        return Vec::new();
+    }
+    with_causes(&Entry::of_panic(message, after), &entries(before), false)
+}
+
+/// The same for a message with its stack below it.
+pub(crate) fn templates_of_text(text: &str) -> Vec<String> {
+    let lines = Vec::from_iter(text.lines());
+    lines.split_first().map_or_else(Vec::new, |(message, after)| templates_of_panic(&[], message, after))
+}
+
+/// The earliest comes first. If `needs_words`, no stack tells this failure from others, so a line that is no error may have to.
+fn with_causes(last: &Entry, earlier: &[Entry], needs_words: bool) -> Vec<String> {
+    let earlier = &earlier[earlier.len().saturating_sub(ENTRIES_MAX)..];
+    let lack_cause = |chosen: &[&Entry]| chosen.iter().all(|entry| entry.is_vague() && !entry.has_stack);
+    let (mut chosen, mut gap) = (vec![last], 0);
+    for entry in earlier.iter().rev() {
+        if reach(chosen[chosen.len() - 1]) < gap || TEMPLATES_MAX <= chosen.len() {
+            break;
+        }
+        let counts = match entry.weight {
+            Weight::Error => lack_cause(&chosen) || !entry.is_passing(),
+            Weight::Unknown => needs_words && lack_cause(&chosen) && !entry.is_vague(),
+            Weight::Warning | Weight::Routine => false,
+        };
+        if !counts {
+            gap += usize::from(!entry.is_vague());
+        } else if chosen.iter().all(|other| other.template != entry.template) {
+            chosen.push(entry);
+            gap = 0;
+        }
+    }
+    if needs_words && lack_cause(&chosen) {
+        let says_nothing = chosen.iter().all(|entry| entry.specific_words == 0);
+        let warning = earlier.iter().rfind(|entry| entry.weight == Weight::Warning);
+        chosen.extend(warning.or_else(|| earlier.iter().rfind(|entry| says_nothing && !entry.is_vague())));
+    }
+    chosen.iter().rev().map(|entry| entry.template.clone()).collect()
+}
+
+/// How many other entries may lie between this one and its cause.
+fn reach(entry: &Entry) -> usize {
+    match entry {
+        _ if entry.weight != Weight::Error || entry.is_vague() || entry.reports_end() => ENTRIES_MAX,
+        _ if entry.has_details() => 0,
+        _ => GAP_MAX,
+    }
+}
+
+#[cfg(test)]
+mod tests;

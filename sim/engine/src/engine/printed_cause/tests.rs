@@ -1,0 +1,108 @@
+use super::*;
+use crate::base::time::Time;
+use seaworthy_core::types::NodeId;
+
+/// The end of a log, and two texts for its `{}` that stand for different bugs.
+#[rustfmt::skip]
+const TWO_BUGS: &[(&str, &str, &str)] = &[
+    ("{}\nshutting down", "index entry 7 points past its segment", "snapshot 3 is newer than the journal"),
+    ("2030/07/23 01:20:04 {}\n2030/07/23 01:20:04 closing listener\n2030/07/23 01:20:04 served 12 requests so far\nexit status 1", "bad checksum", "short read: EOF"),
+    ("level=error msg=\"cannot apply\" err=\"{}\"\nlevel=info msg=\"flushing the cache\"\nlevel=fatal msg=\"server exited\"", "bad checksum", "unknown command"),
+    ("ERROR {}\nINFO saving counters to disk\nFATAL could not open database", "bad checksum", "unknown format"),
+    ("ERROR {}\nERROR cannot apply entry 7\nFATAL replica 3 is unhealthy: quorum watchdog fired", "bad checksum", "unknown format"),
+    ("INFO {}\nFATAL exiting", "removed from the cluster", "idle for an hour"),
+    ("WARN {}\nFATAL exiting", "the lease has run out", "the journal is too long"),
+    ("{\"level\":\"error\",\"msg\":\"cannot apply\",\"stacktrace\":\"main.{}\\n\\t/a/kv.go:7\\nmain.main\\n\\t/a/main.go:3\"}", "put", "compact"),
+    ("Error: cannot start\n\nCaused by:\n    0: cannot read the journal\n    1: {}", "bad checksum", "short read"),
+    ("ERROR c.e.Main - Application run failed\njava.lang.RuntimeException: wrapped\n\tat a.Main.run(Main.java:3)\nCaused by: java.io.IOException: {}\n\tat a.Log.open(Log.java:9)\n\t... 3 more\nINFO c.e.Pool - Shutdown completed.", "bad checksum", "short read"),
+    ("java.lang.IllegalStateException\n\tat java.base/java.util.Optional.get(Optional.java:1)\n\tat a.Log.{}(Log.java:9)", "open", "append"),
+    ("ERROR:root:failed\nTraceback (most recent call last):\n  File \"/a/kv.py\", line 3, in {}\n    f()\nAssertionError\nCRITICAL:root:exiting", "put", "compact"),
+    ("{\"level\":50,\"err\":{\"type\":\"Error\",\"stack\":\"Error: no\\n    at {} (/a/kv.js:1:2)\"},\"msg\":\"failed\"}\n{\"level\":30,\"msg\":\"bye\"}", "put", "compact"),
+    ("Error: cannot write\n    at save (/a/kv.js:1:2) {\n  code: '{}'\n}\nnpm error Lifecycle script `start` failed with error:\nnpm error code 1", "EIO", "EBADF"),
+    // Test runners.
+    ("{}\n1 failed", "the stock is -3", "the balance is -3"),
+    ("--- FAIL: TestShop (0.01s)\n    shop_test.go:12: {}\nFAIL\nFAIL\tshop\t0.02s\nFAIL", "the stock is -3", "order 7 was never shipped"),
+    ("E       {}\n\ntest_shop.py:5: AssertionError\n=== short test summary info ===\nFAILED test_shop.py::test_shop - Asser...\n=== 1 failed, 3 passed in 0.12s ===", "assert stock >= 0", "assert shipped == paid"),
+    ("thread 'shop' panicked at tests/shop.rs:3:5:\n{}\nnote: run with `RUST_BACKTRACE=1`\n\nfailures:\n    shop\n\ntest result: FAILED. 3 passed; 1 failed; 0 ignored", "the stock is -3", "order 7 is late"),
+    ("FAIL ./shop.test.js\n  ● shop\n\n    {}\n\nTest Suites: 1 failed, 1 total\nTests: 1 failed\nTime: 0.3 s\nRan all test suites.", "the stock is -3", "order 7 is late"),
+];
+
+#[test]
+fn the_error_before_a_generic_last_line_tells_two_bugs_apart() {
+    for (log, one, other) in TWO_BUGS {
+        let [one, other] = [one, other].map(|text| templates_of_exit(&log.replacen("{}", text, 1)));
+        assert_ne!(one, other);
+    }
+}
+
+#[test]
+fn the_ordinary_lines_before_an_error_do_not_count() {
+    for (log, bug, _) in TWO_BUGS.iter().filter(|(log, ..)| !log.ends_with("FATAL exiting")) {
+        let log = log.replacen("{}", bug, 1);
+        for noise in ["INFO stored key a", "WARN a slow request took 3s", "listening on port 80"] {
+            assert_eq!(templates_of_exit(&format!("{noise}\n{log}")), templates_of_exit(&log));
+        }
+    }
+}
+
+#[test]
+fn an_error_that_explains_itself_needs_no_distant_or_passing_one() {
+    for earlier in
+        ["ERROR the request has no body\nINFO stored key a in the table", "ERROR dial n2: connection refused"]
+    {
+        let log = format!("{earlier}\nFATAL no index entry for key kcdedicb");
+        assert_eq!(templates_of_exit(&log), ["FATAL no index entry for key #"]);
+    }
+}
+
+#[test]
+fn a_panic_has_its_causes_and_a_distant_error_only_if_it_says_nothing_itself() {
+    let before = ["ERROR bad checksum in block 7", "INFO stored key a in the table"];
+    assert_eq!(
+        templates_of_panic(&before, "panic: the journal is too short to replay", &["left: Some(Leader)"]),
+        ["panic: the journal is too short to replay"]
+    );
+    assert_eq!(
+        templates_of_panic(&before, "panic: cannot continue", &[]),
+        ["ERROR bad checksum in block #", "panic: cannot continue"]
+    );
+    assert_eq!(
+        templates_of_text(
+            "kv.Wrapped: no\n\tat a.B.f(B.java:1)\nCaused by: kv.Full: 7 bytes\n\tat a.C.g(C.java:2)"
+        ),
+        ["kv.Wrapped: no | Caused by: kv.Full: #"]
+    );
+    let of_zap = [r#"{"level":"panic","msg":"cannot restore the backend","error":"short read"}"#];
+    assert!(templates_of_panic(&of_zap, "panic: cannot restore the backend", &[])[0].contains("short read"));
+    let first = [
+        "Traceback (most recent call last):",
+        "  File \"/a/kv.py\", line 3, in load",
+        "KeyError: 'term'",
+        "During handling of the above exception, another exception occurred:",
+    ];
+    assert_eq!(
+        templates_of_panic(&first, "ValueError: the state is unreadable", &[])[0],
+        "KeyError: 'term' (at load in kv.py)"
+    );
+}
+
+#[test]
+fn an_abort_has_only_a_recent_error() {
+    assert_eq!(templates_of_abort("stored key a\nthe heap is full"), ["the heap is full"]);
+    assert_eq!(templates_of_abort("no snapshot\none\ntwo\nthree\nfour"), [""; 0]);
+}
+
+#[test]
+fn a_standstill_has_the_alarms_that_repeat_or_else_the_last_error() {
+    let templates = |lines: &[(u64, u64, &str)]| {
+        let mut logs = RecentLogs::default();
+        lines.iter().for_each(|(node, time, line)| logs.add(NodeId::new(*node), Time(*time), line));
+        logs.templates_of_standstill(Time(10))
+    };
+    let early = [(1, 1, "ERROR the flush has failed"), (1, 2, "WARN n2 is slow"), (1, 3, "WARN n3 is slow")];
+    let ticks = [(1, 11, "INFO tick 1"), (1, 12, "INFO tick 2")];
+    let alarms =
+        [(2, 11, "WARN snapshot 7 is stale"), (2, 12, "WARN once"), (2, 13, "WARN snapshot 9 is stale")];
+    assert_eq!(templates(&[&early[..], &ticks, &alarms].concat()), ["WARN snapshot # is stale"]);
+    assert_eq!(templates(&[&early[..], &ticks].concat()), ["ERROR the flush has failed", "INFO tick #"]);
+}

@@ -1,0 +1,68 @@
+//! What the English words of a message say about it. A word that is not listed here is specific to its message.
+
+use crate::base::log_template::is_among;
+
+/// The beginnings of words that report an error in a line without a level.
+const TROUBLE_STARTS: &str = "error fail fatal panic exception traceback assert abort crash cannot can't couldn't unable invalid illegal \
+    corrupt mismatch missing unexpect expected refus denied reject timeout timed violat inconsisten overflow exceed exhaust duplicate \
+    conflict unknown unrecoverable deadlock truncated";
+const TROUBLE: &str = "err no not never too bad wrong lost broken full negative EOF";
+
+/// The words of a program that ends, or passes the error of one of its parts on.
+const ENDS: &str = "exit exits exited exiting quit quitting bye goodbye abort aborted aborting halt halted halting shut shutting shutdown \
+    stop stops stopped stopping terminate terminated terminating closed closing died dying dead killed crashed crashing giving gave \
+    bailing continue proceed unrecoverable irrecoverable startup canceled cancelled above previous earlier preceding \
+    RecvError SendError PoisonError JoinError Disconnected";
+
+/// Other words that fit any failure, also in the summary of a test runner.
+const FILLERS: &str = "a an the of to in on at by for from with and or is are was has have had be been will it its this that not no now up \
+    down out due because after during see all some one more other another can cannot can't could unable error errors err fatal \
+    critical severe panic exception exceptions warn warning info debug failed failure failures fail failing occurred encountered \
+    unexpected unexpectedly unhandled uncaught internal server service node process program application app main worker system daemon root \
+    start starting started run running complete completed done finished gracefully graceful cleanly cleanup cleaning context code status \
+    signal received log logs details output note backtrace test tests suite suites check checks result passed skipped ignored measured \
+    filtered total time ran ok summary short snapshots build initialization initialize init setup launch something went wrong";
+
+/// The words of an error that a program expects to pass.
+const PASSING: &str = "retry retrying reconnect reconnecting ignoring ignored skipping refused reset unreachable ECONNREFUSED ECONNRESET";
+
+pub(super) fn reports_trouble(text: &str) -> bool {
+    words(text).any(|word| {
+        let lower = word.to_ascii_lowercase();
+        let is_errno =
+            3 <= word.len() && word.starts_with('E') && word.bytes().all(|it| it.is_ascii_uppercase());
+        TROUBLE_STARTS.split(' ').any(|start| lower.starts_with(start))
+            || is_among(word, TROUBLE)
+            || is_errno
+            || is_exception(word)
+    })
+}
+
+pub(super) fn reports_end(text: &str) -> bool {
+    words(text).any(|word| is_among(word, ENDS))
+}
+
+pub(super) fn is_passing(text: &str) -> bool {
+    words(text).any(|word| is_among(word, PASSING))
+}
+
+/// How many words of a template say what has happened. The names of loggers, files, fields and exceptions do not.
+pub(super) fn specific_words(template: &str) -> usize {
+    let said = template.split(' ').filter_map(|part| match part.split_once('=') {
+        Some((name, value)) => words(name).any(|it| is_among(it, "err error reason cause")).then_some(value),
+        None => Some(part)
+            .filter(|part| !part.trim_end_matches('.').contains(['.', '[', ']']) && !part.contains("::")),
+    });
+    said.flat_map(words)
+        .filter(|word| !is_among(word, ENDS) && !is_among(word, FILLERS) && !is_exception(word))
+        .count()
+}
+
+fn is_exception(word: &str) -> bool {
+    word.ends_with("Error") || word.ends_with("Exception")
+}
+
+fn words(text: &str) -> impl Iterator<Item = &str> {
+    let words = text.split(|c: char| !c.is_alphabetic() && c != '\'');
+    words.map(|word| word.trim_matches('\'')).filter(|word| !word.is_empty())
+}

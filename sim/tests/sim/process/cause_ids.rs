@@ -1,0 +1,184 @@
+//! What a Linux program prints tells its bugs apart, and a listed id hides no other bug.
+
+#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
+
+use super::folders::checkout;
+use crate::test_directory::{TestDirectory, json};
+use std::collections::BTreeSet;
+use std::fs;
+
+const SYSTEM: &str = "--system checkout/test/s.toml";
+
+/// The ids that 0.1.5 gives an exit with 1 after no words and after `shutting down`, any standstill, and the test command.
+const WORDLESS: &str = "no_panic-479be706";
+const OF_LAST_LINE: &str = "no_panic-5e6bfb93";
+const OF_STANDSTILL: &str = "liveness.answers-85e1515c";
+const OF_TEST: &str = "serial_driver_check-d07ff902";
+
+/// Sets `$coin` to 0 or 1 and `$key` to a key of a workload, by the seed.
+const DRAW: &str =
+    "n=$(($(od -An -N2 -tu2 /dev/urandom))); coin=$((n % 2)); key=k$(echo $((n + 1000000)) | tr 0-9 a-j)";
+
+const TWO_BUGS: &str = r#"[ $coin = 0 ] && echo "ERROR no index entry for $key" || echo "ERROR bad checksum of $key"
+    echo shutting down; exit 1"#;
+
+struct Program(TestDirectory);
+
+impl Program {
+    /// The `keys` of its system file run `./script`.
+    fn new(keys: &str, script: &str) -> Self {
+        let program = Self(checkout("/tmp", "mkdir tests; touch script; chmod +x script", keys));
+        program.scenario(1, "");
+        program.change(script);
+        program
+    }
+
+    fn exiting(script: &str) -> Self {
+        Self::new("start = 'exec ./script'", script)
+    }
+
+    fn scenario(&self, nodes: u8, more: &str) {
+        let text = format!(
+            r#"{{"name": "x", "claim": "It works.", "duration": "1s", "cluster": {{"nodes": {nodes}}}{more}}}"#
+        );
+        fs::write(self.0.path("x.json"), text).unwrap();
+    }
+
+    fn change(&self, script: &str) {
+        fs::write(self.0.path("checkout/test/script"), format!("#!/bin/bash\n{DRAW}\n{script}\n")).unwrap();
+    }
+
+    /// The ids of a sweep in which each is a cause of its own.
+    fn ids(&self) -> Vec<String> {
+        let sweep = json(&self.sweep(&[], "--format json", 1));
+        let causes = sweep["causes"].as_array().unwrap();
+        let of_runs =
+            sweep["failures"].as_array().unwrap().iter().map(|run| run["cause_id"].as_str().unwrap());
+        let ids = Vec::from_iter(BTreeSet::from_iter(of_runs.map(str::to_owned)));
+        assert_eq!(ids.len(), causes.len(), "{sweep}");
+        ids
+    }
+
+    /// Its stdout, and for people also its stderr.
+    #[track_caller]
+    fn sweep(&self, known: &[&str], options: &str, code: i32) -> String {
+        fs::write(
+            self.0.path("known.txt"),
+            String::from_iter(known.iter().map(|id| format!("{id} a bug\n"))),
+        )
+        .unwrap();
+        let result = self
+            .0
+            .run(format!("{SYSTEM} sweep x.json --seeds 6 --known known.txt {options}").trim_end())
+            .expect(code, "");
+        if options.is_empty() { result.text() } else { result.stdout }
+    }
+
+    /// Its two bugs have two ids, of which neither covers the other. The `former` id covers both, and the sweep shows their `forms`.
+    #[track_caller]
+    fn has_two_causes(&self, former: &str, forms: [&str; 2]) {
+        let ids = self.ids();
+        let [one, other] = &ids[..] else { panic!("{ids:?}") };
+        assert!(self.sweep(&[one], "", 1).contains(&format!("Cause:   {other}")));
+        assert!(!self.sweep(&[one, other], "", 0).contains("0.1.5"));
+        let text = self.sweep(&[former], "", 0);
+        let parts = forms.into_iter().chain([one, other, "Replace it with the ids"]);
+        parts.for_each(|part| assert!(text.contains(part), "{part}: {text}"));
+    }
+}
+
+#[test]
+fn the_error_before_a_generic_last_line_is_the_cause_whatever_its_key() {
+    let forms = ["ERROR no index entry for # | shutting down", "ERROR bad checksum of # | shutting down"];
+    Program::exiting(TWO_BUGS).has_two_causes(OF_LAST_LINE, forms);
+}
+
+#[test]
+fn what_a_test_command_has_printed_is_its_cause() {
+    let script = r#"[ $coin = 0 ] && echo "the stock is -$n" || echo "order $n was never shipped"
+        for i in $(seq 30); do echo "INFO closing connection $i of the pool"; done; echo 1 failed; exit 1"#;
+    let program = Program::new("cluster_sizes = [1]\ntests = 'tests'\nstart = 'sleep 1000'", script);
+    program.0.shell("cp checkout/test/script checkout/test/tests/serial_driver_check").expect(0, "");
+    program.scenario(
+        1,
+        r#", "setup": {}, "timeline": [{"at": "0s", "do": {"test": {"command": "serial_driver_check"}}}]"#,
+    );
+    program.has_two_causes(OF_TEST, ["the stock is #", "order # was never shipped"]);
+}
+
+#[test]
+fn a_test_command_has_another_cause_after_a_power_loss_and_the_same_id_of_0_1_5() {
+    let keys = "cluster_sizes = [2]
+        [[roles]]\nname = 'store'\ncount = 1\nstart = 'for i in 1 2 3 4 5 6 7 8; do seq 999 >/data/$i; done; sleep 1000'
+        [[roles]]\nname = 'tester'\ntests = 'tests'\nstart = 'sleep 1000'";
+    let program = Program::new(keys, "echo the stock is negative; exit 1");
+    program.0.shell("cp checkout/test/script checkout/test/tests/serial_driver_check").expect(0, "");
+    let test = r#"{"at": "900ms", "do": {"test": {"command": "serial_driver_check"}}}"#;
+    let loss = r#"{"at": "300ms", "do": {"crash": [1]}}, {"at": "400ms", "do": {"restart": [1]}},"#;
+    program.scenario(2, &format!(r#", "setup": {{}}, "timeline": [{test}]"#));
+    let calm = program.ids().remove(0);
+    program.scenario(2, &format!(r#", "setup": {{}}, "timeline": [{loss} {test}]"#));
+    program.sweep(&[&calm], "", 1);
+    assert!(program.sweep(&[OF_TEST], "", 0).contains("the stock is negative after a power loss"));
+}
+
+#[test]
+fn what_stuck_nodes_keep_logging_is_their_cause() {
+    let keys = "start = 'exec ./script'\ncluster_sizes = [1]\nworkloads = ['register']\noperations = { read = 'sleep 99; echo $KEY', write = 'sleep 99; echo $KEY $VALUE' }";
+    let script = r#"[ $coin = 0 ] && what="snapshot $n is stale" || what="$key is locked"
+        while sleep 1; do echo "INFO tick"; echo "WARN $what"; done"#;
+    let program = Program::new(keys, script);
+    program.scenario(1, r#", "workload": {"clients": 1}, "liveness": {"within": "8s"}"#);
+    program.has_two_causes(OF_STANDSTILL, ["WARN snapshot # is stale", "WARN # is locked"]);
+}
+
+#[test]
+fn an_id_without_words_matches_nothing_and_a_warning_names_the_new_one() {
+    let program = Program::exiting(r#"echo '{"level": "fatal", "msg": "too many open sessions"}'; exit 1"#);
+    let new = program.ids().remove(0);
+    let text = program.sweep(&[WORDLESS], "", 1);
+    assert!(text.contains(&format!("warning: the known cause {WORDLESS} matches nothing")), "{text}");
+    assert!(text.contains(&format!("replace it with {new}")), "{text}");
+    program.change("exit 1");
+    let silent = program.ids().remove(0);
+    program.sweep(&[WORDLESS, &new], "", 1);
+    program.sweep(&[&silent], "", 0);
+}
+
+#[test]
+fn the_forms_of_a_listed_assertion_are_shown_also_after_a_merge() {
+    let keys = "start = 'exec ./script'\nforbidden_lines = { no_error = 'ERROR' }";
+    let program = Program::new(keys, &TWO_BUGS.replace("exit 1", "sleep 9"));
+    let id = program.ids().remove(0);
+    let text = program.sweep(&[&id], "", 0);
+    for part in ["failures that look different", "ERROR no index entry for #", "ERROR bad checksum of #"] {
+        assert!(text.contains(part), "{text}");
+    }
+    for shard in 1..=2 {
+        let result = program.sweep(&[&id], &format!("--format json --shard {shard}/2"), 0);
+        fs::write(program.0.path(&format!("{shard}.json")), result).unwrap();
+    }
+    let merged =
+        json(&program.0.run(&format!("{SYSTEM} merge 1.json 2.json --format json")).expect(0, "").stdout);
+    assert_eq!(merged["known_causes"], json(&program.sweep(&[&id], "--format json", 0))["known_causes"]);
+}
+
+#[test]
+fn a_replay_finds_its_bug_with_another_key_and_shows_other_failures() {
+    let program = Program::exiting(r#"[ $coin = 0 ] || { echo "no index entry for $key"; exit 1; }"#);
+    program.sweep(&[], "--max-failures 1", 1);
+    let replay =
+        |code, part| program.0.run(&format!("{SYSTEM} replay --similar 8")).expect(code, part).stdout;
+    program.change(r#"[ $coin = 1 ] || { echo "no index entry for $key"; exit 1; }"#);
+    program
+        .0
+        .run(&format!("{SYSTEM} replay --out found seaworthy.out"))
+        .expect(1, "same violation, found in");
+    program.change(r#"[ $coin = 1 ] || { echo "the index lacks $key"; exit 1; }"#);
+    let text = replay(3, "another failure, in ");
+    assert!(text.contains("the index lacks") && !text.contains("passes"), "{text}");
+    let folder = text.lines().find_map(|line| line.strip_prefix("  Replay:  ")?.rsplit(' ').next()).unwrap();
+    program.0.run(&format!("{SYSTEM} replay {folder}")).expect(1, "same fingerprint");
+    program.change("true");
+    replay(0, "8 of 8 similar runs pass\npasses: ");
+}
