@@ -12,16 +12,17 @@ use crate::engine::specification::{
 };
 use crate::engine::trace::Recording;
 use crate::interface::custom_property::{Cluster, CustomProperty, PropertyResult, When};
-use crate::interface::replica::Replica;
-use crate::scenarios::{Scenario, SystemDescription};
+use crate::interface::replica::{InjectedBug, Replica};
+use crate::scenarios::{CommandText, Scenario, SystemDescription};
 use crate::search::sweep::spawn_for_runs;
 use crate::simulator::Simulator;
 use crate::systems::builtin::{self};
 use arbitrary::Unstructured;
 use seaworthy_core::Application;
+use seaworthy_core::kv::Store;
 use seaworthy_engine::systems::replicas::Replicas;
 use seaworthy_history::Model;
-use std::any::type_name;
+use std::any::{Any, type_name};
 use std::sync::Arc;
 
 /// A type that the simulator can run: [`Raft<A>`](crate::Raft) for an application `A`, and every [`Replica`].
@@ -68,7 +69,11 @@ impl<S: Replicas> Simulated for S {
         description: SystemDescription,
         specification: &Specification<S::Application>,
     ) -> SystemDescription {
-        if S::OWN_BUGS.is_none() { builtin::describe(description, specification) } else { description }
+        if const { S::OWN_BUGS.is_none() } {
+            builtin::describe(description, specification)
+        } else {
+            description
+        }
     }
 
     fn run_scenario(
@@ -102,11 +107,7 @@ pub type AnswerOf<S> = <<S as Simulated>::Application as Application>::Answer;
 #[must_use]
 pub struct System<S: Simulated> {
     pub(crate) specification: Specification<S::Application>,
-    /// The arguments of [`System::without`].
-    pub(crate) switched_off: Vec<Property>,
-    /// The arguments of [`System::without_rule`].
-    pub(crate) switched_off_rules: Vec<&'static PropertyRule>,
-    pub(crate) harms_only: bool,
+    pub(crate) switches: Switches,
 }
 
 impl<S: Simulated> Default for System<S> {
@@ -124,12 +125,7 @@ impl<S: Simulated> From<System<S>> for Simulator {
 impl<S: Simulated> System<S> {
     /// The system with the built-in properties that apply to it.
     pub fn new() -> Self {
-        Self {
-            specification: S::Application::specification(),
-            switched_off: Vec::new(),
-            switched_off_rules: Vec::new(),
-            harms_only: false,
-        }
+        Self { specification: S::Application::specification(), switches: Switches::default() }
     }
 
     /// Adds a property that must hold after every step.
@@ -183,7 +179,7 @@ impl<S: Simulated> System<S> {
             property.can_be_switched_off(),
             "{property:?} cannot be switched off: a run cannot go on after its violation"
         );
-        self.switched_off.push(property);
+        self.switches.properties.push(property);
         self
     }
 
@@ -194,15 +190,16 @@ impl<S: Simulated> System<S> {
     #[track_caller]
     pub fn without_rule(mut self, name: &str) -> Self {
         match PropertyRule::to_switch_off(name) {
-            Ok(rule) => self.switched_off_rules.push(rule),
+            Ok(rule) => self.switches.rules.push(rule),
             Err(mistake) => panic!("{mistake}"),
         }
         self
     }
 
     /// Switches off all rules whose violation is no [harm](crate::report::FoundViolation::is_harm).
-    pub fn harms_only(self) -> Self {
-        Self { harms_only: true, ..self }
+    pub fn harms_only(mut self) -> Self {
+        self.switches.harms_only = true;
+        self
     }
 
     /// Replaces the commands from `Arbitrary`. `generate` gets random bytes and the latest answers to all clients, the
@@ -238,36 +235,29 @@ impl<S: Simulated> System<S> {
     }
 
     pub(crate) fn declaration(&self) -> Declaration {
-        let mut declaration = Declaration::of::<S::Replica>();
-        declaration.unchecked.by_user.clone_from(&self.switched_off);
-        declaration.unchecked.rules.extend(&self.switched_off_rules);
-        declaration.unchecked.harms_only = self.harms_only;
-        declaration
+        self.switches.applied_to(Declaration::of::<S::Replica>())
     }
 
+    // A user's crate compiles this after each edit, so the work is in functions without type parameters.
     pub(crate) fn description(&self) -> SystemDescription {
-        let declaration = self.declaration();
-        let name = match self.specification.has_store_commands()
-            || declaration.converges
-            || !declaration.has_clients
-        {
-            true => S::Replica::SYSTEM.to_owned(),
-            false => format!("{} on {}", short_name::<S::Application>(), S::Replica::SYSTEM),
+        let specification = &self.specification;
+        let commands = match S::Application::IS_BUILT_IN_STORE {
+            true => commands_of_store(specification),
+            false => Arc::new(specification.clone()),
         };
-        let (bugs, commands) = (S::ReplicaWithBugs::declared_bugs(), Arc::new(self.specification.clone()));
-        let description = SystemDescription {
-            properties: self
-                .specification
-                .properties()
-                .iter()
-                .map(|custom| (custom.property, custom.when))
-                .collect(),
+        let properties = specification.properties().iter().map(|custom| (custom.property, custom.when));
+        let described = Described {
+            system: S::Replica::SYSTEM,
+            application: (!specification.has_store_commands()).then_some(type_name::<S::Application>()),
+            type_in_tests: type_name::<S>(),
             marks: S::Replica::MARKS,
             fault_points: S::Replica::FAULT_POINTS,
-            type_in_tests: Some(short_name::<S>()),
-            ..SystemDescription::new(name, declaration, bugs, commands)
         };
-        S::describe(description, &self.specification)
+        let bugs = S::ReplicaWithBugs::declared_bugs();
+        S::describe(
+            described.description(self.declaration(), bugs, commands, properties.collect()),
+            specification,
+        )
     }
 
     fn with(mut self, custom: CustomProperty<S::Application>) -> Self {
@@ -290,8 +280,72 @@ fn on_new_thread<T: Send>(run: &mut (dyn FnMut() -> T + Send)) -> T {
     result.expect("the thread has ended").unwrap_or_else(|panic| panic!("{panic}"))
 }
 
+/// The checks that a user has switched off.
+#[derive(Default, PartialEq)]
+pub(crate) struct Switches {
+    /// The arguments of [`System::without`].
+    properties: Vec<Property>,
+    /// The arguments of [`System::without_rule`].
+    rules: Vec<&'static PropertyRule>,
+    harms_only: bool,
+}
+
+impl Switches {
+    /// Moves those of `other` here.
+    pub(crate) fn append(&mut self, other: &mut Self) {
+        self.properties.append(&mut other.properties);
+        self.rules.append(&mut other.rules);
+        self.harms_only |= other.harms_only;
+    }
+
+    fn applied_to(&self, mut declaration: Declaration) -> Declaration {
+        declaration.unchecked.by_user.clone_from(&self.properties);
+        declaration.unchecked.rules.extend(&self.rules);
+        declaration.unchecked.harms_only = self.harms_only;
+        declaration
+    }
+}
+
+/// The names that the types of a system give it.
+struct Described {
+    system: &'static str,
+    /// The name of its type; `None` if it has the commands of the store.
+    application: Option<&'static str>,
+    type_in_tests: &'static str,
+    marks: &'static [&'static str],
+    fault_points: &'static [&'static str],
+}
+
+impl Described {
+    fn description(
+        self,
+        declaration: Declaration,
+        bugs: Vec<InjectedBug>,
+        commands: Arc<dyn CommandText>,
+        properties: Vec<(Property, When)>,
+    ) -> SystemDescription {
+        let name = match self.application.filter(|_| !declaration.converges && declaration.has_clients) {
+            Some(application) => format!("{} on {}", without_paths(application), self.system),
+            None => self.system.to_owned(),
+        };
+        SystemDescription {
+            properties,
+            marks: self.marks,
+            fault_points: self.fault_points,
+            type_in_tests: Some(without_paths(self.type_in_tests)),
+            ..SystemDescription::new(name, declaration, bugs, commands)
+        }
+    }
+}
+
+fn commands_of_store(specification: &dyn Any) -> Arc<dyn CommandText> {
+    Arc::new(
+        specification.downcast_ref::<Specification<Store>>().expect("the application is the store").clone(),
+    )
+}
+
 /// The name of a type without module paths, which differ between a program and its tests.
-fn short_name<T>() -> String {
-    let parts = type_name::<T>().split_inclusive(['<', ',']);
+fn without_paths(type_name: &str) -> String {
+    let parts = type_name.split_inclusive(['<', ',']);
     parts.filter_map(|part| part.rsplit("::").next()).collect()
 }

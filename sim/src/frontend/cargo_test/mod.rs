@@ -151,9 +151,7 @@ impl<S: Simulated> Sweep<S> {
     /// Uses the commands and the model of `system`, and adds its properties.
     pub fn system(mut self, mut system: System<S>) -> Self {
         system.specification.properties_mut().append(self.system.specification.properties_mut());
-        system.switched_off.append(&mut self.system.switched_off);
-        system.switched_off_rules.append(&mut self.system.switched_off_rules);
-        system.harms_only |= self.system.harms_only;
+        system.switches.append(&mut self.system.switches);
         Self { system, ..self }
     }
 

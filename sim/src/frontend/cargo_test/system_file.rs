@@ -32,12 +32,9 @@ impl Sweep<Raft> {
     /// If the sweep has added or removed properties. The file declares those.
     #[track_caller]
     pub fn system_file(self, path: impl AsRef<Path>) -> SystemFileSweep {
-        let System { specification, switched_off, switched_off_rules, harms_only } = self.system;
+        let System { specification, switches } = self.system;
         assert!(
-            specification.properties().is_empty()
-                && switched_off.is_empty()
-                && switched_off_rules.is_empty()
-                && !harms_only,
+            specification.properties().is_empty() && switches == Default::default(),
             "a system file declares its own `properties`, and those that are `unchecked`"
         );
         SystemFileSweep {
