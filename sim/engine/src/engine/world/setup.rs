@@ -77,7 +77,9 @@ pub(super) fn host<R: Replica>(
         .with_files(declaration.server.as_ref().filter(|_| !IS_PLAYGROUND).map(|server| {
             let faults =
                 scenario.host_faults.iter().copied().filter(|fault| !deployment.rules_out(fault.kind()));
-            ServerFiles::new(server.posix_names, &Vec::from_iter(faults)).mounted_at(&server.mount)
+            ServerFiles::new(server.posix_names, &Vec::from_iter(faults))
+                .mounted_at(&server.mount)
+                .for_linux(declaration.has_machine())
         })),
         clock: Clock::new(clock.map_or(Span::ZERO, |clock| clock.offset), drift),
         timer: Timer::default(),

@@ -49,6 +49,9 @@ pub(crate) struct ServerFiles {
     changes: u64,
     /// Whether a name needs a sync of its directory. Otherwise the journal becomes durable in order, as that of ext4.
     posix_names: bool,
+    /// Whether a write in place can survive a power loss that undoes an earlier change of the size, as on Linux. Only Linux programs
+    /// meet that, because the runs of the other kernels must keep their fingerprints.
+    overwrites_pass_sizes: bool,
     /// Those of the scenario.
     faults: Vec<HostFault>,
     /// The faults that have had an effect, until the caller takes them.
@@ -131,6 +134,7 @@ impl ServerFiles {
             journal: VecDeque::new(),
             changes: 0,
             posix_names,
+            overwrites_pass_sizes: false,
             faults: faults.to_vec(),
             effects: Vec::new(),
             early_renames: Vec::new(),
@@ -143,7 +147,13 @@ impl ServerFiles {
 
     /// An empty disk of the same kind.
     pub(crate) fn blank(&self) -> Self {
-        Self::new(self.posix_names, &self.faults).mounted_at(&self.mount)
+        Self::new(self.posix_names, &self.faults)
+            .mounted_at(&self.mount)
+            .for_linux(self.overwrites_pass_sizes)
+    }
+
+    pub(crate) fn for_linux(self, is_for_linux: bool) -> Self {
+        Self { overwrites_pass_sizes: is_for_linux, ..self }
     }
 
     pub(crate) fn mounted_at(self, path: &str) -> Self {

@@ -1,8 +1,8 @@
 //! What a power loss keeps of the changes that were not synced.
 
-use super::content::SECTOR;
+use super::content::{self, SECTOR};
 use super::loss::{Loss, Zeros};
-use super::{Change, Entry, Inode, ServerFiles};
+use super::{Change, DirtySector, Entry, Inode, ServerFiles};
 use crate::base::host_fault::HostFault;
 use crate::base::safe_text::printable_path;
 use crate::base::time::{Span, Time};
@@ -30,6 +30,15 @@ pub(crate) struct Tear {
     pub(crate) file: u64,
     /// The number of a sector.
     pub(crate) first_lost: u64,
+}
+
+/// The changes of the size of one file that a power loss undoes.
+#[derive(Clone, Copy)]
+struct LostSizes {
+    /// The number of the first one.
+    first: u64,
+    /// A later write can survive only below this offset. Beyond the smallest size it goes to new blocks, which no file has yet.
+    in_place_below: u64,
 }
 
 impl ServerFiles {
@@ -88,8 +97,8 @@ impl ServerFiles {
         losses
     }
 
-    /// ext4 keeps a prefix of its journal, and POSIX any part. Returns for each file its first change of size that is lost.
-    fn decide_journal(&mut self, now: Time, draw: Draw<'_>, losses: &mut Losses) -> BTreeMap<u64, u64> {
+    /// ext4 keeps a prefix of its journal, and POSIX any part. Returns for each file the changes of size that are lost.
+    fn decide_journal(&mut self, now: Time, draw: Draw<'_>, losses: &mut Losses) -> BTreeMap<u64, LostSizes> {
         let journal = std::mem::take(&mut self.journal);
         let age = if self.posix_names { WRITEBACK } else { COMMIT };
         let old = journal.partition_point(|entry| entry.at + age <= now);
@@ -108,7 +117,13 @@ impl ServerFiles {
             }
             lost_files.insert(entry.file);
             match entry.what {
-                Change::Size(_) => _ = lost_sizes.entry(entry.file).or_insert(entry.change),
+                Change::Size(size) => {
+                    let in_place_below = if self.overwrites_pass_sizes { size } else { 0 };
+                    let lost = lost_sizes
+                        .entry(entry.file)
+                        .or_insert(LostSizes { first: entry.change, in_place_below });
+                    lost.in_place_below = lost.in_place_below.min(size);
+                }
                 Change::Name { .. } => losses.kinds.names = true,
             }
             losses.changes.push(self.loss_of(entry));
@@ -154,13 +169,13 @@ impl Inode {
         Some((lost.front()?.written.start, lost.back()?.written.end))
     }
 
-    /// Keeps all, nothing, a prefix, or for each sector any of its versions. Nothing is kept after `lost_size`.
+    /// Keeps all, nothing, a prefix, or for each sector any of its versions. After a lost size, only writes in place are kept.
     ///
     /// Returns the range of the bytes with lost writes, and whether other writes were kept.
     fn decide_data(
         &mut self,
         now: Time,
-        lost_size: Option<u64>,
+        lost_sizes: Option<LostSizes>,
         draw: Draw<'_>,
     ) -> (Option<(u64, u64)>, bool) {
         if self.dirty.is_empty() {
@@ -179,9 +194,10 @@ impl Inode {
             let is_kept = is_old
                 || position < prefix
                 || style == 3 && !lost_sectors.contains(&sector.number) && draw(3) < 2;
-            if is_kept && lost_size.is_none_or(|change| sector.change < change) {
+            let follows = lost_sizes.filter(|lost| lost.first <= sector.change);
+            if is_kept && follows.is_none_or(|lost| self.is_in_place(&sector, lost)) {
                 has_kept |= !is_old;
-                self.store(sector);
+                self.store(if follows.is_some() { self.within_size(sector) } else { sector });
             } else {
                 lost_sectors.insert(sector.number);
                 let (first, end) = range.unwrap_or((u64::MAX, 0));
@@ -189,5 +205,22 @@ impl Inode {
             }
         }
         (range, has_kept)
+    }
+
+    /// Whether a write needs no change of metadata, so that it does not wait for the journal.
+    fn is_in_place(&self, sector: &DirtySector, lost: LostSizes) -> bool {
+        (sector.number + 1) * SECTOR <= lost.in_place_below
+            && sector.written.start < self.durable.content.size
+            && self.allocated.contains(&sector.page())
+    }
+
+    /// The sector without its bytes beyond the durable size.
+    fn within_size(&self, mut sector: DirtySector) -> DirtySector {
+        let size = self.durable.content.size;
+        if size < sector.end {
+            sector.bytes.iter_mut().for_each(|bytes| content::cut(bytes, size));
+            sector.end = size;
+        }
+        sector
     }
 }

@@ -136,7 +136,7 @@ fn pages_of(bytes: &Range<u64>) -> Range<u64> {
 }
 
 impl DirtySector {
-    fn page(&self) -> u64 {
+    pub(super) fn page(&self) -> u64 {
         self.number * SECTOR / PAGE
     }
 }

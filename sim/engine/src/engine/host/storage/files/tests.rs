@@ -131,6 +131,27 @@ fn a_file_that_is_cut_and_written_again_is_old_empty_or_new() {
 }
 
 #[test]
+fn a_write_in_place_can_survive_the_loss_of_an_earlier_size_only_for_linux_programs() {
+    let resize = |size| Call::Resize { file: A, size };
+    let outcomes = |is_for_linux, old: Call, calls: &[Call]| {
+        let files =
+            carry_out(ServerFiles::new(false, &[]).for_linux(is_for_linux), &[create(A, "a"), old, sync(A)]);
+        outcomes_after(&carry_out(files, calls), Span::ZERO)
+    };
+    let (short, long) = (write(A, 0, &[1; 100]), write(A, 0, &[1; 1024]));
+    let grow = [resize(1024), write(A, 0, &[2; 512])];
+    assert_eq!(outcomes(false, short.clone(), &grow), ["a=1", "a=10", "a=20"]);
+    assert_eq!(outcomes(true, short, &grow), ["a=1", "a=10", "a=2", "a=20"]);
+    assert_eq!(
+        outcomes(true, long.clone(), &[resize(512), write(A, 0, &[2])]),
+        ["a=1", "a=11", "a=2", "a=21"]
+    );
+    // These writes need new blocks.
+    assert_eq!(outcomes(true, long, &[resize(0), write(A, 0, &[2])]), ["a=", "a=11", "a=2"]);
+    assert_eq!(outcomes(true, resize(512), &grow), ["a=0", "a=00", "a=20"]);
+}
+
+#[test]
 fn linux_writes_names_back_after_five_seconds_and_data_after_35() {
     let files = after(false, &[create(A, "a"), write(A, 0, &[1])]);
     assert_eq!(outcomes_after(&files, Span::seconds(5)), ["a=", "a=1"]);
@@ -178,6 +199,7 @@ proptest! {
     fn a_file_equals_a_vector_and_a_power_loss_leaves_of_each_byte_a_value_since_the_last_sync(
         steps in prop::collection::vec((0..5u8, 0..1_500usize, 1..700usize), 1..12),
         posix_names: bool,
+        is_for_linux: bool,
         seed: u64,
     ) {
         let (mut calls, mut twin) = (vec![create(A, "a"), sync(ROOT)], Vec::new());
@@ -196,7 +218,7 @@ proptest! {
             }
             versions.push(twin.clone());
         }
-        let files = after(posix_names, &calls);
+        let files = after(posix_names, &calls).for_linux(is_for_linux);
         prop_assert_eq!(&contents(&files)["a"], &twin);
         prop_assert_eq!(&after_power_loss(&files, Span::seconds(35), seed)["a"], &twin);
         let left = &after_power_loss(&files, Span::ZERO, seed)["a"];
