@@ -47,6 +47,19 @@ fn each_service_becomes_a_role_and_no_file_is_overwritten() {
 }
 
 #[test]
+fn the_json_may_have_a_byte_order_mark_or_utf_16() {
+    let directory = TestDirectory::new();
+    let converted = |bytes: &[u8]| {
+        fs::write(directory.path("c.json"), bytes).unwrap();
+        directory.run("new --compose c.json -").expect(0, "café").stdout
+    };
+    let text = json!({"name": "shop", "services": {"a": {"image": "a", "command": ["café"]}}}).to_string();
+    let (clean, marked) = (converted(text.as_bytes()), format!("\u{feff}{text}\r\n"));
+    assert_eq!(converted(marked.as_bytes()), clean);
+    assert_eq!(converted(&Vec::from_iter(marked.encode_utf16().flat_map(u16::to_le_bytes))), clean);
+}
+
+#[test]
 fn all_that_cannot_work_is_refused_by_its_name() {
     let directory = TestDirectory::new();
     let services = json!({

@@ -3,6 +3,7 @@
 use super::model::{Project, Service};
 use crate::base::short_text::printable;
 use crate::frontend::cli::terminal::output::note;
+use seaworthy_history::formats::decode_text;
 use serde::Deserialize;
 use serde_json::Value;
 use std::fs::File;
@@ -39,7 +40,8 @@ fn content(path: &Path) -> io::Result<Vec<u8>> {
     if SIZE_MAX < input.take(SIZE_MAX + 1).read_to_end(&mut bytes)? as u64 {
         return Err(io::Error::other(format!("it has more than {} MiB", SIZE_MAX >> 20)));
     }
-    Ok(bytes)
+    // A shell of Windows writes a byte order mark, or UTF-16.
+    decode_text(&bytes).map(String::into_bytes)
 }
 
 fn resolve(files: &[PathBuf]) -> Result<Vec<u8>, String> {
