@@ -131,6 +131,32 @@ fn a_failure_repeats_with_another_cache_and_its_pack_without_the_image() {
 }
 
 #[test]
+fn an_index_may_list_other_things_and_two_images_with_one_short_name() {
+    let directory = with_image();
+    let script = r#"set -e; mkdir -p blobs/sha256; echo '<a/>' >blobs/sha256/1; sed s/cmd/other/ config.json >other.json
+        echo '{"manifests": [{"mediaType": "application/xml", "digest": "sha256:1"}]}' >index.json
+        sed -i 's|}]|}, {"Config": "other.json", "RepoTags": ["docker.io/library/small:1"], "Layers": ["1.tar", "2.tar.gz"]}]|' manifest.json
+        tar cf image.tar index.json blobs/sha256/1 manifest.json config.json other.json 1.tar 2.tar.gz"#;
+    directory.shell(script).expect(0, "");
+    for (name, word) in
+        [("localhost/small:1", "cmd "), ("docker.io/library/small:1", "other "), ("small:1", "other ")]
+    {
+        let printed = results(run(&directory, &format!("image = '{name}'"), &[]));
+        assert!(printed[0].starts_with(word), "{name}: {printed:?}");
+    }
+    run(&directory, "", &[]).expect(2, "has several images: localhost/small:1, small:1");
+}
+
+#[test]
+fn a_small_archive_with_very_many_folders_is_refused() {
+    let directory = with_image();
+    let script = r#"set -e; deep=$(printf 'a/%.0s' $(seq 2000)); mkdir 3; cd 3; touch $(seq 40)
+        tar cf ../1.tar --transform="s,\$,/${deep}b," *; cd ..; tar cf image.tar manifest.json config.json 1.tar 2.tar.gz"#;
+    directory.shell(script).expect(0, "");
+    run(&directory, "", &[]).expect(2, "has paths that are too deep");
+}
+
+#[test]
 fn a_wrong_key_or_archive_is_refused() {
     let directory = with_image();
     for (keys, message) in [

@@ -41,7 +41,9 @@ struct OciNode {
 }
 
 #[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
 struct Descriptor {
+    media_type: Option<String>,
     digest: String,
     annotations: Option<BTreeMap<String, String>>,
 }
@@ -75,11 +77,15 @@ pub(super) fn index_of(path: &Path) -> Option<PathBuf> {
 
 pub(super) fn select(archive: &Archive, name: Option<&str>) -> Result<Manifest> {
     let all = list(archive)?;
-    let names = BTreeSet::from_iter(all.iter().flat_map(Listed::names).map(|name| short(name)));
+    let full_names = BTreeSet::from_iter(all.iter().flat_map(Listed::names).map(|name| full(name)));
+    // A short name stands for that of Podman only if no image has it as its full name.
+    let shown = |name| if full_names.contains(short(name)) { name } else { short(name) };
+    let names = BTreeSet::from_iter(full_names.iter().copied().map(shown));
+    let form = if name.is_some_and(|name| full_names.contains(full(name))) { full } else { short };
     let names = if names.is_empty() { "none with a name".into() } else { Vec::from_iter(names).join(", ") };
     let (mut fitting, mut platforms) = (BTreeMap::new(), BTreeSet::new());
     for listed in &all {
-        if name.is_some_and(|name| listed.names().all(|other| short(other) != short(name))) {
+        if name.is_some_and(|name| listed.names().all(|other| form(other) != form(name))) {
             continue;
         }
         let (configuration, id) = archive.json::<Configuration>(&listed.config)?;
@@ -129,16 +135,15 @@ fn list(archive: &Archive) -> Result<Vec<Listed>> {
             continue;
         }
         let (OciNode { manifests, config, layers }, _) = archive.json(&member)?;
-        for inner in manifests.into_iter().flatten() {
+        for inner in manifests.into_iter().flatten().filter(Descriptor::is_of_image) {
             let own = NAME_KEYS.iter().find_map(|key| inner.annotations.as_ref()?.get(*key));
             pending.push((inner.member(), name.as_ref().or(own).cloned()));
         }
-        all.extend(config.map(|config| config.member()).filter(|config| archive.has(config)).map(|config| {
-            Listed {
-                config,
-                repo_tags: name.map(|name| vec![name]),
-                layers: layers.map(|layers| layers.iter().map(Descriptor::member).collect()),
-            }
+        let config = config.filter(Descriptor::is_of_image).map(|config| config.member());
+        all.extend(config.filter(|config| archive.has(config)).map(|config| Listed {
+            config,
+            repo_tags: name.map(|name| vec![name]),
+            layers: layers.map(|layers| layers.iter().map(Descriptor::member).collect()),
         }));
     }
     if all.is_empty() {
@@ -155,15 +160,28 @@ impl Listed {
 }
 
 impl Descriptor {
+    /// An index may also list other things, such as signatures and charts.
+    fn is_of_image(&self) -> bool {
+        let starts = ["application/vnd.oci.image.", "application/vnd.docker."];
+        self.media_type
+            .as_ref()
+            .is_none_or(|kind| kind.is_empty() || starts.iter().any(|start| kind.starts_with(start)))
+    }
+
     fn member(&self) -> String {
         format!("blobs/{}", self.digest.replace(':', "/"))
     }
 }
 
-/// A name without its digest, and without what tools add by default.
+/// The [`full`] name without the registry that Podman adds by default.
 fn short(name: &str) -> &str {
+    full(name.strip_prefix("localhost/").unwrap_or(name))
+}
+
+/// A name without its digest, and without what Docker adds by default.
+fn full(name: &str) -> &str {
     let name = name.split('@').next().unwrap_or(name);
-    let prefixes = ["docker.io/", "localhost/", "library/"];
+    let prefixes = ["docker.io/", "library/"];
     let name = prefixes.into_iter().fold(name, |name, prefix| name.strip_prefix(prefix).unwrap_or(name));
     name.strip_suffix(":latest").unwrap_or(name)
 }

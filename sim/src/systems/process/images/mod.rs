@@ -31,6 +31,8 @@ pub(super) enum ImageError {
     Damaged(String),
     #[error("is too large: the limits are {} GiB and {ENTRIES_MAX} files", BYTES_MAX >> 30)]
     TooLarge,
+    #[error("has paths that are too deep: they name far more folders than its layers have entries")]
+    TooDeep,
     /// This and the next one have the names of its images.
     #[error("has several images: {0}")]
     Ambiguous(String),
@@ -50,7 +52,7 @@ impl ImageError {
     pub(super) fn remedy(&self) -> &'static str {
         match self {
             Self::NoImage | Self::Damaged(_) => "save it again, as with `docker save -o images.tar NAME`",
-            Self::TooLarge => "leave out what the test does not need",
+            Self::TooLarge | Self::TooDeep => "leave out what the test does not need",
             Self::Ambiguous(_) | Self::UnknownName(_) => "name one of them in `image`",
             Self::Platform(_) => "pull or build it with `--platform linux/amd64`, and save it again",
             Self::Unreadable(_) => "check its permissions",

@@ -22,6 +22,11 @@ const TOP: usize = 0;
 const LINKS_MAX: u32 = 40;
 const PATH_MAX: usize = 4096;
 
+/// A layer need not list its folders, so one entry can name 2,000 of them. With these limits, the memory of a tree is in proportion to
+/// its entries.
+const NODES_PER_ENTRY_MAX: usize = 4;
+const SPARE_NODES: usize = 50_000;
+
 pub(super) struct Tree<'a> {
     /// Without one, nothing is written.
     folder: Option<&'a Path>,
@@ -29,6 +34,8 @@ pub(super) struct Tree<'a> {
     nodes: Vec<Node>,
     layer: usize,
     bytes: u64,
+    /// The number of entries so far.
+    added: usize,
 }
 
 struct Node {
@@ -39,7 +46,7 @@ struct Node {
 
 impl<'a> Tree<'a> {
     pub(super) fn new(folder: Option<&'a Path>) -> Self {
-        let mut tree = Self { folder, nodes: Vec::new(), layer: 0, bytes: 0 };
+        let mut tree = Self { folder, nodes: Vec::new(), layer: 0, bytes: 0, added: 0 };
         tree.new_node(DIRECTORY, "top");
         tree
     }
@@ -52,7 +59,10 @@ impl<'a> Tree<'a> {
         self.bytes += entry.size();
         if BYTES_MAX < self.bytes || ENTRIES_MAX < self.nodes.len() {
             return Err(ImageError::TooLarge);
+        } else if SPARE_NODES + NODES_PER_ENTRY_MAX * self.added < self.nodes.len() {
+            return Err(ImageError::TooDeep);
         }
+        self.added += 1;
         let (path, target) =
             (checked(&entry.path_bytes())?, checked(&entry.link_name_bytes().unwrap_or_default())?);
         let (kind, mut names) = (entry.header().entry_type(), names_of(&path));
