@@ -244,6 +244,26 @@ fn an_update_follows_only_a_redirect_that_is_a_refusal() {
 }
 
 #[test]
+fn a_header_of_a_reply_may_go_on_in_a_second_line() {
+    assert_eq!(Client::new(HTTP).read().respond("200 OK\r\nServer: a\r\n b", "7").outcome(), r#""7""#);
+}
+
+#[test]
+fn a_location_is_resolved_against_the_request_and_loses_its_fragment() {
+    for (location, line, host) in [
+        ("other?a=1", "GET /kv/other?a=1 ", "10.0.0.1:80"),
+        ("../b#top", "GET /b ", "10.0.0.1:80"),
+        ("HTTP://N1:81/b", "GET /b ", "10.0.0.1:81"),
+        ("//10.0.0.1:81?a", "GET /?a ", "10.0.0.1:81"),
+    ] {
+        let mut client =
+            Client::new("read.http = 'GET /kv/$KEY'\nwrite = { http = 'PUT /kv/$KEY', body = '$VALUE' }");
+        let sent = client.read().respond(&format!("307 X\r\nLocation: {location}"), "").sent();
+        assert!(sent.contains(&format!("{line}HTTP/1.1\r\nHost: {host}\r\n")), "{location}: {sent}");
+    }
+}
+
+#[test]
 fn nothing_is_refused_after_a_statement_has_taken_effect() {
     let mut client = Client::new(
         "write = { redis = 'SET $KEY $VALUE; WAIT 1 9', equals = '1' }

@@ -132,11 +132,11 @@ impl Exchange {
                 return Ok(self.decided.take());
             }
             match content {
-                Err(error) => return Ok(self.on_error(kernel, links, error)),
+                Err(error) => return Ok(self.on_error(kernel, links, shell, error)),
                 Ok(Content::Value(value))
                     if let Some(error) = self.meaning(&links.connection).error_within(&value) =>
                 {
-                    return Ok(self.on_error(kernel, links, error));
+                    return Ok(self.on_error(kernel, links, shell, error));
                 }
                 Ok(content) => self.add_result(content),
             }
@@ -164,7 +164,13 @@ impl Exchange {
     }
 
     /// `None` if the exchange goes on.
-    fn on_error(&mut self, kernel: &mut Kernel, links: &mut Links, error: ServerError) -> Option<Outcome> {
+    fn on_error(
+        &mut self,
+        kernel: &mut Kernel,
+        links: &mut Links,
+        shell: &Shell,
+        error: ServerError,
+    ) -> Option<Outcome> {
         let outcome = match self.meaning(&links.connection).of_error(&error) {
             Outcome::Refused(cause) => self.failed(cause),
             Outcome::Unknown(cause) if error.redirect.is_some() && !self.question.only_reads => {
@@ -176,10 +182,11 @@ impl Exchange {
         // The answer of another node does not say whether this one leads.
         if let Some(redirect) =
             error.redirect.filter(|_| may_repeat && self.question.expected != Expected::Leads)
+            && let Some((authority, path)) = self.target_of(redirect, shell)
             && let Some(address) =
-                self.destination(kernel, &redirect).filter(|_| self.restarts < RESTARTS_MAX)
+                self.destination(kernel, &authority).filter(|_| self.restarts < RESTARTS_MAX)
         {
-            (self.address, self.path) = (address, redirect.path);
+            (self.address, self.path) = (address, path);
             self.restart(kernel, links);
             return None;
         }
@@ -192,27 +199,46 @@ impl Exchange {
         None
     }
 
+    /// The host with its port to which the current statement is redirected, and for HTTP the path.
+    fn target_of(&self, redirect: Redirect, shell: &Shell) -> Option<(String, Option<String>)> {
+        let location = match redirect {
+            Redirect::Node(authority) => return Some((authority, None)),
+            Redirect::Location(location) => location,
+        };
+        let step = &self.steps[self.results.len()];
+        let Statement::Http(request) = &*step.statement else { return None };
+        let sent = self
+            .path
+            .clone()
+            .unwrap_or_else(|| http::path_of(request, &|name| self.value(name, step, shell)));
+        http::follow(&location, self.address, &sent).map(|(authority, path)| (authority, Some(path)))
+    }
+
     /// `None` unless it is a node.
-    fn destination(&self, kernel: &Kernel, redirect: &Redirect) -> Option<SocketAddr> {
-        let Some(authority) = &redirect.authority else { return Some(self.address) };
+    fn destination(&self, kernel: &Kernel, authority: &str) -> Option<SocketAddr> {
         let (host, port) = match authority.split_once(':') {
             Some((host, port)) => (host, port.parse().ok()?),
-            None => (authority.as_str(), default_port(self.script.protocol)),
+            None => (authority, default_port(self.script.protocol)),
         };
         let names = &kernel.machine.names;
         let ip = host.parse().ok().or_else(|| names.resolve(host).next())?;
         kernel.machine.nodes.iter().any(|node| names.address_of(*node) == ip).then_some((ip, port).into())
     }
 
-    fn encode(&self, step: &Step, connection: &Connection, shell: &Shell) -> Result<Vec<u8>, Failure> {
+    /// That of a variable in a step.
+    fn value(&self, name: &str, step: &Step, shell: &Shell) -> Value {
         let Question { node, variables, .. } = &self.question;
-        let values = &|name: &str| match (name, &step.access) {
+        match (name, &step.access) {
             ("KEY", Some(Access::Read { key } | Access::Append { key, .. })) => key.as_str().into(),
             ("VALUE", Some(Access::Append { value, .. })) => value.as_str().into(),
             _ => {
                 variables.get(name).cloned().unwrap_or_else(|| shell.variable(name, *node, variables).into())
             }
-        };
+        }
+    }
+
+    fn encode(&self, step: &Step, connection: &Connection, shell: &Shell) -> Result<Vec<u8>, Failure> {
+        let values = &|name: &str| self.value(name, step, shell);
         Ok(match &*step.statement {
             Statement::Http(request) => {
                 http::encode(request, values, connection, (self.address, self.path.as_deref()))?

@@ -3,15 +3,24 @@
 use super::wire::{Content, Failure, Parsed, Redirect, Reply, ServerError, take, take_line, text};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use httparse::Status;
+use httparse::{ParserConfig, Status};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use seaworthy_protocol::requests::{Body, Connection, HttpRequest, Values};
 use std::net::SocketAddr;
+use url::{Position, Url};
 
 /// With the dot, because `..` is no data in a path.
 const ENCODED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'~');
 
 const HEADERS_MAX: usize = 100;
+
+fn percent_encoded(text: String) -> String {
+    utf8_percent_encode(&text, ENCODED).to_string()
+}
+
+pub(super) fn path_of(request: &HttpRequest, values: Values<'_>) -> String {
+    request.path.escaped(values, percent_encoded)
+}
 
 /// `path` is that of a redirect.
 pub(super) fn encode(
@@ -20,7 +29,6 @@ pub(super) fn encode(
     connection: &Connection,
     (address, path): (SocketAddr, Option<&str>),
 ) -> Result<Vec<u8>, Failure> {
-    let percent_encoded = |text: String| utf8_percent_encode(&text, ENCODED).to_string();
     let (content_type, body) = match &request.body {
         None => (None, String::new()),
         Some((Body::Text, body)) => (Some("text/plain"), body.text(values)),
@@ -43,7 +51,7 @@ pub(super) fn encode(
         defaults.into_iter().filter_map(|(name, value)| Some((name, value.filter(|_| !is_given(name))?)));
     let given = request.headers.iter().map(|(name, value)| (name.as_str(), value.text(values)));
 
-    let path = path.map_or_else(|| request.path.escaped(values, percent_encoded), str::to_owned);
+    let path = path.map_or_else(|| path_of(request, values), str::to_owned);
     let mut head = format!("{} {path} HTTP/1.1\r\n", request.method);
     for (name, value) in defaults.chain(given) {
         if value.contains(['\r', '\n', '\0']) {
@@ -89,7 +97,7 @@ pub(super) fn parse(bytes: &[u8], request: &HttpRequest, has_ended: bool) -> Par
         // 303 points to the result of a request, and not to a place for the same request.
         let repeats =
             matches!(head.status, 301 | 302 | 307 | 308) || head.status == 303 && request.method == "GET";
-        let redirect = head.get("location").filter(|_| repeats).map(redirect).transpose()?.flatten();
+        let redirect = head.get("location").filter(|_| repeats).map(redirect).transpose()?;
         Err(ServerError { code: head.status.to_string(), message: body.unwrap_or_default(), redirect })
     };
     let asks_to_close = request.headers.iter().any(|(name, value)| {
@@ -112,7 +120,10 @@ impl<'a> Head<'a> {
     fn take(rest: &mut &'a [u8]) -> Result<Self, Failure> {
         let mut headers = [httparse::EMPTY_HEADER; HEADERS_MAX];
         let mut response = httparse::Response::new(&mut headers);
-        match (response.parse(rest), response.code, response.version) {
+        let parsed = ParserConfig::default()
+            .allow_obsolete_multiline_headers_in_responses(true)
+            .parse_response(&mut response, rest);
+        match (parsed, response.code, response.version) {
             (Ok(Status::Complete(length)), Some(status), Some(minor_version)) => {
                 *rest = &rest[length..];
                 Ok(Self { status, minor_version, headers: response.headers.to_vec() })
@@ -149,18 +160,19 @@ fn take_chunks(rest: &mut &[u8]) -> Result<Vec<u8>, Failure> {
     }
 }
 
-/// `None` for a relative path.
-fn redirect(location: &str) -> Result<Option<Redirect>, Failure> {
-    if location.starts_with("https:") {
+fn redirect(location: &str) -> Result<Redirect, Failure> {
+    if Url::parse(location).is_ok_and(|url| url.scheme() == "https") {
         return Err(Failure::Mistake(format!(
             "it is redirected to {location}, and requests do not support TLS"
         )));
     }
-    let Some(rest) = location.strip_prefix("http:").unwrap_or(location).strip_prefix("//") else {
-        return Ok(location
-            .starts_with('/')
-            .then(|| Redirect { authority: None, path: Some(location.into()) }));
-    };
-    let (authority, path) = rest.split_once('/').unwrap_or((rest, ""));
-    Ok(Some(Redirect { authority: Some(authority.into()), path: Some(format!("/{path}")) }))
+    Ok(Redirect::Location(location.into()))
+}
+
+/// The host with its port, and the path with its query, to which a `location` leads from `path` at `address`. `None` unless it is HTTP.
+pub(super) fn follow(location: &str, address: SocketAddr, path: &str) -> Option<(String, String)> {
+    let url = Url::parse(&format!("http://{address}{path}")).ok()?.join(location).ok()?;
+    let [authority, path] =
+        [&url[Position::BeforeHost..Position::AfterPort], &url[Position::BeforePath..Position::AfterQuery]];
+    (url.scheme() == "http").then(|| (authority.to_owned(), path.to_owned()))
 }

@@ -47,7 +47,7 @@ pub(super) fn parse(bytes: &[u8], name: &str, was_in_transaction: bool) -> Parse
 fn error(line: &str) -> ServerError {
     let (code, message) = line.split_once(' ').unwrap_or((line, ""));
     let moved = message.split_once(' ').filter(|_| code == "MOVED");
-    let redirect = moved.map(|(_slot, authority)| Redirect { authority: Some(authority.into()), path: None });
+    let redirect = moved.map(|(_slot, authority)| Redirect::Node(authority.into()));
     ServerError { code: code.into(), message: message.into(), redirect }
 }
 

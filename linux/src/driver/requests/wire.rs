@@ -29,11 +29,11 @@ pub(super) struct ServerError {
     pub(super) redirect: Option<Redirect>,
 }
 
-/// Each part is `None` if it stays the same.
-pub(super) struct Redirect {
+pub(super) enum Redirect {
+    /// The header `Location` of HTTP, which may be relative.
+    Location(String),
     /// A host, and perhaps a colon and a port.
-    pub(super) authority: Option<String>,
-    pub(super) path: Option<String>,
+    Node(String),
 }
 
 /// Why a statement has no reply that tells its outcome.
