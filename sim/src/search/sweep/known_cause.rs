@@ -1,12 +1,7 @@
 //! A listed cause, with its runs in a sweep.
 
-use super::cause_id::is_wordless;
-use crate::base::short_text::printable;
-use crate::scenarios::message_wording::count;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
-
-const REASON_MAX: usize = 300;
 
 /// So many forms of a cause are kept, the first in their order.
 const FORMS_MAX: usize = 30;
@@ -66,19 +61,5 @@ impl KnownCause {
             }
             self.forms.truncate(FORMS_MAX);
         }
-    }
-
-    /// `known cause no_panic-3fa91c07 in 3 runs (store.c:4): the reason`
-    pub(crate) fn line(&self, id: &str) -> String {
-        let runs = self.absence(id).map_or_else(|| format!("in {}", count(self.runs, "run")), str::to_owned);
-        let places = Vec::from_iter(self.places.iter().map(String::as_str)).join(", ");
-        let places = if places.is_empty() { places } else { format!(" ({places})") };
-        let [id, places, reason] = [id, &places, &self.reason].map(|text| printable(text, REASON_MAX));
-        format!("known cause {id} {runs}{places}: {reason}")
-    }
-
-    /// The words for a cause without runs.
-    pub(crate) fn absence(&self, id: &str) -> Option<&'static str> {
-        (self.runs == 0).then(|| if is_wordless(id) { "matches nothing" } else { "did not appear" })
     }
 }

@@ -40,7 +40,7 @@ mod causes;
 mod cause_id;
 mod known_file;
 mod known_cause;
-mod known_forms;
+mod known_text;
 mod known_runs;
 #[cfg(feature = "system-cli")]
 mod hidden_failures;
