@@ -51,7 +51,7 @@ use recording::descriptions::Descriptions;
 use seaworthy_core::injected_bug::InjectedBugs;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::types::{LogIndex, NodeId};
-use setup::{config, host};
+use setup::{config, founders, host};
 use std::any::Any;
 use std::borrow::Cow;
 use std::rc::Rc;
@@ -406,12 +406,8 @@ pub impl<'a, R: Replica> World<'a, R> {
         options: Options,
     ) -> Self {
         let scenario = &*shared;
-        let cluster = &scenario.cluster;
-        let nodes: Vec<NodeId> = (1..=cluster.servers()).map(NodeId::new).collect();
-        let learns = |node: &NodeId| cluster.learners.contains(&node.get());
-        let founders = nodes.iter().copied().take(cluster.nodes as usize);
-        let (learners, voters): (Vec<_>, Vec<_>) = founders.partition(learns);
-        let membership = Membership { learners, ..Membership::new(voters) };
+        let nodes: Vec<NodeId> = (1..=scenario.cluster.servers()).map(NodeId::new).collect();
+        let membership = founders(scenario);
         let bugs = deviations(&(replica_type.declared_bugs)(), scenario.injected.iter().map(String::as_str));
         let settings = config(scenario, &declaration.capabilities, nodes[0], 0);
         let judge = Judge::new(

@@ -24,6 +24,14 @@ use std::collections::{BTreeMap, VecDeque};
 use std::num::NonZeroU64;
 use std::sync::Arc;
 
+/// The members with which the cluster starts.
+pub(super) fn founders(scenario: &Scenario) -> Membership {
+    let learns = |node: &NodeId| scenario.cluster.learners.contains(&node.get());
+    let (learners, voters): (Vec<_>, Vec<_>) =
+        (1..=scenario.cluster.nodes).map(NodeId::new).partition(learns);
+    Membership { learners, ..Membership::new(voters) }
+}
+
 /// The host of a node that has not started, with the initial disk of the scenario.
 pub(super) fn host<R: Replica>(
     replica_type: &ReplicaType<R>,
