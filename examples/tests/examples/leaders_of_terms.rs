@@ -1,7 +1,6 @@
 //! A system that shows only roles and terms gets `election_safety` with one declaration, and a warning without it.
 
 use seaworthy_sim::prelude::*;
-use seaworthy_sim::report::RunRecord;
 use serde_json::{Value, json};
 
 /// Leads its next term whenever it is told to campaign, and asks no other node.
@@ -60,7 +59,10 @@ fn run<const IS_DECLARED: bool>(
     let text = json!({ "name": "a", "claim": "b", "duration": "1s", "injected": bugs, "timeline": timeline });
     let simulator = system.simulator();
     let (scenario, _) = simulator.system().parse("a.json", &text.to_string()).unwrap();
-    serde_json::to_value(RunRecord::new(&simulator.run(&scenario, 0), None)).unwrap()
+    let report = simulator.run(&scenario, 0);
+    let mut result = json!(report.reached);
+    (result["violation"], result["fingerprint"]) = (json!(report.violation), json!(report.fingerprint));
+    result
 }
 
 fn rivals() -> [Value; 3] {
@@ -71,11 +73,11 @@ fn rivals() -> [Value; 3] {
 fn a_second_leader_of_a_term_is_a_violation_even_after_the_first_has_crashed() {
     let result = run::<true>(System::new(), &[], &rivals());
     assert_eq!(result["violation"]["property"], "election_safety", "{result}");
-    let detail = "n2@1 became leader, but n1 was elected leader of term 1 at an earlier step";
+    let detail = "n2@1 became leader, but n1 was elected leader of term 1 at an earlier step [election_safety.one_leader]";
     assert_eq!(result["violation"]["detail"], detail);
     let result = run::<true>(System::new(), &["shows_no_terms"], &rivals());
     assert!(
-        result["violation"]["detail"].as_str().unwrap().ends_with("shows no term is in term 0"),
+        result["violation"]["detail"].as_str().unwrap().contains("shows no term is in term 0"),
         "{result}"
     );
 }

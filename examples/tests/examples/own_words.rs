@@ -49,6 +49,14 @@ fn no_output_speaks_of_raft_and_keep_uses_the_result_of_shrink() {
     assert_contains(&text, &["Sweep::<Viewstamped>", "received DoViewChange"]);
     text += &fs::read_to_string(folder.path().join("small.json")).unwrap();
     text += &fs::read_to_string(folder.path().join("kept.json")).unwrap();
+    // The list of the checks that it does not get names those of Raft.
+    let mut is_in_list = false;
+    let is_outside = |line: &&str| {
+        is_in_list =
+            line.starts_with("checks that this system does not get") || is_in_list && line.starts_with("  ");
+        !is_in_list
+    };
+    let text = Vec::from_iter(text.lines().filter(is_outside)).join("\n");
     // `election_timeout_min` and `election_timeout_max` are settings that every system gets.
     let text = text.to_lowercase().replace("election_timeout", "").replace("determin", "");
     for word in ["raft", "thesis", "term", "election", "vote", "quorum", "follower ", "pre-candidate", "@0"] {

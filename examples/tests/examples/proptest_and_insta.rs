@@ -3,7 +3,7 @@
 use proptest::prelude::*;
 use proptest::test_runner::{TestError, TestRunner};
 use seaworthy_sim::prelude::*;
-use std::path::Path;
+use std::path::PathBuf;
 
 /// The page has the user's own function.
 fn system() -> System<Raft> {
@@ -47,7 +47,16 @@ fn a_write_survives_its_leader() {
             { "at": "2s", "do": { "invoke": { "client": 1, "command": "GET a" } } }
         ]
     }"#;
-    insta::assert_snapshot!(Sweep::json(scenario).system(system()).outline(7), @"");
+    insta::assert_snapshot!(Sweep::json(scenario).system(system()).outline(7), @r#"
+        do {"campaign":1}
+        n1 leads term 1
+        client 1: SET a 1 → OK
+        do {"crash":[1]}
+        n3 leads term 2
+        client 1: GET a → "1"
+        operations: 2 ok, 0 failed, 0 unknown
+        ok
+    "#);
 }
 
 #[test]
@@ -80,14 +89,14 @@ fn only_the_first_failure_of_a_property_is_shrunk_and_the_last_one_is_saved() {
         3 < between.len() && messages[1..].iter().all(|text| text.contains("was not shrunk")),
         "{messages:?}"
     );
-    let folder = |message: &str| {
+    let folder = |message: &String| {
         let (_, rest) = message.rsplit_once(" replay ").unwrap();
-        rest.split_whitespace().next().unwrap().to_owned()
+        PathBuf::from(rest.split_whitespace().next().unwrap())
     };
-    assert!(Path::new(&folder(last)).join("scenario.json").exists(), "{last}");
-    let is_gone_or_kept =
-        |path: &String| [folder(first), folder(last)].contains(path) || !Path::new(path).exists();
-    assert!(between.iter().map(|message| folder(message)).all(|path| is_gone_or_kept(&path)));
+    assert!(folder(last).join("scenario.json").exists(), "{last}");
+    // A smaller input may give the run of the first failure, which has a trace.
+    let is_kept = |path: &PathBuf| *path == folder(last) || path.join("trace.jsonl.zst").exists();
+    assert!(between.iter().map(folder).all(|path| !path.exists() || is_kept(&path)));
 }
 
 #[test]

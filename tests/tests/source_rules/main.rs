@@ -117,6 +117,8 @@ fn core_history_and_simulator_use_no_outside_randomness() {
         "sim/engine/src/base/interned_text.rs: thread_local!",
         // Only tests count with it.
         "sim/engine/src/base/work_counter.rs: thread_local!",
+        // Decides how much a test reports about a run that has ended.
+        "sim/src/frontend/cargo_test/repeated_assertion.rs: thread_local!",
         // Names the application in reports. No run sees it.
         "sim/src/frontend/system.rs: type_name",
     ];
