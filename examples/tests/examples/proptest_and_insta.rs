@@ -103,5 +103,5 @@ fn only_the_first_failure_of_a_property_is_shrunk_and_the_last_one_is_saved() {
 fn a_scenario_with_a_bug_of_another_system_names_the_way_to_read_it() {
     let text = r#"{ "name": "a", "claim": "b", "injected": ["my_own_bug"] }"#;
     let error = seaworthy_sim::scenario::parse("a.json", text).unwrap_err().to_string();
-    assert!(error.contains("For your own system, use `Sweep::json(text)`"), "{error}");
+    assert!(error.contains("for your own system, use `Sweep::json(text)`"), "{error}");
 }

@@ -36,8 +36,8 @@ fn with_way_for_own_system(mut all: Diagnostics) -> Diagnostics {
     // Commands, injected bugs, features and fault points.
     const OF_SYSTEM: [&str; 4] = ["E0203", "E0214", "E0220", "E0221"];
     for problem in all.problems.iter_mut().filter(|problem| OF_SYSTEM.contains(&problem.code)) {
-        problem.help += ". This function reads a scenario for the built-in Raft. For your own system, use \
-                         `Sweep::json(text)`, or `simulator().system().parse(name, text)`";
+        problem.help += " (this function reads a scenario for the built-in Raft; for your own system, use \
+                         `Sweep::json(text)`, or `simulator().system().parse(name, text)`)";
     }
     all
 }
