@@ -68,7 +68,10 @@ fn a_broken_rule_names_the_command_that_follows_it_with_the_checks_of_the_test()
             (report, Recording::default())
         });
         let out = tempfile::tempdir().unwrap();
-        let failure = check(&simulator, &[batch(5..6)], out.path()).unwrap_err();
+        // On one thread, the second failure would count as a repetition.
+        let failure = std::thread::scope(|scope| {
+            scope.spawn(|| check(&simulator, &[batch(5..6)], out.path()).unwrap_err()).join().unwrap()
+        });
         let line = failure.lines().find(|line| line.starts_with("Harm:")).expect(&failure);
         line.replace(&*out.path().canonicalize().unwrap().to_string_lossy(), "OUT")
     };
