@@ -103,9 +103,8 @@ fn a_test_names_the_run_that_crashed() {
         "{text}"
     );
     let (code, text) = shell(&folder, r#""$0" test calm.json 2>&1"#);
-    assert_eq!((code, text.lines().count()), (Some(0), 2), "{text}");
-    assert!(
-        text.starts_with("warning: no answer was checked: ") && text.contains("\nnever judged: "),
-        "{text}"
-    );
+    let (note, rest) = text.split_once("\nwarning: no answer was checked: ").expect(&text);
+    assert_eq!((code, rest.lines().count()), (Some(0), 2), "{text}");
+    assert!(note.starts_with("note: crashing: checks that this system does not get:"), "{text}");
+    assert!(note.contains("\n  - election_safety: ") && rest.contains("\nnever judged: "), "{text}");
 }

@@ -235,7 +235,8 @@ impl<S: Simulated> Sweep<S> {
     /// demanded mark, unless `SEAWORTHY_SEED` selects a single seed.
     ///
     /// If a test catches the panic and the same call fails again, as while proptest shrinks its input, the run is saved, but not
-    /// recorded or shrunk.
+    /// recorded or shrunk. That applies to a scenario from [`json`](Self::json) or [`scenario`](Self::scenario), and to one seed of
+    /// a generator.
     #[track_caller]
     pub fn assert_holds(self) {
         self.runs.assert_holds(&self.system.simulator());

@@ -9,7 +9,7 @@ use crate::base::program::test_name;
 use crate::base::safe_text::path_argument;
 use crate::engine::report::{headline, run_identity};
 use crate::output::artifact::has_trace;
-use crate::search::sweep::{Batch, ExaminedRun, Outcome, Source};
+use crate::search::sweep::{Batch, ExaminedRun, Outcome, Source, runs};
 use crate::simulator::Simulator;
 use std::cell::Cell;
 use std::panic::Location;
@@ -30,11 +30,14 @@ pub(super) struct Assertion {
 }
 
 impl Assertion {
-    /// That of the caller. A loop over files is no repetition, since each file has its own mistakes.
+    /// That of the caller. A loop over files or over random sweeps is no repetition, since each has its own failures.
     #[track_caller]
     pub(super) fn begin(batches: &[Batch]) -> Self {
         let (test, place) = (test_name(), Location::caller());
-        let is_generated = batches.iter().all(|batch| batch.source.file().is_none());
+        let is_generated = batches.iter().all(|batch| match &batch.source {
+            Source::Fixed { file, .. } => file.is_none(),
+            Source::Generated(_) => runs(batches) == 1,
+        });
         let earlier = LAST.take().filter(|last| is_generated && (&last.test, last.place) == (&test, place));
         earlier.unwrap_or(Self { test, place, has_run: false, has_failed: false, short_failure: None })
     }
