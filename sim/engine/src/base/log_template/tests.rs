@@ -67,7 +67,7 @@ fn what_varies_between_runs_is_masked() {
         ("user '{}' has no cart", &["ann", "bob"]),
         ("no cart requestId={} tries=3", &["qwerty", "req-7", "a/b"]),
         (r#"{"msg":"no cart",{}}"#, &[r#""user":"ann","peers":[1,2]"#, r#""peers":[],"user":"bob""#]),
-        ("cannot run {}", &["/home/ann/kv/server", "/tmp/.tmpXq1/server"]),
+        ("cannot run {}", &["/home/user/kv/server", "/tmp/.tmpXq1/server"]),
         ("failed at {}", &["/a/b/store.go:12", "/c/store.go:140"]),
         ("01:20:04 [{}] ERROR no log", &["main", "http-nio-8080-exec-1", "Thread-7"]),
         ("thread '{}' has ended", &["main", "tokio-runtime-worker"]),
