@@ -73,7 +73,7 @@ fn write_faults(script: &mut Script<'_>) {
     let moves = script.choose_faults();
     let units = START + script.draw.between(9, 15);
     let pause = if moves.contains(&faults::Move::LongPause) { script.long_pause() } else { Span::ZERO };
-    script.end_at(Span(script.units(units).0 + pause.0));
+    script.end_at(script.election_timeouts(units) + pause);
     script.serve_until_the_end();
     for chosen in &moves {
         script.add_fault(*chosen, moves.len() as u64, pause);
@@ -102,7 +102,7 @@ impl Script<'_> {
     }
 
     fn await_start_and_recovery(&mut self) {
-        self.scenario.liveness.within = self.units(20).max(RECOVERY_MIN);
+        self.scenario.liveness.within = self.election_timeouts(20).max(RECOVERY_MIN);
         self.scenario.faults_after_first_answer = self.system.declaration.has_clients;
     }
 
@@ -113,8 +113,8 @@ impl Script<'_> {
     }
 
     /// This many of the longest election timeouts.
-    pub(super) fn units(&self, count: u64) -> Span {
-        Span(count * self.scenario.cluster.election_timeout_max.max(UNIT_MIN).0)
+    pub(super) fn election_timeouts(&self, count: u64) -> Span {
+        self.scenario.cluster.election_timeout_max.max(UNIT_MIN) * count
     }
 
     /// A cluster with the timeouts of the server, in one data center.
@@ -132,15 +132,14 @@ impl Script<'_> {
         (cluster.election_timeout_min, cluster.election_timeout_max) = (election_min, election_max);
         system.design.shape(cluster);
         // Even the slowest choices leave most of a heartbeat interval, so that a healed cluster keeps its leader.
-        let up_to = |millis| up_to(Span::millis(millis).min(Span(heartbeat.0 / 5)));
+        let up_to = |millis| up_to(Span::millis(millis).min(heartbeat / 5));
         scenario.network.latency = up_to(self.draw.of(&[(1, 3), (10, 1)]));
         scenario.network.client_latency = up_to(1);
         // A transaction that is held up between two statements sees others begin and end.
         if system.workloads().iter().any(|workload| workload.kind() == Kind::Transactions)
             && !self.draw.one_in(4)
         {
-            let (min, max, tail) =
-                (Span::micros(100), Span::millis(1), Span::millis(40).min(Span(heartbeat.0 / 2)));
+            let (min, max, tail) = (Span::micros(100), Span::millis(1), Span::millis(40).min(heartbeat / 2));
             scenario.network.client_latency =
                 Distribution::HeavyTail { min, max, tail: tail.max(max), probability: Ppm::new(100_000) };
         }
@@ -164,19 +163,19 @@ impl Script<'_> {
     fn busy_clients(&mut self) {
         let (clients, operations) = (self.draw.between(2, 4), self.draw.between(200, 450));
         let operations = self.affordable(operations);
-        let serving = self.scenario.duration.0 - self.units(1).0;
+        let serving = self.scenario.duration.0 - self.election_timeouts(1).0;
         let think_time = Distribution::Uniform {
             min: Span::ZERO,
             max: whole_micros(Span(2 * serving * clients / operations)),
         };
         // The shortest gives up during an election, and the longest waits for its end.
         let attempt_timeout =
-            whole_micros(Span(self.units(1).0 / 4 * self.draw.of(&[(1, 2), (2, 3), (6, 1)])));
+            whole_micros(Span(self.election_timeouts(1).0 / 4 * self.draw.of(&[(1, 2), (2, 3), (6, 1)])));
         self.scenario.workload = Some(Workload {
             clients: clients as u32,
             think_time,
             attempt_timeout,
-            operation_timeout: self.units(3),
+            operation_timeout: self.election_timeouts(3),
             keys: self.draw.any_of(&[1, 2, 4, 8]),
             misdirected: Ppm::new(self.draw.any_of(&[50_000, 300_000])),
             sticky_readers: self.draw.any_of(&[0, 1]),
@@ -210,5 +209,5 @@ impl Script<'_> {
 }
 
 fn up_to(max: Span) -> Distribution {
-    Distribution::Uniform { min: whole_micros(Span(max.0 / 10)), max: whole_micros(max) }
+    Distribution::Uniform { min: whole_micros(max / 10), max: whole_micros(max) }
 }

@@ -68,7 +68,7 @@ impl Script<'_> {
         let sizes = Vec::from_iter(others.chain([(system.voters_near(3), 14)]));
         self.scenario.cluster.nodes = self.draw.of(&sizes);
         self.voters = Vec::from_iter(1..=self.scenario.cluster.nodes);
-        self.units(1)
+        self.election_timeouts(1)
     }
 
     /// The same for any other system. Its limits are so small that a short run has snapshots of several chunks.

@@ -7,7 +7,7 @@ use crate::scenarios::suite::{Suite, TestCommand};
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Survey {
     pub(crate) start: ReadyCluster,
-    pub(crate) tour: Tour,
+    pub(crate) calibration: Calibration,
 }
 
 /// The cluster at the end of one start.
@@ -51,7 +51,7 @@ pub(crate) struct Pace {
 
 /// What the cluster has done on each [`Occasion`].
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Tour {
+pub(crate) struct Calibration {
     /// The time of one update.
     pub(crate) update: Option<Span>,
     /// The time from the loss of the leader to the next update.
@@ -83,7 +83,7 @@ pub(crate) struct FileWork {
     pub(crate) syncs: u32,
 }
 
-impl Tour {
+impl Calibration {
     /// Whether a restart costs about as much as a short run.
     pub(crate) fn starts_slowly(&self) -> bool {
         Span::millis(100) < self.restart

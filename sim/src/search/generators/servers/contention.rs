@@ -29,9 +29,9 @@ impl Script<'_> {
             self.system.declaration.workloads().iter().any(|it| it.kind() == Kind::Transactions);
         if has_transactions && !self.draw.one_in(3) {
             self.scenario.operations.workloads = vec![Kind::Transactions];
-            let end = Span(self.units(START).0 + Span::seconds(4).0);
+            let end = self.election_timeouts(START) + Span::seconds(4);
             self.volleys(end);
-            return self.schedule.now = Span(end.0 + Span::millis(200).0);
+            return self.schedule.now = end + Span::millis(200);
         }
         self.use_one_key();
         self.use_values_of(0);
@@ -42,16 +42,16 @@ impl Script<'_> {
         }
         // The operations queue up at their clients, and so outlast the window.
         if stalls || self.survey.start.lacks_syncs {
-            self.stall_threads(Span(4 * window.0));
+            self.stall_threads(window * 4);
         }
         let operates = self.draw.one_in(3);
         for _ in 0..3 {
             if operates {
                 self.give_any_command(Target::Any);
             }
-            self.rivals(Span(window.0 / 3));
+            self.rivals(window / 3);
         }
-        self.schedule.wait(Span(3 * window.0));
+        self.schedule.wait(window * 3);
     }
 
     /// Lets `window` pass, in which each of several clients begins ten operations. Most races need two updates.
@@ -65,7 +65,7 @@ impl Script<'_> {
                 false => self.schedule.write_as(client, node),
             }
         }
-        self.schedule.now = Span(start.0 + window.0);
+        self.schedule.now = start + window;
     }
 
     /// Packets overtake each other, and nodes are out for about the time of an operation.
@@ -76,10 +76,10 @@ impl Script<'_> {
         self.use_values_of(0);
         self.unsteady_links();
         if self.draw.one_in(2) && !self.survey.start.lacks_syncs {
-            self.schedule.act(Action::SlowDisk { node: Target::All, sync: up_to(Span(self.beats(1).0 / 2)) });
+            self.schedule.act(Action::SlowDisk { node: Target::All, sync: up_to(self.beats(1) / 2) });
         }
         let resets = self.survey.start.lacks_datagrams && (outages.is_empty() || self.draw.one_in(3));
-        let rounds = if self.survey.tour.starts_slowly() { 3 } else { 12 };
+        let rounds = if self.survey.calibration.starts_slowly() { 3 } else { 12 };
         for _ in 0..rounds {
             self.traffic(&self.all_nodes(), self.beats(2), 10);
             let (node, length) = (self.any_node(), self.moment_within(self.beats(4)));
@@ -108,7 +108,7 @@ impl Script<'_> {
         if !self.has_peers() {
             return;
         }
-        let [min, max] = [100, 8].map(|part| whole_micros(Span(self.beats(1).0 / part)));
+        let [min, max] = [100, 8].map(|part| whole_micros(self.beats(1) / part));
         let beats = self.draw.any_of(&[1, 4, 12]);
         let probability = Ppm::new(self.draw.any_of(&[30_000, 200_000]));
         self.schedule.act(Action::Latency(Distribution::HeavyTail {

@@ -69,7 +69,7 @@ impl Script<'_> {
         for _ in 0..volleys {
             // Some operations also begin when others have just ended.
             let spread = Span::millis(if is_large { self.draw.any_of(&[5, 30, 60, 60, 120]) } else { 0 });
-            let start = self.any_span(self.units(START), end);
+            let start = self.any_span(self.election_timeouts(START), end);
             for client in (0..rounds).flat_map(|_| 0..clients) {
                 self.schedule.now = whole_micros(Span(start.0 + self.draw.between(0, spread.0)));
                 match self.draw.one_in(4) {

@@ -48,18 +48,18 @@ impl Script<'_> {
             ends.retain(|end| at < *end);
             let is_singleton = command.kind == TestKind::SingletonDriver;
             if ends.len() < if is_singleton { 1 } else { BUSY_MAX } {
-                let length = pace.length.unwrap_or(self.units(WATCHED_UNITS));
-                ends.push(if is_singleton { self.scenario.duration } else { Span(at.0 + length.0) });
+                let length = pace.length.unwrap_or(self.election_timeouts(WATCHED_UNITS));
+                ends.push(if is_singleton { self.scenario.duration } else { at + length });
                 self.start_test(command, at);
             }
             if !checks.is_empty() && command.kind.is_driver() && next_check <= at && self.draw.one_in(2) {
                 let (check, delay) = (self.draw.any_of(&checks), self.busy_moment(pace, None));
-                self.start_test(check, Span(at.0 + delay.0));
-                next_check = Span(at.0 + self.units(1).0 / 4);
+                self.start_test(check, at + delay);
+                next_check = Span(at.0 + self.election_timeouts(1).0 / 4);
             }
         }
         if let Some(command) = last {
-            self.start_test(command, Span(self.scenario.duration.0 - Span::micros(1).0));
+            self.start_test(command, self.scenario.duration - Span::micros(1));
         }
     }
 
@@ -82,7 +82,7 @@ impl Script<'_> {
             let before = Span(at.0.saturating_sub(self.busy_moment(&driver.1, node).0)).max(begin);
             starts.push((before, driver));
             starts.extend((1..BURST).map(|_| (before, self.draw.any_of(drivers))));
-            let soon = self.units(1).0 / self.draw.any_of(&[4, 20, 200]);
+            let soon = self.election_timeouts(1).0 / self.draw.any_of(&[4, 20, 200]);
             starts.push((whole_micros(Span(at.0 + self.draw.below(soon))), self.draw.any_of(drivers)));
         }
         // A singleton has one start, which must not be spent long before the first fault.
@@ -90,7 +90,7 @@ impl Script<'_> {
             starts.iter().map(|(at, _)| *at).min().filter(|_| drivers[0].0.kind == TestKind::SingletonDriver);
         let begin = first.unwrap_or(begin);
         let length = self.scenario.duration.0.saturating_sub(begin.0);
-        let count = (length / self.units(1).0).clamp(2, STEADY_STARTS_MAX);
+        let count = (length / self.election_timeouts(1).0).clamp(2, STEADY_STARTS_MAX);
         for number in 0..count {
             let at = whole_micros(Span(begin.0 + (number * length + self.draw.between(0, length)) / count));
             let copies = if self.scenario.nemesis.is_empty() { 1 } else { BURST };
@@ -132,7 +132,9 @@ impl Script<'_> {
             .filter(|(_, ends)| service.is_empty() || ends.iter().any(|end| service.contains(end)));
         let times = Vec::from_iter(own.map(|(at, _)| *at));
         whole_micros(match times.is_empty() || self.draw.one_in(4) {
-            true => Span(self.draw.between(0, pace.length.unwrap_or(self.units(WATCHED_UNITS)).0)),
+            true => {
+                Span(self.draw.between(0, pace.length.unwrap_or(self.election_timeouts(WATCHED_UNITS)).0))
+            }
             false => self.draw.any_of(&times),
         })
     }

@@ -11,7 +11,7 @@ use crate::search::generators::language::script::Script;
 
 /// What meets an election.
 #[derive(Clone, Copy)]
-enum Disturbance {
+enum FaultDuringElection {
     /// Only requests.
     None,
     /// Nodes end at the file operations of their votes and first entries.
@@ -25,12 +25,12 @@ enum Disturbance {
 impl Script<'_> {
     /// The leader is lost while one node lags. Slow links stretch the election, and clients ask all the time.
     pub(super) fn disturbed_election(&mut self) {
-        use Disturbance::*;
+        use FaultDuringElection::*;
         let disturbance = self.draw.in_turn(&[None, FileFault, ForgetfulVoter, None, Flapping]);
         let (all, outages) = (self.all_nodes(), self.possible(&WHOLE));
         let (loss, lag) = (self.draw.any_of(&outages), self.draw.any_of(&outages));
         let ending = self.any_strike(&[Strike::Kill, Strike::PowerLoss]);
-        let ending = ending.filter(|_| !self.survey.tour.starts_slowly());
+        let ending = ending.filter(|_| !self.survey.calibration.starts_slowly());
         self.use_one_key();
         if self.draw.one_in(2) {
             self.take_out(lag, self.victim, self.beats(2));
@@ -49,22 +49,22 @@ impl Script<'_> {
             (ForgetfulVoter, Some(ending)) if 2 < all.len() => self.forgetful_voter(ending, hop, length),
             (FileFault, Some(ending)) => {
                 self.take_out(loss, self.leader, self.time_to_elect());
-                self.schedule.wait(Span(self.time_to_elect().0 / 4));
+                self.schedule.wait(self.time_to_elect() / 4);
                 self.end_at_next_files(&rest, ending, length);
             }
             (Flapping, _) => {
                 for turn in 0..6 {
                     let node = if turn == 0 { self.leader } else { self.any_node() };
-                    let time = self.any_span(hop, Span(hop.0 + self.time_to_elect().0));
+                    let time = self.any_span(hop, hop + self.time_to_elect());
                     self.take_out(loss, node, time);
                     self.schedule.wait(time);
                 }
             }
             _ => self.take_out(loss, self.leader, length),
         }
-        let length = length.max(Span(self.schedule.now.0 - start.0));
+        let length = length.max(self.schedule.now - start);
         self.schedule.now = start;
-        self.traffic(&all, Span(length.0 + self.beats(1).0), 48);
+        self.traffic(&all, length + self.beats(1), 48);
     }
 
     fn end_at_next_files(&mut self, nodes: &[u64], ending: Strike, length: Span) {
@@ -74,7 +74,7 @@ impl Script<'_> {
             self.schedule.act(Action::FileFault { node, fault, nth, counts_all: true, after_growth: false });
         }
         for _ in 0..4 {
-            self.schedule.wait(Span(length.0 / 3));
+            self.schedule.wait(length / 3);
             self.schedule.act(Action::Restart(targets(nodes)));
         }
     }
@@ -86,8 +86,8 @@ impl Script<'_> {
         self.schedule.act(Action::Sever { between: one.to_vec(), and: other.to_vec() });
         for _ in 0..12 {
             self.take_out(Outage::Struck(ending), voter, Span::millis(1));
-            let life = self.any_span(Span(2 * hop.0), Span(5 * hop.0));
-            self.schedule.wait(Span(life.0 + self.survey.tour.restart.0));
+            let life = self.any_span(hop * 2, hop * 5);
+            self.schedule.wait(life + self.survey.calibration.restart);
             if start.0 + length.0 < self.schedule.now.0 {
                 break;
             }
@@ -103,7 +103,7 @@ impl Script<'_> {
     /// The replies to a node, and then its own messages, are on their way until the others have gone on without it.
     pub(super) fn late_messages(&mut self) {
         let node = self.draw.in_turn(&[self.leader, self.leader, self.victim]);
-        let length = Span(self.time_to_elect().0 + self.heartbeat().0 + self.beats(4).0);
+        let length = self.time_to_elect() + self.heartbeat() + self.beats(4);
         let repeats = !self.survey.start.lacks_datagrams && self.system.supports(FaultKind::Duplication);
         let (replies, own) = (Messages::to(node), Messages::from(node));
         self.use_one_key();
@@ -118,8 +118,8 @@ impl Script<'_> {
         if let Some(ending) = self.any_strike(&Strike::ENDINGS).filter(|_| repeats && self.draw.one_in(2)) {
             self.take_out(Outage::Struck(ending), node, Span::millis(1));
         }
-        self.traffic(&self.nodes_but(&[node]), Span(self.time_to_elect().0 + self.beats(1).0), 6);
+        self.traffic(&self.nodes_but(&[node]), self.time_to_elect() + self.beats(1), 6);
         self.overtake(node);
-        self.traffic(&self.all_nodes(), Span(2 * self.heartbeat().0), 8);
+        self.traffic(&self.all_nodes(), self.heartbeat() * 2, 8);
     }
 }

@@ -25,7 +25,7 @@ pub(super) enum Strike {
 
 /// How the episodes of a run widen their windows. Each way is on or off for the whole run, because they mask each other.
 #[derive(Clone, Copy)]
-struct Prelude {
+struct DelaysBeforeFault {
     /// The probability of a stall in each step.
     stalls: Option<Ppm>,
     slow_disks: bool,
@@ -90,7 +90,7 @@ impl Script<'_> {
     }
 
     /// Whether the others are a quorum without one node, and have all that it has acknowledged.
-    pub(super) fn can_spare_a_node(&self) -> bool {
+    pub(super) fn tolerates_node_loss(&self) -> bool {
         let (system, nodes) = (&self.system.declaration, self.scenario.cluster.nodes as usize);
         !system.converges
             && !system.lacks_guarantee
@@ -101,7 +101,7 @@ impl Script<'_> {
 
     /// Whether a correct server can hide the loss of one disk. A convergent node acknowledges an update alone, so it can only if no
     /// check follows single updates, as in another process.
-    pub(super) fn can_spare_a_disk(&self) -> bool {
+    pub(super) fn tolerates_disk_loss(&self) -> bool {
         let (system, nodes) = (&self.system.declaration, self.scenario.cluster.nodes as usize);
         match system.converges {
             true => 1 < nodes && !system.is_linked,
@@ -159,7 +159,7 @@ impl Script<'_> {
 
     pub(super) fn may_damage_a_disk(&self) -> bool {
         self.system.supports(FaultKind::CorruptDisk)
-            && (self.system.declaration.detects_damage() || self.can_spare_a_node())
+            && (self.system.declaration.detects_damage() || self.tolerates_node_loss())
     }
 
     /// Damages the files of one node again and again, and gives it chances to become the leader.
@@ -171,10 +171,10 @@ impl Script<'_> {
             // An orderly stop leaves other files than a power loss.
             if script.draw.one_in(2) {
                 script.schedule.act(Action::Stop(victim));
-                script.schedule.wait(Span(script.units(1).0 / 4));
+                script.schedule.wait(script.election_timeouts(1) / 4);
             }
             (0..script.draw.between(1, 3)).for_each(|_| script.schedule.act(Action::CorruptDisk(victim)));
-            script.schedule.wait(script.units(1));
+            script.schedule.wait(script.election_timeouts(1));
             script.strike_leader();
         });
     }
@@ -187,13 +187,13 @@ impl Script<'_> {
             if lags {
                 script.schedule.act(Action::Isolate(Target::Node(victim % nodes + 1)));
             }
-            let window = script.any_span(script.units(1), script.time_to_elect());
+            let window = script.any_span(script.election_timeouts(1), script.time_to_elect());
             script.burst(window, 3);
             script.schedule.act(Action::Wipe(Target::Node(victim)));
             if lags {
                 script.schedule.act(Action::Heal {});
             }
-            let recovery = script.any_span(Span::ZERO, script.units(1));
+            let recovery = script.any_span(Span::ZERO, script.election_timeouts(1));
             script.schedule.wait(recovery);
             script.strike_leader();
         });
@@ -202,7 +202,7 @@ impl Script<'_> {
     /// Strikes the leader in any way that the system allows, so that another node takes over.
     fn strike_leader(&mut self) {
         if let Some(strike) = self.any_strike(&Strike::ALL) {
-            self.strike(strike, Target::Leader, self.units(1));
+            self.strike(strike, Target::Leader, self.election_timeouts(1));
         }
     }
 
@@ -213,20 +213,20 @@ impl Script<'_> {
         }
         // The time after a shared start is not saved, and its clients have been busy for long.
         let part = if self.scenario.shared_start.is_some() { 8 } else { 1 };
-        let latest = Span(self.units(START).0 + self.units(1).0 / part);
-        self.schedule.now = self.any_span(self.units(START), latest);
-        while self.schedule.now.0 + self.units(1).0 < self.scenario.duration.0 {
+        let latest = Span(self.election_timeouts(START).0 + self.election_timeouts(1).0 / part);
+        self.schedule.now = self.any_span(self.election_timeouts(START), latest);
+        while self.schedule.now.0 + self.election_timeouts(1).0 < self.scenario.duration.0 {
             episode(self);
-            let calm = self.any_span(self.units(1), self.units(2));
+            let calm = self.any_span(self.election_timeouts(1), self.election_timeouts(2));
             self.schedule.wait(calm);
         }
     }
 
     /// What is half done in a process matters most if it ends, and what is on its way if it goes on.
-    fn prelude(&mut self, strike: Strike) -> Prelude {
+    fn prelude(&mut self, strike: Strike) -> DelaysBeforeFault {
         let inside = if strike.ends_process() { 2 } else { 5 };
         let stalls = Ppm::new(self.draw.any_of(&[30_000, 100_000, 300_000]));
-        Prelude {
+        DelaysBeforeFault {
             stalls: (self.draw.one_in(inside) && self.system.fault_points.contains(&STALL)).then_some(stalls),
             slow_disks: self.draw.one_in(inside + 1),
             slow_links: self.draw.one_in(4) == strike.ends_process(),
@@ -234,9 +234,15 @@ impl Script<'_> {
         }
     }
 
-    fn strike_busy_nodes(&mut self, strike: Strike, victim: Target, prelude: Prelude, is_long: bool) {
+    fn strike_busy_nodes(
+        &mut self,
+        strike: Strike,
+        victim: Target,
+        prelude: DelaysBeforeFault,
+        is_long: bool,
+    ) {
         let length = match is_long {
-            true => self.any_span(self.time_to_elect(), Span(self.time_to_elect().0 + self.units(1).0)),
+            true => self.any_span(self.time_to_elect(), self.time_to_elect() + self.election_timeouts(1)),
             false => self.fraction_of_election(),
         };
         self.widen_windows(victim, prelude, &|script| script.schedule.act(strike.action(victim, length)));
@@ -250,12 +256,12 @@ impl Script<'_> {
 
     /// A node that returns may still believe what it did before. So clients write elsewhere, and read from each node just then.
     fn end_strike(&mut self, strike: Strike, length: Span) {
-        let end = Span(self.schedule.now.0 + length.0);
+        let end = self.schedule.now + length;
         let before_end = |early: Span| whole_micros(Span(end.0 - early.0.min(length.0)));
         let first = self.any_node();
         for client in 0..BURST_CLIENTS {
             if self.time_to_elect() <= length {
-                self.schedule.now = before_end(Span(self.units(1).0 / 10));
+                self.schedule.now = before_end(self.election_timeouts(1) / 10);
                 self.schedule.write_as(client, Target::Leader);
             }
             self.schedule.now = before_end(Span::millis(5));
@@ -268,14 +274,14 @@ impl Script<'_> {
     }
 
     /// Makes the prelude of a fault, and the fault itself at its end.
-    fn widen_windows(&mut self, victim: Target, prelude: Prelude, fault: &dyn Fn(&mut Self)) {
+    fn widen_windows(&mut self, victim: Target, prelude: DelaysBeforeFault, fault: &dyn Fn(&mut Self)) {
         let (after, window) = (self.schedule.now, self.fraction_of_election());
         // A stalled thread does most harm if the periodic tasks of its process run before the fault.
-        let longest = whole_micros(Span(self.scenario.cluster.election_timeout_min.0 / 3));
+        let longest = whole_micros(self.scenario.cluster.election_timeout_min / 3);
         let window = if prelude.stalls.is_some() { window.max(longest) } else { window };
         let slow = |part: u64| Distribution::Uniform {
             min: whole_micros(Span(window.0 / part / 4)),
-            max: whole_micros(Span(window.0 / part)),
+            max: whole_micros(window / part),
         };
         // The role may stand for other nodes at the end of the window.
         let node = if let Target::Node(node) = victim { Some(node) } else { None };
@@ -320,27 +326,27 @@ impl Script<'_> {
                 false => self.schedule.write_as(client, Target::Any),
             }
         }
-        self.schedule.now = Span(start.0 + window.0);
+        self.schedule.now = start + window;
     }
 
     /// So short that no node misses the leader.
     pub(super) fn fraction_of_election(&mut self) -> Span {
         let part = self.draw.of(&[(3, 2), (8, 2), (25, 1)]);
-        whole_micros(Span(self.scenario.cluster.election_timeout_min.0 / part)).max(Span::millis(1))
+        whole_micros(self.scenario.cluster.election_timeout_min / part).max(Span::millis(1))
     }
 
     /// Enough for the others to miss a leader, to elect another, and to answer clients.
     pub(super) fn time_to_elect(&self) -> Span {
-        let time = self.survey.tour.failover.unwrap_or_default();
+        let time = self.survey.calibration.failover.unwrap_or_default();
         match self.is_leaderless() {
-            true => self.beats(2).max(whole_micros(Span(2 * time.0))),
-            false => whole_micros(Span(self.units(1).max(time).0 * 5 / 4)),
+            true => self.beats(2).max(whole_micros(time * 2)),
+            false => whole_micros(Span(self.election_timeouts(1).max(time).0 * 5 / 4)),
         }
     }
 
     /// Whether the cluster goes on at once without its busiest node.
     pub(super) fn is_leaderless(&self) -> bool {
         !self.survey.start.has_leader
-            && self.survey.tour.failover.is_some_and(|time| 3 * time.0 < self.timeouts(1).0)
+            && self.survey.calibration.failover.is_some_and(|time| 3 * time.0 < self.timeouts(1).0)
     }
 }

@@ -151,7 +151,9 @@ impl Script<'_> {
             SteadyLoss => 1 < nodes && loses_messages && system.supports(FaultKind::Loss),
             Strikes(strike) => self.allows_strike(strike),
             BareQuorums(strike) => {
-                self.allows_strike(strike) && system.supports(FaultKind::Partition) && self.can_spare_a_node()
+                self.allows_strike(strike)
+                    && system.supports(FaultKind::Partition)
+                    && self.tolerates_node_loss()
             }
             InterruptedCommands(strike) => self.allows_strike(strike) && system.supports(FaultKind::Operate),
             DamagedDisk => self.may_damage_a_disk(),
@@ -159,21 +161,21 @@ impl Script<'_> {
                 .iter()
                 .all(|kind| system.supports(*kind)),
             LostDisk => {
-                system.server.is_some() && system.supports(FaultKind::Wipe) && self.can_spare_a_disk()
+                system.server.is_some() && system.supports(FaultKind::Wipe) && self.tolerates_disk_loss()
             }
         }
     }
 
     pub(super) fn long_pause(&mut self) -> Span {
-        let least = self.units(2).max(LONG_PAUSE_MIN);
-        self.any_span(least, Span(2 * least.0))
+        let least = self.election_timeouts(2).max(LONG_PAUSE_MIN);
+        self.any_span(least, least * 2)
     }
 
     /// Makes one of `count` moves. `pause` is the length of the long pause, if the run has one.
     pub(super) fn add_fault(&mut self, chosen: Move, count: u64, pause: Span) {
-        let unit = self.units(1);
+        let unit = self.election_timeouts(1);
         // The more classes a run has, the rarer is each, so that the server answers for most of the time.
-        let rarely = Distribution::Uniform { min: unit, max: self.units(2 + count) };
+        let rarely = Distribution::Uniform { min: unit, max: self.election_timeouts(2 + count) };
         match chosen {
             Outages(fault) => {
                 let duration = up_to(Span(unit.0 / 10 * self.draw.any_of(&[1, 10, 20])));
@@ -181,7 +183,7 @@ impl Script<'_> {
             }
             Periods(fault) => {
                 let duration =
-                    Distribution::Uniform { min: whole_micros(Span(unit.0 / 4)), max: self.units(3) };
+                    Distribution::Uniform { min: whole_micros(unit / 4), max: self.election_timeouts(3) };
                 self.add_nemesis(Nemesis { fault, every: rarely, duration });
             }
             Moments(fault) => {
@@ -189,12 +191,13 @@ impl Script<'_> {
                 self.add_nemesis(Nemesis { fault, every, duration: Distribution::Constant(Span::ZERO) });
             }
             LongPause => {
-                self.schedule.now = self.any_span(self.units(START), self.units(START + 2));
+                self.schedule.now =
+                    self.any_span(self.election_timeouts(START), self.election_timeouts(START + 2));
                 let node = self.draw.any_of(&[Target::Leader, Target::Any]);
                 self.schedule.act(Action::PauseFor { node, duration: pause });
             }
             SteadyLoss => {
-                self.schedule.now = self.units(START);
+                self.schedule.now = self.election_timeouts(START);
                 self.schedule.act(Action::Loss(self.draw.percent(5)));
             }
             Strikes(strike) => self.strikes(strike),

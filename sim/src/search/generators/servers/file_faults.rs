@@ -31,7 +31,7 @@ pub(super) fn write(script: &mut Script<'_>) {
     }
     let (fault, strike) = script.draw.of(&allowed);
     let hangs = if fault == FileFault::HangSync { 2 * HUNG_SYNC.0 } else { 0 };
-    script.end_at(Span(script.units(units).0 + hangs));
+    script.end_at(Span(script.election_timeouts(units).0 + hangs));
     script.serve_until_the_end();
     script.episodes(&|script| script.fault_at_a_file(fault, strike));
     script.choose_operations();
@@ -54,7 +54,7 @@ impl Script<'_> {
 
     /// How many operations a fault can wait for; `None` if nobody has counted them.
     fn counted(&self, fault: FileFault, occasion: Occasion) -> Option<u32> {
-        let work = self.survey.tour.files.as_ref()?.iter().find(|work| work.occasion == occasion);
+        let work = self.survey.calibration.files.as_ref()?.iter().find(|work| work.occasion == occasion);
         Some(work.map_or(
             0,
             |FileWork { operations, syncs, .. }| if counts_syncs(fault) { *syncs } else { *operations },
@@ -80,8 +80,8 @@ impl Script<'_> {
         // The other nodes would hide what one of them loses.
         let node = self.draw.of(&[(Target::All, 2), (one, 1)]);
         let occasion = self.draw.of(&self.occasions(fault));
-        let short = Span(self.units(1).0 / self.draw.any_of(&[2, 4, 10]));
-        self.burst(Span(self.units(1).0 / 4), 3);
+        let short = Span(self.election_timeouts(1).0 / self.draw.any_of(&[2, 4, 10]));
+        self.burst(self.election_timeouts(1) / 4, 3);
         if occasion == Occasion::Start {
             self.schedule.act(strike.action(node, Span::ZERO));
         }
@@ -108,8 +108,8 @@ impl Script<'_> {
             }
             Occasion::Start => {
                 self.schedule.act(Action::Restart(vec![node]));
-                let start = self.any_span(short, self.units(START));
-                self.burst(Span(start.0 + self.survey.tour.restart.0), 1);
+                let start = self.any_span(short, self.election_timeouts(START));
+                self.burst(start + self.survey.calibration.restart, 1);
             }
         }
         self.outlast(fault, node, short);
@@ -125,7 +125,7 @@ impl Script<'_> {
         let nodes = if followers.is_empty() || self.draw.one_in(3) { vec![self.leader] } else { followers };
         // Each workload may have its own kind of record.
         self.scenario.operations.workloads.clear();
-        let is_cheap = self.scenario.cluster.nodes == 1 && !self.survey.tour.starts_slowly();
+        let is_cheap = self.scenario.cluster.nodes == 1 && !self.survey.calibration.starts_slowly();
         for turn in 0..if is_cheap { 5 } else { 1 } {
             if turn != 0 {
                 self.restart_and_wait(Target::All);
@@ -143,14 +143,14 @@ impl Script<'_> {
     pub(super) fn growing_file(&mut self) {
         self.use_growing_state();
         self.use_values_of(60_000);
-        let is_cheap = self.scenario.cluster.nodes == 1 && !self.survey.tour.starts_slowly();
+        let is_cheap = self.scenario.cluster.nodes == 1 && !self.survey.calibration.starts_slowly();
         for turn in 0..if is_cheap { 3 } else { 1 } {
             if turn != 0 {
                 self.restart_and_wait(Target::All);
             }
             if self.system.supports(FaultKind::Operate) && self.draw.one_in(2) {
                 self.give_any_command(Target::All);
-                self.schedule.wait(Span(self.units(1).0 / 4));
+                self.schedule.wait(self.election_timeouts(1) / 4);
             }
             let (node, fault) = (Target::All, FileFault::Crash);
             self.schedule.act(Action::FileFault {
@@ -168,7 +168,7 @@ impl Script<'_> {
     /// A second attempt may succeed, although the first one has lost data. That shows only if the power fails before another update
     /// writes the same page. Few of the syncs matter, so several fail in turn.
     fn commands_with_failing_syncs(&mut self, command: usize, node: Target, window: Span) {
-        let most = if self.is_short() && !self.survey.tour.starts_slowly() { 5 } else { 2 };
+        let most = if self.is_short() && !self.survey.calibration.starts_slowly() { 5 } else { 2 };
         for turn in 0..most {
             if turn != 0 {
                 self.strike(Strike::PowerLoss, node, Span::millis(10));
@@ -179,7 +179,7 @@ impl Script<'_> {
             }
             (0..2).for_each(|_| self.command_beside_writes(command, node, 0, window));
             // After an error, a server often waits before it tries again.
-            self.schedule.wait(self.units(2));
+            self.schedule.wait(self.election_timeouts(2));
         }
     }
 

@@ -46,7 +46,7 @@ impl Script<'_> {
             let (now, end) = (self.schedule.now, self.scenario.duration);
             for _ in 0..self.draw.between(1, 4) {
                 let action = self.wrong_wall_clock(None);
-                self.schedule.now = self.any_span(self.units(START).min(end), end);
+                self.schedule.now = self.any_span(self.election_timeouts(START).min(end), end);
                 self.schedule.act(action);
             }
             self.schedule.now = now;
@@ -55,9 +55,10 @@ impl Script<'_> {
 
     /// From a correction that is shorter than most leases to a wrong time zone. Without a node, it is at any.
     pub(super) fn wrong_wall_clock(&mut self, node: Option<u64>) -> Action {
-        let most = self.draw.any_of(&[self.units(1), self.units(10), Span::seconds(3_600)]);
+        let most =
+            self.draw.any_of(&[self.election_timeouts(1), self.election_timeouts(10), Span::seconds(3_600)]);
         let node = Target::Node(node.unwrap_or_else(|| self.any_node()));
-        let by = self.any_span(Span(most.0 / 10), most);
+        let by = self.any_span(most / 10, most);
         match self.draw.one_in(3) {
             true => Action::WallClockForward { node, by },
             false => Action::WallClockBack { node, by },

@@ -27,18 +27,18 @@ impl Script<'_> {
     /// A command such as a compaction takes several steps, and often treats the newest update as a special case. So a node goes down
     /// soon after it, again and again, and is asked for its data before the next command can hide the damage.
     pub(super) fn interrupted_commands(&mut self, strike: Strike) {
-        let tenth = Span(self.units(1).0 / 10);
-        self.schedule.now = self.units(START);
+        let tenth = self.election_timeouts(1) / 10;
+        self.schedule.now = self.election_timeouts(START);
         // So the keys that are deleted later are old by then.
         (0..5).for_each(|_| self.schedule.write_cold_as(0, Target::Any));
-        let end = self.schedule.end.unwrap_or(self.units(START + 2));
-        while self.schedule.now.0 + self.units(1).0 < end.0 {
+        let end = self.schedule.end.unwrap_or(self.election_timeouts(START + 2));
+        while self.schedule.now.0 + self.election_timeouts(1).0 < end.0 {
             self.schedule.write_cold_as(0, Target::Any);
             self.schedule.wait(tenth);
             if !self.draw.one_in(3) {
                 self.schedule.ask_as(0, format!("DEL {COLD_KEY}"), Target::Any);
             }
-            self.schedule.wait(Span(tenth.0 / 3));
+            self.schedule.wait(tenth / 3);
             let node = Target::Node(self.any_node());
             let command = self.any_operator_command().expect("the system has one");
             self.schedule.act(Action::Operate { command, node });
@@ -58,10 +58,10 @@ impl Script<'_> {
             return;
         }
         let Some(command) = self.any_operator_command() else { return };
-        let longest = Span(self.units(1).0 / self.draw.any_of(&[1, 2, 4]));
-        self.schedule.now = self.units(1);
+        let longest = Span(self.election_timeouts(1).0 / self.draw.any_of(&[1, 2, 4]));
+        self.schedule.now = self.election_timeouts(1);
         while self.schedule.now < self.scenario.duration {
-            let pause = self.any_span(Span(longest.0 / 10), longest);
+            let pause = self.any_span(longest / 10, longest);
             self.schedule.wait(pause);
             self.schedule.act(Action::Operate { command: command.clone(), node: Target::Any });
         }
@@ -88,7 +88,7 @@ impl Script<'_> {
         let most = system.design.cluster_sizes.iter().max().map_or(MAX_NODES, |size| size + 1);
         let most = most.min(founders + SPARES_MAX).min(MAX_NODES);
         let (mut members, mut node) = (Vec::from_iter(1..=founders), self.any_node());
-        self.schedule.now = self.any_span(self.units(START), self.units(START + 2));
+        self.schedule.now = self.any_span(self.election_timeouts(START), self.election_timeouts(START + 2));
         for _ in 0..self.draw.between(1, 4) {
             let size = members.len() as u64;
             // Of two members, the one that stays may forget the removal in a crash, and then lacks a quorum.
@@ -126,7 +126,7 @@ impl Script<'_> {
                 Change::LostDisk if system.survives_lost_disk() => {}
                 Change::LostDisk => self.schedule.act(Action::Wipe(Target::Node(node))),
             }
-            let pause = self.any_span(self.units(1), self.units(4));
+            let pause = self.any_span(self.election_timeouts(1), self.election_timeouts(4));
             self.schedule.wait(pause);
         }
     }

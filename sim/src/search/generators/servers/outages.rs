@@ -76,7 +76,7 @@ impl Script<'_> {
         };
         let mut all = Vec::from_iter(outages.iter().copied().filter(is_possible));
         let is_cheap = |outage: &Outage| !matches!(outage, Struck(strike) if strike.ends_process());
-        if self.survey.tour.starts_slowly() && all.iter().any(is_cheap) {
+        if self.survey.calibration.starts_slowly() && all.iter().any(is_cheap) {
             all.retain(is_cheap);
         }
         all
@@ -104,19 +104,18 @@ impl Script<'_> {
         let outage = self.draw.in_turn(&self.possible(&LASTING));
         let node = self.draw.in_turn(&[self.leader, self.leader, self.leader, self.victim]);
         let is_very_long = outage == HungSync || self.draw.one_in(2);
-        let length =
-            if is_very_long { self.long_pause() } else { Span(self.time_to_elect().0 + self.beats(4).0) };
+        let length = if is_very_long { self.long_pause() } else { self.time_to_elect() + self.beats(4) };
         if self.draw.one_in(2) {
             self.use_one_key();
         }
         self.traffic(&self.all_nodes(), self.beats(1), 6);
         self.take_out(outage, node, length);
         self.writes(&[node], self.beats(1), 3);
-        self.traffic(&self.all_nodes(), Span(length.0 - self.beats(4).0), 12);
+        self.traffic(&self.all_nodes(), length - self.beats(4), 12);
         self.overtake(node);
         if is_very_long {
             // A client with a lease or a session learns of its loss only at the next renewal.
-            self.traffic(&self.all_nodes(), self.units(1), 4);
+            self.traffic(&self.all_nodes(), self.election_timeouts(1), 4);
         }
     }
 
@@ -124,7 +123,7 @@ impl Script<'_> {
     pub(super) fn overtake(&mut self, node: u64) {
         let others = if self.scenario.cluster.nodes == 1 { vec![node] } else { self.nodes_but(&[node]) };
         self.writes(&others, self.beats(1), 3);
-        self.schedule.wait(Span(self.beats(2).0 - Span::millis(3).0));
+        self.schedule.wait(self.beats(2) - Span::millis(3));
         self.read_at(&[node, node]);
         self.traffic(&self.all_nodes(), self.beats(2), 8);
     }
@@ -136,16 +135,16 @@ impl Script<'_> {
         let lead = self.draw.any_of(&[self.beats(2), election]);
         // The second is long enough for the others to go on, if they are enough.
         let together = match 3 < self.scenario.cluster.nodes || self.draw.one_in(3) {
-            true => Span(2 * election.max(self.units(1)).0),
+            true => Span(2 * election.max(self.election_timeouts(1)).0),
             false => self.beats(1),
         };
-        let apart = Span(self.time_to_return().0 + self.beats(2).0);
+        let apart = self.time_to_return() + self.beats(2);
         let (of_victim, of_leader) =
             self.draw.in_turn(&[(0, apart.0), (0, apart.0), (apart.0, 0), (0, apart.0)]);
         self.take_out(first, self.victim, Span(lead.0 + together.0 + of_victim));
         self.writes(&self.nodes_but(&[self.victim]), lead, 8);
         self.take_out(second, self.leader, Span(together.0 + of_leader));
-        self.traffic(&self.all_nodes(), Span(together.0 + apart.0 + self.beats(1).0), 24);
+        self.traffic(&self.all_nodes(), together + apart + self.beats(1), 24);
     }
 
     /// The wall clock of one node is set while clients work. A lease that relies on it then ends at the wrong time.
@@ -158,7 +157,7 @@ impl Script<'_> {
         let outages = self.possible(&[Struck(Strike::Isolation), Struck(Strike::Kill)]);
         if !outages.is_empty() && !self.draw.one_in(3) {
             let outage = self.draw.any_of(&outages);
-            self.take_out(outage, self.leader, Span(self.time_to_elect().0 + self.beats(3).0));
+            self.take_out(outage, self.leader, self.time_to_elect() + self.beats(3));
         }
         self.traffic(&self.all_nodes(), self.time_to_elect(), 16);
         self.overtake(self.leader);
@@ -191,7 +190,7 @@ impl Script<'_> {
         self.schedule.act(interruption(node, fault, nth as u32, length));
         self.schedule.act(ending.action(node, Span::ZERO));
         self.schedule.act(Action::Restart(vec![node]));
-        self.schedule.wait(Span(length.0 + self.survey.tour.restart.0));
+        self.schedule.wait(length + self.survey.calibration.restart);
     }
 
     /// What a recovery has left behind often shows only after further writes, at the next one. A bare quorum returns first, since
@@ -202,10 +201,10 @@ impl Script<'_> {
         self.writes(&self.all_nodes(), self.beats(4), 10);
         self.schedule.wait(self.beats(1));
         self.schedule.act(ending.action(Target::All, Span::ZERO));
-        if self.can_spare_a_node() && !self.draw.one_in(3) {
+        if self.tolerates_node_loss() && !self.draw.one_in(3) {
             let first = self.nodes_but(&[self.leader]);
             self.schedule.act(Action::Restart(targets(&first)));
-            self.traffic(&first, Span(self.time_to_return().0 + self.beats(1).0), 8);
+            self.traffic(&first, self.time_to_return() + self.beats(1), 8);
         }
     }
 }

@@ -9,7 +9,7 @@ use crate::search::generators::language::survey::Occasion;
 
 /// What happens to the disk of the shared node while its first quorum commits.
 #[derive(Clone, Copy)]
-enum DiskTrouble {
+enum FaultDuringCommit {
     None,
     SlowSync,
     FailedSync,
@@ -26,8 +26,8 @@ enum DiskTrouble {
 }
 
 /// A long run has only the first four.
-const TROUBLES: [DiskTrouble; 10] = {
-    use DiskTrouble::*;
+const TROUBLES: [FaultDuringCommit; 10] = {
+    use FaultDuringCommit::*;
     [
         SlowSync,
         FailedSync,
@@ -50,16 +50,16 @@ impl Script<'_> {
                 self.draw.in_turn(&TROUBLES)
             }
             Some(Strike::PowerLoss) => self.draw.in_turn(&TROUBLES[..4]),
-            _ => DiskTrouble::None,
+            _ => FaultDuringCommit::None,
         };
         let most = if self.is_leaderless() { 6 } else { 3 };
-        let changes = if self.survey.tour.starts_slowly() { 1 } else { self.draw.between(1, most) };
+        let changes = if self.survey.calibration.starts_slowly() { 1 } else { self.draw.between(1, most) };
         self.change_quorums(ending, &vec![trouble; changes as usize + usize::from(ending.is_none())]);
     }
 
     /// Without elections, a change of the quorum takes so little time that one run has room for many troubles.
     pub(super) fn series_of_disk_troubles(&mut self) {
-        let count = if self.survey.tour.starts_slowly() { 2 } else { 10 };
+        let count = if self.survey.calibration.starts_slowly() { 2 } else { 10 };
         let kinds = [self.draw.in_turn(&TROUBLES), self.draw.any_of(&TROUBLES)];
         let troubles = Vec::from_iter((0..count).map(|_| self.draw.any_of(&kinds)));
         self.use_one_key();
@@ -67,7 +67,7 @@ impl Script<'_> {
     }
 
     /// Makes one change for each of the troubles.
-    fn change_quorums(&mut self, ending: Option<Strike>, troubles: &[DiskTrouble]) {
+    fn change_quorums(&mut self, ending: Option<Strike>, troubles: &[FaultDuringCommit]) {
         let all = self.all_nodes();
         let (resets, leaves_writes) = (!self.draw.one_in(4), ending.is_none() || self.draw.one_in(3));
         let leader = if self.is_short() { self.leader } else { self.any_node() };
@@ -88,13 +88,13 @@ impl Script<'_> {
             }
             if let Some(ending) = ending {
                 self.schedule.act(ending.action(Target::Node(shared), Span::ZERO));
-                if matches!(trouble, DiskTrouble::SlowSync) {
+                if matches!(trouble, FaultDuringCommit::SlowSync) {
                     self.schedule.act(Action::SlowDisk {
                         node: Target::Node(shared),
                         sync: self.scenario.disk.sync.clone(),
                     });
                 }
-                if matches!(trouble, DiskTrouble::FullDisk) {
+                if matches!(trouble, FaultDuringCommit::FullDisk) {
                     self.schedule.act(Action::FreeDisk(Target::Node(shared)));
                 }
                 self.schedule.act(Action::Restart(targets(&[shared])));
@@ -114,16 +114,18 @@ impl Script<'_> {
         self.schedule.act(Action::Heal {});
     }
 
-    fn commit_with(&mut self, trouble: DiskTrouble, shared: u64, quorum: &[u64]) {
+    fn commit_with(&mut self, trouble: FaultDuringCommit, shared: u64, quorum: &[u64]) {
         let node = Target::Node(shared);
         match trouble {
-            DiskTrouble::None | DiskTrouble::InterruptedCommand | DiskTrouble::InterruptedStart => {}
-            DiskTrouble::Command => {
+            FaultDuringCommit::None
+            | FaultDuringCommit::InterruptedCommand
+            | FaultDuringCommit::InterruptedStart => {}
+            FaultDuringCommit::Command => {
                 self.give_any_command(node);
                 let delay = self.moment_within(self.beats(2));
                 self.schedule.wait(delay);
             }
-            DiskTrouble::FullDisk => {
+            FaultDuringCommit::FullDisk => {
                 self.schedule.act(Action::FillDisk(node));
                 if self.draw.one_in(2) {
                     // Whole records then follow one that was cut short.
@@ -132,7 +134,7 @@ impl Script<'_> {
                     self.restart_and_wait(node);
                 }
             }
-            DiskTrouble::UnsyncedData => {
+            FaultDuringCommit::UnsyncedData => {
                 let nth = self.draw.between(1, 8) as u32;
                 self.schedule.act(Action::FileFault {
                     node,
@@ -147,11 +149,11 @@ impl Script<'_> {
                 // The others send again what it has not acknowledged. A further write would make it sync.
                 return self.schedule.wait(self.heartbeat());
             }
-            DiskTrouble::SlowSync => {
+            FaultDuringCommit::SlowSync => {
                 self.schedule.act(Action::SlowDisk { node, sync: Distribution::Constant(self.beats(6)) });
             }
-            DiskTrouble::FailedSync => self.schedule.act(Action::FailSync(node)),
-            DiskTrouble::TornWrite => {
+            FaultDuringCommit::FailedSync => self.schedule.act(Action::FailSync(node)),
+            FaultDuringCommit::TornWrite => {
                 self.use_values_of(600);
                 self.schedule.act(Action::TearWrite { node, nth: 1, counts_all: true });
                 self.writes(quorum, self.beats(3), 10);
@@ -165,21 +167,21 @@ impl Script<'_> {
         self.after_commit(trouble, node);
     }
 
-    fn after_commit(&mut self, trouble: DiskTrouble, node: Target) {
+    fn after_commit(&mut self, trouble: FaultDuringCommit, node: Target) {
         let (commands, faults) = (self.system.declaration.operator_commands(), self.endings_at_files());
         match trouble {
-            DiskTrouble::Command if self.draw.one_in(2) => {
+            FaultDuringCommit::Command if self.draw.one_in(2) => {
                 self.give_any_command(node);
                 self.schedule.wait(self.beats(2));
             }
-            DiskTrouble::InterruptedCommand if !commands.is_empty() && !faults.is_empty() => {
+            FaultDuringCommit::InterruptedCommand if !commands.is_empty() && !faults.is_empty() => {
                 let (position, fault) =
                     (self.draw.below(commands.len() as u64) as usize, self.draw.any_of(&faults));
                 self.await_file_operation(node, fault, Occasion::Command(position));
                 self.schedule.act(Action::Operate { command: commands[position].clone(), node });
                 self.schedule.wait(self.beats(2));
             }
-            DiskTrouble::InterruptedStart if !faults.is_empty() => {
+            FaultDuringCommit::InterruptedStart if !faults.is_empty() => {
                 let fault = self.draw.any_of(&faults);
                 self.schedule.act(Action::Crash(vec![node]));
                 self.await_file_operation(node, fault, Occasion::Start);
@@ -203,10 +205,10 @@ impl Script<'_> {
             self.writes(&[asked], Span::ZERO, 1)
         }
         if self.draw.one_in(2) {
-            let head_start = self.any_span(Span::ZERO, Span(self.beats(1).0 / 4));
+            let head_start = self.any_span(Span::ZERO, self.beats(1) / 4);
             self.schedule.wait(head_start);
         }
         self.schedule.act(Action::Isolate(Target::Node(shared)));
-        self.schedule.wait(Span(self.beats(1).0 / 2));
+        self.schedule.wait(self.beats(1) / 2);
     }
 }

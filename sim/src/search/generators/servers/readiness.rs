@@ -49,14 +49,14 @@ impl Script<'_> {
 
     pub(super) fn ready_time(&self) -> Span {
         let start = &self.survey.start;
-        start.suite.as_ref().map_or(Span(self.units(START).0 + start.delay.0), |suite| suite.end)
+        start.suite.as_ref().map_or(self.election_timeouts(START) + start.delay, |suite| suite.end)
     }
 
     /// The start alone, without faults and checks. The clients of the bursts read from each node once per stage, which also starts their programs.
     pub(super) fn start_until(&self, until: Span) -> Scenario {
         let (mut reads, nodes) = (Schedule::new(&self.system.declaration), self.scenario.cluster.nodes);
         for end in self.stages().take_while(|end| *end <= until) {
-            reads.now = Span(end.0 - self.units(1).0);
+            reads.now = end - self.election_timeouts(1);
             for number in 0..BURST_CLIENTS.max(nodes as u32) {
                 reads.read_as(number % BURST_CLIENTS, Target::Node(u64::from(number) % nodes + 1));
             }
@@ -64,7 +64,7 @@ impl Script<'_> {
         let Scenario { cluster, network, disk, clocks, workload, host_faults, old_nodes, .. } =
             self.scenario.clone();
         let mut start = Scenario {
-            duration: Span(until.0 + Span::micros(1).0),
+            duration: until + Span::micros(1),
             shared_start: Some(SharedStart { seed: self.seed, until }),
             timeline: reads.finish().0,
             cluster,
@@ -92,7 +92,7 @@ impl Script<'_> {
     /// The times at which a start can end.
     fn stages(&self) -> impl Iterator<Item = Span> {
         std::iter::successors(Some(START), |units| Some(units + units.div_ceil(3)))
-            .map(|units| self.units(units))
+            .map(|units| self.election_timeouts(units))
     }
 
     fn await_readiness(&self, surveyor: &Surveyor) -> ReadyCluster {
@@ -104,7 +104,7 @@ impl Script<'_> {
             }
             let signs = self.signs_of_readiness(&run.sightings);
             let last = signs.iter().flatten().max().map_or(Span::ZERO, |time| time.since_start());
-            let settled = Span(last.0 + self.units(1).0 / 4);
+            let settled = Span(last.0 + self.election_timeouts(1).0 / 4);
             let shows_readiness = self.system.marks.contains(&READY);
             let has_begun =
                 |it: &Sighting| if shows_readiness { it.seen == Seen::Ready } else { is_socket_call(it) };
@@ -114,8 +114,8 @@ impl Script<'_> {
                     .all(|node| run.sightings.iter().any(|it| it.node == node && has_begun(it)));
             let enough = match signs.contains(&None) {
                 false => settled,
-                true if may_be_ready => Span(last.0 + last.max(self.units(PATIENCE)).0),
-                true => TIME_MAX.max(self.units(UNITS_MAX)),
+                true if may_be_ready => Span(last.0 + last.max(self.election_timeouts(PATIENCE)).0),
+                true => TIME_MAX.max(self.election_timeouts(UNITS_MAX)),
             };
             if enough <= until {
                 let ready = self.stages().find(|end| settled <= *end).expect("the stages never end");
@@ -161,8 +161,7 @@ impl Script<'_> {
 
     fn cluster_at(&self, ready: Span, sightings: &[Sighting]) -> ReadyCluster {
         let until = |time: Span| sightings.partition_point(|it| it.at.since_start() <= time);
-        let (so_far, recent) =
-            (&sightings[..until(ready)], &sightings[until(Span(ready.0 / 2))..until(ready)]);
+        let (so_far, recent) = (&sightings[..until(ready)], &sightings[until(ready / 2)..until(ready)]);
         let packets = |one: NodeId, other: Option<NodeId>| {
             let is_link =
                 |ends: [NodeId; 2]| ends.contains(&one) && other.is_none_or(|other| ends.contains(&other));
@@ -181,7 +180,7 @@ impl Script<'_> {
         ranking.sort_shared_by_key(|node| (*node != leader, Reverse(packets(*node, Some(leader)))));
         let lacks = |is_wanted: fn(&Seen) -> bool| !sightings.iter().any(|it| is_wanted(&it.seen));
         ReadyCluster {
-            delay: Span(ready.0 - self.units(START).0),
+            delay: ready - self.election_timeouts(START),
             ranking: ranking.into_iter().map(NodeId::get).collect(),
             shows_suite: sightings.iter().any(shows_suite),
             suite: None,

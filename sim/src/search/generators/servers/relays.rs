@@ -49,7 +49,7 @@ impl Script<'_> {
             self.schedule.act(Action::Heal {});
         }
         self.bring_back(absence, Target::All, &[]);
-        self.strike(absence, Target::Leader, self.units(2));
+        self.strike(absence, Target::Leader, self.election_timeouts(2));
     }
 
     fn leave(&mut self, absence: Strike, node: Target) {
@@ -76,11 +76,11 @@ impl Script<'_> {
     /// Writes whose loss nothing hides, within so short a time that no node is missed.
     fn cold_writes(&mut self, node: Target) {
         (0..2).flat_map(|_| 0..BURST_CLIENTS).for_each(|client| self.schedule.write_cold_as(client, node));
-        self.schedule.wait(Span(self.scenario.cluster.election_timeout_min.0 / 4));
+        self.schedule.wait(self.scenario.cluster.election_timeout_min / 4);
     }
 
     fn wait_for_elections(&mut self) {
-        let span = self.any_span(self.time_to_elect(), Span(2 * self.time_to_elect().0));
+        let span = self.any_span(self.time_to_elect(), self.time_to_elect() * 2);
         self.schedule.wait(span);
     }
 }

@@ -17,7 +17,7 @@ use crate::search::generators::language::survey::Occasion;
 
 /// What follows the return of a node.
 #[derive(Clone, Copy)]
-enum Sequel {
+enum FaultAfterReturn {
     Command,
     SecondStrike,
     ChangeOfLeader,
@@ -35,7 +35,7 @@ pub(super) fn write(script: &mut Script<'_>) {
         return write_faults(script);
     }
     let strike = script.draw.any_of(&strikes);
-    script.end_at(script.units(units));
+    script.end_at(script.election_timeouts(units));
     script.serve_until_the_end();
     match script.peers().len() {
         3.. if script.draw.one_in(2) => script.absences_of_several(),
@@ -46,7 +46,7 @@ pub(super) fn write(script: &mut Script<'_>) {
 
 impl Script<'_> {
     fn absences_of_one(&mut self, strike: Strike, backlog: u64) {
-        let first_episode = self.units(START + 1);
+        let first_episode = self.election_timeouts(START + 1);
         self.episodes(&|script| {
             // A long backlog takes most of the time of a run, so there is only one.
             let writes = if script.schedule.now <= first_episode { backlog } else { 0 };
@@ -91,12 +91,12 @@ impl Script<'_> {
         }
         (0..2).for_each(|client| self.schedule.ask_as(client, format!("DEL {COLD_KEY}"), Target::Leader));
         match backlog {
-            0 => self.writes_at_the_leader(Span(self.units(1).0 / 4), 12),
-            _ => self.writes_at_the_leader(self.units(3), backlog),
+            0 => self.writes_at_the_leader(self.election_timeouts(1) / 4, 12),
+            _ => self.writes_at_the_leader(self.election_timeouts(3), backlog),
         }
         // After a compaction, the node needs more than the end of a log.
         self.give_most_commands();
-        let length = Span(self.schedule.now.0 + self.units(1).0 / 4 - start.0);
+        let length = Span(self.schedule.now.0 + self.election_timeouts(1).0 / 4 - start.0);
         self.schedule.now = start;
         length
     }
@@ -111,8 +111,8 @@ impl Script<'_> {
         }
     }
 
-    fn any_sequel(&mut self, backlog: u64) -> Sequel {
-        use Sequel::*;
+    fn any_sequel(&mut self, backlog: u64) -> FaultAfterReturn {
+        use FaultAfterReturn::*;
         let has_others = 1 < self.scenario.cluster.nodes;
         if backlog != 0 && self.draw.one_in(2) {
             return ChangeOfLeader;
@@ -139,14 +139,14 @@ impl Script<'_> {
             self.use_growing_state();
         }
         // A slow server may still be working on the backlog when the faults end.
-        self.scenario.liveness.within.0 += self.units(backlog / u64::from(BURST_CLIENTS)).0 / 2;
+        self.scenario.liveness.within.0 += self.election_timeouts(backlog / u64::from(BURST_CLIENTS)).0 / 2;
         let length = self.miss_updates(backlog);
         self.strike(strike, node, length);
         let sequel = self.any_sequel(backlog);
         // A node takes from milliseconds to an election timeout to catch up.
-        let delay = whole_micros(Span(self.units(1).0 / self.draw.any_magnitude(9)));
+        let delay = whole_micros(Span(self.election_timeouts(1).0 / self.draw.any_magnitude(9)));
         match sequel {
-            Sequel::Command => {
+            FaultAfterReturn::Command => {
                 let asked = self.draw.of(&[(node, 3), (Target::All, 1)]);
                 for _ in 0..2 {
                     self.give_any_command(asked);
@@ -154,32 +154,32 @@ impl Script<'_> {
                     self.schedule.wait(delay);
                 }
             }
-            Sequel::SecondStrike => {
+            FaultAfterReturn::SecondStrike => {
                 self.schedule.wait(delay);
                 let length = self.fraction_of_election();
                 self.strike(strike, node, length);
             }
-            Sequel::ChangeOfLeader => {
+            FaultAfterReturn::ChangeOfLeader => {
                 self.schedule.wait(delay);
-                self.strike(strike, Target::Leader, self.units(2));
+                self.strike(strike, Target::Leader, self.election_timeouts(2));
             }
-            Sequel::FileFault => {
+            FaultAfterReturn::FileFault => {
                 let fault = self.draw.any_of(&self.endings_at_files());
                 self.await_file_operation(node, fault, Occasion::Start);
                 self.schedule.wait(self.time_to_return());
                 self.schedule.act(Action::Restart(vec![node]));
             }
-            Sequel::BrokenTransfer => self.break_transfer(node),
+            FaultAfterReturn::BrokenTransfer => self.break_transfer(node),
         }
     }
 
     fn break_transfer(&mut self, node: Target) {
         // What the node has missed then takes about that long.
-        let duration = Span(self.units(1).0 + self.survey.tour.restart.0);
+        let duration = self.election_timeouts(1) + self.survey.calibration.restart;
         let bytes_per_second =
             (6 * self.scenario.operations.value_size * 1_000 / millis(duration)).max(2_000);
         self.schedule.act(Action::LimitBandwidth { node, bytes_per_second, duration });
-        let delay = self.any_span(Span(duration.0 / 4), duration);
+        let delay = self.any_span(duration / 4, duration);
         self.schedule.wait(delay);
         match self.any_strike(&Strike::ENDINGS).filter(|_| !self.draw.one_in(3)) {
             Some(ending) => {
@@ -197,7 +197,7 @@ impl Script<'_> {
                 0 => self.schedule.write_cold_as(client, Target::Leader),
                 _ => self.schedule.write_as(client, Target::Leader),
             }
-            self.schedule.wait(whole_micros(Span(window.0 / count)));
+            self.schedule.wait(whole_micros(window / count));
         }
     }
 }

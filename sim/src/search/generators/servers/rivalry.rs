@@ -11,11 +11,11 @@ use crate::scenarios::scalar::{Target, targets};
 use crate::search::generators::language::draw::whole_micros;
 use crate::search::generators::language::schedule::{Impairment, Messages};
 use crate::search::generators::language::script::Script;
-use Hazard::*;
+use FaultDuringUpdates::*;
 
 /// What meets the operations of a round.
 #[derive(Clone, Copy)]
-enum Hazard {
+enum FaultDuringUpdates {
     LateMessages,
     RepeatedMessages,
     /// An update stays half done, and is then read through different quorums.
@@ -29,7 +29,7 @@ enum Hazard {
 }
 
 /// A run has one row.
-const HAZARDS: [&[Hazard]; 8] = [
+const HAZARDS: [&[FaultDuringUpdates]; 8] = [
     &[ForgetfulWitness],
     &[LostMessages],
     &[LateMessages, RepeatedMessages],
@@ -50,7 +50,7 @@ struct Round {
 
 impl Round {
     fn hops(&self, count: u64) -> Span {
-        Span(count * self.hop.0)
+        self.hop * count
     }
 
     fn witness(&self) -> u64 {
@@ -63,10 +63,10 @@ impl Script<'_> {
         let hazards = self.draw.in_turn(&HAZARDS);
         self.use_one_key();
         self.use_values_of(0);
-        let hop = whole_micros(Span(self.beats(1).0 / 3));
+        let hop = whole_micros(self.beats(1) / 3);
         let min = whole_micros(Span(hop.0 * 2 / 3));
         self.schedule.act(Action::Latency(Distribution::Uniform { min, max: hop }));
-        for _ in 0..if self.survey.tour.starts_slowly() { 3 } else { 12 } {
+        for _ in 0..if self.survey.calibration.starts_slowly() { 3 } else { 12 } {
             let round = Round { nodes: self.nodes_in_any_order(), hop, start: self.schedule.now };
             self.rival_updates(&round);
             hazards.iter().for_each(|hazard| self.add_hazard(*hazard, &round));
@@ -80,7 +80,7 @@ impl Script<'_> {
             }
             // Operations that wait for a retry end, so that their clients are in time for the next round.
             self.schedule.act(Action::Heal {});
-            self.schedule.wait(Span(self.heartbeat().0 + self.survey.tour.restart.0));
+            self.schedule.wait(self.heartbeat() + self.survey.calibration.restart);
         }
     }
 
@@ -121,7 +121,7 @@ impl Script<'_> {
         self.schedule.now = Span(round.start.0 + self.any_span(round.hops(first), round.hops(last)).0);
     }
 
-    fn add_hazard(&mut self, hazard: Hazard, round: &Round) {
+    fn add_hazard(&mut self, hazard: FaultDuringUpdates, round: &Round) {
         let (rival, witness) = (round.nodes[0], round.witness());
         let link = self.draw.any_of(&[Messages::of_link(rival, witness), Messages::of_link(witness, rival)]);
         self.go_within(round, 0, 3);
@@ -175,9 +175,9 @@ impl Script<'_> {
         let Some(ending) = self.any_strike(&[Strike::PowerLoss, Strike::PowerLoss, Strike::Kill]) else {
             return;
         };
-        let restart = whole_micros(Span(round.hop.0 + self.survey.tour.restart.0));
+        let restart = whole_micros(round.hop + self.survey.calibration.restart);
         let operates = self.system.supports(FaultKind::Operate) && self.draw.one_in(2);
-        let delay = Span(round.hops(if operates { 5 } else { 2 }).0 + restart.0);
+        let delay = round.hops(if operates { 5 } else { 2 }) + restart;
         self.schedule.impair_for(&[Impairment::Hold(Messages::to(node))], delay);
         self.schedule.wait(whole_micros(Span(round.hop.0 * 3 / 2)));
         if operates {

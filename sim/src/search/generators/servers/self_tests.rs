@@ -19,7 +19,7 @@ impl Script<'_> {
     pub(super) fn stalls_without_clients(&mut self) {
         if self.stalls_a_self_test() && !self.draw.one_in(4) {
             let ppm = self.draw.any_of(&[100_000, 300_000, 600_000]);
-            let before = self.draw.of(&[(self.units(1), 3), (self.scenario.duration, 1)]);
+            let before = self.draw.of(&[(self.election_timeouts(1), 3), (self.scenario.duration, 1)]);
             self.stall_from_the_start(STALL, ppm, before);
         }
     }

@@ -50,9 +50,9 @@ impl Script<'_> {
         let (outage, nodes) = &turns[((self.seed - self.seed / period) % turns.len() as u64) as usize];
         self.choose_operations();
         let has_commands = self.survey.start.suite.as_ref().is_some_and(|it| !it.suite.commands.is_empty());
-        self.schedule.now = if has_commands { self.units(START) } else { self.end_of_setup() };
+        self.schedule.now = if has_commands { self.election_timeouts(START) } else { self.end_of_setup() };
         // A test may be over in a moment, or need time to build up a state.
-        let most = Span(self.units(4).0 / self.draw.any_of(&[1, 8, 64]));
+        let most = Span(self.election_timeouts(4).0 / self.draw.any_of(&[1, 8, 64]));
         let delay = self.any_span(Span::ZERO, most);
         self.schedule.wait(delay);
         // A main process that is the test costs more than a restart.
@@ -104,13 +104,17 @@ impl Script<'_> {
     }
 
     fn outage_of_service(&mut self, outage: Outage, victims: &[u64]) {
-        let lengths = [(Span(self.units(1).0 / 8), 4), (self.units(2), 9), (self.units(6), 2), (LONGEST, 1)];
+        let lengths = [
+            (self.election_timeouts(1) / 8, 4),
+            (self.election_timeouts(2), 9),
+            (self.election_timeouts(6), 2),
+            (LONGEST, 1),
+        ];
         let most = if outage == Reset { lengths[0].0 } else { self.draw.of(&lengths) };
         let length = self.any_span(Span(most.0 / 8 * 7), most);
         if outage == Slow && self.system.fault_points.contains(&STALL) {
             let (mut rule, now) = (FaultPointRule::named(STALL), self.schedule.now);
-            (rule.node, rule.after, rule.before) =
-                (Some(victims[0]), Some(now), Some(Span(now.0 + length.0)));
+            (rule.node, rule.after, rule.before) = (Some(victims[0]), Some(now), Some(now + length));
             rule.probability = Some(Ppm::new(100_000));
             self.scenario.fault_points.push(rule);
         }
@@ -120,8 +124,10 @@ impl Script<'_> {
         faults.into_iter().for_each(|fault| self.schedule.act(fault));
         self.schedule.wait(length);
         repairs.into_iter().flatten().for_each(|repair| self.schedule.act(repair));
-        let calm =
-            self.any_span(Span(self.units(1).0 / 2), self.units(if outage.ends_process() { 3 } else { 1 }));
+        let calm = self.any_span(
+            self.election_timeouts(1) / 2,
+            self.election_timeouts(if outage.ends_process() { 3 } else { 1 }),
+        );
         self.schedule.wait(calm);
     }
 

@@ -101,12 +101,12 @@ impl Script<'_> {
         let Some(strike) = self.any_strike(&Strike::ALL) else { return };
         self.scenario.faults_after_first_answer = false;
         // A start takes from milliseconds to many election timeouts.
-        let latest = Span(self.survey.start.delay.0 + self.units(1).0 / 2);
+        let latest = Span(self.survey.start.delay.0 + self.election_timeouts(1).0 / 2);
         let at = Span::millis(millis(latest) / self.draw.any_magnitude(8)).max(Span::millis(1));
         let one = Target::Node(self.any_node());
         let victim = if strike.ends_process() && self.draw.one_in(3) { Target::All } else { one };
-        let length = self.any_span(Span::millis(1), Span(self.units(1).0 / 2));
-        let repair = strike.repair(victim).map(|action| TimelineEvent { at: Span(at.0 + length.0), action });
+        let length = self.any_span(Span::millis(1), self.election_timeouts(1) / 2);
+        let repair = strike.repair(victim).map(|action| TimelineEvent { at: at + length, action });
         self.scenario.timeline.push(TimelineEvent { at, action: strike.action(victim, length) });
         self.scenario.timeline.extend(repair);
     }

@@ -59,14 +59,15 @@ impl Script<'_> {
         ready.drivers =
             drivers.into_iter().map(|it| (it.clone(), self.measure_pace(surveyor, it, ready.end))).collect();
         // Drivers begin before the first fault.
-        let faults_begin = ready.end.0 + self.units(opening.is_some().into()).0;
-        self.survey.start.delay = Span(faults_begin.saturating_sub(self.units(START).0));
+        let faults_begin = ready.end.0 + self.election_timeouts(opening.is_some().into()).0;
+        self.survey.start.delay = Span(faults_begin.saturating_sub(self.election_timeouts(START).0));
         self.survey.start.suite = Some(ready);
     }
 
     /// A main process goes on with its test at once, so this start must end exactly.
     fn await_ready_line(&self, surveyor: &Surveyor, suite: &Suite) -> Span {
-        let mut scenario = self.start_until(Span(2 * suite.ready.0 + self.units(WATCHED_UNITS).0));
+        let mut scenario =
+            self.start_until(Span(2 * suite.ready.0 + self.election_timeouts(WATCHED_UNITS).0));
         scenario.setup = Some(Setup { ends_run: true, ..suite.setup });
         let ended = surveyor.run(&scenario).sightings.into_iter().find(|it| it.seen == Seen::SetupEnded);
         Span((ended.map_or(suite.ready.0, |it| it.at.0) + 1).next_multiple_of(Span::millis(1).0))
@@ -75,7 +76,8 @@ impl Script<'_> {
     /// Runs the start for longer and longer, each time from the copies of the run before. Returns its end, and the commands.
     fn await_first_command(&self, surveyor: &Surveyor, ready: &ReadySuite) -> (Span, Vec<TestCommand>) {
         let begin = ready.end.max(ready.suite.ready).0.next_multiple_of(Span::millis(100).0);
-        let patience = if ready.first.is_some() { FIRST_TIME_MAX } else { self.units(WATCHED_UNITS) };
+        let patience =
+            if ready.first.is_some() { FIRST_TIME_MAX } else { self.election_timeouts(WATCHED_UNITS) };
         let mut more = Span::millis(500).0;
         loop {
             let until = Span(begin + more);
@@ -94,10 +96,10 @@ impl Script<'_> {
         let watch = |bursts: &[Span], units: u64| {
             let mut scenario = self.start_until(begin);
             scenario.timeline.extend(bursts.iter().flat_map(|at| vec![command.start(*at, None); BURST]));
-            scenario.duration = Span(begin.0 + self.units(units).0);
+            scenario.duration = begin + self.election_timeouts(units);
             surveyor.run(&scenario).sightings
         };
-        let second = Span(begin.0 + self.units(1).0 / 2);
+        let second = Span(begin.0 + self.election_timeouts(1).0 / 2);
         let sightings = watch(&[begin, second], 1);
         let has_ended =
             |it: &&Sighting| it.seen == Seen::TestEnded && (begin..second).contains(&it.at.since_start());
@@ -109,7 +111,7 @@ impl Script<'_> {
 
     /// The time of the schedule at which the shared start ends.
     pub(super) fn end_of_setup(&self) -> Span {
-        Span(self.ready_time().0 - self.survey.start.delay.0)
+        self.ready_time() - self.survey.start.delay
     }
 }
 

@@ -127,7 +127,7 @@ fn only_a_cluster_that_needs_no_leader_gets_rival_updates_and_they_are_valid() {
         system.declaration.design.cluster_sizes = vec![nodes];
         let has_rivals = |seed, failover| {
             let mut script = Script::new(seed, &system);
-            script.survey.tour.failover = Some(failover);
+            script.survey.calibration.failover = Some(failover);
             super::windows::write_after_tour(&mut script);
             let scenario = script.finish("windows");
             assert_eq!(system.validate_scenario(&scenario), Ok(()), "{scenario}");

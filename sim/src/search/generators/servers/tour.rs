@@ -12,7 +12,7 @@ use crate::scenarios::sighting::{Seen, Sighting};
 use crate::scenarios::surveyor::Surveyor;
 use crate::search::generators::language::schedule::Schedule;
 use crate::search::generators::language::script::Script;
-use crate::search::generators::language::survey::{FileWork, Occasion, Tour};
+use crate::search::generators::language::survey::{Calibration, FileWork, Occasion};
 use std::ops::Range;
 
 /// The updates in a row whose time is measured.
@@ -22,7 +22,7 @@ const UPDATES: usize = 8;
 const ABSENCE: u64 = 3;
 
 /// The timeline of the tour, and the time of each of its parts.
-struct Route<'a> {
+struct CalibrationRun<'a> {
     schedule: Schedule<'a>,
     occasions: Vec<(Occasion, Range<Span>)>,
     absence: Range<Span>,
@@ -30,20 +30,20 @@ struct Route<'a> {
 
 impl Script<'_> {
     /// The tour that follows the start of this script, which has been surveyed.
-    pub(super) fn tour(&self) -> Tour {
+    pub(super) fn tour(&self) -> Calibration {
         match self.system.surveyor.as_ref().filter(|_| self.system.declaration.has_clients) {
             Some(surveyor) => surveyor.once(("tour", self.seed), || self.make_tour(surveyor)),
             // An application starts slowly. But each opening of its tests needs starts of its own.
             None if self.survey.start.suite.as_ref().is_some_and(|it| openings(&it.suite).len() <= 1) => {
-                Tour { restart: self.units(1), ..Tour::default() }
+                Calibration { restart: self.election_timeouts(1), ..Calibration::default() }
             }
-            None => Tour::default(),
+            None => Calibration::default(),
         }
     }
 
-    fn make_tour(&self, surveyor: &Surveyor) -> Tour {
+    fn make_tour(&self, surveyor: &Surveyor) -> Calibration {
         let leader = self.survey.start.ranking[0];
-        let Route { schedule, occasions, absence } = self.route(Target::Node(leader));
+        let CalibrationRun { schedule, occasions, absence } = self.route(Target::Node(leader));
         let (mut timeline, _, duration) = schedule.finish();
         self.system.adapt_commands(&mut timeline, &Operations::default(), self.seed);
         let mut scenario = self.start_until(self.ready_time());
@@ -57,7 +57,7 @@ impl Script<'_> {
         // How long after the beginning of these times each such thing was seen.
         let delays = |times: &Range<Span>, is_wanted: &dyn Fn(&Sighting) -> bool| {
             let wanted = during(times).into_iter().filter(|it| is_wanted(it));
-            Vec::from_iter(wanted.map(|it| Span(it.at.since_start().0 - times.start.0)))
+            Vec::from_iter(wanted.map(|it| it.at.since_start() - times.start))
         };
         let is_update = |it: &Sighting| it.seen == Seen::Answer { is_update: true };
         let updates = delays(&occasions[0].1, &is_update);
@@ -67,10 +67,10 @@ impl Script<'_> {
         let recovery = start.and_then(|times| delays(times, &is_answer).first().copied());
         let restart = start.map(|times| {
             let calls = delays(times, &|it| it.node.get() == leader && is_socket_call(it));
-            calls.first().copied().unwrap_or(Span(times.end.0 - times.start.0))
+            calls.first().copied().unwrap_or(times.end - times.start)
         });
         let work = |(occasion, times): &(Occasion, Range<Span>)| file_work(*occasion, leader, &during(times));
-        Tour {
+        Calibration {
             update: updates.last().map(|last| Span(last.0 / updates.len() as u64)),
             failover: delays(&absence, &|it| it.node.get() != leader && is_update(it)).first().copied(),
             restart: restart.filter(|_| run.is_whole).unwrap_or_default(),
@@ -79,11 +79,11 @@ impl Script<'_> {
         }
     }
 
-    fn route(&self, leader: Target) -> Route<'_> {
-        let (unit, commands) = (self.units(1), self.system.declaration.operator_commands());
-        let half = Span(unit.0 / 2);
+    fn route(&self, leader: Target) -> CalibrationRun<'_> {
+        let (unit, commands) = (self.election_timeouts(1), self.system.declaration.operator_commands());
+        let half = unit / 2;
         let schedule = Schedule::within(&self.system.declaration, &[], self.ready_time());
-        let mut route = Route { schedule, occasions: Vec::new(), absence: Span::ZERO..Span::ZERO };
+        let mut route = CalibrationRun { schedule, occasions: Vec::new(), absence: Span::ZERO..Span::ZERO };
         (0..UPDATES).for_each(|_| route.schedule.write_cold_as(0, leader));
         route.watch(Occasion::Writes, unit);
         for (position, command) in commands.iter().enumerate() {
@@ -96,11 +96,11 @@ impl Script<'_> {
             return route;
         };
         route.absence.start = route.schedule.now;
-        route.schedule.act(strike.action(leader, self.units(ABSENCE)));
+        route.schedule.act(strike.action(leader, self.election_timeouts(ABSENCE)));
         let others = self.survey.start.ranking[1..].iter().map(|node| Target::Node(*node));
         for (number, node) in (0..6 * ABSENCE as u32).zip(others.clone().cycle()) {
             route.schedule.write_cold_as(number % BURST_CLIENTS, node);
-            route.schedule.wait(Span(unit.0 / 6));
+            route.schedule.wait(unit / 6);
         }
         route.absence.end = route.schedule.now;
         if strike.ends_process() {
@@ -111,7 +111,7 @@ impl Script<'_> {
             route.schedule.wait(half);
             route.schedule.act(Action::Restart(vec![leader]));
             route.schedule.read_as(0, leader);
-            route.watch(Occasion::Start, self.ready_time().min(self.units(10)));
+            route.watch(Occasion::Start, self.ready_time().min(self.election_timeouts(10)));
             if self.allows_strike(Strike::Stop) {
                 route.schedule.act(Action::Stop(leader));
                 route.watch(Occasion::Stop, half);
@@ -121,7 +121,7 @@ impl Script<'_> {
     }
 }
 
-impl Route<'_> {
+impl CalibrationRun<'_> {
     fn watch(&mut self, occasion: Occasion, length: Span) {
         let start = self.schedule.now;
         self.schedule.wait(length);

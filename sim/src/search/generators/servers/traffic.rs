@@ -16,13 +16,14 @@ impl Script<'_> {
 
     /// A beat is the time of a few updates in a row.
     pub(super) fn beats(&self, count: u64) -> Span {
-        let beat = self.survey.tour.update.map_or(self.units(1).0 / 20, |update| 4 * update.0);
-        Span::millis(count * beat.clamp(Span::millis(20).0, self.units(1).0 / 4) / 1_000_000)
+        let beat =
+            self.survey.calibration.update.map_or(self.election_timeouts(1).0 / 20, |update| 4 * update.0);
+        Span::millis(count * beat.clamp(Span::millis(20).0, self.election_timeouts(1).0 / 4) / 1_000_000)
     }
 
     /// Enough for nodes to start and to answer, even if all of them were down.
     pub(super) fn time_to_return(&self) -> Span {
-        let tour = &self.survey.tour;
+        let tour = &self.survey.calibration;
         let (start, election) = match self.scenario.cluster.nodes {
             1 => (tour.restart.max(tour.recovery), self.beats(2)),
             _ => (tour.restart, self.time_to_elect()),
@@ -46,7 +47,7 @@ impl Script<'_> {
     /// Each node has its own clients, so that one which does not answer holds up no requests to the others. The clients of a server
     /// that starts slowly mostly do so too.
     fn clients_per_node(&self) -> u64 {
-        let wanted: u64 = if self.survey.tour.starts_slowly() { 3 } else { 6 };
+        let wanted: u64 = if self.survey.calibration.starts_slowly() { 3 } else { 6 };
         wanted.div_ceil(self.scenario.cluster.nodes)
     }
 
@@ -65,7 +66,7 @@ impl Script<'_> {
                 _ => self.schedule.read_as(self.client_at(node, number), Target::Node(node)),
             }
         }
-        self.schedule.now = Span(start.0 + window.0);
+        self.schedule.now = start + window;
     }
 
     /// Lets `window` pass, in which so many writes begin at these nodes. No later write hides the loss of every second one.
@@ -76,7 +77,7 @@ impl Script<'_> {
                 0 => self.schedule.write_as(self.client_at(node, number), Target::Node(node)),
                 _ => self.schedule.write_cold_as(self.client_at(node, number), Target::Node(node)),
             }
-            self.schedule.wait(whole_micros(Span(window.0 / count)));
+            self.schedule.wait(whole_micros(window / count));
         }
     }
 
@@ -143,7 +144,7 @@ impl Script<'_> {
             choices.into_iter().find(|(name, _)| self.system.fault_points.contains(name))
         {
             let (mut rule, now) = (FaultPointRule::named(name), self.schedule.now);
-            (rule.after, rule.before) = (Some(now), Some(Span(now.0 + length.0)));
+            (rule.after, rule.before) = (Some(now), Some(now + length));
             rule.probability = Some(Ppm::new(ppm));
             self.scenario.fault_points.push(rule);
         }

@@ -99,13 +99,14 @@ const ORDER: [Window; 36] = [
 const LEADERLESS: [Window; 3] = [Rivalry, DiskSeries, Rivalry];
 
 pub(crate) fn write(script: &mut Script<'_>) {
-    script.survey.tour = script.start_of_short_runs(script.seed / RUNS_PER_ROUND * STARTS_PER_ROUND).tour();
+    script.survey.calibration =
+        script.start_of_short_runs(script.seed / RUNS_PER_ROUND * STARTS_PER_ROUND).tour();
     write_after_tour(script);
 }
 
 pub(super) fn write_after_tour(script: &mut Script<'_>) {
     let (round, place) = (script.seed / RUNS_PER_ROUND, script.seed % RUNS_PER_ROUND);
-    let step = if script.survey.tour.starts_slowly() { 2 } else { 1 };
+    let step = if script.survey.calibration.starts_slowly() { 2 } else { 1 };
     let number = place * STARTS_PER_ROUND / RUNS_PER_ROUND / step * step;
     let start = script.start_of_short_runs(round * STARTS_PER_ROUND + number);
     script.after_start(&start, !OWN_STARTS.contains(&place), |script| script.short_run());
@@ -135,14 +136,14 @@ impl Script<'_> {
 
     fn background_clients(&mut self) {
         self.scenario.operations.skips_backlog = !self.system.declaration.workloads().is_empty();
-        let unit = self.units(1).0;
+        let unit = self.election_timeouts(1).0;
         let (clients, pause) = if self.has_holding_clients() { (3, unit / 5) } else { (2, unit / 2) };
         self.scenario.workload = Some(Workload {
             clients,
             think_time: Distribution::Uniform { min: Span::ZERO, max: whole_micros(Span(pause)) },
             // With the longest, an update waits for the end of an election.
             attempt_timeout: whole_micros(Span(unit / [2, 4, 1][self.seed as usize % 3])),
-            operation_timeout: self.units(2),
+            operation_timeout: self.election_timeouts(2),
             misdirected: Ppm::new(300_000),
             keys: 2,
             ..Workload::default()
@@ -164,9 +165,9 @@ impl Script<'_> {
         self.choose_operations();
         // Other writes can hide a loss, and an idle cluster has bugs of its own.
         let stop = (!self.has_holding_clients() && (LEADERLESS.contains(&window) || self.draw.one_in(2)))
-            .then(|| self.units(START));
+            .then(|| self.election_timeouts(START));
         self.scenario.workload.iter_mut().for_each(|workload| workload.stop = stop);
-        self.schedule.now = self.units(START);
+        self.schedule.now = self.election_timeouts(START);
         self.open(window);
         let odds = match window {
             File | TornRecord | Start => 1,
@@ -174,10 +175,10 @@ impl Script<'_> {
             LongOutage | Pair | Relay | BareQuorums | Election => 5,
             _ => 0,
         };
-        if odds != 0 && self.draw.one_in(odds * if self.survey.tour.starts_slowly() { 4 } else { 1 }) {
+        if odds != 0 && self.draw.one_in(odds * if self.survey.calibration.starts_slowly() { 4 } else { 1 }) {
             self.write_and_restart();
         }
-        self.end_at(whole_micros(Span(self.schedule.last_time().0 + self.beats(1).0)));
+        self.end_at(whole_micros(self.schedule.last_time() + self.beats(1)));
         self.many_stalls_without_clients();
         // Any node may serve a client, so one that is stuck shows only if the quorum needs it.
         self.choose(&[SurvivingQuorum(OneIn(4).only_if(self.scenario.liveness.check))]);
@@ -196,7 +197,8 @@ impl Script<'_> {
             ranking.swap(0, self.draw.below(self.scenario.cluster.nodes) as usize);
         }
         if is_doubted || self.survey.start.has_leader {
-            self.survey.tour.failover = self.survey.tour.failover.max(Some(self.units(1)));
+            self.survey.calibration.failover =
+                self.survey.calibration.failover.max(Some(self.election_timeouts(1)));
         }
         let followers = &ranking[1.min(ranking.len() - 1)..];
         self.leader = ranking[0];
@@ -247,7 +249,7 @@ impl Script<'_> {
                     && 2 < self.scenario.cluster.nodes
                     && self.system.supports(FaultKind::Partition)
             }
-            Rivalry => self.is_leaderless() && self.has_window(BareQuorums) && self.can_spare_a_node(),
+            Rivalry => self.is_leaderless() && self.has_window(BareQuorums) && self.tolerates_node_loss(),
             DiskSeries => can_end && self.has_window(Rivalry) && self.works_on_files(),
             Command => can_end && self.system.supports(FaultKind::Operate),
             UnsyncedData => !self.survey.start.lacks_syncs && self.allows(Move::KillThenPowerLoss),
