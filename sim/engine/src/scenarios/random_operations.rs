@@ -28,8 +28,11 @@ const GENERATION: u64 = 40;
 /// How long a subscriber or a consumer waits, unless it only takes what is there.
 pub(crate) const WAIT_MS: u32 = 300;
 
-/// How a generator begins the name of a key that no other write may use.
+/// How a generator begins the name of a key that no other write may use. A read of it stands for a read of what was updated last.
 pub const COLD_KEY: &str = "cold";
+
+/// Such reads go through so many keys in turn.
+const RECENT_KEYS: usize = 3;
 
 /// The random numbers of one client.
 pub(crate) struct Dice<'a>(pub(crate) &'a mut Randomness, pub(crate) Stream);
@@ -84,6 +87,8 @@ impl RandomOperations {
         let mut all = Self { values, bytes_left, ..Self::for_clients(declared, settings) };
         let (mut random, mut subscribers) = (Randomness::seeded(!seed), BTreeSet::new());
         let dice = &mut Dice(&mut random, Stream::Timeline);
+        // The reads of the keys that were updated, with the next one last.
+        let mut recent: Vec<Command> = Vec::new();
         for event in timeline {
             let Action::Invoke { client, command, .. } = &mut event.action else { continue };
             let Ok(of_store) = kv::Command::parse(command) else { continue };
@@ -101,8 +106,17 @@ impl RandomOperations {
                 _ if workload.kind == Kind::Log && !subscribers.insert(*client) && dice.below(3) == 0 => {
                     Self::receive(dice)
                 }
+                _ if of_store.key().starts_with(COLD_KEY.as_bytes()) && !recent.is_empty() => {
+                    let first = recent.len().saturating_sub(RECENT_KEYS);
+                    recent[first..].rotate_right(1);
+                    recent[first].clone()
+                }
                 _ => all.read(&workload, dice),
             };
+            if let Some(read) = read_of_update(&drawn) {
+                recent.retain(|other| *other != read);
+                recent.push(read);
+            }
             *command = json_text::write(&drawn);
         }
     }
@@ -316,6 +330,17 @@ impl RandomOperations {
         let size = (most - dice.below(most / 2)).max(SIZE_MIN);
         self.bytes_left -= size;
         with_size(number, size)
+    }
+}
+
+/// The read that shows the effect of an update of a register or a counter.
+fn read_of_update(command: &Command) -> Option<Command> {
+    match command {
+        Command::Write { key, .. } | Command::Delete { key } | Command::Cas { key, .. } => {
+            Some(Command::Read { key: key.clone() })
+        }
+        Command::Add { key, .. } => Some(Command::ReadCounter { key: key.clone() }),
+        _ => None,
     }
 }
 

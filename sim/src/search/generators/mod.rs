@@ -34,7 +34,9 @@ use language::draw::Draw;
 use language::script::Script;
 use language::timed_runs;
 use seaworthy_core::kv::Store;
-pub(crate) use servers::starts::strikes_first_start;
+pub(crate) use servers::starts::has_fault_in_first_start;
+use servers::windows::Window;
+use servers::{long_runs, short_runs};
 use std::sync::{Arc, LazyLock};
 use swarm::fault_classes;
 
@@ -53,6 +55,8 @@ pub(crate) struct Generator {
     pub(crate) applies_to: fn(&Capabilities) -> bool,
     /// Makes its moves on an empty script, which has the seed and the description of the system.
     write: fn(&mut Script<'_>),
+    /// For a generator such as `windows/catch-up`, the only window that it writes.
+    window: Option<&'static Window>,
     /// Its scenarios for a Raft with all features, in the form that public types have. The table adds this column. It
     /// panics for a generator with an [added field](Self::added_field).
     pub(crate) for_full_raft: fn(u64) -> frozen::Scenario,
@@ -77,7 +81,7 @@ pub(crate) struct Shares {
 macro_rules! generators {
     ($($row:ident { $($column:ident: $value:expr,)* })*) => {
         $(pub(crate) const $row: Generator =
-            Generator { $($column: $value,)* for_full_raft: |seed| $row.scenario(seed, &FULL_RAFT).frozen() };)*
+            Generator { $($column: $value,)* window: None, for_full_raft: |seed| $row.scenario(seed, &FULL_RAFT).frozen() };)*
 
         /// All generators, in the order in which lists and sweeps have them.
         pub(crate) static GENERATORS: &[Generator] = &[$($row),*];
@@ -165,23 +169,23 @@ generators! {
     SERVERS {
         name: "servers",
         description: "Random scenarios for a real server: busy clients, and a few kinds of faults once it answers.",
-        shares: Shares { server: 60, surveyed: 6, ..Shares::NONE },
+        shares: Shares { server: 60, surveyed: 2, ..Shares::NONE },
         applies_to: |_| true,
-        write: servers::write,
+        write: long_runs::write_servers,
     }
     FILE_FAULTS {
         name: "file-faults",
         description: "Random scenarios for a real server, with faults at each kind of operation on each kind of file.",
-        shares: Shares { server: 20, surveyed: 2, ..Shares::NONE },
+        shares: Shares { server: 20, surveyed: 1, ..Shares::NONE },
         applies_to: |_| true,
-        write: servers::write_file_faults,
+        write: long_runs::write_file_faults,
     }
     RETURNS {
         name: "returns",
         description: "Random scenarios for a real server, with commands and faults just as a node returns, often from far behind.",
-        shares: Shares { server: 20, surveyed: 2, ..Shares::NONE },
+        shares: Shares { server: 20, surveyed: 1, ..Shares::NONE },
         applies_to: |_| true,
-        write: servers::write_returns,
+        write: long_runs::write_returns,
     }
     UPGRADES {
         name: "upgrades",
@@ -192,10 +196,17 @@ generators! {
     }
     WINDOWS {
         name: "windows",
-        description: "Short random scenarios for a real server: a few faults in one window, such as an election or a catch-up.",
-        shares: Shares { surveyed: servers::windows::RUNS_PER_ROUND, ..Shares::NONE },
+        description: "Short random scenarios for a real server: a few faults in one window, such as a catch-up or a file operation.",
+        shares: Shares { surveyed: short_runs::WINDOWS_PER_ROUND, ..Shares::NONE },
         applies_to: |_| true,
-        write: servers::windows::write,
+        write: short_runs::write_any_window,
+    }
+    WALK {
+        name: "walk",
+        description: "Short random scenarios for a real server: a series of outages, commands and requests at its own pace.",
+        shares: Shares { surveyed: short_runs::WALKS_PER_ROUND, ..Shares::NONE },
+        applies_to: |_| true,
+        write: short_runs::write_walk,
     }
     LOSS {
         name: "crash-test/loss",
@@ -269,6 +280,17 @@ generators! {
     }
 }
 
+/// A generator for each window. Each runs only where it is named.
+pub(crate) static SINGLE_WINDOWS: LazyLock<Vec<Generator>> = LazyLock::new(|| {
+    let generator = |window: &'static Window| Generator {
+        name: window.name,
+        description: window.description,
+        window: Some(window),
+        ..WINDOWS
+    };
+    servers::windows::WINDOWS.iter().map(generator).collect()
+});
+
 /// The system for which scenarios are drawn if a program names none.
 pub(crate) static FULL_RAFT: LazyLock<SystemDescription> = LazyLock::new(|| {
     let commands = Arc::new(Store::specification());
@@ -285,7 +307,7 @@ pub(crate) static FULL_RAFT: LazyLock<SystemDescription> = LazyLock::new(|| {
 
 impl Generator {
     pub(crate) fn named(name: &str) -> Option<&'static Self> {
-        GENERATORS.iter().find(|generator| generator.name == name)
+        GENERATORS.iter().chain(&*SINGLE_WINDOWS).find(|generator| generator.name == name)
     }
 
     fn is_for_servers(&self) -> bool {
@@ -314,9 +336,9 @@ impl Generator {
 
     /// Whether a sweep begins with it: its runs are short, or test the upgrade that the user has asked for.
     pub(crate) fn comes_first(&self) -> bool {
-        [STAGED, LEADER_CHANGES, RECONFIGURATIONS, STORAGE_HISTORIES, HANDOVERS, WINDOWS, UPGRADES]
-            .iter()
-            .any(|short| short.name == self.name)
+        let short =
+            [STAGED, LEADER_CHANGES, RECONFIGURATIONS, STORAGE_HISTORIES, HANDOVERS, WINDOWS, WALK, UPGRADES];
+        self.window.is_some() || short.iter().any(|short| short.name == self.name)
     }
 
     /// Whether a system is meant to survive its scenarios.
@@ -328,17 +350,30 @@ impl Generator {
                 || self.is_for_servers()
                 || self.name == UPGRADES.name)
             && (declaration.design.upgrades || self.name != UPGRADES.name)
+            && self.window.is_none_or(|window| short_runs::has_window(system, window))
     }
 
     /// The scenario of `seed`, which is valid for the system. It is named after the generator and the seed.
     pub(crate) fn scenario(&self, seed: u64, system: &SystemDescription) -> Scenario {
+        self.script(seed, system).finish(self.name.rsplit_once('/').map_or(self.name, |(_, name)| name))
+    }
+
+    /// The name of the window in the scenario of `seed`, if it has one.
+    pub(crate) fn window_of(&self, seed: u64, system: &SystemDescription) -> Option<&'static str> {
+        self.is_for_servers().then(|| self.script(seed, system).window).flatten()
+    }
+
+    fn script<'a>(&self, seed: u64, system: &'a SystemDescription) -> Script<'a> {
         let mut script = Script::new(seed, system);
         // The swarm draws all these dimensions itself, and a class of the crash test must keep to its faults.
         if 0 < self.shares.raft && self.name != SWARM.name {
             script.variations = Some(Draw::seeded(!seed));
         }
-        (self.write)(&mut script);
-        script.finish(self.name.rsplit_once('/').map_or(self.name, |(_, name)| name))
+        match self.window {
+            Some(_) => short_runs::write_window(&mut script, self.window),
+            None => (self.write)(&mut script),
+        }
+        script
     }
 }
 

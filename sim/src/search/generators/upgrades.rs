@@ -13,6 +13,9 @@ use super::language::schedule::millis;
 use super::language::script::Script;
 use super::language::settings::Setting::*;
 use super::language::timed_runs::Operations;
+use super::servers::cluster::choose_cluster;
+use super::servers::long_runs::{await_old_version, serve_until_the_end};
+use super::servers::parts::ServerRun;
 use super::{handovers, leader_changes, reconfigurations, staged, storage_histories};
 use crate::base::capabilities::Feature;
 use crate::base::fault::FaultKind;
@@ -42,9 +45,10 @@ pub(super) fn write(script: &mut Script<'_>) {
     let stop = Rollout::new(script, unit).write();
     script.end_at(script.schedule.now);
     if is_server {
-        script.serve_until_the_end();
-        script.choose_operations();
-        script.await_old_version();
+        ServerRun::continuing(script, |run| {
+            serve_until_the_end(run);
+            await_old_version(run);
+        });
     } else {
         script.clients_with_varied_data();
     }
@@ -61,14 +65,17 @@ pub(super) fn write(script: &mut Script<'_>) {
 impl Script<'_> {
     /// Returns the unit of time, which is about that of an election.
     fn servers_to_upgrade(&mut self) -> Span {
-        self.server_cluster();
+        let unit = ServerRun::continuing(self, |run| {
+            choose_cluster(run);
+            run.election_timeouts(1)
+        });
         let system = &self.system.declaration;
         let five = if system.design.cluster_sizes.contains(&5) { 5 } else { 1 };
         let others = [(5, five), (1, 1)].into_iter().filter(|(size, _)| system.supports_voters(*size));
         let sizes = Vec::from_iter(others.chain([(system.voters_near(3), 14)]));
         self.scenario.cluster.nodes = self.draw.of(&sizes);
         self.voters = Vec::from_iter(1..=self.scenario.cluster.nodes);
-        self.election_timeouts(1)
+        unit
     }
 
     /// The same for any other system. Its limits are so small that a short run has snapshots of several chunks.

@@ -17,7 +17,7 @@ use crate::output::explanation::Explanation;
 #[cfg(feature = "system-cli")]
 use crate::output::explanation::explanation_text;
 use crate::scenarios::journal;
-use crate::search::generators::strikes_first_start;
+use crate::search::generators::has_fault_in_first_start;
 use crate::simulator::Simulator;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
@@ -200,6 +200,16 @@ impl<'a> ExaminedRun<'a> {
         Some(self.explained.get_or_init(|| Explanation::new(report, recording)))
     }
 
+    /// The window of a generated run that has failed, if it has one.
+    pub(crate) fn window(&self) -> Option<&'static str> {
+        match (self.source, &self.outcome) {
+            (Source::Generated(random), Outcome::Finished(report)) if report.fails() => {
+                random.window_of(self.seed)
+            }
+            _ => None,
+        }
+    }
+
     /// The folder in which the run was saved.
     pub(crate) fn folder(&self) -> Option<&Path> {
         self.artifact.as_ref()?.as_deref().ok()
@@ -222,11 +232,17 @@ impl<'a> ExaminedRun<'a> {
             (Outcome::Panicked(panic), _) => panic_report(source, self.seed, panic),
         };
         if matches!((source, &self.outcome), (Source::Generated(_), Outcome::Finished(_)))
-            && strikes_first_start(simulator.system(), &source.scenario(self.seed))
+            && has_fault_in_first_start(simulator.system(), &source.scenario(self.seed))
         {
             lines.insert(
                 0,
                 "This run has a fault during the first start, when the cluster may not be ready yet.".into(),
+            );
+        }
+        if let Some(window) = self.window() {
+            lines.insert(
+                0,
+                format!("This is a run of `{window}`. To make only such runs, give that name to `sweep`."),
             );
         }
         if self.has_differed {

@@ -58,6 +58,16 @@ impl RandomSelection {
         self.origin.generator().is_some_and(Generator::comes_first)
     }
 
+    /// Whether its system is a server at which a survey can look.
+    pub(super) fn is_surveyed(&self) -> bool {
+        self.system.as_ref().is_some_and(|system| system.surveyor.is_some())
+    }
+
+    /// The name of the window in the scenario of `seed`, if it has one.
+    pub(super) fn window_of(&self, seed: u64) -> Option<&'static str> {
+        self.origin.generator()?.window_of(seed, self.system.as_deref()?)
+    }
+
     fn draw(&self, seed: u64) -> Scenario {
         match (self.origin, self.system.as_deref()) {
             (Origin::Generator(generator), system) => generator.scenario(seed, system.unwrap_or(&FULL_RAFT)),

@@ -8,7 +8,7 @@ use super::scenario_names::{
 use super::scenario_source::{INJECT, Source, WITHOUT_BUGS};
 use crate::scenarios::model::Expectation;
 use crate::scenarios::{Bundled, Diagnostics, Scenario, SystemDescription, bundled};
-use crate::search::generators::{GENERATORS, Generator, UPGRADES};
+use crate::search::generators::{GENERATORS, Generator, SINGLE_WINDOWS, UPGRADES};
 use std::path::Path;
 
 /// Why an argument selects no scenario.
@@ -174,9 +174,14 @@ fn not_found(argument: &str, system: &SystemDescription) -> SourceError {
         return SourceError::Folder { argument: argument.to_owned(), right };
     }
     let (wanted, names) = (name_in_path(argument), || names_where(|_| true, |_| true));
+    let windows =
+        SINGLE_WINDOWS.iter().map(|window| window.name).filter(|name| topic_of(name) == topic_of(wanted));
     let near = match bundled_with_name(wanted).first() {
         Some((name, _)) => Some((*name).to_owned()),
-        None => nearest(wanted, names().chain(names().map(topic_of).filter(|topic| !topic.is_empty()))),
+        None => nearest(
+            wanted,
+            windows.chain(names()).chain(names().map(topic_of).filter(|topic| !topic.is_empty())),
+        ),
     };
     SourceError::Unknown { argument: argument.to_owned(), near }
 }

@@ -1,13 +1,20 @@
 //! The order in which several sources take turns, so that a search which ends early has had some runs of each. Short runs come
-//! first, because they find most bugs, and all of them together cost as much as a few long ones.
+//! first, because they find most bugs, and all of them together cost as much as a few long ones. A round of a system file takes
+//! minutes, so each of its generators is spread over the whole round.
 
 use super::Source;
+use crate::base::shared_sort::SharedSort;
+use crate::search::generators::RUNS_PER_SEED;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
 /// A generator with at most so many runs per seed has the longest. They begin in this turn of the runs that are not short.
 const LONG_RUNS_MAX: u64 = 2;
 const FIRST_LONG_TURN: u64 = 5;
+
+/// For a system file, the generators of long runs begin after so many runs, and so far apart.
+const FIRST_LONG_RUN: u64 = 4;
+const LONG_RUNS_APART: u64 = 2;
 
 /// Random scenarios find more than fixed ones, so a round has a seed of their mix for so many of those.
 const FIXED_PER_SEED: usize = 4;
@@ -36,11 +43,17 @@ struct Stage {
 
 impl Turns {
     pub(super) fn of<'a>(sources: impl ExactSizeIterator<Item = &'a Source>) -> Self {
-        let (mut fixed, mut short, mut long) = (Vec::new(), Vec::new(), Vec::new());
+        let (mut fixed, mut short, mut long, mut spread) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
+        let mut first_long_runs = (FIRST_LONG_RUN..).step_by(LONG_RUNS_APART as usize);
         let shares = vec![0; sources.len()];
         for (position, source) in sources.enumerate() {
             match source {
                 Source::Fixed { .. } => fixed.push(position),
+                Source::Generated(random) if random.is_surveyed() => {
+                    let first = if random.comes_first() { None } else { first_long_runs.next() };
+                    let place = |number| first.unwrap_or(0) + number * RUNS_PER_SEED / random.share();
+                    spread.extend((0..random.share()).map(|number| (place(number), position)));
+                }
                 Source::Generated(random) if random.comes_first() => {
                     short.push((position, 0..random.share()))
                 }
@@ -50,7 +63,10 @@ impl Turns {
                 }
             }
         }
-        let (short, long) = (in_turns(&short), in_turns(&long));
+        spread.sort_shared();
+        let short =
+            Vec::from_iter(in_turns(&short).into_iter().chain(spread.iter().map(|(_, position)| *position)));
+        let long = in_turns(&long);
         let random = [&short[..], &long].concat().repeat(fixed.len().div_ceil(FIXED_PER_SEED).max(1));
         let later = &random[short.len()..];
         // The two kinds alternate, so that many fixed scenarios do not delay the generators.

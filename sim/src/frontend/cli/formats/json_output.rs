@@ -80,6 +80,8 @@ pub(crate) struct RunObject<'a> {
     artifact: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     cause_id: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    window: Option<&'static str>,
     /// How the run compares with the saved one that it repeats.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) replay: Option<&'static str>,
@@ -98,6 +100,7 @@ impl<'a> RunObject<'a> {
             explanation,
             artifact,
             cause_id: None,
+            window: None,
             replay: None,
             similar_runs: None,
         }
@@ -232,6 +235,7 @@ pub(crate) fn timed_run(
             let mut object = RunObject::new(report, run.explanation(), run.folder());
             object.record.value.wall_seconds = wall.map(|wall| wall.as_secs_f64());
             object.cause_id = found.and_then(|found| found.cause_id(&found.evidence));
+            object.window = run.window();
             object.print(output)?;
         }
         (_, Some(found)) => failure(output, found)?,

@@ -7,7 +7,6 @@
 pub(crate) mod draw;
 pub(crate) mod schedule;
 pub(crate) mod script;
-pub(crate) mod survey;
 pub(crate) mod settings;
 mod initial_logs;
 pub(crate) mod moves;

@@ -9,6 +9,7 @@ use crate::interface::replica::MessageKind;
 use crate::scenarios::model::{Action, Distribution, ReadModeName, Rule, RuleExt, TimelineEvent, Verdict};
 use crate::scenarios::random_operations::COLD_KEY;
 use crate::scenarios::scalar::{Ppm, Target};
+use std::collections::BTreeSet;
 
 /// How long a sync takes on a disk that is not slow.
 pub(crate) const SYNC: Span = Span::millis(1);
@@ -167,6 +168,23 @@ impl<'a> Schedule<'a> {
         self.events
             .iter()
             .filter(|event| !matches!(event.action, Action::Invoke { .. } | Action::Test { .. }))
+    }
+
+    /// The clients that have an operation.
+    pub(crate) fn clients(&self) -> BTreeSet<u32> {
+        let client = |event: &TimelineEvent| match event.action {
+            Action::Invoke { client, .. } => Some(client),
+            _ => None,
+        };
+        self.events.iter().filter_map(client).collect()
+    }
+
+    /// Adds events as [`Self::act`] does, but before all others of the same time.
+    pub(crate) fn precede_with(&mut self, mut events: Vec<TimelineEvent>) {
+        events.retain(|event| {
+            self.system.supports_action(&event.action) && self.end.is_none_or(|end| event.at < end)
+        });
+        self.events.splice(..0, events);
     }
 
     /// Goes to this time of the run, forward or back.

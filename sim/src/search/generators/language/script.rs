@@ -3,7 +3,6 @@
 use super::claim::claim;
 use super::draw::Draw;
 use super::schedule::{SYNC, Schedule, rule_for_all};
-use super::survey::Survey;
 use crate::base::time::Span;
 use crate::scenarios::model::{Action, Fault, Nemesis, Verdict, Workload};
 use crate::scenarios::scalar::Target;
@@ -34,7 +33,10 @@ pub(crate) struct Script<'a> {
     /// The nodes that are meant to have a vote.
     pub(crate) voters: Vec<u64>,
     pub(crate) wanted: Wanted,
-    pub(crate) survey: Survey,
+    /// How much longer than usual a server takes to start. All moves happen so much later.
+    pub(crate) delay: Span,
+    /// The name of the window, for a short run of a server.
+    pub(crate) window: Option<&'static str>,
 }
 
 /// The choices that only some systems support, as they were drawn. The scenario has those that its system supports.
@@ -76,7 +78,8 @@ impl<'a> Script<'a> {
             victim: FIRST_LEADER + 1,
             voters: Vec::new(),
             wanted: Wanted::default(),
-            survey: Survey::default(),
+            delay: Span::ZERO,
+            window: None,
         }
     }
 
@@ -157,12 +160,13 @@ impl<'a> Script<'a> {
             });
         }
         self.vary();
-        let Self { seed, system, mut scenario, survey, .. } = self;
-        postpone(&mut scenario, survey.start.delay);
+        let Self { seed, system, mut scenario, delay, window, .. } = self;
+        postpone(&mut scenario, delay);
         system.declaration.design.scale(&mut scenario);
         system.add_commands_and_fault_points(&mut scenario, seed);
         scenario.timeline.splice(..0, of_start);
-        Scenario { name: format!("{name}-{seed}"), claim: claim(system, &scenario), ..scenario }
+        let origin = window.map(|window| format!(" It is a run of `{window}`.")).unwrap_or_default();
+        Scenario { name: format!("{name}-{seed}"), claim: claim(system, &scenario) + &origin, ..scenario }
     }
 
     /// Enough for many elections, and for a patient client to time out at each node with each of its last requests.

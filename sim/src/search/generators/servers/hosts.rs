@@ -1,67 +1,52 @@
-//! The faults that belong to the hosts themselves, and not to a moment of the protocol: host faults, and wrong clocks.
+//! The faults that belong to the hosts for a whole run: host faults, drifting clocks, and fault points.
 
-use super::START;
+use super::parts::ServerRun;
 use crate::base::fault::FaultKind;
 use crate::base::host_fault::HostFault;
 use crate::base::time::Span;
-use crate::scenarios::model::{Action, Clock};
-use crate::scenarios::scalar::Target;
+use crate::scenarios::model::{Clock, FaultPointRule, FaultPointRuleExt};
+use crate::scenarios::scalar::Ppm;
 use crate::search::generators::language::draw::Draw;
-use crate::search::generators::language::script::Script;
+use seaworthy_protocol::commands::{SHORT_STALL, STALL};
 
 /// The most by which NTP corrects the rate of a clock in Linux.
 const DRIFT_PPM: u64 = 500;
 
-impl Script<'_> {
-    pub(super) fn hosts_as_hard_as_linux(&mut self) {
-        // The faults of machines have draws of their own, so that ruling one out leaves the rest of each scenario as it is.
-        let mut of_machine = Draw::seeded(!self.seed);
-        // Each is off in some runs, so that the first mistake of a server does not hide the others.
-        for fault in HostFault::ALL.iter().filter(|fault| self.system.supports(fault.kind())) {
-            let is_on = if *fault == HostFault::KeepAliveProbes || fault.prevents_false_alarms() {
-                true
-            } else if fault.needs_machine() {
-                // All runs of a shared start have the same ones, and a short sweep has few starts.
-                !of_machine.one_in(4)
-            } else {
-                self.draw.one_in(2)
-            };
-            if is_on {
-                self.scenario.host_faults.push(*fault);
-            }
-        }
-        if self.system.supports(FaultKind::ClockDrift)
-            && 1 < self.scenario.cluster.nodes
-            && self.draw.one_in(4)
-        {
-            for node in 1..=self.scenario.cluster.nodes {
-                let drift_ppm = self.draw.between(0, 2 * DRIFT_PPM).cast_signed() - DRIFT_PPM.cast_signed();
-                self.scenario.clocks.push(Clock { node, offset: Span::ZERO, drift_ppm });
-            }
+pub(super) fn choose_host_faults(run: &mut ServerRun<'_>) {
+    // The faults of machines have draws of their own, so that ruling one out leaves the rest of each scenario as it is.
+    let mut of_machine = Draw::seeded(!run.seed);
+    // Each is off in some runs, so that the first mistake of a server does not hide the others.
+    for fault in HostFault::ALL.iter().filter(|fault| run.system.supports(fault.kind())) {
+        let is_on = if *fault == HostFault::KeepAliveProbes || fault.prevents_false_alarms() {
+            true
+        } else if fault.needs_machine() {
+            // All runs of a shared start have the same ones, and a short sweep has few starts.
+            !of_machine.one_in(4)
+        } else {
+            run.draw.one_in(2)
+        };
+        if is_on {
+            run.scenario.host_faults.push(*fault);
         }
     }
-
-    pub(super) fn wall_clocks_at_random(&mut self) {
-        if self.draw.one_in(3) {
-            let (now, end) = (self.schedule.now, self.scenario.duration);
-            for _ in 0..self.draw.between(1, 4) {
-                let action = self.wrong_wall_clock(None);
-                self.schedule.now = self.any_span(self.election_timeouts(START).min(end), end);
-                self.schedule.act(action);
-            }
-            self.schedule.now = now;
+    if run.system.supports(FaultKind::ClockDrift) && 1 < run.scenario.cluster.nodes && run.draw.one_in(4) {
+        for node in 1..=run.scenario.cluster.nodes {
+            let drift_ppm = run.draw.between(0, 2 * DRIFT_PPM).cast_signed() - DRIFT_PPM.cast_signed();
+            run.scenario.clocks.push(Clock { node, offset: Span::ZERO, drift_ppm });
         }
     }
+}
 
-    /// From a correction that is shorter than most leases to a wrong time zone. Without a node, it is at any.
-    pub(super) fn wrong_wall_clock(&mut self, node: Option<u64>) -> Action {
-        let most =
-            self.draw.any_of(&[self.election_timeouts(1), self.election_timeouts(10), Span::seconds(3_600)]);
-        let node = Target::Node(node.unwrap_or_else(|| self.any_node()));
-        let by = self.any_span(most / 10, most);
-        match self.draw.one_in(3) {
-            true => Action::WallClockForward { node, by },
-            false => Action::WallClockBack { node, by },
+/// Each point is on in half of the runs. A runtime asks for a stall in every step, so at the usual rates a server would hardly
+/// answer. Short stalls cost too much for a whole run.
+pub(super) fn choose_fault_points(run: &mut ServerRun<'_>) {
+    for name in
+        run.system.fault_points.iter().filter(|name| run.system.draws_fault_points && **name != SHORT_STALL)
+    {
+        let Some(mut rule) = FaultPointRule::random(name, run.draw.below(u64::MAX)) else { continue };
+        if *name == STALL {
+            rule.probability = Some(Ppm::new(run.draw.any_of(&[200, 1_000, 3_000, 10_000])));
         }
+        run.scenario.fault_points.push(rule);
     }
 }

@@ -10,7 +10,7 @@ use crate::scenarios::scalar::{Target, targets};
 use crate::search::generators::language::draw::Odds::AllButOneIn;
 use crate::search::generators::language::script::Script;
 use crate::search::generators::language::settings::Setting::SurvivingQuorum;
-use crate::search::generators::servers::HUNG_SYNC;
+use crate::search::generators::servers::windows::disks::HUNG_SYNC_TIME;
 
 /// A write without its value, and the read that shows it.
 const COLD_COMMANDS: [(&str, &str); 4] =
@@ -282,7 +282,7 @@ impl<'s, 'a> Rollout<'s, 'a> {
             } else {
                 Action::Restart(nodes.clone())
             });
-            schedule.wait(Span(self.unit.0 + HUNG_SYNC.0));
+            schedule.wait(Span(self.unit.0 + HUNG_SYNC_TIME.0));
             schedule.act(Action::Crash(nodes.clone()));
         }
         self.script.schedule.act(Action::Restart(nodes));
@@ -408,7 +408,9 @@ impl<'s, 'a> Rollout<'s, 'a> {
     }
 
     fn operate(&mut self) {
-        if let Some(command) = self.script.any_operator_command() {
+        let commands = self.script.system.declaration.operator_commands();
+        if !commands.is_empty() {
+            let command = commands[self.script.draw.below(commands.len() as u64) as usize].clone();
             let node = self.script.draw.any_of(&[Target::Any, Target::Leader]);
             self.script.schedule.act(Action::Operate { command, node });
         }

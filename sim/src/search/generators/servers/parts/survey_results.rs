@@ -58,7 +58,7 @@ pub(crate) struct Calibration {
     pub(crate) failover: Option<Span>,
     /// The time from a restart until the node uses the network. Each system call adds to it.
     pub(crate) restart: Span,
-    /// The same until it answers. A server may listen long before that.
+    /// The time from a restart until the node answers. A server may listen long before that.
     pub(crate) recovery: Span,
     /// `None` if they were not counted.
     pub(crate) files: Option<Vec<FileWork>>,

@@ -1,0 +1,61 @@
+//! Chooses the size, the network and the disks of a server's cluster.
+
+use super::parts::ServerRun;
+use crate::base::capabilities::Feature;
+use crate::base::design::Timeouts;
+use crate::base::time::Span;
+use crate::base::workloads::{Kind, WorkloadExt};
+use crate::scenarios::model::Distribution;
+use crate::scenarios::scalar::Ppm;
+use crate::search::generators::language::draw::whole_micros;
+
+/// The timeouts of a server that declares none. Real servers are much slower than the default cluster.
+const USUAL_TIMEOUTS: Timeouts =
+    Timeouts { heartbeat: Span::millis(100), election_min: Span::seconds(1), election_max: Span::seconds(2) };
+
+/// A cluster of any size that the server allows.
+pub(crate) fn choose_cluster(run: &mut ServerRun<'_>) {
+    let nodes = run.draw.of(&cluster_sizes(run));
+    choose_cluster_of(run, nodes);
+}
+
+/// A cluster with the timeouts of the server, in one data center.
+pub(super) fn choose_cluster_of(run: &mut ServerRun<'_>, nodes: u64) {
+    let (system, scenario) = (&run.system.declaration, &mut run.scenario);
+    let Timeouts { heartbeat, election_min, election_max } = system.design.timeouts.unwrap_or(USUAL_TIMEOUTS);
+    let cluster = &mut scenario.cluster;
+    (cluster.nodes, cluster.heartbeat_interval) = (nodes, heartbeat);
+    (cluster.election_timeout_min, cluster.election_timeout_max) = (election_min, election_max);
+    system.design.shape(cluster);
+    // Even the slowest choices leave most of a heartbeat interval, so that a healed cluster keeps its leader.
+    let up_to = |millis| up_to(Span::millis(millis).min(heartbeat / 5));
+    scenario.network.latency = up_to(run.draw.of(&[(1, 3), (10, 1)]));
+    scenario.network.client_latency = up_to(1);
+    // A transaction that is held up between two statements sees others begin and end.
+    if system.workloads().iter().any(|workload| workload.kind() == Kind::Transactions) && !run.draw.one_in(4)
+    {
+        let (min, max, tail) = (Span::micros(100), Span::millis(1), Span::millis(40).min(heartbeat / 2));
+        scenario.network.client_latency =
+            Distribution::HeavyTail { min, max, tail: tail.max(max), probability: Ppm::new(100_000) };
+    }
+    // With slow syncs, more crashes happen while a write is not durable.
+    scenario.disk.sync = up_to(run.draw.any_of(&[2, 20]));
+    scenario.disk.files = system.server.is_some() || system.capabilities.has(Feature::Files);
+}
+
+/// Each size with its weight. The first is the usual one, nearest to three. A single node is cheap, and has no peer that would hide a
+/// loss of data.
+pub(super) fn cluster_sizes(run: &ServerRun<'_>) -> Vec<(u64, u32)> {
+    let system = &run.system.declaration;
+    let declared = &system.design.cluster_sizes[..];
+    let others = if declared.is_empty() { &[1, 5] } else { declared };
+    let mut sizes = vec![(system.voters_near(3), 12)];
+    let supported = others.iter().filter(|size| system.supports_voters(**size));
+    sizes.extend(supported.map(|size| (*size, if *size == 1 { 2 } else { 1 })));
+    sizes
+}
+
+/// Any time from a tenth of `max` to all of it.
+pub(super) fn up_to(max: Span) -> Distribution {
+    Distribution::Uniform { min: whole_micros(max / 10), max: whole_micros(max) }
+}

@@ -1,0 +1,225 @@
+//! The long runs of a server: busy clients, a window or a walk that repeats, and faults at random times.
+
+use super::clients::{
+    add_busy_clients, await_start_and_recovery, choose_final_checks, choose_operations, leave_only_a_quorum,
+};
+use super::cluster::{choose_cluster, up_to};
+use super::hosts::{choose_fault_points, choose_host_faults};
+use super::parts::outages::*;
+use super::parts::{START, ServerRun};
+use super::self_tests::stalls_without_clients;
+use super::starts::{after_start, can_share_start};
+use super::survey::survey_start;
+use super::walk;
+use super::windows::{busy_nodes, contention, disks, returns};
+use crate::base::time::Span;
+use crate::scenarios::SystemDescription;
+use crate::scenarios::model::Fault::{self, *};
+use crate::scenarios::model::{Distribution, FileFault, Nemesis, SharedStart};
+use crate::scenarios::scalar::Target;
+use crate::search::generators::language::draw::whole_micros;
+use crate::search::generators::language::script::Script;
+use Timing::*;
+
+/// One run in so many starts from nothing.
+const OWN_START_ODDS: u64 = 16;
+
+/// The shared starts of so many seeds in a row have 2, 6, 10 and up to 62 runs. So a short sweep has several starts too.
+const SEEDS_PER_SERIES: u64 = 512;
+const STARTS_PER_SERIES: u64 = 16;
+
+/// How long the faults of a nemesis last.
+#[derive(Clone, Copy)]
+enum Timing {
+    /// Often only for a moment.
+    Short,
+    /// Mostly until the other nodes have noticed them.
+    Long,
+    Instant,
+}
+
+/// The classes of faults at random times, each with its weight. A run has one fault each of a few, because faults mask each other.
+const NEMESES: [(&[Fault], Timing, u32); 14] = [
+    (&[Crash, CrashLeader, CrashMajority, CrashAll], Short, 3),
+    (&[Kill, KillLeader, KillAll], Short, 3),
+    (&[Stop], Short, 1),
+    (&[CrashAt, KillAt], Short, 3),
+    (&[FailSync], Short, 1),
+    (&[FillDisk], Long, 1),
+    (&[SlowDisk, SlowLeaderDisk], Long, 2),
+    (&[Partition, IsolateLeader, IsolateAny, OneWay, Sever, Bridge, Clog], Long, 6),
+    (&[LossBurst, LatencyBurst, DuplicateBurst], Long, 2),
+    (&[Pause, PauseLeader], Long, 2),
+    (&[ResetConnections], Instant, 2),
+    (&[CutClient], Long, 2),
+    (&[JumpClock], Instant, 1),
+    (&[Operate], Instant, 4),
+];
+
+pub(crate) fn write_servers(script: &mut Script<'_>) {
+    write(script, mixed_faults);
+}
+
+pub(crate) fn write_file_faults(script: &mut Script<'_>) {
+    write(script, |run| {
+        // It is drawn first, so that the ordinary faults below are not those of `servers` at this seed.
+        let timeouts = START + run.draw.between(12, 16);
+        let allowed = disks::file_faults(run);
+        if allowed.is_empty() {
+            return mixed_faults(run);
+        }
+        let fault = run.draw.of(&allowed);
+        let hangs = if fault.0 == FileFault::HangSync { disks::HUNG_SYNC_TIME * 2 } else { Span::ZERO };
+        run.end_at(run.election_timeouts(timeouts) + hangs);
+        serve_until_the_end(run);
+        run.repeat(|run| disks::fault_at_file(run, fault));
+    });
+}
+
+pub(crate) fn write_returns(script: &mut Script<'_>) {
+    write(script, |run| {
+        // They are drawn first, so that the ordinary faults below are not those of another generator at this seed.
+        let (timeouts, writes) =
+            (START + run.draw.between(12, 16), run.draw.of(&[(0, 4), (200, 2), (600, 1), (1_500, 1)]));
+        let Some(absence) = run.any_allowed(&ABSENCES) else { return mixed_faults(run) };
+        run.end_at(run.election_timeouts(timeouts));
+        serve_until_the_end(run);
+        if 2 < run.replicas().len() && run.draw.one_in(2) {
+            return run.repeat(returns::relay);
+        }
+        // A long backlog takes most of the time of a run, so there is only one.
+        let mut backlog = if run.has_peers() { run.affordable(writes) } else { 0 };
+        run.repeat(|run| returns::absence_and_return(run, absence, std::mem::take(&mut backlog)));
+    });
+}
+
+/// Chooses the cluster of a long run, and its start. The shared starts do not depend on the `faults`, so all generators of long runs
+/// have the same ones.
+fn write(script: &mut Script<'_>, faults: fn(&mut ServerRun<'_>)) {
+    ServerRun::continuing(script, |run| {
+        let start = start_of_long_run(run.system, run.seed, None);
+        if can_share_start(&start) {
+            let is_shared = !run.draw.one_in(OWN_START_ODDS);
+            return after_start(run, &start, is_shared, faults);
+        }
+        run.survey.start.delay = start.survey.start.delay;
+        choose_cluster(run);
+        faults(run);
+    });
+}
+
+fn start_of_long_run(system: &SystemDescription, seed: u64, old_nodes: Option<Target>) -> ServerRun<'_> {
+    let seed = seed / SEEDS_PER_SERIES * STARTS_PER_SERIES + (seed % SEEDS_PER_SERIES / 2).isqrt();
+    let mut start = ServerRun::new(seed, system);
+    choose_cluster(&mut start);
+    let timeouts = START + start.draw.between(9, 15);
+    start.end_at(start.election_timeouts(timeouts));
+    serve_until_the_end(&mut start);
+    start.scenario.old_nodes.extend(old_nodes);
+    survey_start(&mut start, if old_nodes.is_some() { "old version" } else { "long run" });
+    start
+}
+
+/// Postpones an upgrade and its faults until the old version is ready.
+pub(crate) fn await_old_version(run: &mut ServerRun<'_>) {
+    let delay = start_of_long_run(run.system, run.seed, Some(Target::All)).survey.start.delay;
+    run.survey.start.delay = delay;
+    run.scenario.shared_start = (Span::ZERO < delay).then_some(SharedStart { seed: run.seed, until: delay });
+}
+
+/// Adds the clients, the fault points and the faults of hosts to a run whose end is set.
+pub(crate) fn serve_until_the_end(run: &mut ServerRun<'_>) {
+    await_start_and_recovery(run);
+    if run.system.declaration.has_clients {
+        add_busy_clients(run);
+    }
+    choose_operations(run);
+    choose_final_checks(run);
+    choose_fault_points(run);
+    if run.system.declaration.server.is_some() {
+        choose_host_faults(run);
+        let end = run.scenario.duration;
+        for _ in 0..if run.draw.one_in(3) { run.draw.between(1, 4) } else { 0 } {
+            let (time, node) = (run.any_span(run.election_timeouts(START).min(end), end), run.any_node());
+            run.from_time(time, |run| run.set_wall_clock(node));
+        }
+        stalls_without_clients(run);
+    }
+}
+
+/// Mostly something repeats, beside up to three nemeses.
+fn mixed_faults(run: &mut ServerRun<'_>) {
+    let (timeouts, start) = (START + run.draw.between(9, 15), run.election_timeouts(START));
+    let pause = run.draw.one_in(12).then(|| run.any_span(run.long_time(), run.long_time() * 2));
+    run.end_at(run.election_timeouts(timeouts) + pause.unwrap_or_default());
+    serve_until_the_end(run);
+    if let Some(pause) = pause {
+        let (time, node) = (run.any_span(start, start * 2), run.draw.any_of(&[Target::Leader, Target::Any]));
+        run.from_time(time, |run| run.begin_for(&PAUSE, &[node], pause));
+    }
+    let outage =
+        run.any_allowed(&[&POWER_LOSS, &POWER_LOSS, &KILL, &KILL, &STOP, &PAUSE, &PAUSE, &ISOLATION]);
+    let mut nemeses = run.draw.of(&[(0, 4), (1, 4), (2, 2), (3, 1)]);
+    match (run.draw.below(12), outage) {
+        (0..3, _) => nemeses = nemeses.max(1),
+        (3..5, _) if disks::may_damage_a_disk(run) => run.repeat(disks::damaged_disk),
+        (3..9, Some(outage)) => run.repeat(|run| busy_nodes::outage_of_busy_nodes(run, outage)),
+        _ => run.repeat(|run| walk::make_steps(run, 4)),
+    }
+    add_nemeses(run, nemeses);
+    choose_final_checks(run);
+    leave_only_a_quorum(run, 2);
+    run.from_time(start, |run| contention::add_bursts(run, run.scenario.duration - start));
+    if let Some(command) = run.any_command().filter(|_| run.draw.one_in(3)) {
+        run.from_time(run.election_timeouts(1), |run| repeat_command(run, command));
+    }
+    if run.can_change_members() && run.draw.one_in(4) {
+        run.from_time(start, ServerRun::change_members);
+    }
+}
+
+/// A command that runs beside clients shows its races only if it runs often.
+fn repeat_command(run: &mut ServerRun<'_>, command: usize) {
+    let longest = run.election_timeouts(1) / run.draw.any_of(&[1, 2, 4]);
+    while run.schedule.now < run.scenario.duration {
+        run.wait_between(longest / 10, longest);
+        run.give_command(command, &[Target::Any]);
+    }
+}
+
+fn add_nemeses(run: &mut ServerRun<'_>, count: u64) {
+    let possible =
+        |faults: &[Fault]| Vec::from_iter(faults.iter().copied().filter(|it| allows_nemesis(run, *it)));
+    let mut classes = Vec::from(NEMESES.map(|(faults, timing, weight)| (possible(faults), timing, weight)));
+    classes.retain(|(faults, ..)| !faults.is_empty());
+    let timeout = run.election_timeouts(1);
+    for _ in 0..classes.len().min(count as usize) {
+        let weights = Vec::from_iter(classes.iter().map(|(.., weight)| *weight).enumerate());
+        let (faults, timing, _) = classes.remove(run.draw.of(&weights));
+        // The more classes a run has, the rarer is each, so that the server answers for most of the time.
+        let rarely = Distribution::Uniform { min: timeout, max: timeout * (3 + count) };
+        let (every, duration) = match timing {
+            Short => (rarely, up_to(timeout / 10 * run.draw.any_of(&[1, 10, 20]))),
+            Long => (rarely, Distribution::Uniform { min: whole_micros(timeout / 4), max: timeout * 3 }),
+            Instant => (up_to(timeout * run.draw.any_of(&[1, 3])), Distribution::Constant(Span::ZERO)),
+        };
+        run.scenario.nemesis.push(Nemesis { fault: run.draw.any_of(&faults), every, duration });
+    }
+}
+
+/// Whether the system supports a nemesis, and can notice it.
+fn allows_nemesis(run: &ServerRun<'_>, fault: Fault) -> bool {
+    let system = &run.system.declaration;
+    let is_noticed = match fault {
+        LossBurst => run.allows(&LOST_PACKETS),
+        DuplicateBurst => run.allows(&DUPLICATES),
+        // A monotonic clock never jumps.
+        JumpClock => !system.has_wall_clock(),
+        FailSync | SlowDisk | SlowLeaderDisk => !run.survey.start.lacks_syncs,
+        Partition | IsolateLeader | IsolateAny | OneWay | Sever | Bridge | Clog | LatencyBurst => {
+            !run.survey.start.lacks_packets
+        }
+        _ => true,
+    };
+    is_noticed && system.supports_nemesis(fault) && fault.properties().min_nodes <= run.scenario.cluster.nodes
+}

@@ -1,0 +1,315 @@
+//! The table of outages. An outage is a fault that lasts for some time, together with its repair.
+
+use super::ServerRun;
+use super::survey_results::Occasion;
+use crate::base::fault::FaultKind as Kind;
+use crate::base::time::Span;
+use crate::scenarios::model::{Action, Distribution, FaultPointRule, FileFault, StartFault};
+use crate::scenarios::scalar::{Ppm, Target};
+use crate::search::generators::language::draw::whole_micros;
+use crate::search::generators::language::schedule::{Impairment, Messages, millis};
+use seaworthy_core::types::NodeId;
+use seaworthy_protocol::commands::{SHORT_STALL, STALL};
+use {Needs::*, Process::*};
+
+pub(crate) struct Outage {
+    /// The kind by which a system or a role rules it out. `None` for a fault point.
+    kind: Option<Kind>,
+    needs: Needs,
+    pub(crate) process: Process,
+    /// The actions that begin it at these nodes, for this length. An outage without a repair may add a rule instead.
+    pub(super) fault: fn(&mut ServerRun<'_>, &[Target], Span) -> Vec<Action>,
+    /// What ends it at one node, apart from a restart. `None` if it ends by itself.
+    pub(super) repair: Repair,
+}
+
+type Repair = fn(&ServerRun<'_>, Target) -> Option<Action>;
+
+/// What a system must do to notice an outage.
+#[derive(Clone, Copy)]
+enum Needs {
+    Nothing,
+    Peers,
+    /// TCP would hide the fault.
+    Datagrams,
+    Syncs,
+    Files,
+    FaultPoint(&'static str),
+}
+
+/// What an outage does to the process of a node.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Process {
+    GoesOn,
+    /// The fault waits for an operation, or the program may exit because of it.
+    MayEnd,
+    Ends,
+}
+
+const NO_REPAIR: Repair = |_, _| None;
+const HEAL: Repair = |_, _| Some(Action::Heal {});
+
+const fn row(
+    (kind, needs, process): (Kind, Needs, Process),
+    repair: Repair,
+    fault: fn(&mut ServerRun<'_>, &[Target], Span) -> Vec<Action>,
+) -> Outage {
+    Outage { kind: Some(kind), needs, process, fault, repair }
+}
+
+pub(crate) static POWER_LOSS: Outage =
+    row((Kind::Crash, Nothing, Ends), NO_REPAIR, |_, nodes, _| vec![Action::Crash(nodes.to_vec())]);
+pub(crate) static KILL: Outage =
+    row((Kind::Kill, Nothing, Ends), NO_REPAIR, |_, nodes, _| vec![Action::Kill(nodes.to_vec())]);
+pub(crate) static STOP: Outage =
+    row((Kind::Stop, Nothing, Ends), NO_REPAIR, |_, nodes, _| each(nodes, Action::Stop));
+/// A role such as the leader stands for another node at the end, so its pause ends by itself.
+pub(crate) static PAUSE: Outage = row(
+    (Kind::Pause, Nothing, GoesOn),
+    |_, node| number_of(node).map(|_| Action::Resume(node)),
+    |_, nodes, duration| {
+        each(nodes, |node| {
+            number_of(node).map_or(Action::PauseFor { node, duration }, |_| Action::Pause(node))
+        })
+    },
+);
+
+pub(crate) static ISOLATION: Outage =
+    row((Kind::Isolate, Peers, GoesOn), HEAL, |_, nodes, _| each(nodes, Action::Isolate));
+/// The nodes reach only each other.
+pub(crate) static PARTITION: Outage = row((Kind::Partition, Peers, GoesOn), HEAL, |_, nodes, _| {
+    vec![Action::Partition { groups: vec![nodes.to_vec()] }]
+});
+pub(crate) static CLOG: Outage =
+    row((Kind::Clog, Peers, GoesOn), |_, _| Some(Action::Unclog {}), |_, nodes, _| each(nodes, Action::Clog));
+/// What the nodes send is lost.
+pub(crate) static MUTE: Outage = row((Kind::Cut, Peers, GoesOn), HEAL, |run, nodes, _| {
+    each(nodes, |node| Action::Cut { from: vec![node], to: run.nodes_but(&[node]) })
+});
+/// What is sent to the nodes is lost.
+pub(crate) static DEAF: Outage = row((Kind::Cut, Peers, GoesOn), HEAL, |run, nodes, _| {
+    each(nodes, |node| Action::Cut { from: run.nodes_but(&[node]), to: vec![node] })
+});
+/// Each of the nodes does not reach one other node.
+pub(crate) static CUT_LINK: Outage = row((Kind::Sever, Peers, GoesOn), HEAL, |run, nodes, _| {
+    each(nodes, |node| Action::Sever { between: vec![node], and: vec![other_node(run, node)] })
+});
+/// Two halves of the cluster reach each other only through the first node. With two nodes, nothing happens.
+pub(crate) static BRIDGE: Outage = row((Kind::Sever, Peers, GoesOn), HEAL, |run, nodes, _| {
+    let mut between = run.shuffled(run.nodes_but(&nodes[..1]));
+    let and = between.split_off(between.len() / 2);
+    Vec::from_iter((!between.is_empty()).then_some(Action::Sever { between, and }))
+});
+/// About half of the clients do not reach the nodes.
+pub(crate) static CUT_CLIENTS: Outage = row((Kind::CutClient, Nothing, GoesOn), HEAL, |run, nodes, _| {
+    let mut clients = run.schedule.clients();
+    clients.extend(run.scenario.workload.iter().flat_map(|workload| 1..=workload.clients));
+    clients.retain(|_| run.draw.one_in(2));
+    clients.into_iter().map(|client| Action::CutClient { client, from: nodes.to_vec() }).collect()
+});
+/// Each of the nodes loses all of its connections, or one to another node.
+pub(crate) static RESET: Outage =
+    row((Kind::ResetConnections, Nothing, GoesOn), NO_REPAIR, |run, nodes, _| {
+        let is_single = run.has_peers() && run.system.supports(Kind::ResetConnection) && run.draw.one_in(2);
+        let nth = run.draw.one_in(2).then(|| run.draw.between(1, 12) as u32);
+        let single = |node| Action::ResetConnection { node, peers: vec![Target::All], nth };
+        each(nodes, |node| if is_single { single(node) } else { Action::ResetConnections(node) })
+    });
+
+/// All packets between nodes are slow, or a few are very late.
+pub(crate) static SLOW_LINKS: Outage = row(
+    (Kind::Latency, Peers, GoesOn),
+    |run, _| Some(Action::Latency(run.scenario.network.latency.clone())),
+    |run, _, _| {
+        let max = run.slow_packet_time();
+        let min = whole_micros(max / run.draw.any_of(&[2, 2, 20]));
+        let (tail, probability) = (max * run.draw.any_of(&[4, 16]), Ppm::new(100_000));
+        vec![Action::Latency(match run.draw.one_in(3) && !run.scenario.network.fifo {
+            true => Distribution::HeavyTail { min, max, tail, probability },
+            false => Distribution::Uniform { min, max },
+        })]
+    },
+);
+/// What the nodes have missed takes about as long to arrive as the outage lasts.
+pub(crate) static NARROW_LINKS: Outage =
+    row((Kind::LimitBandwidth, Peers, GoesOn), NO_REPAIR, |run, nodes, duration| {
+        let missed = 6 * run.scenario.operations.value_size;
+        let bytes_per_second = (missed * 1_000 / millis(duration).max(1)).clamp(2_000, 1_000_000_000);
+        each(nodes, |node| Action::LimitBandwidth { node, bytes_per_second, duration })
+    });
+pub(crate) static LOST_PACKETS: Outage = row(
+    (Kind::Drop, Peers, GoesOn),
+    |_, _| Some(Action::Loss(Ppm::ZERO)),
+    |run, _, _| vec![Action::Loss(run.draw.percent(if run.survey.start.lacks_datagrams { 5 } else { 35 }))],
+);
+/// What each of the nodes sends, or what it gets, arrives later by the length of the outage.
+pub(crate) static LATE_PACKETS: Outage = row((Kind::Rule, Peers, GoesOn), NO_REPAIR, |run, nodes, length| {
+    impair(run, nodes, length, Impairment::Hold)
+});
+/// The same packets arrive in time, and again later.
+pub(crate) static REPEATED_PACKETS: Outage =
+    row((Kind::Duplicate, Datagrams, GoesOn), NO_REPAIR, |run, nodes, length| {
+        impair(run, nodes, length, Impairment::Repeat)
+    });
+/// Any packet may arrive twice in a row.
+pub(crate) static DUPLICATES: Outage = row(
+    (Kind::Duplicate, Datagrams, GoesOn),
+    |_, _| Some(Action::Duplicate(Ppm::ZERO)),
+    |run, _, _| vec![Action::Duplicate(run.draw.percent(90))],
+);
+
+pub(crate) static SLOW_DISK: Outage = row(
+    (Kind::SlowDisk, Syncs, GoesOn),
+    |run, node| Some(Action::SlowDisk { node, sync: run.scenario.disk.sync.clone() }),
+    |run, nodes, _| {
+        let max = run.updates(4) * run.draw.any_of(&[1, 1, 4]);
+        each(nodes, |node| Action::SlowDisk { node, sync: Distribution::Uniform { min: max / 4, max } })
+    },
+);
+pub(crate) static HUNG_SYNC: Outage =
+    row((Kind::HangSync, Syncs, GoesOn), NO_REPAIR, |_, nodes, duration| {
+        each(nodes, |node| Action::HangSync { node, duration })
+    });
+pub(crate) static FAILED_SYNC: Outage =
+    row((Kind::FailSync, Syncs, MayEnd), NO_REPAIR, |_, nodes, _| each(nodes, Action::FailSync));
+pub(crate) static FULL_DISK: Outage = row(
+    (Kind::FillDisk, Files, MayEnd),
+    |_, node| Some(Action::FreeDisk(node)),
+    |_, nodes, _| each(nodes, Action::FillDisk),
+);
+pub(crate) static POWER_LOSS_AT_FILE: Outage =
+    row((Kind::CrashAt, Files, MayEnd), NO_REPAIR, |run, nodes, _| {
+        at_file_operation(run, nodes, FileFault::Crash)
+    });
+pub(crate) static KILL_AT_FILE: Outage = row((Kind::KillAt, Files, MayEnd), NO_REPAIR, |run, nodes, _| {
+    at_file_operation(run, nodes, FileFault::Kill)
+});
+pub(crate) static TORN_WRITE: Outage = row((Kind::TearWrite, Files, MayEnd), NO_REPAIR, |run, nodes, _| {
+    let nth = run.draw.between(1, 2) as u32;
+    each(nodes, |node| Action::TearWrite { node, nth, counts_all: true })
+});
+/// The next start of the nodes is interrupted for the length of the outage.
+pub(crate) static INTERRUPTED_START: Outage =
+    row((Kind::InterruptStart, Files, GoesOn), NO_REPAIR, |run, nodes, duration| {
+        let fault =
+            run.draw.any_of(&[StartFault::Stop, StartFault::Kill, StartFault::Crash, StartFault::Pause]);
+        let nth = run.draw.any_magnitude(7) as u32;
+        each(nodes, |node| Action::InterruptStart { node, fault, nth, counts_all: false, duration })
+    });
+
+/// Threads stall for a part of an election timeout.
+pub(crate) static STALLS: Outage = Outage {
+    kind: None,
+    needs: FaultPoint(STALL),
+    process: GoesOn,
+    repair: NO_REPAIR,
+    fault: |run, nodes, length| {
+        let ppm = run.draw.any_of(&[30_000, 100_000, 300_000]);
+        stall(run, nodes, length, STALL, ppm)
+    },
+};
+/// Threads stall at the pace of the program.
+pub(crate) static SHORT_STALLS: Outage = Outage {
+    needs: FaultPoint(SHORT_STALL),
+    fault: |run, nodes, length| stall(run, nodes, length, SHORT_STALL, 500_000),
+    ..STALLS
+};
+
+/// The outages that end a process, as often as they are worth trying.
+pub(crate) static ENDINGS: [&Outage; 5] = [&POWER_LOSS, &KILL, &POWER_LOSS, &STOP, &KILL];
+
+/// With these, a node takes no part at all.
+pub(crate) static ABSENCES: [&Outage; 5] = [&POWER_LOSS, &KILL, &STOP, &PAUSE, &ISOLATION];
+
+impl PartialEq for Outage {
+    fn eq(&self, other: &Self) -> bool {
+        std::ptr::eq(self, other)
+    }
+}
+
+impl ServerRun<'_> {
+    /// Whether the system supports an outage, and can notice it.
+    pub(crate) fn allows(&self, outage: &Outage) -> bool {
+        let is_noticed = match outage.needs {
+            Nothing => true,
+            Peers => self.has_peers(),
+            Datagrams => self.has_peers() && !self.survey.start.lacks_datagrams,
+            Syncs => !self.survey.start.lacks_syncs && self.scenario.disk.files,
+            Files => self.works_on_files(),
+            FaultPoint(name) => self.system.fault_points.contains(&name),
+        };
+        is_noticed
+            && outage.kind.is_none_or(|kind| self.system.supports(kind))
+            && !self.nodes_for(outage).is_empty()
+    }
+
+    pub(crate) fn allowed(&self, outages: &[&'static Outage]) -> Vec<&'static Outage> {
+        outages.iter().copied().filter(|outage| self.allows(outage)).collect()
+    }
+
+    /// One of those that the system allows, at random.
+    pub(crate) fn any_allowed(&mut self, outages: &[&'static Outage]) -> Option<&'static Outage> {
+        let allowed = self.allowed(outages);
+        (!allowed.is_empty()).then(|| self.draw.any_of(&allowed))
+    }
+
+    /// The nodes that are not exempt from an outage. Test commands keep their state on their node, so its process never ends.
+    pub(crate) fn nodes_for(&self, outage: &Outage) -> Vec<Target> {
+        let can_have_it = |number: &u64| {
+            let deployment = self.system.declaration.roles.deployment_of(NodeId::new(*number));
+            !deployment.is_job
+                && !outage.kind.is_some_and(|kind| deployment.rules_out(kind))
+                && (outage.process == GoesOn || !self.has_test_commands_at(Target::Node(*number)))
+        };
+        (1..=self.scenario.cluster.nodes).filter(can_have_it).map(Target::Node).collect()
+    }
+}
+
+/// `None` for a role.
+pub(crate) fn number_of(node: Target) -> Option<u64> {
+    if let Target::Node(number) = node { Some(number) } else { None }
+}
+
+fn each(nodes: &[Target], action: impl FnMut(Target) -> Action) -> Vec<Action> {
+    nodes.iter().copied().map(action).collect()
+}
+
+/// The leader is a likely choice, because the links to it carry most.
+fn other_node(run: &mut ServerRun<'_>, node: Target) -> Target {
+    let others = run.nodes_but(&[node]);
+    if node != run.leader && run.draw.one_in(2) { run.leader } else { run.draw.any_of(&others) }
+}
+
+/// Adds a rule for each node: for one direction of all its links, or of one of them.
+fn impair(
+    run: &mut ServerRun<'_>,
+    nodes: &[Target],
+    length: Span,
+    how: fn(Messages) -> Impairment,
+) -> Vec<Action> {
+    for node in nodes {
+        let (own, other) =
+            (number_of(*node), number_of(other_node(run, *node)).filter(|_| run.draw.one_in(2)));
+        let (from, to) = if run.draw.one_in(2) { (own, other) } else { (other, own) };
+        run.schedule.impair_for(&[how(Messages { from, to, kind: None, within: None })], length);
+    }
+    Vec::new()
+}
+
+/// Mostly one of the next few operations, which belong to an update. Otherwise any kind of operation on any file.
+fn at_file_operation(run: &mut ServerRun<'_>, nodes: &[Target], fault: FileFault) -> Vec<Action> {
+    let counts_all = !run.draw.one_in(3);
+    let occasion = run.draw.of(&run.occasions(FileFault::Crash));
+    let nth = run.any_file_operation(fault, if counts_all { Occasion::Writes } else { occasion });
+    each(nodes, |node| Action::FileFault { node, fault, nth, counts_all, after_growth: false })
+}
+
+fn stall(run: &mut ServerRun<'_>, nodes: &[Target], length: Span, name: &str, ppm: u32) -> Vec<Action> {
+    for node in nodes {
+        let (mut rule, now) = (FaultPointRule::named(name), run.schedule.now);
+        (rule.node, rule.after, rule.before) = (number_of(*node), Some(now), Some(now + length));
+        rule.probability = Some(Ppm::new(ppm));
+        run.scenario.fault_points.push(rule);
+    }
+    Vec::new()
+}

@@ -1,0 +1,133 @@
+//! Turns outages into actions, so that each repair ends only its own fault.
+//!
+//! The actions of a scenario are coarser than that: `heal` restores all links, and `restart` starts a node whatever has ended it. So
+//! outages are collected as periods, and written when all are known. A repair is left out while another period needs the same fault,
+//! and the other faults that it would end are repeated right after it.
+
+use super::ServerRun;
+use super::outages::{Outage, Process, number_of};
+use crate::base::shared_sort::SharedSort;
+use crate::base::time::Span;
+use crate::scenarios::model::{Action, TimelineEvent};
+use crate::scenarios::scalar::Target;
+
+const LENGTH_MIN: Span = Span::millis(1);
+
+pub(super) struct Period {
+    outage: &'static Outage,
+    nodes: Vec<Target>,
+    start: Span,
+    /// `None` if it lasts until all faults end.
+    end: Option<Span>,
+}
+
+/// An outage that has begun.
+#[derive(Clone, Copy)]
+pub(crate) struct PeriodId(usize);
+
+/// A period with its actions.
+struct Written {
+    period: Period,
+    faults: Vec<Action>,
+    repairs: Vec<Action>,
+}
+
+impl Period {
+    fn lasts_beyond(&self, time: Span) -> bool {
+        self.start < time && self.end.is_none_or(|end| time < end)
+    }
+}
+
+impl ServerRun<'_> {
+    /// Begins an outage, writes `body`, and ends that outage. Other outages stay in force.
+    pub(crate) fn during(&mut self, outage: &'static Outage, nodes: &[Target], body: impl FnOnce(&mut Self)) {
+        let period = self.begin(outage, nodes);
+        body(self);
+        self.end(period);
+    }
+
+    /// Begins an outage that ends after `length`. No time passes.
+    pub(crate) fn begin_for(&mut self, outage: &'static Outage, nodes: &[Target], length: Span) {
+        self.from_time(self.schedule.now, |run| run.during(outage, nodes, |run| run.wait(length)));
+    }
+
+    /// Begins an outage, if the system allows it. Without an [end](Self::end), it lasts until all faults end.
+    pub(crate) fn begin(&mut self, outage: &'static Outage, nodes: &[Target]) -> PeriodId {
+        self.periods.push(Period { outage, nodes: nodes.to_vec(), start: self.schedule.now, end: None });
+        PeriodId(self.periods.len() - 1)
+    }
+
+    /// Ends an outage. If it has only just begun, a moment passes first.
+    pub(crate) fn end(&mut self, PeriodId(position): PeriodId) {
+        self.schedule.now = self.schedule.now.max(self.periods[position].start + LENGTH_MIN);
+        self.periods[position].end = Some(self.schedule.now);
+    }
+
+    /// The nodes that have one of these outages at the current time.
+    pub(crate) fn nodes_with(&self, outages: &[&Outage]) -> Vec<Target> {
+        let is_wanted =
+            |it: &&Period| outages.contains(&it.outage) && it.lasts_beyond(self.schedule.now + Span(1));
+        self.periods.iter().filter(is_wanted).flat_map(|period| period.nodes.clone()).collect()
+    }
+
+    /// The time of the last action or repair so far.
+    pub(crate) fn last_time(&self) -> Span {
+        self.periods.iter().filter_map(|period| period.end).fold(self.schedule.last_time(), Span::max)
+    }
+
+    /// Adds the actions of all outages so far. The end of the faults must be set.
+    pub(crate) fn write_outages(&mut self) {
+        let (now, last) = (self.schedule.now, self.scenario.duration);
+        let mut all = Vec::new();
+        for period in std::mem::take(&mut self.periods) {
+            if period.start < last && !period.nodes.is_empty() && self.allows(period.outage) {
+                self.schedule.now = period.start;
+                let length = period.end.unwrap_or(last).min(last) - period.start;
+                let faults = (period.outage.fault)(self, &period.nodes, length);
+                let mut repairs =
+                    Vec::from_iter(period.nodes.iter().filter_map(|it| (period.outage.repair)(self, *it)));
+                repairs.dedup();
+                all.push(Written { period, faults, repairs });
+            }
+        }
+        let mut events = Vec::new();
+        for (own, at) in all.iter().filter_map(|it| Some((it, it.period.end?))) {
+            let others = Vec::from_iter(all.iter().filter(|other| other.period.lasts_beyond(at)));
+            let actions = repair(own, &others).into_iter().chain(self.restart(own, &others));
+            events.extend(actions.map(|action| TimelineEvent { at, action }));
+        }
+        for Written { period, faults, .. } in all {
+            events.extend(faults.into_iter().map(|action| TimelineEvent { at: period.start, action }));
+        }
+        events.sort_shared_by_key(|event| event.at);
+        events.dedup();
+        self.schedule.precede_with(events);
+        self.schedule.now = now;
+    }
+
+    /// Starts the nodes that no other outage keeps down. That includes those which have ended late, after their own outage.
+    fn restart(&self, own: &Written, others: &[&Written]) -> Option<Action> {
+        let endings = others.iter().filter(|other| other.period.outage.process == Process::Ends);
+        let down = Vec::from_iter(endings.flat_map(|other| other.period.nodes.clone()));
+        let mut nodes = if down.is_empty() { vec![Target::All] } else { self.nodes_but(&down) };
+        // A role may have stood for any other node.
+        if down.iter().any(|node| number_of(*node).is_none()) {
+            nodes.retain(|node| own.period.nodes.contains(node) && !down.contains(&Target::All));
+        }
+        (own.period.outage.process != Process::GoesOn && !nodes.is_empty()).then_some(Action::Restart(nodes))
+    }
+}
+
+/// The repairs of `own`, and then the faults of the `others` that these end too.
+fn repair(own: &Written, others: &[&Written]) -> Vec<Action> {
+    let mut actions = Vec::new();
+    for repair in &own.repairs {
+        let ended = Vec::from_iter(others.iter().filter(|other| other.repairs.contains(repair)));
+        // These name their node, so the other outage is the same fault.
+        if ended.is_empty() || !matches!(repair, Action::Resume(_) | Action::FreeDisk(_)) {
+            actions.push(repair.clone());
+            actions.extend(ended.into_iter().flat_map(|other| other.faults.clone()));
+        }
+    }
+    actions
+}

@@ -1,0 +1,98 @@
+//! Lengths of time at the pace of the server, and the gaps between the other parts.
+
+use super::ServerRun;
+use crate::base::time::Span;
+use crate::search::generators::language::draw::whole_micros;
+
+/// With a shorter election timeout, a run would be over before its clients have had many answers.
+const ELECTION_TIMEOUT_MIN: Span = Span::millis(300);
+
+const UPDATE_MIN: Span = Span::millis(5);
+
+/// It outlasts the retries of a typical client library, whose timeouts are a few seconds.
+const LONG_OUTAGE_MIN: Span = Span::seconds(6);
+
+impl ServerRun<'_> {
+    /// This many of the longest election timeouts.
+    pub(crate) fn election_timeouts(&self, count: u64) -> Span {
+        self.scenario.cluster.election_timeout_max.max(ELECTION_TIMEOUT_MIN) * count
+    }
+
+    /// The time of so many updates in a row.
+    pub(crate) fn updates(&self, count: u64) -> Span {
+        let timeout = self.election_timeouts(1);
+        whole_micros(self.survey.calibration.update.unwrap_or(timeout / 80).clamp(UPDATE_MIN, timeout / 16))
+            * count
+    }
+
+    /// The most time that a packet takes on slow links. A healthy cluster still keeps its leader.
+    pub(crate) fn slow_packet_time(&self) -> Span {
+        whole_micros((self.scenario.cluster.election_timeout_min / 12).min(self.time_to_elect() / 4))
+    }
+
+    /// So short that no node misses the leader.
+    pub(crate) fn fraction_of_election(&mut self) -> Span {
+        let part = self.draw.of(&[(3, 2), (8, 2), (25, 1)]);
+        whole_micros(self.scenario.cluster.election_timeout_min / part).max(Span::millis(1))
+    }
+
+    /// Enough for the others to miss a leader, to elect another, and to answer clients.
+    pub(crate) fn time_to_elect(&self) -> Span {
+        let failover = self.survey.calibration.failover.unwrap_or_default();
+        whole_micros(match self.is_leaderless() {
+            true => self.updates(8).max(failover * 2),
+            false => self.election_timeouts(1).max(failover) * 5 / 4,
+        })
+    }
+
+    /// Whether the cluster goes on at once without its busiest node.
+    pub(crate) fn is_leaderless(&self) -> bool {
+        let is_quick = |failover: Span| failover * 3 < self.scenario.cluster.election_timeout_min;
+        !self.survey.start.has_leader && self.survey.calibration.failover.is_some_and(is_quick)
+    }
+
+    /// Enough for nodes to start and to answer, even if all of them were down.
+    pub(crate) fn time_to_return(&self) -> Span {
+        let calibration = &self.survey.calibration;
+        let (start, election) = match self.scenario.cluster.nodes {
+            1 => (calibration.restart.max(calibration.recovery), self.updates(8)),
+            _ => (calibration.restart, self.time_to_elect()),
+        };
+        whole_micros(start * 3 / 2 + election)
+    }
+
+    /// The least time for which an outage counts as long.
+    pub(crate) fn long_time(&self) -> Span {
+        self.election_timeouts(2).max(LONG_OUTAGE_MIN)
+    }
+
+    /// In whole milliseconds, so that scenarios are easier to read.
+    pub(crate) fn any_span(&mut self, min: Span, max: Span) -> Span {
+        Span::millis(self.draw.between(min.0, max.0) / 1_000_000)
+    }
+
+    /// A span from `min`, which is not zero, to `max`. Each order of magnitude is as likely.
+    pub(crate) fn span_of_any_magnitude(&mut self, min: Span, max: Span) -> Span {
+        let doublings = self.draw.below((max.0 / min.0).max(2).ilog2().into());
+        let least = min * (1 << doublings);
+        let most = if max < least * 4 { max.max(least) } else { least * 2 };
+        whole_micros(Span(self.draw.between(least.0, most.0)))
+    }
+
+    /// Lets a gap pass, in whole microseconds.
+    pub(crate) fn wait(&mut self, gap: Span) {
+        self.schedule.wait(Span::micros(gap.0 / 1_000));
+    }
+
+    pub(crate) fn wait_between(&mut self, min: Span, max: Span) {
+        let gap = self.any_span(min, max);
+        self.wait(gap);
+    }
+
+    /// Writes parts that begin at `time`, and then returns to the current time.
+    pub(crate) fn from_time(&mut self, time: Span, parts: impl FnOnce(&mut Self)) {
+        let now = std::mem::replace(&mut self.schedule.now, time);
+        parts(self);
+        self.schedule.now = now;
+    }
+}

@@ -1,0 +1,160 @@
+//! The short runs of a server: a walk or a window, which goes on from a shared start.
+//!
+//! The runs of one seed of the mix are a round. A round has one calibration and a few starts, which walks and windows share.
+
+use super::clients::{
+    add_background_clients, await_start_and_recovery, choose_final_checks, choose_operations,
+    has_holding_clients, leave_only_a_quorum,
+};
+use super::cluster::{choose_cluster_of, cluster_sizes};
+use super::hosts::{choose_fault_points, choose_host_faults};
+use super::parts::{START, ServerRun};
+use super::self_tests::many_stalls_without_clients;
+use super::starts::after_start;
+use super::survey::calibration::calibrate;
+use super::survey::suites::end_of_setup;
+use super::survey::survey_start;
+use super::walk;
+use super::windows::{WINDOWS, Window};
+use crate::base::shared_sort::SharedSort;
+use crate::base::time::Span;
+use crate::scenarios::SystemDescription;
+use crate::scenarios::model::Distribution;
+use crate::scenarios::scalar::Target;
+use crate::search::generators::language::script::Script;
+use seaworthy_protocol::commands::STALL;
+
+pub(crate) const WALKS_PER_ROUND: u64 = 52;
+pub(crate) const WINDOWS_PER_ROUND: u64 = 44;
+
+/// A server that starts slowly has only every second one.
+const STARTS_PER_ROUND: u64 = 6;
+
+/// These starts of a round have another size of the cluster, if there is any.
+const UNUSUAL_STARTS: [u64; 2] = [1, 4];
+
+/// The walk and the window at this place of a round have a fault during their first start.
+const OWN_START: u64 = 24;
+
+pub(crate) fn write_walk(script: &mut Script<'_>) {
+    write(script, WALKS_PER_ROUND, |run| {
+        choose_leader_and_follower(run);
+        walk::write(run);
+    });
+}
+
+pub(crate) fn write_any_window(script: &mut Script<'_>) {
+    write_window(script, None);
+}
+
+/// A start that lacks the `wanted` window, as one of a single node may, gets the window whose turn it is.
+pub(crate) fn write_window(script: &mut Script<'_>, wanted: Option<&'static Window>) {
+    write(script, WINDOWS_PER_ROUND, |run| {
+        let (window, turn) = match wanted {
+            Some(window) if (window.needs)(run) => (window, run.seed),
+            _ => window_in_turn(run),
+        };
+        run.draw.take_turn(turn);
+        run.window = Some(window.name);
+        choose_leader_and_follower(run);
+        (window.write)(run);
+    });
+}
+
+/// Whether the usual cluster of a system has a window. This needs its survey.
+pub(crate) fn has_window(system: &SystemDescription, window: &Window) -> bool {
+    let mut start = start_of_short_runs(system, 0);
+    start.survey.calibration = calibrate(&start);
+    (window.needs)(&start)
+}
+
+/// The window of this seed, and how many runs it has had before. The runs of each window are evenly spread.
+fn window_in_turn(run: &ServerRun<'_>) -> (&'static Window, u64) {
+    let windows = WINDOWS.iter().filter(|window| (window.needs)(run));
+    let mut order =
+        Vec::from_iter(windows.flat_map(|window| (0..window.weight).map(move |number| (window, number))));
+    order.sort_shared_by_key(|(window, number)| (4 * number + 1) * 1_000 / window.weight);
+    let (passes, place) = (run.seed / order.len() as u64, run.seed % order.len() as u64);
+    let (window, number) = order[place as usize];
+    (window, passes * window.weight + number)
+}
+
+fn write(script: &mut Script<'_>, runs_per_round: u64, faults: impl FnOnce(&mut ServerRun<'_>)) {
+    ServerRun::continuing(script, |run| {
+        let (first_start, place) = (run.seed / runs_per_round * STARTS_PER_ROUND, run.seed % runs_per_round);
+        let calibrated = start_of_short_runs(run.system, first_start);
+        run.survey.calibration = calibrate(&calibrated);
+        let step = if run.survey.calibration.starts_slowly() { 2 } else { 1 };
+        let number = place * STARTS_PER_ROUND / runs_per_round / step * step;
+        let start = start_of_short_runs(run.system, first_start + number);
+        if let Some(update) = &mut run.survey.calibration.update {
+            *update = (*update + time_in_transit(&start) - time_in_transit(&calibrated))
+                .max(time_in_transit(&start));
+        }
+        after_start(run, &start, place != OWN_START, |run| short_run(run, faults));
+    });
+}
+
+/// About the part of an update that is spent in links and disks, whose speeds differ from start to start.
+fn time_in_transit(start: &ServerRun<'_>) -> Span {
+    let most =
+        |time: &Distribution| if let Distribution::Uniform { max, .. } = time { *max } else { Span::ZERO };
+    let scenario = &start.scenario;
+    most(&scenario.network.latency) * if start.has_peers() { 2 } else { 0 } + most(&scenario.disk.sync) * 2
+}
+
+fn start_of_short_runs(system: &SystemDescription, seed: u64) -> ServerRun<'_> {
+    let mut start = ServerRun::new(seed, system);
+    let mut sizes = cluster_sizes(&start);
+    let usual = sizes[0].0;
+    sizes.retain(|(size, _)| *size != usual && UNUSUAL_STARTS.contains(&(seed % STARTS_PER_ROUND)));
+    let nodes = if sizes.is_empty() { usual } else { start.draw.of(&sizes) };
+    choose_cluster_of(&mut start, nodes);
+    choose_host_faults(&mut start);
+    if system.declaration.has_clients {
+        add_background_clients(&mut start);
+    }
+    survey_start(&mut start, "short run");
+    start
+}
+
+fn short_run(run: &mut ServerRun<'_>, faults: impl FnOnce(&mut ServerRun<'_>)) {
+    await_start_and_recovery(run);
+    choose_fault_points(run);
+    run.scenario.fault_points.retain(|rule| rule.name != STALL);
+    choose_host_faults(run);
+    choose_operations(run);
+    // A main process that is the test begins with it at the end of the setup.
+    let is_test_running = run.survey.start.suite.as_ref().is_some_and(|it| it.suite.commands.is_empty());
+    let start = if is_test_running { end_of_setup(run) } else { run.election_timeouts(START) };
+    run.wait(start);
+    faults(run);
+    // The writes of background clients take time, and can hide a loss.
+    let has_own_load = run.window.is_none() || run.is_leaderless() || run.draw.one_in(2);
+    if run.is_idle || has_own_load && !has_holding_clients(run) {
+        run.scenario.workload.iter_mut().for_each(|workload| workload.stop = Some(start));
+    }
+    run.end_at(run.last_time() + run.updates(4));
+    many_stalls_without_clients(run);
+    choose_final_checks(run);
+    leave_only_a_quorum(run, 4);
+}
+
+/// Also chooses how far to trust the calibration.
+fn choose_leader_and_follower(run: &mut ServerRun<'_>) {
+    let mut ranking = Vec::from_iter(run.survey.start.ranking.iter().copied().map(Target::Node));
+    if ranking.is_empty() {
+        ranking = run.all_nodes();
+    }
+    // The busiest node need not be the leader, and the calibration may then have missed the election.
+    let is_doubted = !run.survey.start.has_leader && run.draw.one_in(if run.is_leaderless() { 8 } else { 4 });
+    if is_doubted {
+        ranking.swap(0, run.draw.below(run.scenario.cluster.nodes) as usize);
+    }
+    if is_doubted || run.survey.start.has_leader {
+        run.survey.calibration.failover = run.survey.calibration.failover.max(Some(run.election_timeouts(1)));
+    }
+    let followers = &ranking[1.min(ranking.len() - 1)..];
+    run.leader = ranking[0];
+    run.follower = if run.draw.one_in(2) { followers[0] } else { run.draw.any_of(followers) };
+}

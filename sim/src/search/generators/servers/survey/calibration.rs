@@ -1,0 +1,139 @@
+//! The second part of a survey: one run in which a ready cluster takes writes, obeys its operator, loses its leader, lets that node
+//! catch up, and stops it.
+
+use super::readiness::is_socket_call;
+use super::start::{ready_time, start_until};
+use super::suites::openings;
+use crate::base::time::Span;
+use crate::engine::trace::count_file_operations;
+use crate::scenarios::model::{Action, FileFault, Operations};
+use crate::scenarios::scalar::Target;
+use crate::scenarios::sighting::{Seen, Sighting};
+use crate::scenarios::surveyor::Surveyor;
+use crate::search::generators::language::schedule::Schedule;
+use crate::search::generators::servers::parts::ServerRun;
+use crate::search::generators::servers::parts::load::STARTED_CLIENTS;
+use crate::search::generators::servers::parts::survey_results::{Calibration, FileWork, Occasion};
+use std::ops::Range;
+
+/// The updates in a row whose time is measured.
+const UPDATES: usize = 8;
+
+/// The election timeouts for which the leader is away.
+const ABSENCE: u64 = 3;
+
+/// The timeline of the calibration, and the time of each of its parts.
+struct Plan<'a> {
+    schedule: Schedule<'a>,
+    occasions: Vec<(Occasion, Range<Span>)>,
+    absence: Range<Span>,
+}
+
+/// Calibrates the cluster of a start that has been surveyed.
+pub(crate) fn calibrate(run: &ServerRun<'_>) -> Calibration {
+    match run.system.surveyor.as_ref().filter(|_| run.system.declaration.has_clients) {
+        Some(surveyor) => surveyor.once(("calibration", run.seed), || measure(run, surveyor)),
+        // An application starts slowly. But each opening of its tests needs starts of its own.
+        None if run.survey.start.suite.as_ref().is_some_and(|it| openings(&it.suite).len() <= 1) => {
+            Calibration { restart: run.election_timeouts(1), ..Calibration::default() }
+        }
+        None => Calibration::default(),
+    }
+}
+
+fn measure(run: &ServerRun<'_>, surveyor: &Surveyor) -> Calibration {
+    let leader = run.survey.start.ranking[0];
+    let Plan { schedule, occasions, absence } = plan(run, Target::Node(leader));
+    let (mut timeline, _, duration) = schedule.finish();
+    run.system.adapt_commands(&mut timeline, &Operations::default(), run.seed);
+    let mut scenario = start_until(run, ready_time(run));
+    scenario.timeline.extend(timeline);
+    scenario.duration = duration;
+    scenario.workload.iter_mut().for_each(|workload| workload.stop = Some(ready_time(run)));
+    let result = surveyor.run(&scenario);
+    let during = |times: &Range<Span>| {
+        Vec::from_iter(result.sightings.iter().filter(|it| times.contains(&it.at.since_start())))
+    };
+    // How long after the beginning of these times each such thing was seen.
+    let delays = |times: &Range<Span>, is_wanted: &dyn Fn(&Sighting) -> bool| {
+        let wanted = during(times).into_iter().filter(|it| is_wanted(it));
+        Vec::from_iter(wanted.map(|it| it.at.since_start() - times.start))
+    };
+    let is_update = |it: &Sighting| it.seen == Seen::Answer { is_update: true };
+    let updates = delays(&occasions[0].1, &is_update);
+    let start = occasions.iter().find(|(occasion, _)| *occasion == Occasion::Start).map(|(_, times)| times);
+    let is_answer = |it: &Sighting| it.node.get() == leader && matches!(it.seen, Seen::Answer { .. });
+    let recovery = start.and_then(|times| delays(times, &is_answer).first().copied());
+    let restart = start.map(|times| {
+        let calls = delays(times, &|it| it.node.get() == leader && is_socket_call(it));
+        calls.first().copied().unwrap_or(times.end - times.start)
+    });
+    let work = |(occasion, times): &(Occasion, Range<Span>)| file_work(*occasion, leader, &during(times));
+    Calibration {
+        update: updates.last().map(|last| Span(last.0 / updates.len() as u64)),
+        failover: delays(&absence, &|it| it.node.get() != leader && is_update(it)).first().copied(),
+        restart: restart.filter(|_| result.is_whole).unwrap_or_default(),
+        recovery: recovery.unwrap_or_default(),
+        files: result.is_whole.then(|| occasions.iter().map(work).collect()),
+    }
+}
+
+fn plan<'a>(run: &ServerRun<'a>, leader: Target) -> Plan<'a> {
+    let (timeout, commands) = (run.election_timeouts(1), run.system.declaration.operator_commands());
+    let half = timeout / 2;
+    let schedule = Schedule::within(&run.system.declaration, &[], ready_time(run));
+    let mut plan = Plan { schedule, occasions: Vec::new(), absence: Span::ZERO..Span::ZERO };
+    (0..UPDATES).for_each(|_| plan.schedule.write_cold_as(0, leader));
+    plan.watch(Occasion::Writes, timeout);
+    for (position, command) in commands.iter().enumerate() {
+        plan.schedule.act(Action::Operate { command: command.clone(), node: leader });
+        plan.schedule.write_as(0, leader);
+        plan.watch(Occasion::Command(position), half);
+    }
+    let endings = [Action::Kill(vec![leader]), Action::Crash(vec![leader]), Action::Stop(leader)];
+    let pause = Action::PauseFor { node: leader, duration: timeout * ABSENCE };
+    let isolation = (1 < run.scenario.cluster.nodes).then_some(Action::Isolate(leader));
+    let mut faults = endings.iter().chain(&isolation).chain([&pause]);
+    let Some(fault) = faults.find(|fault| run.system.declaration.supports_action(fault)) else { return plan };
+    plan.absence.start = plan.schedule.now;
+    plan.schedule.act(fault.clone());
+    let others = run.survey.start.ranking[1..].iter().map(|node| Target::Node(*node));
+    for (number, node) in (0..6 * ABSENCE as u32).zip(others.clone().cycle()) {
+        plan.schedule.write_cold_as(number % STARTED_CLIENTS, node);
+        plan.schedule.wait(timeout / 6);
+    }
+    plan.absence.end = plan.schedule.now;
+    if endings.contains(fault) {
+        // After a compaction, the node needs more than the end of a log.
+        for (node, command) in others.flat_map(|node| commands.iter().map(move |it| (node, it.clone()))) {
+            plan.schedule.act(Action::Operate { command, node });
+        }
+        plan.schedule.wait(half);
+        plan.schedule.act(Action::Restart(vec![leader]));
+        plan.schedule.read_as(0, leader);
+        plan.watch(Occasion::Start, ready_time(run).min(run.election_timeouts(10)));
+        if run.system.declaration.supports_action(&Action::Stop(leader)) {
+            plan.schedule.act(Action::Stop(leader));
+            plan.watch(Occasion::Stop, half);
+        }
+    }
+    plan
+}
+
+impl Plan<'_> {
+    fn watch(&mut self, occasion: Occasion, length: Span) {
+        let start = self.schedule.now;
+        self.schedule.wait(length);
+        self.occasions.push((occasion, start..self.schedule.now));
+    }
+}
+
+fn file_work(occasion: Occasion, node: u64, sightings: &[&Sighting]) -> FileWork {
+    let points = Vec::from_iter(sightings.iter().filter_map(|sighting| match &sighting.seen {
+        Seen::FilePoint(point, path) if sighting.node.get() == node => Some((*point, path.as_str())),
+        _ => None,
+    }));
+    let [operations, syncs] =
+        [FileFault::Crash, FileFault::FailSync].map(|it| count_file_operations(&points, it));
+    FileWork { occasion, operations, syncs }
+}

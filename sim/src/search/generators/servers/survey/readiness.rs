@@ -1,0 +1,119 @@
+//! The first part of a survey: when a cluster is ready, and which role each node then has.
+//!
+//! It runs the start for longer and longer. Each of these runs goes on from the checkpoint that the one before has left, and so do the
+//! runs of the sweep that share this start.
+
+use super::start::{stages, start_until};
+use crate::base::shared_sort::SharedSort;
+use crate::base::time::{Span, Time};
+use crate::scenarios::model::CrashPoint;
+use crate::scenarios::sighting::{Seen, Sighting};
+use crate::scenarios::suite::shows_suite;
+use crate::scenarios::surveyor::Surveyor;
+use crate::search::generators::servers::parts::survey_results::ReadyCluster;
+use crate::search::generators::servers::parts::{START, ServerRun};
+use seaworthy_core::types::NodeId;
+use seaworthy_protocol::commands::READY;
+use std::cmp::Reverse;
+
+/// The survey waits for so long, or for [`TIMEOUTS_MAX`], if no node answers or the command `ready` fails.
+const TIME_MAX: Span = Span::seconds(120);
+const TIMEOUTS_MAX: u64 = 30;
+
+/// A node that has not answered so many election timeouts after the others counts as a standby.
+const STANDBY_TIMEOUTS: u64 = 6;
+
+pub(super) fn await_readiness(run: &ServerRun<'_>, surveyor: &Surveyor) -> ReadyCluster {
+    for until in stages(run) {
+        let start = surveyor.run(&start_until(run, until));
+        if !start.is_whole {
+            // The runs of the sweep get as far, and report what has happened.
+            return cluster_at(run, until, &start.sightings);
+        }
+        let signs = signs_of_readiness(run, &start.sightings);
+        let last = signs.iter().flatten().max().map_or(Span::ZERO, |time| time.since_start());
+        let settled = Span(last.0 + run.election_timeouts(1).0 / 4);
+        let shows_readiness = run.system.marks.contains(&READY);
+        let has_begun =
+            |it: &Sighting| if shows_readiness { it.seen == Seen::Ready } else { is_socket_call(it) };
+        let may_be_ready = start.sightings.iter().any(|it| matches!(it.seen, Seen::Answer { .. }))
+            && node_ids(run).all(|node| start.sightings.iter().any(|it| it.node == node && has_begun(it)));
+        let enough = match signs.contains(&None) {
+            false => settled,
+            true if may_be_ready => Span(last.0 + last.max(run.election_timeouts(STANDBY_TIMEOUTS)).0),
+            true => TIME_MAX.max(run.election_timeouts(TIMEOUTS_MAX)),
+        };
+        if enough <= until {
+            let ready = stages(run).find(|end| settled <= *end).expect("the stages never end");
+            return cluster_at(run, ready, &start.sightings);
+        }
+    }
+    unreachable!("the stages never end")
+}
+
+fn node_ids(run: &ServerRun<'_>) -> impl Iterator<Item = NodeId> {
+    (1..=run.scenario.cluster.nodes).map(NodeId::new)
+}
+
+/// The time of each thing that a ready cluster has done; `None` if it has not happened.
+fn signs_of_readiness(run: &ServerRun<'_>, sightings: &[Sighting]) -> Vec<Option<Time>> {
+    let first = |is_sign: &dyn Fn(&Sighting) -> bool| sightings.iter().find(|it| is_sign(it)).map(|it| it.at);
+    let (system, shows_readiness) = (&run.system.declaration, run.system.marks.contains(&READY));
+    let mut signs = Vec::new();
+    for node in node_ids(run) {
+        let deployment = system.roles.deployment_of(node);
+        if shows_readiness {
+            signs.push(first(&|it| it.node == node && it.seen == Seen::Ready));
+        }
+        let is_checked = deployment.checks_readiness || shows_readiness && system.roles.0.is_empty();
+        if is_checked || deployment.is_job || !system.has_clients {
+            continue;
+        }
+        signs.push(first(&|it| it.seen == Seen::Answer { is_update: true }));
+        signs.push(first(&|it| it.node == node && is_socket_call(it)));
+        if run.system.declaration.roles.has_clients_at(node) {
+            signs.push(first(&|it| it.node == node && matches!(it.seen, Seen::Answer { .. })));
+        }
+        // A node may answer alone before it joins the others.
+        if 1 < run.scenario.cluster.nodes {
+            signs.push(first(&|it| matches!(it.seen, Seen::PacketTo(to) if to == node || it.node == node)));
+        }
+    }
+    signs
+}
+
+fn cluster_at(run: &ServerRun<'_>, ready: Span, sightings: &[Sighting]) -> ReadyCluster {
+    let until = |time: Span| sightings.partition_point(|it| it.at.since_start() <= time);
+    let (so_far, recent) = (&sightings[..until(ready)], &sightings[until(ready / 2)..until(ready)]);
+    let packets = |one: NodeId, other: Option<NodeId>| {
+        let is_link =
+            |ends: [NodeId; 2]| ends.contains(&one) && other.is_none_or(|other| ends.contains(&other));
+        recent.iter().filter(|it| matches!(it.seen, Seen::PacketTo(to) if is_link([it.node, to]))).count()
+    };
+    let leads = |node| {
+        let last = so_far.iter().rfind(|it| it.node == node && matches!(it.seen, Seen::Leads(_)));
+        last.is_some_and(|it| it.seen == Seen::Leads(true))
+    };
+    let updates =
+        |node| recent.iter().any(|it| it.node == node && it.seen == Seen::Answer { is_update: true });
+    let takes_all_updates = |node| node_ids(run).all(|other| updates(other) == (other == node));
+    let weight = |node: &NodeId| Reverse((leads(*node), packets(*node, None), takes_all_updates(*node)));
+    let leader = node_ids(run).min_by_key(weight).expect("a cluster has a node");
+    let mut ranking = Vec::from_iter(node_ids(run));
+    ranking.sort_shared_by_key(|node| (*node != leader, Reverse(packets(*node, Some(leader)))));
+    let lacks = |is_wanted: fn(&Seen) -> bool| !sightings.iter().any(|it| is_wanted(&it.seen));
+    ReadyCluster {
+        delay: ready - run.election_timeouts(START),
+        ranking: ranking.into_iter().map(NodeId::get).collect(),
+        shows_suite: sightings.iter().any(shows_suite),
+        suite: None,
+        has_leader: leads(leader),
+        lacks_packets: lacks(|seen| matches!(seen, Seen::PacketTo(_))),
+        lacks_datagrams: lacks(|seen| *seen == Seen::SocketCall { is_datagram: true }),
+        lacks_syncs: lacks(|seen| matches!(seen, Seen::FilePoint(CrashPoint::BeforeSync, _))),
+    }
+}
+
+pub(super) fn is_socket_call(sighting: &Sighting) -> bool {
+    matches!(sighting.seen, Seen::SocketCall { .. })
+}

@@ -1,0 +1,203 @@
+//! The parts, the walk and the windows.
+
+use super::server_with;
+use crate::base::fault::FaultKind::{self, *};
+use crate::base::server_design::DeclaredServer;
+use crate::base::time::Span;
+use crate::base::workloads::Workload;
+use crate::scenarios::SystemDescription;
+use crate::scenarios::model::{Action, Scenario};
+use crate::scenarios::scalar::Target::{self, Node};
+use crate::search::generators::language::script::Script;
+use crate::search::generators::servers::cluster::choose_cluster_of;
+use crate::search::generators::servers::parts::ServerRun;
+use crate::search::generators::servers::parts::outages::{
+    FULL_DISK, ISOLATION, KILL, MUTE, PAUSE, POWER_LOSS,
+};
+use crate::search::generators::{Generator, SINGLE_WINDOWS, WALK, WINDOWS};
+use std::collections::BTreeSet;
+
+fn system_file(sizes: &[u64]) -> SystemDescription {
+    let declared = DeclaredServer { can_be_copied: true, revision: 4, ..Default::default() };
+    let server = declared.builder().workload(Workload::register()).operator_command("compact");
+    let mut system = server_with(server.survives_lost_disk().changes_members());
+    system.declaration.design.cluster_sizes = sizes.to_vec();
+    system
+}
+
+fn valid_scenarios(generator: &Generator, system: &SystemDescription, seeds: u64) -> Vec<Scenario> {
+    let all = Vec::from_iter((0..seeds).map(|seed| generator.scenario(seed, system)));
+    all.iter().for_each(|scenario| assert_eq!(system.validate_scenario(scenario), Ok(()), "{scenario}"));
+    all
+}
+
+/// The actions that `parts` write for three nodes, each with its second.
+fn actions_of(parts: impl FnOnce(&mut ServerRun<'_>)) -> Vec<(u64, Action)> {
+    let system = system_file(&[3]);
+    let mut script = Script::new(0, &system);
+    ServerRun::continuing(&mut script, |run| {
+        choose_cluster_of(run, 3);
+        run.end_at(Span::seconds(9));
+        parts(run);
+    });
+    script
+        .finish("parts")
+        .timeline
+        .into_iter()
+        .map(|event| (event.at.0 / Span::seconds(1).0, event.action))
+        .collect()
+}
+
+#[test]
+fn a_repair_ends_only_its_own_fault() {
+    let overlap = |first, one: Target, second, other: Target| {
+        actions_of(|run| {
+            run.begin_for(first, &[one], Span::seconds(2));
+            run.wait(Span::seconds(1));
+            run.during(second, &[other], |run| run.wait(Span::seconds(2)));
+        })
+        .split_off(2)
+    };
+    let (heal, restart) = (Action::Heal {}, |nodes: &[Target]| Action::Restart(nodes.to_vec()));
+    let mute = Action::Cut { from: vec![Node(2)], to: vec![Node(1), Node(3)] };
+    assert_eq!(overlap(&ISOLATION, Node(1), &MUTE, Node(2)), [(2, heal.clone()), (2, mute), (3, heal)]);
+    let at_last = (3, restart(&[Target::All]));
+    assert_eq!(
+        overlap(&KILL, Node(1), &POWER_LOSS, Node(2)),
+        [(2, restart(&[Node(1), Node(3)])), at_last.clone()]
+    );
+    assert_eq!(overlap(&KILL, Node(1), &KILL, Target::Leader), [(2, restart(&[Node(1)])), at_last.clone()]);
+    let free = (2, Action::FreeDisk(Node(1)));
+    assert_eq!(
+        overlap(&FULL_DISK, Node(1), &KILL, Node(1)),
+        [free, (2, restart(&[Node(2), Node(3)])), at_last]
+    );
+    assert_eq!(overlap(&PAUSE, Node(1), &PAUSE, Node(1)), [(3, Action::Resume(Node(1)))]);
+}
+
+#[test]
+fn each_window_makes_its_faults_and_names_itself() {
+    let system = system_file(&[3]);
+    for generator in SINGLE_WINDOWS.iter() {
+        let expected: &[FaultKind] = match generator.name.trim_start_matches("windows/") {
+            // It needs the survey of an application. `sim/tests/sim/process/test_commands.rs` has its test.
+            "service-outage" => {
+                assert!(!generator.suits(&system));
+                continue;
+            }
+            "busy-nodes" => &[Crash, Kill, Stop],
+            "long-outage" => &[Isolate, HangSync, Pause, Sever, Clog, Cut, FillDisk],
+            "contention" => &[SlowDisk, Operate],
+            "file-operation" => &[CrashAt, KillAt, FailSync, FillDisk, SlowDisk],
+            "catch-up" => &[Operate, LimitBandwidth, KillAt],
+            "torn-record" => &[TearWrite],
+            "relay" => &[Isolate, Partition, Crash],
+            "damaged-disk" => &[CorruptDisk],
+            "growing-file" => &[CrashAt],
+            "members" => &[ChangeMembership],
+            other => panic!("this test does not know the window {other}"),
+        };
+        let all = valid_scenarios(generator, &system, 24);
+        let kinds = BTreeSet::from_iter(all.iter().flat_map(Scenario::enabled_faults));
+        assert!(expected.iter().all(|kind| kinds.contains(kind)), "{}: {kinds:?}", generator.name);
+        assert!(all.iter().all(|scenario| scenario.claim.ends_with(&format!("`{}`.", generator.name))));
+    }
+}
+
+#[test]
+fn a_round_has_each_window_that_suits_the_system() {
+    for sizes in [&[3][..], &[1], &[2], &[4, 5]] {
+        let system = system_file(sizes);
+        let made = BTreeSet::from_iter((0..44).filter_map(|seed| WINDOWS.window_of(seed, &system)));
+        assert_eq!(made, SINGLE_WINDOWS.iter().filter(|it| it.suits(&system)).map(|it| it.name).collect());
+        for generator in [WINDOWS, WALK] {
+            let all = valid_scenarios(&generator, &system, 100);
+            assert_eq!(all.iter().filter(|scenario| scenario.shared_start.is_none()).count(), 2);
+        }
+    }
+}
+
+#[test]
+fn the_manual_has_the_table_of_windows() {
+    let row =
+        |it: &Generator| format!("| `{}` | {} | {} |\n", it.name, it.window.unwrap().weight, it.description);
+    let head = "| window | weight | what happens |\n|---|---|---|\n";
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/generators.md");
+    let page = std::fs::read_to_string(path).unwrap();
+    let (before, rest) = page.split_once(head).unwrap();
+    let rows = String::from_iter(SINGLE_WINDOWS.iter().map(row));
+    let expected = format!("{before}{head}{rows}\n{}", rest.split_once("\n\n").unwrap().1);
+    if std::env::var_os("INSTA_UPDATE").is_some_and(|value| value == "always") {
+        return std::fs::write(path, expected).unwrap();
+    }
+    assert!(page == expected, "docs/generators.md is not up to date; INSTA_UPDATE=always updates it");
+}
+
+#[test]
+fn walks_make_each_fault_but_damage_and_a_walk_has_few() {
+    let all = valid_scenarios(&WALK, &system_file(&[3]), 150);
+    let faults = |scenario: &Scenario| {
+        BTreeSet::from_iter(scenario.timeline.iter().filter_map(|it| it.action.fault_kind()))
+    };
+    let kinds = BTreeSet::from_iter(all.iter().flat_map(faults));
+    let of_processes = [
+        Crash,
+        Kill,
+        Stop,
+        Pause,
+        InterruptStart,
+        Operate,
+        WallClockBack,
+        WallClockForward,
+        ChangeMembership,
+    ];
+    let of_links =
+        [Partition, Isolate, Cut, Sever, Clog, CutClient, ResetConnections, ResetConnection, LimitBandwidth];
+    let of_packets = [Latency, Loss, Duplication];
+    let of_disks = [SlowDisk, HangSync, FailSync, FillDisk, CrashAt, KillAt, TearWrite, Wipe];
+    let expected = [&of_processes[..], &of_links, &of_packets, &of_disks, &[Restart, Heal]].concat();
+    assert_eq!(kinds, expected.into_iter().collect());
+    assert!(all.iter().all(|scenario| faults(scenario).len() < 20));
+}
+
+#[test]
+fn outages_of_walks_last_from_a_moment_to_long_on_busy_and_on_idle_systems() {
+    let mut found = BTreeSet::new();
+    for scenario in valid_scenarios(&WALK, &system_file(&[3]), 300) {
+        let events = &scenario.timeline;
+        for (position, event) in events.iter().enumerate() {
+            let (Action::Kill(nodes) | Action::Crash(nodes)) = &event.action else { continue };
+            let later = &events[position..];
+            let Some(end) = later.iter().position(|it| matches!(it.action, Action::Restart(_))) else {
+                continue;
+            };
+            let is_busy = later[..end].iter().any(|it| matches!(it.action, Action::Invoke { .. }));
+            let length = later[end].at - event.at;
+            found.extend((length < Span::millis(10)).then_some("a moment"));
+            found.extend((Span::seconds(10) < length).then_some(if is_busy {
+                "long and busy"
+            } else {
+                "long and idle"
+            }));
+            found.extend((nodes.len() == 2).then_some("two nodes"));
+        }
+    }
+    assert_eq!(Vec::from_iter(found), ["a moment", "long and busy", "long and idle", "two nodes"]);
+}
+
+#[test]
+fn no_command_goes_to_several_nodes_at_once() {
+    let mut commands = 0;
+    for scenario in
+        [WALK, WINDOWS].iter().flat_map(|generator| valid_scenarios(generator, &system_file(&[5]), 100))
+    {
+        let mut times = BTreeSet::new();
+        for event in &scenario.timeline {
+            if let Action::Operate { node, .. } = event.action {
+                assert!(node != Target::All && times.insert(event.at), "{scenario}");
+            }
+        }
+        commands += times.len();
+    }
+    assert!(200 < commands, "{commands}");
+}

@@ -1,0 +1,373 @@
+//! A random series of moves. It knows the pace of the server, and no bug.
+//!
+//! Each run draws a few kinds of moves, because faults mask each other (swarm testing). The gaps between them have every order of
+//! magnitude, from the time of a packet to far more than any timeout.
+//!
+//! A cluster hides most mistakes of one node. So the moves of a step mostly aim at the same node, which then often restarts. In most
+//! runs a minority is out all the time, and a step ends with a new quorum that depends on that node.
+
+use super::audit::audit_quorums;
+use super::parts::load::Load;
+use super::parts::load::Request::{self, *};
+use super::parts::outages::*;
+use super::parts::{PeriodId, ServerRun};
+use crate::base::fault::FaultKind;
+use crate::base::shared_sort::SharedSort;
+use crate::base::time::Span;
+use crate::scenarios::model::Action;
+use crate::scenarios::scalar::{Ppm, Target};
+use Move::*;
+
+#[derive(Clone, Copy, PartialEq)]
+enum Move {
+    /// An outage of some nodes for some time. Other moves may come before it ends.
+    Out(&'static Outage),
+    Command,
+    /// Many updates in a row, which fill logs and buffers.
+    Backlog,
+    WallClock,
+    LostDisk,
+}
+
+/// The kinds of moves, each with its weight.
+static MOVES: [(Move, u32); 26] = [
+    (Out(&POWER_LOSS), 2),
+    (Out(&KILL), 3),
+    (Out(&STOP), 5),
+    (Out(&PAUSE), 3),
+    (Out(&ISOLATION), 2),
+    (Out(&CLOG), 2),
+    (Out(&MUTE), 4),
+    (Out(&DEAF), 4),
+    (Out(&CUT_LINK), 2),
+    (Out(&CUT_CLIENTS), 1),
+    (Out(&RESET), 2),
+    (Out(&LATE_PACKETS), 4),
+    (Out(&REPEATED_PACKETS), 2),
+    (Out(&HUNG_SYNC), 3),
+    (Out(&FAILED_SYNC), 3),
+    (Out(&FULL_DISK), 3),
+    (Out(&POWER_LOSS_AT_FILE), 4),
+    (Out(&KILL_AT_FILE), 4),
+    (Out(&TORN_WRITE), 3),
+    (Out(&INTERRUPTED_START), 2),
+    (Out(&STALLS), 1),
+    (Out(&SHORT_STALLS), 1),
+    (Command, 12),
+    (Backlog, 3),
+    (WallClock, 3),
+    (LostDisk, 6),
+];
+
+/// Outages that last for many steps, and hardly mask other faults. Each is in one run of so many.
+static CONDITIONS: [(&Outage, u64); 5] =
+    [(&SLOW_LINKS, 3), (&DUPLICATES, 2), (&LOST_PACKETS, 5), (&SLOW_DISK, 5), (&NARROW_LINKS, 8)];
+
+/// The ways in which a minority can be out.
+static MINORITIES: [&Outage; 10] =
+    [&PARTITION, &PARTITION, &PARTITION, &PARTITION, &PARTITION, &BRIDGE, &BRIDGE, &KILL, &KILL, &PAUSE];
+
+/// The updates of a run go through one of these in turn.
+const UPDATES: [&[Request]; 5] =
+    [&[Write], &[Write], &[Write, WriteNewKey], &[WriteNewKey], &[WriteNewKey, WriteNewKey, Delete]];
+
+struct Walk {
+    kinds: Vec<Move>,
+    /// How the node of a step restarts.
+    endings: Vec<&'static Outage>,
+    /// How a minority is out.
+    absence: Option<&'static Outage>,
+    updates: &'static [Request],
+    updates_made: usize,
+    /// The node at which the current step aims.
+    focus: Target,
+    /// The nodes that are not in the minority.
+    quorum: Vec<Target>,
+    minority: Option<PeriodId>,
+    /// It counts the current one.
+    steps_left: u64,
+    /// A long outage costs as much as many other moves, so a run has at most one.
+    awaits_long_outage: bool,
+}
+
+/// The moves of a short run.
+pub(super) fn write(run: &mut ServerRun<'_>) {
+    let (has_clients, is_slow) = (run.system.declaration.has_clients, run.survey.calibration.starts_slowly());
+    // The final reads ask each node for each key, so many keys are expensive.
+    run.scenario.operations.fresh_keys = Ppm::ZERO;
+    match run.draw.below(6) {
+        0 => run.use_growing_state(),
+        1..4 => run.use_one_key(),
+        _ => {}
+    }
+    // A power loss can tear such a value.
+    if run.scenario.operations.value_size == 0 && run.draw.one_in(2) {
+        run.use_values_of(1_500);
+    }
+    run.is_idle = run.draw.one_in(if has_clients { 16 } else { 3 });
+    let most = match () {
+        _ if run.is_idle || !has_clients => 2,
+        _ if is_slow => 5,
+        _ if run.is_leaderless() => 24,
+        _ => 12,
+    };
+    let (start, steps) = (run.schedule.now, run.draw.between(most / 2, most));
+    make_steps(run, steps);
+    if run.can_change_members() && run.draw.one_in(4) {
+        run.from_time(start, ServerRun::change_members);
+    } else if has_clients && run.draw.one_in(if is_slow { 6 } else { 3 }) {
+        audit_quorums(run, usize::MAX);
+    }
+}
+
+/// Draws the kinds of moves, and makes so many steps of them. All their outages end.
+pub(super) fn make_steps(run: &mut ServerRun<'_>, steps: u64) {
+    let has_clients = run.system.declaration.has_clients;
+    // A restart can also hide a bug, such as a node that is stuck. That of a slow server costs as much as a whole run.
+    let restarts = !run.draw.one_in(if run.survey.calibration.starts_slowly() { 2 } else { 5 });
+    let has_minority = 2 < run.replicas().len() && run.draw.one_in(4) != has_clients;
+    let mut walk = Walk {
+        kinds: choose_kinds(run),
+        endings: (0..if restarts { 2 } else { 0 }).filter_map(|_| run.any_allowed(&ENDINGS)).collect(),
+        absence: run.any_allowed(&MINORITIES).filter(|_| has_minority),
+        updates: run.draw.any_of(&UPDATES),
+        updates_made: 0,
+        focus: run.leader,
+        quorum: run.all_nodes(),
+        minority: None,
+        steps_left: steps,
+        awaits_long_outage: run.is_idle || run.draw.one_in(if has_clients { 12 } else { 3 }),
+    };
+    run.load(Load::of(walk.updates, 3).over(run.updates(3)));
+    walk.change_quorum(run);
+    let mut conditions = Vec::new();
+    for (outage, runs) in CONDITIONS {
+        if run.allows(outage) && run.draw.one_in(runs) {
+            conditions.push((outage, run.draw.between(steps.div_ceil(2), steps)));
+        }
+    }
+    let mut periods = Vec::new();
+    while 0 < walk.steps_left {
+        for (outage, _) in conditions.iter().filter(|(_, steps)| *steps == walk.steps_left) {
+            periods.push(run.begin(outage, &run.nodes_for(outage)));
+        }
+        walk.step(run);
+        walk.steps_left -= 1;
+    }
+    periods.into_iter().chain(walk.minority).for_each(|period| run.end(period));
+}
+
+fn choose_kinds(run: &mut ServerRun<'_>) -> Vec<Move> {
+    let mut rest = Vec::from_iter(MOVES.into_iter().filter(|(kind, _)| allows(run, *kind)));
+    let count = rest.len().min(run.draw.between(3, 7) as usize);
+    let choose = |_| {
+        let kind = run.draw.of(&rest);
+        rest.retain(|(other, _)| *other != kind);
+        kind
+    };
+    (0..count).map(choose).collect()
+}
+
+fn allows(run: &ServerRun<'_>, kind: Move) -> bool {
+    let system = &run.system.declaration;
+    match kind {
+        Out(outage) => run.allows(outage),
+        Command => system.supports(FaultKind::Operate),
+        Backlog => system.has_clients && !run.is_idle,
+        WallClock => system.supports(FaultKind::WallClockBack),
+        LostDisk => system.server.is_some() && system.supports(FaultKind::Wipe) && run.tolerates_disk_loss(),
+    }
+}
+
+impl Walk {
+    /// Up to two moves, often a restart, often another quorum, and then reads.
+    fn step(&mut self, run: &mut ServerRun<'_>) {
+        if !run.draw.one_in(3) {
+            self.focus = run.draw.any_of(&self.quorum);
+        }
+        for _ in 0..run.draw.of(&[(1, 3), (2, 2)]).min(self.kinds.len()) {
+            let kind = run.draw.any_of(&self.kinds);
+            self.make(run, kind);
+            if run.draw.one_in(3) {
+                self.let_recover(run);
+            }
+        }
+        if !self.endings.is_empty() && !run.draw.one_in(3) {
+            let ending = run.draw.any_of(&self.endings);
+            self.make(run, Out(ending));
+        }
+        if run.draw.one_in(4) {
+            self.let_recover(run);
+            self.read(run, &[self.focus], 1);
+        }
+        if !run.draw.one_in(5) {
+            self.change_quorum(run);
+        }
+        // Otherwise the next step meets the election or the recovery.
+        if run.draw.one_in(4) {
+            let moment = moment(run);
+            return run.wait(moment + run.survey.calibration.restart);
+        }
+        self.let_recover(run);
+        self.read(run, &self.quorum, 2);
+        self.update(run, &self.quorum.clone(), 1, update_time(run));
+    }
+
+    fn make(&mut self, run: &mut ServerRun<'_>, kind: Move) {
+        // Updates are in progress when the move comes, or have just ended.
+        let (count, moment) = (run.draw.of(&[(0, 2), (1, 4), (2, 2)]), moment(run));
+        let nodes = run.draw.of(&[(&[self.focus][..], 2), (&self.quorum, 1), (&[], 2)]).to_vec();
+        self.update(run, &nodes, count, moment / 4);
+        run.wait(moment);
+        match kind {
+            Out(outage) => self.take_nodes_out(run, outage),
+            Command => {
+                let running = run.nodes_but(&run.nodes_with(&ENDINGS));
+                let one = [if running.contains(&self.focus) { self.focus } else { Target::Any }];
+                let nodes = run.draw.of(&[(&one[..], 4), (&[Target::Leader], 1), (&running, 2)]);
+                run.give_any_command(nodes);
+            }
+            Backlog => {
+                let count = run.draw.any_magnitude(3) * 4;
+                let (count, clients) = (run.affordable(count), run.draw.any_of(&[3, 6]));
+                let length = run.updates(count) / run.draw.any_of(&[1, 16]);
+                run.load(
+                    Load::of(self.updates, count).at(&[Target::Leader]).by_clients(clients).over(length),
+                );
+            }
+            WallClock => run.set_wall_clock(self.focus),
+            LostDisk => {
+                self.focus = run.node_with_bad_disk();
+                run.act(Action::Wipe(self.focus));
+            }
+        }
+    }
+
+    fn take_nodes_out(&mut self, run: &mut ServerRun<'_>, outage: &'static Outage) {
+        let (nodes, has_clients) = (self.nodes_for(run, outage), run.system.declaration.has_clients);
+        let is_long = self.awaits_long_outage && outage != &RESET && run.draw.one_in(self.steps_left);
+        let length = match () {
+            _ if is_long => run.span_of_any_magnitude(run.long_time(), run.long_time() * 8),
+            // The fault needs updates to meet.
+            _ if outage.process == Process::MayEnd && has_clients => update_time(run) * 4,
+            _ if run.draw.one_in(if outage.process == Process::Ends { 4 } else { 2 }) == has_clients => {
+                failover(run)
+            }
+            _ => moment(run),
+        };
+        if is_long {
+            self.awaits_long_outage = false;
+            // TCP and clients back off for about as long as the outage has lasted.
+            run.scenario.liveness.within += length;
+        }
+        run.begin_for(outage, &nodes, length);
+        let overlaps = nodes.len() == 1 && outage.process != Process::MayEnd && run.draw.one_in(3);
+        if is_long || !overlaps {
+            let count = if length < update_time(run) * 3 { 0 } else { run.draw.between(1, 3) };
+            self.update(run, &self.quorum.clone(), count, length / 2);
+            run.wait(length / 2);
+            if !run.is_idle && run.time_to_elect() <= length {
+                run.read_on_return(&nodes);
+            }
+        }
+    }
+
+    /// The minority that is out returns, and another one leaves at the same moment.
+    fn change_quorum(&mut self, run: &mut ServerRun<'_>) {
+        let Some(absence) = self.absence else { return };
+        let was_out = run.nodes_but(&self.quorum);
+        if let Some(period) = self.minority.take() {
+            run.end(period);
+        }
+        // TCP would wait for about as long as the link was cut.
+        if run.survey.start.lacks_datagrams && absence == &PARTITION && !run.draw.one_in(4) {
+            was_out.iter().for_each(|node| run.act(Action::ResetConnections(*node)));
+        }
+        let mut nodes = run.shuffled(run.replicas());
+        if absence == &BRIDGE {
+            self.focus = nodes[0];
+            return self.minority = Some(run.begin(absence, &nodes[..1]));
+        }
+        let stays = Some(self.focus).filter(|_| !run.draw.one_in(4));
+        nodes.sort_shared_by_key(|node| (was_out.contains(node), Some(*node) == stays));
+        // Now and then all nodes are together, so that each catches up.
+        nodes.truncate(if run.draw.one_in(10) { 0 } else { (nodes.len() - 1) / 2 });
+        (self.quorum, self.minority) = (run.nodes_but(&nodes), Some(run.begin(absence, &nodes)));
+        // A node that has left takes updates which reach no quorum.
+        if !nodes.is_empty() && !run.is_idle && run.draw.one_in(3) {
+            let count = if run.is_leaderless() || run.survey.calibration.starts_slowly() { 1 } else { 5 };
+            run.load(Load::of(&[Write], count.into()).at(&nodes[..1]).by_clients(count));
+        }
+        // The next step often meets a node that is catching up.
+        self.focus = run.draw.any_of(if was_out.is_empty() { &self.quorum } else { &was_out });
+    }
+
+    /// Mostly one node. Otherwise two, a whole service, or all.
+    fn nodes_for(&mut self, run: &mut ServerRun<'_>, outage: &Outage) -> Vec<Target> {
+        let (node, possible) = (self.node_for(run, outage), run.nodes_for(outage));
+        let can_follow_leader = outage.process == Process::Ends || outage == &PAUSE || outage == &HUNG_SYNC;
+        let mut nodes = match run.draw.below(if self.absence.is_some() { 24 } else { 8 }) {
+            0 if can_follow_leader && run.survey.start.has_leader => return vec![Target::Leader],
+            1 | 2 => vec![node, run.draw.any_of(&possible)],
+            3 => run.services().into_iter().find(|service| service.contains(&node)).unwrap_or_default(),
+            4 if outage.process != Process::GoesOn => possible,
+            _ => vec![node],
+        };
+        nodes.dedup();
+        nodes
+    }
+
+    /// The node of the step, unless that is exempt. The host of the tests is not what is tested, so it is seldom chosen.
+    fn node_for(&mut self, run: &mut ServerRun<'_>, outage: &Outage) -> Target {
+        let possible = run.nodes_for(outage);
+        if !possible.contains(&self.focus) || run.has_test_commands_at(self.focus) {
+            self.focus = run.draw.any_of(&possible);
+        }
+        self.focus
+    }
+
+    /// Lets about the time pass in which nodes start and the cluster goes on.
+    fn let_recover(&self, run: &mut ServerRun<'_>) {
+        let length = failover(run) + run.survey.calibration.restart;
+        // A read during an election is retried, and so is among the first that a new leader gets.
+        let count = if run.is_idle || run.is_leaderless() { 0 } else { run.draw.below(3) };
+        run.load(Load::reads(count).at(&self.quorum).over(length));
+    }
+
+    fn read(&self, run: &mut ServerRun<'_>, nodes: &[Target], count: u64) {
+        run.load(Load::reads(if run.is_idle { 0 } else { count }).at(nodes).over(update_time(run) / 2));
+        run.wait(update_time(run) * 2);
+    }
+
+    /// Lets `length` pass, in which so many updates begin.
+    fn update(&mut self, run: &mut ServerRun<'_>, nodes: &[Target], count: u64, length: Span) {
+        for _ in 0..if run.is_idle { 0 } else { count } {
+            let (updates, place) = (self.updates, self.updates_made % self.updates.len());
+            run.from_time(run.schedule.now, |run| {
+                run.load(Load::of(&updates[place..], 1).at(nodes).over(length))
+            });
+            self.updates_made += 1;
+        }
+        run.wait(length);
+    }
+}
+
+/// The time of one update, with the links and disks as they are.
+fn update_time(run: &ServerRun<'_>) -> Span {
+    let if_in_force = |outage, time| if run.nodes_with(&[outage]).is_empty() { Span::ZERO } else { time };
+    run.updates(1)
+        + if_in_force(&SLOW_LINKS, run.slow_packet_time() * 3)
+        + if_in_force(&SLOW_DISK, run.updates(4))
+}
+
+/// From the time of a packet to that of a few updates.
+fn moment(run: &mut ServerRun<'_>) -> Span {
+    let update = update_time(run);
+    run.span_of_any_magnitude(update / 8, update * 2)
+}
+
+/// About the time in which the cluster goes on without a node.
+fn failover(run: &mut ServerRun<'_>) -> Span {
+    let time = if run.has_peers() { run.time_to_elect() } else { run.time_to_return() };
+    run.any_span(time * 2 / 3, time * 4 / 3) + update_time(run) * 2
+}

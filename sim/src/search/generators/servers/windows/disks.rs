@@ -1,0 +1,184 @@
+//! Faults of disks that aim at each kind of operation on each kind of file.
+//!
+//! A fault at a random time nearly always meets the log. Other files change during a command of the operator, a stop or a start,
+//! or once enough data has come. So a window brings that about, and lets a fault wait for one of the operations.
+
+use crate::base::fault::FaultKind;
+use crate::base::time::Span;
+use crate::scenarios::model::{Action, FileFault};
+use crate::scenarios::scalar::Target;
+use crate::search::generators::servers::audit::write_and_restart_sometimes;
+use crate::search::generators::servers::parts::ServerRun;
+use crate::search::generators::servers::parts::load::Load;
+use crate::search::generators::servers::parts::outages::*;
+use crate::search::generators::servers::parts::survey_results::Occasion;
+
+/// Outlasts the 5 s after which ext4 has committed all names, but not the 30 s after which Linux writes data back.
+pub(crate) const HUNG_SYNC_TIME: Span = Span::seconds(6);
+
+/// A fault, and the outage after which only the files are left.
+pub(crate) type FaultAtFile = (FileFault, &'static Outage);
+
+static FAULTS: [(FaultAtFile, u32); 6] = [
+    ((FileFault::Crash, &POWER_LOSS), 4),
+    ((FileFault::FailSync, &POWER_LOSS), 4),
+    ((FileFault::FillDisk, &KILL), 2),
+    ((FileFault::Kill, &KILL), 3),
+    ((FileFault::HangSync, &POWER_LOSS), 2),
+    ((FileFault::FillDisk, &POWER_LOSS), 1),
+];
+
+/// The faults that the system allows and can notice, each with its weight in a long run.
+pub(crate) fn file_faults(run: &ServerRun<'_>) -> Vec<(FaultAtFile, u32)> {
+    let is_possible = |((fault, ending), _): &(FaultAtFile, u32)| {
+        run.system.supports(fault.kind()) && run.allows(ending) && !run.occasions(*fault).is_empty()
+    };
+    FAULTS.into_iter().filter(is_possible).collect()
+}
+
+pub(super) fn file_operation(run: &mut ServerRun<'_>) {
+    let (fault, _) = run.draw.in_turn(&file_faults(run));
+    fault_at_file(run, fault);
+    write_and_restart_sometimes(run, 1);
+}
+
+pub(crate) fn fault_at_file(run: &mut ServerRun<'_>, (fault, ending): FaultAtFile) {
+    // The other nodes would hide what one of them loses.
+    let node = if run.draw.one_in(3) { run.any_node() } else { Target::All };
+    let occasion = run.draw.of(&run.occasions(fault));
+    let short = run.election_timeouts(1) / run.draw.any_of(&[2, 4, 10]);
+    run.load(Load::burst(9).over(run.election_timeouts(1) / 4));
+    let prepare = |run: &mut ServerRun<'_>| match fault {
+        // Otherwise all that the program does in the step of that operation would still succeed.
+        FileFault::FillDisk if occasion != Occasion::Writes && run.draw.one_in(2) => {
+            run.act(Action::FillDisk(node))
+        }
+        _ => run.await_file_operation(node, fault, occasion),
+    };
+    if occasion == Occasion::Start {
+        run.during(ending, &[node], prepare)
+    } else {
+        prepare(run)
+    }
+    match occasion {
+        Occasion::Writes => run.load(Load::writes(24).over(run.updates(32))),
+        Occasion::Command(command) if fault == FileFault::FailSync && !run.draw.one_in(4) => {
+            commands_with_failing_syncs(run, command, node, short);
+        }
+        Occasion::Command(command) => {
+            // New writes meet the command, but they can also repair its damage.
+            let count = run.draw.any_of(&[0, 0, 6]);
+            command_beside(run, command, node, Load::burst(count).over(short));
+        }
+        Occasion::Stop => {
+            run.act(Action::Stop(node));
+            run.wait(short);
+        }
+        Occasion::Start => {
+            let start = run.any_span(short, run.election_timeouts(2));
+            run.load(Load::burst(3).over(start + run.survey.calibration.restart));
+        }
+    }
+    match fault {
+        FileFault::HangSync => run.wait(HUNG_SYNC_TIME),
+        // With a second load, whole records follow one that was cut short.
+        FileFault::FillDisk => (0..run.draw.between(1, 2)).for_each(|_| {
+            run.load(Load::burst(6).over(short));
+            run.act(Action::FreeDisk(node));
+        }),
+        FileFault::Crash | FileFault::Kill | FileFault::FailSync => {}
+    }
+    run.during(ending, &[node], |run| run.wait(Span::millis(10)));
+    run.read_on_return(&[]);
+}
+
+/// A second attempt may succeed, although the first one has lost data. That shows only if the power fails before another update
+/// writes the same page. Few of the syncs matter, so several fail in turn.
+fn commands_with_failing_syncs(run: &mut ServerRun<'_>, command: usize, node: Target, short: Span) {
+    for turn in 0..if run.survey.calibration.starts_slowly() { 2 } else { 5 } {
+        if turn != 0 {
+            run.during(&POWER_LOSS, &[node], |run| run.wait(Span::millis(10)));
+            run.wait(run.time_to_return());
+            run.load(Load::writes(4).over(run.updates(8)));
+            run.wait(run.updates(4));
+            run.await_file_operation(node, FileFault::FailSync, Occasion::Command(command));
+        }
+        (0..2).for_each(|_| command_beside(run, command, node, Load::burst(0).over(short)));
+        // After an error, a server often waits before it tries again.
+        run.wait(run.election_timeouts(2));
+    }
+}
+
+fn command_beside(run: &mut ServerRun<'_>, command: usize, node: Target, load: Load) {
+    run.give_command(command, &if node == Target::All { run.all_nodes() } else { vec![node] });
+    run.load(load);
+}
+
+/// Repeats `body` so many times if the server is a single node that starts quickly. Otherwise it comes once.
+fn several_times_if_cheap(run: &mut ServerRun<'_>, times: u64, body: impl Fn(&mut ServerRun<'_>)) {
+    let is_cheap = run.scenario.cluster.nodes == 1 && !run.survey.calibration.starts_slowly();
+    body(run);
+    for _ in 1..if is_cheap { times } else { 1 } {
+        run.act(Action::Restart(vec![Target::All]));
+        run.wait(run.time_to_return());
+        body(run);
+    }
+}
+
+/// With short values, the end of a sector can fall into any part of a record.
+pub(super) fn torn_record(run: &mut ServerRun<'_>) {
+    let bytes = run.draw.in_turn(&[0, 300, 0]);
+    run.use_values_of(bytes);
+    // Followers get writes for as long as their leader is there.
+    let followers = run.nodes_but(&[run.leader]);
+    let nodes = if followers.is_empty() || run.draw.one_in(3) { vec![run.leader] } else { followers };
+    // Each workload may have its own kind of record.
+    run.scenario.operations.workloads.clear();
+    several_times_if_cheap(run, 5, |run| {
+        run.during(&TORN_WRITE, &nodes, |run| {
+            run.load(Load::writes(if bytes == 0 { 40 } else { 12 }).over(run.updates(32)));
+            run.wait(run.updates(4));
+        });
+    });
+    write_and_restart_sometimes(run, 1);
+}
+
+/// Large values lead to the rare update that makes a file larger, and sooner after a compaction.
+pub(super) fn growing_file(run: &mut ServerRun<'_>) {
+    run.use_growing_state();
+    run.use_values_of(60_000);
+    several_times_if_cheap(run, 3, |run| {
+        if let Some(command) = run.any_command().filter(|_| run.draw.one_in(2)) {
+            command_beside(run, command, Target::All, Load::burst(0).over(run.election_timeouts(1) / 4));
+        }
+        let (node, fault) = (Target::All, FileFault::Crash);
+        run.act(Action::FileFault { node, fault, nth: 1, counts_all: false, after_growth: true });
+        run.load(Load::writes(20).over(run.updates(32)));
+        run.wait(run.updates(4));
+    });
+}
+
+pub(crate) fn may_damage_a_disk(run: &ServerRun<'_>) -> bool {
+    run.works_on_files()
+        && run.system.supports(FaultKind::CorruptDisk)
+        && (run.system.declaration.detects_damage() || run.tolerates_node_loss())
+}
+
+/// Damages the files of one node, and gives it a chance to become the leader.
+pub(crate) fn damaged_disk(run: &mut ServerRun<'_>) {
+    // A node that refuses its disk stays down, so that the cluster need not converge.
+    run.scenario.liveness.check = false;
+    let node = run.node_with_bad_disk();
+    run.load(Load::writes(16).over(run.updates(16)));
+    // An orderly stop leaves other files than a power loss.
+    if run.draw.one_in(2) {
+        run.act(Action::Stop(node));
+        run.wait(run.election_timeouts(1) / 4);
+    }
+    (0..run.draw.between(1, 3)).for_each(|_| run.act(Action::CorruptDisk(node)));
+    run.wait(run.election_timeouts(1));
+    if let Some(absence) = run.any_allowed(&ABSENCES) {
+        run.during(absence, &[Target::Leader], |run| run.wait(run.election_timeouts(1)));
+        run.read_on_return(&[]);
+    }
+}

@@ -1,0 +1,33 @@
+//! One node is out for longer than an election, and often than a lease or a session. Clients ask it meanwhile, and just as it returns.
+
+use crate::search::generators::servers::parts::ServerRun;
+use crate::search::generators::servers::parts::load::Load;
+use crate::search::generators::servers::parts::outages::*;
+
+/// After these, a node goes on with what it has believed before.
+pub(super) static LASTING: [&Outage; 9] =
+    [&ISOLATION, &HUNG_SYNC, &PAUSE, &CUT_LINK, &CLOG, &HUNG_SYNC, &DEAF, &FULL_DISK, &MUTE];
+
+pub(super) fn long_outage(run: &mut ServerRun<'_>) {
+    let outage = run.draw.in_turn(&run.allowed(&LASTING));
+    let node = [run.draw.in_turn(&[run.leader, run.leader, run.leader, run.follower])];
+    let is_very_long = outage == &HUNG_SYNC || run.draw.one_in(2);
+    let length =
+        if is_very_long { run.any_span(run.long_time(), run.long_time() * 2) } else { run.time_to_elect() };
+    if run.draw.one_in(2) {
+        run.use_one_key();
+    }
+    run.load(Load::mixed(6).over(run.updates(4)));
+    run.during(outage, &node, |run| {
+        run.load(Load::writes(3).at(&node).over(run.updates(4)));
+        run.load(Load::mixed(12).over(length));
+        run.load(Load::writes(3).at(&run.nodes_but(&node)).over(run.updates(4)));
+        run.wait(run.updates(8));
+    });
+    run.read_on_return(&node);
+    run.load(Load::mixed(8).over(run.updates(8)));
+    if is_very_long {
+        // A client with a lease or a session learns of its loss only at the next renewal.
+        run.load(Load::mixed(4).over(run.election_timeouts(1)));
+    }
+}

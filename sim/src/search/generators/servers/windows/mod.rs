@@ -1,0 +1,129 @@
+//! The table of windows. A window is a fixed series of parts, for a sequence that the walk makes too seldom.
+
+pub(super) mod busy_nodes;
+pub(super) mod contention;
+pub(crate) mod disks;
+pub(super) mod returns;
+mod long_outage;
+mod elections;
+mod rival_updates;
+mod services;
+
+use super::parts::ServerRun;
+use super::parts::outages::{ABSENCES, BRIDGE, ENDINGS, LATE_PACKETS, POWER_LOSS_AT_FILE, TORN_WRITE};
+
+#[derive(Debug)]
+pub(crate) struct Window {
+    /// The argument that selects it.
+    pub(crate) name: &'static str,
+    /// For `seaworthy list` and the manual.
+    pub(crate) description: &'static str,
+    /// Its share of the runs of `windows`, among the windows that a system has.
+    pub(crate) weight: u64,
+    pub(super) needs: fn(&ServerRun<'_>) -> bool,
+    pub(super) write: fn(&mut ServerRun<'_>),
+}
+
+pub(crate) static WINDOWS: [Window; 14] = [
+    Window {
+        name: "windows/service-outage",
+        description: "Each service of an application with tests has each kind of outage in turn.",
+        weight: 48,
+        needs: services::has_services,
+        write: services::service_outage,
+    },
+    Window {
+        name: "windows/busy-nodes",
+        description: "Nodes lose power, are killed or are stopped during a burst of operations.",
+        weight: 2,
+        needs: |run| !run.allowed(&ENDINGS).is_empty(),
+        write: busy_nodes::busy_nodes,
+    },
+    Window {
+        name: "windows/long-outage",
+        description: "One node is paused, cut off in some way, or has a hung sync or a full disk, often for longer than a lease.",
+        weight: 3,
+        needs: |run| !run.allowed(&long_outage::LASTING).is_empty(),
+        write: long_outage::long_outage,
+    },
+    Window {
+        name: "windows/contention",
+        description: "Clients compete for one key, while threads stall or syncs are slow.",
+        weight: 3,
+        needs: |_| true,
+        write: contention::contention,
+    },
+    Window {
+        name: "windows/file-operation",
+        description: "A fault waits for one kind of operation on one file, during writes, a command, a stop or a start.",
+        weight: 5,
+        needs: |run| !disks::file_faults(run).is_empty(),
+        write: disks::file_operation,
+    },
+    Window {
+        name: "windows/catch-up",
+        description: "A node misses writes, deletions and commands. As it returns, it meets a command or a fault, or its transfer breaks off.",
+        weight: 4,
+        needs: |run| run.has_peers() && !run.allowed(&ABSENCES).is_empty(),
+        write: returns::catch_up,
+    },
+    Window {
+        name: "windows/election",
+        description: "Slow links stretch an election, during which clients ask and voters restart.",
+        weight: 3,
+        needs: |run| run.has_peers() && !run.is_leaderless() && !run.allowed(&ABSENCES).is_empty(),
+        write: elections::election,
+    },
+    Window {
+        name: "windows/rival-updates",
+        description: "In a cluster without a leader, two nodes update one key through a third, while messages are late or lost and a node restarts.",
+        weight: 12,
+        needs: |run| run.is_leaderless() && run.tolerates_node_loss() && run.allows(&BRIDGE),
+        write: rival_updates::rival_updates,
+    },
+    Window {
+        name: "windows/late-messages",
+        description: "The messages of a node arrive after the others have gone on without it.",
+        weight: 1,
+        needs: |run| run.allows(&LATE_PACKETS),
+        write: elections::late_messages,
+    },
+    Window {
+        name: "windows/torn-record",
+        description: "The power fails in the middle of a small write.",
+        weight: 2,
+        needs: |run| run.allows(&TORN_WRITE),
+        write: disks::torn_record,
+    },
+    Window {
+        name: "windows/relay",
+        description: "Several nodes are away, and the only node with the newest writes loses power, or has only just caught up itself.",
+        weight: 2,
+        needs: |run| run.has_peers() && 2 < run.replicas().len() && !run.allowed(&ABSENCES).is_empty(),
+        write: returns::relay,
+    },
+    Window {
+        name: "windows/damaged-disk",
+        description: "Files of one node are damaged, and the leader is lost. The run does not check recovery.",
+        weight: 2,
+        needs: disks::may_damage_a_disk,
+        write: disks::damaged_disk,
+    },
+    Window {
+        name: "windows/growing-file",
+        description: "Clients write large values, and the power fails before the first sync of a file that was made larger.",
+        weight: 1,
+        needs: |run| {
+            let system = &run.system.declaration;
+            system.has_machine() && system.has_clients && run.allows(&POWER_LOSS_AT_FILE)
+        },
+        write: disks::growing_file,
+    },
+    Window {
+        name: "windows/members",
+        description: "Nodes join, leave, or are replaced.",
+        weight: 1,
+        needs: |run| run.can_change_members(),
+        write: |run| run.change_members(),
+    },
+];
