@@ -197,14 +197,14 @@ generators! {
     WINDOWS {
         name: "windows",
         description: "Short random scenarios for a real server: a few faults in one window, such as a catch-up or a file operation.",
-        shares: Shares { surveyed: short_runs::WINDOWS_PER_ROUND, ..Shares::NONE },
+        shares: Shares { surveyed: short_runs::RUNS_PER_ROUND, ..Shares::NONE },
         applies_to: |_| true,
         write: short_runs::write_any_window,
     }
     WALK {
         name: "walk",
         description: "Short random scenarios for a real server: a series of outages, commands and requests at its own pace.",
-        shares: Shares { surveyed: short_runs::WALKS_PER_ROUND, ..Shares::NONE },
+        shares: Shares { surveyed: short_runs::RUNS_PER_ROUND, ..Shares::NONE },
         applies_to: |_| true,
         write: short_runs::write_walk,
     }

@@ -24,8 +24,8 @@ use crate::scenarios::scalar::Target;
 use crate::search::generators::language::script::Script;
 use seaworthy_protocol::commands::STALL;
 
-pub(crate) const WALKS_PER_ROUND: u64 = 52;
-pub(crate) const WINDOWS_PER_ROUND: u64 = 44;
+/// The walks of a round, and also its windows.
+pub(crate) const RUNS_PER_ROUND: u64 = 48;
 
 /// A server that starts slowly has only every second one.
 const STARTS_PER_ROUND: u64 = 6;
@@ -37,7 +37,7 @@ const UNUSUAL_STARTS: [u64; 2] = [1, 4];
 const OWN_START: u64 = 24;
 
 pub(crate) fn write_walk(script: &mut Script<'_>) {
-    write(script, WALKS_PER_ROUND, |run| {
+    write(script, |run| {
         choose_leader_and_follower(run);
         walk::write(run);
     });
@@ -49,7 +49,7 @@ pub(crate) fn write_any_window(script: &mut Script<'_>) {
 
 /// A start that lacks the `wanted` window, as one of a single node may, gets the window whose turn it is.
 pub(crate) fn write_window(script: &mut Script<'_>, wanted: Option<&'static Window>) {
-    write(script, WINDOWS_PER_ROUND, |run| {
+    write(script, |run| {
         let (window, turn) = match wanted {
             Some(window) if (window.needs)(run) => (window, run.seed),
             _ => window_in_turn(run),
@@ -79,13 +79,13 @@ fn window_in_turn(run: &ServerRun<'_>) -> (&'static Window, u64) {
     (window, passes * window.weight + number)
 }
 
-fn write(script: &mut Script<'_>, runs_per_round: u64, faults: impl FnOnce(&mut ServerRun<'_>)) {
+fn write(script: &mut Script<'_>, faults: impl FnOnce(&mut ServerRun<'_>)) {
     ServerRun::continuing(script, |run| {
-        let (first_start, place) = (run.seed / runs_per_round * STARTS_PER_ROUND, run.seed % runs_per_round);
+        let (first_start, place) = (run.seed / RUNS_PER_ROUND * STARTS_PER_ROUND, run.seed % RUNS_PER_ROUND);
         let calibrated = start_of_short_runs(run.system, first_start);
         run.survey.calibration = calibrate(&calibrated);
         let step = if run.survey.calibration.starts_slowly() { 2 } else { 1 };
-        let number = place * STARTS_PER_ROUND / runs_per_round / step * step;
+        let number = place * STARTS_PER_ROUND / RUNS_PER_ROUND / step * step;
         let start = start_of_short_runs(run.system, first_start + number);
         if let Some(update) = &mut run.survey.calibration.update {
             *update = (*update + time_in_transit(&start) - time_in_transit(&calibrated))

@@ -72,7 +72,7 @@ const UPDATES: [&[Request]; 5] =
     [&[Write], &[Write], &[Write, WriteNewKey], &[WriteNewKey], &[WriteNewKey, WriteNewKey, Delete]];
 
 struct Walk {
-    kinds: Vec<Move>,
+    kinds: Vec<(Move, u32)>,
     /// How the node of a step restarts.
     endings: Vec<&'static Outage>,
     /// How a minority is out.
@@ -108,8 +108,9 @@ pub(super) fn write(run: &mut ServerRun<'_>) {
     let most = match () {
         _ if run.is_idle || !has_clients => 2,
         _ if is_slow => 5,
-        _ if run.is_leaderless() => 24,
-        _ => 12,
+        // The cost of a step grows with the cluster.
+        _ if run.is_leaderless() => 60 / run.scenario.cluster.nodes.max(3),
+        _ => 36 / run.scenario.cluster.nodes.clamp(3, 9),
     };
     let (start, steps) = (run.schedule.now, run.draw.between(most / 2, most));
     make_steps(run, steps);
@@ -157,13 +158,12 @@ pub(super) fn make_steps(run: &mut ServerRun<'_>, steps: u64) {
     periods.into_iter().chain(walk.minority).for_each(|period| run.end(period));
 }
 
-fn choose_kinds(run: &mut ServerRun<'_>) -> Vec<Move> {
+fn choose_kinds(run: &mut ServerRun<'_>) -> Vec<(Move, u32)> {
     let mut rest = Vec::from_iter(MOVES.into_iter().filter(|(kind, _)| allows(run, *kind)));
     let count = rest.len().min(run.draw.between(3, 7) as usize);
     let choose = |_| {
-        let kind = run.draw.of(&rest);
-        rest.retain(|(other, _)| *other != kind);
-        kind
+        let weights = Vec::from_iter(rest.iter().map(|(_, weight)| *weight).enumerate());
+        rest.remove(run.draw.of(&weights))
     };
     (0..count).map(choose).collect()
 }
@@ -186,10 +186,14 @@ impl Walk {
             self.focus = run.draw.any_of(&self.quorum);
         }
         for _ in 0..run.draw.of(&[(1, 3), (2, 2)]).min(self.kinds.len()) {
-            let kind = run.draw.any_of(&self.kinds);
+            let kind = run.draw.of(&self.kinds);
             self.make(run, kind);
             if run.draw.one_in(3) {
-                self.let_recover(run);
+                run.wait(time_to_rejoin(run));
+            }
+            // A command also makes other nodes work.
+            if run.draw.one_in(if kind == Command { 2 } else { 6 }) {
+                self.focus = run.any_node();
             }
         }
         if !self.endings.is_empty() && !run.draw.one_in(3) {
@@ -197,7 +201,7 @@ impl Walk {
             self.make(run, Out(ending));
         }
         if run.draw.one_in(4) {
-            self.let_recover(run);
+            run.wait(time_to_rejoin(run));
             self.read(run, &[self.focus], 1);
         }
         if !run.draw.one_in(5) {
@@ -205,10 +209,12 @@ impl Walk {
         }
         // Otherwise the next step meets the election or the recovery.
         if run.draw.one_in(4) {
-            let moment = moment(run);
-            return run.wait(moment + run.survey.calibration.restart);
+            return run.wait(run.survey.calibration.restart);
         }
-        self.let_recover(run);
+        // A read during an election is retried, and so is among the first that a new leader gets.
+        let count = if run.is_idle || run.is_leaderless() { 0 } else { run.draw.below(3) };
+        let length = failover(run) + run.survey.calibration.restart;
+        run.load(Load::reads(count).at(&self.quorum).over(length));
         self.read(run, &self.quorum, 2);
         self.update(run, &self.quorum.clone(), 1, update_time(run));
     }
@@ -250,7 +256,7 @@ impl Walk {
             _ if is_long => run.span_of_any_magnitude(run.long_time(), run.long_time() * 8),
             // The fault needs updates to meet.
             _ if outage.process == Process::MayEnd && has_clients => update_time(run) * 4,
-            _ if run.draw.one_in(if outage.process == Process::Ends { 4 } else { 2 }) == has_clients => {
+            _ if run.draw.one_in(if outage.process == Process::Ends { 6 } else { 3 }) == has_clients => {
                 failover(run)
             }
             _ => moment(run),
@@ -326,14 +332,6 @@ impl Walk {
         self.focus
     }
 
-    /// Lets about the time pass in which nodes start and the cluster goes on.
-    fn let_recover(&self, run: &mut ServerRun<'_>) {
-        let length = failover(run) + run.survey.calibration.restart;
-        // A read during an election is retried, and so is among the first that a new leader gets.
-        let count = if run.is_idle || run.is_leaderless() { 0 } else { run.draw.below(3) };
-        run.load(Load::reads(count).at(&self.quorum).over(length));
-    }
-
     fn read(&self, run: &mut ServerRun<'_>, nodes: &[Target], count: u64) {
         run.load(Load::reads(if run.is_idle { 0 } else { count }).at(nodes).over(update_time(run) / 2));
         run.wait(update_time(run) * 2);
@@ -362,8 +360,14 @@ fn update_time(run: &ServerRun<'_>) -> Span {
 
 /// From the time of a packet to that of a few updates.
 fn moment(run: &mut ServerRun<'_>) -> Span {
-    let update = update_time(run);
-    run.span_of_any_magnitude(update / 8, update * 2)
+    let (update, most) = (update_time(run), run.draw.of(&[(2, 3), (16, 1)]));
+    run.span_of_any_magnitude(update / 8, update * most)
+}
+
+/// The time in which a node starts, and the others hear of it.
+fn time_to_rejoin(run: &ServerRun<'_>) -> Span {
+    let heartbeat = if run.is_leaderless() { Span::ZERO } else { run.scenario.cluster.heartbeat_interval };
+    run.survey.calibration.restart + heartbeat + update_time(run) * 2
 }
 
 /// About the time in which the cluster goes on without a node.

@@ -108,7 +108,7 @@ fn each_window_makes_its_faults_and_names_itself() {
 fn a_round_has_each_window_that_suits_the_system() {
     for sizes in [&[3][..], &[1], &[2], &[4, 5]] {
         let system = system_file(sizes);
-        let made = BTreeSet::from_iter((0..44).filter_map(|seed| WINDOWS.window_of(seed, &system)));
+        let made = BTreeSet::from_iter((0..48).filter_map(|seed| WINDOWS.window_of(seed, &system)));
         assert_eq!(made, SINGLE_WINDOWS.iter().filter(|it| it.suits(&system)).map(|it| it.name).collect());
         for generator in [WINDOWS, WALK] {
             let all = valid_scenarios(&generator, &system, 100);
