@@ -20,6 +20,7 @@ mod debugger;
 #[cfg(all(unix, feature = "process"))]
 mod inspection;
 mod commands;
+mod advice;
 
 use crate::base::catch_panic::catch_panic;
 use crate::base::program::{program, set_program};
@@ -28,15 +29,14 @@ use crate::frontend::cli::terminal::output::stderr_line;
 use crate::frontend::system::{Simulated, System};
 use crate::interface::replica::InjectedBug;
 use crate::output::artifact::{ArtifactError, shell_quoted};
-use crate::scenarios::SystemDescription;
 use crate::search::shrink::ShrinkError;
 use crate::search::sweep::{Source, SourceError, skipped_paths};
 use crate::simulator::Simulator;
 #[cfg(feature = "process")]
 use crate::systems::process::system_file::FileError;
-use arguments::Arguments;
-use clap::error::{ContextKind, ContextValue, ErrorKind};
-use clap::{CommandFactory, FromArgMatches};
+use advice::TypedCommand;
+use arguments::definition::{definition, parse, with_examples, with_short_help};
+use clap::ArgMatches;
 use exit_code::Exit;
 use std::io;
 use std::num::NonZeroUsize;
@@ -117,44 +117,60 @@ impl Simulator {
         let variable = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
         let name = variable("SEAWORTHY_COMMAND")
             .unwrap_or_else(|| self.system().program.map_or_else(path, str::to_owned));
-        let mut command = for_program(Arguments::command(), &name, self.system());
+        let words =
+            Vec::from_iter(std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned()));
+        let typed = TypedCommand { program: &name, system: self.system(), words };
+        let mut command = match typed.words.iter().any(|word| word == "-h") {
+            true => with_short_help(definition()),
+            false => with_examples(definition(), &name, self.system()),
+        };
         // In a terminal without a width, the help would have one word per line.
         if std::env::var_os("COLUMNS").is_some_and(|columns| columns == "0") {
             command = command.term_width(80);
         }
-        let matches = command.try_get_matches();
-        let exit = match matches.and_then(|matches| Arguments::from_arg_matches(&matches)) {
+        let exit = match parse(command, std::env::args_os()) {
             #[cfg_attr(not(feature = "process"), allow(unused_mut, reason = "only --system is completed"))]
-            Ok(mut arguments) => {
+            Ok((mut arguments, matches)) => {
                 output::set_quiet(arguments.quiet);
                 #[cfg(feature = "process")]
                 arguments.system.complete(&arguments.command, self.system().program.is_none());
                 #[cfg(feature = "process")]
                 let name = variable("SEAWORTHY_SYSTEM_COMMAND")
-                    .unwrap_or_else(|| name + &arguments.system.as_options())
+                    .unwrap_or_else(|| name.clone() + &arguments.system.as_options())
                     + &arguments.system.upgrade_option();
-                set_program(name + &arguments.without.as_options());
-                catch_panic(|| commands::dispatch(self, arguments))
-                    .unwrap_or_else(|panic| Err(Error::Internal(panic.to_string())))
-                    .unwrap_or_else(|error| report_error(&error))
+                set_program(format!("{name}{}", arguments.without.as_options()));
+                let result = catch_panic(|| commands::dispatch(self, arguments))
+                    .unwrap_or_else(|panic| Err(Error::Internal(panic.to_string())));
+                report_result(result, &typed, &matches)
             }
             Err(mut error) => {
-                let option = error.get(ContextKind::InvalidArg).map(ToString::to_string).unwrap_or_default();
-                if cfg!(feature = "process")
-                    && error.kind() == ErrorKind::UnknownArgument
-                    && option.starts_with("--system")
-                {
-                    let tip =
-                        format!("this option goes before the command: {name} --system 'node raft.js' sweep");
-                    error.remove(ContextKind::SuggestedArg);
-                    error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![tip.into()]));
-                }
+                advice::add_tips(&mut error, &typed);
                 print_usage(&error);
                 if error.use_stderr() { Exit::BadInput } else { Exit::Ok }
             }
         };
         exit.into()
     }
+}
+
+/// Prints the error of a command, if any, and the right command if an argument was meant for another place.
+fn report_result(result: Result<Exit, Error>, typed: &TypedCommand<'_>, matches: &ArgMatches) -> Exit {
+    let is_about_scenario = matches!(result, Err(Error::Source(_) | Error::Artifact(_)));
+    // A file of another kind has no mistake, so its diagnostics as a scenario would mislead.
+    if is_about_scenario && let Some(advice) = advice::for_argument(typed, matches) {
+        return report_error(&Error::Input(advice));
+    }
+    let exit = result.unwrap_or_else(|error| report_error(&error));
+    let has_refused =
+        exit == Exit::BadInput || exit == Exit::Failed && matches.subcommand_name() == Some("process");
+    if has_refused
+        && !is_about_scenario
+        && let Some(advice) =
+            advice::for_system(typed, matches).or_else(|| advice::for_argument(typed, matches))
+    {
+        stderr_line!("{}tip:{:#} {advice}", output::GOOD, output::GOOD);
+    }
+    exit
 }
 
 /// Prints the help, or an error that may quote an argument.
@@ -166,30 +182,6 @@ fn print_usage(error: &clap::Error) {
         // If the reader has closed the pipe, the help cannot be printed; that is no failure.
         let _ = error.print();
     }
-}
-
-/// Makes the examples of the help suit this program: its name, and scenarios and bugs of its system.
-fn for_program(mut command: clap::Command, name: &str, system: &SystemDescription) -> clap::Command {
-    if let Some(mut help) = command.get_after_help().map(ToString::to_string) {
-        if !system.shows_raft_state() {
-            help = help
-                .replace("elections/first-election  ", "any-system/no-faults      ")
-                .replace("elections/first-election", "any-system/no-faults")
-                .replace("two-leaders", "lost-write")
-                .replace(
-                    "votes_twice commits_earlier_term",
-                    system.bugs.first().map_or("NAME", |bug| bug.name),
-                );
-        }
-        if !system.shows_raft_state() || !cfg!(feature = "process") {
-            help = help
-                .split_inclusive('\n')
-                .filter(|line| !line.contains("raft.js") && !line.contains("redis.toml"))
-                .collect();
-        }
-        command = command.after_help(help.replace("seaworthy ", &format!("{name} ")));
-    }
-    command.mut_subcommands(|command| for_program(command, name, system))
 }
 
 /// The scenario that `argument` names. Prints the warnings about its file.

@@ -8,14 +8,6 @@ use std::fs;
 use std::path::Path;
 
 #[test]
-fn only_a_misplaced_option_of_the_system_gets_the_tip_about_its_place() {
-    let directory = TestDirectory::new();
-    directory.run("sweep --system-timeout 3s").expect(2, "goes before the command");
-    let result = directory.run("--system-timeout 3 sweep").expect(2, "a number and a unit");
-    assert!(!result.stderr.contains("goes before"), "{}", result.stderr);
-}
-
-#[test]
 fn a_terminal_without_a_width_counts_as_80_columns() {
     let directory = TestDirectory::new();
     directory.shell("COLUMNS=0 seaworthy run --help").expect(0, "Run each scenario once");

@@ -8,6 +8,7 @@ mod sweeps;
 mod shrink_and_keep;
 mod harm;
 mod habits;
+mod newcomers;
 mod paths;
 mod starters;
 mod compose;

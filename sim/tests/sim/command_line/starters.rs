@@ -42,7 +42,7 @@ fn wrong_usage_writes_nothing() {
         ("--system mine/a --language cobol", "rust, python, typescript, go, java"),
         ("--system mine/a --kind paxos", "linearizable, convergent, raft"),
         ("--system mine/a --kind raft --language go", "needs --language rust"),
-        ("mine/a --language python", "--system"),
+        ("mine/a --program --seed 1", "cannot be used with"),
         ("mine/a --kind convergent --swarm 1", "cannot be used with"),
         ("--system mine/1st --language java", "no name for a project"),
         ("--system mine/seaworthy_sim --language python", "a name of the SDK"),

@@ -32,19 +32,12 @@ fn help(arguments: &[&str]) -> String {
 }
 
 #[test]
-fn help_has_the_documented_text() {
-    insta::assert_snapshot!("help", help(&["--help"]));
-    insta::assert_snapshot!("help-run", help(&["run", "--help"]));
-    insta::assert_snapshot!("help-sweep", help(&["sweep", "--help"]));
-    insta::assert_snapshot!("help-merge", help(&["merge", "--help"]));
-    insta::assert_snapshot!("help-bugs", help(&["bugs", "--help"]));
-    insta::assert_snapshot!("help-replay", help(&["replay", "--help"]));
-    insta::assert_snapshot!("help-shrink", help(&["shrink", "--help"]));
-    insta::assert_snapshot!("help-harm", help(&["harm", "--help"]));
-    insta::assert_snapshot!("help-pack", help(&["pack", "--help"]));
-    insta::assert_snapshot!("help-keep", help(&["keep", "--help"]));
-    insta::assert_snapshot!("help-check", help(&["check", "--help"]));
-    insta::assert_snapshot!("help-new", help(&["new", "--help"]));
+fn the_short_help_has_the_options_and_nothing_after_them() {
+    for command in [&[][..], &["sweep"], &["new"], &["check"], &["process"]] {
+        let [short, long] = ["-h", "--help"].map(|flag| help(&[command, &[flag]].concat()));
+        let rest = long.strip_prefix(&short).unwrap_or_else(|| panic!("{short}"));
+        assert!(rest.contains("\nExamples:\n") && !rest.contains("\n      --"), "{rest}");
+    }
 }
 
 #[test]

@@ -1,7 +1,8 @@
-//! The references of keys, faults and rules in `docs` are generated from the tables in the code.
+//! The references of commands, keys, faults and rules in `docs` are generated from the tables in the code.
 //!
 //! `INSTA_UPDATE=always cargo test -p seaworthy-sim --lib --test sim -- stored_schema references::` updates them.
 
+mod commands;
 mod keys;
 mod faults;
 mod rules;

@@ -26,6 +26,22 @@ const CORRECTED: &[&str] = &[
     "seaworthy check --help: stdout --harms-only is written --harms-only",
     "seaworthy check --help: stdout --upgrade-from is written --upgrade-from VALUE",
     "seaworthy check --help: stdout --without is written --without VALUE",
+    // The same for these commands. `newcomers.rs` passes the flags.
+    "seaworthy completions --help: stdout --harms-only is written --harms-only",
+    "seaworthy completions --help: stdout --upgrade-from is written --upgrade-from VALUE",
+    "seaworthy completions --help: stdout --without is written --without VALUE",
+    "seaworthy explain --help: stdout --harms-only is written --harms-only",
+    "seaworthy explain --help: stdout --upgrade-from is written --upgrade-from VALUE",
+    "seaworthy explain --help: stdout --without is written --without VALUE",
+    "seaworthy new --help: stdout --harms-only is written --harms-only",
+    "seaworthy new --help: stdout --without is written --without VALUE",
+    "seaworthy schema --help: stdout --harms-only is written --harms-only",
+    "seaworthy schema --help: stdout --upgrade-from is written --upgrade-from VALUE",
+    "seaworthy schema --help: stdout --without is written --without VALUE",
+    // `--generator` replaces these. `newcomers.rs` passes them.
+    "seaworthy new --help: stdout --message-orders is written --message-orders VALUE",
+    "seaworthy new --help: stdout --swarm is written --swarm VALUE",
+    "seaworthy new --help: stdout --transitions is written --transitions VALUE",
 ];
 
 #[test]

@@ -1,5 +1,6 @@
 //! The options of `seaworthy check`, and their help.
 
+use super::headings::{CHECKS, OUTPUT};
 use super::values::positive;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{ArgGroup, Args, ValueEnum};
@@ -9,7 +10,10 @@ use seaworthy_history::workloads::{self, Isolation, Rule};
 use std::num::NonZeroU64;
 use std::path::PathBuf;
 
-const CHECK_EXAMPLES: &str = "\
+const READING: &str = "How to read the files";
+const LIMITS: &str = "Limits";
+
+const CHECK_DETAILS: &str = "\
 A history lists what clients asked for and which answers they got. It is
 linearizable if the answers could come from a system that carries out one
 operation after another. For a violation, the command prints the operations that
@@ -25,105 +29,98 @@ The format of a file is recognised. An operation is two events:
   jepsen-log  INFO  jepsen.util - 3  :ok  :read  7
 The type is invoke at the start. At the end it is ok, fail if the operation had
 no effect, or info if that is unknown. A row or a map with a start and an end is
-a whole operation. Files may be compressed (gzip or zstd).
-
-Examples:
-  seaworthy check history.csv
-  seaworthy check history.csv --column key=account --outcome fail=busy
-  seaworthy check histories/ --strict --format json
-  seaworthy check client-1.csv client-2.csv --join
-  seaworthy check history.edn --html history.html
-  seaworthy check history.edn --isolation snapshot_isolation
-  seaworthy check history.jsonl --workload log --allow repeated_deliveries";
+a whole operation. Files may be compressed (gzip or zstd).";
 
 #[derive(Debug, Args)]
-#[command(after_help = CHECK_EXAMPLES)]
+#[command(after_help = CHECK_DETAILS)]
 #[command(group(ArgGroup::new("by_rules").multiple(true).conflicts_with_all(["model", "initial", "unknown_initial"])))]
 pub(crate) struct CheckArguments {
     /// Files, folders of them, or "-" for standard input
     #[arg(value_name = "FILE", required = true)]
     pub(crate) files: Vec<String>,
-    /// The files are from the clients of one run: check them as one history
-    #[arg(long)]
-    pub(crate) join: bool,
-    /// Each file is a history of its own, even if it seems to be a part of one
-    #[arg(long, conflicts_with = "join")]
-    pub(crate) separate: bool,
-    /// Format of the files [default: recognised]
-    #[arg(long, value_name = "FORMAT")]
-    pub(crate) input: Option<InputFormat>,
     /// What the system is [default: recognised by its operations]
-    #[arg(long)]
+    #[arg(long, help_heading = CHECKS)]
     pub(crate) model: Option<ModelName>,
     /// Judge by the rules of this workload, and name the one that is broken
     #[arg(long, value_name = "NAME", value_delimiter = ',', group = "by_rules")]
-    #[arg(value_parser = named(workloads::Workload::ALL, workloads::Workload::name))]
+    #[arg(value_parser = named(workloads::Workload::ALL, workloads::Workload::name), help_heading = CHECKS)]
     workload: Vec<workloads::Workload>,
     /// Option of a workload: stale_reads, trims, repeated_deliveries, repeated_appends, without_confirm or redelivers;
     /// log.repeated_deliveries is only for the log
-    #[arg(long, value_name = "OPTION", value_delimiter = ',', requires = "by_rules")]
+    #[arg(long, value_name = "OPTION", value_delimiter = ',', requires = "by_rules", help_heading = CHECKS)]
     allow: Vec<String>,
     /// Judge transactions on lists at this level; implies --workload transactions
     #[arg(long, value_name = "LEVEL", group = "by_rules", value_parser = named(Isolation::ALL, Isolation::name))]
+    #[arg(help_heading = CHECKS)]
     isolation: Option<Isolation>,
     /// Value of all registers or counters at the start [default: nil, or 0]
-    #[arg(long, value_name = "VALUE", allow_hyphen_values = true)]
+    #[arg(long, value_name = "VALUE", allow_hyphen_values = true, help_heading = CHECKS)]
     pub(crate) initial: Option<String>,
     /// Each register had some value before the recording
-    #[arg(long, conflicts_with = "initial")]
+    #[arg(long, conflicts_with = "initial", help_heading = CHECKS)]
     unknown_initial: bool,
     /// A verdict that rests on a guess is "undecided", and a --column that matches no field is an error
-    #[arg(long)]
+    #[arg(long, help_heading = CHECKS)]
     pub(crate) strict: bool,
+    /// The files are from the clients of one run: check them as one history
+    #[arg(long, help_heading = READING)]
+    pub(crate) join: bool,
+    /// Each file is a history of its own, even if it seems to be a part of one
+    #[arg(long, conflicts_with = "join", help_heading = READING)]
+    pub(crate) separate: bool,
+    /// Format of the files [default: recognised]
+    #[arg(long, value_name = "FORMAT", help_heading = READING)]
+    pub(crate) input: Option<InputFormat>,
     /// Column or field that has the process, type, operation, value, time, key, revision, start, end, input, output, outcome,
     /// error, failed, unknown, found, expected, new, swapped, operations or duration, or that is ignored
-    #[arg(long, value_name = "ROLE=NAME", value_parser = column)]
+    #[arg(long, value_name = "ROLE=NAME", value_parser = column, help_heading = READING)]
     column: Vec<(Role, String)>,
     /// Word of the files that means invoke, ok, fail or info; * is every word in doubt
-    #[arg(long, value_name = "TYPE=WORD", value_parser = outcome)]
+    #[arg(long, value_name = "TYPE=WORD", value_parser = outcome, help_heading = READING)]
     outcome: Vec<(EventKind, String)>,
     /// Word of the files that means read, write or another operation
-    #[arg(long, value_name = "NAME=WORD", value_parser = operation)]
+    #[arg(long, value_name = "NAME=WORD", value_parser = operation, help_heading = READING)]
     operation: Vec<(Function, String)>,
     /// Word in the place of a value that means nil, text (itself) or unknown (an error); or word for true or false, as in a
     /// field "swapped"
-    #[arg(long, value_name = "AS=WORD", value_parser = value)]
+    #[arg(long, value_name = "AS=WORD", value_parser = value, help_heading = READING)]
     value: Vec<(ValueMeaning, String)>,
     /// Unit of a field with times: s, ms, us or ns; * is every field that states none
-    #[arg(long, value_name = "NAME=UNIT", value_parser = unit)]
+    #[arg(long, value_name = "NAME=UNIT", value_parser = unit, help_heading = READING)]
     unit: Vec<(String, Unit)>,
     /// Order of an end and a start of one client at the same time [default: concurrent]
-    #[arg(long, value_name = "HOW")]
+    #[arg(long, value_name = "HOW", help_heading = READING)]
     same_time: Option<SameTime>,
     /// What orders the events; Jepsen's own files use lines [default: time; in EDN only if times go back]
-    #[arg(long, value_name = "BY")]
+    #[arg(long, value_name = "BY", help_heading = READING)]
     order: Option<Order>,
     /// What a read of nil has found; logs of Jepsen are read like EDN [default: absent; for registers in EDN unknown]
-    #[arg(long, value_name = "AS")]
+    #[arg(long, value_name = "AS", help_heading = READING)]
     nil_read: Option<NilRead>,
     /// What the text "4" is [default: number]
-    #[arg(long, value_name = "AS")]
+    #[arg(long, value_name = "AS", help_heading = READING)]
     digits: Option<Digits>,
     /// What happens to spaces around a cell [default: trim]
-    #[arg(long, value_name = "HOW")]
+    #[arg(long, value_name = "HOW", help_heading = READING)]
     spaces: Option<Spaces>,
     /// What a cas did that failed in a log of Jepsen, or had no success [default: nothing]
-    #[arg(long, value_name = "AS")]
+    #[arg(long, value_name = "AS", help_heading = READING)]
     failed_cas: Option<FailedCas>,
     /// Outcome of a failure with a timeout or a lost connection [default: info; fail if that is its type]
-    #[arg(long, value_name = "AS")]
+    #[arg(long, value_name = "AS", help_heading = READING)]
     failed_timeout: Option<FailedTimeout>,
     /// Maximum number of steps for each key, before the result is "undecided"
     #[arg(long, value_name = "N", default_value = "1000000000", value_parser = positive::<NonZeroU64>)]
+    #[arg(help_heading = LIMITS)]
     pub(crate) steps: NonZeroU64,
     /// Keep all operations in memory, however many they are
-    #[arg(long)]
+    #[arg(long, help_heading = LIMITS)]
     pub(crate) in_memory: bool,
     /// Write an interactive timeline of the violation to this HTML file
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help_heading = OUTPUT)]
     pub(crate) html: Option<PathBuf>,
     /// Output format
-    #[arg(long, default_value = "human")]
+    #[arg(long, default_value = "human", help_heading = OUTPUT)]
     pub(crate) format: CheckFormat,
     #[command(flatten)]
     unused: UnusedArguments,

@@ -6,7 +6,7 @@ use clap::{ArgGroup, Args};
 use std::num::NonZeroU64;
 use std::path::PathBuf;
 
-const HEADING: &str = "For a system file";
+const HEADING: &str = "Debugging with a system file";
 
 #[derive(Clone, Debug, Args)]
 #[command(
@@ -28,7 +28,7 @@ pub(crate) struct InspectionArguments {
     /// Write the files, logs and cores of all nodes, the history and a packet capture to this new folder
     #[arg(long, value_name = "DIR", conflicts_with = "break_at", help_heading = HEADING)]
     pub(crate) export: Option<PathBuf>,
-    /// Do that right before this step or virtual time, such as 61 or 2.5s [default: at the failure, or at the end]
+    /// The moment for --gdb, --exec, --shell and --export: right before this step or virtual time, such as 61 or 2.5s [default: at the failure, or at the end]
     #[arg(long, value_name = "STEP|T", value_parser = moment, requires = "tool", conflicts_with = "break_at", help_heading = HEADING)]
     pub(crate) at: Option<Moment>,
     /// The node, such as 1, n1 or a service [default: that of the step or of the failure, or n1]

@@ -1,65 +1,71 @@
 //! The options of `new`.
 
+use super::DEFAULT_FILE;
 use super::values::seed;
 use crate::search::generators::{MESSAGE_ORDERS, SWARM, TRANSITIONS};
 use clap::builder::ArgPredicate;
 use clap::{Args, ValueEnum};
 use std::path::PathBuf;
 
+const PROJECT: &str = "A project";
+const APPLICATION: &str = "A system file for an application";
+const RANDOM: &str = "A random scenario";
+
+const DETAILS: &str = "\
+Without options, it writes a scenario to start from. A project is a new folder
+with a small system that has a bug, and the command that finds it is printed.
+--program, --server, --language and --kind imply --system.";
+
 #[derive(Debug, Args)]
+#[command(after_help = DETAILS)]
 pub(crate) struct NewArguments {
-    /// File to create; it must not exist yet. "-" is standard output
-    #[arg(value_name = "FILE", required = false, required_unless_present = "compose")]
-    #[arg(default_value_if("compose", ArgPredicate::IsPresent, "seaworthy.toml"))]
+    /// File or folder to create; it must not exist yet. "-" is standard output
+    #[arg(value_name = "PATH", required = false, required_unless_present = "compose")]
+    #[arg(default_value_if("compose", ArgPredicate::IsPresent, DEFAULT_FILE))]
     pub(crate) file: PathBuf,
+    /// Create an ordinary Linux program, with a system file
+    #[arg(long, conflicts_with_all = ["random", "kind", "language", "server"], help_heading = PROJECT)]
+    pub(crate) program: bool,
+    /// Create a protocol, with its tests
+    #[arg(long, conflicts_with = "random", help_heading = PROJECT)]
+    system: bool,
+    /// Create a server with its own sockets and files, in Rust, Python or Go
+    #[arg(long, conflicts_with_all = ["random", "kind"], help_heading = PROJECT)]
+    pub(crate) server: bool,
+    /// Language of the protocol or the server [default: rust]
+    #[arg(long, ignore_case = true, conflicts_with = "random", help_heading = PROJECT)]
+    pub(crate) language: Option<Language>,
+    /// The protocol: a primary with backups, a counter that spreads by gossip, or a Raft in Rust [default: linearizable]
+    #[arg(long, ignore_case = true, conflicts_with = "random", help_heading = PROJECT)]
+    pub(crate) kind: Option<Kind>,
     /// Create a system file, by default seaworthy.toml, from this compose file or its JSON
-    #[arg(long, value_name = "COMPOSE_FILE")]
+    #[arg(long, value_name = "COMPOSE_FILE", help_heading = APPLICATION)]
     #[arg(conflicts_with_all = ["random", "system", "language", "kind", "server", "program", "seed", "inject"])]
     pub(crate) compose: Vec<PathBuf>,
-    /// Create a project of this name instead, with a small protocol under test
-    #[arg(long, conflicts_with = "random")]
-    pub(crate) system: bool,
-    /// Language of that project
-    #[arg(long, default_value = "rust", ignore_case = true, requires = "system", conflicts_with = "random")]
-    pub(crate) language: Language,
-    /// Its protocol: a primary with backups, a counter that spreads by gossip, or a Raft in Rust
-    #[arg(
-        long,
-        default_value = "linearizable",
-        ignore_case = true,
-        requires = "system",
-        conflicts_with = "random"
-    )]
-    pub(crate) kind: Kind,
-    /// Let it be a server with its own sockets and files; in Rust, Python or Go
-    #[arg(long, requires = "system", conflicts_with_all = ["random", "kind"])]
-    pub(crate) server: bool,
-    /// Let it be an ordinary Linux program, with a system file
-    #[arg(long, requires = "system", conflicts_with_all = ["random", "kind", "language", "server"])]
-    pub(crate) program: bool,
-    /// Write a random scenario of this generator, such as staged; `seaworthy list scenarios` shows the names
-    #[arg(long, value_name = "NAME", group = "random")]
+    /// Write a random scenario of this generator, such as staged; `list generators` shows the names
+    #[arg(long, value_name = "NAME", group = "random", help_heading = RANDOM)]
     generator: Option<String>,
     /// Seed for --generator [default: 0]
-    #[arg(long, value_name = "SEED", value_parser = seed, allow_negative_numbers = true)]
-    #[arg(requires = "generator", conflicts_with_all = ["system", "swarm", "message_orders", "transitions"])]
+    #[arg(long, value_name = "SEED", value_parser = seed, allow_negative_numbers = true, help_heading = RANDOM)]
+    #[arg(requires = "generator", conflicts_with_all = ["swarm", "message_orders", "transitions"])]
+    #[arg(conflicts_with_all = ["system", "language", "kind", "server", "program"])]
     seed: Option<u64>,
-    /// Write the random scenario of this seed
-    #[arg(long, value_name = "SEED", value_parser = seed, allow_negative_numbers = true, group = "random")]
+    /// Short for `--generator swarm --seed SEED`, as are the next two for their generators
+    #[arg(long, value_name = "SEED", value_parser = seed, allow_negative_numbers = true, group = "random", hide = true)]
     swarm: Option<u64>,
-    /// Write the small random scenario of this seed, in which messages arrive in any order
-    #[arg(long, value_name = "SEED", value_parser = seed, allow_negative_numbers = true, group = "random")]
+    #[arg(long, value_name = "SEED", value_parser = seed, allow_negative_numbers = true, group = "random", hide = true)]
     message_orders: Option<u64>,
-    /// Write the small random scenario of this seed, in which a node catches up or the leader changes
-    #[arg(long, value_name = "SEED", value_parser = seed, allow_negative_numbers = true, group = "random")]
+    #[arg(long, value_name = "SEED", value_parser = seed, allow_negative_numbers = true, group = "random", hide = true)]
     transitions: Option<u64>,
-    /// Inject a bug into it; `seaworthy list bugs` shows the names
-    #[arg(long, alias = "plant", value_name = "BUG", requires = "random")]
+    /// Inject a bug into the scenario; `list bugs` shows the names
+    #[arg(long, alias = "plant", value_name = "BUG", requires = "random", help_heading = RANDOM)]
     pub(crate) inject: Vec<String>,
 }
 
-#[derive(Clone, Copy, Debug, ValueEnum)]
+#[derive(Clone, Copy, Debug, Default, ValueEnum)]
 pub(crate) enum Language {
+    #[default]
+    #[value(alias = "rs")]
     Rust,
     #[value(alias = "py")]
     Python,
@@ -70,14 +76,20 @@ pub(crate) enum Language {
     Java,
 }
 
-#[derive(Clone, Copy, Debug, ValueEnum)]
+#[derive(Clone, Copy, Debug, Default, ValueEnum)]
 pub(crate) enum Kind {
+    #[default]
     Linearizable,
     Convergent,
     Raft,
 }
 
 impl NewArguments {
+    /// Whether a folder with a project is created, and not a file.
+    pub(crate) fn is_project(&self) -> bool {
+        self.system || self.program || self.server || self.language.is_some() || self.kind.is_some()
+    }
+
     /// The name of the generator and the seed; `None` if no random scenario is wanted.
     pub(crate) fn generator_and_seed(&self) -> Option<(&str, u64)> {
         let with_flag =

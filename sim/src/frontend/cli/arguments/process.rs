@@ -1,7 +1,8 @@
 //! The options of `--system` and of `seaworthy process`.
 
-use super::Command;
+use super::headings::SYSTEM;
 use super::values::seed;
+use super::{Command, DEFAULT_FILE};
 use crate::base::time::Span;
 use crate::frontend::cli::Error;
 use crate::frontend::cli::pack::{Unpacked, is_pack};
@@ -12,30 +13,23 @@ use crate::systems::process::{ProcessSystem, TIMEOUT};
 use clap::{Args, Subcommand};
 use std::path::Path;
 
-/// The system file that needs no `--system`.
-const DEFAULT_FILE: &str = "seaworthy.toml";
-
-const EXAMPLES: &str = "\
-The program answers lines of JSON: docs/process-protocol.md specifies them.
+const DETAILS: &str = "\
 For a system file, `check` starts the cluster, and performs a few operations.
-
-Examples:
-  seaworthy process check 'node raft.js'
-  seaworthy process check redis.toml
-  seaworthy --system 'node raft.js' sweep
-  seaworthy --system 'node raft.js' process transcript swarm --seed 7";
+Any other program answers lines of JSON, which docs/process-protocol.md
+specifies.";
 
 /// The system under test.
 #[derive(Debug, Args)]
 pub(crate) struct SystemArguments {
-    /// Test the system of this shell command or system file [default: seaworthy.toml, if it exists]
-    #[arg(long, value_name = "COMMAND")]
+    /// Test the system of this system file or shell command [default: seaworthy.toml, if it exists]
+    #[arg(long, value_name = "FILE|COMMAND", help_heading = SYSTEM)]
     pub(crate) system: Option<String>,
-    /// Test upgrades to --system from the version of this shell command or system file
-    #[arg(long, value_name = "OLD", global = true, display_order = 99)]
+    /// Test upgrades to --system from the version of this system file or shell command
+    #[arg(long, value_name = "OLD", global = true, help_heading = SYSTEM)]
     upgrade_from: Option<String>,
     /// CPU or idle time after which a step is too slow; 20s for a system file [default: 5s]
     #[arg(long, value_name = "T", env = "SEAWORTHY_SYSTEM_TIMEOUT", hide_env_values = true)]
+    #[arg(global = true, help_heading = SYSTEM)]
     system_timeout: Option<Span>,
     /// Whether the command has `--calls`.
     #[arg(skip)]
@@ -46,7 +40,7 @@ pub(crate) struct SystemArguments {
 }
 
 #[derive(Debug, Args)]
-#[command(after_help = EXAMPLES)]
+#[command(after_help = DETAILS)]
 pub(crate) struct ProcessArguments {
     #[command(subcommand)]
     pub(crate) command: ProcessCommand,
@@ -54,10 +48,10 @@ pub(crate) struct ProcessArguments {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ProcessCommand {
-    /// Check that a program speaks the protocol, or that a system file works, and name what is missing
+    /// Check that a system file works, or that a program speaks the protocol, and name what is missing
     Check {
-        /// Shell command that starts the program, or system file [default: that of --system]
-        #[arg(value_name = "COMMAND", trailing_var_arg = true)]
+        /// System file, or shell command that starts the program [default: that of --system]
+        #[arg(value_name = "FILE|COMMAND", trailing_var_arg = true)]
         words: Vec<String>,
     },
     /// Print the inputs of a run, to repeat it without the simulator
@@ -91,7 +85,7 @@ impl SystemArguments {
             Command::Process(ProcessArguments { command: ProcessCommand::Check { words } }) => {
                 words.is_empty()
             }
-            Command::New(arguments) => !arguments.system && arguments.compose.is_empty(),
+            Command::New(arguments) => !arguments.is_project() && arguments.compose.is_empty(),
             Command::Sweep(_) | Command::Merge(_) | Command::Bugs(_) | Command::Process(_) => true,
             Command::Shrink(_)
             | Command::Harm(_)

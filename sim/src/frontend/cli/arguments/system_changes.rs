@@ -1,5 +1,6 @@
 //! `--inject`, `--without` and `--harms-only`: the options that add a bug to the system under test, or switch checks off.
 
+use super::headings::{CHECKS, SELECTION};
 use crate::base::nearest_name::nearest;
 use crate::base::property::{Property, PropertyExt, PropertyRule};
 #[cfg(feature = "process")]
@@ -16,19 +17,17 @@ use serde_json::Value;
 #[derive(Debug, Args)]
 pub(crate) struct InjectArguments {
     /// Inject this bug into each scenario; `list bugs` shows the names
-    #[arg(long = "inject", value_name = "BUG")]
+    #[arg(long = "inject", value_name = "BUG", help_heading = SELECTION)]
     pub(crate) bugs: Vec<String>,
 }
-
-const HEADING: &str = "Options that only matter where a command makes runs";
 
 #[derive(Debug, Args)]
 pub(crate) struct WithoutArguments {
     /// Do not check this property, rule or assertion; `list properties rules` shows the names
-    #[arg(long = "without", value_name = "PROPERTY", global = true, help_heading = HEADING)]
+    #[arg(long = "without", value_name = "PROPERTY", global = true, help_heading = CHECKS, display_order = 90)]
     properties: Vec<String>,
     /// Report only harms, such as wrong answers and lost data, and no broken rules
-    #[arg(long, global = true, help_heading = HEADING)]
+    #[arg(long, global = true, help_heading = CHECKS, display_order = 91)]
     harms_only: bool,
 }
 

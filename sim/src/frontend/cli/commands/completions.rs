@@ -2,11 +2,10 @@
 
 use super::{explain, list};
 use crate::base::shared_sort::tree_of;
-use crate::frontend::cli::arguments::Arguments;
+use crate::frontend::cli::arguments::definition::definition;
 use crate::frontend::cli::{Error, Exit, Output};
 use crate::scenarios::SystemDescription;
 use crate::search::sweep::built_in_names;
-use clap::CommandFactory;
 use clap_complete::Shell;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -28,7 +27,7 @@ pub(crate) fn completions(
     let path = PathBuf::from(std::env::args_os().next().unwrap_or_default());
     let program = path.file_stem().and_then(|name| name.to_str()).unwrap_or("seaworthy");
     let all = all_names(system);
-    let mut root = Arguments::command();
+    let mut root = definition();
     for Names { arguments, words, .. } in &all {
         for (command, id) in *arguments {
             root = root.mut_subcommand(command, |command| {
@@ -70,7 +69,7 @@ fn all_names(system: &SystemDescription) -> [Names; 4] {
         },
         Names {
             arguments: &[("list", "lists")],
-            words: list::LISTS.into_iter().chain(topics).collect(),
+            words: list::titles().chain(topics).collect(),
             takes_files: true,
         },
         Names {

@@ -1,9 +1,12 @@
-//! `seaworthy explain`: what an error code, a property, a rule, an excuse or an injected bug means.
+//! `seaworthy explain`: what an error code, a property, a rule, an excuse, an injected bug, a fault or a generator means.
 
+use super::fault_table::{self, FaultRow, STALLS};
 use super::list;
 use crate::base::excuse::Excuse;
+use crate::base::fault::FaultKind;
 use crate::base::nearest_name::nearest;
 use crate::base::program::program;
+use crate::base::property::{PropertyRule, TABLE};
 use crate::base::serialized_name::serialized_name;
 use crate::frontend::cli::{Error, Exit, Output};
 use crate::scenarios::SystemDescription;
@@ -30,18 +33,36 @@ pub(crate) fn explain(
     Ok(Exit::Ok)
 }
 
-/// All names that can be explained, each with its text.
+/// All names that can be explained, each with its text. They include those of other systems, whose report the user may read.
 pub(crate) fn explanations(system: &SystemDescription) -> Vec<(String, String)> {
     let codes = sections().filter_map(|section| section.split_once(": "));
     let entries = list::properties(system).into_iter().chain(list::bugs(system));
-    let entries = entries.chain(list::rules(system).into_iter().filter(|rule| rule.name.contains('.')));
+    let unchecked = TABLE.iter().map(|row| row.property).filter(|property| !system.checks(*property));
+    let entries = entries
+        .chain(unchecked.map(|property| list::property(system, property)))
+        .chain(PropertyRule::all().filter(|rule| !rule.is_whole_property()).map(list::rule));
     let described = entries.filter(|entry| !entry.description.is_empty());
     codes
         .map(|(code, text)| (code.into(), text.into()))
         .chain(described.map(|entry| (entry.name, entry.description)))
         .chain(Excuse::ALL.iter().map(|excuse| (serialized_name(excuse), excuse_text(*excuse))))
         .chain(NAMES_OF_EXCUSES.map(|name| (name.to_owned(), all_excuses())))
+        .chain(fault_table::rows().map(|row| (row.kind.name().to_owned(), fault_text(&row))))
+        .chain(STALLS.map(|(name, effect)| (name.to_owned(), effect.to_owned())))
+        .chain(list::generators(system).into_iter().map(|entry| (entry.name, entry.description)))
         .collect()
+}
+
+/// Whether `explain` takes this name.
+pub(crate) fn knows(system: &SystemDescription, name: &str) -> bool {
+    find(system, name).is_ok()
+}
+
+fn fault_text(row: &FaultRow) -> String {
+    let FaultRow { effect, state_machines, servers, in_default_sweep, .. } = row;
+    format!(
+        "{effect}\n  state machines: {state_machines}\n  servers:        {servers}\n  default sweep:  {in_default_sweep}"
+    )
 }
 
 fn excuse_text(excuse: Excuse) -> String {
@@ -63,20 +84,22 @@ fn sections() -> impl Iterator<Item = &'static str> {
     ERROR_CODES.split("\n# ").skip(1)
 }
 
-/// As in rustc, `e0106` and `106` stand for `E0106`. An excuse is also found by its words in a report.
+/// As in rustc, `e0106` and `106` stand for `E0106`. An excuse is also found by its words in a report, and so is
+/// `crash`.
 fn find(system: &SystemDescription, given: &str) -> Result<String, Error> {
     let code = given.trim_start_matches(['E', 'e']).parse().ok().map(|number: u32| format!("E{number:04}"));
     let wanted = code.as_deref().unwrap_or(given);
     let excuse = Excuse::ALL.iter().find(|excuse| excuse.words().replace('`', "") == given.replace('`', ""));
     let other_name = excuse.map_or_else(|| given.replace([' ', '-'], "_"), serialized_name);
+    let other_name = if other_name == "power_loss" { FaultKind::Crash.name() } else { &other_name };
     let all = explanations(system);
     let named = |wanted: &str| all.iter().find(|(name, _)| name.eq_ignore_ascii_case(wanted));
-    if let Some((name, text)) = named(wanted).or_else(|| named(&other_name)) {
+    if let Some((name, text)) = named(wanted).or_else(|| named(other_name)) {
         return Ok(format!("{name}: {text}"));
     }
     let right = match nearest(wanted, all.iter().map(|(name, _)| name.as_str())) {
         Some(near) if code.is_none() => format!("did you mean {near:?}?"),
-        _ => format!("`{} explain` lists the error codes", program()),
+        _ => format!("`{} explain` lists the error codes, and `list` shows other names", program()),
     };
     Err(Error::Input(format!("there is no explanation of {given:?}; {right}")))
 }
@@ -84,6 +107,14 @@ fn find(system: &SystemDescription, given: &str) -> Result<String, Error> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn no_name_hides_another() {
+        let mut names = std::collections::BTreeSet::new();
+        for (name, _) in explanations(&SystemDescription::default()) {
+            assert!(names.insert(name.to_lowercase()), "{name} has two explanations");
+        }
+    }
 
     #[test]
     fn each_excuse_is_explained_by_its_name_and_by_its_words() {

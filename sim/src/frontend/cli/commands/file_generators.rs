@@ -4,6 +4,7 @@ use super::sdk_files::SYSTEM_SCHEMA;
 use crate::base::program::program;
 use crate::base::safe_text::path_argument;
 use crate::frontend::cli::arguments::new::NewArguments;
+use crate::frontend::cli::terminal::output::note;
 use crate::frontend::cli::{Error, Exit, Output};
 use crate::scenarios::{self, Scenario};
 use crate::search::sweep::Source;
@@ -44,6 +45,12 @@ pub(crate) fn new(
     let (shown, name) = (path.display(), path_argument(path));
     output.line(format_args!("wrote {shown}; to run it: {} run {name}{seed}", program()))?;
     output.flush()?;
+    if random.is_none() && !path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("json")) {
+        note(format_args!(
+            "{shown} is a scenario in JSON. `new --system NAME` creates a project with a protocol, and \
+             `new --program NAME` one with a system file."
+        ));
+    }
     Ok(Exit::Ok)
 }
 

@@ -1,8 +1,11 @@
-//! `seaworthy list`: the scenarios, injected bugs, properties and rules of the system under test.
+//! `seaworthy list`: the scenarios, injected bugs, properties and other names of the system under test.
 
+use super::fault_table::{STALLS, rows};
+use crate::base::excuse::Excuse;
 use crate::base::nearest_name::nearest;
 use crate::base::property::rule::{ELECTED_ONCE, OF_APPLICATIONS, OF_PROCESSES, OF_ROLL_CALL};
-use crate::base::property::{Property, PropertyExt, PropertyRule};
+use crate::base::property::{Property, PropertyExt, PropertyRule, TABLE};
+use crate::base::serialized_name::serialized_name;
 use crate::base::short_text::printable;
 use crate::engine::report::SCHEMA_VERSION;
 use crate::frontend::cli::arguments::{HumanOrJson, ListArguments};
@@ -12,12 +15,24 @@ use crate::frontend::cli::{Error, Exit, Output, print_skipped};
 use crate::interface::custom_property::When;
 use crate::output::explanation::{rule_text, statement_for};
 use crate::scenarios::SystemDescription;
-use crate::search::generators::Generator;
+use crate::search::generators::{GENERATORS, Generator};
 use crate::search::sweep::{Source, SourceError, built_in_names};
+use seaworthy_history::workloads::Workload;
 use std::io;
 
 /// What is listed without arguments.
-pub(crate) const LISTS: [&str; 3] = ["scenarios", "bugs", "properties"];
+const LISTS: [&str; 3] = ["scenarios", "bugs", "properties"];
+
+type List = fn(&SystemDescription) -> Vec<Entry>;
+
+/// The other lists. A folder with scenarios that has such a name is listed like any other.
+const FURTHER_LISTS: [(&str, List); 5] = [
+    ("rules", rules),
+    ("generators", generators),
+    ("faults", faults),
+    ("workloads", workloads),
+    ("excuses", excuses),
+];
 
 /// A longer name moves only its own description to the right.
 const NAME_COLUMN_MAX: usize = 40;
@@ -28,6 +43,19 @@ pub(crate) struct Entry {
     kind: &'static str,
     pub(crate) name: String,
     pub(crate) description: String,
+    /// False for an entry that only other systems have.
+    applies: bool,
+}
+
+impl Entry {
+    fn new(kind: &'static str, name: impl Into<String>, description: impl Into<String>) -> Self {
+        Self { kind, name: name.into(), description: description.into(), applies: true }
+    }
+}
+
+/// The names of all lists.
+pub(crate) fn titles() -> impl Iterator<Item = &'static str> {
+    LISTS.into_iter().chain(FURTHER_LISTS.map(|(title, _)| title))
 }
 
 /// Prints one line per entry, so that `grep` finds a name by its description.
@@ -38,11 +66,13 @@ pub(crate) fn list(
 ) -> Result<Exit, Error> {
     let titles = if arguments.lists.is_empty() { &LISTS.map(str::to_owned)[..] } else { &arguments.lists };
     let lists = titles.iter().map(|title| entries(system, title)).collect::<Result<Vec<_>, _>>()?;
-    let has_titles = 1 < titles.len() && arguments.format == HumanOrJson::Human && !is_quiet();
-    for (title, mut entries) in titles.iter().zip(lists) {
-        // Scripts take each line of JSON, and each name of the quiet list, for a property that is checked.
-        let is_for_reader = title == "properties" && arguments.format == HumanOrJson::Human && !is_quiet();
-        let idle = if is_for_reader { system.declaration.idle_checks() } else { Vec::new() };
+    // Scripts take each line of JSON, and each name of the quiet list, for something that the system has.
+    let is_for_reader = arguments.format == HumanOrJson::Human && !is_quiet();
+    let has_titles = 1 < titles.len() && is_for_reader;
+    for (title, entries) in titles.iter().zip(lists) {
+        let (mut entries, of_others): (Vec<_>, Vec<_>) = entries.into_iter().partition(|entry| entry.applies);
+        let has_missing_checks = title == "properties" && is_for_reader;
+        let idle = if has_missing_checks { system.declaration.idle_checks() } else { Vec::new() };
         entries.retain(|entry| !idle.iter().any(|group| group.properties.contains(&entry.name)));
         if entries.is_empty() {
             note(format_args!("{} declares no {title}", system.name()));
@@ -50,7 +80,11 @@ pub(crate) fn list(
             output.line(format_args!("{GOOD}{title}:{GOOD:#}"))?;
         }
         print(&entries, arguments.format, if has_titles { "  " } else { "" }, output)?;
-        if is_for_reader {
+        if is_for_reader && !of_others.is_empty() {
+            output.line(format_args!("{title} that this system does not get:"))?;
+            print(&of_others, arguments.format, "  ", output)?;
+        }
+        if has_missing_checks {
             print_missing_checks(output, &[system.declaration.missing_checks(), idle].concat())?;
         }
         output.flush()?;
@@ -60,7 +94,7 @@ pub(crate) fn list(
 
 fn print(entries: &[Entry], format: HumanOrJson, indent: &str, output: &mut Output) -> io::Result<()> {
     let width = entries.iter().map(|entry| entry.name.len()).max().unwrap_or(0).min(NAME_COLUMN_MAX);
-    entries.iter().try_for_each(|Entry { kind, name, description }| match format {
+    entries.iter().try_for_each(|Entry { kind, name, description, .. }| match format {
         HumanOrJson::Json => output.json(&serde_json::json!({
             "type": kind, "schema_version": SCHEMA_VERSION, "name": name, "description": description,
         })),
@@ -76,14 +110,21 @@ fn entries(system: &SystemDescription, title: &str) -> Result<Vec<Entry>, Source
         "scenarios" => built_in_names(system).map(|name| Source::find(name, system).map(scenario)).collect(),
         "bugs" => Ok(bugs(system)),
         "properties" => Ok(properties(system)),
-        // A folder of that name is listed like any other.
-        "rules" if !std::path::Path::new(title).exists() => Ok(rules(system)),
         _ => match Source::find_all(title, system).inspect(|_| print_skipped(title)) {
-            Err(SourceError::Unknown { argument, near }) => Err(SourceError::Unknown {
-                argument,
-                near: nearest(title, LISTS).filter(|_| !title.contains('/')).map(str::to_owned).or(near),
-            }),
-            sources => Ok(sources?.into_iter().map(scenario).collect()),
+            Ok(sources) => Ok(sources.into_iter().map(scenario).collect()),
+            Err(error) => match (FURTHER_LISTS.iter().find(|(name, _)| *name == title), error) {
+                (Some((_, list)), SourceError::Unknown { .. } | SourceError::Folder { .. }) => {
+                    Ok(list(system))
+                }
+                (_, SourceError::Unknown { argument, near }) => Err(SourceError::Unknown {
+                    argument,
+                    near: nearest(title, titles())
+                        .filter(|_| !title.contains('/'))
+                        .map(str::to_owned)
+                        .or(near),
+                }),
+                (_, error) => Err(error),
+            },
         },
     }
 }
@@ -93,36 +134,32 @@ fn scenario(source: Source) -> Entry {
         Some(generator) => generator.description.to_owned(),
         None => source.scenario(0).claim.clone(),
     };
-    Entry { kind: "scenario", name: source.argument().to_owned(), description }
+    Entry::new("scenario", source.argument(), description)
 }
 
 /// The bugs that can be injected. Their description may be empty.
 pub(crate) fn bugs(system: &SystemDescription) -> Vec<Entry> {
-    system
-        .bugs
-        .iter()
-        .map(|bug| Entry { kind: "bug", name: bug.name.into(), description: bug.wrong.into() })
-        .collect()
+    system.bugs.iter().map(|bug| Entry::new("bug", bug.name, bug.wrong)).collect()
 }
 
 /// The properties that are checked.
 pub(super) fn properties(system: &SystemDescription) -> Vec<Entry> {
-    let entry = |property: Property| Entry {
-        kind: "property",
-        name: property.name().to_owned(),
-        description: match property.custom_name().and(system.when(property)) {
-            None => statement_for(property, system.shows_raft_state()),
-            Some(When::Always) => "Holds after every step.".into(),
-            Some(When::Eventually) => "Holds at some step after the last fault.".into(),
-            Some(When::EventuallyAlways) => "Becomes true after the last fault, and stays true.".into(),
-            Some(When::AtEnd) => "Holds at the end of a run.".into(),
-        },
+    system.checked_properties().map(|checked| property(system, checked)).collect()
+}
+
+pub(super) fn property(system: &SystemDescription, property: Property) -> Entry {
+    let description = match property.custom_name().and(system.when(property)) {
+        None => statement_for(property, system.shows_raft_state()),
+        Some(When::Always) => "Holds after every step.".into(),
+        Some(When::Eventually) => "Holds at some step after the last fault.".into(),
+        Some(When::EventuallyAlways) => "Becomes true after the last fault, and stays true.".into(),
+        Some(When::AtEnd) => "Holds at the end of a run.".into(),
     };
-    system.checked_properties().map(entry).collect()
+    Entry::new("property", property.name(), description)
 }
 
 /// The rules of the properties that are checked, unless they are switched off.
-pub(super) fn rules(system: &SystemDescription) -> Vec<Entry> {
+fn rules(system: &SystemDescription) -> Vec<Entry> {
     let rules = system.checked_properties().flat_map(PropertyRule::all_of);
     let is_of_servers = |rule: &&PropertyRule| OF_PROCESSES.contains(rule) || OF_ROLL_CALL.contains(rule);
     let applies = |rule: &&PropertyRule| {
@@ -130,12 +167,39 @@ pub(super) fn rules(system: &SystemDescription) -> Vec<Entry> {
             && (system.declaration.has_machine() || !OF_APPLICATIONS.contains(rule))
             && (system.shows_raft_state() || *rule != ELECTED_ONCE)
     };
-    let checked = rules.filter(applies).filter(|rule| !system.declaration.unchecked.names(rule));
-    checked
-        .map(|rule| Entry {
-            kind: "rule",
-            name: rule.name.into(),
-            description: rule_text(rule, rule.declaration),
-        })
-        .collect()
+    rules.filter(applies).filter(|rule| !system.declaration.unchecked.names(rule)).map(rule).collect()
+}
+
+pub(super) fn rule(rule: &PropertyRule) -> Entry {
+    Entry::new("rule", rule.name, rule_text(rule, rule.declaration))
+}
+
+pub(super) fn generators(system: &SystemDescription) -> Vec<Entry> {
+    let entry = |generator: &Generator| Entry {
+        applies: generator.suits(system),
+        ..Entry::new("generator", generator.name, generator.description)
+    };
+    GENERATORS.iter().map(entry).collect()
+}
+
+fn faults(system: &SystemDescription) -> Vec<Entry> {
+    let kinds = rows().map(|row| Entry {
+        applies: system.supports(row.kind),
+        ..Entry::new("fault", row.kind.name(), row.effect)
+    });
+    let stalls = STALLS.map(|(name, effect)| Entry {
+        applies: system.declaration.has_machine() && system.fault_points.contains(&name),
+        ..Entry::new("fault", name, effect)
+    });
+    kinds.chain(stalls).collect()
+}
+
+/// All workloads, whichever the system has: a server or a recorded history can have any.
+fn workloads(_: &SystemDescription) -> Vec<Entry> {
+    let rows = TABLE.iter().filter(|row| Workload::ALL.iter().any(|workload| workload.name() == row.name));
+    rows.map(|row| Entry::new("workload", row.name, row.statement())).collect()
+}
+
+fn excuses(_: &SystemDescription) -> Vec<Entry> {
+    Excuse::ALL.iter().map(|excuse| Entry::new("excuse", serialized_name(excuse), excuse.meaning())).collect()
 }

@@ -18,8 +18,9 @@ mod pack;
 mod check;
 #[cfg(feature = "process")]
 mod process;
-mod list;
-mod explain;
+pub(super) mod list;
+pub(super) mod explain;
+mod fault_table;
 mod file_generators;
 mod sdk_files;
 mod starter;
@@ -90,7 +91,7 @@ pub(super) fn dispatch(simulator: &Simulator, mut arguments: Arguments) -> Resul
         Command::List(arguments) => list::list(simulator.system(), &arguments, &mut output),
         Command::Explain { name } => explain::explain(simulator.system(), name.as_deref(), &mut output),
         Command::Schema { system } => file_generators::schema(system, &mut output),
-        Command::New(arguments) if arguments.system => starter::create(&arguments, &mut output),
+        Command::New(arguments) if arguments.is_project() => starter::create(&arguments, &mut output),
         Command::New(arguments) if !arguments.compose.is_empty() => compose::convert(&arguments, &mut output),
         Command::New(arguments) => file_generators::new(simulator, &arguments, &mut output),
         Command::Completions(arguments) => {

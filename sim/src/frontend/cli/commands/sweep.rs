@@ -64,6 +64,7 @@ pub(crate) fn sweep(
             return Ok(Exit::NothingRan);
         }
     }
+    length_notice::about_seeds(arguments).into_iter().for_each(note);
     let (mut summary, mut failures) =
         run_batches(simulator, arguments, &batches, &known, &mut further, output)?;
     if arguments.time_limit.is_some() && is_endless {

@@ -10,9 +10,10 @@ use std::fs;
 
 /// Creates the project in a new folder, whose name it gets.
 pub(crate) fn create(arguments: &NewArguments, output: &mut Output) -> Result<Exit, Error> {
-    let (folder, kind) = (&arguments.file, arguments.kind);
-    let starter = SdkStarter::of(arguments.language);
-    if arguments.server && matches!(arguments.language, Language::Typescript | Language::Java) {
+    let folder = &arguments.file;
+    let (language, kind) = (arguments.language.unwrap_or_default(), arguments.kind.unwrap_or_default());
+    let starter = SdkStarter::of(language);
+    if arguments.server && matches!(language, Language::Typescript | Language::Java) {
         return Err(Error::Input("a starter for a server needs --language rust, python or go".into()));
     }
     if matches!(kind, Kind::Raft) && starter.is_some() {

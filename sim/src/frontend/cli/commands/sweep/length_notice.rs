@@ -1,5 +1,6 @@
-//! Says that a sweep would take days, and how to make it shorter.
+//! Says that a sweep is longer than its user may expect, and how to make it shorter.
 
+use crate::frontend::cli::arguments::SweepArguments;
 use crate::frontend::cli::formats::human_output::{counted, grouped};
 use crate::frontend::cli::formats::progress::LOG_INTERVAL;
 use std::time::Duration;
@@ -10,6 +11,15 @@ const SECONDS_PER_DAY: u64 = 24 * 60 * 60;
 const MANY_RUNS_OF_SERVER: u64 = SECONDS_PER_DAY / 10;
 
 const ADVICE: &str = "limit it with --runs 100 or --for 10min";
+
+/// For a sweep with `--seeds`, whose random runs no option limits.
+pub(super) fn about_seeds(arguments: &SweepArguments) -> Option<&'static str> {
+    let has_whole_mix = arguments.scenarios.is_empty()
+        && arguments.swarm_seeds.is_none()
+        && !(arguments.no_swarm || arguments.test_defaults || arguments.has_budget());
+    (arguments.seeds.is_some() && has_whole_mix)
+        .then_some("--seeds does not limit the random runs; --runs N limits all runs of the sweep")
+}
 
 /// For a server, whose first run alone may take minutes.
 pub(super) fn before_first_run(total: u64) -> Option<String> {

@@ -1,0 +1,86 @@
+//! Recognizes the kinds of files that the commands take.
+
+use crate::output::artifact::shell_quoted;
+use crate::scenarios::SystemDescription;
+use std::fs::File;
+use std::io::Read;
+use std::path::Path;
+
+/// So much of a file is read to recognize it.
+const BYTES_MAX: u64 = 1 << 20;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum FileKind {
+    SystemFile,
+    ComposeFile,
+    Scenario,
+    History,
+    Pack,
+    /// A program, with the shell command that starts it.
+    Program(String),
+}
+
+impl FileKind {
+    /// `None` if `argument` names no regular file, or one of an unknown kind.
+    pub(super) fn of(argument: &str, system: &SystemDescription) -> Option<Self> {
+        let path = Some(Path::new(argument)).filter(|path| path.is_file())?;
+        let mut bytes = Vec::new();
+        File::open(path).ok()?.take(BYTES_MAX).read_to_end(&mut bytes).ok()?;
+        let text = String::from_utf8_lossy(&bytes);
+        let has_line =
+            |start| text.lines().any(|line| line.trim_start_matches('\u{feff}').starts_with(start));
+        let run_by = |interpreter| Some(Self::Program(format!("{interpreter} {}", shell_quoted(argument))));
+        let starts_itself =
+            text.starts_with("#!") || bytes.starts_with(b"\x7fELF") || argument.ends_with(".sh");
+        let is_executable = starts_itself && is_executable(path);
+        match path.extension().unwrap_or_default().to_ascii_lowercase().to_str()? {
+            // A scenario in JSON may have any name, and one in TOML gets the advice to convert it.
+            "toml" => (!has_line("{") && !has_line("claim")).then_some(Self::SystemFile),
+            "yaml" | "yml" => has_line("services:").then_some(Self::ComposeFile),
+            "json" => system.load_scenario(path).is_ok().then_some(Self::Scenario),
+            "csv" | "tsv" | "edn" | "jsonl" | "ndjson" => Some(Self::History),
+            "pack" => Some(Self::Pack),
+            _ if is_executable && argument.contains('/') => Some(Self::Program(shell_quoted(argument))),
+            _ if is_executable => Some(Self::Program(shell_quoted(&format!("./{argument}")))),
+            "py" => run_by("python3"),
+            "js" | "mjs" | "cjs" | "ts" => run_by("node"),
+            "jar" => run_by("java -jar"),
+            "sh" => run_by("sh"),
+            _ => None,
+        }
+    }
+
+    pub(super) fn name(&self) -> &'static str {
+        match self {
+            Self::SystemFile => "a system file",
+            Self::ComposeFile => "a compose file",
+            Self::Scenario => "a scenario",
+            Self::History => "a history",
+            Self::Pack => "a pack",
+            Self::Program(_) => "a program",
+        }
+    }
+
+    /// The words with which a command line takes such a file.
+    pub(super) fn words<'a>(&'a self, file: &'a str) -> Vec<&'a str> {
+        match self {
+            Self::SystemFile => vec!["--system", file],
+            Self::ComposeFile => vec!["new", "--compose", file],
+            Self::Scenario => vec!["run", file],
+            Self::History => vec!["check", file],
+            Self::Pack => vec!["replay", file],
+            Self::Program(command) => vec!["--system", command],
+        }
+    }
+}
+
+#[cfg(unix)]
+fn is_executable(path: &Path) -> bool {
+    use std::os::unix::fs::PermissionsExt;
+    path.metadata().is_ok_and(|file| file.permissions().mode() & 0o111 != 0)
+}
+
+#[cfg(not(unix))]
+fn is_executable(_: &Path) -> bool {
+    false
+}

@@ -1,0 +1,111 @@
+//! The whole command line as clap gets it: the options that the commands share, and the two lengths of the help.
+
+use super::Arguments;
+use super::examples::examples;
+use super::headings::OUTPUT;
+use crate::scenarios::SystemDescription;
+use clap::{Arg, ArgAction, ArgMatches, Command, CommandFactory, FromArgMatches};
+use std::ffi::OsString;
+
+/// All commands. Each also takes the options that may stand before it, unless it has its own of that name.
+pub(crate) fn definition() -> Command {
+    let help = Arg::new("help")
+        .short('h')
+        .long("help")
+        .action(ArgAction::Help)
+        .help("Print help; -h omits details and examples")
+        .display_order(101);
+    let root = Arguments::command().arg(help);
+    let shared = Vec::from_iter(root.get_arguments().cloned());
+    root.mut_subcommands(|command| {
+        let name = command.get_name().to_owned();
+        let shared = shared.iter().map(|option| option.clone().hide(!is_shown(option, &name)));
+        // `go` passes all its arguments on, also `--help`.
+        if name == "go" { command } else { with_shared_options(command, &Vec::from_iter(shared)) }
+    })
+}
+
+fn with_shared_options(mut command: Command, shared: &[Arg]) -> Command {
+    let has_output =
+        command.get_arguments().filter_map(Arg::get_help_heading).any(|heading| heading == OUTPUT);
+    for option in shared {
+        if command.get_arguments().all(|own| own.get_id() != option.get_id()) {
+            let is_output = has_output && option.get_help_heading().is_none();
+            let option = option.clone();
+            command = command.arg(if is_output { option.help_heading(OUTPUT) } else { option });
+        }
+    }
+    command.mut_subcommands(|command| with_shared_options(command, shared))
+}
+
+/// Whether the help of a command shows a shared option. Scripts pass them to any command, so the others are accepted too.
+fn is_shown(option: &Arg, command: &str) -> bool {
+    match (option.get_id().as_str(), command) {
+        ("quiet" | "help", _) => true,
+        ("system", _) => command != "check",
+        ("system_timeout", _) | (_, "explain" | "schema" | "completions") => false,
+        // The generator `upgrades` needs two versions.
+        (id, "new") => id == "upgrade_from",
+        _ => true,
+    }
+}
+
+/// The help for `--help`, which ends with examples for this program.
+pub(crate) fn with_examples(command: Command, program: &str, system: &SystemDescription) -> Command {
+    let with_own = |command: Command, name: &str| {
+        let lines = examples(name, program, system);
+        if lines.is_empty() {
+            return command;
+        }
+        let details = command.get_after_help().map_or_else(String::new, |details| format!("{details}\n\n"));
+        command.after_help(format!("{details}Examples:\n  {}", lines.join("\n  ")))
+    };
+    with_own(command, "").mut_subcommands(|command| {
+        let name = command.get_name().to_owned();
+        with_own(command, &name)
+    })
+}
+
+/// The help for `-h`. The long help of clap is not used for `--help`, because it takes three lines per option.
+pub(crate) fn with_short_help(command: Command) -> Command {
+    command.after_help(None).mut_subcommands(with_short_help)
+}
+
+/// Reads a command line, which begins with the name of the program.
+pub(crate) fn parse(
+    command: Command,
+    words: impl IntoIterator<Item = OsString>,
+) -> Result<(Arguments, ArgMatches), clap::Error> {
+    let matches = command.try_get_matches_from(words)?;
+    let arguments = Arguments::from_arg_matches(&matches)?;
+    #[cfg(feature = "process")]
+    let arguments = {
+        let mut arguments = arguments;
+        let mut systems = systems(&matches);
+        arguments.system.system = systems.next().cloned();
+        if systems.next().is_some() {
+            let message =
+                "--system is given twice; to test an upgrade, name the old version with --upgrade-from\n";
+            return Err(clap::Error::raw(clap::error::ErrorKind::ArgumentConflict, message));
+        }
+        arguments
+    };
+    Ok((arguments, matches))
+}
+
+/// The values of `--system`, before and after the command. It is no global option of clap, because `new` and `schema` have
+/// a switch of that name.
+pub(crate) fn systems(matches: &ArgMatches) -> impl Iterator<Item = &String> {
+    let levels = std::iter::successors(Some(matches), |level| Some(level.subcommand()?.1));
+    levels.filter_map(|level| level.try_get_one("system").ok().flatten())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn clap_accepts_the_definitions() {
+        definition().debug_assert();
+    }
+}

@@ -1,0 +1,204 @@
+//! The command line accepts what a newcomer types, or prints the right command.
+
+#![cfg(unix)]
+
+use crate::test_directory::{TestDirectory, json};
+use std::fs;
+
+/// A folder with a file of each kind.
+fn directory() -> TestDirectory {
+    let directory = TestDirectory::new();
+    for (name, text) in [
+        ("redis.toml", "name = 'redis'\nstart = 'true'\n"),
+        ("my store.TOML", "[[roles]]\nname = 'db'\n"),
+        ("compose.yaml", "name: shop\nservices:\n  db:\n    image: redis\n"),
+        ("history.csv", "3,invoke,write,7,1250\n3,ok,write,7,1251\n"),
+        ("raft.py", "import sys\n"),
+    ] {
+        fs::write(directory.path(name), text).unwrap();
+    }
+    directory
+}
+
+#[track_caller]
+fn assert_suggested(cases: &[(&str, &str)]) {
+    let directory = directory();
+    for (typed, right) in cases {
+        let result = directory.shell(&format!("seaworthy {typed}"));
+        let result = result.expect(2, &format!("try: seaworthy {right}\n"));
+        assert!(!result.stderr.contains("as JSON"), "{}", result.stderr);
+    }
+}
+
+#[test]
+fn a_file_in_the_wrong_place_gets_the_command_that_takes_it() {
+    assert_suggested(&[
+        ("sweep redis.toml --runs 5", "--system redis.toml sweep --runs 5"),
+        ("sweep calm.json 'my store.TOML'", "--system 'my store.TOML' sweep calm.json"),
+        ("run redis.toml", "--system redis.toml sweep"),
+        ("run redis.toml --seed 3", "--system redis.toml run servers --seed 3"),
+        ("replay redis.toml", "--system redis.toml replay"),
+        ("list redis.toml", "--system redis.toml list"),
+        ("check redis.toml", "process check redis.toml"),
+        ("check --system redis.toml", "process check --system redis.toml"),
+        ("process redis.toml", "process check redis.toml"),
+        ("redis.toml", "--system redis.toml sweep"),
+        ("redis.toml --for 1s", "--system redis.toml sweep --for 1s"),
+        ("sweep compose.yaml", "new --compose compose.yaml"),
+        ("new compose.yaml", "new --compose compose.yaml"),
+        ("sweep --system=compose.yaml", "new --compose compose.yaml"),
+        ("new --system etcd.toml", "new --program etcd"),
+        ("run history.csv", "check history.csv"),
+        ("check calm.json", "run calm.json"),
+        ("calm.json --seed 1", "run calm.json --seed 1"),
+        ("sweep raft.py", "--system 'python3 raft.py' sweep"),
+        ("--system raft.py sweep", "--system 'python3 raft.py' sweep"),
+        ("--system pypy raft.py sweep", "--system 'pypy raft.py' sweep"),
+        ("sweep --system true raft.py", "sweep --system 'true raft.py'"),
+    ]);
+}
+
+#[test]
+fn a_scenario_is_not_taken_for_another_kind_of_file() {
+    let directory = directory();
+    fs::copy(directory.path("calm.json"), directory.path("calm.toml")).unwrap();
+    directory.run("run calm.toml").expect(0, "scenario calm");
+    fs::write(directory.path("a.toml"), "name = 'a'\nclaim = 'Nothing happens.'\n").unwrap();
+    fs::write(directory.path("a.yaml"), "name: a\n").unwrap();
+    for file in ["a.toml", "a.yaml"] {
+        directory.run(&format!("run {file}")).expect(2, "write it as JSON");
+    }
+}
+
+#[test]
+fn the_words_of_other_tools_and_a_wrong_order_get_the_right_command() {
+    assert_suggested(&[
+        ("test --time=10s --threads 2", "sweep --for 10s --jobs 2"),
+        ("init mine", "new mine"),
+        ("minimize --runs 5", "shrink --candidates 5"),
+        ("version", "--version"),
+        ("faults", "list faults"),
+        ("help crash", "explain crash"),
+        ("explain faults", "list faults"),
+        ("explain sweep", "sweep --help"),
+        ("sweep help", "sweep --help"),
+        ("replay last --trace", "replay --trace"),
+        ("--jobs 1 sweep swarm", "sweep --jobs 1 swarm"),
+        ("--runs 5", "sweep --runs 5"),
+        ("list --json", "list --format json"),
+        ("sweep --generator staged", "sweep staged"),
+        ("sweep calm.json --seed 7", "run calm.json --seed 7"),
+        ("sweep --seed 7", "sweep --seeds 7..8 --swarm-seeds 7..8"),
+        ("run calm.json --seeds 7", "sweep calm.json --seeds 7"),
+    ]);
+    let directory = directory();
+    directory.run("sweep --trace").expect(2, "--trace is an option of `replay`, `run`");
+    directory.run("sweep --time 10").expect(2, "`sweep` has the option --for");
+    directory.run("new").expect(2, "seaworthy new --program my-server");
+    fs::rename(directory.path("redis.toml"), directory.path("seaworthy.toml")).unwrap();
+    directory.run("check").expect(2, "try: seaworthy process check\n");
+    assert!(
+        !directory.run("check history.csv --allow trims").expect(2, "--workload").stderr.contains("tip:")
+    );
+}
+
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#[test]
+fn the_options_of_the_system_may_follow_the_command() {
+    let directory = directory();
+    let before = directory.run("--system redis.toml --system-timeout 99s list faults").expect(0, "zero_tail");
+    assert_eq!(directory.run("list faults --system redis.toml --system-timeout 99s").stdout, before.stdout);
+    assert_ne!(directory.run("list faults").stdout, before.stdout);
+    for command in ["sweep", "replay", "process check", "process transcript swarm"] {
+        directory.run(&format!("{command} --system missing.toml")).expect(2, "the file cannot be read");
+    }
+    directory.run("--system redis.toml sweep --system redis.toml").expect(2, "--system is given twice");
+    directory.run("schema --system").expect(0, "\"unsupported_faults\"");
+}
+
+#[test]
+fn budget_and_for_are_the_same_option() {
+    let directory = directory();
+    directory.run("sweep calm.json --budget 1h --runs 1").expect(0, "ok: 1 run");
+    for command in ["sweep", "shrink", "keep", "harm"] {
+        directory.run(&format!("{command} --for 1s --budget 1s")).expect(2, "cannot be used multiple times");
+    }
+}
+
+#[test]
+fn a_sweep_says_that_seeds_do_not_limit_its_random_runs() {
+    // The bug ends the sweep early.
+    let has_note = |options: &str| {
+        let sweep = format!("sweep --seeds 0 --inject votes_twice --max-failures 1 --jobs 1{options}");
+        directory()
+            .run(&sweep)
+            .expect(1, "vote")
+            .stderr
+            .contains("--seeds does not limit the random runs; --runs")
+    };
+    assert!(has_note("") && !has_note(" --swarm-seeds 9"));
+}
+
+#[test]
+fn each_option_of_a_project_creates_one() {
+    let directory = directory();
+    for (options, file) in [
+        ("a --program", "a/seaworthy.toml"),
+        ("b --server", "b/src/store.rs"),
+        ("c --language go", "c/go.mod"),
+        ("d --kind raft", "d/src/raft.rs"),
+    ] {
+        directory.run(&format!("new {options}")).expect(0, "has a bug");
+        assert!(directory.path(file).is_file(), "{file}");
+    }
+    directory.run("new my-project").expect(0, "`new --system NAME` creates a project");
+    directory.run("run my-project").expect(0, "scenario my-project");
+}
+
+#[test]
+fn the_options_that_the_help_hides_are_accepted() {
+    let directory = directory();
+    for command in ["explain crash", "schema", "completions bash", "new -"] {
+        directory.run(&format!("{command} --without vote_once --harms-only")).expect(0, "");
+        directory.run(&format!("{command} --upgrade-from old")).expect(2, "names only the old version");
+    }
+    for generator in ["swarm", "message-orders", "transitions"] {
+        let long = directory.run(&format!("new - --generator {generator} --seed 3")).expect(0, generator);
+        assert_eq!(directory.run(&format!("new - --{generator} 3")).stdout, long.stdout);
+    }
+}
+
+#[test]
+fn a_list_has_what_the_system_gets_and_names_the_rest_for_a_reader() {
+    let directory = directory();
+    // A folder without scenarios does not hide a list.
+    fs::create_dir(directory.path("generators")).unwrap();
+    for (list, own, of_servers) in [("generators", "staged", "servers"), ("faults", "crash", "zero_tail")] {
+        let text = directory.run(&format!("list {list}")).expect(0, &format!("\n{own} ")).stdout;
+        let (_, rest) = text.split_once(&format!("{list} that this system does not get:")).unwrap();
+        assert!(rest.contains(&format!("\n  {of_servers} ")), "{text}");
+        let names = directory.run(&format!("list {list} -q")).stdout;
+        assert!(names.lines().any(|name| name == own) && names.lines().all(|name| name != of_servers));
+    }
+    for (list, kind) in [("faults", "fault"), ("workloads", "workload"), ("excuses", "excuse")] {
+        let lines = directory.run(&format!("list {list} --format json")).stdout;
+        assert_eq!(json(lines.lines().next().unwrap())["type"], kind);
+    }
+    directory.run("list fault").expect(2, "did you mean \"faults\"?");
+}
+
+#[test]
+fn a_name_of_another_system_is_explained() {
+    let directory = directory();
+    for (name, text) in [
+        ("register.lost", "register.lost: "),
+        ("queue", "queue: "),
+        ("no_panic.child", "no_panic.child: "),
+        ("zero-tail", "servers:        all"),
+        ("power_loss", "crash: A node loses power."),
+        ("stall", "stall: One thread is held"),
+        ("staged", "staged: "),
+    ] {
+        directory.run(&format!("explain {name}")).expect(0, text);
+    }
+}
