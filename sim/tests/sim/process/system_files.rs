@@ -80,6 +80,19 @@ fn a_mistake_in_the_file_has_a_caret_and_a_remedy() {
 }
 
 #[test]
+fn power_loss_rules_out_the_fault_crash() {
+    let faults = |keys: &str| {
+        system(&format!("start = 'true'\n{keys}")).run("list faults -q").expect(0, "kill\n").stdout
+    };
+    let has_crash = |faults: &str| faults.lines().any(|name| name == "crash");
+    let (all, fewer) = (faults(""), faults("unsupported_faults = ['power_loss', 'short_stall']"));
+    assert!(has_crash(&all) && all.ends_with("\nstall\nshort_stall\n"), "{all}");
+    assert!(!has_crash(&fewer) && fewer.ends_with("\nstall\n"), "{fewer}");
+    assert_eq!(fewer, faults("unsupported_faults = ['crash', 'short_stall']"));
+    assert!(!has_crash(&faults("[[roles]]\nname = 'db'\nunsupported_faults = ['power_loss']")));
+}
+
+#[test]
 fn a_probable_mistake_is_a_warning_and_the_file_runs() {
     let result = run(&system("start = 'echo at $IPP.'"), "", "");
     result.expect(0, "warning[W0401]: nothing sets `$IPP`").expect(0, "prints: at .");

@@ -3,12 +3,16 @@
 use super::Mistake;
 use super::conversion::{closest, convert};
 use super::keys::Keys;
+use crate::base::fault::FaultKind;
 use seaworthy_protocol::commands::Guarantee;
 use serde::Deserialize;
 use std::ops::Range;
 use std::path::Path;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
+
+/// Another name for the fault `crash`, which is easily taken for a crash of the program.
+const POWER_LOSS: &str = "power_loss";
 
 pub(super) struct Document<'a> {
     pub(super) keys: Keys,
@@ -28,6 +32,12 @@ impl<'a> Document<'a> {
         host.path = path.to_string_lossy().into_owned();
         host.project.clone_from(&keys.hello.name);
         host.folder = path.parent().unwrap_or(path).to_owned();
+        let of_roles = host.roles.iter_mut().map(|role| &mut role.service.unsupported_faults);
+        for name in
+            of_roles.chain([&mut host.unsupported_faults]).flatten().filter(|name| *name == POWER_LOSS)
+        {
+            FaultKind::Crash.name().clone_into(name);
+        }
         host.has_workloads = !keys.workloads.is_null();
         if host.has_clients() && !host.has_workloads {
             let names = Vec::from_iter(host.operations.keys().map(String::as_str));
