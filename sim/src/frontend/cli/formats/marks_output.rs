@@ -10,6 +10,9 @@ use std::collections::BTreeMap;
 use std::io;
 use std::ops::Range;
 
+/// How the host of Linux programs begins the name of a mark for a feature that it lacks.
+const MARK_OF_HOST: &str = "a program did without ";
+
 /// The most characters of a name.
 const NAME_MAX: usize = 60;
 
@@ -26,6 +29,7 @@ pub(crate) fn print_sweep(output: &mut Output, reached: &Reached, all_rows: bool
         output.line(format_args!("{UNSURE}{title}{UNSURE:#} {names}"))
     };
     print_list(output, FAINT, "marks:", counts(&reached.marks))?;
+    explain_marks_of_host(output, reached, "  ")?;
     print_list(output, FAINT, "fault points fired:", counts(&reached.fault_points_fired))?;
     if let Some(sdk) = &reached.internal().sdk {
         print_list(output, FAINT, "assertions checked:", counts(&sdk.assertions))?;
@@ -42,7 +46,18 @@ pub(crate) fn print_sweep(output: &mut Output, reached: &Reached, all_rows: bool
 /// Prints the counts of a run, as further rows of its figures.
 pub(crate) fn print_run(output: &mut Output, reached: &Reached) -> io::Result<()> {
     print_list(output, FAINT, "  fired     ", counts(&reached.fault_points_fired))?;
-    print_list(output, FAINT, "  marks     ", counts(&reached.marks))
+    print_list(output, FAINT, "  marks     ", counts(&reached.marks))?;
+    explain_marks_of_host(output, reached, "             ")
+}
+
+/// The user has not written these marks, so they need an explanation.
+fn explain_marks_of_host(output: &mut Output, reached: &Reached, indent: &str) -> io::Result<()> {
+    if is_quiet() || !reached.marks.keys().any(|name| name.starts_with(MARK_OF_HOST)) {
+        return Ok(());
+    }
+    output.line(format_args!(
+        "{indent}{FAINT}\"did without\": a part of Linux is not simulated; the run went on{FAINT:#}"
+    ))
 }
 
 /// Warns of the rules and actions that had no effect in any run, for the batches at these positions.
