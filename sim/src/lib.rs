@@ -1,6 +1,9 @@
 //! A deterministic simulator for replicated systems. It runs a cluster in virtual time, injects faults of the network,
 //! of disks, clocks and hosts, and checks every step.
 //!
+//! It has two uses. It tests unmodified Linux servers, such as Redis or etcd, from a short TOML file: see `docs/programs.md` in the
+//! repository. And it tests a protocol in Rust, in `cargo test` and `cargo fuzz`, as this page shows.
+//!
 //! A run is a function of (binary, scenario, seed). The simulator handles one event after the other and passes the
 //! resulting facts to the checkers. The first fact that violates a property ends the run. The binary `seaworthy` is a
 //! thin layer over this library.
@@ -127,7 +130,8 @@
 //! # Limitations
 //! - It proves nothing. It searches for counterexamples, in as many runs as you give it.
 //! - It does not enumerate all orders of events.
-//! - It does not corrupt messages, and nodes do not lie. It corrupts disks only where recovery can detect it.
+//! - It does not corrupt messages, and nodes do not lie. It corrupts the disk of a replica only where recovery can detect
+//!   it. The log of a server can also be truncated, which no server can detect.
 //! - A replica is one synchronous state machine. Its sockets and files, if it has any, are those of a simulated [`host`].
 //! - Only the same binary repeats the run of a seed. A scenario file states what must hold in every version.
 

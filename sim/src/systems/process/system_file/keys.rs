@@ -61,7 +61,8 @@ pub(super) struct HelloKeys {
     #[schemars(example = true)]
     unique_versions: Option<bool>,
     /// The timeouts with which the server is configured, each from 1ms to 120s. Seaworthy scales its faults and deadlines to them.
-    /// By default, each scenario has its own, which are 50ms, 150ms and 300ms unless it sets others.
+    /// Without it, random scenarios use 100ms, 1s and 2s, and a scenario file uses 50ms, 150ms and 300ms unless it sets others.
+    /// The defaults of `client_timeout` and `recovery_time` follow from these.
     #[schemars(extend("examples" = [{"heartbeat_interval": "100ms", "election_timeout_min": "1s", "election_timeout_max": "2s"}]))]
     timeouts: Option<Timeouts>,
     /// Further promises of the system. With `minority_down`, it must make progress while a minority of its nodes is down.
