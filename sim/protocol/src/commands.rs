@@ -100,7 +100,8 @@ pub struct Commands {
     pub max_descriptors: Option<u64>,
 
     /// A command or a request for each type of operation. It has $IP and $ID of the node to ask, and the fields of the operation,
-    /// such as $KEY and $VALUE. A command prints the answer. Its exit code 111 means refused, and any other failure an unknown outcome.
+    /// such as $KEY and $VALUE. A command prints the answer. Its exit code 111 means refused. Any other failure has an unknown
+    /// outcome, unless the client has sent no data: then it is refused too.
     #[schemars(extend("minProperties" = 1))]
     #[schemars(extend("examples" = [{"read": "my-client $IP get $KEY", "write": "my-client $IP set $KEY $VALUE"}]))]
     pub operations: BTreeMap<String, Task>,

@@ -40,7 +40,7 @@ pub struct Container {
     /// the image.
     #[schemars(extend("examples" = [["docker-entrypoint.sh"]]))]
     pub entrypoint: Option<Vec<String>>,
-    /// These words follow those of `entrypoint`. The default is the Cmd of the image, unless `entrypoint` is set.
+    /// The arguments of the program, after those in `entrypoint`. The default is the Cmd of the image, unless `entrypoint` is set.
     #[schemars(extend("examples" = [["redis-server", "--appendonly", "yes"]]))]
     pub command: Option<Vec<String>>,
     /// Each mount covers a path of the root with a `source`, a `volume` or a `tmpfs`. This key makes the whole root writable. By
@@ -52,14 +52,14 @@ pub struct Container {
 /// A file or a folder that covers a path of the root.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct Mount {
-    /// The programs see it at this absolute path.
+    /// The programs see the mount at this absolute path.
     #[schemars(length(min = 1), extend("examples" = ["/app"]))]
     pub target: String,
-    /// It shows this real file or folder, relative to the system file. Changes go to the disk of the node, and never to the real
+    /// The mount shows this real file or folder, relative to the system file. Changes go to the disk of the node, and never to the real
     /// one. Without it, the mount needs `volume` or `tmpfs`.
     #[schemars(length(min = 1), extend("examples" = ["app"]))]
     pub source: Option<PathBuf>,
-    /// It shows the volume of this name, which is on the disk of the node. An empty one gets the files that the root has at
+    /// The mount shows the volume of this name, which is on the disk of the node. An empty one gets the files that the root has at
     /// `target`. Without it, the mount needs `source` or `tmpfs`.
     #[schemars(length(min = 1), extend("examples" = ["data"]))]
     pub volume: Option<String>,
@@ -67,11 +67,11 @@ pub struct Mount {
     #[serde(default)]
     #[schemars(extend("examples" = [true]))]
     pub per_node: bool,
-    /// It shows a folder in memory, which is empty at each start.
+    /// The mount shows a folder in memory, which is empty at each start.
     #[serde(default)]
     #[schemars(extend("examples" = [true]))]
     pub tmpfs: bool,
-    /// No program can change it.
+    /// The mount cannot be changed by any program.
     #[serde(default)]
     #[schemars(extend("examples" = [true]))]
     pub read_only: bool,
