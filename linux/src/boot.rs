@@ -30,9 +30,14 @@ pub(crate) enum HostFault {
     SmallBuffers,
     CoarseFileTimes,
     ReusedInodes,
+    ContainerDns,
 }
 
 impl HostFault {
+    pub(crate) fn is_in(self, start: &Start) -> bool {
+        start.host.faults.contains(&self.name())
+    }
+
     fn name(self) -> &'static str {
         match self {
             Self::RealMachine => "real_machine",
@@ -42,6 +47,7 @@ impl HostFault {
             Self::SmallBuffers => "small_buffers",
             Self::CoarseFileTimes => "coarse_file_times",
             Self::ReusedInodes => "reused_inodes",
+            Self::ContainerDns => "container_dns",
         }
     }
 }
@@ -64,8 +70,7 @@ pub(crate) struct Boot {
 
 impl Boot {
     pub(crate) fn new(start: &Start) -> Self {
-        let (machine, has) =
-            (start.host.machine.as_ref(), |fault: HostFault| start.host.faults.contains(&fault.name()));
+        let (machine, has) = (start.host.machine.as_ref(), |fault: HostFault| fault.is_in(start));
         let (is_real, is_distinct) = (has(HostFault::RealMachine), has(HostFault::DistinctHosts));
         let machine_seed = machine.map_or(start.seed, |machine| machine.seed);
         let seed = machine.filter(|_| is_real).map_or(start.seed, |machine| machine.boot_seed);

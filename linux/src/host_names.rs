@@ -1,5 +1,7 @@
 //! The names and the addresses of all hosts of a run.
 
+use crate::boot::HostFault;
+use crate::protocol::Start;
 use seaworthy_protocol::commands::services::name_in_role;
 use seaworthy_protocol::commands::{Commands, Role};
 use seaworthy_protocol::host::machine::free_address_of;
@@ -13,6 +15,12 @@ const NAMED_CLIENTS: u64 = 32;
 /// Where Docker has its name server, which the configuration of a proxy often names.
 const NAME_SERVER: Ipv4Addr = Ipv4Addr::new(127, 0, 0, 11);
 
+/// After the name of a project, it makes that of its network.
+const NETWORK_SUFFIX: &str = "_default";
+
+/// The most bytes between two dots of a name in DNS.
+const LABEL_MAX: usize = 63;
+
 pub(crate) const LOCALHOST: &str = "localhost";
 
 #[derive(Clone, Debug, Default)]
@@ -22,6 +30,8 @@ pub(crate) struct HostNames {
     chosen_addresses: Vec<Ipv4Addr>,
     /// The name of an application in lower case; `None` in any other file.
     project: Option<String>,
+    /// Whether the run has [`HostFault::ContainerDns`].
+    has_container_dns: bool,
     /// `None` in a file without roles.
     pub(crate) name_server: Option<Ipv4Addr>,
 }
@@ -33,11 +43,26 @@ pub(crate) struct NamedHost {
     pub(crate) names: Vec<String>,
     /// Those of Docker Compose, such as `shop-web-1`, which only the name server knows.
     container_names: Vec<String>,
+    /// Such as `n1`, unless a role has taken it. Docker has no such name, so it resolves even while the node is absent.
+    usual_name: Option<String>,
+    /// The answer to a reverse lookup.
+    pub(crate) name_of_address: String,
+    /// Whether it is a node that does not run, in a run with [`HostFault::ContainerDns`].
+    pub(crate) is_absent: bool,
+}
+
+impl NamedHost {
+    /// Whether the name server has a record for this one of its names.
+    pub(crate) fn resolves_as(&self, name: &str) -> bool {
+        !self.is_absent || self.usual_name.as_deref() == Some(name)
+    }
 }
 
 impl HostNames {
-    /// As the host with the number `own` sees them.
-    pub(crate) fn new(commands: &Commands, nodes: &[u64], own: u64) -> Self {
+    /// As the host that starts sees them.
+    pub(crate) fn new(commands: &Commands, start: &Start) -> Self {
+        let (nodes, own, has_container_dns) =
+            (&start.nodes, start.node, HostFault::ContainerDns.is_in(start));
         let chosen = |host: u64| chosen_names(commands, nodes, host);
         let (taken, operator) =
             (Vec::from_iter(nodes.iter().copied().flat_map(chosen)), HostId::OPERATOR.number());
@@ -49,8 +74,11 @@ impl HostNames {
             let usual =
                 Some(usual_name(host)).filter(|name| !taken.iter().any(|it| it.eq_ignore_ascii_case(name)));
             let mut names = Vec::new();
-            for name in
-                service.and_then(|it| it.hostname.clone()).into_iter().chain(usual).chain(chosen(host))
+            for name in service
+                .and_then(|it| it.hostname.clone())
+                .into_iter()
+                .chain(usual.clone())
+                .chain(chosen(host))
             {
                 if !names.contains(&name) && name != LOCALHOST {
                     names.push(name);
@@ -59,19 +87,36 @@ impl HostNames {
             let address =
                 service.and_then(|it| it.address).unwrap_or(free_address_of(host, &chosen_addresses));
             let container_names = project.iter().flat_map(|it| container_names(commands, nodes, host, it));
-            (host, NamedHost { address, names, container_names: container_names.collect() })
+            let container_names = Vec::from_iter(container_names);
+            let in_network = container_names.first().zip(project.as_ref()).filter(|_| has_container_dns);
+            let name_of_address = in_network
+                .map(|(name, project)| format!("{name}.{project}{NETWORK_SUFFIX}"))
+                .filter(|name| name.split('.').all(|label| (1..=LABEL_MAX).contains(&label.len())))
+                .or_else(|| names.first().cloned())?;
+            let is_absent = start.host.absent.contains(&host_with_number(host));
+            Some((
+                host,
+                NamedHost { address, names, container_names, usual_name: usual, name_of_address, is_absent },
+            ))
         };
         let hosts = nodes.iter().copied().chain(operator..=own.max(operator + NAMED_CLIENTS));
         Self {
-            hosts: hosts.map(named).filter(|(_, host)| !host.names.is_empty()).collect(),
+            hosts: hosts.filter_map(named).filter(|(_, host)| !host.names.is_empty()).collect(),
             chosen_addresses,
             project,
+            has_container_dns,
             name_server: (!commands.roles.is_empty()).then_some(NAME_SERVER),
         }
     }
 
-    pub(crate) fn all(&self) -> impl Iterator<Item = &NamedHost> {
-        self.hosts.values()
+    pub(crate) fn set_absent(&mut self, nodes: &[HostId]) {
+        for (number, host) in &mut self.hosts {
+            host.is_absent = nodes.contains(&host_with_number(*number));
+        }
+    }
+
+    pub(crate) fn host_at(&self, address: Ipv4Addr) -> Option<&NamedHost> {
+        self.hosts.values().find(|host| host.address == address)
     }
 
     pub(crate) fn name_of(&self, host: u64) -> String {
@@ -82,15 +127,16 @@ impl HostNames {
         self.hosts.get(&host).map_or_else(|| free_address_of(host, &self.chosen_addresses), |it| it.address)
     }
 
-    pub(crate) fn resolve(&self, name: &str) -> impl Iterator<Item = Ipv4Addr> {
+    /// Also those that are absent.
+    pub(crate) fn hosts_named(&self, name: &str) -> impl Iterator<Item = &NamedHost> {
         // Docker also knows each name in the domain of its network.
-        let short =
-            self.project.as_ref().and_then(|project| name.strip_suffix(&format!(".{project}_default")));
+        let short = self
+            .project
+            .as_ref()
+            .and_then(|project| name.strip_suffix(&format!(".{project}{NETWORK_SUFFIX}")));
         let is_asked =
             move |own: &String| [name].into_iter().chain(short).any(|it| own.eq_ignore_ascii_case(it));
-        self.all()
-            .filter(move |host| host.names.iter().chain(&host.container_names).any(is_asked))
-            .map(|host| host.address)
+        self.hosts.values().filter(move |host| host.names.iter().chain(&host.container_names).any(is_asked))
     }
 
     /// Whether programs ask the name server for the names that `/etc/hosts` lacks.
@@ -99,14 +145,15 @@ impl HostNames {
     }
 
     /// The lines of `/etc/hosts` on the host `own`. They lack the names that the replicas of a service share, because the file would
-    /// give each lookup the same order.
+    /// give each lookup the same order. With [`HostFault::ContainerDns`], they lack all other nodes, as in a container.
     pub(crate) fn hosts_file(&self, own: u64) -> String {
         let own_name = self.name_of(own);
         let line = |(number, host): (&u64, &NamedHost)| {
             let is_listed = |name: &&str| match *name == own_name {
                 _ if !self.needs_name_server() => true,
                 true => *number == own,
-                false => self.resolve(name).count() == 1,
+                false if self.has_container_dns => HostId::OPERATOR.number() <= *number,
+                false => self.hosts_named(name).count() == 1,
             };
             let names = Vec::from_iter(host.names.iter().map(String::as_str).filter(is_listed));
             (!names.is_empty()).then(|| format!("{} {}\n", host.address, names.join(" ")))

@@ -40,7 +40,7 @@ impl Launch {
         machine.date = date.map_or(machine.date, |microseconds| microseconds * 1_000);
         machine.descriptor_limit =
             max_descriptors.map_or(machine.descriptor_limit, |most| Limit { soft: most, hard: most });
-        machine.names = HostNames::new(&self.commands, &start.nodes, start.node);
+        machine.names = HostNames::new(&self.commands, start);
         machine
     }
 }

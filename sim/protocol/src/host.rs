@@ -72,6 +72,10 @@ pub struct HostStart {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[doc(hidden)]
     pub machine: Option<MachineStart>,
+    /// See [`HostEvent::Absent`].
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[doc(hidden)]
+    pub absent: Vec<HostId>,
 }
 
 /// A start whose fields are all empty or zero. Other crates cannot construct one.
@@ -94,6 +98,7 @@ pub fn blank_start() -> HostStart {
         members: Vec::new(),
         joins: false,
         machine: None,
+        absent: Vec::new(),
     }
 }
 
@@ -399,6 +404,9 @@ pub enum HostEvent {
     /// Only for a node that has reported test commands.
     #[doc(hidden)]
     Test { order: TestOrder },
+    /// With the host fault `container_dns`: the names of these nodes do not resolve. It replaces the last such list.
+    #[doc(hidden)]
+    Absent { nodes: Vec<HostId> },
 }
 
 /// A part of a change of the members. Each must be safe to repeat.

@@ -3,7 +3,6 @@
 use super::model::{Distribution, Workload};
 use super::{Scenario, SystemDescription};
 use crate::base::declaration::Declaration;
-use crate::base::host_fault::HostFault;
 use crate::base::service::{CalmServices, Service};
 use crate::base::time::Span;
 
@@ -27,11 +26,7 @@ impl SystemDescription {
             ..Scenario::named("first-run", "The system works without faults.")
         };
         scenario.cluster.nodes = declaration.voters_near(nodes);
-        scenario.host_faults.extend(
-            HostFault::ALL
-                .iter()
-                .filter(|fault| fault.prevents_false_alarms() && declaration.supports(fault.kind())),
-        );
+        scenario.host_faults.extend(declaration.usual_host_faults());
         declaration.design.scale(&mut scenario);
         scenario.liveness.within = scenario.liveness.within.max(PATIENCE);
         self.adapt(scenario.clone(), 0).unwrap_or(scenario)

@@ -6,12 +6,11 @@ use crate::base::capabilities::CapabilitiesExt;
 use std::path::Path;
 
 /// The choices in which the scenarios for different systems differ.
-#[derive(Clone, Copy)]
 struct Template {
     nodes: u64,
     has_loss: bool,
     has_clients: bool,
-    has_real_machine: bool,
+    host_faults: Vec<&'static str>,
     outage: Option<&'static Outage>,
     /// Whether the outage hits the leader, and not node 1.
     hits_leader: bool,
@@ -35,7 +34,7 @@ const FOR_RAFT: Template = Template {
     nodes: 5,
     has_loss: true,
     has_clients: true,
-    has_real_machine: false,
+    host_faults: Vec::new(),
     outage: Some(&ISOLATION),
     hits_leader: true,
     expects_new_leader: true,
@@ -43,8 +42,8 @@ const FOR_RAFT: Template = Template {
 };
 
 impl Template {
-    fn text(self, name: &str) -> String {
-        let Self { nodes, seconds, .. } = self;
+    fn text(&self, name: &str) -> String {
+        let Self { nodes, seconds, .. } = *self;
         let (name, claim, end) = (name_for(name), self.claim(), 2 * seconds);
         let loss = if self.has_loss { r#", "loss": 0.01"# } else { "" };
         let mut fields = vec![
@@ -56,7 +55,10 @@ impl Template {
                 r#""network": {{ "latency": {{ "uniform": {{ "min": "1ms", "max": "10ms" }} }}{loss} }}"#
             ),
         ];
-        fields.extend(self.has_real_machine.then(|| r#""host_faults": ["real_machine"]"#.to_owned()));
+        let host_faults = Vec::from_iter(self.host_faults.iter().map(|name| format!("{name:?}")));
+        fields.extend(
+            (!host_faults.is_empty()).then(|| format!(r#""host_faults": [{}]"#, host_faults.join(", "))),
+        );
         fields.extend(self.has_clients.then(|| r#""workload": { "clients": 3 }"#.to_owned()));
         if let Some(Outage { action, repair, .. }) = self.outage {
             let target = if self.hits_leader { r#""leader""# } else { "1" };
@@ -74,7 +76,7 @@ impl Template {
         format!("{{\n  {}\n}}\n", fields.join(",\n  "))
     }
 
-    fn claim(self) -> String {
+    fn claim(&self) -> String {
         let result = if self.has_clients { "no data is lost" } else { "all properties hold" };
         let Some(Outage { words: [fault, repair], .. }) = self.outage else {
             return format!("All nodes keep running, and {result}.");
@@ -132,7 +134,7 @@ pub(crate) fn template_for(system: &crate::base::declaration::Declaration, name:
         nodes,
         has_loss: system.supports(FaultKind::Drop),
         has_clients: system.has_clients,
-        has_real_machine: system.supports(FaultKind::RealMachine),
+        host_faults: system.usual_host_faults().map(|fault| fault.kind().name()).collect(),
         outage,
         hits_leader,
         expects_new_leader: outage.is_some()

@@ -223,7 +223,7 @@ impl Exchange {
             None => (authority, default_port(self.script.protocol)),
         };
         let names = &kernel.machine.names;
-        let ip = host.parse().ok().or_else(|| names.resolve(host).next())?;
+        let ip = host.parse().ok().or_else(|| names.hosts_named(host).next().map(|it| it.address))?;
         kernel.machine.nodes.iter().any(|node| names.address_of(*node) == ip).then_some((ip, port).into())
     }
 

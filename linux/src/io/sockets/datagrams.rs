@@ -162,7 +162,7 @@ impl Socket {
         let (from, to) = self.route_to(kernel, to)?;
         let bytes = buffers.take(kernel, UDP_SIZE_MAX)?;
         if name_server::is_at(kernel, to) {
-            if let Some(reply) = name_server::reply(&kernel.machine.names, &mut kernel.random, &bytes) {
+            if let Some(reply) = name_server::reply(kernel, &bytes) {
                 deliver_udp(kernel, to, from, reply);
             }
         } else if is_local(kernel, to.ip()) {

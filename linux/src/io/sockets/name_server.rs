@@ -1,9 +1,10 @@
 //! Answers the programs that ask DNS with the names of all hosts (RFC 1035 §4.1). It is a part of the host, so no
 //! fault of the network reaches it.
 
-use crate::host_names::{HostNames, LOCALHOST};
+use crate::boot::HostFault;
+use crate::host_names::LOCALHOST;
 use crate::kernel::Kernel;
-use crate::random::Random;
+use seaworthy_protocol::host::machine::MachineChange;
 use std::net::{Ipv4Addr, SocketAddr};
 
 const PORT: u16 = 53;
@@ -13,6 +14,7 @@ const HEADER_SIZE: usize = 12;
 const ADDRESS: u16 = 1;
 const POINTER: u16 = 12;
 
+/// Docker passes a name that it lacks on to the name server of its machine, which answers with this code.
 const NO_SUCH_NAME: u8 = 3;
 const SECONDS_TO_LIVE: u32 = 600;
 
@@ -21,21 +23,21 @@ pub(super) fn is_at(kernel: &Kernel, address: SocketAddr) -> bool {
 }
 
 /// `None` unless the message is a query with one question.
-pub(super) fn reply(names: &HostNames, random: &mut Random, query: &[u8]) -> Option<Vec<u8>> {
+pub(super) fn reply(kernel: &mut Kernel, query: &[u8]) -> Option<Vec<u8>> {
     let (&[id_high, id_low, flags @ 0..8, _, 0, 1, ..], body) = query.split_first_chunk::<HEADER_SIZE>()?
     else {
         return None;
     };
     let (name, rest) = read_name(body)?;
     let (kind_and_class, rest) = rest.split_first_chunk::<4>()?;
-    let (kind, mut records) = records_of(names, &name);
+    let (kind, mut records) = records_of(kernel, &name);
     let code = if records.is_empty() { NO_SUCH_NAME } else { 0 };
     if !kind_and_class.starts_with(&kind.to_be_bytes()) {
         records.clear();
     }
     // Docker shuffles the addresses of each answer, which spreads the clients of a service over its replicas.
     for last in (1..records.len()).rev() {
-        records.swap(last, random.below(last as u64 + 1) as usize);
+        records.swap(last, kernel.random.below(last as u64 + 1) as usize);
     }
     // It is authoritative, repeats the wish for recursion, and offers that.
     let mut reply =
@@ -52,13 +54,35 @@ pub(super) fn reply(names: &HostNames, random: &mut Random, query: &[u8]) -> Opt
 }
 
 /// The one type of records that a name has, and their data.
-fn records_of(names: &HostNames, name: &str) -> (u16, Vec<Vec<u8>>) {
-    if let Some(Ok(reversed)) = name.strip_suffix(".in-addr.arpa").map(str::parse::<Ipv4Addr>) {
-        let hosts = names.all().filter(|host| host.address.to_bits() == reversed.to_bits().swap_bytes());
-        return (POINTER, hosts.map(|host| encode_name(&host.names[0])).collect());
+fn records_of(kernel: &mut Kernel, name: &str) -> (u16, Vec<Vec<u8>>) {
+    if name == LOCALHOST {
+        return (ADDRESS, vec![Ipv4Addr::LOCALHOST.octets().into()]);
     }
-    let addresses = names.resolve(name).chain((name == LOCALHOST).then_some(Ipv4Addr::LOCALHOST));
-    (ADDRESS, addresses.map(|address| address.octets().into()).collect())
+    let (names, mut has_left_out) = (&kernel.machine.names, false);
+    let (kind, records): (_, Vec<_>) = match name.strip_suffix(".in-addr.arpa").map(str::parse::<Ipv4Addr>) {
+        Some(Ok(reversed)) => {
+            let host = names.host_at(Ipv4Addr::from_bits(reversed.to_bits().swap_bytes()));
+            has_left_out = host.is_some_and(|it| it.is_absent);
+            (
+                POINTER,
+                host.iter().filter(|it| !it.is_absent).map(|it| encode_name(&it.name_of_address)).collect(),
+            )
+        }
+        _ => {
+            let hosts = names.hosts_named(name).filter(|host| {
+                has_left_out |= !host.resolves_as(name);
+                host.resolves_as(name)
+            });
+            (ADDRESS, hosts.map(|host| host.address.octets().into()).collect())
+        }
+    };
+    if has_left_out {
+        kernel.meet(HostFault::ContainerDns);
+        if records.is_empty() {
+            kernel.report(MachineChange::FailedLookup);
+        }
+    }
+    (kind, records)
 }
 
 /// A name in lower case, and the bytes after it.

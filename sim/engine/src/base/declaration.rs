@@ -6,7 +6,7 @@ use crate::base::capabilities::{Capabilities, CapabilitiesExt, Feature, Shows};
 use crate::base::design::DeclaredDesign;
 use crate::base::excuse::Excuse;
 use crate::base::fault::{FAULT_KINDS, FaultKind};
-use crate::base::host_fault::MACHINE_REVISION;
+use crate::base::host_fault::{HostFault, MACHINE_REVISION};
 use crate::base::node_role::{FIXED_NODES_MAX, NodeRoles};
 use crate::base::property::{Need, Property, PropertyExt, Unchecked};
 use crate::base::server_design::DeclaredServer;
@@ -207,6 +207,12 @@ impl Declaration {
         is_possible
             && !self.capabilities.rules_out(fault)
             && !server.unsupported_faults.iter().any(|name| name == fault.name())
+    }
+
+    /// Those that each of its scenarios should have.
+    pub fn usual_host_faults(&self) -> impl Iterator<Item = HostFault> {
+        let all = HostFault::ALL.iter().copied();
+        all.filter(|fault| fault.prevents_false_alarms() && self.supports(fault.kind()))
     }
 
     /// The way in which a node is stopped for an upgrade; `None` if the system survives no restart.

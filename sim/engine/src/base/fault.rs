@@ -384,6 +384,8 @@ fault_kinds! {
     InterruptStart = "interrupt_start",
     /// A sync has left earlier names of other files undurable, or a power loss has undone a name that ext4 would have kept.
     UnorderedNames = "unordered_names",
+    /// The answer to a lookup has lacked a node that does not run.
+    ContainerDns = "container_dns",
 }
 
 impl FaultKind {

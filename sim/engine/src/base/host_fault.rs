@@ -53,6 +53,7 @@ host_faults! {
     CoarseFileTimes: "The times of files advance in steps of 4 ms, so two changes can have the same time.",
     ReusedInodes: "A new file can get the inode number of a removed one.",
     UnorderedNames: "As on btrfs, a sync makes only the names of its own file or directory durable, and other names can be lost for 30 s.",
+    ContainerDns: "As under Docker, the names of a service in an application resolve only to those of its nodes that run.",
 }
 
 /// The revision of the protocol of servers that adds the machine of a host. Only Linux programs have one.
@@ -66,7 +67,7 @@ impl HostFault {
 
     /// Whether a host without it can fail a correct program. Then no search for a simpler scenario takes it away.
     pub const fn prevents_false_alarms(self) -> bool {
-        matches!(self, Self::RealMachine)
+        matches!(self, Self::RealMachine | Self::ContainerDns)
     }
 
     /// Whether the kernel of a program must know it, or the program can notice it, before any power loss or pause.
@@ -108,7 +109,8 @@ impl FaultKind {
             | Self::SmallBuffers
             | Self::CoarseFileTimes
             | Self::ReusedInodes
-            | Self::UnorderedNames => Some(MACHINE_REVISION),
+            | Self::UnorderedNames
+            | Self::ContainerDns => Some(MACHINE_REVISION),
             _ => None,
         }
     }

@@ -101,6 +101,8 @@ pub enum MachineChange {
     MetFullDisk,
     /// See [`MachineStart::awaited_call`].
     MadeAwaitedCall,
+    /// A lookup has failed because each node with that name is absent. It counts as a connection that has failed.
+    FailedLookup,
 }
 
 /// What a program learns of a file or a directory.

@@ -3,6 +3,7 @@
 #![cfg(unix)]
 
 mod batches;
+mod container_dns;
 mod declarations;
 mod ends;
 mod facts_and_properties;

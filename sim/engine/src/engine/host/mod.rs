@@ -148,6 +148,11 @@ impl<R: Replica> Host<R> {
         self.replica.is_some() || self.has_power && self.disk.files.is_some()
     }
 
+    /// Whether it is down, and is not meant to stay so.
+    pub(crate) fn can_start(&self) -> bool {
+        self.replica.is_none() && !self.has_finished && !self.shut_down && self.standing != Standing::Outside
+    }
+
     /// Whether the node can no longer be a member under its id. A server loses its disk only if it claims to survive that.
     pub(crate) fn is_unusable(&self) -> bool {
         self.wiped && self.disk.files.is_none() || self.shut_down

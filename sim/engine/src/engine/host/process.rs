@@ -33,7 +33,7 @@ pub(crate) struct Process {
     pub(crate) fault_times: FaultTimes,
     /// The parts of shared volumes that it has mapped, or watches with inotify.
     pub(crate) watched_paths: BTreeSet<VolumePath>,
-    /// When one of its connections was last refused, reset or timed out.
+    /// When one of its connections was last refused, reset or timed out, or it has looked up a node that does not run.
     pub(crate) connection_failed_at: Option<Time>,
     /// Whether it has changed a file or used the network.
     pub(crate) has_had_effect: bool,

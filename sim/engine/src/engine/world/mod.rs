@@ -300,6 +300,7 @@ impl<'a, R: Replica> World<'a, R> {
     fn start(&mut self) -> Result<(), Stop> {
         let drifts = self.scenario.clocks.iter().any(|clock| clock.drift_ppm != 0);
         self.count_fault_if(FaultKind::ClockDrift, drifts && self.servers.is_some());
+        self.add_names_before_starts(|world, id| !world.is_late(id));
         for node in 0..self.hosts.len() {
             let id = self.hosts[node].id;
             if self.scenario.late_nodes.contains(&id.get()) || self.hosts[node].standing == Standing::Outside

@@ -52,6 +52,9 @@ pub struct Hello {
     #[serde(default, deserialize_with = "properties_and_rules")]
     unchecked: (Vec<Property>, Vec<String>),
     initial_logs: Option<bool>,
+    /// What only the host of a system file says.
+    #[serde(default)]
+    system_file: Value,
     #[serde(skip)]
     pub design: DeclaredDesign,
     /// Whether a process can serve several runs at once.
@@ -126,7 +129,8 @@ impl Hello {
                 let message = "a `server` needs `workloads` or a `guarantee`, or else `\"clients\":false`";
                 return Err(InvalidField::new("server", message));
             }
-            let ruled_out = hello.unsupported_faults.iter().map(|kind| kind.name());
+            let lacked = (hello.system_file["is_application"] != true).then_some(&FaultKind::ContainerDns);
+            let ruled_out = hello.unsupported_faults.iter().chain(lacked).map(|kind| kind.name());
             hello.design.server = Some(ruled_out.fold(server.design(), ServerDesign::without_fault).into());
         }
         for (feature, same) in

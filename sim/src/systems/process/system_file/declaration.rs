@@ -54,7 +54,8 @@ pub(super) fn of(keys: &Keys) -> Value {
     if host.shows_readiness() {
         hello["server"]["ready_command"] = true.into();
     }
-    hello["system_file"] = json!({"has_leads": host.leads.is_some()});
+    hello["system_file"] =
+        json!({"has_leads": host.leads.is_some(), "is_application": host.is_application()});
     hello
 }
 

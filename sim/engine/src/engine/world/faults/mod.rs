@@ -208,7 +208,9 @@ impl<R: Replica> World<'_, R> {
                 }
             }
             Action::Restart(targets) => {
-                for node in self.resolve_targets(owner, targets) {
+                let nodes = self.resolve_targets(owner, targets);
+                self.add_names_before_starts(|_, id| nodes.contains(&id));
+                for node in nodes {
                     self.restart(node)?;
                 }
             }

@@ -102,6 +102,7 @@ impl<R: Replica> World<'_, R> {
         let (id, replica) = (self.hosts[node].id, self.hosts[node].replica.take());
         self.hosts[node].go_down();
         self.lose_tests_of(id);
+        self.remove_names_of(id);
         if replica.is_none() && self.servers.is_some() {
             self.note_host(id, |_| TraceEvent::Ended(how));
             return Ok(());

@@ -3,6 +3,7 @@
 use crate::base::node_sets::Nodes;
 use crate::base::observation::Fact;
 use crate::checking::list_nodes;
+use crate::engine::host::position;
 use crate::engine::network::Owner;
 use crate::engine::trace::Record;
 use crate::engine::world::{Phase, Stop, World};
@@ -16,6 +17,7 @@ impl<R: Replica> World<'_, R> {
         }
         self.observers.judge.touch(Nodes::MAX, self.now);
         self.heal_network()?;
+        self.add_names_before_starts(|world, id| 0 < world.hosts[position(id)].incarnation);
         for node in 0..self.hosts.len() {
             if 0 < self.hosts[node].incarnation {
                 self.heal_host(node)?;
@@ -71,6 +73,7 @@ impl<R: Replica> World<'_, R> {
         }
         let skips_starts =
             self.declaration.skips_futile_starts && self.scenario.liveness.check && !may_change;
+        self.add_names_before_starts(|_, _| true);
         for node in 0..self.hosts.len() {
             self.hosts[node].supervisor.begin_anew();
             self.hosts[node].supervisor.futile.deadline =

@@ -5,6 +5,7 @@ use super::{Stop, World};
 use crate::base::declaration::Declaration;
 use crate::base::fault::FaultKind;
 use crate::base::host_fault::HostFault;
+use crate::base::node_sets::Nodes;
 use crate::base::property::{Property, Violation};
 use crate::base::randomness::{Randomness, Stream};
 use crate::base::short_text::{is_name, without_colors};
@@ -57,6 +58,8 @@ pub(crate) struct Servers<R: Replica> {
     pub(crate) client_cuts: Vec<(Owner, HostId, HostId)>,
     /// Packets that are held back, in the order of their arrival.
     pub(crate) clogged: Vec<Packet>,
+    /// With the host fault `container_dns`, the nodes whose names do not resolve.
+    pub(super) absent: Nodes,
     /// The faults that wait for the next start of a node.
     pub(crate) interruptions: SortedMap<NodeId, Interruption>,
     /// What a host needs that cannot be simulated, which has ended the run.
@@ -91,6 +94,7 @@ impl<R: Replica> ServersIfAny<R> {
                 last_checks: LastChecks::default(),
                 client_cuts: Vec::new(),
                 clogged: Vec::new(),
+                absent: Nodes::MAX,
                 interruptions: SortedMap::new(),
                 unsupported: None,
                 own_random: None,

@@ -15,6 +15,11 @@ impl<R: Replica> World<'_, R> {
         self.servers.is_some() && self.hosts.iter().any(|host| host.awaits_others)
     }
 
+    /// Whether the scenario still keeps a node from starting by itself.
+    pub(crate) fn is_late(&self, node: NodeId) -> bool {
+        self.phase != Phase::Healed && self.scenario.late_nodes.contains(&node.get())
+    }
+
     pub(super) fn reach(&mut self, node: NodeId, milestone: Milestone) {
         let host = &mut self.hosts[position(node)];
         host.milestone = host.milestone.max(Some(milestone));
@@ -44,6 +49,7 @@ impl<R: Replica> World<'_, R> {
             return;
         }
         self.hosts[position(node)].has_finished = true;
+        self.remove_names_of(node);
         self.note_end_with_0(node);
         // The end of a service does not stand in for its health check.
         let readiness = (roles.of(node).name.to_owned(), Milestone::Ready);
@@ -57,11 +63,14 @@ impl<R: Replica> World<'_, R> {
     }
 
     pub(super) fn make_first_starts(&mut self) -> Result<(), Stop> {
+        self.add_names_before_starts(|world, id| {
+            world.hosts[position(id)].awaits_others && !world.is_late(id)
+        });
         for node in 0..self.hosts.len() {
             let id = self.hosts[node].id;
             if self.hosts[node].awaits_others && self.judge().1.awaited_by(id).is_none() {
                 self.hosts[node].awaits_others = false;
-                if self.phase == Phase::Healed || !self.scenario.late_nodes.contains(&id.get()) {
+                if !self.is_late(id) {
                     self.boot(node, true)?;
                 }
             }

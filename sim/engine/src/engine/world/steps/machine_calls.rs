@@ -42,6 +42,12 @@ impl<R: Replica> World<'_, R> {
                 self.counts
                     .fault(kind.ok_or_else(|| mistake(host, format!("the run has no host fault {name:?}")))?);
             }
+            MachineChange::FailedLookup => {
+                if let Some(node) = host.node() {
+                    let process = &mut self.hosts[position(node)].process;
+                    (process.connection_failed_at, process.has_had_effect) = (Some(self.now), true);
+                }
+            }
             MachineChange::MetFullDisk => {
                 if let Some(node) = host.node() {
                     self.hosts[position(node)].meet_full_disk();

@@ -2,6 +2,7 @@
 
 mod starts;
 mod first_starts;
+mod container_dns;
 mod shared_volumes;
 mod effects;
 mod observations;

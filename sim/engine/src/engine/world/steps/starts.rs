@@ -6,10 +6,10 @@ use crate::base::fault::FaultKind;
 use crate::base::observation::{Fact, SnapshotFact, View};
 use crate::base::randomness::Stream;
 use crate::base::version::Version;
+use crate::engine::host::position;
 use crate::engine::host::process::FaultTimes;
 use crate::engine::host::storage::files::ServerFiles;
 use crate::engine::host::storage::{DiskFailure, StartFailure};
-use crate::engine::host::{Standing, position};
 use crate::engine::judging::Judge;
 use crate::engine::trace::Record;
 use crate::engine::world::setup::config;
@@ -76,6 +76,7 @@ impl<R: Replica> World<'_, R> {
         }
         self.observers.observe(&Fact::Booted { node: host.id, hard_state, snapshot, log, initial })?;
         let (id, local, version) = (host.id, host.clock.read(self.now), host.next_version);
+        self.add_names_of(id);
         self.hosts[node].replica = Some(self.start_program(id.into(), seed, version, local));
         let host = &mut self.hosts[node];
         if host.cpu.takes_time() {
@@ -159,6 +160,7 @@ impl<R: Replica> World<'_, R> {
         }
         start.joins = id.node().is_some_and(|node| members.joiners.contains(&node));
         start.machine = machine;
+        start.absent = self.absent_nodes();
         Some(start)
     }
 
@@ -177,7 +179,7 @@ impl<R: Replica> World<'_, R> {
         if host.awaits_others || host.has_finished {
             return Ok(());
         }
-        if host.replica.is_some() || host.shut_down || host.standing == Standing::Outside {
+        if !host.can_start() {
             host.process.is_awaited = host.process.is_stopping;
             return Ok(());
         }

@@ -78,6 +78,13 @@ fn system_file(project: &Project, folder: &Path, remarks: &mut Remarks) -> Strin
     if 1 < BTreeSet::from_iter(project.running().flat_map(|(_, service)| service.networks.keys())).len() {
         remarks.note(&project.name, "the networks are one, so each service reaches all others");
     }
+    let networks = project.resources["networks"].as_object().into_iter().flatten();
+    for (name, _) in networks.filter(|(_, keys)| keys["internal"] == true) {
+        remarks.leave_out(
+            &project.name,
+            format!("`networks.{name}.internal`; an unknown name gets NXDOMAIN, and not SERVFAIL"),
+        );
+    }
     let roles = project.running().map(|(name, _)| roles::role(project, name, folder, remarks));
     format!(
         "name = {}\nroot = \"{IMAGES}\"\n{}{}",

@@ -1,0 +1,67 @@
+//! The host fault `container_dns`: each host learns which nodes do not run, because its name server must leave those out.
+//!
+//! Docker adds the records of a container before its first process starts, and removes them when that has ended, also if a restart
+//! follows. A pause, a failed health check and a fault of the network leave them as they are.
+
+use super::World;
+use crate::base::host_fault::HostFault;
+use crate::base::node_sets::{Nodes, only};
+use crate::engine::host::position;
+use crate::interface::host::{HostEvent, HostId};
+use crate::interface::replica::Replica;
+use seaworthy_core::types::NodeId;
+
+impl<R: Replica> World<'_, R> {
+    fn has_container_dns(&self) -> bool {
+        Self::MAY_BE_SERVER && self.has_host_fault(HostFault::ContainerDns) && self.declaration.has_services()
+    }
+
+    /// Comes before several nodes start at one instant. Each must find the others, although one boots after the other.
+    pub(crate) fn add_names_before_starts(&mut self, is_started: impl Fn(&Self, NodeId) -> bool) {
+        if !self.has_container_dns() {
+            return;
+        }
+        let mut starting = 0;
+        for id in Vec::from_iter(self.hosts.iter().map(|host| host.id)) {
+            if is_started(self, id)
+                && self.hosts[position(id)].can_start()
+                && self.judge().1.awaited_by(id).is_none()
+            {
+                starting |= only(id);
+            }
+        }
+        self.change_absent_nodes(|absent| absent & !starting);
+    }
+
+    pub(super) fn add_names_of(&mut self, node: NodeId) {
+        self.change_absent_nodes(|absent| absent & !only(node));
+    }
+
+    pub(crate) fn remove_names_of(&mut self, node: NodeId) {
+        self.change_absent_nodes(|absent| absent | only(node));
+    }
+
+    /// The nodes whose names do not resolve.
+    pub(super) fn absent_nodes(&self) -> Vec<HostId> {
+        let absent = self.servers.as_ref().filter(|_| self.has_container_dns()).map_or(0, |it| it.absent);
+        self.hosts.iter().filter(|host| absent & only(host.id) != 0).map(|host| host.id.into()).collect()
+    }
+
+    fn change_absent_nodes(&mut self, change: impl FnOnce(Nodes) -> Nodes) {
+        if !self.has_container_dns() {
+            return;
+        }
+        let absent = change(self.servers().absent);
+        if std::mem::replace(&mut self.servers().absent, absent) != absent {
+            self.tell_all(&HostEvent::Absent { nodes: self.absent_nodes() });
+        }
+    }
+
+    fn tell_all(&mut self, event: &HostEvent) {
+        let nodes = Vec::from_iter(self.hosts.iter().map(|host| HostId::from(host.id)));
+        let clients = Vec::from_iter(self.servers().clients.keys().copied());
+        for host in nodes.into_iter().chain(clients) {
+            self.tell(host, event.clone());
+        }
+    }
+}
