@@ -86,7 +86,8 @@ impl Watches {
             .ready_of(commands.role_of_host(node))
             .cloned()
             .map(|script| (Action::Command(script), Subject::Ready(Readiness::Unknown)));
-        let stated = commands.role_of_host(node).and_then(|role| role.service.ready_timeout);
+        let stated =
+            commands.role_of_host(node).map_or(commands.ready_timeout, |role| role.service.ready_timeout);
         let watch = |(action, subject)| {
             let (timeout, timeout_max) = match (&subject, stated) {
                 (Subject::Ready(_), Some(microseconds)) => (microseconds * 1_000, microseconds * 1_000),

@@ -68,5 +68,6 @@ services:
     healthcheck: {test: 'test "$$(id -u) $$PWD $$NAME" = "70 /var value"'}
   check-of-image: {image: localhost/checked, command: life}
   check-disabled: {image: localhost/checked, command: life, healthcheck: {disable: true}}
+  check-of-image-too-slow: {image: localhost/slow, command: life}
 
 volumes: {named: null, locked: null}

@@ -140,6 +140,10 @@ pub struct Commands {
     /// it has done so on all nodes. Without it, they begin when the nodes answer.
     #[schemars(extend("examples" = ["my-client $IP status | grep -q 'members: 3'"]))]
     pub ready: Option<CommandLine>,
+    /// The time after which the command `ready` is killed, and counts as failed. The default is the timeout of the image's health
+    /// check. Without either, the limit grows from `client_timeout` to 30s.
+    #[schemars(with = "String", extend("format" = "time", "examples" = ["5s"]))]
+    pub ready_timeout: Option<u64>,
     /// A command or a request that tells whether a node is the leader, so that faults can aim at it. It runs on each node from time
     /// to time. The exit code 0, or the answer true, means that the node leads. Without it, such faults hit the last node that has
     /// answered an update.

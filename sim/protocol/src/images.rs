@@ -39,6 +39,8 @@ pub struct Config {
 pub struct Healthcheck {
     /// It begins with `CMD`, `CMD-SHELL` or `NONE`.
     pub test: Option<Vec<String>>,
+    /// In nanoseconds. 0 stands for the default.
+    pub timeout: Option<i64>,
 }
 
 /// The entries of a directory. Each name is in the form of [`text_of`].

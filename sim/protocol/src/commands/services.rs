@@ -41,8 +41,8 @@ pub struct Service {
     /// `ready` of the file, except for a job.
     #[schemars(extend("examples" = ["pg_isready"]))]
     pub ready: Option<CommandLine>,
-    /// The time after which its command `ready` is killed, and counts as failed. Without it, the limit grows from
-    /// `client_timeout` to 30s.
+    /// The time after which its command `ready` is killed, and counts as failed. The default is the `ready_timeout` of the file,
+    /// or else the timeout of its image's health check.
     #[schemars(with = "String", extend("format" = "time", "examples" = ["5s"]))]
     pub ready_timeout: Option<u64>,
     /// The roles that its first start waits for, each with the state that all its nodes must have reached. Without it, its nodes

@@ -130,6 +130,33 @@ fn a_role_has_its_own_root_and_the_health_check_of_its_image() {
 }
 
 #[test]
+fn the_timeout_of_an_images_health_check_counts_unless_a_key_replaces_it() {
+    let with_timeout = |nanoseconds: i64| {
+        let (directory, test) = (with_image(), r#""Test": ["CMD", "sleep", "0.8"]"#);
+        let check = format!(r#""Healthcheck": {{{test}, "Timeout": {nanoseconds}}}, "#);
+        directory
+            .shell(&format!("sed -i 's/.User/{check}&/' config.json; tar rf image.tar config.json"))
+            .expect(0, "");
+        directory
+    };
+    let (short, default) = (with_timeout(500_000_000), with_timeout(0));
+    let role = "[[roles]]\nname = 'db'\ncount = 1";
+    for (directory, keys, is_ready) in [
+        (&short, String::new(), false),
+        (&short, "ready_timeout = '3s'".into(), true),
+        (&short, role.into(), false),
+        (&short, format!("{role}\nready = ['sleep', '0.7']"), false),
+        (&short, format!("{role}\nready_timeout = '3s'"), true),
+        (&short, format!("ready_timeout = '3s'\n{role}"), true),
+        (&default, role.into(), true),
+    ] {
+        let printed = run(directory, &format!("start = ['sleep', '999']\n{keys}"), &[]).stdout;
+        assert_eq!(printed.contains("`ready` has succeeded"), is_ready, "{keys}\n{printed}");
+        assert_eq!(printed.contains("is killed at its time limit"), !is_ready, "{keys}\n{printed}");
+    }
+}
+
+#[test]
 fn a_node_stops_by_the_signal_of_its_image() {
     let keys = r#"start = ['sh', '-c', 'trap "echo = asked; exit" USR1; sleep 100 & wait']"#;
     // The run checks nothing else.

@@ -4,6 +4,7 @@ use super::Mistake;
 use super::document::Document;
 use super::schema::example;
 use crate::base::short_text::printable;
+use crate::scenarios::scalar::MAX_SPAN;
 use crate::systems::process::images::{ImageError, Images};
 use seaworthy_protocol::commands::containers::{Container, Mount};
 use seaworthy_protocol::commands::{CommandLine, Commands};
@@ -62,6 +63,8 @@ fn complete_all(commands: &mut Commands, stand_in: Option<&Image>) -> Result<(),
         if role.service.ready.is_none() && commands.ready.is_none() && !role.service.job {
             role.service.ready = health_check_of(own);
         }
+        role.service.ready_timeout =
+            role.service.ready_timeout.or(commands.ready_timeout).or(health_timeout_of(own));
     }
     if only_holds_images {
         *whole = Container::default();
@@ -70,6 +73,7 @@ fn complete_all(commands: &mut Commands, stand_in: Option<&Image>) -> Result<(),
     if commands.roles.is_empty() {
         commands.start = commands.start.take().or_else(|| command_of(whole));
         commands.ready = commands.ready.take().or_else(|| health_check_of(whole));
+        commands.ready_timeout = commands.ready_timeout.or(health_timeout_of(whole));
     }
     commands.ready.take_if(|line| line.is_empty());
     Ok(())
@@ -117,6 +121,13 @@ fn health_check_of(container: &Container) -> Option<CommandLine> {
         "CMD-SHELL" => Some(CommandLine::Arguments(vec!["/bin/sh".into(), "-c".into(), words.join(" ")])),
         _ => None,
     }
+}
+
+/// In microseconds. Docker merges a health check field by field, so this also limits a command that replaces that of the image.
+fn health_timeout_of(container: &Container) -> Option<u64> {
+    let timeout = container.unpacked.as_ref()?.config.healthcheck.as_ref()?.timeout?;
+    let nanoseconds = u64::try_from(timeout).ok().filter(|time| 0 < *time)?;
+    Some(nanoseconds.min(MAX_SPAN.0).div_ceil(1_000))
 }
 
 /// A volume of an image shows the image's files and keeps its changes, even inside another mount. Elsewhere the root does both.
