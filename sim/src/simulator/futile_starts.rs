@@ -1,12 +1,12 @@
 //! Saves most starts of a Linux program that can never start, without a change of the verdict.
 
+use super::second_run::first_or_second;
 use crate::base::declaration::Declaration;
-use crate::engine::breakpoint::{self, Handover};
-use crate::engine::report::{ReachedExt, RunReport, RunReportExt};
+use crate::engine::report::{ReachedExt, RunReport};
 use crate::engine::run::Settings;
 
 /// Makes a run in which supervisors skip futile starts. If one of those might have succeeded, the result is that of a run with all.
-pub(crate) fn skipping_futile_starts<T>(
+pub(crate) fn skipping_futile_starts<T: Default>(
     settings: Settings<'_>,
     run: &dyn Fn(Settings<'_>) -> (RunReport, T),
 ) -> (RunReport, T) {
@@ -14,14 +14,9 @@ pub(crate) fn skipping_futile_starts<T>(
         return run(settings);
     }
     let declaration = &Declaration { skips_futile_starts: true, ..settings.declaration.clone() };
-    let breakpoint = Handover::take();
-    breakpoint.put();
-    let first = run(Settings { declaration, ..settings });
-    if !first.0.reached.internal().doubts_skipped_starts || first.0.is_interrupted() {
-        return first;
-    }
-    if !breakpoint::was_reached() {
-        breakpoint.put();
-    }
-    run(settings)
+    first_or_second(
+        || run(Settings { declaration, ..settings }),
+        |first| Ok(first.reached.internal().doubts_skipped_starts),
+        || run(settings),
+    )
 }

@@ -1,6 +1,7 @@
 //! Runs one scenario with one seed, on any system.
 
 pub(crate) mod cpu_part;
+mod second_run;
 mod standbys;
 mod one_shots;
 mod standstill_logs;

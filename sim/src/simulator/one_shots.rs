@@ -1,15 +1,14 @@
 //! Finds out whether a service that has ended with 0 is meant to end, as [`standbys`](super::standbys) does for a silent node.
 
 use super::Simulator;
+use super::second_run::{Interrupted, first_or_second};
 use crate::base::property::rule;
 use crate::base::randomness::Randomness;
 use crate::base::service::{CalmCluster, ONE_SHOT_TIME};
 use crate::base::time::Span;
-use crate::engine::breakpoint::{self, Handover};
 use crate::engine::report::{ReachedExt, RunReport, RunReportExt};
 use crate::engine::run::Settings;
 use crate::engine::trace::Recording;
-use crate::engine::world::Options;
 use crate::scenarios::Scenario;
 use seaworthy_core::types::NodeId;
 
@@ -27,50 +26,31 @@ impl Simulator {
         if !settings.declaration.has_services() {
             return run();
         }
-        let breakpoint = Handover::take();
-        breakpoint.put();
-        let first = run();
-        if first.0.is_interrupted() {
-            return first;
-        }
-        let (known, mut first_demanded) = (&settings.declaration.calm_ends, None);
-        for node in &first.0.reached.internal().doubted_ends {
-            let question = (scenario.calm_cluster(), *node);
-            match known.of(&question).map_or_else(|| self.is_meant_to_end(&question), Ok) {
-                Ok(ends) => {
-                    known.note(question, ends);
-                    first_demanded = first_demanded.or((!ends).then_some(*node));
-                }
-                Err(interrupted) => return (*interrupted, Recording::default()),
+        let is_blame_wrong = |first: &RunReport| {
+            let (known, mut first_demanded) = (&settings.declaration.calm_ends, None);
+            for node in &first.reached.internal().doubted_ends {
+                let question = (scenario.calm_cluster(), *node);
+                let ends = known.of(&question).map_or_else(|| self.is_meant_to_end(&question), Ok)?;
+                known.note(question, ends);
+                first_demanded = first_demanded.or((!ends).then_some(*node));
             }
-        }
-        let blamed =
-            first.0.violation.as_ref().filter(|_| first.0.evidence().rule == Some(rule::SERVICES_RUN));
-        if first_demanded == blamed.and_then(|found| found.node) {
-            return first;
-        }
-        if !breakpoint::was_reached() {
-            breakpoint.put();
-        }
-        run()
+            let blamed =
+                first.violation.as_ref().filter(|_| first.evidence().rule == Some(rule::SERVICES_RUN));
+            Ok(first_demanded != blamed.and_then(|found| found.node))
+        };
+        first_or_second(run, is_blame_wrong, run)
     }
 
-    /// The error is the report of a run that a signal has ended.
     fn is_meant_to_end(
         &self,
         ((nodes, injected), node): &(CalmCluster, NodeId),
-    ) -> Result<bool, Box<RunReport>> {
+    ) -> Result<bool, Interrupted> {
         let mut scenario = self.system.calm_scenario(*nodes);
         (scenario.workload, scenario.read_back, scenario.last_updates) = (None, false, false);
         (scenario.liveness.check, scenario.injected) = (false, injected.clone());
-        let options = Options { check: false, ..Options::default() };
         for duration in [USUAL_TIME, ONE_SHOT_TIME] {
             scenario.duration = duration;
-            let settings = Settings { options, ..Settings::of(&self.system.declaration) };
-            let (report, _) = (self.run)(&scenario, &mut Randomness::seeded(0), settings);
-            if report.is_interrupted() {
-                return Err(Box::new(report));
-            }
+            let report = self.run_unchecked(&scenario, &self.system.declaration)?;
             // A run that has ended early shows nothing.
             if report.virtual_time < duration || report.reached.internal().ended_nodes.contains(node) {
                 return Ok(true);

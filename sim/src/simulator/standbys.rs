@@ -5,9 +5,10 @@
 
 use super::Simulator;
 use super::futile_starts::skipping_futile_starts;
+use super::second_run::{Interrupted, first_or_second};
+use crate::base::declaration::Declaration;
 use crate::base::randomness::Randomness;
 use crate::base::service::{CalmCluster, Service};
-use crate::engine::breakpoint::{self, Handover};
 use crate::engine::report::{ReachedExt, RunReport, RunReportExt};
 use crate::engine::run::Settings;
 use crate::engine::trace::Recording;
@@ -28,39 +29,35 @@ impl Simulator {
         if !scenario.read_back || known.of(&scenario.calm_cluster()).is_some() {
             return run();
         }
-        let breakpoint = Handover::take();
-        breakpoint.put();
-        let first = run();
-        let doubted = &first.0.reached.internal().attendance.doubted;
-        if doubted.is_empty() || first.0.is_interrupted() {
-            return first;
-        }
-        let cluster = scenario.calm_cluster();
-        let services = match known.of(&cluster).map_or_else(|| self.calm_services(&cluster), Ok) {
-            Ok(services) => services,
-            Err(interrupted) => return (*interrupted, Recording::default()),
+        let is_answer_demanded = |first: &RunReport| {
+            let (doubted, cluster) = (&first.reached.internal().attendance.doubted, scenario.calm_cluster());
+            if doubted.is_empty() {
+                return Ok(false);
+            }
+            let services = known.of(&cluster).map_or_else(|| self.calm_services(&cluster), Ok)?;
+            let is_demanded = doubted.iter().any(|service| services.contains(service));
+            known.note(cluster, services);
+            Ok(is_demanded)
         };
-        let is_demanded = doubted.iter().any(|service| services.contains(service));
-        known.note(cluster, services);
-        if !is_demanded {
-            return first;
-        }
-        if !breakpoint::was_reached() {
-            breakpoint.put();
-        }
-        run()
+        first_or_second(run, is_answer_demanded, run)
     }
 
-    /// The services that every node gives without faults. The error is the report of a run that a signal has ended.
-    fn calm_services(&self, (nodes, injected): &CalmCluster) -> Result<Vec<Service>, Box<RunReport>> {
-        let scenario = Scenario { injected: injected.clone(), ..self.system.calm_scenario(*nodes) };
-        let declaration = self.system.demanding_every_service(&scenario);
+    /// A run that only shows what a system does.
+    pub(super) fn run_unchecked(
+        &self,
+        scenario: &Scenario,
+        declaration: &Declaration,
+    ) -> Result<RunReport, Interrupted> {
         let options = Options { check: false, ..Options::default() };
-        let settings = Settings { options, ..Settings::of(&declaration) };
-        let (report, _) = (self.run)(&scenario, &mut Randomness::seeded(0), settings);
-        if report.is_interrupted() {
-            return Err(Box::new(report));
-        }
+        let settings = Settings { options, ..Settings::of(declaration) };
+        let (report, _) = (self.run)(scenario, &mut Randomness::seeded(0), settings);
+        if report.is_interrupted() { Err(Box::new(report)) } else { Ok(report) }
+    }
+
+    /// The services that every node gives without faults.
+    fn calm_services(&self, (nodes, injected): &CalmCluster) -> Result<Vec<Service>, Interrupted> {
+        let scenario = Scenario { injected: injected.clone(), ..self.system.calm_scenario(*nodes) };
+        let report = self.run_unchecked(&scenario, &self.system.demanding_every_service(&scenario))?;
         let attendance = &report.reached.internal().attendance;
         let is_everywhere = |service: &Service| attendance.silent.iter().all(|(_, silent)| silent != service);
         let is_shown = attendance.is_complete && 1 < scenario.cluster.nodes;

@@ -1,0 +1,31 @@
+//! Makes a run on an assumption, and makes it again if that has turned out wrong.
+
+use crate::engine::breakpoint::{self, Handover};
+use crate::engine::report::{RunReport, RunReportExt};
+
+/// The report of a run that a signal has ended.
+pub(super) type Interrupted = Box<RunReport>;
+
+/// The result of `first`, or that of `second` if `must_repeat` says so. A breakpoint stops in only one of them.
+pub(super) fn first_or_second<T: Default>(
+    first: impl FnOnce() -> (RunReport, T),
+    must_repeat: impl FnOnce(&RunReport) -> Result<bool, Interrupted>,
+    second: impl FnOnce() -> (RunReport, T),
+) -> (RunReport, T) {
+    let breakpoint = Handover::take();
+    breakpoint.put();
+    let result = first();
+    if result.0.is_interrupted() {
+        return result;
+    }
+    match must_repeat(&result.0) {
+        Ok(false) => result,
+        Ok(true) => {
+            if !breakpoint::was_reached() {
+                breakpoint.put();
+            }
+            second()
+        }
+        Err(interrupted) => (*interrupted, T::default()),
+    }
+}
