@@ -48,7 +48,8 @@ impl<R: Replica> World<'_, R> {
         let (node, now) = (position(id), self.now);
         let (before, later) = points(&call, self.files(node));
         let tear = self.due_tear(node, &call);
-        let follows_growth = matches!(call, Call::Sync { file, .. } if self.files(node).has_grown(file));
+        let follows_growth =
+            |files: &ServerFiles| matches!(call, Call::Sync { file, .. } if files.has_grown(file));
         let fault =
             self.count_down(node, before.iter().chain(later), follows_growth, |files| path(&call, files));
         if self.stop_at(node, before)? == Flow::ProcessEnded {
@@ -136,7 +137,7 @@ impl<R: Replica> World<'_, R> {
         let PendingSync { id: number, file, last_change, bytes, .. } = syncs.remove(place);
         let is_directory = self.files(node).is_directory(file);
         let point = if is_directory { CrashPoint::AfterDirectorySync } else { CrashPoint::AfterSync };
-        self.count_down(node, [point].iter(), false, |files| synced(file, files));
+        self.count_down(node, [point].iter(), |_| false, |files| synced(file, files));
         // Linux reports no error for a sync of everything.
         let failed = file != 0 && std::mem::take(&mut self.hosts[node].disk.faults.fails_next_sync);
         if failed {
@@ -177,7 +178,7 @@ impl<R: Replica> World<'_, R> {
         &mut self,
         node: usize,
         mut points: impl Iterator<Item = &'a CrashPoint> + Clone,
-        follows_growth: bool,
+        follows_growth: impl Fn(&ServerFiles) -> bool,
         path: impl Fn(&ServerFiles) -> String,
     ) -> Option<FileFault> {
         for point in points.clone() {
@@ -187,7 +188,7 @@ impl<R: Replica> World<'_, R> {
         let (countdown, files) = disk.countdown.as_mut().zip(disk.files.as_ref())?;
         let path = path(files);
         let due = points.find(|point| match countdown.awaits_growth {
-            true => follows_growth && countdown.count(**point, &path),
+            true => follows_growth(files) && countdown.count(**point, &path),
             false => countdown.reach(**point, &path),
         });
         self.counts.file_operations = self.counts.file_operations.max(countdown.count);
