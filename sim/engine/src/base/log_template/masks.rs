@@ -1,6 +1,6 @@
 //! Puts `#` for what varies in a text: times, numbers, addresses, ids, keys and values.
 
-use super::names::{DATA_NAMES, without_names};
+use super::names::{DATA_NAMES, PROGRAM_QUALIFIERS, without_names};
 use super::varying_words::{is_hexadecimal, lasting_part};
 use super::{Context, is_among};
 
@@ -11,10 +11,6 @@ pub(crate) const SOURCE_EXTENSIONS: &str =
 /// The folders whose content has other paths on another machine.
 const MACHINE_FOLDERS: &str =
     "home Users root tmp private mnt work workspace workspaces build builds github __w nix";
-
-/// After one of these, it is a part of the program, as in `config key "port"`.
-const PROGRAM_NAMES: &str =
-    "config configuration setting settings required unknown missing err error event rule check";
 
 /// A short number after one of these says which error it is.
 const CODE_NAMES: &str = "errno code status sqlstate signal http rc invariant";
@@ -125,7 +121,7 @@ impl<'a> Word<'a> {
             if name == self.text { self.before[1] } else { &self.text[..self.text.len() - name.len()] };
         // In `error: key "x"`, the first word says nothing about the second.
         let is_qualified = (name != self.text || self.gap.len() == 1 || self.gap == "` ") && self.gap != ".";
-        if !is_among(name, DATA_NAMES) || is_qualified && is_among(qualifier, PROGRAM_NAMES) {
+        if !is_among(name, DATA_NAMES) || is_qualified && is_among(qualifier, PROGRAM_QUALIFIERS) {
             return None;
         }
         let quoted = [" ", "=", ": ", "\":", "\": ", "': ", "(", " ("].iter().find_map(|separator| {

@@ -7,9 +7,12 @@ pub(super) const DATA_NAMES: &str = "id ids uid uuid key keys value val user use
     hash checksum digest nonce etag thread node peer leader member follower replica host client holder \
     item document doc queue topic group partition shard prev next";
 
-/// What follows one of these in quotes is a part of the program, as in `column "price"`, or says which error it is.
-const PROGRAM_NAMES: &str = "config configuration setting settings required unknown unsupported missing err error event rule check \
-    attribute property reading method function module named class type variant field column table relation constraint index bucket \
+/// What follows one of these is a part of the program even if one of the [`DATA_NAMES`] stands between, as in `config key "port"`.
+pub(super) const PROGRAM_QUALIFIERS: &str =
+    "config configuration setting settings required unknown missing err error event rule check";
+
+/// What follows one of these in quotes is a part of the program too, as in `column "price"`, or says which error it is.
+const PROGRAM_NAMES: &str = "unsupported attribute property reading method function module named class type variant field column table relation constraint index bucket \
     errno status signal logger caller target component command op operation state role phase stage kind code syscall reason cause assertion invariant";
 
 /// A compound name after one of these is that of a host or a key, as in `from cache-3` and `on carts/ann`.
@@ -49,10 +52,7 @@ fn quoted_name(before: &str, text: &str, context: Context<'_>) -> Option<usize> 
     let (name, after) = text[1..].split_once(quote)?;
     let is_word =
         !name.is_empty() && !name.contains(char::is_whitespace) && !after.starts_with(char::is_alphanumeric);
-    if !is_word
-        || name.starts_with('/')
-        || words_before(before).take(2).any(|word| is_among(word, PROGRAM_NAMES))
-    {
+    if !is_word || name.starts_with('/') || words_before(before).take(2).any(names_part_of_program) {
         return None;
     }
     let is_key = name.contains(['/', ':', '=']) && !name.contains("::") || is_numbered(name);
@@ -74,11 +74,11 @@ fn bare_name(before: &str, text: &str, context: Context<'_>) -> Option<usize> {
         |list| before.strip_suffix(' ').is_some_and(|it| it.ends_with(last)) && is_among(last, list);
     let is_key = name.split_once('/').is_some_and(|(start, end)| 1 < start.len() && !end.contains('.'));
     let is_name = match () {
-        () if before.ends_with('=') && is_among(last, PROGRAM_NAMES) => false,
+        () if before.ends_with('=') && names_part_of_program(last) => false,
         () if before.ends_with('=') && context != Context::None => true,
         () if follows("by") && is_among(earlier, "held owned locked taken") => true,
         () if follows(DATA_NAMES) || follows("lock") => {
-            !is_among(earlier, PROGRAM_NAMES) && (name.contains('/') || is_numbered(name))
+            !names_part_of_program(earlier) && (name.contains('/') || is_numbered(name))
         }
         () if follows(PREPOSITIONS) && is_key => true,
         // The subject of a message says which part of the program has failed.
@@ -95,6 +95,10 @@ fn fields_of_object(before: &str, text: &str) -> Option<usize> {
         words_before(fields).any(|word| is_among(word, "err error errno code kind type reason cause"));
     let is_object = before.ends_with(|c: char| c.is_alphanumeric() || c == '#') || closing == '}';
     (is_object && fields.contains(['=', ':']) && !names_error).then_some(fields.len())
+}
+
+fn names_part_of_program(word: &str) -> bool {
+    is_among(word, PROGRAM_QUALIFIERS) || is_among(word, PROGRAM_NAMES)
 }
 
 /// Such as `cache-#`.
