@@ -1,9 +1,9 @@
 //! The life of a node: the install of a blank disk, its server, and its end.
 
-use super::shell::{Job, Shell, Variables};
+use super::shell::{Job, LOGGED, Shell, Variables};
 use super::test_commands::TestCommands;
 use super::watches::Watches;
-use crate::io::{self, Stdio};
+use crate::io;
 use crate::kernel::Kernel;
 use crate::output::Ending;
 use crate::process::Exit;
@@ -87,7 +87,7 @@ impl Node {
             io::begin_install(kernel);
         }
         let job = match install {
-            Some(install) => run(kernel, &shell, &CommandLine::Script(install)),
+            Some(install) => run_install(kernel, &shell, &install),
             None => run_server(kernel, &shell, &command),
         };
         Self {
@@ -243,13 +243,13 @@ fn report_failures(kernel: &mut Kernel) {
 }
 
 fn run_server(kernel: &mut Kernel, shell: &Shell, line: &CommandLine) -> Job {
-    let job = run(kernel, shell, line);
-    kernel.server_job = job.pid;
+    let job = shell.run_server(kernel, line, LOGGED);
+    (kernel.server_job, kernel.failures.job) = (job.pid, job.pid);
     job
 }
 
-fn run(kernel: &mut Kernel, shell: &Shell, line: &CommandLine) -> Job {
-    let job = shell.run_line(kernel, line, Variables::new(), [Stdio::Null, Stdio::Log, Stdio::Log]);
+fn run_install(kernel: &mut Kernel, shell: &Shell, script: &str) -> Job {
+    let job = shell.run(kernel, script, Variables::new(), LOGGED);
     kernel.failures.job = job.pid;
     job
 }

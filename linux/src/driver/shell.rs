@@ -22,6 +22,9 @@ const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 /// The exit codes of a shell that cannot run a command, or does not find it.
 const NOT_RUN: [u8; 2] = [126, 127];
 
+/// The streams of a command whose output belongs to the log of its node.
+pub(super) const LOGGED: [Stdio; 3] = [Stdio::Null, Stdio::Log, Stdio::Log];
+
 pub(super) type Variables = BTreeMap<String, String>;
 
 pub(super) struct Shell {
@@ -35,6 +38,8 @@ pub(super) struct Shell {
     /// The names of those that the role removes.
     unset: Vec<String>,
     names: HostNames,
+    /// Whether the host is a container without an init process.
+    lacks_init: bool,
 }
 
 /// A command that has been started, with all processes that descend from it.
@@ -55,7 +60,8 @@ impl Shell {
         let (of_role, unset) =
             service.map(|it| (it.variables.clone(), it.unset_variables.clone())).unwrap_or_default();
         let (declared, names) = (commands.variables.clone(), kernel.machine.names.clone());
-        let shell = Self { folder, given: Variables::new(), declared, of_role, unset, names };
+        let lacks_init = container.unpacked.is_some() && container.init != Some(true);
+        let shell = Self { folder, given: Variables::new(), declared, of_role, unset, names, lacks_init };
         let mut given = variables([
             ("PATH", PATH.to_owned()),
             ("PWD", shell.folder.clone()),
@@ -148,6 +154,22 @@ impl Shell {
         further: Variables,
         stdio: [Stdio; 3],
     ) -> Job {
+        self.spawn(kernel, line, further, stdio, false)
+    }
+
+    /// Starts the server of a node, which may be the first process of a container.
+    pub(super) fn run_server(&self, kernel: &mut Kernel, line: &CommandLine, stdio: [Stdio; 3]) -> Job {
+        self.spawn(kernel, line, Variables::new(), stdio, self.lacks_init && line.script().is_none())
+    }
+
+    fn spawn(
+        &self,
+        kernel: &mut Kernel,
+        line: &CommandLine,
+        further: Variables,
+        stdio: [Stdio; 3],
+        is_init: bool,
+    ) -> Job {
         let mut all = self.given.clone();
         all.extend(further.clone());
         let mut all = self.with_declared(all);
@@ -166,6 +188,7 @@ impl Shell {
             environment: all.iter().map(|(name, value)| format!("{name}={value}").into_bytes()).collect(),
             directory: self.folder.clone().into_bytes(),
             stdio,
+            is_init,
         };
         match kernel.spawn(command) {
             Ok(pid) => Job { pid, exit: None },

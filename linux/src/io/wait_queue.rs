@@ -3,6 +3,7 @@
 use crate::kernel::Kernel;
 use crate::process::Pid;
 use crate::scheduler::Channel;
+use crate::signals::SignalInfo;
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::rc::{Rc, Weak};
@@ -63,7 +64,11 @@ impl WaitQueue {
             }
         }
         if let Some(pid) = self.signaled.get() {
-            kernel.signal_process(pid, libc::SIGIO);
+            kernel.send_signal(
+                pid,
+                None,
+                SignalInfo::from_process(libc::SIGIO, libc::SI_USER, kernel.driver_pid()),
+            );
         }
     }
 

@@ -28,6 +28,8 @@ pub(crate) struct Command {
     pub(crate) environment: Vec<Vec<u8>>,
     pub(crate) directory: Vec<u8>,
     pub(crate) stdio: [Stdio; 3],
+    /// Whether it gets the id [`INIT`]. At most one command of a start does.
+    pub(crate) is_init: bool,
 }
 
 impl Process {
@@ -66,7 +68,7 @@ impl Kernel {
     /// Starts a job: a process with a session of its own. `job_exits` shows when that process has ended.
     pub(crate) fn spawn(&mut self, command: Command) -> Result<Pid> {
         self.processor.trap_cpuid();
-        let pid = self.new_id();
+        let (pid, parent) = if command.is_init { (INIT, 0) } else { (self.new_id(), self.driver_pid()) };
         io::spawn(self, pid, &command.directory, command.stdio)?;
         let mut program =
             execution::open(self, pid, libc::AT_FDCWD, command.path, command.arguments, command.environment)
@@ -75,6 +77,7 @@ impl Kernel {
         limits[libc::RLIMIT_NOFILE as usize] = self.machine.descriptor_limit;
         let credentials = Rc::new(program.credentials.clone());
         let process = Process {
+            parent,
             limits,
             ..Process::new(
                 pid,

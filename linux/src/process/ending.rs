@@ -62,9 +62,12 @@ impl Kernel {
         let ancestors = std::iter::successors(Some(parent), |pid| Some(self.processes.get(pid)?.parent));
         let reaper =
             ancestors.skip(1).find(|pid| self.processes.get(pid).is_some_and(|process| process.is_subreaper));
+        // The driver kills its other commands at moments at which Docker would not, and a server may take such a child for its own.
+        let is_adopted = parent != INIT && self.processes[&parent].job == INIT;
+        let reaper = reaper.unwrap_or(if is_adopted { INIT } else { self.driver_pid() });
         for pid in self.pids(|process| process.parent == parent) {
             let child = self.processes.get_mut(&pid).expect("it was just listed");
-            (child.parent, child.exit_signal) = (reaper.unwrap_or(INIT), libc::SIGCHLD);
+            (child.parent, child.exit_signal) = (reaper, libc::SIGCHLD);
             match (child.exit, child.orphan_signal) {
                 (Some(exit), _) => self.tell_parent(pid, exit),
                 (None, signal) => {

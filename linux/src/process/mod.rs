@@ -34,8 +34,8 @@ use std::rc::Rc;
 /// The id of a process or a thread. A process has that of its first thread. No id is used twice.
 pub(crate) type Pid = i32;
 
-/// The parent of the driver's processes and of orphans. It is no process.
-const INIT: Pid = 1;
+/// The first process of a container. On any other host it is no process, and yet the parent of the driver's processes and of orphans.
+pub(crate) const INIT: Pid = 1;
 
 #[derive(Debug)]
 pub(crate) struct Process {
@@ -158,6 +158,11 @@ impl Thread {
 }
 
 impl Kernel {
+    /// The id under which programs see the driver, as a parent or as the sender of a signal. In a container, that is 0.
+    pub(crate) fn driver_pid(&self) -> Pid {
+        if self.processes.contains_key(&INIT) { 0 } else { INIT }
+    }
+
     /// The process of a thread or process id. 0 stands for the current one.
     pub(crate) fn find_pid(&self, id: Pid) -> Result<Pid> {
         let pid = if id == 0 { self.pid() } else { self.threads.get(&id).map_or(id, |thread| thread.pid) };

@@ -8,7 +8,7 @@ use crate::machine::USER;
 use crate::memory::Address;
 use crate::outcome::{Errno, Result};
 use crate::process::failures::Origin;
-use crate::process::{Exit, Pid, Process};
+use crate::process::{Exit, INIT, Pid, Process};
 use crate::real::cpu::Fault;
 use crate::scheduler::Channel;
 use bytemuck::{Pod, Zeroable};
@@ -133,17 +133,19 @@ pub(crate) struct ProcessSignals {
     /// From signal 1 on.
     actions: Vec<Action>,
     pending: Pending,
+    /// The set of those that the driver has ever sent to it.
+    of_driver: u64,
 }
 
 impl Default for ProcessSignals {
     fn default() -> Self {
-        Self { actions: vec![Action::default(); SIGNALS.count()], pending: Pending::default() }
+        Self { actions: vec![Action::default(); SIGNALS.count()], pending: Pending::default(), of_driver: 0 }
     }
 }
 
 impl ProcessSignals {
     pub(crate) fn of_child(&self) -> Self {
-        Self { actions: self.actions.clone(), pending: Pending::default() }
+        Self { actions: self.actions.clone(), pending: Pending::default(), of_driver: 0 }
     }
 
     pub(crate) fn forget_handlers(&mut self) {
@@ -198,17 +200,17 @@ impl ThreadSignals {
 impl Kernel {
     /// Sends a signal to a process, or to one of its threads. The signal 0 and a process that has ended are allowed.
     pub(crate) fn send_signal(&mut self, pid: Pid, tid: Option<Pid>, information: SignalInfo) {
-        let signal = information.signal;
+        let (signal, is_ignored_by_init) = (information.signal, self.is_ignored_by_init(pid, &information));
         let Some(process) = self.processes.get_mut(&pid).filter(|_| SIGNALS.contains(&signal)) else {
             return;
         };
         let Some(&first) = process.threads.first() else { return };
-        if signal == SIGKILL {
+        if signal == SIGKILL && !is_ignored_by_init {
             process.killed.get_or_insert(Exit::Signal(SIGKILL));
             return self.scheduler.wake_thread(first);
         }
         let Some(thread) = self.threads.get_mut(&tid.unwrap_or(first)) else { return };
-        if process.signals.ignores(signal) && thread.signals.mask & bit(signal) == 0 {
+        if (is_ignored_by_init || process.signals.ignores(signal)) && thread.signals.mask & bit(signal) == 0 {
             return;
         }
         self.scheduler.wake(Channel::SIGNALS);
@@ -221,9 +223,26 @@ impl Kernel {
         }
     }
 
+    /// The first process of a container gets only the signals that it handles (pid_namespaces(7)). Two others end it all the same:
+    /// - one that the driver has sent, also if a handler raises it again, because an engine would go on to kill the process;
+    /// - its own SIGABRT, because `abort` would go on to an instruction that looks like a crash.
+    fn is_ignored_by_init(&self, pid: Pid, information: &SignalInfo) -> bool {
+        let signal = information.signal;
+        let init = self.processes.get(&pid).filter(|_| pid == INIT && SIGNALS.contains(&signal));
+        init.is_some_and(|init| {
+            let is_abort = signal == libc::SIGABRT && matches!(information.origin(), Origin::Process(INIT));
+            init.signals.action(signal).handler == DEFAULT
+                && init.signals.of_driver & bit(signal) == 0
+                && !is_abort
+        })
+    }
+
     /// Sends a signal from outside.
     pub(crate) fn signal_process(&mut self, pid: Pid, signal: i32) {
-        self.send_signal(pid, None, SignalInfo::from_process(signal, libc::SI_USER, 1));
+        if let Some(process) = self.processes.get_mut(&pid) {
+            process.signals.of_driver |= bit(signal);
+        }
+        self.send_signal(pid, None, SignalInfo::from_process(signal, libc::SI_USER, self.driver_pid()));
     }
 
     pub(crate) fn signal_job(&mut self, job: Pid, signal: i32) {
@@ -342,7 +361,7 @@ impl Kernel {
         }
         let information = self.take_signal(due).expect("a due signal is pending");
         let signal = information.signal;
-        if self.process().signals.ignores(signal) {
+        if self.process().signals.ignores(signal) || self.is_ignored_by_init(self.pid(), &information) {
         } else if self.process().signals.action(signal).handler != DEFAULT {
             self.enter_handler(&information, None);
         } else if [SIGSTOP, SIGTSTP, SIGTTIN, SIGTTOU].contains(&signal) {

@@ -5,7 +5,7 @@ use crate::clock::Timespec;
 use crate::kernel::Kernel;
 use crate::memory::Address;
 use crate::outcome::{Errno, Outcome, Wait};
-use crate::process::Pid;
+use crate::process::{INIT, Pid};
 use crate::scheduler::Channel;
 
 pub(crate) fn sigaction(kernel: &mut Kernel, signal: i32, new: Address, old: Address, size: u64) -> Outcome {
@@ -92,7 +92,7 @@ pub(crate) fn kill(kernel: &mut Kernel, target: Pid, signal: i32) -> Outcome {
     let pids = match target {
         1.. => vec![kernel.find_pid(target)?],
         0 => kernel.pids(|process| process.group == group),
-        -1 => kernel.processes.keys().copied().filter(|pid| *pid != own).collect(),
+        -1 => kernel.processes.keys().copied().filter(|pid| ![own, INIT].contains(pid)).collect(),
         _ => kernel.pids(|process| process.group == target.wrapping_neg()),
     };
     let information = from_caller(kernel, signal, libc::SI_USER);

@@ -19,6 +19,9 @@ services:
   deploy-limit: {<<: *box, command: life 3 3, deploy: {restart_policy: {condition: on-failure, max_attempts: 1}}}
   orphan: {<<: *box, command: [sh, -c, "(sleep 1; echo = orphan) & echo = parent"]}
 
+  pid-1: {<<: *box, command: [sh, -c, 'echo = $$$$ $$PPID; kill $$$$; (kill -KILL 1); trap "echo = handled" HUP; kill -HUP 1; echo = alive']}
+  pid-1-adopts: {<<: *box, command: [sh, -c, '(sleep 9 & echo $$! >/orphan); echo = $$(cut -d" " -f4 /proc/$$(cat /orphan)/stat)']}
+
   killed-always: {<<: *idle, restart: always, labels: {fault: kill}}
   killed-on-failure: {<<: *idle, restart: on-failure, labels: {fault: kill}}
   stopped: {<<: *idle, restart: on-failure, labels: {fault: stop}}

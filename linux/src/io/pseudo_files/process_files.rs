@@ -4,7 +4,7 @@ use super::mounts;
 use crate::clock::SECOND;
 use crate::io::files::inode::{Body, Device, Inode, Name, Source, Text};
 use crate::kernel::Kernel;
-use crate::process::{Pid, Process};
+use crate::process::{INIT, Pid, Process};
 use crate::users::Ids;
 use std::rc::Rc;
 
@@ -80,7 +80,7 @@ impl Source for Processes {
             // No listing shows it, so it changes nothing for a program that does not know it.
             b"seaworthy" => (libc::S_IFCHR | 0o666, Body::Device(Device::Statements)),
             // Programs in containers write to the streams of the first process.
-            b"1" if kernel.machine.has_writable_root => {
+            b"1" if kernel.machine.has_writable_root && kernel.server_job != INIT => {
                 (LINK, Body::Link(kernel.server_job.to_string().into_bytes()))
             }
             b"seaworthy-stop-faults" => {

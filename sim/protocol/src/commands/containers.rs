@@ -43,6 +43,10 @@ pub struct Container {
     /// The arguments of the program, after those in `entrypoint`. The default is the Cmd of the image, unless `entrypoint` is set.
     #[schemars(extend("examples" = [["redis-server", "--appendonly", "yes"]]))]
     pub command: Option<Vec<String>>,
+    /// Whether an init process has PID 1, as with `docker run --init`. Without it, the first process of a node has PID 1 if the node has
+    /// an image, and starts from an entrypoint or a list.
+    #[schemars(extend("examples" = [true]))]
+    pub init: Option<bool>,
     /// Each mount covers a path of the root with a `source`, a `volume` or a `tmpfs`. This key makes the whole root writable. By
     /// default, there are none.
     #[schemars(extend("examples" = [[{"target": "/app", "source": "app"}, {"target": "/var/lib/app", "volume": "data"}]]))]

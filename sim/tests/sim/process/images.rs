@@ -157,6 +157,34 @@ fn the_timeout_of_an_images_health_check_counts_unless_a_key_replaces_it() {
 }
 
 #[test]
+fn the_first_process_has_pid_1_at_each_start_unless_it_has_an_init() {
+    let directory = with_image();
+    let script =
+        "echo = $(($$ == 1)) $PPID $(cat /proc/1/comm); echo always 1 up >/proc/seaworthy; sleep 99; :";
+    let list = format!("install = 'true'\nstart = ['sh', '-c', '{script}']");
+    assert_eq!(results(run(&directory, &list, &["kill", "restart"])), ["1 0 sh"; 2]);
+    for keys in [format!("init = true\n{list}"), format!("start = '{script}'")] {
+        assert_eq!(results(run(&directory, &keys, &["kill", "restart"])), ["0 1 sh"; 2], "{keys}");
+    }
+}
+
+#[test]
+fn pid_1_adopts_orphans_and_gets_only_the_signals_that_it_handles() {
+    let directory = with_image();
+    let run =
+        |script: &str, actions| run(&directory, &format!("start = ['sh', '-c', '''{script}''']"), actions);
+    let signals = r#"sh -c "kill 1; kill -KILL 1; kill -STOP 1"; kill $$; trap "echo = handled" HUP; kill -HUP 1; echo = alive"#;
+    assert_eq!(results(run(signals, &[])), ["handled", "alive"]);
+    let orphan = "(sleep 1 & echo $! >orphan); set -- $(cat /proc/$(cat orphan)/stat); echo = $4";
+    assert_eq!(results(run(orphan, &[])), ["1"]);
+    run("kill -ABRT $$; echo = alive", &[]).expect(1, "was killed by SIGABRT");
+    // Node.js has a handler of this kind.
+    for script in ["sleep 99; :", r#"trap "trap - TERM; kill $$" TERM; sleep 99 & wait; sleep 99; :"#] {
+        run(script, &["stop"]).expect(4, "it ends after SIGTERM");
+    }
+}
+
+#[test]
 fn a_node_stops_by_the_signal_of_its_image() {
     let keys = r#"start = ['sh', '-c', 'trap "echo = asked; exit" USR1; sleep 100 & wait']"#;
     // The run checks nothing else.

@@ -89,6 +89,7 @@ fn inheriting(own: Container, whole: Container) -> Container {
         stop_signal: own.stop_signal.or(whole.stop_signal),
         command: own.command.or(whole.command.filter(|_| own.entrypoint.is_none())),
         entrypoint: own.entrypoint.or(whole.entrypoint),
+        init: own.init.or(whole.init),
         mounts: own.mounts.or(whole.mounts),
     }
 }

@@ -27,6 +27,7 @@ pub(super) struct Service {
     pub(super) user: Option<String>,
     pub(super) working_dir: Option<String>,
     pub(super) stop_signal: Option<String>,
+    pub(super) init: Option<bool>,
     pub(super) hostname: Option<String>,
     pub(super) container_name: Option<String>,
     pub(super) networks: BTreeMap<String, Option<Attachment>>,

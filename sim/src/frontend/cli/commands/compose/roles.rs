@@ -43,6 +43,7 @@ pub(super) fn role(project: &Project, name: &str, folder: &Path, remarks: &mut R
         ("user", text(&service.user)),
         ("working_dir", text(&service.working_dir)),
         ("stop_signal", text(&service.stop_signal)),
+        ("init", (service.init == Some(true)).then(|| "true".into())),
         ("hostname", text(&service.hostname)),
         ("aliases", (!aliases.is_empty()).then(|| texts(aliases))),
         ("address", addresses.next().map(quoted)),
