@@ -15,7 +15,7 @@ use crate::machine::USER;
 use crate::outcome::{Errno, Result, Stop, unsupported};
 use crate::output::Ending;
 use crate::users::{Credentials, Owner, accounts};
-use seaworthy_protocol::commands::containers::{Container, Mount, volume_directory};
+use seaworthy_protocol::commands::containers::{Container, InlineFile, Mount, volume_directory};
 use seaworthy_protocol::host::machine::MachineChange;
 use seaworthy_protocol::host::{Call, HostStart};
 use seaworthy_protocol::inputs::Entry;
@@ -169,6 +169,8 @@ fn add_mounts(kernel: &mut Kernel, container: &Container, owner: Owner, is_new: 
             top.mode.update(|mode| mode | 0o1777);
             top.owner.set(owner);
             top
+        } else if let Some(file) = &mount.file {
+            inline_file(kernel, &Volume::scratch(FIRST_TMPFS_DEVICE + number), file)?
         } else {
             top_of_layer(kernel, &disk, &layer_name(number))?
         };
@@ -181,6 +183,14 @@ fn add_mounts(kernel: &mut Kernel, container: &Container, owner: Owner, is_new: 
         kernel.io.mounts.push(top);
     }
     Ok(())
+}
+
+fn inline_file(kernel: &mut Kernel, volume: &Rc<Volume>, file: &InlineFile) -> Result<Rc<Inode>> {
+    let inode =
+        new_inode(kernel, volume, libc::S_IFREG | file.mode.unwrap_or(0o444), Body::empty_file(volume));
+    inode.owner.set([file.uid, file.gid].map(Option::unwrap_or_default));
+    inode.content()?.borrow_mut().write(0, file.text.as_bytes())?;
+    Ok(inode)
 }
 
 fn add_mount(kernel: &mut Kernel, mount: &Mount, top: &Rc<Inode>, owner: Owner) -> Result<()> {

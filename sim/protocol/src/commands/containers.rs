@@ -47,7 +47,7 @@ pub struct Container {
     /// an image, and starts from an entrypoint or a list.
     #[schemars(extend("examples" = [true]))]
     pub init: Option<bool>,
-    /// Each mount covers a path of the root with a `source`, a `volume` or a `tmpfs`. This key makes the whole root writable. By
+    /// Each mount covers a path of the root with a `source`, a `volume`, a `tmpfs` or a `file`. This key makes the whole root writable. By
     /// default, there are none.
     #[schemars(extend("examples" = [[{"target": "/app", "source": "app"}, {"target": "/var/lib/app", "volume": "data"}]]))]
     pub mounts: Option<Vec<Mount>>,
@@ -60,11 +60,11 @@ pub struct Mount {
     #[schemars(length(min = 1), extend("examples" = ["/app"]))]
     pub target: String,
     /// The mount shows this real file or folder, relative to the system file. Changes go to the disk of the node, and never to the real
-    /// one. Without it, the mount needs `volume` or `tmpfs`.
+    /// one. Without it, the mount needs `volume`, `tmpfs` or `file`.
     #[schemars(length(min = 1), extend("examples" = ["app"]))]
     pub source: Option<PathBuf>,
     /// The mount shows the volume of this name, which is on the disk of the node. An empty one gets the files that the root has at
-    /// `target`. Without it, the mount needs `source` or `tmpfs`.
+    /// `target`. Without it, the mount needs `source`, `tmpfs` or `file`.
     #[schemars(length(min = 1), extend("examples" = ["data"]))]
     pub volume: Option<String>,
     /// Each node has a `volume` of its own, even if other nodes mount the same name.
@@ -75,10 +75,30 @@ pub struct Mount {
     #[serde(default)]
     #[schemars(extend("examples" = [true]))]
     pub tmpfs: bool,
+    /// The mount shows a file in memory, which has this text at each start. Without it, the mount needs `source`, `volume` or `tmpfs`.
+    #[schemars(extend("examples" = [{"text": "secret", "mode": 0o400, "uid": 999}]))]
+    pub file: Option<InlineFile>,
     /// The mount cannot be changed by any program.
     #[serde(default)]
     #[schemars(extend("examples" = [true]))]
     pub read_only: bool,
+}
+
+/// A file that the system file itself holds, such as a secret.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct InlineFile {
+    /// The text of the file. No variable in it is expanded.
+    #[schemars(extend("examples" = ["secret"]))]
+    pub text: String,
+    /// Its permissions. The default is 0o444.
+    #[schemars(range(min = 0, max = 0o7777), extend("examples" = [0o400]))]
+    pub mode: Option<u32>,
+    /// The number of its user. The default is 0.
+    #[schemars(range(min = 0, max = 4_294_967_294_u32), extend("examples" = [999]))]
+    pub uid: Option<u32>,
+    /// The number of its group. The default is 0.
+    #[schemars(range(min = 0, max = 4_294_967_294_u32), extend("examples" = [999]))]
+    pub gid: Option<u32>,
 }
 
 impl Commands {

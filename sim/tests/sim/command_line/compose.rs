@@ -103,6 +103,32 @@ fn the_timeout_of_a_health_check_is_kept() {
 }
 
 #[test]
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+fn a_secret_or_a_config_can_come_from_the_environment_or_the_file_itself() {
+    let directory = TestDirectory::new();
+    let script =
+        "echo = $(cat /run/secrets/key) $(stat -c %a:%u:%g:%s /run/secrets/key /run/secrets/empty) $(/hello)";
+    let project = json!({
+        "name": "shop",
+        "services": {"a": {
+            "image": "a", "user": "5", "command": ["sh", "-ec", script], "configs": [{"source": "hello", "mode": 0o555}],
+            "secrets": [{"source": "key", "uid": "5", "gid": "6", "mode": "0400"}, {"source": "empty"}],
+        }},
+        "secrets": {"key": {"environment": "KEY"}, "empty": {"environment": "EMPTY"}},
+        "configs": {"hello": {"content": "#!/bin/sh\necho \"$$0\"\n"}},
+    });
+    fs::write(directory.path("c.json"), project.to_string()).unwrap();
+    directory
+        .shell("EMPTY= seaworthy new --compose c.json")
+        .expect(2, "`secrets.key`: the variable KEY is not set");
+    directory.shell("EMPTY= KEY='$$ID' seaworthy new --compose c.json").expect(0, "");
+    fs::write(directory.path("x.json"), r#"{"name": "x", "claim": "It runs.", "duration": "1s"}"#).unwrap();
+    let run =
+        directory.shell("sed -i '/^root =/d; /^image =/d' seaworthy.toml; seaworthy run x.json --trace");
+    assert!(run.stdout.contains("= $$ID 400:5:6:4 444:0:0:0 /hello\n"), "{}", run.stdout);
+}
+
+#[test]
 fn a_file_that_would_not_load_is_not_written() {
     let directory = TestDirectory::new();
     let waits = json!({"image": "a", "depends_on": {"a": {"condition": "service_healthy"}}});

@@ -199,8 +199,10 @@ impl Files<'_> {
     }
 
     fn problem_of(&self, mount: &Mount, earlier: &[Mount]) -> Option<String> {
-        let (target, kinds) =
-            (Path::new(&mount.target), [mount.source.is_some(), mount.volume.is_some(), mount.tmpfs]);
+        let (target, kinds) = (
+            Path::new(&mount.target),
+            [mount.source.is_some(), mount.volume.is_some(), mount.tmpfs, mount.file.is_some()],
+        );
         let source =
             mount.source.as_ref().map(|source| self.folder.join(source)).filter(|_| self.packed.is_none());
         Some(
@@ -212,7 +214,7 @@ impl Files<'_> {
             } else if target == Path::new("/dev") || target.starts_with("/proc") {
                 "would cover files that the host needs".into()
             } else if kinds.into_iter().filter(|is_set| *is_set).count() != 1 {
-                "needs exactly one of `source`, `volume` and `tmpfs`".into()
+                "needs exactly one of `source`, `volume`, `tmpfs` and `file`".into()
             } else if mount.per_node && mount.volume.is_none() {
                 "has `per_node`, which is only for a `volume`".into()
             } else if earlier.iter().any(|other| Path::new(&other.target) == target) {

@@ -13,6 +13,8 @@ pub(super) struct Project {
     pub(super) services: BTreeMap<String, Service>,
     /// The whole JSON, for its `volumes`, `secrets` and `configs`.
     pub(super) resources: Value,
+    /// Those of the variables that secrets and configs name which are set.
+    pub(super) variables: BTreeMap<String, String>,
 }
 
 #[derive(Default, Deserialize)]
@@ -118,6 +120,11 @@ pub(super) struct Volume {
 pub(super) struct FileUse {
     pub(super) source: String,
     pub(super) target: Option<String>,
+    pub(super) uid: Option<String>,
+    pub(super) gid: Option<String>,
+    /// Octal digits, or a number from older versions of Compose.
+    #[serde(default)]
+    pub(super) mode: Value,
 }
 
 impl Project {

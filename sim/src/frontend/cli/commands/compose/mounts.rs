@@ -1,8 +1,9 @@
 //! The volumes, bind mounts, secrets and configs of a service, as the `mounts` of its role.
 
-use super::model::{Project, Service, Volume};
+use super::model::{FileUse, Project, Service, Volume};
 use super::remarks::Remarks;
 use super::toml_text::quoted;
+use serde_json::Value;
 use std::path::{Path, PathBuf};
 use xxhash_rust::xxh3::xxh3_64;
 
@@ -35,13 +36,42 @@ pub(super) fn mounts(project: &Project, name: &str, folder: &Path, remarks: &mut
     {
         for file in files {
             let target = Path::new(parent).join(file.target.as_ref().unwrap_or(&file.source));
-            match project.resources[key][&file.source]["file"].as_str() {
-                Some(path) => add(&target.to_string_lossy(), &real_source(path, folder), true),
-                None => remarks.refuse(name, format!("`{key}.{}`: it must come from a `file`", file.source)),
+            let (target, declared) = (target.to_string_lossy(), &project.resources[key][&file.source]);
+            if let Some(path) = declared["file"].as_str() {
+                add(&target, &real_source(path, folder), true);
+                continue;
+            }
+            match inline_file(project, declared, file) {
+                // Compose copies it into the container, where it can be changed.
+                Ok(content) => add(&target, &content, false),
+                Err(reason) => remarks.refuse(name, format!("`{key}.{}`: {reason}", file.source)),
             }
         }
     }
     mounts
+}
+
+/// The key for a secret or a config that no real file has.
+fn inline_file(project: &Project, declared: &Value, file: &FileUse) -> Result<String, String> {
+    let text = match (declared["environment"].as_str(), declared["content"].as_str()) {
+        (Some(name), _) => project.variables.get(name).ok_or(format!("the variable {name} is not set"))?,
+        (None, Some(text)) => text,
+        (None, None) => return Err("it must come from a `file`, the `environment` or its `content`".into()),
+    };
+    let mut keys = vec![format!("text = {}", quoted(text))];
+    if !file.mode.is_null() {
+        let mode = file.mode.as_u64().or_else(|| u64::from_str_radix(file.mode.as_str()?, 8).ok());
+        keys.push(format!("mode = {:#o}", mode.ok_or("its `mode` is no octal number")?));
+    }
+    for (key, id) in [("uid", &file.uid), ("gid", &file.gid)] {
+        if let Some(id) = id {
+            keys.push(format!(
+                "{key} = {}",
+                id.parse::<u32>().map_err(|_| format!("its `{key}` is no number"))?
+            ));
+        }
+    }
+    Ok(format!("file = {{ {} }}", keys.join(", ")))
 }
 
 /// Whether a service can keep data in one of its volumes or bind mounts.

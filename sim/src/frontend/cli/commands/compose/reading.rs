@@ -1,15 +1,17 @@
 //! Gets the JSON of a compose project. Compose itself resolves the YAML, so its variables, anchors and includes mean what they do there.
+#![allow(clippy::disallowed_methods, reason = "the environment has the values of secrets; no run sees it")]
 
 use super::model::{Project, Service};
 use crate::base::short_text::printable;
 use crate::frontend::cli::terminal::output::note;
 use seaworthy_history::formats::decode_text;
 use serde::Deserialize;
-use serde_json::Value;
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
 use std::fs::File;
-use std::io::{self, Read};
+use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::process::{Command, Output, Stdio};
 
 const SIZE_MAX: u64 = 16 << 20;
 const LINE_MAX: usize = 500;
@@ -23,15 +25,40 @@ pub(super) fn read(files: &[PathBuf]) -> Result<Project, String> {
     let mut json = content(first).map_err(|error| format!("cannot read {}: {error}", first.display()))?;
     if 1 < files.len() && files.iter().any(|file| file == Path::new("-")) {
         return Err("`--compose -` cannot be combined with further files".into());
-    } else if 1 < files.len() || first != Path::new("-") && !json.trim_ascii_start().starts_with(b"{") {
-        json = resolve(files)?;
     }
-    parse(&json).map_err(|mistake| {
+    let needs_compose =
+        1 < files.len() || first != Path::new("-") && !json.trim_ascii_start().starts_with(b"{");
+    if needs_compose {
+        let warnings;
+        (json, warnings) = resolve(files, None)?;
+        warnings.iter().for_each(|line| note(format_args!("Compose says: {line}")));
+    }
+    let mut project = parse(&json).map_err(|mistake| {
         format!(
             "this is not the output of `docker compose config --format json`: {}",
             printable(&mistake, LINE_MAX)
         )
-    })
+    })?;
+    let declared = ["secrets", "configs"].into_iter().filter_map(|key| project.resources[key].as_object());
+    let names = Vec::from_iter(declared.flatten().filter_map(|(_, keys)| keys["environment"].as_str()));
+    project.variables = if needs_compose && !names.is_empty() {
+        variables_of_compose(files, &names)?
+    } else {
+        names.into_iter().filter_map(|name| Some((name.to_owned(), std::env::var(name).ok()?))).collect()
+    };
+    Ok(project)
+}
+
+/// Compose prints only the name of a secret's variable, whose value may be in `.env`. So a further file asks for the values.
+fn variables_of_compose(files: &[PathBuf], names: &[&str]) -> Result<BTreeMap<String, String>, String> {
+    const KEY: &str = "x-seaworthy-variables";
+    // The sign tells an empty value from a missing one.
+    let question = |name: &&str| ((*name).to_owned(), format!("${{{name}+=}}${{{name}-}}"));
+    let (json, _) = resolve(files, Some(&json!({KEY: BTreeMap::from_iter(names.iter().map(question))})))?;
+    let answers = unescaped(serde_json::from_slice(&json).unwrap_or_default());
+    let value =
+        |name: &&str| Some(((*name).to_owned(), answers[KEY][name].as_str()?.strip_prefix('=')?.to_owned()));
+    Ok(names.iter().filter_map(value).collect())
 }
 
 fn content(path: &Path) -> io::Result<Vec<u8>> {
@@ -44,7 +71,8 @@ fn content(path: &Path) -> io::Result<Vec<u8>> {
     decode_text(&bytes).map(String::into_bytes)
 }
 
-fn resolve(files: &[PathBuf]) -> Result<Vec<u8>, String> {
+/// Returns the JSON and the warnings. `further` is the content of one more compose file.
+fn resolve(files: &[PathBuf], further: Option<&Value>) -> Result<(Vec<u8>, Vec<String>), String> {
     // Docker may be installed without Compose.
     let is_installed = |(program, words): &(&str, &[&str])| {
         let help = Command::new(program).args(*words).args(["config", "--help"]).output();
@@ -56,15 +84,22 @@ fn resolve(files: &[PathBuf]) -> Result<Vec<u8>, String> {
     )?;
     let mut command = Command::new(program);
     command.args(words).args(files.iter().flat_map(|file| [Path::new("-f"), file]));
-    let output = (command.args(["config", "--format", "json"]).output())
+    command.args(further.iter().flat_map(|_| ["-f", "-"])).args(["config", "--format", "json"]);
+    let output = output_of(&mut command, &further.map(Value::to_string).unwrap_or_default())
         .map_err(|error| format!("cannot start {program}: {error}"))?;
     let stderr = String::from_utf8_lossy(&output.stderr);
     let lines = Vec::from_iter(stderr.lines().map(|line| printable(line, LINE_MAX)));
     if !output.status.success() {
         return Err(format!("Compose does not accept the file: {}", lines.join("\n")));
     }
-    lines.iter().for_each(|line| note(format_args!("Compose says: {line}")));
-    Ok(output.stdout)
+    Ok((output.stdout, lines))
+}
+
+fn output_of(command: &mut Command, input: &str) -> io::Result<Output> {
+    let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
+    // If it ends without reading, its output says why.
+    let _ = child.stdin.take().expect("it is a pipe").write_all(input.as_bytes());
+    child.wait_with_output()
 }
 
 fn parse(json: &[u8]) -> Result<Project, String> {
@@ -76,7 +111,7 @@ fn parse(json: &[u8]) -> Result<Project, String> {
         Err(error) => Err(format!("the service {name}: {error}")),
     });
     let name = resources["name"].as_str().ok_or("it has no `name`")?.to_owned();
-    Ok(Project { name, services: services.collect::<Result<_, _>>()?, resources })
+    Ok(Project { name, services: services.collect::<Result<_, _>>()?, resources, variables: BTreeMap::new() })
 }
 
 /// Compose doubles each dollar sign of its output, so that this is a compose file too.
