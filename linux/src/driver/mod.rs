@@ -6,6 +6,7 @@ mod launch;
 mod shell;
 mod requests;
 mod node;
+mod post_start;
 mod watches;
 mod test_commands;
 mod assertions;

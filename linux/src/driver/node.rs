@@ -1,5 +1,6 @@
 //! The life of a node: the install of a blank disk, its server, and its end.
 
+use super::post_start::PostStart;
 use super::shell::{Job, LOGGED, Shell, Variables};
 use super::test_commands::TestCommands;
 use super::watches::Watches;
@@ -21,6 +22,7 @@ pub(super) struct Node {
     pub(super) shell: Shell,
     tests: TestCommands,
     watches: Watches,
+    post_start: PostStart,
     start: CommandLine,
     stop_signal: i32,
     tests_itself: bool,
@@ -72,6 +74,7 @@ impl Node {
             role.and_then(|role| role.service.restart).is_some_and(|it| it != RestartPolicy::Always);
         let may_idle = is_service || role.is_some_and(|role| !commands.shared_volumes(role).is_empty());
         let owes_readiness = commands.shows_readiness() && commands.ready_of(role).is_none();
+        let post_start = PostStart::new(start, role);
         let stop_signal =
             commands.container_of(&start.role).stop_signal_number().expect("the rules have checked it");
         let tests = TestCommands::find(kernel, &commands, &start.role, &shell);
@@ -93,6 +96,7 @@ impl Node {
         Self {
             shell,
             watches,
+            post_start,
             start: command,
             tests_itself,
             decides_run: tests_itself && !is_service,
@@ -148,7 +152,14 @@ impl Node {
         if let Some(exit) = self.job.exit(kernel) {
             self.after_exit(kernel, exit);
         }
+        let is_watched = matches!(self.phase, Phase::Running | Phase::Finished);
+        let next_hook =
+            (is_watched && !kernel.output.has_ended()).then(|| self.advance_post_start(kernel)).flatten();
         report_failures(kernel);
+        if !self.post_start.is_over() {
+            self.watches.report(kernel);
+            return next_hook;
+        }
         // A program may end with 0 in its first step. The end of a job is a later milestone.
         let has_started = self.phase == Phase::Running || self.phase == Phase::Finished && !self.is_job;
         if has_started && std::mem::take(&mut self.owes_readiness) {
@@ -162,10 +173,16 @@ impl Node {
         {
             self.look_for_deadlock(kernel);
         }
-        let is_watched = matches!(self.phase, Phase::Running | Phase::Finished);
         let deadline = is_watched.then(|| self.watches.advance(kernel, &self.shell)).flatten();
         self.watches.report(kernel);
         deadline
+    }
+
+    fn advance_post_start(&mut self, kernel: &mut Kernel) -> Option<u64> {
+        self.post_start.advance(kernel, &self.shell).unwrap_or_else(|exit| {
+            self.end(kernel, exit, " (in `post_start`)");
+            None
+        })
     }
 
     fn look_for_deadlock(&mut self, kernel: &mut Kernel) {
@@ -203,7 +220,8 @@ impl Node {
             (Phase::Running, Exit::Code(0)) | (Phase::Stopping, _)
                 if self.start.script().is_some() && self.job.has_processes(kernel) => {}
             (Phase::Running, Exit::Code(0)) if self.stays_ended => self.finish(kernel),
-            _ => self.end(kernel, exit),
+            (Phase::Installing, _) => self.end(kernel, exit, " (in `install`)"),
+            _ => self.end(kernel, exit, ""),
         }
     }
 
@@ -219,14 +237,14 @@ impl Node {
         if self.is_job || self.stays_ended {
             self.job.signal(kernel, libc::SIGKILL);
             self.watches.clear(kernel);
+            self.post_start.cancel(kernel);
             kernel.output.push("marks", &JOB_FINISHED);
         }
     }
 
-    fn end(&self, kernel: &mut Kernel, exit: Exit) {
+    fn end(&self, kernel: &mut Kernel, exit: Exit, place: &str) {
         let code = exit.shell_code();
         let text = self.shell.missing_command(kernel, exit).unwrap_or_else(|| kernel.output.last_lines());
-        let place = if self.phase == Phase::Installing { " (in `install`)" } else { "" };
         kernel.output.end(Ending::Exit { code, text: text + place });
     }
 }

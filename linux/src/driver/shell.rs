@@ -27,6 +27,7 @@ pub(super) const LOGGED: [Stdio; 3] = [Stdio::Null, Stdio::Log, Stdio::Log];
 
 pub(super) type Variables = BTreeMap<String, String>;
 
+#[derive(Clone)]
 pub(super) struct Shell {
     folder: String,
     /// Those that Seaworthy sets for each command of this host.
@@ -40,6 +41,7 @@ pub(super) struct Shell {
     names: HostNames,
     /// Whether the host is a container without an init process.
     lacks_init: bool,
+    has_home_of_image: bool,
 }
 
 /// A command that has been started, with all processes that descend from it.
@@ -61,7 +63,16 @@ impl Shell {
             service.map(|it| (it.variables.clone(), it.unset_variables.clone())).unwrap_or_default();
         let (declared, names) = (commands.variables.clone(), kernel.machine.names.clone());
         let lacks_init = container.unpacked.is_some() && container.init != Some(true);
-        let shell = Self { folder, given: Variables::new(), declared, of_role, unset, names, lacks_init };
+        let mut shell = Self {
+            folder,
+            given: Variables::new(),
+            declared,
+            of_role,
+            unset,
+            names,
+            lacks_init,
+            has_home_of_image: false,
+        };
         let mut given = variables([
             ("PATH", PATH.to_owned()),
             ("PWD", shell.folder.clone()),
@@ -94,7 +105,9 @@ impl Shell {
             given.remove("TZ");
             let pairs = image.config.env.iter().flatten().filter_map(|pair| pair.split_once('='));
             let pairs = pairs.map(|(name, value)| (name.to_owned(), value.to_owned()));
-            given.extend(pairs.filter(|(name, _)| !shell.unset.contains(name)));
+            let of_image = Variables::from_iter(pairs.filter(|(name, _)| !shell.unset.contains(name)));
+            shell.has_home_of_image = of_image.contains_key("HOME");
+            given.extend(of_image);
         }
         // With the values of an image, assertions would be lost.
         given.extend(variables([
@@ -102,6 +115,19 @@ impl Shell {
             ("ANTITHESIS_SDK_LOCAL_OUTPUT", format!("{}/sdk.jsonl", crate::io::SDK_FOLDER)),
         ]));
         Self { given, ..shell }
+    }
+
+    /// Its commands begin in this directory.
+    pub(super) fn enter(&mut self, folder: &str) {
+        folder.clone_into(&mut self.folder);
+        self.given.insert("PWD".into(), folder.to_owned());
+    }
+
+    /// Its commands have the home of another user, unless the image sets `HOME`.
+    pub(super) fn replace_home(&mut self, home: String) {
+        if !self.has_home_of_image {
+            self.given.insert("HOME".into(), home);
+        }
     }
 
     /// Adds the variables of the file, and then makes the changes of the role.

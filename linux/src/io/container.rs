@@ -84,12 +84,8 @@ pub(super) fn set_up(kernel: &mut Kernel, container: &Container, host: &HostStar
     let privileges = kernel.users.first.effective;
     let result = cover_etc(kernel);
     blame(kernel, "/etc cannot be set up", result)?;
-    let (users, groups) = (text_at(kernel, "/etc/passwd")?, text_at(kernel, "/etc/group")?);
     let key = container.user.clone().unwrap_or_else(|| format!("{USER}:{USER}"));
-    let (user, home) = match accounts::look_up(&key, &users, &groups) {
-        Ok(account) => account,
-        Err(text) => return Err(end(kernel, text)),
-    };
+    let (user, home) = account_of(kernel, &key)?;
     let mut privileged = user.clone();
     privileged.effective = privileges;
     kernel.users.first = Rc::new(privileged);
@@ -107,6 +103,12 @@ pub(super) fn set_up(kernel: &mut Kernel, container: &Container, host: &HostStar
     }
     (kernel.users.first, kernel.users.home) = (Rc::new(user), container.user.is_some().then_some(home));
     Ok(())
+}
+
+/// The credentials and the home directory for a key `user`. An unknown one ends the host.
+pub(crate) fn account_of(kernel: &mut Kernel, key: &str) -> Result<(Credentials, String)> {
+    let (users, groups) = (text_at(kernel, "/etc/passwd")?, text_at(kernel, "/etc/group")?);
+    accounts::look_up(key, &users, &groups).map_err(|text| end(kernel, text))
 }
 
 fn blame<T>(kernel: &mut Kernel, what: &str, result: Result<T>) -> Result<T> {

@@ -24,6 +24,7 @@ mod processes;
 mod folder_listing;
 pub(crate) mod leftovers;
 
+pub(crate) use container::account_of;
 pub(crate) use description::unlock_unmapped;
 pub(crate) use descriptors::{exec, exit, fork};
 pub(crate) use files::sdk_files::SDK_FOLDER;

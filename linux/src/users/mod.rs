@@ -39,7 +39,9 @@ const NO_AMBIENT_RAISE: u64 = 1 << 6;
 pub(crate) struct Users {
     /// Those of the driver, with which each command begins.
     pub(crate) first: Rc<Credentials>,
-    /// The home directory of that user, if the root has its own accounts.
+    /// They take the place of `first` while the driver starts a command that has a user of its own.
+    pub(crate) of_command: Option<Rc<Credentials>>,
+    /// The home directory of the user of `first`, if the root has its own accounts.
     pub(crate) home: Option<String>,
     /// Whether the kernel acts for the current thread, and not for the driver.
     pub(crate) is_in_call: bool,
@@ -73,7 +75,7 @@ pub(crate) struct Ids {
 impl Default for Users {
     fn default() -> Self {
         let first = Credentials { bounding: 0, ..Credentials::new([USER; 2], Vec::new()) };
-        Self { first: Rc::new(first), home: None, is_in_call: false }
+        Self { first: Rc::new(first), of_command: None, home: None, is_in_call: false }
     }
 }
 
@@ -160,7 +162,8 @@ impl Kernel {
     /// Those for which the kernel acts.
     pub(crate) fn credentials(&self) -> &Credentials {
         let caller = self.threads.get(&self.tid()).filter(|_| self.users.is_in_call);
-        caller.map_or(&self.users.first, |thread| &thread.credentials)
+        caller
+            .map_or(self.users.of_command.as_ref().unwrap_or(&self.users.first), |thread| &thread.credentials)
     }
 
     /// For a process that is gone, those of the caller.

@@ -57,6 +57,22 @@ services:
     tmpfs: /memory
     labels: {fault: kill}
 
+  post-start:
+    <<: *box
+    command: [sh, -c, 'until test -e /var/second; do sleep 0.1; done; cat /var/first /var/second; exec life']
+    restart: always
+    environment: {NAME: service}
+    post_start:
+      - {command: [sh, -c, 'echo = $$(id -u) $$HOME $$PWD $$NAME >>/var/first'], working_dir: /etc, environment: {NAME: hook}}
+      - {command: [sh, -c, 'echo = $$NAME >/var/new; mv /var/new /var/second']}
+    labels: {fault: kill}
+  # `uid` and `gid` are missing here, because podman 4.3 ignores the owner of a file that Compose copies.
+  inline-files:
+    <<: *box
+    command: [sh, -c, 'echo = $$(cat /run/secrets/password) $$(/hello) $$(stat -c "%a %u %g" /run/secrets/password /hello)']
+    secrets: [password]
+    configs: [{source: hello, mode: 0750}]
+
   check-0: {<<: *idle, healthcheck: {test: [CMD, "true"]}}
   check-2: {<<: *idle, healthcheck: {test: "exit 2"}}
   check-too-slow: {<<: *idle, healthcheck: {test: "sleep 2", timeout: 1s}}
@@ -74,3 +90,5 @@ services:
   check-of-image-too-slow: {image: localhost/slow, command: life}
 
 volumes: {named: null, locked: null}
+secrets: {password: {environment: PASSWORD}}
+configs: {hello: {content: "#!/bin/sh\necho hello $$0\n"}}

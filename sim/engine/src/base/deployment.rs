@@ -26,6 +26,9 @@ pub struct Deployment {
     /// The time limit of that command in microseconds, if the role states one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ready_timeout: Option<u64>,
+    /// Whether its nodes count as started only once the commands of `post_start` have run.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_post_start: bool,
     pub is_job: bool,
     pub address: Option<Ipv4Addr>,
     /// The names of its volumes that other nodes mount too.
@@ -40,6 +43,7 @@ impl Deployment {
         after: Vec::new(),
         checks_readiness: false,
         ready_timeout: None,
+        has_post_start: false,
         is_job: false,
         address: None,
         shared_volumes: Vec::new(),

@@ -45,6 +45,10 @@ pub struct Service {
     /// or else the timeout of its image's health check.
     #[schemars(with = "String", extend("format" = "time", "examples" = ["5s"]))]
     pub ready_timeout: Option<u64>,
+    /// The commands that run one after the other beside its first start, as in a compose file. A node counts as started once all
+    /// have exited with 0. By default, there are none.
+    #[schemars(extend("examples" = [[{"command": ["mkdir", "/bucket"], "user": "root"}]]))]
+    pub post_start: Vec<Hook>,
     /// The roles that its first start waits for, each with the state that all its nodes must have reached. Without it, its nodes
     /// start at once.
     #[schemars(extend("examples" = [{"db": "ready", "migrate": "finished", "cache": "started"}]))]
@@ -61,6 +65,24 @@ pub struct Service {
     /// The address of its only node. A host that would have it gets another one. The default is 10.0.0.$ID.
     #[schemars(extend("examples" = ["10.20.20.2"]))]
     pub address: Option<Ipv4Addr>,
+}
+
+/// A command that runs inside a node.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Hook {
+    /// A script for the shell, or a program with its arguments.
+    #[schemars(extend("examples" = [["mkdir", "/bucket"]]))]
+    pub command: CommandLine,
+    /// It runs as this user. The default is the user of the role.
+    #[schemars(length(min = 1), extend("examples" = ["root"]))]
+    pub user: Option<String>,
+    /// It begins in this directory. The default is that of the role.
+    #[schemars(length(min = 1), extend("examples" = ["/app"]))]
+    pub working_dir: Option<String>,
+    /// Its environment variables, besides those of the role. No variable in a value is expanded.
+    #[serde(default)]
+    #[schemars(extend("examples" = [{"BUCKET": "uploads"}]))]
+    pub variables: BTreeMap<String, String>,
 }
 
 impl Service {
@@ -107,7 +129,11 @@ impl Commands {
     /// Whether each node states the mark [`READY`](super::READY). One without such a command does so when it starts.
     pub fn shows_readiness(&self) -> bool {
         self.ready.is_some()
-            || self.roles.iter().any(|role| role.service.ready.is_some() || !role.service.after.is_empty())
+            || self
+                .roles
+                .iter()
+                .map(|role| &role.service)
+                .any(|it| it.ready.is_some() || !it.after.is_empty() || !it.post_start.is_empty())
     }
 
     /// The volumes of a role that more than one node may mount.

@@ -38,6 +38,9 @@ pub struct MachineStart {
     /// Each [`MachineChange::Origin`] since the disk was blank, also of files that are gone.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub origins: BTreeMap<String, u64>,
+    /// Whether a start has reported [`MachineChange::RanPostStart`] since the node has got a blank disk.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_run_post_start: bool,
 }
 
 /// A system call of a server, by its number from 1.
@@ -103,6 +106,8 @@ pub enum MachineChange {
     MadeAwaitedCall,
     /// A lookup has failed because each node with that name is absent. It counts as a connection that has failed.
     FailedLookup,
+    /// Each command of its role's `post_start` has succeeded.
+    RanPostStart,
 }
 
 /// What a program learns of a file or a directory.

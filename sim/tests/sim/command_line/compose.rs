@@ -39,6 +39,7 @@ fn each_service_becomes_a_role_and_no_file_is_overwritten() {
                 {"type": "bind", "source": "HERE/uploads", "target": "/uploads"}],
         },
         "worker.test": {
+            "init": true, "post_start": [{"command": ["mkdir", "$$A"], "user": "root", "environment": {"A": "$$b"}}],
             "image": "tool", "restart": "on-failure:3", "depends_on": {"db": {"condition": "service_started"}},
         },
     });

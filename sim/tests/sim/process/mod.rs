@@ -12,6 +12,7 @@ mod folders;
 mod images;
 mod changed_programs;
 mod packs;
+mod post_start;
 mod promises;
 mod harm;
 mod inspection;

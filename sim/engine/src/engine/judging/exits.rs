@@ -220,7 +220,8 @@ impl<R: Replica> Judge<R> {
         let is_starting = |host: &Host<R>| {
             host.id != node
                 && roles.deployment_of(host.id).checks_readiness
-                && host.milestone == Some(Milestone::Started)
+                && 0 < host.incarnation
+                && host.milestone < Some(Milestone::Ready)
         };
         has_lost_connection(run, &run.hosts[position(node)])
             || run.hosts.iter().any(is_starting)

@@ -25,6 +25,7 @@ impl<R: Replica> Situation<'_, R> {
             return Ok(());
         };
         let what = match milestone {
+            Milestone::Started if 0 < awaited.incarnation => "finished its `post_start`",
             Milestone::Started => "started",
             Milestone::Ready => "become ready",
             Milestone::Finished => "finished",

@@ -53,6 +53,7 @@ fn deployment(host: &Commands, role: &Role) -> Deployment {
         after: service.after.clone().into_iter().collect(),
         checks_readiness: host.ready_of(Some(role)).is_some(),
         ready_timeout: service.ready_timeout,
+        has_post_start: !service.post_start.is_empty(),
         is_job: service.job,
         address: service.address,
         shared_volumes: host.shared_volumes(role).into_iter().map(str::to_owned).collect(),
@@ -69,6 +70,7 @@ pub(super) fn check(document: &Document<'_>) -> Vec<Mistake> {
         rules.address();
         rules.faults();
         rules.order();
+        rules.hooks();
     }
     if let Some((size, listed)) = fixed_size(host).zip(document.keys.hello.cluster_sizes.as_ref())
         && *listed != [size]
@@ -198,6 +200,24 @@ impl RoleRules<'_> {
                 _ => continue,
             };
             self.add(&["after", name], message, help);
+        }
+    }
+
+    fn hooks(&mut self) {
+        for (position, hook) in self.role.service.post_start.iter().enumerate() {
+            let is_no_name = |name: &String| name.is_empty() || name.contains(['=', '\0']);
+            let (key, message, help) = if hook.command.is_empty() {
+                ("command", "`command` is empty", "write a script, or a program with its arguments")
+            } else if hook.working_dir.as_ref().is_some_and(|path| !path.starts_with('/')) {
+                ("working_dir", "this path is not absolute", "begin it with /")
+            } else if hook.user.is_some() && !self.role.container.is_writable() {
+                ("user", "the nodes of this role have only one user", "give the role a `user` or an image")
+            } else if hook.variables.keys().any(is_no_name) {
+                ("variables", "one of these is no name for a variable", "use letters, digits and underscores")
+            } else {
+                continue;
+            };
+            self.add(&["post_start", &position.to_string(), key], message, help);
         }
     }
 

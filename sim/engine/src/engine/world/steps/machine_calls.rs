@@ -5,6 +5,7 @@ use super::{Stop, World};
 use crate::engine::host::position;
 use crate::interface::host::HostId;
 use crate::interface::replica::Replica;
+use seaworthy_protocol::commands::services::Milestone;
 use seaworthy_protocol::host::machine::MachineChange;
 
 impl<R: Replica> World<'_, R> {
@@ -41,6 +42,10 @@ impl<R: Replica> World<'_, R> {
                 let kind = kinds.find(|kind| kind.name() == name);
                 self.counts
                     .fault(kind.ok_or_else(|| mistake(host, format!("the run has no host fault {name:?}")))?);
+            }
+            MachineChange::RanPostStart => {
+                self.files(node()?).machine.has_run_post_start = true;
+                self.reach(self.hosts[node()?].id, Milestone::Started);
             }
             MachineChange::FailedLookup => {
                 if let Some(node) = host.node() {

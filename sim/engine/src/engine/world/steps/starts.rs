@@ -88,7 +88,9 @@ impl<R: Replica> World<'_, R> {
         // The state of the last incarnation must not count as the state before this step.
         reset_view(&mut host.view);
         self.note_busy_host(node);
-        self.reach(id, Milestone::Started);
+        if !self.declaration.roles.deployment_of(id).has_post_start {
+            self.reach(id, Milestone::Started);
+        }
         self.observe_marks_and_firings();
         self.observe_step(node)?;
         self.apply_effects(node)

@@ -37,6 +37,7 @@ pub(super) struct Service {
     pub(super) links: Vec<String>,
     pub(super) depends_on: BTreeMap<String, Dependency>,
     pub(super) healthcheck: Healthcheck,
+    pub(super) post_start: Vec<Hook>,
     restart: Option<String>,
     scale: Option<u32>,
     pub(super) deploy: Deploy,
@@ -58,6 +59,16 @@ pub(super) struct Attachment {
     pub(super) ipv4_address: Option<String>,
     #[serde(flatten)]
     pub(super) other: BTreeMap<String, Value>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub(super) struct Hook {
+    pub(super) command: Vec<String>,
+    pub(super) user: Option<String>,
+    pub(super) working_dir: Option<String>,
+    pub(super) environment: BTreeMap<String, Option<String>>,
+    pub(super) privileged: bool,
 }
 
 #[derive(Deserialize)]

@@ -88,9 +88,7 @@ fn obstacle(key: &str, value: &Value) -> Option<&'static str> {
 /// For a key whose absence a program may notice.
 fn consequence(key: &str) -> &'static str {
     match key {
-        "post_start" | "pre_start" | "pre_stop" => {
-            "; its commands do not run, unless you add them to the role's own"
-        }
+        "pre_start" | "pre_stop" => "; its commands do not run, unless you add them to the role's own",
         "extra_hosts" | "external_links" | "dns" => "; only the names and `aliases` of roles resolve",
         "read_only" => "; the root is writable",
         "ulimits" => "; `max_descriptors` sets the limit on open files",

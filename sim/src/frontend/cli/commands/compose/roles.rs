@@ -1,6 +1,6 @@
 //! A service as a role.
 
-use super::model::{Condition, Project, Service};
+use super::model::{Condition, Hook, Project, Service};
 use super::remarks::Remarks;
 use super::toml_text::{key, list, quoted, texts};
 use super::{faults, mounts};
@@ -26,7 +26,7 @@ pub(super) fn role(project: &Project, name: &str, folder: &Path, remarks: &mut R
     let mut addresses = service.networks.values().flatten().filter_map(|it| it.ipv4_address.as_deref());
     let (aliases, mounts) = (aliases(project, name), mounts::mounts(project, name, folder, remarks));
     let faults = faults::of_role(name, service, remarks);
-    let text = |value: &Option<String>| value.as_deref().filter(|text| !text.is_empty()).map(quoted);
+    let hooks = Vec::from_iter(service.post_start.iter().map(|it| hook(name, it, remarks)));
     let role = project.role_name(name);
     if role != name {
         remarks.note(name, format!("no role can have this name, so it is an alias of the role {role}"));
@@ -49,6 +49,7 @@ pub(super) fn role(project: &Project, name: &str, folder: &Path, remarks: &mut R
         ("address", addresses.next().map(quoted)),
         ("mounts", (!mounts.is_empty()).then(|| list(&mounts))),
         ("after", after(project, name, remarks)),
+        ("post_start", (!hooks.is_empty()).then(|| list(&hooks))),
         ("ready", ready(name, service, remarks).map(texts)),
         ("ready_timeout", ready_timeout(name, service, remarks)),
         ("job", is_job.then(|| "true".into())),
@@ -74,6 +75,29 @@ pub(super) fn role(project: &Project, name: &str, folder: &Path, remarks: &mut R
         }
     }
     format!("\n[[roles]]\n{lines}")
+}
+
+/// An empty one counts as missing.
+fn text(value: &Option<String>) -> Option<String> {
+    value.as_deref().filter(|text| !text.is_empty()).map(quoted)
+}
+
+fn hook(name: &str, hook: &Hook, remarks: &mut Remarks) -> String {
+    if hook.privileged {
+        remarks.refuse(name, "`post_start.privileged`: no program can administer its host");
+    }
+    let mut keys = vec![format!("command = {}", texts(&hook.command))];
+    for (key, value) in [("user", &hook.user), ("working_dir", &hook.working_dir)] {
+        keys.extend(text(value).map(|value| format!("{key} = {value}")));
+    }
+    for (variable, value) in &hook.environment {
+        match value {
+            Some(value) => keys.push(format!("variables.{} = {}", key(variable), quoted(value))),
+            None => remarks
+                .leave_out(name, format!("the variable {variable} of `post_start`, which has no value")),
+        }
+    }
+    format!("{{ {} }}", keys.join(", "))
 }
 
 fn restart(name: &str, service: &Service, remarks: &mut Remarks) -> Option<String> {

@@ -14,6 +14,7 @@ pub(crate) struct Machine {
     boot_seed: Option<u64>,
     rebooted_at: Option<u64>,
     pub(crate) last_process_id: Option<i32>,
+    pub(crate) has_run_post_start: bool,
     /// By the place at which each is mounted.
     memory: BTreeMap<String, ServerFiles>,
     /// See [`MachineStart::origins`]. They outlast a power loss.
@@ -31,6 +32,7 @@ impl Machine {
         let mut start = MachineStart::default();
         (start.seed, start.boot_seed) = (*self.seed.get_or_insert(seed), *self.boot_seed.get_or_insert(seed));
         (start.rebooted_at, start.last_process_id) = (self.rebooted_at, self.last_process_id);
+        start.has_run_post_start = self.has_run_post_start;
         start.origins.clone_from(&self.origins);
         for (mount, files) in &mut self.memory {
             files.forget_unnamed();
@@ -41,7 +43,12 @@ impl Machine {
     }
 
     pub(super) fn lose_power(&mut self) {
-        *self = Self { seed: self.seed, origins: std::mem::take(&mut self.origins), ..Self::default() };
+        *self = Self {
+            seed: self.seed,
+            has_run_post_start: self.has_run_post_start,
+            origins: std::mem::take(&mut self.origins),
+            ..Self::default()
+        };
     }
 
     pub(crate) fn files_at(&mut self, mount: String) -> &mut ServerFiles {
