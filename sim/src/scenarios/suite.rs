@@ -3,7 +3,7 @@
 
 use super::model::{Action, Setup, TimelineEvent};
 use super::scalar::Target;
-use super::sighting::{Seen, Sighting};
+use super::survey_event::{SurveyEvent, SurveyEventKind};
 use super::{Scenario, SystemDescription};
 use crate::base::time::Span;
 use seaworthy_protocol::test_commands::{TestKind, template_of};
@@ -40,13 +40,13 @@ impl SystemDescription {
     pub(crate) fn suite(&self) -> Option<Suite> {
         let surveyor = self.surveyor.as_ref()?;
         surveyor.once(("suite", 0), || {
-            let sightings = surveyor.run(&self.scenario_until_setup(true)).sightings;
-            let ready_line = sightings.iter().any(|it| it.seen == Seen::ReadyLine);
-            let earliest = if ready_line { Span::ZERO } else { guessed_readiness(&sightings) };
-            let signs =
-                [Seen::Ready, Seen::ReadyLine].map(|sign| last_first(&sightings, |seen| *seen == sign));
-            sightings.iter().any(shows_suite).then(|| Suite {
-                commands: TestCommand::all_in(&sightings),
+            let events = surveyor.run(&self.scenario_until_setup(true)).events;
+            let ready_line = events.iter().any(|it| it.kind == SurveyEventKind::ReadyLine);
+            let earliest = if ready_line { Span::ZERO } else { guessed_readiness(&events) };
+            let signs = [SurveyEventKind::Ready, SurveyEventKind::ReadyLine]
+                .map(|sign| last_first(&events, |kind| *kind == sign));
+            events.iter().any(shows_suite).then(|| Suite {
+                commands: TestCommand::all_in(&events),
                 setup: Setup { ready_line, ends_run: false },
                 earliest,
                 ready: signs.into_iter().fold(earliest, Span::max),
@@ -74,24 +74,24 @@ impl SystemDescription {
     }
 }
 
-pub(crate) fn shows_suite(sighting: &Sighting) -> bool {
-    matches!(sighting.seen, Seen::TestCommands(_) | Seen::ReadyLine)
+pub(crate) fn shows_suite(event: &SurveyEvent) -> bool {
+    matches!(event.kind, SurveyEventKind::TestCommands(_) | SurveyEventKind::ReadyLine)
 }
 
 /// A time by which all nodes probably work; zero if all have used the network before the last command `ready` has succeeded.
-fn guessed_readiness(sightings: &[Sighting]) -> Span {
-    let connects = last_first(sightings, |seen| matches!(seen, Seen::SocketCall { .. }));
-    let last = connects.max(last_first(sightings, |seen| *seen == Seen::Listens));
-    if last < last_first(sightings, |seen| *seen == Seen::Ready) {
+fn guessed_readiness(events: &[SurveyEvent]) -> Span {
+    let connects = last_first(events, |kind| matches!(kind, SurveyEventKind::SocketCall { .. }));
+    let last = connects.max(last_first(events, |kind| *kind == SurveyEventKind::Listens));
+    if last < last_first(events, |kind| *kind == SurveyEventKind::Ready) {
         return Span::ZERO;
     }
     Span((last.0 + last.0 / 2 + MARGIN.0).next_multiple_of(Span::millis(100).0))
 }
 
 /// The last time at which a node has done something for the first time.
-fn last_first(sightings: &[Sighting], is_wanted: impl Fn(&Seen) -> bool) -> Span {
+fn last_first(events: &[SurveyEvent], is_wanted: impl Fn(&SurveyEventKind) -> bool) -> Span {
     let mut nodes = BTreeSet::new();
-    let first = sightings.iter().filter(|it| is_wanted(&it.seen) && nodes.insert(it.node));
+    let first = events.iter().filter(|it| is_wanted(&it.kind) && nodes.insert(it.node));
     first.map(|it| it.at.since_start()).max().unwrap_or_default()
 }
 
@@ -107,11 +107,11 @@ impl Suite {
 
 impl TestCommand {
     /// In the order of their names.
-    pub(crate) fn all_in(sightings: &[Sighting]) -> Vec<Self> {
+    pub(crate) fn all_in(events: &[SurveyEvent]) -> Vec<Self> {
         let mut nodes = BTreeMap::<&String, BTreeSet<u64>>::new();
-        for sighting in sightings {
-            if let Seen::TestCommands(names) = &sighting.seen {
-                names.iter().for_each(|name| _ = nodes.entry(name).or_default().insert(sighting.node.get()));
+        for event in events {
+            if let SurveyEventKind::TestCommands(names) = &event.kind {
+                names.iter().for_each(|name| _ = nodes.entry(name).or_default().insert(event.node.get()));
             }
         }
         let command = |(name, nodes): (&String, BTreeSet<u64>)| {

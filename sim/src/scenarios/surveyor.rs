@@ -1,7 +1,7 @@
 //! Lets a generator look at a server before it writes a scenario.
 
 use super::Scenario;
-use super::sighting::Sighting;
+use super::survey_event::SurveyEvent;
 use std::any::Any;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
@@ -16,7 +16,7 @@ pub(crate) struct Surveyor {
 
 pub(crate) struct SurveyRun {
     /// In the order of their times.
-    pub(crate) sightings: Vec<Sighting>,
+    pub(crate) events: Vec<SurveyEvent>,
     /// Whether it has reached its end. A crash of the server or a limit ends it early.
     pub(crate) is_whole: bool,
 }

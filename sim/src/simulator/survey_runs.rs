@@ -8,7 +8,7 @@ use crate::engine::run::{ProcessUse, Settings};
 use crate::engine::trace::{Record, RecordingExt};
 use crate::engine::world::Options;
 use crate::scenarios::Scenario;
-use crate::scenarios::sighting::{Seen, Sighting};
+use crate::scenarios::survey_event::{SurveyEvent, SurveyEventKind};
 use crate::scenarios::surveyor::{SurveyRun, Surveyor};
 use seaworthy_core::role::Role;
 use std::sync::Arc;
@@ -30,16 +30,16 @@ impl Simulator {
         let breakpoint = Handover::take();
         let (report, mut recording) = (self.run)(scenario, &mut Randomness::seeded(0), settings);
         breakpoint.put();
-        let mut sightings = std::mem::take(&mut recording.internal_mut().sightings);
+        let mut events = std::mem::take(&mut recording.internal_mut().survey_events);
         for (at, record) in &recording.internal().records {
-            let (node, seen) = match *record {
-                Record::Delivered { message } => (message.from, Seen::PacketTo(message.to)),
-                Record::Became { node, role, .. } => (node, Seen::Leads(role == Role::Leader)),
+            let (node, kind) = match *record {
+                Record::Delivered { message } => (message.from, SurveyEventKind::PacketTo(message.to)),
+                Record::Became { node, role, .. } => (node, SurveyEventKind::Leads(role == Role::Leader)),
                 _ => continue,
             };
-            sightings.push(Sighting { at: *at, node, seen });
+            events.push(SurveyEvent { at: *at, node, kind });
         }
-        sightings.sort_shared_by_key(|sighting| sighting.at);
-        SurveyRun { sightings, is_whole: scenario.duration <= report.virtual_time }
+        events.sort_shared_by_key(|event| event.at);
+        SurveyRun { events, is_whole: scenario.duration <= report.virtual_time }
     }
 }

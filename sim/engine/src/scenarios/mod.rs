@@ -6,7 +6,7 @@ pub mod evaluate_expectations;
 pub mod restrictions;
 mod fit_to_design;
 pub mod random_operations;
-pub mod sighting;
+pub mod survey_event;
 mod command_text;
 mod unused;
 pub mod duration_spelling;

@@ -8,7 +8,7 @@ use crate::base::version::Version;
 use crate::engine::network::Owner;
 use crate::interface::replica::Firing;
 use crate::scenarios::model::{Action, Expectation};
-use crate::scenarios::sighting::Sighting;
+use crate::scenarios::survey_event::SurveyEvent;
 use seaworthy_core::types::NodeId;
 use seaworthy_protocol::inputs::Lookup;
 use seaworthy_protocol::stalls::CodePlace;
@@ -58,7 +58,7 @@ pub struct InternalRecording {
     /// The records of the trace, of a run that keeps nothing else.
     pub records: Vec<(Time, Record)>,
     /// What such a run of a server keeps besides.
-    pub sightings: Vec<Sighting>,
+    pub survey_events: Vec<SurveyEvent>,
     pub omitted: Omitted,
     /// The paths of the real files and folders that the hosts have read.
     pub inputs: BTreeSet<String>,

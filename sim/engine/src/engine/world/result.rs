@@ -203,7 +203,11 @@ impl<R: Replica> World<'_, R> {
             services: self.declaration.names_of_services(self.hosts.len() as u64),
             lacks_sessions: !self.declaration.has_sessions(),
             records: self.observers.trace.records.take().unwrap_or_default(),
-            sightings: self.servers.as_mut().map(|it| std::mem::take(&mut it.sightings)).unwrap_or_default(),
+            survey_events: self
+                .servers
+                .as_mut()
+                .map(|it| std::mem::take(&mut it.survey_events))
+                .unwrap_or_default(),
             applied: self.observers.actions.unwrap_or_default(),
             omitted: self.observers.omitted,
             firings: self.observers.firings,

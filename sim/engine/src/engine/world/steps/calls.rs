@@ -35,7 +35,7 @@ use crate::interface::host::{Call, HostEvent, HostId};
 use crate::interface::process_end::{ProcessEnd, ProcessReport};
 use crate::interface::replica::Replica;
 use crate::scenarios::Scenario;
-use crate::scenarios::sighting::{Seen, Sighting};
+use crate::scenarios::survey_event::{SurveyEvent, SurveyEventKind};
 use seaworthy_core::types::NodeId;
 use seaworthy_protocol::host::machine::MachineChange;
 
@@ -68,7 +68,7 @@ pub(crate) struct Servers<R: Replica> {
     pub(crate) own_random: Option<Randomness>,
     /// See [`Settings::hides_refusals`](crate::engine::run::Settings::hides_refusals).
     pub(crate) hides_refusals: bool,
-    pub(crate) sightings: Vec<Sighting>,
+    pub(crate) survey_events: Vec<SurveyEvent>,
     /// The values that clients have sent to Linux programs, at which damage aims.
     pub(crate) values: KnownValues,
     /// Empty unless the run is recorded.
@@ -99,7 +99,7 @@ impl<R: Replica> ServersIfAny<R> {
                 unsupported: None,
                 own_random: None,
                 hides_refusals: false,
-                sightings: Vec::new(),
+                survey_events: Vec::new(),
                 values: KnownValues::default(),
                 logs: RecentLogs::default(),
             })
@@ -139,10 +139,10 @@ impl<R: Replica> World<'_, R> {
     }
 
     /// Does nothing unless the run keeps its records.
-    pub(crate) fn note_sighting(&mut self, node: NodeId, seen: impl FnOnce(&mut Self) -> Seen) {
+    pub(crate) fn note_for_survey(&mut self, node: NodeId, kind: impl FnOnce(&mut Self) -> SurveyEventKind) {
         if self.observers.trace.records.is_some() {
-            let sighting = Sighting { at: self.now, node, seen: seen(self) };
-            self.servers().sightings.push(sighting);
+            let event = SurveyEvent { at: self.now, node, kind: kind(self) };
+            self.servers().survey_events.push(event);
         }
     }
 

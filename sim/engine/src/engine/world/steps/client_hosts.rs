@@ -11,7 +11,7 @@ use crate::engine::host::{PendingRequest, Timer, position};
 use crate::engine::trace::TraceEvent;
 use crate::interface::host::{Call, HostEvent, HostId, HostIdExt};
 use crate::interface::replica::{Effects, Input, Replica};
-use crate::scenarios::sighting::Seen;
+use crate::scenarios::survey_event::SurveyEventKind;
 use seaworthy_core::Application;
 use seaworthy_core::state_machine::{Operation, Request};
 use seaworthy_core::types::{Instant, NodeId, Token};
@@ -133,7 +133,7 @@ impl<R: Replica> World<'_, R> {
         for (token, result) in std::mem::take(&mut self.effects.replies) {
             let Some((from, request)) = self.client_host(host).requests.remove(&token) else { continue };
             if result.is_ok() {
-                self.note_sighting(from, |_| Seen::Answer { is_update: request.is_write });
+                self.note_for_survey(from, |_| SurveyEventKind::Answer { is_update: request.is_write });
             }
             if request.is_write && result.is_ok() {
                 self.answered_last_write = Some(from);

@@ -17,7 +17,7 @@ use crate::interface::custom_property::ActiveFault;
 use crate::interface::host::{Call, HostEvent, HostId};
 use crate::interface::replica::Replica;
 use crate::scenarios::model::{CrashPoint, FileFault};
-use crate::scenarios::sighting::Seen;
+use crate::scenarios::survey_event::SurveyEventKind;
 
 /// The end of a sync that hangs.
 const HUNG: Time = Time(u64::MAX);
@@ -182,7 +182,9 @@ impl<R: Replica> World<'_, R> {
         path: impl Fn(&ServerFiles) -> String,
     ) -> Option<FileFault> {
         for point in points.clone() {
-            self.note_sighting(self.hosts[node].id, |world| Seen::FilePoint(*point, path(world.files(node))));
+            self.note_for_survey(self.hosts[node].id, |world| {
+                SurveyEventKind::FilePoint(*point, path(world.files(node)))
+            });
         }
         let disk = &mut self.hosts[node].disk;
         let (countdown, files) = disk.countdown.as_mut().zip(disk.files.as_ref())?;

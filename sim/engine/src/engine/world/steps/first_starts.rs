@@ -5,7 +5,7 @@ use crate::engine::agenda::ServerEvent;
 use crate::engine::host::position;
 use crate::engine::world::Phase;
 use crate::interface::replica::Replica;
-use crate::scenarios::sighting::Seen;
+use crate::scenarios::survey_event::SurveyEventKind;
 use seaworthy_core::types::NodeId;
 use seaworthy_protocol::commands::services::Milestone;
 
@@ -26,7 +26,7 @@ impl<R: Replica> World<'_, R> {
         if Milestone::Ready <= milestone {
             host.failed_check = None;
             self.servers().last_checks.on_ready(node);
-            self.note_sighting(node, |_| Seen::Ready);
+            self.note_for_survey(node, |_| SurveyEventKind::Ready);
             self.wake_tests();
         }
         if self.awaits_first_starts() {

@@ -14,7 +14,7 @@ use crate::engine::network::LossCause;
 use crate::engine::trace::{Record, TraceEvent};
 use crate::interface::host::{Call, HostEvent, HostId, HostIdExt, SEND_BUFFER};
 use crate::interface::replica::Replica;
-use crate::scenarios::sighting::Seen;
+use crate::scenarios::survey_event::SurveyEventKind;
 
 /// The first bytes of a packet, whose text its line shows.
 const SHOWN_BYTES: usize = 256;
@@ -31,9 +31,9 @@ impl<R: Replica> World<'_, R> {
         }
         if let Some(node) = host.node() {
             let is_datagram = matches!(call, Call::Datagram { to, .. } if to.node().is_some());
-            self.note_sighting(node, |_| Seen::SocketCall { is_datagram });
+            self.note_for_survey(node, |_| SurveyEventKind::SocketCall { is_datagram });
             if matches!(call, Call::Listen { .. }) {
-                self.note_sighting(node, |_| Seen::Listens);
+                self.note_for_survey(node, |_| SurveyEventKind::Listens);
             }
         }
         let rest = match call {

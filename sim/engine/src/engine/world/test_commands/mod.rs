@@ -18,7 +18,7 @@ use crate::interface::host::HostEvent;
 use crate::interface::replica::Replica;
 use crate::scenarios::Scenario;
 use crate::scenarios::scalar::Target;
-use crate::scenarios::sighting::Seen;
+use crate::scenarios::survey_event::SurveyEventKind;
 use queue::{Queue, Running, Start};
 use seaworthy_core::types::NodeId;
 use seaworthy_protocol::commands::services::Milestone;
@@ -150,7 +150,7 @@ impl<R: Replica> World<'_, R> {
     pub(crate) fn on_test_report(&mut self, node: NodeId, report: TestReport) -> Result<(), Stop> {
         match report {
             TestReport::Found { commands, ignored } => {
-                self.note_sighting(node, |_| Seen::TestCommands(commands.clone()));
+                self.note_for_survey(node, |_| SurveyEventKind::TestCommands(commands.clone()));
                 let tests = self.tests();
                 tests.counts.ignored_files.extend(ignored);
                 tests.found.retain(|it| it.node != node);
@@ -176,7 +176,7 @@ impl<R: Replica> World<'_, R> {
             TestReport::Ready if self.tests().has_ready_line => return Ok(()),
             TestReport::Ready => {
                 self.tests().has_ready_line = true;
-                self.note_sighting(node, |_| Seen::ReadyLine);
+                self.note_for_survey(node, |_| SurveyEventKind::ReadyLine);
                 self.note_host(node, |_| TraceEvent::Test(TestEvent::Ready));
             }
             TestReport::StopFaults { microseconds } => {
@@ -210,7 +210,7 @@ impl<R: Replica> World<'_, R> {
             tests.repetition.is_excused = true;
             return Ok(());
         }
-        self.note_sighting(node, |_| Seen::TestEnded);
+        self.note_for_survey(node, |_| SurveyEventKind::TestEnded);
         let counts = &mut self.tests().counts;
         counts.ended += u64::from(kind != TestKind::First);
         counts.commands.entry(command.clone()).or_default().succeeded += u64::from(code == 0);
@@ -258,7 +258,7 @@ impl<R: Replica> World<'_, R> {
         if self.tests().queue.awaits_first() {
             self.tests().add_missing_first(&scenario);
         } else if std::mem::replace(&mut self.tests().stage, Stage::Drivers) == Stage::First {
-            self.note_sighting(self.hosts[0].id, |_| Seen::SetupEnded);
+            self.note_for_survey(self.hosts[0].id, |_| SurveyEventKind::SetupEnded);
             if scenario.setup.is_some_and(|setup| setup.ends_run) {
                 return Err(Stop::Ended);
             }

@@ -8,7 +8,7 @@ use crate::base::time::Span;
 use crate::engine::trace::count_file_operations;
 use crate::scenarios::model::{Action, FileFault, Operations};
 use crate::scenarios::scalar::Target;
-use crate::scenarios::sighting::{Seen, Sighting};
+use crate::scenarios::survey_event::{SurveyEvent, SurveyEventKind};
 use crate::scenarios::surveyor::Surveyor;
 use crate::search::generators::language::schedule::Schedule;
 use crate::search::generators::servers::parts::ServerRun;
@@ -52,17 +52,18 @@ fn measure(run: &ServerRun<'_>, surveyor: &Surveyor) -> Calibration {
     scenario.workload.iter_mut().for_each(|workload| workload.stop = Some(ready_time(run)));
     let result = surveyor.run(&scenario);
     let during = |times: &Range<Span>| {
-        Vec::from_iter(result.sightings.iter().filter(|it| times.contains(&it.at.since_start())))
+        Vec::from_iter(result.events.iter().filter(|it| times.contains(&it.at.since_start())))
     };
     // How long after the beginning of these times each such thing was seen.
-    let delays = |times: &Range<Span>, is_wanted: &dyn Fn(&Sighting) -> bool| {
+    let delays = |times: &Range<Span>, is_wanted: &dyn Fn(&SurveyEvent) -> bool| {
         let wanted = during(times).into_iter().filter(|it| is_wanted(it));
         Vec::from_iter(wanted.map(|it| it.at.since_start() - times.start))
     };
-    let is_update = |it: &Sighting| it.seen == Seen::Answer { is_update: true };
+    let is_update = |it: &SurveyEvent| it.kind == SurveyEventKind::Answer { is_update: true };
     let updates = delays(&occasions[0].1, &is_update);
     let start = occasions.iter().find(|(occasion, _)| *occasion == Occasion::Start).map(|(_, times)| times);
-    let is_answer = |it: &Sighting| it.node.get() == leader && matches!(it.seen, Seen::Answer { .. });
+    let is_answer =
+        |it: &SurveyEvent| it.node.get() == leader && matches!(it.kind, SurveyEventKind::Answer { .. });
     let recovery = start.and_then(|times| delays(times, &is_answer).first().copied());
     let restart = start.map(|times| {
         let calls = delays(times, &|it| it.node.get() == leader && is_socket_call(it));
@@ -128,9 +129,9 @@ impl Plan<'_> {
     }
 }
 
-fn file_work(occasion: Occasion, node: u64, sightings: &[&Sighting]) -> FileWork {
-    let points = Vec::from_iter(sightings.iter().filter_map(|sighting| match &sighting.seen {
-        Seen::FilePoint(point, path) if sighting.node.get() == node => Some((*point, path.as_str())),
+fn file_work(occasion: Occasion, node: u64, events: &[&SurveyEvent]) -> FileWork {
+    let points = Vec::from_iter(events.iter().filter_map(|event| match &event.kind {
+        SurveyEventKind::FilePoint(point, path) if event.node.get() == node => Some((*point, path.as_str())),
         _ => None,
     }));
     let [operations, syncs] =

@@ -7,8 +7,8 @@ use super::start::{stages, start_until};
 use crate::base::shared_sort::SharedSort;
 use crate::base::time::{Span, Time};
 use crate::scenarios::model::CrashPoint;
-use crate::scenarios::sighting::{Seen, Sighting};
 use crate::scenarios::suite::shows_suite;
+use crate::scenarios::survey_event::{SurveyEvent, SurveyEventKind};
 use crate::scenarios::surveyor::Surveyor;
 use crate::search::generators::servers::parts::survey_results::ReadyCluster;
 use crate::search::generators::servers::parts::{START, ServerRun};
@@ -28,16 +28,17 @@ pub(super) fn await_readiness(run: &ServerRun<'_>, surveyor: &Surveyor) -> Ready
         let start = surveyor.run(&start_until(run, until));
         if !start.is_whole {
             // The runs of the sweep get as far, and report what has happened.
-            return cluster_at(run, until, &start.sightings);
+            return cluster_at(run, until, &start.events);
         }
-        let signs = signs_of_readiness(run, &start.sightings);
+        let signs = signs_of_readiness(run, &start.events);
         let last = signs.iter().flatten().max().map_or(Span::ZERO, |time| time.since_start());
         let settled = Span(last.0 + run.election_timeouts(1).0 / 4);
         let shows_readiness = run.system.marks.contains(&READY);
-        let has_begun =
-            |it: &Sighting| if shows_readiness { it.seen == Seen::Ready } else { is_socket_call(it) };
-        let may_be_ready = start.sightings.iter().any(|it| matches!(it.seen, Seen::Answer { .. }))
-            && node_ids(run).all(|node| start.sightings.iter().any(|it| it.node == node && has_begun(it)));
+        let has_begun = |it: &SurveyEvent| {
+            if shows_readiness { it.kind == SurveyEventKind::Ready } else { is_socket_call(it) }
+        };
+        let may_be_ready = start.events.iter().any(|it| matches!(it.kind, SurveyEventKind::Answer { .. }))
+            && node_ids(run).all(|node| start.events.iter().any(|it| it.node == node && has_begun(it)));
         let enough = match signs.contains(&None) {
             false => settled,
             true if may_be_ready => Span(last.0 + last.max(run.election_timeouts(STANDBY_TIMEOUTS)).0),
@@ -45,7 +46,7 @@ pub(super) fn await_readiness(run: &ServerRun<'_>, surveyor: &Surveyor) -> Ready
         };
         if enough <= until {
             let ready = stages(run).find(|end| settled <= *end).expect("the stages never end");
-            return cluster_at(run, ready, &start.sightings);
+            return cluster_at(run, ready, &start.events);
         }
     }
     unreachable!("the stages never end")
@@ -56,64 +57,70 @@ fn node_ids(run: &ServerRun<'_>) -> impl Iterator<Item = NodeId> {
 }
 
 /// The time of each thing that a ready cluster has done; `None` if it has not happened.
-fn signs_of_readiness(run: &ServerRun<'_>, sightings: &[Sighting]) -> Vec<Option<Time>> {
-    let first = |is_sign: &dyn Fn(&Sighting) -> bool| sightings.iter().find(|it| is_sign(it)).map(|it| it.at);
+fn signs_of_readiness(run: &ServerRun<'_>, events: &[SurveyEvent]) -> Vec<Option<Time>> {
+    let first = |is_sign: &dyn Fn(&SurveyEvent) -> bool| events.iter().find(|it| is_sign(it)).map(|it| it.at);
     let (system, shows_readiness) = (&run.system.declaration, run.system.marks.contains(&READY));
     let mut signs = Vec::new();
     for node in node_ids(run) {
         let deployment = system.roles.deployment_of(node);
         if shows_readiness {
-            signs.push(first(&|it| it.node == node && it.seen == Seen::Ready));
+            signs.push(first(&|it| it.node == node && it.kind == SurveyEventKind::Ready));
         }
         let is_checked = deployment.checks_readiness || shows_readiness && system.roles.0.is_empty();
         if is_checked || deployment.is_job || !system.has_clients {
             continue;
         }
-        signs.push(first(&|it| it.seen == Seen::Answer { is_update: true }));
+        signs.push(first(&|it| it.kind == SurveyEventKind::Answer { is_update: true }));
         signs.push(first(&|it| it.node == node && is_socket_call(it)));
         if run.system.declaration.roles.has_clients_at(node) {
-            signs.push(first(&|it| it.node == node && matches!(it.seen, Seen::Answer { .. })));
+            signs.push(first(&|it| it.node == node && matches!(it.kind, SurveyEventKind::Answer { .. })));
         }
         // A node may answer alone before it joins the others.
         if 1 < run.scenario.cluster.nodes {
-            signs.push(first(&|it| matches!(it.seen, Seen::PacketTo(to) if to == node || it.node == node)));
+            signs.push(first(
+                &|it| matches!(it.kind, SurveyEventKind::PacketTo(to) if to == node || it.node == node),
+            ));
         }
     }
     signs
 }
 
-fn cluster_at(run: &ServerRun<'_>, ready: Span, sightings: &[Sighting]) -> ReadyCluster {
-    let until = |time: Span| sightings.partition_point(|it| it.at.since_start() <= time);
-    let (so_far, recent) = (&sightings[..until(ready)], &sightings[until(ready / 2)..until(ready)]);
+fn cluster_at(run: &ServerRun<'_>, ready: Span, events: &[SurveyEvent]) -> ReadyCluster {
+    let until = |time: Span| events.partition_point(|it| it.at.since_start() <= time);
+    let (so_far, recent) = (&events[..until(ready)], &events[until(ready / 2)..until(ready)]);
     let packets = |one: NodeId, other: Option<NodeId>| {
         let is_link =
             |ends: [NodeId; 2]| ends.contains(&one) && other.is_none_or(|other| ends.contains(&other));
-        recent.iter().filter(|it| matches!(it.seen, Seen::PacketTo(to) if is_link([it.node, to]))).count()
+        recent
+            .iter()
+            .filter(|it| matches!(it.kind, SurveyEventKind::PacketTo(to) if is_link([it.node, to])))
+            .count()
     };
     let leads = |node| {
-        let last = so_far.iter().rfind(|it| it.node == node && matches!(it.seen, Seen::Leads(_)));
-        last.is_some_and(|it| it.seen == Seen::Leads(true))
+        let last = so_far.iter().rfind(|it| it.node == node && matches!(it.kind, SurveyEventKind::Leads(_)));
+        last.is_some_and(|it| it.kind == SurveyEventKind::Leads(true))
     };
-    let updates =
-        |node| recent.iter().any(|it| it.node == node && it.seen == Seen::Answer { is_update: true });
+    let updates = |node| {
+        recent.iter().any(|it| it.node == node && it.kind == SurveyEventKind::Answer { is_update: true })
+    };
     let takes_all_updates = |node| node_ids(run).all(|other| updates(other) == (other == node));
     let weight = |node: &NodeId| Reverse((leads(*node), packets(*node, None), takes_all_updates(*node)));
     let leader = node_ids(run).min_by_key(weight).expect("a cluster has a node");
     let mut ranking = Vec::from_iter(node_ids(run));
     ranking.sort_shared_by_key(|node| (*node != leader, Reverse(packets(*node, Some(leader)))));
-    let lacks = |is_wanted: fn(&Seen) -> bool| !sightings.iter().any(|it| is_wanted(&it.seen));
+    let lacks = |is_wanted: fn(&SurveyEventKind) -> bool| !events.iter().any(|it| is_wanted(&it.kind));
     ReadyCluster {
         delay: ready - run.election_timeouts(START),
         ranking: ranking.into_iter().map(NodeId::get).collect(),
-        shows_suite: sightings.iter().any(shows_suite),
+        shows_suite: events.iter().any(shows_suite),
         suite: None,
         has_leader: leads(leader),
-        lacks_packets: lacks(|seen| matches!(seen, Seen::PacketTo(_))),
-        lacks_datagrams: lacks(|seen| *seen == Seen::SocketCall { is_datagram: true }),
-        lacks_syncs: lacks(|seen| matches!(seen, Seen::FilePoint(CrashPoint::BeforeSync, _))),
+        lacks_packets: lacks(|kind| matches!(kind, SurveyEventKind::PacketTo(_))),
+        lacks_datagrams: lacks(|kind| *kind == SurveyEventKind::SocketCall { is_datagram: true }),
+        lacks_syncs: lacks(|kind| matches!(kind, SurveyEventKind::FilePoint(CrashPoint::BeforeSync, _))),
     }
 }
 
-pub(super) fn is_socket_call(sighting: &Sighting) -> bool {
-    matches!(sighting.seen, Seen::SocketCall { .. })
+pub(super) fn is_socket_call(event: &SurveyEvent) -> bool {
+    matches!(event.kind, SurveyEventKind::SocketCall { .. })
 }

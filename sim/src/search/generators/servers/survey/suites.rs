@@ -3,8 +3,8 @@
 use super::start::{ready_time, start_until};
 use crate::base::time::Span;
 use crate::scenarios::model::Setup;
-use crate::scenarios::sighting::{Seen, Sighting};
 use crate::scenarios::suite::{Suite, TestCommand};
+use crate::scenarios::survey_event::{SurveyEvent, SurveyEventKind};
 use crate::scenarios::surveyor::Surveyor;
 use crate::search::generators::servers::parts::survey_results::{Pace, ReadySuite};
 use crate::search::generators::servers::parts::{START, ServerRun};
@@ -67,7 +67,7 @@ pub(super) fn survey_suite(run: &mut ServerRun<'_>, surveyor: &Surveyor, suite: 
 fn await_ready_line(run: &ServerRun<'_>, surveyor: &Surveyor, suite: &Suite) -> Span {
     let mut scenario = start_until(run, Span(2 * suite.ready.0 + run.election_timeouts(WATCHED_TIMEOUTS).0));
     scenario.setup = Some(Setup { ends_run: true, ..suite.setup });
-    let ended = surveyor.run(&scenario).sightings.into_iter().find(|it| it.seen == Seen::SetupEnded);
+    let ended = surveyor.run(&scenario).events.into_iter().find(|it| it.kind == SurveyEventKind::SetupEnded);
     Span((ended.map_or(suite.ready.0, |it| it.at.0) + 1).next_multiple_of(Span::millis(1).0))
 }
 
@@ -84,10 +84,10 @@ fn await_first_command(
     loop {
         let until = Span(begin + more);
         let start = surveyor.run(&start_until(run, until));
-        let has_ended = start.sightings.iter().any(|it| it.seen == Seen::SetupEnded);
+        let has_ended = start.events.iter().any(|it| it.kind == SurveyEventKind::SetupEnded);
         // Without an end, the runs of the sweep report what has happened.
         if has_ended || !start.is_whole || begin + timeout.0 < more {
-            return (until, TestCommand::all_in(&start.sightings));
+            return (until, TestCommand::all_in(&start.events));
         }
         more *= 2;
     }
@@ -99,14 +99,15 @@ fn measure_pace(run: &ServerRun<'_>, surveyor: &Surveyor, command: &TestCommand,
         let mut scenario = start_until(run, begin);
         scenario.timeline.extend(bursts.iter().flat_map(|at| vec![command.start(*at, None); BURST]));
         scenario.duration = begin + run.election_timeouts(timeouts);
-        surveyor.run(&scenario).sightings
+        surveyor.run(&scenario).events
     };
     let second = Span(begin.0 + run.election_timeouts(1).0 / 2);
-    let sightings = watch(&[begin, second], 1);
-    let has_ended =
-        |it: &&Sighting| it.seen == Seen::TestEnded && (begin..second).contains(&it.at.since_start());
-    match sightings.iter().filter(has_ended).count() == BURST {
-        true => pace_since(second, &sightings),
+    let events = watch(&[begin, second], 1);
+    let has_ended = |it: &&SurveyEvent| {
+        it.kind == SurveyEventKind::TestEnded && (begin..second).contains(&it.at.since_start())
+    };
+    match events.iter().filter(has_ended).count() == BURST {
+        true => pace_since(second, &events),
         false => pace_since(begin, &watch(&[begin], WATCHED_TIMEOUTS)),
     }
 }
@@ -116,12 +117,12 @@ pub(crate) fn end_of_setup(run: &ServerRun<'_>) -> Span {
     ready_time(run) - run.survey.start.delay
 }
 
-fn pace_since(begin: Span, sightings: &[Sighting]) -> Pace {
-    let later = sightings.iter().filter_map(|it| Some((Span(it.at.0.checked_sub(begin.0)?), it)));
-    let length = later.clone().find(|(_, it)| it.seen == Seen::TestEnded).map(|(at, _)| at);
-    let packets = later.filter_map(|(at, it)| match it.seen {
+fn pace_since(begin: Span, events: &[SurveyEvent]) -> Pace {
+    let later = events.iter().filter_map(|it| Some((Span(it.at.0.checked_sub(begin.0)?), it)));
+    let length = later.clone().find(|(_, it)| it.kind == SurveyEventKind::TestEnded).map(|(at, _)| at);
+    let packets = later.filter_map(|(at, it)| match it.kind {
         // Some work follows the answer.
-        Seen::PacketTo(to) if length.is_none_or(|end| at.0 <= 2 * end.0) => {
+        SurveyEventKind::PacketTo(to) if length.is_none_or(|end| at.0 <= 2 * end.0) => {
             Some((at, [it.node.get(), to.get()]))
         }
         _ => None,

@@ -5,14 +5,14 @@ use crate::scenarios::model::CrashPoint;
 use seaworthy_core::types::NodeId;
 
 #[derive(Clone, Debug)]
-pub struct Sighting {
+pub struct SurveyEvent {
     pub at: Time,
     pub node: NodeId,
-    pub seen: Seen,
+    pub kind: SurveyEventKind,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Seen {
+pub enum SurveyEventKind {
     /// A request to the node has succeeded.
     Answer {
         is_update: bool,
