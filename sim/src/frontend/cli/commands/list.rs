@@ -15,7 +15,7 @@ use crate::frontend::cli::{Error, Exit, Output, print_skipped};
 use crate::interface::custom_property::When;
 use crate::output::explanation::{rule_text, statement_for};
 use crate::scenarios::SystemDescription;
-use crate::search::generators::{GENERATORS, Generator};
+use crate::search::generators::{GENERATORS, Generator, SINGLE_WINDOWS};
 use crate::search::sweep::{Source, SourceError, built_in_names};
 use seaworthy_history::workloads::Workload;
 use std::io;
@@ -179,7 +179,7 @@ pub(super) fn generators(system: &SystemDescription) -> Vec<Entry> {
         applies: generator.suits(system),
         ..Entry::new("generator", generator.name, generator.description)
     };
-    GENERATORS.iter().map(entry).collect()
+    GENERATORS.iter().chain(&*SINGLE_WINDOWS).map(entry).collect()
 }
 
 fn faults(system: &SystemDescription) -> Vec<Entry> {

@@ -163,7 +163,10 @@ fn mixed_faults(run: &mut ServerRun<'_>) {
     match (run.draw.below(12), outage) {
         (0..3, _) => nemeses = nemeses.max(1),
         (3..5, _) if disks::may_damage_a_disk(run) => run.repeat(disks::damaged_disk),
-        (3..9, Some(outage)) => run.repeat(|run| busy_nodes::outage_of_busy_nodes(run, outage)),
+        (5, _) if run.allows(&KILL_AT_FILE) && run.allows(&POWER_LOSS_AT_FILE) => {
+            run.repeat(disks::unsynced_data)
+        }
+        (3..10, Some(outage)) => run.repeat(|run| busy_nodes::outage_of_busy_nodes(run, outage)),
         _ => run.repeat(|run| walk::make_steps(run, 4)),
     }
     add_nemeses(run, nemeses);

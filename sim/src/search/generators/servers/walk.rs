@@ -104,9 +104,13 @@ pub(super) fn write(run: &mut ServerRun<'_>) {
     if run.scenario.operations.value_size == 0 && run.draw.one_in(2) {
         run.use_values_of(1_500);
     }
-    run.is_idle = run.draw.one_in(if has_clients { 16 } else { 3 });
+    let runs_per_idle_one = if has_clients { 16 } else { 2 };
+    if run.seed % runs_per_idle_one == runs_per_idle_one - 1 {
+        run.draw.take_turn(run.seed / runs_per_idle_one);
+        return long_outage_of_idle_system(run);
+    }
     let most = match () {
-        _ if run.is_idle || !has_clients => 2,
+        _ if !has_clients => 3,
         _ if is_slow => 5,
         // The cost of a step grows with the cluster.
         _ if run.is_leaderless() => 60 / run.scenario.cluster.nodes.max(3),
@@ -119,6 +123,25 @@ pub(super) fn write(run: &mut ServerRun<'_>) {
     } else if has_clients && run.draw.one_in(if is_slow { 6 } else { 3 }) {
         audit_quorums(run, usize::MAX);
     }
+}
+
+/// The system has had some work, and then gets none while a node or a service is out. Such runs go through all of these in turn.
+fn long_outage_of_idle_system(run: &mut ServerRun<'_>) {
+    run.is_idle = true;
+    run.load(Load::writes(4).over(run.updates(4)));
+    run.wait_between(Span::ZERO, run.election_timeouts(2));
+    let absences = run.allowed(&[&KILL, &STOP, &ISOLATION, &POWER_LOSS, &PAUSE]);
+    if absences.is_empty() {
+        return;
+    }
+    let mut nodes = run.all_nodes();
+    nodes.retain(|node| !run.has_test_commands_at(*node) || run.services().len() == 1);
+    let node = if nodes.is_empty() { run.leader } else { run.draw.in_turn(&nodes) };
+    let (absence, length) = (run.draw.in_turn(&absences), long_length(run));
+    let nodes = if run.draw.one_in(3) { run.service_of(node) } else { vec![node] };
+    run.during(absence, &nodes, |run| run.wait(length));
+    run.wait(run.time_to_return());
+    run.load(Load::mixed(6).over(run.updates(6)));
 }
 
 /// Draws the kinds of moves, and makes so many steps of them. All their outages end.
@@ -137,7 +160,7 @@ pub(super) fn make_steps(run: &mut ServerRun<'_>, steps: u64) {
         quorum: run.all_nodes(),
         minority: None,
         steps_left: steps,
-        awaits_long_outage: run.is_idle || run.draw.one_in(if has_clients { 12 } else { 3 }),
+        awaits_long_outage: run.draw.one_in(if has_clients { 12 } else { 4 }),
     };
     run.load(Load::of(walk.updates, 3).over(run.updates(3)));
     walk.change_quorum(run);
@@ -173,7 +196,7 @@ fn allows(run: &ServerRun<'_>, kind: Move) -> bool {
     match kind {
         Out(outage) => run.allows(outage),
         Command => system.supports(FaultKind::Operate),
-        Backlog => system.has_clients && !run.is_idle,
+        Backlog => system.has_clients,
         WallClock => system.supports(FaultKind::WallClockBack),
         LostDisk => system.server.is_some() && system.supports(FaultKind::Wipe) && run.tolerates_disk_loss(),
     }
@@ -202,7 +225,7 @@ impl Walk {
         }
         if run.draw.one_in(4) {
             run.wait(time_to_rejoin(run));
-            self.read(run, &[self.focus], 1);
+            Self::read(run, &[self.focus], 1);
         }
         if !run.draw.one_in(5) {
             self.change_quorum(run);
@@ -212,10 +235,10 @@ impl Walk {
             return run.wait(run.survey.calibration.restart);
         }
         // A read during an election is retried, and so is among the first that a new leader gets.
-        let count = if run.is_idle || run.is_leaderless() { 0 } else { run.draw.below(3) };
+        let count = if run.is_leaderless() { 0 } else { run.draw.below(3) };
         let length = failover(run) + run.survey.calibration.restart;
         run.load(Load::reads(count).at(&self.quorum).over(length));
-        self.read(run, &self.quorum, 2);
+        Self::read(run, &self.quorum, 2);
         self.update(run, &self.quorum.clone(), 1, update_time(run));
     }
 
@@ -253,7 +276,7 @@ impl Walk {
         let (nodes, has_clients) = (self.nodes_for(run, outage), run.system.declaration.has_clients);
         let is_long = self.awaits_long_outage && outage != &RESET && run.draw.one_in(self.steps_left);
         let length = match () {
-            _ if is_long => run.span_of_any_magnitude(run.long_time(), run.long_time() * 8),
+            _ if is_long => long_length(run),
             // The fault needs updates to meet.
             _ if outage.process == Process::MayEnd && has_clients => update_time(run) * 4,
             _ if run.draw.one_in(if outage.process == Process::Ends { 6 } else { 3 }) == has_clients => {
@@ -261,18 +284,14 @@ impl Walk {
             }
             _ => moment(run),
         };
-        if is_long {
-            self.awaits_long_outage = false;
-            // TCP and clients back off for about as long as the outage has lasted.
-            run.scenario.liveness.within += length;
-        }
+        self.awaits_long_outage &= !is_long;
         run.begin_for(outage, &nodes, length);
         let overlaps = nodes.len() == 1 && outage.process != Process::MayEnd && run.draw.one_in(3);
         if is_long || !overlaps {
             let count = if length < update_time(run) * 3 { 0 } else { run.draw.between(1, 3) };
             self.update(run, &self.quorum.clone(), count, length / 2);
             run.wait(length / 2);
-            if !run.is_idle && run.time_to_elect() <= length {
+            if run.time_to_elect() <= length {
                 run.read_on_return(&nodes);
             }
         }
@@ -300,7 +319,7 @@ impl Walk {
         nodes.truncate(if run.draw.one_in(10) { 0 } else { (nodes.len() - 1) / 2 });
         (self.quorum, self.minority) = (run.nodes_but(&nodes), Some(run.begin(absence, &nodes)));
         // A node that has left takes updates which reach no quorum.
-        if !nodes.is_empty() && !run.is_idle && run.draw.one_in(3) {
+        if !nodes.is_empty() && run.draw.one_in(3) {
             let count = if run.is_leaderless() || run.survey.calibration.starts_slowly() { 1 } else { 5 };
             run.load(Load::of(&[Write], count.into()).at(&nodes[..1]).by_clients(count));
         }
@@ -315,7 +334,7 @@ impl Walk {
         let mut nodes = match run.draw.below(if self.absence.is_some() { 24 } else { 8 }) {
             0 if can_follow_leader && run.survey.start.has_leader => return vec![Target::Leader],
             1 | 2 => vec![node, run.draw.any_of(&possible)],
-            3 => run.services().into_iter().find(|service| service.contains(&node)).unwrap_or_default(),
+            3 => run.service_of(node),
             4 if outage.process != Process::GoesOn => possible,
             _ => vec![node],
         };
@@ -332,14 +351,14 @@ impl Walk {
         self.focus
     }
 
-    fn read(&self, run: &mut ServerRun<'_>, nodes: &[Target], count: u64) {
-        run.load(Load::reads(if run.is_idle { 0 } else { count }).at(nodes).over(update_time(run) / 2));
+    fn read(run: &mut ServerRun<'_>, nodes: &[Target], count: u64) {
+        run.load(Load::reads(count).at(nodes).over(update_time(run) / 2));
         run.wait(update_time(run) * 2);
     }
 
     /// Lets `length` pass, in which so many updates begin.
     fn update(&mut self, run: &mut ServerRun<'_>, nodes: &[Target], count: u64, length: Span) {
-        for _ in 0..if run.is_idle { 0 } else { count } {
+        for _ in 0..count {
             let (updates, place) = (self.updates, self.updates_made % self.updates.len());
             run.from_time(run.schedule.now, |run| {
                 run.load(Load::of(&updates[place..], 1).at(nodes).over(length))
@@ -362,6 +381,13 @@ fn update_time(run: &ServerRun<'_>) -> Span {
 fn moment(run: &mut ServerRun<'_>) -> Span {
     let (update, most) = (update_time(run), run.draw.of(&[(2, 3), (16, 1)]));
     run.span_of_any_magnitude(update / 8, update * most)
+}
+
+/// Longer than most timeouts. TCP and clients back off for about as long as an outage has lasted, so the time to recover grows too.
+fn long_length(run: &mut ServerRun<'_>) -> Span {
+    let length = run.span_of_any_magnitude(run.long_time(), run.long_time() * 8);
+    run.scenario.liveness.within += length;
+    length
 }
 
 /// The time in which a node starts, and the others hear of it.

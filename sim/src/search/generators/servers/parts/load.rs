@@ -90,8 +90,10 @@ impl ServerRun<'_> {
             let node = self.draw.any_of(&nodes);
             let client = self.next_client(node, clients);
             match requests[number as usize % requests.len()] {
-                Read => self.schedule.read_as(client, node),
-                ReadRecent => self.schedule.ask_as(client, format!("GET {COLD_KEY}"), node),
+                ReadRecent if !self.system.declaration.workloads().is_empty() => {
+                    self.schedule.ask_as(client, format!("GET {COLD_KEY}"), node);
+                }
+                Read | ReadRecent => self.schedule.read_as(client, node),
                 Write => self.schedule.write_as(client, node),
                 WriteNewKey => self.schedule.write_cold_as(client, node),
                 Delete => self.schedule.ask_as(client, format!("DEL {COLD_KEY}"), node),

@@ -34,6 +34,10 @@ impl ServerRun<'_> {
         if services.is_empty() { vec![self.all_nodes()] } else { services }
     }
 
+    pub(crate) fn service_of(&self, node: Target) -> Vec<Target> {
+        self.services().into_iter().find(|service| service.contains(&node)).unwrap_or_default()
+    }
+
     /// The nodes of the largest service, which probably keep the same data.
     pub(crate) fn replicas(&self) -> Vec<Target> {
         self.services().into_iter().max_by_key(Vec::len).expect("a cluster has a service")

@@ -22,6 +22,9 @@ const UPDATES: usize = 8;
 /// The election timeouts for which the leader is away.
 const ABSENCE: u64 = 3;
 
+/// Meanwhile the others get so many updates per election timeout.
+const UPDATES_PER_TIMEOUT: u64 = 6;
+
 /// The timeline of the calibration, and the time of each of its parts.
 struct Plan<'a> {
     schedule: Schedule<'a>,
@@ -72,11 +75,22 @@ fn measure(run: &ServerRun<'_>, surveyor: &Surveyor) -> Calibration {
     let work = |(occasion, times): &(Occasion, Range<Span>)| file_work(*occasion, leader, &during(times));
     Calibration {
         update: updates.last().map(|last| Span(last.0 / updates.len() as u64)),
-        failover: delays(&absence, &|it| it.node.get() != leader && is_update(it)).first().copied(),
+        failover: failover(run, &delays(&absence, &|it| it.node.get() != leader && is_update(it))),
         restart: restart.filter(|_| result.is_whole).unwrap_or_default(),
         recovery: recovery.unwrap_or_default(),
         files: result.is_whole.then(|| occasions.iter().map(work).collect()),
     }
+}
+
+/// The time until the cluster goes on, from the times of its `answers` while the leader is away. A cluster with shards answers some
+/// updates at once, but those of the lost node's shards must wait for an election.
+fn failover(run: &ServerRun<'_>, answers: &[Span]) -> Option<Span> {
+    let timeout = run.election_timeouts(1);
+    let is_prompt = |number: u64| {
+        answers.get(number as usize).is_some_and(|time| *time < timeout * (number + 2) / UPDATES_PER_TIMEOUT)
+    };
+    let least = if (0..UPDATES_PER_TIMEOUT * (ABSENCE - 1)).all(is_prompt) { Span::ZERO } else { timeout };
+    answers.first().map(|first| least.max(*first))
 }
 
 fn plan<'a>(run: &ServerRun<'a>, leader: Target) -> Plan<'a> {
@@ -99,9 +113,9 @@ fn plan<'a>(run: &ServerRun<'a>, leader: Target) -> Plan<'a> {
     plan.absence.start = plan.schedule.now;
     plan.schedule.act(fault.clone());
     let others = run.survey.start.ranking[1..].iter().map(|node| Target::Node(*node));
-    for (number, node) in (0..6 * ABSENCE as u32).zip(others.clone().cycle()) {
+    for (number, node) in (0..(UPDATES_PER_TIMEOUT * ABSENCE) as u32).zip(others.clone().cycle()) {
         plan.schedule.write_cold_as(number % STARTED_CLIENTS, node);
-        plan.schedule.wait(timeout / 6);
+        plan.schedule.wait(timeout / UPDATES_PER_TIMEOUT);
     }
     plan.absence.end = plan.schedule.now;
     if endings.contains(fault) {
@@ -137,4 +151,22 @@ fn file_work(occasion: Occasion, node: u64, events: &[&SurveyEvent]) -> FileWork
     let [operations, syncs] =
         [FileFault::Crash, FileFault::FailSync].map(|it| count_file_operations(&points, it));
     FileWork { occasion, operations, syncs }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::search::generators::FULL_RAFT;
+
+    #[test]
+    fn a_cluster_goes_on_at_once_only_if_it_answers_each_update() {
+        let mut run = ServerRun::new(0, &FULL_RAFT);
+        run.scenario.cluster.election_timeout_max = Span::millis(600);
+        let prompt = Vec::from_iter((0..18).map(|number| Span::millis(100 * number + 5)));
+        assert_eq!(failover(&run, &prompt), Some(Span::millis(5)));
+        let of_two_shards = Vec::from_iter(prompt.chunks(3).flat_map(|three| &three[..2]).copied());
+        assert_eq!(failover(&run, &of_two_shards), Some(Span::millis(600)));
+        assert_eq!(failover(&run, &prompt[9..]), Some(Span::millis(905)));
+        assert_eq!(failover(&run, &[]), None);
+    }
 }

@@ -4,7 +4,7 @@ use super::server_with;
 use crate::base::fault::FaultKind::{self, *};
 use crate::base::server_design::DeclaredServer;
 use crate::base::time::Span;
-use crate::base::workloads::Workload;
+use crate::base::workloads::{Kind, Workload};
 use crate::scenarios::SystemDescription;
 use crate::scenarios::model::{Action, Scenario};
 use crate::scenarios::scalar::Target::{self, Node};
@@ -14,12 +14,17 @@ use crate::search::generators::servers::parts::ServerRun;
 use crate::search::generators::servers::parts::outages::{
     FULL_DISK, ISOLATION, KILL, MUTE, PAUSE, POWER_LOSS,
 };
+use crate::search::generators::servers::windows::Window;
 use crate::search::generators::{Generator, SINGLE_WINDOWS, WALK, WINDOWS};
 use std::collections::BTreeSet;
 
 fn system_file(sizes: &[u64]) -> SystemDescription {
     let declared = DeclaredServer { can_be_copied: true, revision: 4, ..Default::default() };
-    let server = declared.builder().workload(Workload::register()).operator_command("compact");
+    let server = declared
+        .builder()
+        .workload(Workload::register())
+        .workload(Workload::transactions())
+        .operator_command("compact");
     let mut system = server_with(server.survives_lost_disk().changes_members());
     system.declaration.design.cluster_sizes = sizes.to_vec();
     system
@@ -80,8 +85,8 @@ fn each_window_makes_its_faults_and_names_itself() {
     let system = system_file(&[3]);
     for generator in SINGLE_WINDOWS.iter() {
         let expected: &[FaultKind] = match generator.name.trim_start_matches("windows/") {
-            // It needs the survey of an application. `sim/tests/sim/process/test_commands.rs` has its test.
-            "service-outage" => {
+            // They need what only a survey finds, and have tests of their own.
+            "service-outage" | "rival-updates" => {
                 assert!(!generator.suits(&system));
                 continue;
             }
@@ -90,6 +95,10 @@ fn each_window_makes_its_faults_and_names_itself() {
             "contention" => &[SlowDisk, Operate],
             "file-operation" => &[CrashAt, KillAt, FailSync, FillDisk, SlowDisk],
             "catch-up" => &[Operate, LimitBandwidth, KillAt],
+            "transactions" => &[],
+            "election" => &[Latency, Sever, Kill, Isolate],
+            "late-messages" => &[Rule],
+            "unsynced-data" => &[KillAt, CrashAt],
             "torn-record" => &[TearWrite],
             "relay" => &[Isolate, Partition, Crash],
             "damaged-disk" => &[CorruptDisk],
@@ -102,6 +111,49 @@ fn each_window_makes_its_faults_and_names_itself() {
         assert!(expected.iter().all(|kind| kinds.contains(kind)), "{}: {kinds:?}", generator.name);
         assert!(all.iter().all(|scenario| scenario.claim.ends_with(&format!("`{}`.", generator.name))));
     }
+}
+
+#[test]
+fn transactions_begin_together() {
+    let scenario = Generator::named("windows/transactions").unwrap().scenario(0, &system_file(&[1]));
+    assert_eq!(scenario.operations.workloads, [Kind::Transactions]);
+    assert!(scenario.timeline.windows(8).any(|events| events[7].at - events[0].at <= Span::millis(5)));
+}
+
+/// The faults of the window at one of its turns.
+fn faults_of(
+    name: &str,
+    turn: u64,
+    prepare: impl FnOnce(&mut ServerRun<'_>, &Window),
+) -> BTreeSet<FaultKind> {
+    let window = Generator::named(name).unwrap().window.unwrap();
+    let actions = actions_of(|run| {
+        prepare(run, window);
+        run.draw.take_turn(turn);
+        (window.write)(run);
+    });
+    actions.iter().filter_map(|(_, action)| action.fault_kind()).collect()
+}
+
+#[test]
+fn only_a_leaderless_cluster_gets_rival_updates() {
+    let faults = faults_of("windows/rival-updates", 0, |run, window| {
+        for (failover, is_leaderless) in [(2_000, false), (5, true)] {
+            run.survey.calibration.failover = Some(Span::millis(failover));
+            assert_eq!((window.needs)(run), is_leaderless);
+        }
+    });
+    assert!(faults.is_superset(&[Sever, Latency, Restart].into()), "{faults:?}");
+}
+
+#[test]
+fn a_service_gets_each_outage_in_turn() {
+    let of_turn = |turn| faults_of("windows/service-outage", turn, |_, _| {});
+    let faults = BTreeSet::from_iter((0..22).flat_map(of_turn));
+    assert!(
+        faults.is_superset(&[Pause, Crash, Isolate, Kill, Cut, Stop, Sever, Latency].into()),
+        "{faults:?}"
+    );
 }
 
 #[test]

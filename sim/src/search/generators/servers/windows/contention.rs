@@ -11,13 +11,6 @@ use crate::search::generators::servers::parts::outages::{SHORT_STALLS, SLOW_DISK
 /// Operations overlap while threads stall, syncs are slow, or the operator gives commands.
 pub(super) fn contention(run: &mut ServerRun<'_>) {
     let (has_stalls, has_slow_syncs) = run.draw.in_turn(&[(true, false), (true, true), (false, true)]);
-    if run.system.declaration.workloads().iter().any(|it| it.kind() == Kind::Transactions)
-        && !run.draw.one_in(3)
-    {
-        run.scenario.operations.workloads = vec![Kind::Transactions];
-        add_bursts(run, Span::seconds(4));
-        return run.wait(Span::millis(4_200));
-    }
     run.use_one_key();
     run.use_values_of(0);
     let has_slow_syncs = has_slow_syncs && run.allows(&SLOW_DISK);
@@ -39,6 +32,16 @@ pub(super) fn contention(run: &mut ServerRun<'_>) {
     }
     // The operations queue up at their clients.
     run.wait(length * 3);
+}
+
+pub(super) fn has_transactions(run: &ServerRun<'_>) -> bool {
+    run.system.declaration.workloads().iter().any(|workload| workload.kind() == Kind::Transactions)
+}
+
+pub(super) fn transactions(run: &mut ServerRun<'_>) {
+    run.scenario.operations.workloads = vec![Kind::Transactions];
+    add_bursts(run, Span::seconds(4));
+    run.wait(Span::millis(4_200));
 }
 
 /// Adds bursts within `length`, in each of which several clients begin at nearly the same moment. A run that is not about

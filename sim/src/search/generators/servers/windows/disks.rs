@@ -5,7 +5,7 @@
 
 use crate::base::fault::FaultKind;
 use crate::base::time::Span;
-use crate::scenarios::model::{Action, FileFault};
+use crate::scenarios::model::{Action, CrashPoint, FileFault};
 use crate::scenarios::scalar::Target;
 use crate::search::generators::servers::audit::write_and_restart_sometimes;
 use crate::search::generators::servers::parts::ServerRun;
@@ -156,6 +156,25 @@ pub(super) fn growing_file(run: &mut ServerRun<'_>) {
         run.load(Load::writes(20).over(run.updates(32)));
         run.wait(run.updates(4));
     });
+}
+
+/// What a killed process has not synced, the next one can read, and show to clients. Then the power fails before another sync.
+pub(crate) fn unsynced_data(run: &mut ServerRun<'_>) {
+    let (node, point) =
+        (if run.draw.one_in(4) { run.any_node() } else { Target::All }, CrashPoint::BeforeSync);
+    run.act(Action::KillAt { node, point });
+    run.load(Load::writes(1).at(&[Target::Leader]));
+    for ending in [&KILL, &POWER_LOSS] {
+        let length = run.fraction_of_election();
+        run.wait(length);
+        run.during(ending, &[node], |_| {});
+        let start = run.draw.any_of(&[Span::millis(2), run.time_to_return()]);
+        run.wait(start);
+        if ending == &KILL {
+            run.act(Action::CrashAt { node, point });
+        }
+        run.load(Load::reads(2));
+    }
 }
 
 pub(crate) fn may_damage_a_disk(run: &ServerRun<'_>) -> bool {

@@ -10,7 +10,7 @@ mod rival_updates;
 mod services;
 
 use super::parts::ServerRun;
-use super::parts::outages::{ABSENCES, BRIDGE, ENDINGS, LATE_PACKETS, POWER_LOSS_AT_FILE, TORN_WRITE};
+use super::parts::outages::*;
 
 #[derive(Debug)]
 pub(crate) struct Window {
@@ -24,7 +24,7 @@ pub(crate) struct Window {
     pub(super) write: fn(&mut ServerRun<'_>),
 }
 
-pub(crate) static WINDOWS: [Window; 14] = [
+pub(crate) static WINDOWS: [Window; 16] = [
     Window {
         name: "windows/service-outage",
         description: "Each service of an application with tests has each kind of outage in turn.",
@@ -52,6 +52,13 @@ pub(crate) static WINDOWS: [Window; 14] = [
         weight: 3,
         needs: |_| true,
         write: contention::contention,
+    },
+    Window {
+        name: "windows/transactions",
+        description: "Up to eight transactions begin at nearly the same moment, again and again. Often each reads what the next one changes.",
+        weight: 5,
+        needs: contention::has_transactions,
+        write: contention::transactions,
     },
     Window {
         name: "windows/file-operation",
@@ -108,6 +115,15 @@ pub(crate) static WINDOWS: [Window; 14] = [
         weight: 2,
         needs: disks::may_damage_a_disk,
         write: disks::damaged_disk,
+    },
+    Window {
+        name: "windows/unsynced-data",
+        description: "A node is killed before a sync, is read after its next start, and then loses power.",
+        weight: 1,
+        needs: |run| {
+            !run.survey.start.lacks_syncs && run.allows(&KILL_AT_FILE) && run.allows(&POWER_LOSS_AT_FILE)
+        },
+        write: disks::unsynced_data,
     },
     Window {
         name: "windows/growing-file",
