@@ -310,6 +310,11 @@ impl Generator {
         GENERATORS.iter().chain(&*SINGLE_WINDOWS).find(|generator| generator.name == name)
     }
 
+    /// Whether a file of its name is meant instead. Such a file could be named before the generator existed.
+    pub(crate) fn yields_to_file(&self) -> bool {
+        self.name == WALK.name || self.window.is_some()
+    }
+
     fn is_for_servers(&self) -> bool {
         0 < self.shares.surveyed
     }

@@ -89,7 +89,10 @@ impl Source {
         {
             return Ok(source);
         }
-        if let Some(generator) = Generator::named(argument) {
+        let path = Path::new(argument);
+        if let Some(generator) =
+            Generator::named(argument).filter(|it| !(it.yields_to_file() && path.is_file()))
+        {
             if !generator.suits(system) {
                 return Err(SourceError::Unsupported {
                     argument: generator.name,
@@ -98,7 +101,6 @@ impl Source {
             }
             return Ok(Self::of_generator(generator, system));
         }
-        let path = Path::new(argument);
         let (parsed, file) = if argument == "-" {
             (system.read("standard input", std::io::stdin())?, None)
         } else if path.exists() && !path.is_dir() {

@@ -138,8 +138,10 @@ fn a_missing_sync_is_found_and_the_faults_that_it_does_not_need_are_shrunk_away(
     let simulator = System::<ToyServer>::new().simulator();
     let with_bug = |(scenario, seed)| (Scenario { injected: vec!["no-sync".into()], ..scenario }, seed);
     let fails = |(scenario, seed): &(Scenario, u64)| simulator.simulate(scenario, *seed).violation.is_some();
-    let is_mixed =
-        |(scenario, _): &(Scenario, u64)| scenario.enabled_faults().iter().any(|kind| kind.needs_server());
+    // With held messages, the loss may show only at exactly the times of the random clients, which then stay.
+    let is_mixed = |(scenario, _): &(Scenario, u64)| {
+        scenario.rules.is_empty() && scenario.enabled_faults().iter().any(|kind| kind.needs_server())
+    };
     let (scenario, seed) =
         runs(&simulator).take(200).filter(is_mixed).map(with_bug).find(fails).expect("a run fails");
     let options = Options {

@@ -141,7 +141,7 @@ pub(crate) fn serve_until_the_end(run: &mut ServerRun<'_>) {
         let end = run.scenario.duration;
         for _ in 0..if run.draw.one_in(3) { run.draw.between(1, 4) } else { 0 } {
             let (time, node) = (run.any_span(run.election_timeouts(START).min(end), end), run.any_node());
-            run.from_time(time, |run| run.set_wall_clock(node));
+            run.starting_at(time, |run| run.set_wall_clock(node));
         }
         stalls_without_clients(run);
     }
@@ -155,7 +155,7 @@ fn mixed_faults(run: &mut ServerRun<'_>) {
     serve_until_the_end(run);
     if let Some(pause) = pause {
         let (time, node) = (run.any_span(start, start * 2), run.draw.any_of(&[Target::Leader, Target::Any]));
-        run.from_time(time, |run| run.begin_for(&PAUSE, &[node], pause));
+        run.starting_at(time, |run| run.begin_for(&PAUSE, &[node], pause));
     }
     let outage =
         run.any_allowed(&[&POWER_LOSS, &POWER_LOSS, &KILL, &KILL, &STOP, &PAUSE, &PAUSE, &ISOLATION]);
@@ -172,12 +172,12 @@ fn mixed_faults(run: &mut ServerRun<'_>) {
     add_nemeses(run, nemeses);
     choose_final_checks(run);
     leave_only_a_quorum(run, 2);
-    run.from_time(start, |run| contention::add_bursts(run, run.scenario.duration - start));
+    run.starting_at(start, |run| contention::add_bursts(run, run.scenario.duration - start));
     if let Some(command) = run.any_command().filter(|_| run.draw.one_in(3)) {
-        run.from_time(run.election_timeouts(1), |run| repeat_command(run, command));
+        run.starting_at(run.election_timeouts(1), |run| repeat_command(run, command));
     }
     if run.can_change_members() && run.draw.one_in(4) {
-        run.from_time(start, ServerRun::change_members);
+        run.starting_at(start, ServerRun::change_members);
     }
 }
 

@@ -109,17 +109,14 @@ pub(super) fn write(run: &mut ServerRun<'_>) {
         run.draw.take_turn(run.seed / runs_per_idle_one);
         return long_outage_of_idle_system(run);
     }
-    let most = match () {
-        _ if !has_clients => 3,
-        _ if is_slow => 5,
-        // The cost of a step grows with the cluster.
-        _ if run.is_leaderless() => 60 / run.scenario.cluster.nodes.max(3),
-        _ => 36 / run.scenario.cluster.nodes.clamp(3, 9),
-    };
+    // The cost of a step grows with the cluster, and a step without an election is cheap.
+    let of_cluster = if run.is_leaderless() { 60 } else { 36 } / run.scenario.cluster.nodes.clamp(3, 9);
+    let of_server = if is_slow { 5 } else { of_cluster };
+    let most = if has_clients { of_server } else { 3 };
     let (start, steps) = (run.schedule.now, run.draw.between(most / 2, most));
     make_steps(run, steps);
     if run.can_change_members() && run.draw.one_in(4) {
-        run.from_time(start, ServerRun::change_members);
+        run.starting_at(start, ServerRun::change_members);
     } else if has_clients && run.draw.one_in(if is_slow { 6 } else { 3 }) {
         audit_quorums(run, usize::MAX);
     }
@@ -275,14 +272,17 @@ impl Walk {
     fn take_nodes_out(&mut self, run: &mut ServerRun<'_>, outage: &'static Outage) {
         let (nodes, has_clients) = (self.nodes_for(run, outage), run.system.declaration.has_clients);
         let is_long = self.awaits_long_outage && outage != &RESET && run.draw.one_in(self.steps_left);
-        let length = match () {
-            _ if is_long => long_length(run),
+        // With clients, most outages are brief. A test has more to do than one operation, so it gets longer ones.
+        let odds = if outage.process == Process::Ends { 6 } else { 3 };
+        let length = if is_long {
+            long_length(run)
+        } else if outage.process == Process::MayEnd && has_clients {
             // The fault needs updates to meet.
-            _ if outage.process == Process::MayEnd && has_clients => update_time(run) * 4,
-            _ if run.draw.one_in(if outage.process == Process::Ends { 6 } else { 3 }) == has_clients => {
-                failover(run)
-            }
-            _ => moment(run),
+            update_time(run) * 4
+        } else if run.draw.one_in(odds) == has_clients {
+            failover(run)
+        } else {
+            moment(run)
         };
         self.awaits_long_outage &= !is_long;
         run.begin_for(outage, &nodes, length);
@@ -310,8 +310,8 @@ impl Walk {
         }
         let mut nodes = run.shuffled(run.replicas());
         if absence == &BRIDGE {
-            self.focus = nodes[0];
-            return self.minority = Some(run.begin(absence, &nodes[..1]));
+            (self.focus, self.minority) = (nodes[0], Some(run.begin(absence, &nodes[..1])));
+            return;
         }
         let stays = Some(self.focus).filter(|_| !run.draw.one_in(4));
         nodes.sort_shared_by_key(|node| (was_out.contains(node), Some(*node) == stays));
@@ -360,7 +360,7 @@ impl Walk {
     fn update(&mut self, run: &mut ServerRun<'_>, nodes: &[Target], count: u64, length: Span) {
         for _ in 0..count {
             let (updates, place) = (self.updates, self.updates_made % self.updates.len());
-            run.from_time(run.schedule.now, |run| {
+            run.starting_at(run.schedule.now, |run| {
                 run.load(Load::of(&updates[place..], 1).at(nodes).over(length))
             });
             self.updates_made += 1;

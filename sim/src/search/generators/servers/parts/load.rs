@@ -116,7 +116,7 @@ impl ServerRun<'_> {
 
     /// A node that returns may still believe what it did before. So its requests are already waiting for it.
     pub(crate) fn read_on_return(&mut self, nodes: &[Target]) {
-        self.from_time(self.schedule.now - Span::millis(3), |run| run.load(Load::reads(2).at(nodes)));
+        self.starting_at(self.schedule.now - Span::millis(3), |run| run.load(Load::reads(2).at(nodes)));
     }
 
     /// Lets all operations meet on one key, so that each read shows whether its node is behind.

@@ -48,7 +48,7 @@ impl ServerRun<'_> {
 
     /// Begins an outage that ends after `length`. No time passes.
     pub(crate) fn begin_for(&mut self, outage: &'static Outage, nodes: &[Target], length: Span) {
-        self.from_time(self.schedule.now, |run| run.during(outage, nodes, |run| run.wait(length)));
+        self.starting_at(self.schedule.now, |run| run.during(outage, nodes, |run| run.wait(length)));
     }
 
     /// Begins an outage, if the system allows it. Without an [end](Self::end), it lasts until all faults end.

@@ -90,7 +90,7 @@ impl ServerRun<'_> {
     }
 
     /// Writes parts that begin at `time`, and then returns to the current time.
-    pub(crate) fn from_time(&mut self, time: Span, parts: impl FnOnce(&mut Self)) {
+    pub(crate) fn starting_at(&mut self, time: Span, parts: impl FnOnce(&mut Self)) {
         let now = std::mem::replace(&mut self.schedule.now, time);
         parts(self);
         self.schedule.now = now;

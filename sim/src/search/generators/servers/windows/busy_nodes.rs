@@ -62,7 +62,7 @@ fn burst_with_delays(run: &mut ServerRun<'_>, node: Target, ends: bool) {
     }
     if run.draw.one_in(3) {
         let time = run.schedule.now + run.any_span(Span::ZERO, length);
-        run.from_time(time, |run| {
+        run.starting_at(time, |run| {
             run.give_any_command(&[if node == Target::All { Target::Any } else { node }])
         });
     }

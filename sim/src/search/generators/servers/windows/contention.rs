@@ -65,6 +65,6 @@ pub(crate) fn add_bursts(run: &mut ServerRun<'_>, length: Span) {
         let spread = Span::millis(if is_wide { run.draw.any_of(&[5, 30, 60, 60, 120]) } else { 0 });
         let burst = Load::of(&[Write, Write, Write, Read], operations).at(&[Target::Any]).by_clients(clients);
         let time = run.schedule.now + run.any_span(Span::ZERO, length);
-        run.from_time(time, |run| run.load(burst.over(spread)));
+        run.starting_at(time, |run| run.load(burst.over(spread)));
     }
 }

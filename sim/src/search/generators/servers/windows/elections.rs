@@ -60,7 +60,7 @@ pub(super) fn election(run: &mut ServerRun<'_>) {
         _ => run.during(absence, &[run.leader], |run| run.wait(length)),
     }
     let length = run.schedule.now - start + run.updates(4);
-    run.from_time(start, |run| run.load(Load::mixed(48).over(length)));
+    run.starting_at(start, |run| run.load(Load::mixed(48).over(length)));
 }
 
 fn end_at_next_files(run: &mut ServerRun<'_>, fault: FileFault, length: Span) {

@@ -45,12 +45,12 @@ pub(super) fn rival_updates(run: &mut ServerRun<'_>) {
         let (middle, rivals) = (nodes[0], [nodes[1], nodes[2]]);
         run.during(&BRIDGE, &[middle], |run| {
             for (rival, latest) in rivals.into_iter().zip([0, run.draw.any_of(&[1, 5])]) {
-                run.from_time(start, |run| {
+                run.starting_at(start, |run| {
                     run.load(Load::of(&[Write], 1).at(&[rival]).over(packet * latest))
                 });
             }
             faults.iter().for_each(|fault| {
-                run.from_time(start, |run| add_fault(run, *fault, [rivals[0], middle], packet))
+                run.starting_at(start, |run| add_fault(run, *fault, [rivals[0], middle], packet))
             });
             run.wait(packet * 2);
             let length = packet * run.draw.any_of(&[6, 10, 18]) + run.survey.calibration.restart;
