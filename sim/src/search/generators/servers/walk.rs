@@ -122,7 +122,8 @@ pub(super) fn write(run: &mut ServerRun<'_>) {
     }
 }
 
-/// The system has had some work, and then gets none while a node or a service is out. Such runs go through all of these in turn.
+/// The system has had some work, and then gets none while a node or a service is out, often with one more node. Such runs go through
+/// all of these in turn.
 fn long_outage_of_idle_system(run: &mut ServerRun<'_>) {
     run.is_idle = true;
     run.load(Load::writes(4).over(run.updates(4)));
@@ -135,8 +136,12 @@ fn long_outage_of_idle_system(run: &mut ServerRun<'_>) {
     nodes.retain(|node| !run.has_test_commands_at(*node) || run.services().len() == 1);
     let node = if nodes.is_empty() { run.leader } else { run.draw.in_turn(&nodes) };
     let (absence, length) = (run.draw.in_turn(&absences), long_length(run));
-    let nodes = if run.draw.one_in(3) { run.service_of(node) } else { vec![node] };
-    run.during(absence, &nodes, |run| run.wait(length));
+    let mut out = if run.draw.one_in(3) { run.service_of(node) } else { vec![node] };
+    nodes.retain(|other| !out.contains(other));
+    if run.draw.in_turn(&[false, true]) && !nodes.is_empty() {
+        out.push(run.draw.any_of(&nodes));
+    }
+    run.during(absence, &out, |run| run.wait(length));
     run.wait(run.time_to_return());
     run.load(Load::mixed(6).over(run.updates(6)));
 }
