@@ -109,8 +109,13 @@ impl ServerRun<'_> {
         let (nodes, number) = (self.scenario.cluster.nodes as u32, number_of(node));
         let turn = *self.requests.entry(number).and_modify(|count| *count += 1).or_default();
         let Some(number) = number else { return turn % clients.unwrap_or(STARTED_CLIENTS) };
-        let in_all =
-            if self.survey.calibration.starts_slowly() { STARTED_CLIENTS } else { 3 * nodes.clamp(2, 3) };
+        // A long run has busy clients too, so the ones of its shared start are enough.
+        let is_long = self.schedule.end.is_some() && self.scenario.shared_start.is_some();
+        let in_all = if is_long || self.survey.calibration.starts_slowly() {
+            STARTED_CLIENTS
+        } else {
+            3 * nodes.clamp(2, 3)
+        };
         number as u32 - 1 + turn % clients.unwrap_or(in_all.div_ceil(nodes)) * nodes
     }
 
