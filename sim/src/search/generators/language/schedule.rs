@@ -181,9 +181,7 @@ impl<'a> Schedule<'a> {
 
     /// Adds events as [`Self::act`] does, but before all others of the same time.
     pub(crate) fn precede_with(&mut self, mut events: Vec<TimelineEvent>) {
-        events.retain(|event| {
-            self.system.supports_action(&event.action) && self.end.is_none_or(|end| event.at < end)
-        });
+        events.retain(|event| self.admits(event.at, &event.action));
         self.events.splice(..0, events);
     }
 
@@ -195,9 +193,13 @@ impl<'a> Schedule<'a> {
 
     /// Adds an action, unless the system does not support it.
     pub(crate) fn act(&mut self, action: Action) {
-        if self.system.supports_action(&action) && self.end.is_none_or(|end| self.now < end) {
+        if self.admits(self.now, &action) {
             self.events.push(TimelineEvent { at: self.now, action });
         }
+    }
+
+    fn admits(&self, at: Span, action: &Action) -> bool {
+        self.system.supports_action(action) && self.end.is_none_or(|end| at < end)
     }
 
     /// Adds a fault, goes to a later time, and adds its repair.
