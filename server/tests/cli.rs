@@ -47,8 +47,10 @@ fn the_prompt_answers_what_the_book_shows() {
     let session = include_str!("../../docs/store.md").split("```").nth(1).expect("the page has a block");
     let (typed, shown): (Vec<&str>, Vec<&str>) =
         session.lines().skip(1).partition(|line| line.starts_with("> "));
-    let output = piped(&[], &typed.join("\n").replace("> ", ""));
-    assert_eq!(Vec::from_iter(stdout(&output).lines()), shown);
+    for protocol in ["memory", "rpc"] {
+        let output = piped(&["start", protocol], &typed.join("\n").replace("> ", ""));
+        assert_eq!(Vec::from_iter(stdout(&output).lines()), shown, "{protocol}");
+    }
 }
 
 /// These commands need several machines. With `--help` at their end, they are only parsed.
