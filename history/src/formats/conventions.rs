@@ -1,4 +1,11 @@
 //! Applies the conventions that all formats share, and notes which of them a file makes use of.
+//!
+//! A file does not state its conventions, such as whether a list of two is a key with its value, or whether times order its
+//! events. So its first events are read ahead into a [`Sample`], from which [`Conventions::new`] decides once for the whole
+//! file. An option of the user overrides such a decision.
+//!
+//! [`Conventions::pass`] then rewrites each event accordingly, and notes in [`Observed`] what it has met. A reader that has had
+//! to guess adds a [`Doubt`] to that. A report can then name the guesses that concern this file, and no others.
 
 use super::event::{Event, EventKind, Function, Process, Visit};
 use super::jepsen_signs::JepsenSigns;

@@ -1,6 +1,13 @@
 //! The anomalies of a queue. The order of its messages is not judged.
 //!
 //! An acknowledged message is *due* until it is taken. If the queue redelivers, it is due until it may be confirmed.
+//!
+//! The checker counts the copies of each message. A take that needs more copies than were put has got a phantom or a repetition.
+//! A loss shows when a take finds the queue empty after a settle, while copies are still due.
+//!
+//! A take without an answer may have *swallowed* one copy, which then is not lost. Once such a take has expired, it explains only
+//! a message that was put before that time. [`Queue::count_swallowed`] pairs the takes with the due copies, the latest take with
+//! the newest message, which explains as many as possible. A copy that is left over is lost.
 
 use super::operation::{Answer, Command, shown};
 use super::record::{Ending, Record, last_before, remove_operation};

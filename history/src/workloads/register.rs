@@ -2,6 +2,13 @@
 //!
 //! A read *misses* an update if that took effect before the read began, and began after each update that can have written
 //! the value of the read had taken effect.
+//!
+//! Each value has an [`Origin`]: the updates that write it, and the time by which they were over. Each update that is known to
+//! have taken effect is an [`Effect`]. So one comparison tells a miss: the origin of the value that was read is over before the
+//! latest effect has begun. A value without an update is a phantom.
+//!
+//! A miss does not show yet whether the read was stale or the update is lost, so it becomes a [`Doubt`]. If a later operation
+//! sees the update, the read was stale. If a later update hides it, only the order is known to be wrong. Otherwise the update is lost.
 
 use super::anomaly::Anomaly;
 use super::keys::{Object, Searched, searched};

@@ -25,7 +25,7 @@ use std::rc::Rc;
 /// The files of `/etc` that cover those of a root of its own.
 const NETWORK_FILES: [&[u8]; 4] = [b"hosts", b"hostname", b"resolv.conf", b"mtab"];
 
-/// Comes before the disk is loaded.
+/// Finds the layers of the root and of each mount. Call it before the disk is loaded.
 pub(super) fn find_layers(kernel: &mut Kernel, container: &Container, host: &HostStart) -> Result<()> {
     // Also for an image, so that a saved failure knows its archive.
     let mut root = real_layer(kernel, kernel.machine.root.clone())?;
@@ -218,7 +218,7 @@ fn note_mount(kernel: &mut Kernel, top: &Inode, access: MountAccess) {
     }
 }
 
-/// With an `owner`, that gets all files.
+/// Copies the covered directory into a new volume. If `owner` is given, it owns every copy.
 fn fill_volume(kernel: &mut Kernel, covered: Rc<Inode>, top: Rc<Inode>, owner: Option<Owner>) -> Result<()> {
     set_owner(kernel, &top, owner.unwrap_or(covered.owner.get()))?;
     set_permissions(kernel, &top, covered.mode.get())?;

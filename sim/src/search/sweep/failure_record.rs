@@ -1,4 +1,8 @@
 //! A [`Failure`] with its evidence, as a headline and as JSON.
+//!
+//! `Failure` is released, and cannot get a field for the evidence. So a sweep keeps the two side by side in a [`WithEvidence`], and
+//! [`FailureRecord`] flattens both into the object that scripts read. A `Failure` alone, as a user or an old file has it, gets its
+//! evidence from its text. Reading a record gives only the `Failure`, so the journal stores the evidence beside it.
 
 use super::{Failure, FailureCause, Outcome, Source};
 use crate::base::property::{Evidence, Property, PropertyRule};
