@@ -48,6 +48,7 @@ void assignment_learn(struct shard *shard, struct assignment assignment) {
     report(INFO, "new epoch: shard=%d %s", shard->id, describe(assignment));
     shard->assignment = assignment;
     shard->vote = (struct vote){0};
+    shard->is_following = false;
     wal_save_vote(shard);
     proposers[shard->id] = (struct proposer){0};
     back_off(&proposers[shard->id], 0);

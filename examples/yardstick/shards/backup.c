@@ -13,6 +13,7 @@ void backup_reset(struct shard *shard) {
 }
 
 static void reply(struct shard *shard, const struct message *message) {
+    shard->is_following = true;
     const struct transfer *transfer = &transfers[shard->id];
     struct message progress = {PROGRESS, .round = message->round, .version = shard->version,
                                .snapshot = transfer->version, .offset = transfer->received.size};

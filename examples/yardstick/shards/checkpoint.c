@@ -16,7 +16,8 @@ static void drop_unused_copies(bool is_starting) {
     FOR_EACH_SHARD(shard) {
         if (!shard->version.sequence || (shard->assignment.members & only(self))) continue;
         // A copy from this epoch is that of a move's target, which may be a member without knowing it yet.
-        bool is_incoming = shard->version.epoch == shard->assignment.epoch;
+        // A target that is still catching up has an older version, and would have to begin again and again.
+        bool is_incoming = shard->is_following || shard->version.epoch == shard->assignment.epoch;
         if (is_incoming && !(is_starting && bug("drops_incoming_copy"))) continue;
         report(INFO, "dropping an unused copy: shard=%d version=" VERSION_FORMAT, shard->id,
                VERSION_VALUES(shard->version));

@@ -42,6 +42,8 @@ struct shard {
     struct vote vote;
     // The last update in the copy of this node.
     struct version version;
+    // Whether the primary of this epoch has sent updates or chunks to this process.
+    bool is_following;
 
     // Whether this process has become the primary in this epoch. The other fields are only for that case.
     bool is_serving;
