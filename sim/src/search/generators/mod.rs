@@ -169,21 +169,21 @@ generators! {
     SERVERS {
         name: "servers",
         description: "Random scenarios for a real server: busy clients, and a few kinds of faults once it answers.",
-        shares: Shares { server: 60, surveyed: 2, ..Shares::NONE },
+        shares: Shares { server: 60, surveyed: 3, ..Shares::NONE },
         applies_to: |_| true,
         write: long_runs::write_servers,
     }
     FILE_FAULTS {
         name: "file-faults",
         description: "Random scenarios for a real server, with faults at each kind of operation on each kind of file.",
-        shares: Shares { server: 20, surveyed: 1, ..Shares::NONE },
+        shares: Shares { server: 20, surveyed: 5, ..Shares::NONE },
         applies_to: |_| true,
         write: long_runs::write_file_faults,
     }
     RETURNS {
         name: "returns",
         description: "Random scenarios for a real server, with commands and faults just as a node returns, often from far behind.",
-        shares: Shares { server: 20, surveyed: 1, ..Shares::NONE },
+        shares: Shares { server: 20, surveyed: 2, ..Shares::NONE },
         applies_to: |_| true,
         write: long_runs::write_returns,
     }

@@ -6,6 +6,7 @@
 
 pub(super) mod parts;
 pub(super) mod cluster;
+mod busy_nodes;
 mod clients;
 mod hosts;
 mod self_tests;

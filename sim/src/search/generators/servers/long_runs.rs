@@ -1,5 +1,6 @@
 //! The long runs of a server: busy clients, a window or a walk that repeats, and faults at random times.
 
+use super::busy_nodes::outage_of_busy_nodes;
 use super::clients::{
     add_busy_clients, await_start_and_recovery, choose_final_checks, choose_operations, leave_only_a_quorum,
 };
@@ -11,7 +12,7 @@ use super::self_tests::stalls_without_clients;
 use super::starts::{after_start, can_share_start};
 use super::survey::survey_start;
 use super::walk;
-use super::windows::{busy_nodes, contention, disks, returns};
+use super::windows::{contention, disks, returns};
 use crate::base::time::Span;
 use crate::scenarios::SystemDescription;
 use crate::scenarios::model::Fault::{self, *};
@@ -166,7 +167,7 @@ fn mixed_faults(run: &mut ServerRun<'_>) {
         (5, _) if run.allows(&KILL_AT_FILE) && run.allows(&POWER_LOSS_AT_FILE) => {
             run.repeat(disks::unsynced_data)
         }
-        (3..10, Some(outage)) => run.repeat(|run| busy_nodes::outage_of_busy_nodes(run, outage)),
+        (3..10, Some(outage)) => run.repeat(|run| outage_of_busy_nodes(run, outage)),
         _ => run.repeat(|run| walk::make_steps(run, 4)),
     }
     add_nemeses(run, nemeses);

@@ -25,7 +25,7 @@ use crate::search::generators::language::script::Script;
 use seaworthy_protocol::commands::STALL;
 
 /// The walks of a round, and also its windows.
-pub(crate) const RUNS_PER_ROUND: u64 = 48;
+pub(crate) const RUNS_PER_ROUND: u64 = 45;
 
 /// A server that starts slowly has only every second one.
 const STARTS_PER_ROUND: u64 = 6;

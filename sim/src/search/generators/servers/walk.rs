@@ -63,6 +63,9 @@ static MOVES: [(Move, u32); 26] = [
 static CONDITIONS: [(&Outage, u64); 5] =
     [(&SLOW_LINKS, 3), (&DUPLICATES, 2), (&LOST_PACKETS, 5), (&SLOW_DISK, 5), (&NARROW_LINKS, 8)];
 
+/// These leave updates in the cache of a host. Only a power loss shows that.
+static UNSYNCED: [&Outage; 2] = [&HUNG_SYNC, &FAILED_SYNC];
+
 /// The ways in which a minority can be out.
 static MINORITIES: [&Outage; 10] =
     [&PARTITION, &PARTITION, &PARTITION, &PARTITION, &PARTITION, &BRIDGE, &BRIDGE, &KILL, &KILL, &PAUSE];
@@ -70,6 +73,9 @@ static MINORITIES: [&Outage; 10] =
 /// The updates of a run go through one of these in turn.
 const UPDATES: [&[Request]; 5] =
     [&[Write], &[Write], &[Write, WriteNewKey], &[WriteNewKey], &[WriteNewKey, WriteNewKey, Delete]];
+
+/// Only so many updates of a run can add a key, because the final reads ask each node for each key.
+const EARLY_UPDATES: usize = 18;
 
 struct Walk {
     kinds: Vec<(Move, u32)>,
@@ -93,16 +99,16 @@ struct Walk {
 /// The moves of a short run.
 pub(super) fn write(run: &mut ServerRun<'_>) {
     let (has_clients, is_slow) = (run.system.declaration.has_clients, run.survey.calibration.starts_slowly());
-    // The final reads ask each node for each key, so many keys are expensive.
     run.scenario.operations.fresh_keys = Ppm::ZERO;
     match run.draw.below(6) {
         0 => run.use_growing_state(),
         1..4 => run.use_one_key(),
         _ => {}
     }
-    // A power loss can tear such a value.
-    if run.scenario.operations.value_size == 0 && run.draw.one_in(2) {
-        run.use_values_of(1_500);
+    // A power loss can tear such a value. The longer one has a page that no later update writes again.
+    if run.scenario.operations.value_size == 0 && !run.draw.one_in(3) {
+        let bytes = run.draw.any_of(&[1_500, 9_000]);
+        run.use_values_of(bytes);
     }
     let runs_per_idle_one = if has_clients { 16 } else { 2 };
     if run.seed % runs_per_idle_one == runs_per_idle_one - 1 {
@@ -250,7 +256,11 @@ impl Walk {
         let nodes = run.draw.of(&[(&[self.focus][..], 2), (&self.quorum, 1), (&[], 2)]).to_vec();
         self.update(run, &nodes, count, moment / 4);
         run.wait(moment);
+        let has_restarts = !self.endings.is_empty() && run.allows(&POWER_LOSS);
         match kind {
+            Out(outage) if has_restarts && UNSYNCED.contains(&outage) && !run.draw.one_in(3) => {
+                self.lose_unsynced_updates(run, outage)
+            }
             Out(outage) => self.take_nodes_out(run, outage),
             Command => {
                 let running = run.nodes_but(&run.nodes_with(&ENDINGS));
@@ -262,9 +272,11 @@ impl Walk {
                 let count = run.draw.any_magnitude(3) * 4;
                 let (count, clients) = (run.affordable(count), run.draw.any_of(&[3, 6]));
                 let length = run.updates(count) / run.draw.any_of(&[1, 16]);
-                run.load(
-                    Load::of(self.updates, count).at(&[Target::Leader]).by_clients(clients).over(length),
-                );
+                for (updates, count) in [(self.updates, count / 4), (&[Write], count - count / 4)] {
+                    run.load(
+                        Load::of(updates, count).at(&[Target::Leader]).by_clients(clients).over(length / 2),
+                    );
+                }
             }
             WallClock => run.set_wall_clock(self.focus),
             LostDisk => {
@@ -272,6 +284,15 @@ impl Walk {
                 run.act(Action::Wipe(self.focus));
             }
         }
+    }
+
+    /// The power fails when updates have met the `outage`, and before that ends.
+    fn lose_unsynced_updates(&mut self, run: &mut ServerRun<'_>, outage: &'static Outage) {
+        let (node, update) = ([self.node_for(run, &POWER_LOSS)], update_time(run));
+        run.begin_for(outage, &node, update * 4);
+        self.update(run, &self.quorum.clone(), 1, Span::ZERO);
+        run.wait(update * 3);
+        run.during(&POWER_LOSS, &node, |run| run.wait(update));
     }
 
     fn take_nodes_out(&mut self, run: &mut ServerRun<'_>, outage: &'static Outage) {
@@ -364,7 +385,8 @@ impl Walk {
     /// Lets `length` pass, in which so many updates begin.
     fn update(&mut self, run: &mut ServerRun<'_>, nodes: &[Target], count: u64, length: Span) {
         for _ in 0..count {
-            let (updates, place) = (self.updates, self.updates_made % self.updates.len());
+            let updates = if self.updates_made < EARLY_UPDATES { self.updates } else { &[Write] };
+            let place = self.updates_made % updates.len();
             run.starting_at(run.schedule.now, |run| {
                 run.load(Load::of(&updates[place..], 1).at(nodes).over(length))
             });

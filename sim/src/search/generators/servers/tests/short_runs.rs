@@ -90,13 +90,11 @@ fn each_window_makes_its_faults_and_names_itself() {
                 assert!(!generator.suits(&system));
                 continue;
             }
-            "busy-nodes" => &[Crash, Kill, Stop],
             "long-outage" => &[Isolate, HangSync, Pause, Sever, Clog, Cut, FillDisk],
             "contention" => &[SlowDisk, Operate],
             "file-operation" => &[CrashAt, KillAt, FailSync, FillDisk, SlowDisk],
             "catch-up" => &[Operate, LimitBandwidth, KillAt],
             "transactions" => &[],
-            "election" => &[Latency, Sever, Kill, Isolate],
             "late-messages" => &[Rule],
             "unsynced-data" => &[KillAt, CrashAt],
             "torn-record" => &[TearWrite],
@@ -160,7 +158,7 @@ fn a_service_gets_each_outage_in_turn() {
 fn a_round_has_each_window_that_suits_the_system() {
     for sizes in [&[3][..], &[1], &[2], &[4, 5]] {
         let system = system_file(sizes);
-        let made = BTreeSet::from_iter((0..48).filter_map(|seed| WINDOWS.window_of(seed, &system)));
+        let made = BTreeSet::from_iter((0..45).filter_map(|seed| WINDOWS.window_of(seed, &system)));
         assert_eq!(made, SINGLE_WINDOWS.iter().filter(|it| it.suits(&system)).map(|it| it.name).collect());
         for generator in [WINDOWS, WALK] {
             let all = valid_scenarios(&generator, &system, 100);

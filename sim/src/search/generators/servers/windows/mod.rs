@@ -1,11 +1,10 @@
 //! The table of windows. A window is a fixed series of parts, for a sequence that the walk makes too seldom.
 
-pub(super) mod busy_nodes;
 pub(super) mod contention;
 pub(crate) mod disks;
 pub(super) mod returns;
 mod long_outage;
-mod elections;
+mod late_messages;
 mod rival_updates;
 mod services;
 
@@ -24,20 +23,13 @@ pub(crate) struct Window {
     pub(super) write: fn(&mut ServerRun<'_>),
 }
 
-pub(crate) static WINDOWS: [Window; 16] = [
+pub(crate) static WINDOWS: [Window; 14] = [
     Window {
         name: "windows/service-outage",
         description: "Each service of an application with tests has each kind of outage in turn.",
         weight: 48,
         needs: services::has_services,
         write: services::service_outage,
-    },
-    Window {
-        name: "windows/busy-nodes",
-        description: "Nodes lose power, are killed or are stopped during a burst of operations.",
-        weight: 2,
-        needs: |run| !run.allowed(&ENDINGS).is_empty(),
-        write: busy_nodes::busy_nodes,
     },
     Window {
         name: "windows/long-outage",
@@ -63,23 +55,16 @@ pub(crate) static WINDOWS: [Window; 16] = [
     Window {
         name: "windows/file-operation",
         description: "A fault waits for one kind of operation on one file, during writes, a command, a stop or a start.",
-        weight: 5,
+        weight: 6,
         needs: |run| !disks::file_faults(run).is_empty(),
         write: disks::file_operation,
     },
     Window {
         name: "windows/catch-up",
         description: "A node misses writes, deletions and commands. As it returns, it meets a command or a fault, or its transfer breaks off.",
-        weight: 4,
+        weight: 6,
         needs: |run| run.has_peers() && !run.allowed(&ABSENCES).is_empty(),
         write: returns::catch_up,
-    },
-    Window {
-        name: "windows/election",
-        description: "Slow links stretch an election, during which clients ask and voters restart.",
-        weight: 3,
-        needs: |run| run.has_peers() && !run.is_leaderless() && !run.allowed(&ABSENCES).is_empty(),
-        write: elections::election,
     },
     Window {
         name: "windows/rival-updates",
@@ -93,7 +78,7 @@ pub(crate) static WINDOWS: [Window; 16] = [
         description: "The messages of a node arrive after the others have gone on without it.",
         weight: 1,
         needs: |run| run.allows(&LATE_PACKETS),
-        write: elections::late_messages,
+        write: late_messages::late_messages,
     },
     Window {
         name: "windows/torn-record",

@@ -1,26 +1,19 @@
-//! Faults at moments at which a server has much in progress.
+//! Faults of a long run at moments at which a server has much in progress. They need no survey.
 //!
 //! Most bugs need a fault between two steps that are a millisecond apart. So clients send a burst, and threads, disks or links are
 //! slow, or the operator gives a command. Then the nodes go out, return, and are asked.
 
+use super::parts::ServerRun;
+use super::parts::load::Load;
+use super::parts::outages::*;
 use crate::base::time::Span;
 use crate::scenarios::scalar::Target;
-use crate::search::generators::servers::audit::write_and_restart_sometimes;
-use crate::search::generators::servers::parts::ServerRun;
-use crate::search::generators::servers::parts::load::Load;
-use crate::search::generators::servers::parts::outages::*;
 
-pub(super) fn busy_nodes(run: &mut ServerRun<'_>) {
-    let ending = run.draw.in_turn(&run.allowed(&ENDINGS));
-    outage_of_busy_nodes(run, ending);
-    write_and_restart_sometimes(run, 2);
-}
-
-pub(crate) fn outage_of_busy_nodes(run: &mut ServerRun<'_>, outage: &'static Outage) {
+pub(super) fn outage_of_busy_nodes(run: &mut ServerRun<'_>, outage: &'static Outage) {
     let ends = outage.process == Process::Ends;
     let one = run.any_node();
     let choices = [Target::All, Target::Leader, one];
-    let node = if ends { run.draw.in_turn(&choices) } else { run.draw.of(&[(Target::Leader, 4), (one, 1)]) };
+    let node = if ends { run.draw.any_of(&choices) } else { run.draw.of(&[(Target::Leader, 4), (one, 1)]) };
     burst_with_delays(run, node, ends);
     let is_long = run.draw.one_in(6) == ends;
     let length = match is_long {
