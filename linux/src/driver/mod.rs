@@ -11,6 +11,7 @@ mod watches;
 mod test_commands;
 mod assertions;
 mod forbidden_lines;
+mod new_lines;
 mod sdk_messages;
 mod certificates;
 mod answer;
@@ -29,6 +30,7 @@ use crate::machine::OPERATOR;
 use crate::protocol::{Request, Start};
 use forbidden_lines::ForbiddenLines;
 use line_client::LineClient;
+use new_lines::NewLines;
 use node::Node;
 use operations::Operations;
 use operator::{MemberChange, Operator};
@@ -44,6 +46,8 @@ pub(crate) struct Driver {
     /// `None` before the start, and while it acts.
     user: Cell<Option<User>>,
     forbidden_lines: RefCell<ForbiddenLines>,
+    /// `None` on a host that is no node.
+    new_lines: RefCell<Option<NewLines>>,
     sdk_messages: RefCell<sdk_messages::SdkMessages>,
 }
 
@@ -76,6 +80,7 @@ impl Driver {
             }
             (..OPERATOR, _) => {
                 self.forbidden_lines.replace(ForbiddenLines::new(&commands));
+                self.new_lines.replace(Some(NewLines::default()));
                 let watches =
                     watches::Watches::new(&commands, start.node, setting("election_timeout_min"), timeout);
                 User::Node(Box::new(Node::start(kernel, start, commands, shell, watches)))
@@ -160,6 +165,9 @@ impl Hooks for Driver {
             kernel.observe(&Observed::Printed(bytes.to_vec()));
         }
         self.forbidden_lines.borrow_mut().on_print(kernel, stream, bytes);
+        if let Some(lines) = &mut *self.new_lines.borrow_mut() {
+            lines.on_write(kernel, stream, None, bytes);
+        }
         certificates::on_logged(kernel, bytes);
     }
 
@@ -173,6 +181,9 @@ impl Hooks for Driver {
                 });
             }
             forbidden_lines.on_log_write(kernel, file, &path, bytes);
+            if let Some(lines) = &mut *self.new_lines.borrow_mut() {
+                lines.on_write(kernel, file, Some(&path), bytes);
+            }
             certificates::on_logged(kernel, bytes);
         }
     }

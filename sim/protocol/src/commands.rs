@@ -166,7 +166,8 @@ pub struct Commands {
     #[schemars(extend("additionalProperties" = {"type": "string", "minLength": 1}))]
     #[schemars(extend("examples" = [{"no_damage": "checksum of * is wrong"}]))]
     pub forbidden_lines: BTreeMap<String, String>,
-    /// The paths of the files in which `forbidden_lines` are searched. `*` stands for any text. The default is *.log.
+    /// The paths of the log files, in which `forbidden_lines` are searched and whose lines a sweep lists. `*` stands for any text. The
+    /// default is *.log.
     #[schemars(inner(length(min = 1)), extend("examples" = [["/data/logs/*"]]))]
     pub log_files: Option<Vec<String>>,
 

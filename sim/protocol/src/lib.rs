@@ -16,5 +16,6 @@ pub mod commands;
 pub mod images;
 pub mod inputs;
 pub mod inspection;
+pub mod log_lines;
 pub mod stalls;
 pub mod test_commands;

@@ -61,10 +61,14 @@ impl Coverage {
 
     /// The coverage of one run.
     pub fn of(report: &RunReport, recording: &Recording) -> Self {
+        Self::of_records(report, &mut recording.trace.iter().filter_map(|line| line.record.as_ref()))
+    }
+
+    pub(crate) fn of_records(report: &RunReport, records: &mut dyn Iterator<Item = &Record>) -> Self {
         let mut coverage = Self { runs: 1, faults: report.faults.clone(), ..Self::default() };
         let mut nodes: SortedMap<NodeId, NodeState> = SortedMap::new();
         let mut led = Term::ZERO;
-        for record in recording.trace.iter().filter_map(|line| line.record.as_ref()) {
+        for record in records {
             match *record {
                 Record::Delivered { ref message } => {
                     coverage.deliver(message, nodes.get(&message.to).copied().unwrap_or_default());

@@ -110,13 +110,23 @@ impl Simulator {
         self.run_with_settings(scenario, Randomness::seeded(seed), seed, settings).0
     }
 
-    /// The same run, which can be recorded with [`ProcessUse::KeptOutputs`] if it fails.
+    /// The same run, which can be recorded with [`ProcessUse::KeptOutputs`] if it fails. Its recording has only its features, and its
+    /// records if they are wanted.
     #[cfg(feature = "system-cli")]
-    pub(crate) fn run_keeping_outputs(&self, scenario: &Scenario, seed: u64) -> RunReport {
-        let settings =
-            Settings { process_use: ProcessUse::KeepOutputs { seed }, ..self.settings(Options::default()) };
-        let (report, _) = self.run_with_settings(scenario, Randomness::seeded(seed), seed, settings);
-        self.with_logs_of_standstill(scenario, report)
+    pub(crate) fn run_for_sweep(
+        &self,
+        scenario: &Scenario,
+        seed: u64,
+        keeps_records: bool,
+    ) -> (RunReport, Recording) {
+        let settings = Settings {
+            process_use: ProcessUse::KeepOutputs { seed },
+            collects_features: true,
+            keeps_records,
+            ..self.settings(Options::default())
+        };
+        let (report, recording) = self.run_with_settings(scenario, Randomness::seeded(seed), seed, settings);
+        (self.with_logs_of_standstill(scenario, report), recording)
     }
 
     /// The same run, to verify determinism. A system in another process gets one process per node this time.

@@ -19,6 +19,7 @@ pub mod program;
 pub mod work_counter;
 pub mod fault;
 pub mod fault_counts;
+pub mod counted_faults;
 pub mod host_fault;
 pub mod property;
 pub mod observation;

@@ -17,6 +17,7 @@ pub mod panic_place;
 pub(crate) mod panic_signature;
 pub(crate) mod printed_cause;
 pub(crate) mod panic_kind;
+pub mod features;
 pub mod report;
 pub mod inspection;
 pub mod breakpoint;

@@ -27,6 +27,8 @@ pub struct Settings<'a> {
     pub visibility: Visibility,
     pub declaration: &'a Declaration,
     pub keeps_records: bool,
+    /// See [`features`](crate::engine::features).
+    pub collects_features: bool,
     pub watcher: Option<&'a dyn CallWatcher>,
     pub limit: Option<RecordingLimit>,
     pub process_use: ProcessUse,
@@ -56,6 +58,7 @@ impl<'a> Settings<'a> {
             visibility: Visibility::All,
             declaration,
             keeps_records: false,
+            collects_features: false,
             watcher: None,
             limit: None,
             process_use: ProcessUse::NewToRecord,
@@ -147,13 +150,18 @@ pub fn run_world<R: Replica>(
     specification: &Specification<R::Application>,
     scenario: &Scenario,
     random: &mut Randomness,
-    Settings { options, visibility, declaration, keeps_records, watcher, limit, hides_refusals, .. }: Settings<'_>,
+    settings: Settings<'_>,
 ) -> (RunReport, Recording) {
+    let Settings { options, visibility, declaration, keeps_records, watcher, limit, hides_refusals, .. } =
+        settings;
     let (scenario, declaration) = (declaration.design.in_force(scenario), declaration.clone());
     let mut world =
         World::with_declaration(replica_type, declaration, context, specification, scenario, random, options);
     if keeps_records {
         world.keep_records();
+    }
+    if settings.collects_features {
+        world.collect_features();
     }
     if hides_refusals {
         world.hide_refusals();

@@ -1,6 +1,7 @@
 //! Joins the results of all shards to the summary of the whole sweep.
 
 use super::checks::Checks;
+use super::features::SweepFeatures;
 use super::summary::UNDECIDED_KEPT;
 use super::{Plan, PlannedBatch, ScenarioFigures, ShardResult, Summary, Tally};
 use crate::base::shared_sort::SharedSort;
@@ -39,6 +40,7 @@ pub fn merge(results: &[(String, ShardResult)]) -> Result<(&Plan, Summary), Vec<
         whole.failures[first..].sort_shared_by_key(|failure| batch.order(failure.seed));
     }
     whole.checks = Checks::merged(shards.iter().map(|result| result.summary.checks.as_ref()));
+    whole.features = SweepFeatures::merged(shards.iter().map(|result| result.summary.features.as_ref()));
     let mut slowest = Duration::ZERO;
     for ShardResult { summary, .. } in shards {
         whole.planned = whole.planned.saturating_add(summary.planned);

@@ -31,7 +31,7 @@ mod checks;
 mod tested_files;
 #[cfg(feature = "system-cli")]
 mod check_results;
-mod counted_faults;
+mod features;
 mod undecided;
 mod failure_record;
 mod summary_record;
@@ -53,6 +53,8 @@ mod merge_shards;
 
 pub use crate::base::catch_panic::{Panic, catch_panic};
 #[cfg(feature = "system-cli")]
+pub(crate) use crate::base::counted_faults::{CountedAs, injected_faults};
+#[cfg(feature = "system-cli")]
 pub(crate) use causes::CauseGroup;
 #[cfg(feature = "system-cli")]
 pub(crate) use check_results::CheckResult;
@@ -62,8 +64,6 @@ pub(crate) use controls::compare_with_controls;
 #[cfg(feature = "system-cli")]
 pub(crate) use controls::{has_slow_controls, has_slow_runs};
 #[cfg(feature = "system-cli")]
-pub(crate) use counted_faults::{CountedAs, injected_faults};
-#[cfg(feature = "system-cli")]
 pub(crate) use crash_points::CRASH_POINT;
 #[cfg(feature = "system-cli")]
 pub(crate) use failing_run::panic_report;
@@ -71,6 +71,8 @@ pub(crate) use failing_run::{ExaminedRun, explanation, shares_state};
 pub(crate) use failure_record::FailureRecord;
 #[cfg(feature = "system-cli")]
 pub(crate) use failures_by_cause::FailuresByCause;
+#[cfg(feature = "system-cli")]
+pub(crate) use features::{CalmRuns, LineUnderFaults, SweepFeatures};
 #[cfg(feature = "system-cli")]
 pub(crate) use hidden_failures::behind_assertion;
 pub(crate) use known_cause::KnownCause;

@@ -2,6 +2,7 @@
 
 use super::causes::CauseGroup;
 use super::checks::Checks;
+use super::features::SweepFeatures;
 use super::summary::UNDECIDED_KEPT;
 use super::{Plan, Shard, Summary, Tally};
 use crate::base::property::Evidence;
@@ -23,6 +24,8 @@ pub struct ShardResult {
     steps_of_missed_expectations: Vec<(Fingerprint, u64)>,
     #[serde(skip_serializing_if = "Option::is_none")]
     checks: Option<Checks>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    features: Option<SweepFeatures>,
     #[serde(skip)]
     pub(crate) shard: Shard,
 }
@@ -56,6 +59,7 @@ impl ShardResult {
                 .map(|failure| summary.evidence_of(failure).into_owned())
                 .collect(),
             checks: summary.checks.clone(),
+            features: summary.features.clone(),
             summary,
             plan,
             shard,
@@ -78,7 +82,8 @@ impl ShardResult {
             (figures.tally.virtual_time, figures.fingerprints) = (runs.virtual_time, runs.fingerprints);
             figures.failed_runs = runs.failed_runs;
         }
-        // Older versions write neither.
+        // Older versions write none of these.
+        summary.features = Option::deserialize(&json["features"]).map_err(damaged)?;
         summary.checks = Option::deserialize(&json["checks"]).map_err(damaged)?;
         let missed = Option::<Vec<(Fingerprint, u64)>>::deserialize(&json["steps_of_missed_expectations"]);
         let missed = missed.map_err(damaged)?.unwrap_or_default();

@@ -1,6 +1,7 @@
 //! The summary of a sweep: counts per scenario and in total, and the failures in the order of their seeds.
 
 use super::checks::Checks;
+use super::features::SweepFeatures;
 use super::{Batch, KnownCause, Outcome, Shard, difference, runs};
 use crate::base::program::program;
 use crate::base::property::Evidence;
@@ -79,6 +80,9 @@ pub struct Summary {
     /// `None` if no system is declared, or a release up to 0.1.3 made the shards.
     #[serde(skip)]
     pub(crate) checks: Option<Checks>,
+    /// `None` unless the command line sweeps a system file.
+    #[serde(skip)]
+    pub(crate) features: Option<SweepFeatures>,
     #[serde(skip)]
     fingerprints: BTreeSet<u64>,
     #[serde(skip)]
@@ -236,6 +240,7 @@ impl Summary {
             explanations: BTreeMap::new(),
             steps_of_missed_expectations: BTreeMap::new(),
             checks: None,
+            features: None,
             fingerprints: BTreeSet::new(),
             running,
         }

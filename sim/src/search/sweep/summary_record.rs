@@ -1,7 +1,9 @@
 //! A [`Summary`] as JSON. It is not derived, because each failure is written with its evidence, which is another field.
 
+use super::features::LineUnderFaults;
 use super::summary::Speed;
 use super::{FailureRecord, KnownCause, ScenarioFigures, Shard, Summary, Tally, UndecidedRun};
+use crate::base::counted_faults::injected_faults;
 use crate::engine::report::{Fingerprint, Reached};
 use crate::search::protocol_coverage::Coverage;
 use serde::{Serialize, Serializer};
@@ -24,6 +26,8 @@ struct SummaryRecord<'a> {
     speed: Speed,
     #[serde(skip_serializing_if = "Option::is_none")]
     coverage: &'a Option<Coverage>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    lines_under_faults: Option<Vec<LineUnderFaults<'a>>>,
     scenarios: &'a [ScenarioFigures],
     failures: Vec<FailureRecord>,
     undecided: &'a [UndecidedRun],
@@ -45,12 +49,13 @@ impl Serialize for Summary {
             shard: self.shard,
             interrupted: self.interrupted,
             tally: &self.tally,
-            injected_faults: super::counted_faults::injected_faults(&self.tally.faults),
+            injected_faults: injected_faults(&self.tally.faults),
             reached: &self.reached,
             distinct_fingerprints: self.distinct_fingerprints,
             fingerprint: self.fingerprint,
             speed: self.speed,
             coverage: &self.coverage,
+            lines_under_faults: self.features.as_ref().map(|features| features.lines.under_faults()),
             scenarios: &self.scenarios,
             failures: self
                 .failures

@@ -20,6 +20,7 @@ mod known_causes;
 mod cause_ids;
 mod limits;
 mod little_tested;
+mod log_lines;
 mod test_commands;
 mod sdk_assertions;
 mod opaque_messages_and_stacks;

@@ -3,6 +3,7 @@
 use super::names::{DATA_NAMES, PROGRAM_QUALIFIERS, without_names};
 use super::varying_words::{is_hexadecimal, lasting_part};
 use super::{Context, is_among};
+use seaworthy_protocol::log_lines::{CODE_DIGITS_MAX, CODE_NAMES};
 
 /// The extensions by which a word is the name of a source file.
 pub(crate) const SOURCE_EXTENSIONS: &str =
@@ -11,10 +12,6 @@ pub(crate) const SOURCE_EXTENSIONS: &str =
 /// The folders whose content has other paths on another machine.
 const MACHINE_FOLDERS: &str =
     "home Users root tmp private mnt work workspace workspaces build builds github __w nix";
-
-/// A short number after one of these says which error it is.
-const CODE_NAMES: &str = "errno code status sqlstate signal http rc invariant";
-const CODE_DIGITS_MAX: usize = 5;
 
 /// A number may be written with any of these.
 const UNITS: &str = "ns us µs ms sec secs second seconds millisecond milliseconds min minute minutes hour hours byte bytes \

@@ -35,12 +35,42 @@ pub(super) struct Entry {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Weight {
+pub(crate) enum Weight {
     Routine,
     /// It has no level, and no word of an error.
     Unknown,
     Warning,
     Error,
+}
+
+impl Weight {
+    fn of(level: Option<Level>, words: &str, has_stack: bool) -> Self {
+        match level {
+            Some(Level::Error | Level::Fatal) => Self::Error,
+            Some(Level::Warning) => Self::Warning,
+            // Some libraries have one level for all that a program prints.
+            Some(Level::Info) if vocabulary::reports_trouble(words) => Self::Warning,
+            Some(Level::Info) => Self::Routine,
+            None if has_stack || vocabulary::reports_trouble(words) => Self::Error,
+            None => Self::Unknown,
+        }
+    }
+}
+
+/// The position, the template and the weight of each wanted line that begins an entry. Any line of the log may be missing.
+pub(crate) fn messages(
+    lines: &[&str],
+    mut is_wanted: impl FnMut(&str) -> bool,
+) -> Vec<(usize, String, Weight)> {
+    let begins_entry = |at: &usize| {
+        !(is_continuation(lines[*at]) || is_function_of_go(&lines[*at..]) || lines[*at] == TRACEBACK)
+    };
+    let message = |at: usize| {
+        let LogLine { template, level, .. } = LogLine::read(lines[at]);
+        let weight = Weight::of(level, &template, false);
+        template.contains(char::is_alphabetic).then_some((at, template, weight))
+    };
+    (0..lines.len()).filter(|at| is_wanted(lines[*at])).filter(begins_entry).filter_map(message).collect()
 }
 
 pub(super) fn entries(lines: &[&str]) -> Vec<Entry> {
@@ -69,12 +99,18 @@ pub(super) fn grouped(lines: &[&str]) -> Vec<Vec<String>> {
 
 fn continues(group: &[String], line: &str) -> bool {
     let (first, last) = (&group[0], &group[group.len() - 1]);
-    // `tracing` pads its levels on the left.
-    line.starts_with([' ', '\t']) && (LogLine::read(line).level.is_none() || !line[1..].starts_with(char::is_uppercase))
-        || CONTINUATIONS.iter().any(|start| line.starts_with(start))
+    is_continuation(line)
         // Python has the message below the stack, and Rust below the place.
         || first.ends_with(TRACEBACK) && last.starts_with(' ')
         || group.len() == 1 && first.ends_with(':') && first.contains(" panicked at ")
+}
+
+/// Whether a line continues any line before it.
+fn is_continuation(line: &str) -> bool {
+    // `tracing` pads its levels on the left.
+    line.starts_with([' ', '\t'])
+        && (LogLine::read(line).level.is_none() || !line[1..].starts_with(char::is_uppercase))
+        || CONTINUATIONS.iter().any(|start| line.starts_with(start))
 }
 
 /// Go names a function in a line above its place.
@@ -148,15 +184,7 @@ impl Entry {
         }
         let words = parts.join(" | ");
         let level = read.first().and_then(|line| line.level);
-        let weight = match level {
-            Some(Level::Error | Level::Fatal) => Weight::Error,
-            Some(Level::Warning) => Weight::Warning,
-            // Some libraries have one level for all that a program prints.
-            Some(Level::Info) if vocabulary::reports_trouble(&words) => Weight::Warning,
-            Some(Level::Info) => Weight::Routine,
-            None if has_stack || vocabulary::reports_trouble(&words) => Weight::Error,
-            None => Weight::Unknown,
-        };
+        let weight = Weight::of(level, &words, has_stack);
         let specific_words = vocabulary::specific_words(&words);
         let origin = signature_of("", place.as_deref(), &stack);
         let template = match Vec::from_iter(origin.functions.into_iter().chain(origin.file)).join(" in ") {

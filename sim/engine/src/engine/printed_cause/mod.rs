@@ -8,10 +8,11 @@ mod failing_code;
 mod vocabulary;
 mod recent_logs;
 
+pub(crate) use entry::{Weight, messages};
 pub(crate) use recent_logs::RecentLogs;
 
 use crate::base::playground::IS_PLAYGROUND;
-use entry::{Entry, Weight, entries};
+use entry::{Entry, entries};
 
 /// So many entries before the last one are searched.
 const ENTRIES_MAX: usize = 40;

@@ -5,6 +5,7 @@ use crate::base::history::RecordedEvent;
 use crate::base::playground::IS_PLAYGROUND;
 use crate::base::time::Time;
 use crate::base::version::Version;
+use crate::engine::features::RunFeatures;
 use crate::engine::network::Owner;
 use crate::interface::replica::Firing;
 use crate::scenarios::model::{Action, Expectation};
@@ -59,6 +60,8 @@ pub struct InternalRecording {
     pub records: Vec<(Time, Record)>,
     /// What such a run of a server keeps besides.
     pub survey_events: Vec<SurveyEvent>,
+    /// Empty unless they are collected. That needs no recording.
+    pub features: RunFeatures,
     pub omitted: Omitted,
     /// The paths of the real files and folders that the hosts have read.
     pub inputs: BTreeSet<String>,

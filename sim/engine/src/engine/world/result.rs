@@ -208,6 +208,7 @@ impl<R: Replica> World<'_, R> {
                 .as_mut()
                 .map(|it| std::mem::take(&mut it.survey_events))
                 .unwrap_or_default(),
+            features: self.servers.as_mut().and_then(|it| it.features.take()).unwrap_or_default(),
             applied: self.observers.actions.unwrap_or_default(),
             omitted: self.observers.omitted,
             firings: self.observers.firings,

@@ -11,6 +11,7 @@ use seaworthy_core::journal::DiskOperation;
 use seaworthy_core::raft::{AppliedEntry, Refusal};
 use seaworthy_core::state_machine::Outcome;
 use seaworthy_core::types::{NodeId, Token, WriteSeq};
+use seaworthy_protocol::log_lines::NewLine;
 use std::fmt::{Debug, Display};
 
 /// The reply of the replica `R` to a client or an operator.
@@ -50,6 +51,13 @@ pub struct Effects<R: Replica> {
     pub(crate) marks_and_firings: Vec<MarkOrFiring>,
     /// The facts of this step: the write that must be durable before one counts, its key and its value.
     pub(crate) facts: Vec<(WriteSeq, String, String)>,
+    /// `None` in most steps.
+    pub(crate) features: Option<Box<StepFeatures>>,
+}
+
+/// What the Linux programs of a node have shown in one step, for the first time since its start.
+pub(crate) struct StepFeatures {
+    pub(crate) lines: Vec<NewLine>,
 }
 
 pub(crate) enum MarkOrFiring {
@@ -187,7 +195,7 @@ impl<R: Replica> Effects<R> {
             };
         }
         swap!(replies applied background_work calls shown logged is_recorded violation internal_error written marks
-            fault_points marks_and_firings facts);
+            fault_points marks_and_firings facts features);
     }
 
     #[inline]
@@ -215,6 +223,7 @@ impl<R: Replica> Default for Effects<R> {
             fault_points: FaultPoints::default(),
             marks_and_firings: Vec::new(),
             facts: Vec::new(),
+            features: None,
         }
     }
 }

@@ -17,8 +17,8 @@ pub mod disk_content;
 pub mod kv_service;
 
 pub use debug_forms::DebugForms;
-pub(crate) use effects::MarkOrFiring;
 pub use effects::{BackgroundWork, Effects, ReplyOf};
+pub(crate) use effects::{MarkOrFiring, StepFeatures};
 pub use fault_points::Firing;
 pub(crate) use fault_points::Trigger;
 pub(crate) use injected_bug::deviations;

@@ -18,7 +18,7 @@ use crate::frontend::cli::terminal::output::{UNSURE, is_quiet, note, stderr_line
 use crate::frontend::cli::{Error, Exit, Output, print_skipped, print_warnings};
 use crate::output::viewer;
 use crate::search::sweep::{
-    Batch, ExaminedRun, Mix, Outcome, Plan, PlannedRuns, ScenarioFigures, Source, bundled_sources,
+    Batch, CalmRuns, ExaminedRun, Mix, Outcome, Plan, PlannedRuns, ScenarioFigures, Source, bundled_sources,
     find_sources, runs,
 };
 use crate::simulator::Simulator;
@@ -65,8 +65,9 @@ pub(crate) fn sweep(
         }
     }
     length_notice::about_seeds(arguments).into_iter().for_each(note);
+    let calm_runs = CalmRuns { simulator, batches: &planned_runs.batches(None) };
     let (mut summary, mut failures) =
-        run_batches(simulator, arguments, &batches, &known, &mut further, output)?;
+        run_batches(simulator, arguments, (&batches, &calm_runs), &known, &mut further, output)?;
     if arguments.time_limit.is_some() && is_endless {
         // No number of runs was requested, but the verdict must show scenarios that had no turn.
         let planned =

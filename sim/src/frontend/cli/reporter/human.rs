@@ -8,8 +8,8 @@ use crate::frontend::cli::formats::failure::{advise, print_explanation};
 use crate::frontend::cli::formats::human_output::LINE_MAX;
 use crate::frontend::cli::formats::human_output::counted;
 use crate::frontend::cli::formats::{
-    cpu_time_output, excused_ends_output, human_output, marks_output, not_judged_output, sweep_coverage,
-    sweep_table, test_commands_output,
+    cpu_time_output, excused_ends_output, human_output, log_lines_output, marks_output, not_judged_output,
+    sweep_coverage, sweep_table, test_commands_output,
 };
 use crate::frontend::cli::terminal::output::{BAD, is_quiet};
 use crate::search::sweep::{CauseGroup, ExaminedRun, Outcome, Plan, Source, Summary};
@@ -105,6 +105,9 @@ impl Reporter for Human {
         }
         if let Some(covered) = &summary.coverage {
             sweep_coverage::print(covered, output)?;
+        }
+        if let Some(features) = &summary.features {
+            log_lines_output::print(output, features, self.all_rows)?;
         }
         marks_output::print_sweep(output, &summary.reached, self.all_rows)?;
         test_commands_output::print(output, &summary.reached, "")?;

@@ -13,6 +13,7 @@ use crate::base::sorted_map::SortedMap;
 use crate::base::time::Span;
 use crate::engine::agenda::ServerEvent;
 use crate::engine::event::Event;
+use crate::engine::features::RunFeatures;
 use crate::engine::host::connections::Streams;
 use crate::engine::host::connections::backlog;
 use crate::engine::host::connections::packet::Packet;
@@ -73,6 +74,8 @@ pub(crate) struct Servers<R: Replica> {
     pub(crate) values: KnownValues,
     /// Empty unless the run is recorded.
     pub(crate) logs: RecentLogs,
+    /// `None` unless they are collected.
+    pub(crate) features: Option<RunFeatures>,
 }
 
 /// The hosts, if the system is a server. A Raft is none.
@@ -102,6 +105,7 @@ impl<R: Replica> ServersIfAny<R> {
                 survey_events: Vec::new(),
                 values: KnownValues::default(),
                 logs: RecentLogs::default(),
+                features: None,
             })
         }))
     }
@@ -266,6 +270,7 @@ impl<R: Replica> World<'_, R> {
     #[inline(never)]
     pub(super) fn apply_server_effects(&mut self, node: usize) -> Result<(), Stop> {
         let id = self.hosts[node].id;
+        self.note_features(id);
         let mut calls = std::mem::take(&mut self.effects.calls);
         // An install is whole or missing: a program would take a part of one for an installed disk.
         if let Some(last) = calls.iter().rposition(|call| matches!(call, Call::Install)) {

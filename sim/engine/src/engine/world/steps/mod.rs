@@ -9,6 +9,7 @@ mod observations;
 mod stated_facts;
 mod marks_and_fault_points;
 mod sdk_notices;
+mod features;
 mod client_messages;
 mod syncs;
 mod blocking_sync;

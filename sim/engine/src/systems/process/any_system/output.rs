@@ -14,6 +14,7 @@ use crate::systems::process::own_properties::Unmet;
 use crate::systems::process::shared_fields::{Number, or_default};
 use seaworthy_protocol::inputs::Lookup;
 use seaworthy_protocol::inspection::Observed;
+use seaworthy_protocol::log_lines::NewLine;
 use seaworthy_protocol::stalls::StallReport;
 use serde::de::Error;
 use serde::{Deserialize, Deserializer};
@@ -57,6 +58,8 @@ pub struct NodeOutput {
     pub(super) calls: Vec<Call>,
     #[serde(default, deserialize_with = "or_default")]
     pub(super) log: Vec<String>,
+    #[serde(default, deserialize_with = "or_default")]
+    pub(super) new_lines: Vec<NewLine>,
     #[serde(default, deserialize_with = "or_default")]
     pub(super) inputs: Vec<String>,
     #[serde(default, deserialize_with = "or_default")]

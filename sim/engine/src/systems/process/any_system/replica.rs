@@ -8,7 +8,9 @@ use crate::base::version::Version;
 use crate::engine::inspection;
 use crate::interface::host::{Call, HostEvent, HostId, HostStart};
 use crate::interface::replica::guarantees::{ClientCommand, CommandAndAnswer, Guarantees};
-use crate::interface::replica::{Boot, Effects, Input, InputOf, MessageFacts, MessageKind, Replica, ReplyOf};
+use crate::interface::replica::{
+    Boot, Effects, Input, InputOf, MessageFacts, MessageKind, Replica, ReplyOf, StepFeatures,
+};
 use crate::systems::process::annotations::{Annotator, state_facts, take_stall};
 use crate::systems::process::connection::Connection;
 use crate::systems::process::hello::{Hello, ProcessFeature};
@@ -312,6 +314,9 @@ impl AnyReplica {
             self.connection.borrow_mut().lookups.extend(lookups);
             let stalls = output.stalls.into_iter().filter_map(|report| take_stall(report, effects));
             self.connection.borrow_mut().stalls.extend(stalls);
+            if !output.new_lines.is_empty() {
+                effects.features = Some(Box::new(StepFeatures { lines: output.new_lines }));
+            }
             effects.calls.extend(output.log.into_iter().map(|line| Call::Print { line }));
             effects.calls.extend(output.hash.map(|hash| Call::Fingerprint { hash: hash.0 }));
             effects.calls.extend(output.calls);

@@ -3,8 +3,10 @@
 use super::further_processes::FurtherProcesses;
 use super::live_output::LiveOutput;
 use crate::base::interruption::end_started_runs;
-use crate::engine::report::{Reached, ReachedExt};
+use crate::engine::features::RunFeatures;
+use crate::engine::report::{Reached, ReachedExt, RunReport};
 use crate::engine::run::ProcessUse;
+use crate::engine::trace::{InternalRecording, RecordingExt};
 use crate::frontend::cli::arguments::SweepArguments;
 use crate::frontend::cli::formats::failure::{save, save_first, warn_of_known};
 use crate::frontend::cli::formats::kept_tests::note_sweep;
@@ -17,8 +19,8 @@ use crate::scenarios::Scenario;
 use crate::search::protocol_coverage::Coverage;
 use crate::search::sweep::skipped_scenarios::skipped_scenarios;
 use crate::search::sweep::{
-    Batch, ExaminedRun, Failure, FailuresByCause, KnownFile, Limits, NumberedRuns, Outcome, Runner,
-    RunsInTurns, Summary, behind_assertion, has_slow_runs, runs,
+    Batch, CalmRuns, ExaminedRun, Failure, FailuresByCause, KnownFile, Limits, NumberedRuns, Outcome, Runner,
+    RunsInTurns, Summary, SweepFeatures, behind_assertion, has_slow_runs, runs,
 };
 use crate::simulator::Simulator;
 use std::io;
@@ -34,7 +36,7 @@ const OVERRUN: Duration = Duration::from_secs(20);
 pub(super) fn run_batches<'a>(
     simulator: &'a Simulator,
     arguments: &'a SweepArguments,
-    batches: &'a [Batch],
+    (batches, calm_runs): (&'a [Batch], &CalmRuns<'_>),
     known: &'a KnownFile,
     further: &mut FurtherProcesses,
     output: &mut Output,
@@ -50,6 +52,7 @@ pub(super) fn run_batches<'a>(
     let mut summary = Summary::of(batches);
     summary.shard = arguments.shard;
     summary.coverage = arguments.coverage.then(Coverage::default);
+    summary.features = simulator.system().surveyor.is_some().then(SweepFeatures::default);
     summary.declare(simulator.system());
     summary.add_known(known);
     summary.skipped_scenarios = skipped_scenarios(simulator.system(), &arguments.scenarios, batches);
@@ -82,6 +85,9 @@ pub(super) fn run_batches<'a>(
     }
     written.and_then(|()| check(further, &summary, &failures, true))?;
     failures.finish(&mut summary, |run| record_smallest(run, arguments));
+    if let Some(features) = summary.features.as_mut().filter(|_| !limits.interrupt.load(Ordering::Relaxed)) {
+        calm_runs.make_at_end(features, Some(summary.tally.runs).filter(|made| *made < total));
+    }
     summary.hash_in_order();
     summary.interrupted = limits.interrupt.load(Ordering::Relaxed) && summary.tally.runs < total;
     summary.set_wall_time(started.elapsed());
@@ -111,6 +117,7 @@ struct EndedRun {
     /// `None` also if its cause is known.
     failure: Option<Failure>,
     coverage: Option<Coverage>,
+    features: RunFeatures,
     /// See [`behind_assertion`].
     behind: Option<Reached>,
 }
@@ -121,11 +128,8 @@ impl NumberedRuns for RunningSweep<'_> {
     fn run(&self, number: u64) -> Option<EndedRun> {
         let covered = OnceLock::new();
         let run = |scenario: &Scenario, seed| {
-            if !self.arguments.coverage {
-                return self.simulator.run_keeping_outputs(scenario, seed);
-            }
-            let (report, coverage) = Coverage::of_new_run(self.simulator, scenario, seed);
-            covered.get_or_init(|| coverage);
+            let (report, coverage, features) = self.observed_run(scenario, seed);
+            covered.get_or_init(|| (coverage, features));
             report
         };
         let run_again: Runner<'_> = &|scenario, seed| self.simulator.simulate_again(scenario, seed);
@@ -141,7 +145,8 @@ impl NumberedRuns for RunningSweep<'_> {
             failure.filter(|_| !matches!(&outcome, Outcome::Finished(report) if self.known.covers(report)));
         let behind =
             behind_assertion(self.simulator, source, &outcome).filter(|_| !interrupt::is_terminated());
-        Some(EndedRun { position, seed, outcome, failure, behind, coverage: covered.into_inner() })
+        let (coverage, features) = covered.into_inner().unwrap_or_default();
+        Some(EndedRun { position, seed, outcome, failure, behind, coverage, features })
     }
 
     fn has_failed(run: &EndedRun) -> bool {
@@ -160,10 +165,24 @@ impl NumberedRuns for RunningSweep<'_> {
 }
 
 impl<'a> RunningSweep<'a> {
+    fn observed_run(&self, scenario: &Scenario, seed: u64) -> (RunReport, Option<Coverage>, RunFeatures) {
+        let is_covered = self.arguments.coverage;
+        // A recording would make the hosts of a system file send all lines of their logs.
+        if is_covered && self.simulator.system().surveyor.is_none() {
+            let (report, coverage) = Coverage::of_new_run(self.simulator, scenario, seed);
+            return (report, Some(coverage), RunFeatures::default());
+        }
+        let (report, mut recording) = self.simulator.run_for_sweep(scenario, seed, is_covered);
+        let InternalRecording { records, features, .. } = recording.internal_mut();
+        let records = &mut records.iter().map(|(_, record)| record);
+        let coverage = is_covered.then(|| Coverage::of_records(&report, records));
+        (report, coverage, std::mem::take(features))
+    }
+
     /// Counts a run. A failure that is not known is recorded and saved, and `recording` says how if its cause is new.
     fn count(
         &self,
-        EndedRun { position, seed, outcome, coverage, behind, .. }: EndedRun,
+        EndedRun { position, seed, outcome, coverage, features, behind, .. }: EndedRun,
         recording: ProcessUse,
         summary: &mut Summary,
         failures: &mut FailuresByCause<'a>,
@@ -176,6 +195,9 @@ impl<'a> RunningSweep<'a> {
         }
         if let Some((all, own)) = summary.coverage.as_mut().zip(coverage) {
             all.add(own);
+        }
+        if let Some(all) = &mut summary.features {
+            all.add_run(run.source.argument(), seed, &features);
         }
         if let Outcome::Finished(report) = &run.outcome
             && self.known.covers(report)

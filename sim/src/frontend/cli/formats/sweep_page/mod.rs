@@ -8,6 +8,7 @@ mod causes;
 mod plot;
 mod checks;
 mod lists;
+mod features;
 
 #[cfg(test)]
 mod tests;
@@ -52,6 +53,7 @@ impl SweepPage<'_> {
             checks::section(self, shown),
             lists::faults(self),
             lists::marks(self.summary),
+            features::log_lines(self),
             lists::scenarios(self.summary),
         ];
         let (_, word, _) = verdict_of(self.summary);

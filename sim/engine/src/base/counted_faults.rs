@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 /// What a kind in the counts of faults is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum CountedAs {
+pub enum CountedAs {
     /// The simulator has injected it.
     Fault,
     /// An injected fault has caused it.
@@ -18,7 +18,7 @@ pub(crate) enum CountedAs {
 }
 
 impl CountedAs {
-    fn of(name: &str) -> Self {
+    pub(crate) fn of(name: &str) -> Self {
         use FaultKind::{
             ClockDrift, Heal, LostName, LostWrites, RefusedDisk, RenameBeforeData, Restart, TornWrite,
             ZeroTail,
@@ -39,15 +39,12 @@ impl CountedAs {
     }
 
     /// The counts that are of this sort.
-    pub(crate) fn among(
-        self,
-        counts: &BTreeMap<&'static str, u64>,
-    ) -> impl Iterator<Item = (&'static str, u64)> {
+    pub fn among(self, counts: &BTreeMap<&'static str, u64>) -> impl Iterator<Item = (&'static str, u64)> {
         counts.iter().map(|(name, count)| (*name, *count)).filter(move |(name, _)| Self::of(name) == self)
     }
 }
 
-pub(crate) fn injected_faults(counts: &BTreeMap<&'static str, u64>) -> u64 {
+pub fn injected_faults(counts: &BTreeMap<&'static str, u64>) -> u64 {
     CountedAs::Fault.among(counts).map(|(_, count)| count).sum()
 }
 

@@ -1,0 +1,29 @@
+//! Notes when and where each feature of a run first appears.
+
+use super::World;
+use crate::base::counted_faults::CountedAs;
+use crate::engine::features::{Appearance, RunFeatures};
+use crate::interface::replica::Replica;
+use seaworthy_core::types::NodeId;
+
+impl<R: Replica> World<'_, R> {
+    /// Does nothing unless the system is a server.
+    pub(crate) fn collect_features(&mut self) {
+        self.servers.as_mut().into_iter().for_each(|servers| servers.features = Some(RunFeatures::default()));
+    }
+
+    /// Takes those of the step that `node` has just made.
+    pub(super) fn note_features(&mut self, node: NodeId) {
+        let Some(shown) = self.effects.features.take() else { return };
+        let appearance = Appearance { at: self.now, node, is_after_fault: self.is_after_fault() };
+        if let Some(features) = &mut self.servers().features {
+            features.add(*shown, appearance);
+        }
+    }
+
+    /// A fault point that has fired counts too.
+    pub(super) fn is_after_fault(&self) -> bool {
+        self.counts.faults.iter().any(|(kind, _)| CountedAs::of(kind.name()) == CountedAs::Fault)
+            || self.effects.fault_points.points.iter().any(|point| 0 < point.fired)
+    }
+}

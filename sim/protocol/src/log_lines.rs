@@ -1,0 +1,63 @@
+//! The lines of a node's log that its host reports in every run, so that a sweep can tell which are rare.
+
+use serde::{Deserialize, Serialize};
+
+/// A short number after one of these says which error it is.
+pub const CODE_NAMES: &str = "errno code status sqlstate signal http rc invariant";
+
+/// The most digits of such a number.
+pub const CODE_DIGITS_MAX: usize = 5;
+
+/// A line whose [`Shape`] is new for this start of the host.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NewLine {
+    /// Without its line break.
+    pub text: String,
+    /// The path of its log file; `None` for stdout and stderr.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub file: Option<String>,
+}
+
+/// Two hashes of a line, which are much cheaper than its template. Lines of one shape almost always have one template.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Shape {
+    /// Of the characters between its words.
+    pub punctuation: u64,
+    /// Of its words without a digit, and of its error codes.
+    pub words: u64,
+}
+
+impl Shape {
+    /// That of a line without its line break.
+    pub fn of(line: &[u8]) -> Self {
+        let is_in_word = |byte: &u8| byte.is_ascii_alphanumeric() || *byte == b'_' || !byte.is_ascii();
+        let (mut shape, mut previous) = (Self { punctuation: 0, words: 0 }, &line[..0]);
+        for piece in line.chunk_by(|one, next| is_in_word(one) == is_in_word(next)) {
+            if !is_in_word(&piece[0]) {
+                shape.punctuation = with_bytes(shape.punctuation, piece);
+                continue;
+            }
+            let is_lasting = !piece.iter().any(u8::is_ascii_digit)
+                || piece.len() <= CODE_DIGITS_MAX && may_name_code(previous);
+            shape.words = with_bytes(shape.words, if is_lasting { piece } else { b"#" });
+            previous = piece;
+        }
+        shape
+    }
+}
+
+fn may_name_code(word: &[u8]) -> bool {
+    let ends_with = |name: &str| {
+        word.len().checked_sub(name.len()).is_some_and(|at| word[at..].eq_ignore_ascii_case(name.as_bytes()))
+    };
+    word.last().is_some_and(u8::is_ascii_alphabetic)
+        && CODE_NAMES.split(' ').chain(["err", "error"]).any(ends_with)
+}
+
+/// FNV-1a, with a mark after each piece.
+fn with_bytes(hash: u64, bytes: &[u8]) -> u64 {
+    bytes
+        .iter()
+        .chain(&[0xff])
+        .fold(hash, |hash, byte| (hash ^ u64::from(*byte)).wrapping_mul(0x100_0000_01b3))
+}

@@ -1,0 +1,61 @@
+//! The lines of logs that a sweep has seen only under faults, for people.
+
+use super::human_output::{counted, grouped};
+use crate::base::program::program;
+use crate::base::short_text::printable;
+use crate::engine::features::Severity;
+use crate::frontend::cli::terminal::output::{FAINT, Output, is_quiet};
+use crate::search::sweep::{LineUnderFaults, SweepFeatures};
+use std::io;
+
+/// Without `--all-rows`.
+const LINES_MAX: usize = 8;
+
+/// The most characters of a template.
+const TEMPLATE_MAX: usize = 200;
+
+pub(super) const TITLE: &str = "logged only under faults";
+
+pub(super) const OF_SAMPLE: &str = "the logs have too many kinds of lines, so this is a sample";
+
+pub(crate) fn print(output: &mut Output, features: &SweepFeatures, all_rows: bool) -> io::Result<()> {
+    let lines = features.lines.under_faults();
+    if lines.is_empty() || is_quiet() {
+        return Ok(());
+    }
+    let shown = if all_rows { lines.len() } else { lines.len().min(LINES_MAX) };
+    output.line(format_args!("{FAINT}{TITLE} (notes, not violations):{FAINT:#}"))?;
+    for line in &lines[..shown] {
+        let (severity, runs) = (name_of(line.severity), counted(line.seen.runs, "run"));
+        output.line(format_args!("  {severity}, {runs}: {}", printable(line.template, TEMPLATE_MAX)))?;
+        output.line(format_args!("    {FAINT}{}  # {}{FAINT:#}", line.command(program()), place_of(line)))?;
+    }
+    if shown < lines.len() {
+        output.line(format_args!(
+            "  and {} more; --all-rows lists all",
+            grouped((lines.len() - shown) as u64)
+        ))?;
+    }
+    if features.lines.is_sample() {
+        output.line(format_args!("  {OF_SAMPLE}"))?;
+    }
+    output.line("")
+}
+
+pub(super) fn name_of(severity: Severity) -> &'static str {
+    match severity {
+        Severity::Error => "error",
+        Severity::Warning => "warning",
+        Severity::Info => "info",
+    }
+}
+
+/// Where the run of its command has the line, as in `n2 at 3.5s, in /data/server.log`.
+pub(super) fn place_of(line: &LineUnderFaults<'_>) -> String {
+    let first = &line.seen.first;
+    let file = first
+        .file
+        .as_ref()
+        .map_or_else(String::new, |path| format!(", in {}", printable(path, TEMPLATE_MAX)));
+    format!("n{} at {}{file}", first.node, first.at)
+}

@@ -1,0 +1,65 @@
+//! Repeats the first scenarios of a sweep without their faults.
+//!
+//! The part of a run before its first fault is short. These runs show what else a program does by itself, such as a periodic job or
+//! its answers to the final reads. They are not judged.
+
+use super::SweepFeatures;
+use crate::base::catch_panic::catch_panic;
+use crate::engine::trace::RecordingExt;
+use crate::scenarios::Scenario;
+use crate::scenarios::model::Action;
+use crate::scenarios::scalar::Ppm;
+use crate::search::sweep::{Batch, runs};
+use crate::simulator::Simulator;
+
+/// A sweep gets one for so many of its runs,
+const RUNS_PER_CALM_RUN: u64 = 16;
+/// and at most so many.
+const CALM_RUNS_MAX: u64 = 3;
+
+pub(crate) struct CalmRuns<'a> {
+    pub(crate) simulator: &'a Simulator,
+    /// Those of the whole sweep, so that each shard makes the same runs.
+    pub(crate) batches: &'a [Batch],
+}
+
+impl CalmRuns<'_> {
+    /// Makes them unless they cannot change the result. `made` is the number of runs of a sweep that has ended early.
+    pub(crate) fn make_at_end(&self, features: &mut SweepFeatures, made: Option<u64>) {
+        for (scenario, seed) in self.scenarios(made.unwrap_or_else(|| runs(self.batches))) {
+            if features.lines.under_faults().is_empty() {
+                return;
+            }
+            if let Ok((_, recording)) = catch_panic(|| self.simulator.run_for_sweep(&scenario, seed, false)) {
+                features.add_calm_run(&recording.internal().features);
+            }
+        }
+    }
+
+    /// For a sweep of so many runs.
+    fn scenarios(&self, runs: u64) -> impl Iterator<Item = (Scenario, u64)> {
+        let count = (runs / RUNS_PER_CALM_RUN).clamp(1, CALM_RUNS_MAX) as usize;
+        self.batches.iter().filter(|batch| !batch.seeds.is_empty()).take(count).filter_map(|batch| {
+            let seed = batch.seeds.at(0);
+            let scenario = catch_panic(|| batch.source.scenario(seed).into_owned()).ok()?;
+            Some((without_faults(scenario), seed))
+        })
+    }
+}
+
+fn without_faults(mut scenario: Scenario) -> Scenario {
+    // A node that is down at the beginning needs its `restart`.
+    scenario.timeline.retain(|event| {
+        matches!(event.action, Action::Invoke { .. } | Action::Test { .. })
+            || matches!(event.action, Action::Restart(_)) && !scenario.late_nodes.is_empty()
+    });
+    scenario.nemesis.clear();
+    scenario.rules.clear();
+    scenario.fault_points.clear();
+    scenario.expect.clear();
+    let network = &mut scenario.network;
+    (network.loss, network.duplicate, network.client_loss) = (Ppm::ZERO, Ppm::ZERO, Ppm::ZERO);
+    network.capacity = None;
+    network.links.iter_mut().for_each(|link| (link.loss, link.duplicate) = (None, None));
+    scenario
+}
