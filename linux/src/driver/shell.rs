@@ -109,6 +109,10 @@ impl Shell {
             shell.has_home_of_image = of_image.contains_key("HOME");
             given.extend(of_image);
         }
+        for (name, values) in &commands.settings {
+            let value = start.host.settings.get(name).or(values.first().map(|default| &default.0));
+            given.extend(value.map(|value| (name.clone(), value.clone())));
+        }
         // With the values of an image, assertions would be lost.
         given.extend(variables([
             ("ANTITHESIS_OUTPUT_DIR", crate::io::SDK_FOLDER.to_owned()),

@@ -5,10 +5,12 @@
 mod command_line;
 pub mod containers;
 mod restart_policy;
+mod setting_value;
 pub mod services;
 
 pub use command_line::CommandLine;
 pub use restart_policy::RestartPolicy;
+pub use setting_value::SettingValue;
 
 use crate::requests::{Connection, Task};
 use containers::Container;
@@ -84,6 +86,11 @@ pub struct Commands {
     /// The environment variables of all commands. A value may use $PWD, $PATH and the other variables that Seaworthy sets.
     #[schemars(extend("examples" = [{"PATH": "$PWD/bin:$PATH"}]))]
     pub variables: BTreeMap<String, String>,
+    /// Environment variables whose values vary between runs, such as a limit that is tiny in some. Each random scenario draws one
+    /// value of each list for all its hosts. The first value is the default.
+    #[schemars(extend("additionalProperties" = {"type": "array", "minItems": 1, "items": {"type": ["string", "integer", "boolean"]}}))]
+    #[schemars(extend("examples" = [{"SNAPSHOT_COUNT": [100_000, 10]}]))]
+    pub settings: BTreeMap<String, Vec<SettingValue>>,
     /// The files and the user of each host.
     #[serde(flatten)]
     pub container: Container,
@@ -259,6 +266,11 @@ impl Commands {
     /// Whether the file says how to ask a node.
     pub fn has_clients(&self) -> bool {
         self.client.is_some() || !self.operations.is_empty()
+    }
+
+    /// The names of the variables that the file gives to all commands.
+    pub fn declared_variables(&self) -> impl Iterator<Item = &String> {
+        self.variables.keys().chain(self.settings.keys())
     }
 
     /// Those of [`STALL_POINTS`] that are not ruled out, by the file or by this role. `stall` rules out both.

@@ -76,6 +76,10 @@ pub struct HostStart {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[doc(hidden)]
     pub absent: Vec<HostId>,
+    /// The `settings` of the scenario, which only a system file declares.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    #[doc(hidden)]
+    pub settings: BTreeMap<String, String>,
 }
 
 /// A start whose fields are all empty or zero. Other crates cannot construct one.
@@ -99,6 +103,7 @@ pub fn blank_start() -> HostStart {
         joins: false,
         machine: None,
         absent: Vec::new(),
+        settings: BTreeMap::new(),
     }
 }
 

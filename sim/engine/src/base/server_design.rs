@@ -2,6 +2,7 @@
 
 use super::time::Span;
 use super::workloads::{SIZE_MAX, Workload};
+use std::collections::BTreeMap;
 
 /// The argument of [`Design::server`](crate::base::design::Design::server). `docs/hosts.md` is the guide.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -49,6 +50,8 @@ pub struct DeclaredServer {
     pub has_costly_operations: bool,
     /// The path at which its programs see the root of the disk; empty for `/`.
     pub mount: String,
+    /// The values of each variable that varies between runs. The first is the default.
+    pub settings: BTreeMap<String, Vec<String>>,
 }
 
 impl Default for DeclaredServer {
@@ -77,6 +80,7 @@ impl Default for DeclaredServer {
             has_shared_extents: false,
             has_costly_operations: false,
             mount: String::new(),
+            settings: BTreeMap::new(),
         }
     }
 }

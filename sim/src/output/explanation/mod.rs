@@ -132,6 +132,8 @@ impl Explanation {
             let advised =
                 ADVICE_ON_MARKS.iter().filter(|(mark, ..)| report.reached.marks.contains_key(*mark));
             notes.extend(advised.map(|(.., advice)| (*advice).to_owned()));
+            let settings = recording.internal().settings.join(", ");
+            notes.extend((!settings.is_empty()).then(|| format!("Settings of this run: {settings}.")));
             notes.extend(servers::client_errors::note(report, recording));
             notes.extend(recording.internal().needed_faults.iter().cloned().chain(omission(recording)));
             return servers::explain(

@@ -24,6 +24,8 @@ pub(super) struct SchemaNode {
 pub(super) enum Kind {
     /// An object with these fields and no others.
     Object(Vec<Field>),
+    /// An object with any keys.
+    Map(Box<SchemaNode>),
     /// A list.
     List(Box<SchemaNode>),
     /// One of several variants: its name, or an object with its name as the only key.
@@ -113,6 +115,7 @@ impl SchemaNode {
                 let fields: Vec<String> = fields.collect();
                 if fields.is_empty() { "{}".into() } else { format!("{{ {} }}", fields.join(", ")) }
             }
+            Kind::Map(value) => format!("{{ \"NAME\": {} }}", value.example()),
             Kind::List(item) => format!("[{}]", item.example()),
             Kind::Choice(variants) => shortest(variants),
             Kind::Integer { min, .. } => (*min).max(1).to_string(),
@@ -174,6 +177,9 @@ impl Reader<'_> {
             )
         } else {
             match types.first().copied() {
+                Some("object") if node["additionalProperties"].is_object() => {
+                    ("an object", Kind::Map(Box::new(self.form(&node["additionalProperties"]))))
+                }
                 Some("object") => ("an object", Kind::Object(self.fields(node))),
                 Some("array") => ("a list", Kind::List(Box::new(self.form(&node["items"])))),
                 Some("integer") => ("a whole number", integer(node)),

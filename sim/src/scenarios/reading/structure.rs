@@ -43,6 +43,15 @@ impl Checker<'_> {
         match (&form.kind, value) {
             (_, Value::NullKeyword(_)) if form.nullable => {}
             (Kind::Object(fields), Value::Object(object)) => self.object(object, fields, path),
+            (Kind::Map(item), Value::Object(object)) => {
+                let mut seen = BTreeSet::new();
+                for property in &object.properties {
+                    if !seen.insert(property.name.as_str()) {
+                        self.twice(property, path);
+                    }
+                    self.value(&property.value, item, None, &path.key(property.name.as_str()));
+                }
+            }
             (Kind::List(item), Value::Array(array)) => {
                 for (position, element) in array.elements.iter().enumerate() {
                     self.value(element, item, None, &path.index(position));
@@ -414,7 +423,7 @@ fn fits(value: &Value<'_>, form: &SchemaNode) -> bool {
 
 /// Whether values of `form` are written without brackets and braces.
 fn scalar(form: &SchemaNode) -> bool {
-    !matches!(form.kind, Kind::Object(_) | Kind::List(_))
+    !matches!(form.kind, Kind::Object(_) | Kind::Map(_) | Kind::List(_))
 }
 
 /// The description of a field, to follow another sentence. Empty if it has a single word.

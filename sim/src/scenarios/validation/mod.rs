@@ -8,6 +8,7 @@ mod workload;
 mod environment;
 mod fault_points;
 mod versions;
+mod settings;
 
 #[cfg(test)]
 mod server_tests;
@@ -72,6 +73,7 @@ pub(super) fn problems(scenario: &Scenario, system: &SystemDescription) -> (Vec<
     validator.rules();
     validator.nemesis();
     validator.fault_points();
+    validator.settings();
     validator.expectations();
     validator.injected();
     validator.seeds();

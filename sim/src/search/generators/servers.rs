@@ -9,6 +9,7 @@ pub(super) mod cluster;
 mod busy_nodes;
 mod clients;
 mod hosts;
+mod settings;
 mod self_tests;
 mod survey;
 mod drivers;

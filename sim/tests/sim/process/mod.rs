@@ -35,6 +35,7 @@ mod user_timeout;
 mod paused_reads;
 mod system_files;
 mod services;
+mod settings;
 mod restart_policies;
 mod shared_volumes;
 mod survey;

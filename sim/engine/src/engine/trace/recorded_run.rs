@@ -44,6 +44,8 @@ pub struct InternalRecording {
     pub with_one_version: Vec<String>,
     /// The same about the faults of a host without which the run passes.
     pub needed_faults: Vec<String>,
+    /// Those of the scenario, each as `NAME=value`.
+    pub settings: Vec<String>,
     pub details: Vec<PlacedDetail>,
     /// Whether the system does not show the state of a Raft.
     pub has_own_words: bool,

@@ -215,6 +215,7 @@ impl<R: Replica> World<'_, R> {
             starts: self.observers.starts,
             with_one_version: Vec::new(),
             needed_faults: Vec::new(),
+            settings: self.scenario.named_settings(),
             details: self.observers.details.unwrap_or_default(),
             missing_declaration,
         };

@@ -7,11 +7,14 @@ use super::{
 use crate::base::capabilities::Feature;
 use crate::base::host_fault::HostFault;
 use crate::base::property::Property;
+use crate::base::safe_text::shell_quoted;
 use crate::base::service::CalmCluster;
+use crate::base::short_text::printable;
 use crate::base::time::Span;
 use crate::scenarios::scalar::{MAX_SPAN, Target};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 
 /// Declares both forms of [`Scenario`].
 macro_rules! scenario {
@@ -127,6 +130,9 @@ scenario! {
     /// The behaviours of Linux that the hosts have besides their default ones. Only for a server.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     host_faults: Vec<HostFault>,
+    /// Values for the `settings` of a system file, by their names. A setting that is left out has its first value.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    settings: BTreeMap<String, String>,
     /// What the clients of `workload` ask. Only for a server that declares workloads.
     #[serde(default, skip_serializing_if = "Operations::is_default")]
     operations: Operations,
@@ -160,6 +166,13 @@ impl Scenario {
             super::Action::Test { command, .. } => Some(command.as_str()),
             _ => None,
         })
+    }
+
+    /// Each as `NAME=value`, as a shell would take it.
+    pub fn named_settings(&self) -> Vec<String> {
+        let named =
+            |(name, value): (&String, &String)| printable(&format!("{name}={}", shell_quoted(value)), 200);
+        self.settings.iter().map(named).collect()
     }
 
     /// Whether its faults wait for a setup.
@@ -196,6 +209,7 @@ impl Scenario {
             old_nodes: Vec::new(),
             late_nodes: Vec::new(),
             host_faults: Vec::new(),
+            settings: BTreeMap::new(),
             operations: Operations::default(),
             read_back: false,
             last_updates: false,

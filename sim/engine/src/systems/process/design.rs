@@ -6,6 +6,7 @@ use crate::base::server_design::{DeclaredServer, ServerDesign};
 use crate::base::time::Span;
 use crate::base::workloads::Workload;
 use serde::Deserialize;
+use std::collections::BTreeMap;
 use std::num::NonZeroU64;
 use std::time::Duration;
 
@@ -74,6 +75,8 @@ pub struct ServerJson {
     shared_extents: Option<bool>,
     costly_operations: Option<bool>,
     mount: Option<String>,
+    /// Only the host of a system file says it.
+    varied_variables: Option<BTreeMap<String, Vec<String>>>,
     /// The shell command for the process of a start.
     pub(super) command: Option<String>,
 }
@@ -97,6 +100,7 @@ impl ServerJson {
             has_shared_extents: self.shared_extents.unwrap_or(false),
             has_costly_operations: self.costly_operations.unwrap_or(false),
             mount: self.mount.as_deref().unwrap_or_default().trim_end_matches('/').to_owned(),
+            settings: self.varied_variables.clone().unwrap_or_default(),
             workloads: self.workloads.clone(),
             assertions: self.assertions.clone().unwrap_or_default(),
             changes_members: self.members.unwrap_or(false),

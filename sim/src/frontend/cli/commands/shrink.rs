@@ -12,7 +12,9 @@ use crate::frontend::cli::formats::failure::{announce_controls, print_explanatio
 use crate::frontend::cli::formats::human_output::{grouped, verdict_and_identity};
 use crate::frontend::cli::formats::json_output::{self, RunObject, ShrinkObject};
 use crate::frontend::cli::formats::progress::Spinner;
-use crate::frontend::cli::formats::shrink_output::{advice_on_budget, reason_for_size, summary};
+use crate::frontend::cli::formats::shrink_output::{
+    advice_on_budget, needed_settings, reason_for_size, summary,
+};
 use crate::frontend::cli::inputs::{NamedRun, find_failure, saved_shrink_result};
 use crate::frontend::cli::output_file::OutputKind;
 use crate::frontend::cli::terminal::interrupt;
@@ -105,6 +107,9 @@ pub(super) fn shrink_within(
         && simulator.system().declaration.server.is_some()
     {
         stderr_line!("{UNSURE}note:{UNSURE:#} {}", advice_on_budget(shrunk, started.elapsed()));
+    }
+    if let Some(text) = shrunk.as_ref().ok().and_then(|shrunk| needed_settings(&failure.scenario, shrunk)) {
+        stderr_line!("{UNSURE}note:{UNSURE:#} {text}");
     }
     shrunk
 }

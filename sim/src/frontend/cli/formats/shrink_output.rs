@@ -1,10 +1,11 @@
 //! The size that `seaworthy shrink` has reached.
 
 use super::human_output::{counted, grouped};
+use crate::base::short_text::listed;
 use crate::engine::report::RunReport;
 use crate::engine::trace::Recording;
 use crate::frontend::cli::terminal::output::{GOOD, is_raft};
-use crate::scenarios::model::Action;
+use crate::scenarios::model::{Action, Scenario};
 use crate::search::injected_bug_search::shrunk_sizes::FEW;
 use crate::search::shrink::{ShrunkScenario, Size, steps_of_wait};
 use serde::Serialize;
@@ -55,6 +56,20 @@ pub(crate) fn summary(shrunk: &ShrunkScenario) -> String {
     let end = if *stopped { ", stopped early" } else { "" };
     let candidates = counted(*candidates, "candidate");
     format!("{GOOD}shrunk{GOOD:#} to {size}; {failure} {which_seeds} ({candidates} tried{end})")
+}
+
+/// Which settings of the `given` scenario matter; `None` if it has none.
+pub(crate) fn needed_settings(given: &Scenario, shrunk: &ShrunkScenario) -> Option<String> {
+    let needed = shrunk.scenario.named_settings();
+    let others =
+        Vec::from_iter(given.settings.keys().filter(|name| !shrunk.scenario.settings.contains_key(*name)));
+    let verb = if shrunk.stopped { "may need" } else { "needs" };
+    let parts = [
+        (!needed.is_empty()).then(|| format!("{verb} {}", listed(&needed))),
+        (!others.is_empty()).then(|| format!("also happens with the default of {}", listed(&others))),
+    ];
+    let parts = Vec::from_iter(parts.into_iter().flatten());
+    (!parts.is_empty()).then(|| format!("the failure {}", parts.join("; it ")))
 }
 
 /// The budget that would let the search for a server end, after it was stopped at `elapsed`.

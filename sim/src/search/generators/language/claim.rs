@@ -121,12 +121,16 @@ pub(crate) fn describe_for(system: &SystemDescription, scenario: &Scenario) -> S
     describe(&scenario)
 }
 
+const SETTINGS_MAX: usize = 6;
+
 /// A server always has files, and obeys no setting of a Raft. What tells its runs apart are their faults.
 fn describe_for_server(scenario: &Scenario) -> String {
     let mut features = vec![count(scenario.cluster.nodes, "node")];
     features.extend(scenario.workload.iter().map(|workload| count(workload.clients.into(), "client")));
     features.extend(scenario.operations.workloads.iter().map(|kind| kind.name()));
     features.extend((0 < scenario.operations.value_size).then(|| "large values".to_owned()));
+    // The values of many settings would not fit into a claim.
+    features.extend(scenario.named_settings().into_iter().take(SETTINGS_MAX));
     let random = scenario.nemesis.iter().map(|nemesis| serialized_name(&nemesis.fault));
     let scheduled = scenario.timeline.iter().filter_map(|event| event.action.fault_kind());
     let scheduled = scheduled.filter(|kind| ![FaultKind::Restart, FaultKind::Heal].contains(kind));

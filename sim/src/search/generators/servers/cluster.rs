@@ -1,6 +1,7 @@
 //! Chooses the size, the network and the disks of a server's cluster.
 
 use super::parts::ServerRun;
+use super::settings::draw_settings;
 use crate::base::capabilities::Feature;
 use crate::base::design::Timeouts;
 use crate::base::time::Span;
@@ -41,6 +42,9 @@ pub(super) fn choose_cluster_of(run: &mut ServerRun<'_>, nodes: u64) {
     // With slow syncs, more crashes happen while a write is not durable.
     scenario.disk.sync = up_to(run.draw.any_of(&[2, 20]));
     scenario.disk.files = system.server.is_some() || system.capabilities.has(Feature::Files);
+    if let Some(server) = &system.server {
+        scenario.settings = draw_settings(&server.settings, run.seed);
+    }
 }
 
 /// Each size with its weight. The first is the usual one, nearest to three. A single node is cheap, and has no peer that would hide a

@@ -37,7 +37,7 @@ pub(super) fn after_start(
     let own = &mut run.scenario;
     (own.cluster, own.network, own.disk) = (of_start.cluster, of_start.network, of_start.disk);
     own.workload.clone_from(&of_start.workload);
-    own.setup = of_start.setup;
+    (own.setup, own.settings) = (of_start.setup, of_start.settings);
     // No fault may meet a setup.
     let is_shared = is_shared || own.setup.is_some();
     run.scenario.shared_start = of_start.shared_start.filter(|_| is_shared && can_share_start(run));

@@ -71,6 +71,9 @@ fn server(keys: &Keys) -> Value {
     if let Some(timeout) = host.client_timeout {
         server["client_timeout"] = timeout.into();
     }
+    if !host.settings.is_empty() {
+        server["varied_variables"] = json!(host.settings);
+    }
     if host.has_workloads {
         server["workloads"] = workloads::declared(&keys.workloads, host).into();
     }

@@ -241,7 +241,7 @@ impl Checker<'_> {
 
     fn variables(&mut self, path: &[&str], names: Vec<&str>) {
         for name in names {
-            let declared = self.document.keys.host.variables.keys();
+            let declared = self.document.keys.host.declared_variables();
             let known = Vec::from_iter(self.given.iter().chain(declared).map(String::as_str).chain(OF_ALL));
             if self.used.insert(name.to_owned()) && !known.contains(&name) {
                 let help = match closest(name, &known) {

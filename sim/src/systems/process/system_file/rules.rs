@@ -7,6 +7,7 @@ use super::document::Document;
 use super::keys::Keys;
 use super::schema::{example, is_of_top};
 use super::services;
+use super::warnings::OF_ALL;
 use super::workloads::{declared, operation_named, with_commands};
 use crate::base::fault::FAULT_KINDS;
 use crate::systems::process::hello::check_unchecked;
@@ -19,6 +20,9 @@ const VALUE_SIZE_MAX: u64 = 130_000;
 
 /// The keys of the whole file that no table of free names may use. It must not grow: a file may have a variable named `user`.
 const RESERVED_NAMES: &str = "after_faults client client_timeout date guarantee install leads name ready recovery_time requests root start value";
+
+/// The variables that tell a node who it is.
+const OF_NODES: &str = "ID IP ROLE FAULT_POINTS MEMBER_IDS MEMBER_IPS JOINS";
 
 pub(super) fn check(document: &Document<'_>) -> Vec<Mistake> {
     let (keys, commands) = (&document.keys, &document.keys.host);
@@ -33,6 +37,7 @@ pub(super) fn check(document: &Document<'_>) -> Vec<Mistake> {
     }
     rules.assertions();
     rules.environment();
+    rules.settings();
     rules.names();
     rules.mistakes
 }
@@ -259,6 +264,28 @@ impl Rules<'_> {
                     "move it above the first header in brackets, or rename it",
                 );
             }
+        }
+    }
+
+    fn settings(&mut self) {
+        for name in self.commands.settings.keys() {
+            let is_name = name.starts_with(|first: char| !first.is_ascii_digit())
+                && name.chars().all(|next| next.is_ascii_alphanumeric() || next == '_');
+            let is_given =
+                [OF_ALL, OF_NODES].iter().any(|names| names.split_whitespace().any(|it| it == name));
+            let (message, help) = if !is_name {
+                (format!("{name:?} is no name for a variable"), "use letters, digits and underscores")
+            } else if self.commands.variables.contains_key(name) {
+                (format!("`{name}` is both in `variables` and in `settings`"), "remove it from `variables`")
+            } else if is_given {
+                (format!("`{name}` is a variable that Seaworthy or the shell sets"), "choose another name")
+            } else if is_of_top(name) {
+                let help = "move it above the first header in brackets, or rename it";
+                (format!("`{name}` is a key of the whole file, but stands in `settings`"), help)
+            } else {
+                continue;
+            };
+            self.add(self.inner_key("settings", name), message, help);
         }
     }
 

@@ -11,7 +11,7 @@ use seaworthy_protocol::requests::Task;
 use std::ops::Range;
 
 /// The variables that a host gives to each command, and those that a shell sets itself.
-const OF_ALL: &str = "IDS IPS BUGS PATH PWD HOME USER HOSTNAME TZ LSAN_OPTIONS ANTITHESIS_OUTPUT_DIR ANTITHESIS_SDK_LOCAL_OUTPUT \
+pub(super) const OF_ALL: &str = "IDS IPS BUGS PATH PWD HOME USER HOSTNAME TZ LSAN_OPTIONS ANTITHESIS_OUTPUT_DIR ANTITHESIS_SDK_LOCAL_OUTPUT \
                       IFS PPID OLDPWD OPTIND OPTARG LINENO RANDOM SECONDS UID REPLY _";
 
 /// A command of the file.
@@ -101,7 +101,7 @@ fn sign_of_regular_expression(text: &str) -> Option<&str> {
 
 fn unset_variables(command: &Command<'_>, host: &Commands) -> Vec<Mistake> {
     let own =
-        Vec::from_iter(command.given.split_whitespace().chain(host.variables.keys().map(String::as_str)));
+        Vec::from_iter(command.given.split_whitespace().chain(host.declared_variables().map(String::as_str)));
     let containers = host.roles.iter().map(|role| &role.container).chain([&host.container]);
     let of_images = containers.filter_map(|it| it.unpacked.as_ref()?.config.env.as_ref()).flatten();
     let of_images = of_images.filter_map(|pair| pair.split('=').next());

@@ -22,7 +22,7 @@ pub(crate) fn start_until(run: &ServerRun<'_>, until: Span) -> Scenario {
             reads.read_as(number % STARTED_CLIENTS, Target::Node(u64::from(number) % nodes + 1));
         }
     }
-    let Scenario { cluster, network, disk, clocks, workload, host_faults, old_nodes, .. } =
+    let Scenario { cluster, network, disk, clocks, workload, host_faults, settings, old_nodes, .. } =
         run.scenario.clone();
     let mut start = Scenario {
         duration: until + Span::micros(1),
@@ -34,6 +34,7 @@ pub(crate) fn start_until(run: &ServerRun<'_>, until: Span) -> Scenario {
         clocks,
         workload,
         host_faults,
+        settings,
         old_nodes,
         ..Scenario::named("survey", "The cluster becomes ready.")
     };

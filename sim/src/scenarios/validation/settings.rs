@@ -1,0 +1,34 @@
+//! Checks the values that a scenario gives to the settings of a system file.
+
+use super::Validator;
+use crate::scenarios::diagnostic::json_path::Path;
+use crate::scenarios::message_wording::quoted;
+
+impl Validator<'_> {
+    /// A value need not be one of those from which random scenarios draw.
+    pub(super) fn settings(&mut self) {
+        let (root, scenario, system) = (Path::ROOT.key("settings"), self.scenario, self.system);
+        let declared = Vec::from_iter(system.declaration.server.iter().flat_map(|it| it.settings.keys()));
+        for (name, value) in &scenario.settings {
+            if system.surveyor.is_none() {
+                let message = "the system does not support `settings`, which is only for system files";
+                return self.report("E0220", &root, message, "remove it");
+            } else if !declared.contains(&name) {
+                let help = match Vec::from_iter(declared.iter().map(|name| quoted(name))).join(", ") {
+                    names if names.is_empty() => {
+                        "remove it, or add it to the `settings` of the system file".to_owned()
+                    }
+                    names => format!("the system file has: {names}"),
+                };
+                self.report(
+                    "E0220",
+                    &root.key(name),
+                    format!("the system has no setting {}", quoted(name)),
+                    help,
+                );
+            } else if value.contains('\0') {
+                self.report("E0220", &root.key(name), "a variable cannot have a null character", "remove it");
+            }
+        }
+    }
+}
