@@ -2,10 +2,12 @@
 
 mod functions;
 mod go;
+mod instructions;
 mod lines;
 mod places;
 
 pub(crate) use functions::Unindexed;
+pub(crate) use instructions::{decode, is_all_code};
 pub(crate) use lines::SourceLine;
 
 use crate::memory::{Address, PAGE};

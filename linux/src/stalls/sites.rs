@@ -3,10 +3,10 @@
 //! A breakpoint in a table, or within an instruction, would change what the program computes. So a function has sites only
 //! if the file tells its bounds, and all of its bytes make sense as instructions.
 
-use crate::code::{Code, Unindexed};
+use crate::code::{Code, Unindexed, decode, is_all_code};
 use crate::memory::{Address, CodePage, MappedFile, Memory, PAGE};
 use crate::real::pages::FileView;
-use iced_x86::{Decoder, DecoderOptions, Instruction, Mnemonic, OpKind, Register};
+use iced_x86::{Instruction, Mnemonic, OpKind, Register};
 use seaworthy_protocol::stalls::CodePlace;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -216,23 +216,6 @@ impl FileSites {
         self.locks.insert((target, wrappers), is_lock);
         is_lock
     }
-}
-
-fn decode<'a>(code: &Code<'a>, range: Range<Address>) -> impl Iterator<Item = Instruction> + use<'a> {
-    Decoder::with_ip(64, code.bytes_in(&range), range.start, DecoderOptions::NONE).into_iter()
-}
-
-/// Whether each instruction is valid, jumps only to the start of another one, and takes no bytes of the function as data.
-fn is_all_code(instructions: &[Instruction], function: &Range<Address>) -> bool {
-    let is_start = |address| instructions.binary_search_by_key(&address, Instruction::ip).is_ok();
-    let is_inside = |address: &Address| function.start < *address && *address < function.end;
-    instructions.iter().all(|instruction| {
-        let jump = (instruction.op0_kind() == OpKind::NearBranch64).then(|| instruction.near_branch64());
-        let data = instruction.is_ip_rel_memory_operand().then(|| instruction.ip_rel_memory_address());
-        !instruction.is_invalid()
-            && jump.filter(is_inside).is_none_or(is_start)
-            && data.filter(is_inside).is_none()
-    })
 }
 
 pub(super) fn is_atomic(instruction: &Instruction) -> bool {
