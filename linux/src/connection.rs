@@ -117,7 +117,8 @@ impl Kernel {
 
     fn send_output(&mut self, deadline: Option<u64>) {
         self.trace.flush();
-        self.output.finish(deadline, self.memory.fingerprint.0, &mut self.connection.unsent);
+        let blocks = self.blocks.take_reports();
+        self.output.finish(deadline, self.memory.fingerprint.0, &blocks, &mut self.connection.unsent);
         self.connection.send();
     }
 

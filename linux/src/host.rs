@@ -1,5 +1,6 @@
 //! The start of a host: it answers `hello`, and at `start` it joins a kernel and a driver.
 
+use crate::blocks::describe_code;
 use crate::connection::Connection;
 use crate::driver::{Driver, Launch};
 use crate::io;
@@ -50,6 +51,10 @@ pub fn main() -> ExitCode {
                 }
                 connection.accept_order();
             }
+            InputKind::DescribeCode => connection.send_value(&match describe_code(&connection.parse()) {
+                Ok(()) => json!({}),
+                Err(error) => json!({"error": error.to_string()}),
+            }),
             InputKind::Request | InputKind::Copy | InputKind::Other => connection.send_value(&json!({})),
         }
     };

@@ -1,5 +1,6 @@
 //! The state of a host, and the loop that runs its threads.
 
+use crate::blocks::Blocks;
 use crate::boot::Boot;
 use crate::calls;
 use crate::clock::Clock;
@@ -66,6 +67,7 @@ pub(crate) struct Kernel {
     pub(crate) processor: Processor,
     pub(crate) spin_search: SpinSearch,
     pub(crate) stalls: Stalls,
+    pub(crate) blocks: Blocks,
     /// The job of the command `start`. The other commands only prepare the node, or look at it.
     pub(crate) server_job: Pid,
     /// Its number counts down.
@@ -119,6 +121,7 @@ impl Kernel {
             futexes: Futexes::default(),
             spin_search: SpinSearch::default(),
             stalls: Stalls::new(start, stall_points),
+            blocks: Blocks::new(start),
             server_job: 0,
             awaited_call: start.host.machine.as_ref().and_then(|machine| machine.awaited_call),
             has_made_awaited_call: false,

@@ -37,6 +37,7 @@ cfg_if::cfg_if! {
         mod sanitizers;
         mod spin;
         mod stalls;
+        mod blocks;
         mod stack;
         mod inspection;
         mod code;

@@ -1,6 +1,7 @@
 //! The output of a step, while it is collected.
 
 use crate::shown_folder::append_with_real_paths;
+use seaworthy_protocol::blocks::{BlockReport, START_OF_OUTPUT};
 use seaworthy_protocol::host::{Call, HostStart};
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -182,7 +183,13 @@ impl Output {
     }
 
     /// Appends the line of this step, and begins the next step. `deadline` is in microseconds.
-    pub(crate) fn finish(&mut self, deadline: Option<u64>, hash: u64, line: &mut Vec<u8>) {
+    pub(crate) fn finish(
+        &mut self,
+        deadline: Option<u64>,
+        hash: u64,
+        blocks: &[BlockReport],
+        line: &mut Vec<u8>,
+    ) {
         if self.has_ended() && !self.open_line.is_empty() {
             self.close_line();
         }
@@ -195,7 +202,14 @@ impl Output {
             Some(Ending::Unsupported(text)) => self.set("unsupported", json!(text)),
             None => {}
         }
-        line.extend_from_slice(b"{\"deadline\":");
+        if blocks.is_empty() {
+            line.push(b'{');
+        } else {
+            line.extend_from_slice(START_OF_OUTPUT.as_bytes());
+            append(line, &blocks);
+            line.push(b',');
+        }
+        line.extend_from_slice(b"\"deadline\":");
         append(line, &deadline);
         line.extend_from_slice(b",\"hash\":");
         // The protocol's numbers are below 2^53.

@@ -1,6 +1,7 @@
 //! The lines of the protocol of servers, as `docs/server-protocol.md` describes them. Times are microseconds.
 //! The calls and events in them are those of `seaworthy_protocol::host`.
 
+use seaworthy_protocol::blocks::MarkedCopies;
 use seaworthy_protocol::host::{HostEvent, HostStart};
 use seaworthy_protocol::inspection::Order;
 use seaworthy_protocol::process_end::Frame;
@@ -34,6 +35,7 @@ pub(crate) enum InputKind {
     Request,
     Copy,
     Inspect,
+    DescribeCode,
     #[serde(other)]
     Other,
 }
@@ -59,6 +61,8 @@ pub(crate) struct Start {
     #[serde(default)]
     pub(crate) role: String,
     pub(crate) host: HostStart,
+    /// `None` unless a sweep observes the blocks of this node.
+    pub(crate) blocks: Option<MarkedCopies>,
 }
 
 /// An operation for the host of a client.

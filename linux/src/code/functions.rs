@@ -14,11 +14,17 @@ pub(crate) struct Unindexed(Vec<Range<Address>>);
 
 impl<'a> Code<'a> {
     pub(crate) fn unindexed(&self) -> Unindexed {
+        let is_indexed = self.frames().is_some_and(|(.., index)| index.is_some());
+        Unindexed(self.listed_functions(MOST_SYMBOLS, !is_indexed))
+    }
+
+    /// Those of a table with at most so many symbols, and those of `.eh_frame`, in order. One may come twice.
+    pub(super) fn listed_functions(&self, most_symbols: usize, reads_frames: bool) -> Vec<Range<Address>> {
         let symbols = self.file.symbol_table().ok().flatten().map(|(symbols, _)| symbols);
-        let symbols = symbols.filter(|symbols| symbols.len() <= MOST_SYMBOLS).into_iter().flatten();
+        let symbols = symbols.filter(|symbols| symbols.len() <= most_symbols).into_iter().flatten();
         let named = symbols.filter(|symbol| symbol.st_symtype() == STT_FUNC);
         let mut all = Vec::from_iter(named.map(|one| one.st_value..one.st_value.saturating_add(one.st_size)));
-        if let Some((frames, bases, None)) = self.frames() {
+        if let Some((frames, bases, _)) = self.frames().filter(|_| reads_frames) {
             let mut entries = frames.entries(&bases);
             while let Ok(Some(entry)) = entries.next() {
                 if let CieOrFde::Fde(partial) = entry {
@@ -28,7 +34,7 @@ impl<'a> Code<'a> {
         }
         all.retain(|function| !function.is_empty());
         all.sort_unstable_by_key(|function| (function.start, function.end));
-        Unindexed(all)
+        all
     }
 
     /// The functions that overlap `part`. One may come twice.

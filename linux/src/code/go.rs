@@ -2,6 +2,7 @@
 
 use super::{Code, SourceLine};
 use crate::memory::Address;
+use std::iter::Peekable;
 use std::ops::Range;
 
 /// The first byte of a table names the version of Go that has introduced its layout.
@@ -46,6 +47,15 @@ pub(super) struct GoFunction<'a> {
     fields: &'a [u8],
 }
 
+/// Consecutive instructions that come from one line.
+pub(super) struct GoRow<'a> {
+    pub(super) range: Range<Address>,
+    pub(super) file: &'a str,
+    pub(super) line: u32,
+    /// Whether the line belongs to another function.
+    pub(super) is_inlined: bool,
+}
+
 impl<'a> GoTable<'a> {
     pub(super) fn of(code: &Code<'a>) -> Option<Self> {
         code.section(".go.buildinfo")?;
@@ -84,12 +94,19 @@ impl<'a> GoTable<'a> {
         })
     }
 
+    /// The last one first.
+    pub(super) fn all_functions(&self) -> impl Iterator<Item = GoFunction<'_>> {
+        let before =
+            |end: Address| self.function_from(end.checked_sub(1)?).filter(|found| found.range.start < end);
+        std::iter::successors(before(Address::MAX), move |next| before(next.range.start))
+    }
+
     pub(super) fn function_at(&self, address: Address) -> Option<GoFunction<'_>> {
         self.function_from(address).filter(|function| function.range.contains(&address))
     }
 }
 
-impl GoFunction<'_> {
+impl<'a> GoFunction<'a> {
     pub(super) fn name(&self) -> Option<&str> {
         text(self.table.names, self.field(NAME)?)
     }
@@ -101,15 +118,39 @@ impl GoFunction<'_> {
 
     /// An inlined instruction counts for the line that calls its function.
     pub(super) fn line_at(&self, address: Address) -> Option<SourceLine> {
-        let tables = UNIT + if self.table.version == GO_1_20 { 3 } else { 2 };
-        let inlining = (INLINING < self.field(TABLE_COUNT)?).then(|| self.values(tables + INLINING));
-        let before = inlining.into_iter().flatten().take_while(|(range, _)| range.start <= address);
+        let before = self.inlining().take_while(|(range, _)| range.start <= address);
         let own = before.filter(|(_, call)| *call < 0).last();
         let address = own.map_or(address, |(range, _)| address.min(range.end.saturating_sub(1)));
         let value = |field| self.values(field).find(|(range, _)| address < range.end)?.1.try_into().ok();
-        let file = number(self.table.units, 4, self.field(UNIT)? + value(FILES)? as usize)?;
-        let (function, file) = (self.name()?.to_owned(), text(self.table.files, file as usize)?.to_owned());
+        let (function, file) = (self.name()?.to_owned(), self.file(value(FILES)?)?.to_owned());
         Some(SourceLine { function, file, line: value(LINES)? })
+    }
+
+    /// All its instructions, in order.
+    pub(super) fn rows(&self) -> impl Iterator<Item = GoRow<'a>> {
+        let (mut files, mut lines) = (self.values(FILES).peekable(), self.values(LINES).peekable());
+        let (mut inlining, mut start) = (self.inlining().peekable(), self.range.start);
+        std::iter::from_fn(move || {
+            let (file, line) = (value_at(&mut files, start)?, value_at(&mut lines, start)?);
+            let call = value_at(&mut inlining, start).unwrap_or((Address::MAX, -1));
+            let range = start..file.0.min(line.0).min(call.0);
+            start = range.end;
+            let file = self.file(file.1.try_into().ok()?)?;
+            Some(GoRow { range, file, line: line.1.try_into().ok()?, is_inlined: 0 <= call.1 })
+        })
+    }
+
+    fn file(&self, number_in_unit: u32) -> Option<&'a str> {
+        let offset = number(self.table.units, 4, self.field(UNIT)? + number_in_unit as usize)?;
+        text(self.table.files, offset as usize)
+    }
+
+    fn inlining(&self) -> impl Iterator<Item = (Range<Address>, i64)> {
+        let tables = UNIT + if self.table.version == GO_1_20 { 3 } else { 2 };
+        (Some(INLINING) < self.field(TABLE_COUNT))
+            .then(|| self.values(tables + INLINING))
+            .into_iter()
+            .flatten()
     }
 
     fn field(&self, index: usize) -> Option<usize> {
@@ -130,6 +171,15 @@ impl GoFunction<'_> {
             Some((start..end, value))
         })
     }
+}
+
+/// The value of a table at an address, and the address at which it ends. Later calls must have higher addresses.
+fn value_at(
+    table: &mut Peekable<impl Iterator<Item = (Range<Address>, i64)>>,
+    address: Address,
+) -> Option<(Address, i64)> {
+    while table.next_if(|(range, _)| range.end <= address).is_some() {}
+    table.peek().map(|(range, value)| (range.end, *value))
 }
 
 fn is_standard(function: &str) -> bool {

@@ -5,7 +5,12 @@ mod go;
 mod instructions;
 mod lines;
 mod places;
+mod blocks;
+mod own_go;
+mod debug_files;
+mod description;
 
+pub(crate) use blocks::is_trap_of_program;
 pub(crate) use functions::Unindexed;
 pub(crate) use instructions::{decode, is_all_code};
 pub(crate) use lines::SourceLine;
@@ -67,6 +72,17 @@ impl<'a> Code<'a> {
                 address.checked_sub(segment.p_vaddr).filter(|distance| *distance < segment.p_filesz)?;
             segment.p_offset.checked_add(distance)
         })
+    }
+
+    /// The number of bytes of the file that a start maps, in whole pages.
+    pub(crate) fn loaded_length(&self) -> u64 {
+        let loaded = self.file.segments().into_iter().flatten().filter(|segment| segment.p_type == PT_LOAD);
+        let end = loaded.map(|segment| segment.p_offset.saturating_add(segment.p_filesz)).max();
+        end.unwrap_or(0).next_multiple_of(PAGE)
+    }
+
+    pub(crate) fn is_go(&self) -> bool {
+        self.section(".go.buildinfo").is_some()
     }
 
     /// The address of a page of code. Its segment may begin after its first byte.

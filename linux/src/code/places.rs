@@ -1,5 +1,6 @@
 //! Names a place in a file so that it can be found in a later build.
 
+use super::go::GoTable;
 use super::{Code, demangle};
 use crate::memory::Address;
 use elf::abi::STT_FUNC;
@@ -21,12 +22,7 @@ impl Code<'_> {
 
     /// The functions to which [`Self::place_at`] gives this name.
     pub(crate) fn functions_named(&self, name: &str) -> Vec<Range<Address>> {
-        let of_go = self.go_table().into_iter().flat_map(|table| {
-            let before = |end: Address| {
-                table.function_from(end.checked_sub(1)?).filter(|found| found.range.start < end)
-            };
-            std::iter::successors(before(Address::MAX), move |next| before(next.range.start))
-        });
+        let of_go = self.go_table().into_iter().flat_map(GoTable::all_functions);
         let mut found = Vec::from_iter(
             of_go.filter(|function| function.name() == Some(name)).map(|function| function.range),
         );

@@ -108,9 +108,14 @@ impl Kernel {
 
     #[inline]
     fn execute_plainly(&mut self, pace: Pace) -> Trap {
-        match pace {
-            Pace::UntilTrap => cpu::run(&mut self.thread_mut().context),
-            Pace::OneInstruction => cpu::step(&mut self.thread_mut().context),
+        loop {
+            let trap = match pace {
+                Pace::UntilTrap => cpu::run(&mut self.thread_mut().context),
+                Pace::OneInstruction => cpu::step(&mut self.thread_mut().context),
+            };
+            if !matches!(trap, Trap::Fault(fault) if fault.is_breakpoint() && self.on_marked_block()) {
+                return trap;
+            }
         }
     }
 

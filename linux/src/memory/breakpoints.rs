@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::rc::Rc;
 
-const INT3: u8 = 0xcc;
+pub(crate) const INT3: u8 = 0xcc;
 const CODE: i32 = PROT_READ | PROT_EXEC;
 
 /// Those of one address space.
@@ -177,6 +177,6 @@ impl Breakpoints {
     }
 }
 
-fn protect(range: Range<Address>, protection: i32) {
+pub(super) fn protect(range: Range<Address>, protection: i32) {
     pages::protect(&range, protection).expect("the real machine allows a mapping for each page of code");
 }

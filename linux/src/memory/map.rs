@@ -1,13 +1,14 @@
 //! What is mapped where in one address space. The kernel chooses all addresses from this, so Linux's choices do not matter.
 
 use super::Address;
+use seaworthy_protocol::blocks::ProgramId;
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::os::fd::OwnedFd;
 use std::rc::Rc;
 
 /// A file that can be mapped or executed.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct MappedFile {
     /// A file of the real machine, or one in its memory.
     pub(crate) real: Rc<OwnedFd>,
@@ -23,6 +24,15 @@ pub(crate) struct MappedFile {
     pub(crate) description: Option<u64>,
     /// Whether that description forbids shared mappings to become writable.
     pub(crate) is_read_only: bool,
+    /// What is really mapped in its place, if a sweep observes its blocks.
+    pub(crate) marked: Option<MarkedCopy>,
+}
+
+/// A copy of a program with a breakpoint at the start of each block.
+#[derive(Clone, Debug)]
+pub(crate) struct MarkedCopy {
+    pub(crate) real: Rc<OwnedFd>,
+    pub(crate) program: ProgramId,
 }
 
 /// Consecutive pages that are alike.

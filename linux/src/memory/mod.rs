@@ -6,12 +6,13 @@ mod images;
 mod reuse;
 mod watching;
 mod breakpoints;
+mod marked_code;
 pub(crate) mod mapping_calls;
 pub(crate) mod segments;
 
-pub(crate) use breakpoints::CodePage;
+pub(crate) use breakpoints::{CodePage, INT3};
 pub(crate) use images::Image;
-pub(crate) use map::{MappedFile, Mapping};
+pub(crate) use map::{MappedFile, Mapping, MarkedCopy};
 pub(crate) use reuse::Snapshot;
 pub(crate) use spaces::{STACK_TOP, SpaceId};
 
@@ -56,6 +57,8 @@ pub(crate) struct Memory {
     generation: u64,
     segments: Segments,
     anonymous_files: u64,
+    /// Whether any space has mapped a [`MarkedCopy`].
+    pub(crate) has_marked_code: bool,
 }
 
 impl Memory {
@@ -105,6 +108,9 @@ impl Memory {
     /// Reads without a trace in the fingerprint.
     pub(crate) fn peek_into(&self, address: Address, bytes: &mut [u8]) -> Result<()> {
         let count = self.space().layout.breakpoints.read(address, bytes);
+        if self.has_marked_code {
+            self.hide_marks(address, &mut bytes[..count]);
+        }
         if count == bytes.len() { Ok(()) } else { Err(Errno::FAULT.into()) }
     }
 

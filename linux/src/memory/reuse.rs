@@ -178,12 +178,8 @@ impl SpareZeros {
         let (range, protection) = (start..mapping.end, mapping.real_protection());
         if let Some(file) = &mapping.file {
             self.forget(&range);
-            return pages::map(
-                &range,
-                protection,
-                mapping.is_shared,
-                Some((file.real.as_fd(), mapping.offset)),
-            );
+            let real = file.marked.as_ref().map_or(&file.real, |copy| &copy.real);
+            return pages::map(&range, protection, mapping.is_shared, Some((real.as_fd(), mapping.offset)));
         }
         self.0.gaps(&range).try_for_each(|gap| pages::map(&gap, protection, false, None))?;
         if protection != PROT_NONE && self.0.overlaps(&range) {

@@ -107,6 +107,7 @@ impl Memory {
             generation: 0,
             segments: Default::default(),
             anonymous_files: 0,
+            has_marked_code: false,
         }
     }
 
@@ -309,6 +310,7 @@ impl Memory {
             watches_writes: false,
             description: None,
             is_read_only: false,
+            marked: None,
         }))
     }
 

@@ -118,14 +118,15 @@ impl Kernel {
     }
 
     fn map_program(&mut self, program: &Program) -> Result<()> {
+        let file = self.file_with_marks(&program.executable.file, &program.path);
         if self.resume_linked(program)? {
             return Ok(());
         }
         self.memory.clear();
         let Program { executable, interpreter, .. } = program;
-        let base = self.map_executable(executable)?;
+        let base = self.map_executable(executable, &file)?;
         let interpreter_base =
-            interpreter.as_ref().map(|file| self.map_executable(file)).transpose()?.unwrap_or(0);
+            interpreter.as_ref().map(|it| self.map_executable(it, &it.file)).transpose()?.unwrap_or(0);
         let entry = base.wrapping_add(executable.header.e_entry);
         let first =
             interpreter.as_ref().map_or(entry, |file| interpreter_base.wrapping_add(file.header.e_entry));
@@ -153,7 +154,7 @@ impl Kernel {
     }
 
     /// Returns what is added to the file's addresses.
-    fn map_executable(&mut self, executable: &Executable) -> Result<Address> {
+    fn map_executable(&mut self, executable: &Executable, file: &Rc<MappedFile>) -> Result<Address> {
         let end = executable.loaded().map(|segment| segment.p_vaddr + segment.p_memsz).max().unwrap_or(0);
         let base = match executable.header.e_type {
             ET_DYN => self.memory.find_gap(end.next_multiple_of(PAGE), 2 << 20)?,
@@ -168,7 +169,7 @@ impl Kernel {
             let mut zeros = start - skipped;
             if segment.p_filesz != 0 {
                 zeros = filled.next_multiple_of(PAGE);
-                let (file, offset) = (Some(executable.file.clone()), segment.p_offset - skipped);
+                let (file, offset) = (Some(Rc::clone(file)), segment.p_offset - skipped);
                 self.map(
                     start - skipped,
                     Mapping { end: zeros, protection, is_shared: false, file, offset },

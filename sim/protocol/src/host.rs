@@ -80,6 +80,10 @@ pub struct HostStart {
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     #[doc(hidden)]
     pub settings: BTreeMap<String, String>,
+    /// Whether the run has had a fault.
+    #[serde(skip)]
+    #[doc(hidden)]
+    pub is_after_fault: bool,
 }
 
 /// A start whose fields are all empty or zero. Other crates cannot construct one.
@@ -104,6 +108,7 @@ pub fn blank_start() -> HostStart {
         machine: None,
         absent: Vec::new(),
         settings: BTreeMap::new(),
+        is_after_fault: false,
     }
 }
 

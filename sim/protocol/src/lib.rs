@@ -16,6 +16,7 @@ pub mod commands;
 pub mod images;
 pub mod inputs;
 pub mod inspection;
+pub mod blocks;
 pub mod log_lines;
 pub mod stalls;
 pub mod test_commands;

@@ -56,6 +56,11 @@ impl fmt::Debug for SystemDescription {
 }
 
 impl SystemDescription {
+    /// Whether it is the system of a system file.
+    pub(crate) fn is_file(&self) -> bool {
+        self.surveyor.is_some()
+    }
+
     /// A system without properties of its own.
     pub(crate) fn new(
         name: String,

@@ -20,7 +20,9 @@ use crate::engine::trace::{Recording, RecordingLimit};
 use crate::engine::world::Options;
 use crate::scenarios::journal::{self, NotedRun};
 use crate::scenarios::{Scenario, SystemDescription};
+use seaworthy_protocol::blocks::{DescribeCode, ProgramCode};
 use std::borrow::Cow;
+use std::path::Path;
 use std::sync::Arc;
 
 type Run = dyn Fn(&Scenario, &mut Randomness, Settings<'_>) -> (RunReport, Recording) + Send + Sync;
@@ -34,6 +36,18 @@ pub struct Simulator {
     run: Arc<Run>,
     visibility: Visibility,
     determinism_check: Option<Arc<dyn DeterminismCheck>>,
+    /// `None` unless the system is a file that allows it.
+    #[cfg_attr(not(feature = "system-cli"), allow(dead_code))]
+    pub(crate) code_observer: Option<Arc<dyn CodeObserver>>,
+}
+
+/// For a system whose hosts can report [the blocks](seaworthy_protocol::blocks) of their programs.
+#[cfg_attr(not(feature = "system-cli"), allow(dead_code))]
+pub(crate) trait CodeObserver: Send + Sync {
+    /// The runs of a sweep from now on use the marked copies in this folder, or none.
+    fn use_copies_in(&self, folder: Option<&Path>);
+    /// The error says why a program cannot be described.
+    fn describe(&self, request: &DescribeCode) -> Result<ProgramCode, String>;
 }
 
 /// For a system that can be checked more strictly than by repeating a run.
@@ -47,7 +61,13 @@ impl Simulator {
         system: SystemDescription,
         run: impl Fn(&Scenario, &mut Randomness, Settings<'_>) -> (RunReport, Recording) + Send + Sync + 'static,
     ) -> Self {
-        Self { system, run: Arc::new(run), visibility: Visibility::All, determinism_check: None }
+        Self {
+            system,
+            run: Arc::new(run),
+            visibility: Visibility::All,
+            determinism_check: None,
+            code_observer: None,
+        }
     }
 
     #[cfg(feature = "process")]

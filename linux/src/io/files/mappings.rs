@@ -43,6 +43,7 @@ pub(in crate::io) fn map(
         watches_writes,
         description,
         is_read_only,
+        marked: None,
     });
     if watches_writes {
         let (_, users) =

@@ -4,6 +4,7 @@ use super::printed_cause::{Weight, messages};
 use crate::base::time::Time;
 use crate::interface::replica::StepFeatures;
 use seaworthy_core::types::NodeId;
+use seaworthy_protocol::blocks::{Block, BlockReport, ProgramId, ProgramKind};
 use seaworthy_protocol::log_lines::{NewLine, Shape};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,6 +14,10 @@ use std::collections::{BTreeMap, BTreeSet};
 pub struct RunFeatures {
     /// Each with the first line that has it.
     pub templates: BTreeMap<Template, (Appearance, NewLine)>,
+    /// Empty unless the sweep observes blocks. It may lack those of which the sweep knows enough.
+    pub blocks: BTreeMap<ProgramId, BTreeMap<Block, Appearance>>,
+    /// What the servers have run, each with its name.
+    pub programs: BTreeSet<(String, ProgramKind)>,
     /// Those of the lines that were read. Most lines come from each node and each start.
     shapes: BTreeSet<Shape>,
 }
@@ -43,7 +48,16 @@ pub enum Severity {
 }
 
 impl RunFeatures {
-    pub(crate) fn add(&mut self, StepFeatures { lines }: StepFeatures, appearance: Appearance) {
+    pub(crate) fn add(&mut self, StepFeatures { lines, blocks }: StepFeatures, appearance: Appearance) {
+        for report in blocks {
+            match report {
+                BlockReport::Started(name, kind) => drop(self.programs.insert((name, kind))),
+                BlockReport::Reached(program, blocks) => {
+                    let known = self.blocks.entry(program).or_default();
+                    blocks.into_iter().for_each(|block| _ = known.entry(block).or_insert(appearance));
+                }
+            }
+        }
         let texts = Vec::from_iter(lines.iter().map(|line| line.text.as_str()));
         let is_new = |text: &str| self.shapes.insert(Shape::of(text.as_bytes()));
         for (position, text, weight) in messages(&texts, is_new) {

@@ -12,10 +12,14 @@ use std::path::Path;
 /// The most bytes that are read to tell the kind of a file.
 const READ_MAX: u64 = 16 << 20;
 
+/// The first line of a file of `--lcov`, which names its test.
+pub(super) const LCOV_START: &str = "TN:seaworthy\n";
+
 #[derive(Clone, Copy)]
 pub(super) enum OutputKind {
     Page,
     ShrunkScenario,
+    Lcov,
 }
 
 impl OutputKind {
@@ -54,7 +58,10 @@ impl OutputKind {
                 refusal("is no page that --html has written")
             }
             Self::ShrunkScenario if !is_shrunk_scenario(&content) => refusal("is no result of `shrink`"),
-            Self::Page | Self::ShrunkScenario => Ok(()),
+            Self::Lcov if !content.starts_with(LCOV_START.as_bytes()) => {
+                refusal("is no file that --lcov has written")
+            }
+            Self::Page | Self::ShrunkScenario | Self::Lcov => Ok(()),
         }
     }
 

@@ -10,7 +10,7 @@ impl Validator<'_> {
         let (root, scenario, system) = (Path::ROOT.key("settings"), self.scenario, self.system);
         let declared = Vec::from_iter(system.declaration.server.iter().flat_map(|it| it.settings.keys()));
         for (name, value) in &scenario.settings {
-            if system.surveyor.is_none() {
+            if !system.is_file() {
                 let message = "the system does not support `settings`, which is only for system files";
                 return self.report("E0220", &root, message, "remove it");
             } else if !declared.contains(&name) {

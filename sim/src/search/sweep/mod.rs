@@ -72,7 +72,9 @@ pub(crate) use failure_record::FailureRecord;
 #[cfg(feature = "system-cli")]
 pub(crate) use failures_by_cause::FailuresByCause;
 #[cfg(feature = "system-cli")]
-pub(crate) use features::{CalmRuns, LineUnderFaults, SweepFeatures};
+pub(crate) use features::{
+    CalmRuns, CodeReport, FunctionReport, LineUnderFaults, MarkedPrograms, ProgramReport, SweepFeatures,
+};
 #[cfg(feature = "system-cli")]
 pub(crate) use hidden_failures::behind_assertion;
 pub(crate) use known_cause::KnownCause;

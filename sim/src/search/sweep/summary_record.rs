@@ -1,6 +1,6 @@
 //! A [`Summary`] as JSON. It is not derived, because each failure is written with its evidence, which is another field.
 
-use super::features::LineUnderFaults;
+use super::features::{CodeReport, LineUnderFaults};
 use super::summary::Speed;
 use super::{FailureRecord, KnownCause, ScenarioFigures, Shard, Summary, Tally, UndecidedRun};
 use crate::base::counted_faults::injected_faults;
@@ -28,6 +28,8 @@ struct SummaryRecord<'a> {
     coverage: &'a Option<Coverage>,
     #[serde(skip_serializing_if = "Option::is_none")]
     lines_under_faults: Option<Vec<LineUnderFaults<'a>>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    code: Option<CodeReport<'a>>,
     scenarios: &'a [ScenarioFigures],
     failures: Vec<FailureRecord>,
     undecided: &'a [UndecidedRun],
@@ -56,6 +58,7 @@ impl Serialize for Summary {
             speed: self.speed,
             coverage: &self.coverage,
             lines_under_faults: self.features.as_ref().map(|features| features.lines.under_faults()),
+            code: self.features.as_ref().and_then(|features| Some(features.code.as_ref()?.report())),
             scenarios: &self.scenarios,
             failures: self
                 .failures

@@ -17,6 +17,7 @@
 mod pair;
 mod determinism;
 mod time_spent;
+mod code_observer;
 mod images;
 pub(crate) mod system_file;
 pub mod conformance;
@@ -34,6 +35,7 @@ use crate::interface::replica::InjectedBug;
 use crate::scenarios::{Diagnostics, Scenario, SystemDescription};
 use crate::simulator::Simulator;
 use child::Child;
+use code_observer::HostObserver;
 pub use connection::Exchange;
 use connection::{Connection, Placement};
 #[cfg(feature = "system-cli")]
@@ -50,6 +52,7 @@ use seaworthy_engine::systems::process::{
 };
 pub(crate) use seaworthy_engine::systems::process::{connection, debugger};
 use std::cell::RefCell;
+use std::path::PathBuf;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -81,6 +84,8 @@ pub struct ProcessSystem {
     /// What is probably a mistake in that file.
     pub(crate) warnings: Option<Diagnostics>,
     time_spent: Arc<TimeSpent>,
+    /// `None` unless it is the system of a file that allows it.
+    code_observer: Option<Arc<HostObserver>>,
 }
 
 /// A program did not start, or gave no valid answer to `hello`.
@@ -117,6 +122,7 @@ impl ProcessSystem {
             file: None,
             warnings: None,
             time_spent: Arc::default(),
+            code_observer: None,
         })
     }
 
@@ -174,10 +180,13 @@ impl ProcessSystem {
             let placement = if is_new { Placement::NewProcess } else { Placement::OneProcess };
             let cached = if is_new { None } else { system.run_with_copies(scenario, random, settings) };
             cached.unwrap_or_else(|| {
-                system.run(system.connect(scenario, placement), scenario, random, settings)
+                let mut connection = system.connect(scenario, placement);
+                connection.marked_copies = system.marked_copies().filter(|_| settings.collects_features);
+                system.run(connection, scenario, random, settings)
             })
         });
-        let simulator = simulator.with_determinism_check(self.clone());
+        let mut simulator = simulator.with_determinism_check(self.clone());
+        simulator.code_observer = self.code_observer.clone().map(|observer| observer as _);
         if self.file.is_some() { simulator.with_survey() } else { simulator }
     }
 
@@ -261,7 +270,9 @@ impl ProcessSystem {
             return None;
         }
         let shared_start = scenario.shared_start.map(|start| start.seed);
-        let connection = self.connect(scenario, Placement::OneProcess).with_copies(shared_start);
+        let mut connection = self.connect(scenario, Placement::OneProcess).with_copies(shared_start);
+        // Also for a survey, from whose checkpoints the runs of a sweep go on.
+        connection.marked_copies = self.marked_copies();
         let connection = Rc::new(RefCell::new(connection));
         let result = self.run_on(&connection, scenario, &mut random.clone(), settings);
         let connection = connection.borrow();
@@ -269,6 +280,10 @@ impl ProcessSystem {
             internal_error::fail(text);
         }
         (!connection.has_diverged()).then_some(result)
+    }
+
+    fn marked_copies(&self) -> Option<PathBuf> {
+        self.code_observer.as_ref()?.folder()
     }
 
     fn connect(&self, scenario: &Scenario, placement: Placement) -> Connection {

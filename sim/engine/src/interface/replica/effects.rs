@@ -11,6 +11,7 @@ use seaworthy_core::journal::DiskOperation;
 use seaworthy_core::raft::{AppliedEntry, Refusal};
 use seaworthy_core::state_machine::Outcome;
 use seaworthy_core::types::{NodeId, Token, WriteSeq};
+use seaworthy_protocol::blocks::BlockReport;
 use seaworthy_protocol::log_lines::NewLine;
 use std::fmt::{Debug, Display};
 
@@ -58,6 +59,7 @@ pub struct Effects<R: Replica> {
 /// What the Linux programs of a node have shown in one step, for the first time since its start.
 pub(crate) struct StepFeatures {
     pub(crate) lines: Vec<NewLine>,
+    pub(crate) blocks: Vec<BlockReport>,
 }
 
 pub(crate) enum MarkOrFiring {

@@ -167,7 +167,7 @@ impl Child {
     }
 
     /// The same for an input that is no step. It may take as long as a start.
-    pub(super) fn exchange_outside_steps(&mut self, input: &str) -> Result<String, Violation> {
+    pub fn exchange_outside_steps(&mut self, input: &str) -> Result<String, Violation> {
         let slow_outputs_left = std::mem::replace(&mut self.slow_outputs_left, 1);
         let line = self.exchange(input);
         self.slow_outputs_left = slow_outputs_left;

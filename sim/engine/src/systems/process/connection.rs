@@ -22,6 +22,7 @@ use seaworthy_protocol::inputs::Lookup;
 use seaworthy_protocol::inspection::{ACCEPTED, Order};
 use std::collections::BTreeSet;
 use std::mem;
+use std::path::PathBuf;
 use std::sync::Arc;
 
 /// Which process serves which node.
@@ -77,6 +78,8 @@ pub struct Connection {
     pub lookups: BTreeSet<(Version, Lookup)>,
     pub stalls: Vec<PlacedStall>,
     pub meter: Option<TimeMeter>,
+    /// Their folder; `None` unless the nodes report their blocks.
+    pub marked_copies: Option<PathBuf>,
     placement: Placement,
     has_failed_in_batch: bool,
     /// A mistake that an SDK has reported of itself. It has stopped the run like a violation.
@@ -143,6 +146,7 @@ impl Connection {
             lookups: BTreeSet::new(),
             stalls: Vec::new(),
             meter: None,
+            marked_copies: None,
             placement: if hello.server.is_some() { Placement::ProcessPerStart } else { placement },
             has_failed_in_batch: false,
             internal_error: None,

@@ -89,7 +89,10 @@ pub(crate) struct SweepArguments {
     /// Write the result to this HTML file, and a page per cause into a folder beside it
     #[arg(long, value_name = "FILE", help_heading = OUTPUT)]
     pub(crate) html: Option<PathBuf>,
-    /// Show what the runs covered: messages by role, changes of role, terms, logs and faults
+    /// Write the lines that the programs of a system file have reached to this file, in the format of lcov
+    #[arg(long, value_name = "FILE", help_heading = OUTPUT)]
+    pub(crate) lcov: Option<PathBuf>,
+    /// Show what the runs covered: messages by role, changes of role, terms, logs, faults, and the code of a system file's programs
     #[arg(long, conflicts_with = "verify_determinism", help_heading = OUTPUT)]
     pub(crate) coverage: bool,
     /// Give each bundled scenario a row of the table, and list all that was not tested
@@ -118,6 +121,9 @@ pub(crate) struct MergeArguments {
     /// Write the result to this HTML file, and a page per cause into a folder beside it
     #[arg(long, value_name = "FILE", help_heading = OUTPUT)]
     pub(crate) html: Option<PathBuf>,
+    /// Write the lines that all shards have reached to this file, in the format of lcov; the shards need --coverage
+    #[arg(long, value_name = "FILE", help_heading = OUTPUT)]
+    pub(crate) lcov: Option<PathBuf>,
     /// Give each bundled scenario a row of the table, and list all that was not tested
     #[arg(long, help_heading = OUTPUT)]
     pub(crate) all_rows: bool,

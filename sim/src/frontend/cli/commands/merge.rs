@@ -1,6 +1,6 @@
 //! `seaworthy merge`: joins the results of the shards of a sweep.
 
-use super::sweep_pages;
+use super::{lcov, sweep_pages};
 use crate::base::program::program;
 use crate::base::short_text::printable;
 use crate::engine::report::RunReportExt;
@@ -74,6 +74,9 @@ pub(crate) fn merge(
         if interrupted.load(Ordering::SeqCst) {
             return Ok(Exit::Interrupted);
         }
+    }
+    if let Some(path) = &arguments.lcov {
+        note(lcov::write(path, &summary)?);
     }
     Ok(Exit::from(&summary))
 }

@@ -4,6 +4,7 @@ mod run;
 mod sweep;
 mod merge;
 mod sweep_pages;
+mod lcov;
 mod bugs;
 mod replay;
 mod replay_fuzz_input;
@@ -106,6 +107,14 @@ fn check_output_file(command: &Command) -> Result<(), Error> {
         let fuzz_input = failure.fuzz_input.iter().map(|path| path.to_string_lossy().into_owned());
         Vec::from_iter(fuzz_input.chain(failure.target.clone()))
     };
+    if let Command::Sweep(SweepArguments { lcov: Some(path), html, scenarios: inputs, .. })
+    | Command::Merge(MergeArguments { lcov: Some(path), html, files: inputs, .. }) = command
+    {
+        if html.as_ref() == Some(path) {
+            return Err(Error::Input("--html and --lcov name the same file".to_owned()));
+        }
+        OutputKind::Lcov.check(path, inputs)?;
+    }
     let (kind, path, inputs) = match command {
         Command::Run(run) => (OutputKind::Page, run.trace.html.as_ref(), run.scenarios.clone()),
         Command::Replay(replay) => (OutputKind::Page, replay.trace.html.as_ref(), inputs_of(&replay.failure)),

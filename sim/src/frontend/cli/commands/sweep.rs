@@ -4,8 +4,9 @@ mod running_sweep;
 mod live_output;
 mod length_notice;
 mod further_processes;
+mod observation;
 
-use super::sweep_pages;
+use super::{lcov, sweep_pages};
 use crate::base::program::program;
 use crate::engine::report::VERSION;
 use crate::frontend::cli::arguments::SweepArguments;
@@ -18,11 +19,12 @@ use crate::frontend::cli::terminal::output::{UNSURE, is_quiet, note, stderr_line
 use crate::frontend::cli::{Error, Exit, Output, print_skipped, print_warnings};
 use crate::output::viewer;
 use crate::search::sweep::{
-    Batch, CalmRuns, ExaminedRun, Mix, Outcome, Plan, PlannedRuns, ScenarioFigures, Source, bundled_sources,
+    Batch, ExaminedRun, Mix, Outcome, Plan, PlannedRuns, ScenarioFigures, Source, bundled_sources,
     find_sources, runs,
 };
 use crate::simulator::Simulator;
 pub(super) use further_processes::FurtherProcesses;
+use observation::Observation;
 use running_sweep::run_batches;
 use std::ops::Range;
 
@@ -65,9 +67,10 @@ pub(crate) fn sweep(
         }
     }
     length_notice::about_seeds(arguments).into_iter().for_each(note);
-    let calm_runs = CalmRuns { simulator, batches: &planned_runs.batches(None) };
+    let of_all_shards = planned_runs.batches(None);
+    let mut observation = Observation::begin(simulator, arguments, &of_all_shards);
     let (mut summary, mut failures) =
-        run_batches(simulator, arguments, (&batches, &calm_runs), &known, &mut further, output)?;
+        run_batches(simulator, arguments, (&batches, &mut observation), &known, &mut further, output)?;
     if arguments.time_limit.is_some() && is_endless {
         // No number of runs was requested, but the verdict must show scenarios that had no turn.
         let planned =
@@ -94,6 +97,7 @@ pub(crate) fn sweep(
     if arguments.html.is_some() || arguments.shard.is_some() {
         summary.note_tested_files(simulator, &batches);
     }
+    summary.features = observation.finish();
     if arguments.test_defaults && exit == Exit::Ok {
         not_judged_output::note_for_test(simulator.system().name(), &summary);
     }
@@ -112,14 +116,13 @@ pub(crate) fn sweep(
         .html
         .as_ref()
         .map(|path| sweep_pages::write(path, &page, &|cause| timeline(explaining[cause])));
+    let lcov = arguments.lcov.as_ref().map(|path| lcov::write(path, &summary));
     match arguments.shard {
         Some(shard) => reporter.shard(output, plan(simulator, arguments, planned_runs), shard, summary)?,
         None => reporter.sweep(output, &summary)?,
     }
     output.flush()?;
-    if let Some(line) = written {
-        note(line?);
-    }
+    written.into_iter().chain(lcov).try_for_each(|line| line.map(note))?;
     Ok(exit)
 }
 
@@ -131,6 +134,11 @@ fn timeline(run: &ExaminedRun<'_>) -> Option<String> {
 
 /// The scenarios and seeds of all shards. Reads all scenarios, so that a mistake is reported before the first run.
 fn requested(simulator: &Simulator, arguments: &SweepArguments) -> Result<Vec<(Source, Range<u64>)>, Error> {
+    if arguments.lcov.is_some() && simulator.code_observer.is_none() {
+        return Err(Error::Input(
+            "--lcov needs a system file that does not have `code_coverage = false`".into(),
+        ));
+    }
     let by_default = arguments.scenarios.is_empty();
     let injects = !arguments.inject.bugs.is_empty();
     let defaults = if arguments.test_defaults { SEEDS_OF_TEST } else { SEEDS };

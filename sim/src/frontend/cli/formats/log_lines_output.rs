@@ -3,6 +3,7 @@
 use super::human_output::{counted, grouped};
 use crate::base::program::program;
 use crate::base::short_text::printable;
+use crate::base::time::Span;
 use crate::engine::features::Severity;
 use crate::frontend::cli::terminal::output::{FAINT, Output, is_quiet};
 use crate::search::sweep::{LineUnderFaults, SweepFeatures};
@@ -57,5 +58,5 @@ pub(super) fn place_of(line: &LineUnderFaults<'_>) -> String {
         .file
         .as_ref()
         .map_or_else(String::new, |path| format!(", in {}", printable(path, TEMPLATE_MAX)));
-    format!("n{} at {}{file}", first.node, first.at)
+    format!("n{} at {}{file}", first.node, Span::millis(first.at.0 / Span::millis(1).0))
 }

@@ -3,6 +3,7 @@
 pub(super) mod human_output;
 pub(super) mod marks_output;
 pub(super) mod log_lines_output;
+pub(super) mod code_output;
 pub(super) mod excused_ends_output;
 pub(super) mod test_commands_output;
 pub(super) mod cpu_time_output;

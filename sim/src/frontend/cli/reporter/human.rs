@@ -8,8 +8,8 @@ use crate::frontend::cli::formats::failure::{advise, print_explanation};
 use crate::frontend::cli::formats::human_output::LINE_MAX;
 use crate::frontend::cli::formats::human_output::counted;
 use crate::frontend::cli::formats::{
-    cpu_time_output, excused_ends_output, human_output, log_lines_output, marks_output, not_judged_output,
-    sweep_coverage, sweep_table, test_commands_output,
+    code_output, cpu_time_output, excused_ends_output, human_output, log_lines_output, marks_output,
+    not_judged_output, sweep_coverage, sweep_table, test_commands_output,
 };
 use crate::frontend::cli::terminal::output::{BAD, is_quiet};
 use crate::search::sweep::{CauseGroup, ExaminedRun, Outcome, Plan, Source, Summary};
@@ -107,6 +107,10 @@ impl Reporter for Human {
             sweep_coverage::print(covered, output)?;
         }
         if let Some(features) = &summary.features {
+            // With `--html` alone, it is only on the page.
+            if let Some(code) = features.code.as_ref().filter(|_| summary.coverage.is_some()) {
+                code_output::print(output, &code.report(), self.all_rows)?;
+            }
             log_lines_output::print(output, features, self.all_rows)?;
         }
         marks_output::print_sweep(output, &summary.reached, self.all_rows)?;

@@ -27,7 +27,7 @@ impl CalmRuns<'_> {
     /// Makes them unless they cannot change the result. `made` is the number of runs of a sweep that has ended early.
     pub(crate) fn make_at_end(&self, features: &mut SweepFeatures, made: Option<u64>) {
         for (scenario, seed) in self.scenarios(made.unwrap_or_else(|| runs(self.batches))) {
-            if features.lines.under_faults().is_empty() {
+            if !features.has_any_under_faults() {
                 return;
             }
             if let Ok((_, recording)) = catch_panic(|| self.simulator.run_for_sweep(&scenario, seed, false)) {

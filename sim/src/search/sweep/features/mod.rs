@@ -5,38 +5,65 @@
 #![cfg_attr(not(feature = "system-cli"), allow(dead_code))]
 
 mod log_lines;
+mod reached_code;
+mod code_report;
+#[cfg(feature = "system-cli")]
+mod marked_programs;
 #[cfg(feature = "system-cli")]
 mod calm_runs;
 
 #[cfg(feature = "system-cli")]
 pub(crate) use calm_runs::CalmRuns;
+pub(crate) use code_report::CodeReport;
+#[cfg(feature = "system-cli")]
+pub(crate) use code_report::{FunctionReport, ProgramReport};
 pub(crate) use log_lines::LineUnderFaults;
+#[cfg(feature = "system-cli")]
+pub(crate) use marked_programs::MarkedPrograms;
 
 use crate::engine::features::RunFeatures;
 use log_lines::LogLines;
+use reached_code::ReachedCode;
 use serde::{Deserialize, Serialize};
 
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct SweepFeatures {
     pub(crate) lines: LogLines,
+    /// `None` unless the sweep observes blocks.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) code: Option<ReachedCode>,
 }
 
 impl SweepFeatures {
+    pub(crate) fn new(observes_blocks: bool) -> Self {
+        Self { lines: LogLines::default(), code: observes_blocks.then(ReachedCode::default) }
+    }
+
     /// Adds the run of a sweep that `argument` and `seed` select.
     pub(crate) fn add_run(&mut self, argument: &str, seed: u64, features: &RunFeatures) {
         self.lines.add_run(argument, seed, features);
+        self.code.iter_mut().for_each(|code| code.add_run(features));
     }
 
     /// Adds a run without faults that does not count as one of the sweep.
     fn add_calm_run(&mut self, features: &RunFeatures) {
         self.lines.add_calm_run(features);
+        self.code.iter_mut().for_each(|code| code.add_calm_run(features));
+    }
+
+    /// Whether any feature has appeared only under faults.
+    fn has_any_under_faults(&self) -> bool {
+        !self.lines.under_faults().is_empty()
+            || self.code.as_ref().is_some_and(ReachedCode::has_any_under_faults)
     }
 
     /// `None` if a shard has none.
     pub(super) fn merged<'a>(mut shards: impl Iterator<Item = Option<&'a Self>>) -> Option<Self> {
         let first = shards.next()??.clone();
         shards.try_fold(first, |mut sum, shard| {
-            sum.lines.add(&shard?.lines);
+            let shard = shard?;
+            sum.lines.add(&shard.lines);
+            sum.code = sum.code.zip(shard.code.as_ref()).map(|(sum, code)| sum.with(code));
             Some(sum)
         })
     }

@@ -36,6 +36,10 @@ pub(super) struct Keys {
     #[serde(default)]
     #[schemars(extend("examples" = [["a lease has one owner"]]))]
     pub(super) assertions: Vec<String>,
+    /// Whether a sweep with `--coverage`, `--lcov` or `--html` puts breakpoints into the programs, to see which code they reach. Write
+    /// `false` for a program that checks or changes its own code. The default is `true`.
+    #[schemars(example = false)]
+    pub(super) code_coverage: Option<bool>,
 }
 
 /// The keys that `hello` has under the same names.

@@ -20,6 +20,7 @@ mod warnings;
 mod tests;
 
 use super::ProcessSystem;
+use super::code_observer::HostObserver;
 use super::hello::Hello;
 use crate::base::invalid_field::InvalidField;
 use crate::base::safe_text::shell_quoted;
@@ -31,7 +32,7 @@ use serde_json::Value;
 use std::io;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
-use std::sync::OnceLock;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 /// The first argument with which `seaworthy` is a host.
@@ -89,6 +90,7 @@ struct Content {
     text: String,
     hello: Value,
     commands: Commands,
+    allows_breakpoints: bool,
     warnings: Vec<Mistake>,
 }
 
@@ -133,7 +135,8 @@ impl SystemFile {
         })?;
         let warnings = content.warnings.into_iter().map(|warning| warning.with_code(WARNING_CODE));
         let warnings = Diagnostics::warnings_of_other_file(&self.path, &content.text, warnings);
-        Ok(ProcessSystem { file: Some(self.clone()), warnings, ..system })
+        let code_observer = content.allows_breakpoints.then(|| Arc::new(HostObserver::new(&system.pool)));
+        Ok(ProcessSystem { file: Some(self.clone()), warnings, code_observer, ..system })
     }
 }
 
@@ -253,7 +256,8 @@ impl Content {
         let mut warnings =
             if document.keys.host.packed_inputs.is_none() { warnings::check(&document) } else { Vec::new() };
         warnings.extend(of_requests.warnings);
-        Ok(Self { text: text.to_owned(), hello, commands: document.keys.host, warnings })
+        let allows_breakpoints = document.keys.code_coverage != Some(false);
+        Ok(Self { text: text.to_owned(), hello, commands: document.keys.host, allows_breakpoints, warnings })
     }
 
     /// The environment of the host's first process.

@@ -163,6 +163,7 @@ impl<R: Replica> World<'_, R> {
         start.joins = id.node().is_some_and(|node| members.joiners.contains(&node));
         start.machine = machine;
         start.absent = self.absent_nodes();
+        start.is_after_fault = self.is_after_fault();
         start.settings.clone_from(&self.scenario.settings);
         Some(start)
     }

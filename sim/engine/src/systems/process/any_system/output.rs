@@ -60,6 +60,8 @@ pub struct NodeOutput {
     pub(super) log: Vec<String>,
     #[serde(default, deserialize_with = "or_default")]
     pub(super) new_lines: Vec<NewLine>,
+    /// Only a host that has got marked copies reports them, so any other process may have a field of this name.
+    pub(super) blocks: Option<Box<RawValue>>,
     #[serde(default, deserialize_with = "or_default")]
     pub(super) inputs: Vec<String>,
     #[serde(default, deserialize_with = "or_default")]

@@ -25,6 +25,7 @@ use seaworthy_core::raft::Refusal;
 use seaworthy_core::role::Role;
 use seaworthy_core::state_machine::{Operation, Outcome, Request};
 use seaworthy_core::types::{Instant, NodeId, Term, Token, WriteSeq};
+use seaworthy_protocol::blocks::MarkedCopies;
 use serde_json::value::RawValue;
 use serde_json::{Map, Value, json};
 use std::cell::RefCell;
@@ -135,6 +136,11 @@ impl Replica for AnyReplica {
         {
             effects.violation = Some(violation);
             return node;
+        }
+        if let Some(host) = boot.host().filter(|host| host.id.node().is_some())
+            && let Some(folder) = connection.borrow().marked_copies.clone()
+        {
+            start["blocks"] = json!(MarkedCopies { folder, is_after_fault: host.is_after_fault });
         }
         start.sort_all_objects();
         let mut with_log = boot
@@ -314,8 +320,11 @@ impl AnyReplica {
             self.connection.borrow_mut().lookups.extend(lookups);
             let stalls = output.stalls.into_iter().filter_map(|report| take_stall(report, effects));
             self.connection.borrow_mut().stalls.extend(stalls);
-            if !output.new_lines.is_empty() {
-                effects.features = Some(Box::new(StepFeatures { lines: output.new_lines }));
+            let blocks = output.blocks.filter(|_| self.connection.borrow().marked_copies.is_some());
+            if !output.new_lines.is_empty() || blocks.is_some() {
+                let blocks = blocks.map(|json| serde_json::from_str(json.get())).transpose();
+                let blocks = blocks.map_err(|error| error.to_string())?.unwrap_or_default();
+                effects.features = Some(Box::new(StepFeatures { lines: output.new_lines, blocks }));
             }
             effects.calls.extend(output.log.into_iter().map(|line| Call::Print { line }));
             effects.calls.extend(output.hash.map(|hash| Call::Fingerprint { hash: hash.0 }));

@@ -17,6 +17,7 @@ use crate::base::sorted_map::SortedMap;
 pub(super) use cache::Cache;
 use cache::{Position, Step};
 use seaworthy_core::types::NodeId;
+use seaworthy_protocol::blocks::without_blocks;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -95,7 +96,10 @@ impl CachedRun {
         let total: Duration = skipped[done..].iter().map(|(_, step, _)| step.time).sum();
         let (period, mut unsaved) = (SAVED_TIME_MIN.max(total / COPIES_PER_REPETITION), Duration::ZERO);
         for (input, step, position) in &skipped[done..] {
-            if !child.exchange(input).is_ok_and(|output| output == step.output) {
+            if !child
+                .exchange(input)
+                .is_ok_and(|output| without_blocks(&output) == without_blocks(&step.output))
+            {
                 self.has_diverged = true;
                 self.cache.stop_using();
                 return Err(Violation::new(

@@ -2,6 +2,7 @@
 
 use super::further_processes::FurtherProcesses;
 use super::live_output::LiveOutput;
+use super::observation::Observation;
 use crate::base::interruption::end_started_runs;
 use crate::engine::features::RunFeatures;
 use crate::engine::report::{Reached, ReachedExt, RunReport};
@@ -19,8 +20,8 @@ use crate::scenarios::Scenario;
 use crate::search::protocol_coverage::Coverage;
 use crate::search::sweep::skipped_scenarios::skipped_scenarios;
 use crate::search::sweep::{
-    Batch, CalmRuns, ExaminedRun, Failure, FailuresByCause, KnownFile, Limits, NumberedRuns, Outcome, Runner,
-    RunsInTurns, Summary, SweepFeatures, behind_assertion, has_slow_runs, runs,
+    Batch, ExaminedRun, Failure, FailuresByCause, KnownFile, Limits, NumberedRuns, Outcome, Runner,
+    RunsInTurns, Summary, behind_assertion, has_slow_runs, runs,
 };
 use crate::simulator::Simulator;
 use std::io;
@@ -36,7 +37,7 @@ const OVERRUN: Duration = Duration::from_secs(20);
 pub(super) fn run_batches<'a>(
     simulator: &'a Simulator,
     arguments: &'a SweepArguments,
-    (batches, calm_runs): (&'a [Batch], &CalmRuns<'_>),
+    (batches, observation): (&'a [Batch], &mut Observation<'_>),
     known: &'a KnownFile,
     further: &mut FurtherProcesses,
     output: &mut Output,
@@ -52,7 +53,6 @@ pub(super) fn run_batches<'a>(
     let mut summary = Summary::of(batches);
     summary.shard = arguments.shard;
     summary.coverage = arguments.coverage.then(Coverage::default);
-    summary.features = simulator.system().surveyor.is_some().then(SweepFeatures::default);
     summary.declare(simulator.system());
     summary.add_known(known);
     summary.skipped_scenarios = skipped_scenarios(simulator.system(), &arguments.scenarios, batches);
@@ -68,6 +68,7 @@ pub(super) fn run_batches<'a>(
             if is_interrupted() { Ok(()) } else { checked }
         };
     limits.sweep(&sweep, total, threads(arguments.jobs), &mut |run| {
+        observation.add_run(batches[run.position].source.argument(), run.seed, &run.features);
         let can_use_copies = further.note_run(&batches[run.position].source, run.seed, &run.outcome);
         let recording = if can_use_copies { ProcessUse::Any } else { ProcessUse::NewToRecord };
         written = (sweep.count(run, recording, &mut summary, &mut failures, output).map_err(Error::from))
@@ -85,8 +86,8 @@ pub(super) fn run_batches<'a>(
     }
     written.and_then(|()| check(further, &summary, &failures, true))?;
     failures.finish(&mut summary, |run| record_smallest(run, arguments));
-    if let Some(features) = summary.features.as_mut().filter(|_| !limits.interrupt.load(Ordering::Relaxed)) {
-        calm_runs.make_at_end(features, Some(summary.tally.runs).filter(|made| *made < total));
+    if !limits.interrupt.load(Ordering::Relaxed) {
+        observation.make_calm_runs(Some(summary.tally.runs).filter(|made| *made < total));
     }
     summary.hash_in_order();
     summary.interrupted = limits.interrupt.load(Ordering::Relaxed) && summary.tally.runs < total;
@@ -168,7 +169,7 @@ impl<'a> RunningSweep<'a> {
     fn observed_run(&self, scenario: &Scenario, seed: u64) -> (RunReport, Option<Coverage>, RunFeatures) {
         let is_covered = self.arguments.coverage;
         // A recording would make the hosts of a system file send all lines of their logs.
-        if is_covered && self.simulator.system().surveyor.is_none() {
+        if is_covered && !self.simulator.system().is_file() {
             let (report, coverage) = Coverage::of_new_run(self.simulator, scenario, seed);
             return (report, Some(coverage), RunFeatures::default());
         }
@@ -182,7 +183,7 @@ impl<'a> RunningSweep<'a> {
     /// Counts a run. A failure that is not known is recorded and saved, and `recording` says how if its cause is new.
     fn count(
         &self,
-        EndedRun { position, seed, outcome, coverage, features, behind, .. }: EndedRun,
+        EndedRun { position, seed, outcome, coverage, behind, .. }: EndedRun,
         recording: ProcessUse,
         summary: &mut Summary,
         failures: &mut FailuresByCause<'a>,
@@ -195,9 +196,6 @@ impl<'a> RunningSweep<'a> {
         }
         if let Some((all, own)) = summary.coverage.as_mut().zip(coverage) {
             all.add(own);
-        }
-        if let Some(all) = &mut summary.features {
-            all.add_run(run.source.argument(), seed, &features);
         }
         if let Outcome::Finished(report) = &run.outcome
             && self.known.covers(report)

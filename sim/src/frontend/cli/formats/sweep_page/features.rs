@@ -1,13 +1,17 @@
 //! The sections about what the programs of a system file have shown.
 
 use super::SweepPage;
-use super::markup::{LINE_MAX, Text, list_within};
+use super::markup::{LINE_MAX, NAME_MAX, Text, list_within};
 use crate::base::short_text::grouped;
+use crate::frontend::cli::formats::code_output::{self, UNDER_FAULTS, UNREACHED};
 use crate::frontend::cli::formats::log_lines_output::{OF_SAMPLE, TITLE, name_of, place_of};
-use crate::search::sweep::LineUnderFaults;
+use crate::search::sweep::{FunctionReport, LineUnderFaults, ProgramReport};
 
 /// Of each list.
 const BYTES_MAX: usize = 200_000;
+
+/// Of all lists of functions together.
+const CODE_BYTES_MAX: usize = 1_000_000;
 
 pub(super) fn log_lines(page: &SweepPage<'_>) -> String {
     let Some(features) = &page.summary.features else { return String::new() };
@@ -34,4 +38,49 @@ pub(super) fn log_lines(page: &SweepPage<'_>) -> String {
         features.lines.under_faults().iter().map(row),
         "</tbody></table></section>",
     )
+}
+
+pub(super) fn code(page: &SweepPage<'_>) -> String {
+    let Some(code) = page.summary.features.as_ref().and_then(|it| it.code.as_ref()) else {
+        return String::new();
+    };
+    let report = code.report();
+    let bytes = CODE_BYTES_MAX / (2 * report.programs.len()).max(1);
+    let of_program = |program: &ProgramReport<'_>| {
+        format!(
+            "<h3><span class=\"name\">{}</span>: {}</h3>\n{}{}{}",
+            Text(&code_output::name_of(program), NAME_MAX),
+            code_output::shares(program),
+            paragraphs(&code_output::remarks(program, report.runs)),
+            functions(bytes, UNREACHED, &program.unreached),
+            functions(bytes, UNDER_FAULTS, &program.under_faults),
+        )
+    };
+    format!(
+        "<section id=\"code\"><h2>Code</h2>\n{}{}</section>\n",
+        String::from_iter(report.programs.iter().map(of_program)),
+        paragraphs(&code_output::of_other_programs(&report))
+    )
+}
+
+fn paragraphs(texts: &[String]) -> String {
+    texts.iter().map(|text| format!("<p>{}</p>\n", Text(text, LINE_MAX))).collect()
+}
+
+fn functions(bytes: usize, title: &str, functions: &[FunctionReport<'_>]) -> String {
+    let row = |function: &FunctionReport<'_>| {
+        format!(
+            "<tr><td class=\"number\">{}</td><td>{}<code>{}</code></td><td>{}</td></tr>\n",
+            grouped(function.bytes),
+            if function.is_whole { "" } else { "a part of " },
+            Text(function.name, NAME_MAX),
+            Text(&code_output::place_of(function), NAME_MAX),
+        )
+    };
+    let start = format!(
+        "<details><summary>Functions {title}: {}</summary>\n\
+         <table><thead><tr><th class=\"number\">Bytes</th><th>Function</th><th>Lines</th></tr></thead><tbody>",
+        grouped(functions.len() as u64)
+    );
+    list_within(bytes, &start, functions.iter().map(row), "</tbody></table></details>")
 }

@@ -54,6 +54,7 @@ impl SweepPage<'_> {
             lists::faults(self),
             lists::marks(self.summary),
             features::log_lines(self),
+            features::code(self),
             lists::scenarios(self.summary),
         ];
         let (_, word, _) = verdict_of(self.summary);

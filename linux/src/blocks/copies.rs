@@ -1,0 +1,53 @@
+//! The files that hosts and the sweep share: the marked copies of a program, and the description of its code.
+
+use super::programs::id_of;
+use crate::code::{Code, is_trap_of_program};
+use crate::memory::{INT3, MappedFile, MarkedCopy};
+use crate::real::pages::FileView;
+use rustix::fs::StatVfsMountFlags;
+use seaworthy_protocol::blocks::{DescribeCode, MarkedCopies, ProgramId, marked_copy};
+use std::fs::{self, File};
+use std::io;
+use std::os::fd::AsFd;
+use std::path::Path;
+use std::rc::Rc;
+
+pub(super) fn open(copies: &MarkedCopies, file: &MappedFile, program: ProgramId) -> io::Result<MarkedCopy> {
+    let path = marked_copy(&copies.folder, program, copies.is_after_fault);
+    if rustix::fs::statvfs(&copies.folder)?.f_flag.contains(StatVfsMountFlags::NOEXEC) {
+        return Err(io::Error::other("that forbids programs; TMPDIR can name another"));
+    }
+    if !path.exists() {
+        write_both(&copies.folder, file, program)?;
+    }
+    Ok(MarkedCopy { real: Rc::new(File::open(path)?.into()), program })
+}
+
+/// Hosts of other runs may try the same. A copy gets its name when it is whole, and is never replaced.
+fn write_both(folder: &Path, file: &MappedFile, program: ProgramId) -> io::Result<()> {
+    let bytes = FileView::of(file.real.as_fd())?;
+    let code = Code::parse(&bytes).ok_or(io::ErrorKind::InvalidData)?;
+    let mut marked = bytes[..bytes.len().min(code.loaded_length() as usize)].to_vec();
+    for offset in code.block_offsets().into_iter().map(|offset| offset as usize) {
+        if 0 < offset && offset < marked.len() && !is_trap_of_program([bytes[offset - 1], bytes[offset]]) {
+            marked[offset] = INT3;
+        }
+    }
+    let unfinished = folder.join(std::process::id().to_string());
+    for is_after_fault in [true, false] {
+        fs::write(&unfinished, &marked)?;
+        let linked = fs::hard_link(&unfinished, marked_copy(folder, program, is_after_fault));
+        fs::remove_file(&unfinished)?;
+        linked.or_else(
+            |error| if error.kind() == io::ErrorKind::AlreadyExists { Ok(()) } else { Err(error) },
+        )?;
+    }
+    Ok(())
+}
+
+pub(crate) fn describe_code(DescribeCode { path, program, result }: &DescribeCode) -> io::Result<()> {
+    let bytes = FileView::of(File::open(path)?.as_fd())?;
+    let code = Code::parse(&bytes).filter(|_| id_of(&bytes) == *program);
+    let code = code.ok_or_else(|| io::Error::other("its file has changed during the sweep"))?;
+    fs::write(result, serde_json::to_vec(&code.describe(path))?)
+}

@@ -1,0 +1,82 @@
+//! Reports the blocks that the programs of a node reach, as [`seaworthy_protocol::blocks`] describes it.
+//!
+//! A trap at a block takes no virtual time, draws no random number, and is over before the kernel sees it. So the run stays the same.
+
+mod programs;
+mod copies;
+
+pub(crate) use copies::describe_code;
+
+use crate::kernel::Kernel;
+use crate::memory::MappedFile;
+use crate::protocol::Start;
+use seaworthy_protocol::blocks::{Block, BlockReport, MarkedCopies, ProgramId, ProgramKind};
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+
+#[derive(Default)]
+pub(crate) struct Blocks {
+    /// `None` unless the sweep observes blocks.
+    copies: Option<MarkedCopies>,
+    /// By their inodes: the programs that were loaded, each with the file to map. A tool has no kind.
+    programs: BTreeMap<u64, (Option<ProgramKind>, Option<Rc<MappedFile>>)>,
+    /// The inodes and names that are reported.
+    started: BTreeSet<(u64, String)>,
+    /// Those of this step.
+    reports: Vec<BlockReport>,
+    reached: BTreeMap<ProgramId, Vec<Block>>,
+}
+
+impl Blocks {
+    pub(crate) fn new(start: &Start) -> Self {
+        Self { copies: start.blocks.clone(), ..Self::default() }
+    }
+
+    pub(crate) fn take_reports(&mut self) -> Vec<BlockReport> {
+        let reached = std::mem::take(&mut self.reached).into_iter();
+        self.reports.extend(reached.map(|(program, blocks)| BlockReport::Reached(program, blocks)));
+        std::mem::take(&mut self.reports)
+    }
+}
+
+impl Kernel {
+    /// The file to map for the program that the current process loads from `path`.
+    ///
+    /// A program is marked whichever command runs it, because all its starts may share a snapshot.
+    pub(crate) fn file_with_marks(&mut self, file: &Rc<MappedFile>, path: &[u8]) -> Rc<MappedFile> {
+        let is_of_server = self.process().job == self.server_job;
+        let Blocks { copies: Some(copies), programs, started, reports, .. } = &mut self.blocks else {
+            return Rc::clone(file);
+        };
+        let (kind, marked) = programs.entry(file.inode).or_insert_with(|| {
+            let kind = programs::kind_of(file);
+            let Some(ProgramKind::Native(program, _)) = kind else { return (kind, None) };
+            match copies::open(copies, file, program) {
+                Ok(copy) => {
+                    (kind, Some(Rc::new(MappedFile { marked: Some(copy), ..MappedFile::clone(file) })))
+                }
+                Err(error) => {
+                    let why = format!("its copy in the folder for temporary files cannot be used: {error}");
+                    (Some(ProgramKind::Unmarked(why)), None)
+                }
+            }
+        });
+        let name = programs::name_of(path);
+        if let Some(kind) =
+            kind.as_ref().filter(|_| is_of_server && started.insert((file.inode, name.clone())))
+        {
+            reports.push(BlockReport::Started(name, kind.clone()));
+        }
+        self.memory.has_marked_code |= marked.is_some();
+        Rc::clone(marked.as_ref().unwrap_or(file))
+    }
+
+    /// Returns whether the breakpoint at which the current thread has trapped marks a block. The thread then stands at its start.
+    pub(crate) fn on_marked_block(&mut self) -> bool {
+        let address = self.thread().context.registers.rip - 1;
+        let Some((program, block)) = self.memory.unmark(address) else { return false };
+        self.thread_mut().context.registers.rip = address;
+        self.blocks.reached.entry(program).or_default().push(block);
+        true
+    }
+}

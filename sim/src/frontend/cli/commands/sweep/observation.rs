@@ -1,0 +1,53 @@
+//! What a sweep of a system file observes besides its verdicts: the lines of the logs, and on request the blocks of the programs.
+
+use crate::engine::features::RunFeatures;
+use crate::frontend::cli::arguments::SweepArguments;
+use crate::frontend::cli::terminal::interrupt;
+use crate::frontend::cli::terminal::output::note;
+use crate::search::sweep::{Batch, CalmRuns, MarkedPrograms, SweepFeatures};
+use crate::simulator::Simulator;
+
+pub(super) struct Observation<'a> {
+    calm_runs: CalmRuns<'a>,
+    marked: Option<MarkedPrograms<'a>>,
+    /// `None` for any other system.
+    features: Option<SweepFeatures>,
+}
+
+impl<'a> Observation<'a> {
+    /// `batches` are those of all shards.
+    pub(super) fn begin(simulator: &'a Simulator, arguments: &SweepArguments, batches: &'a [Batch]) -> Self {
+        let is_file = simulator.system().is_file();
+        let is_requested = arguments.coverage || arguments.lcov.is_some();
+        let is_wanted = is_requested || arguments.html.is_some() && simulator.code_observer.is_some();
+        // A signal without a handler would leave the folder of the marked copies behind.
+        interrupt::watch_and_end_long_runs();
+        let marked = (is_file && is_wanted).then(|| MarkedPrograms::begin(simulator)).and_then(|marked| {
+            marked.map_err(|why| note(format_args!("the code of the programs is not observed: {why}"))).ok()
+        });
+        let features = is_file.then(|| SweepFeatures::new(marked.is_some()));
+        Self { calm_runs: CalmRuns { simulator, batches }, marked, features }
+    }
+
+    pub(super) fn add_run(&mut self, argument: &str, seed: u64, shown: &RunFeatures) {
+        let Some(features) = &mut self.features else { return };
+        features.add_run(argument, seed, shown);
+        if let Some((marked, code)) = self.marked.as_mut().zip(features.code.as_ref()) {
+            marked.after_run(code, shown);
+        }
+    }
+
+    /// See [`CalmRuns::make_at_end`].
+    pub(super) fn make_calm_runs(&mut self, made: Option<u64>) {
+        self.features.iter_mut().for_each(|features| self.calm_runs.make_at_end(features, made));
+    }
+
+    /// Later runs have no breakpoints, and cannot use the checkpoints of those that had.
+    pub(super) fn finish(self) -> Option<SweepFeatures> {
+        let mut features = self.features?;
+        if let Some((marked, code)) = self.marked.as_ref().zip(features.code.as_mut()) {
+            marked.describe(code);
+        }
+        Some(features)
+    }
+}

@@ -1,0 +1,121 @@
+//! The code that the programs of a system file have reached, for people.
+
+use super::human_output::{counted, grouped};
+use super::rows::wrapped_row;
+use crate::base::short_text::{listed, printable};
+use crate::frontend::cli::terminal::output::{FAINT, Output, UNSURE};
+use crate::search::sweep::{CodeReport, FunctionReport, ProgramReport};
+use std::io;
+
+/// Of each list, without `--all-rows`.
+const FUNCTIONS_MAX: usize = 10;
+
+/// Of a part of a function.
+const LINES_MAX: usize = 6;
+
+/// The most characters of a name.
+const NAME_MAX: usize = 160;
+
+pub(super) const UNREACHED: &str = "never reached, largest first";
+pub(super) const UNDER_FAULTS: &str = "reached only under faults";
+
+pub(crate) fn print(output: &mut Output, report: &CodeReport<'_>, all_rows: bool) -> io::Result<()> {
+    for program in &report.programs {
+        output.line(format_args!("{FAINT}code of {}:{FAINT:#} {}", name_of(program), shares(program)))?;
+        for remark in remarks(program, report.runs) {
+            wrapped_row(output, FAINT, " ", remark.split(' '))?;
+        }
+        for (style, title, functions) in
+            [(UNSURE, UNREACHED, &program.unreached), (FAINT, UNDER_FAULTS, &program.under_faults)]
+        {
+            if !functions.is_empty() {
+                output.line(format_args!("  {style}{title}:{style:#}"))?;
+                print_functions(output, functions, if all_rows { usize::MAX } else { FUNCTIONS_MAX })?;
+            }
+        }
+        output.line("")?;
+    }
+    for remark in of_other_programs(report) {
+        wrapped_row(output, UNSURE, "code:", remark.split(' '))?;
+    }
+    Ok(())
+}
+
+fn print_functions(output: &mut Output, functions: &[FunctionReport<'_>], most: usize) -> io::Result<()> {
+    for function in functions.iter().take(most) {
+        let part = if function.is_whole { "" } else { "a part of " };
+        let (bytes, name) = (counted(function.bytes, "byte"), printable(function.name, NAME_MAX));
+        output.line(format!("    {bytes:>12}  {part}{name}  {}", place_of(function)).trim_end())?;
+    }
+    match functions.len().saturating_sub(most) {
+        0 => Ok(()),
+        more => output.line(format_args!("    and {} more; --all-rows lists all", grouped(more as u64))),
+    }
+}
+
+pub(super) fn name_of(program: &ProgramReport<'_>) -> String {
+    printable(&listed(program.names), NAME_MAX)
+}
+
+/// Such as `reached 12 of 20 functions and 80 of 150 blocks`.
+pub(super) fn shares(program: &ProgramReport<'_>) -> String {
+    let all = [(program.functions, "function"), (program.lines, "line"), (program.blocks, "block")];
+    let known = all.iter().filter(|(share, noun)| 0 < share.all || *noun == "block");
+    let known =
+        known.map(|(share, noun)| format!("{} of {}", grouped(share.reached), counted(share.all, noun)));
+    format!("reached {}", listed(Vec::from_iter(known)))
+}
+
+/// Sentences about further runs, and about what the file of the program lacks.
+pub(super) fn remarks(program: &ProgramReport<'_>, runs: u64) -> Vec<String> {
+    if program.blocks.all == 0 {
+        return vec!["Its file does not say where its functions are, so only its logs are seen.".into()];
+    }
+    let growth = match program.blocks_of_one_run {
+        _ if runs < 2 => None,
+        0 => Some("More runs will hardly reach new code: no block was reached by one run alone.".to_owned()),
+        rare => {
+            let rate = match rare / runs {
+                0 => format!("about 1 new block in {}", counted(runs / rare, "run")),
+                new => format!("about {} per run", counted(new, "new block")),
+            };
+            Some(format!("More runs still reach new code: {rate}."))
+        }
+    };
+    let lack = (program.lines.all == 0).then(|| {
+        let names = match program.unnamed_blocks {
+            0 => String::new(),
+            count => format!(" It is stripped: no function has a name for {}.", counted(count, "block")),
+        };
+        format!(
+            "It has no debug information, so it has no lines, and a function may be listed although an inlined copy of it \
+             has run.{names} Build it with -g, or install its debug file."
+        )
+    });
+    growth.into_iter().chain(lack).collect()
+}
+
+/// Sentences about the programs whose code is not seen.
+pub(super) fn of_other_programs(report: &CodeReport<'_>) -> Vec<String> {
+    let only_logs = |names: &str, why: &str| {
+        format!("Of {}, only the logs are seen: {}.", printable(names, NAME_MAX), printable(why, 1_000))
+    };
+    let mut remarks = Vec::from_iter(report.unseen.iter().map(|(name, why)| only_logs(name, why)));
+    if !report.interpreters.is_empty() {
+        remarks.push(only_logs(&listed(report.interpreters), "coverage needs a native program"));
+    }
+    if remarks.is_empty() && report.programs.is_empty() {
+        remarks.push("The nodes have run only tools of the system, such as the shell.".into());
+    }
+    remarks
+}
+
+/// Such as `log.c:12` or `log.c:14,15`. Empty without debug information.
+pub(super) fn place_of(function: &FunctionReport<'_>) -> String {
+    if function.file.is_empty() {
+        return String::new();
+    }
+    let lines = Vec::from_iter(function.lines.iter().take(LINES_MAX).map(u32::to_string)).join(",");
+    let more = if LINES_MAX < function.lines.len() { ",…" } else { "" };
+    format!("{}:{lines}{more}", printable(function.file.rsplit('/').next().unwrap_or_default(), NAME_MAX))
+}

@@ -1,0 +1,181 @@
+//! Turns the blocks that a sweep has reached into functions and lines.
+
+use super::reached_code::{ReachedCode, ReachedProgram, Visits};
+use crate::base::shared_sort::SharedSort;
+use seaworthy_protocol::blocks::{BlockCode, Function};
+use serde::Serialize;
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+
+#[derive(Serialize)]
+pub(crate) struct CodeReport<'a> {
+    #[serde(skip)]
+    pub(crate) runs: u64,
+    /// The largest first.
+    pub(crate) programs: Vec<ProgramReport<'a>>,
+    /// Of these, only the logs are seen.
+    pub(crate) interpreters: &'a BTreeSet<String>,
+    /// The same for other programs, each with the reason.
+    pub(crate) unseen: BTreeMap<&'a str, &'a str>,
+}
+
+/// It counts only the program's own code.
+#[derive(Serialize)]
+pub(crate) struct ProgramReport<'a> {
+    pub(crate) names: &'a BTreeSet<String>,
+    /// Those that have names.
+    pub(crate) functions: Share,
+    pub(crate) lines: Share,
+    pub(crate) blocks: Share,
+    /// The blocks that lie in functions without names.
+    pub(crate) unnamed_blocks: u64,
+    /// Divided by the number of runs, this estimates how many new blocks a further run reaches (Good and Turing).
+    pub(crate) blocks_of_one_run: u64,
+    /// The largest first.
+    pub(crate) unreached: Vec<FunctionReport<'a>>,
+    /// The functions with code that has run only after a fault, those with the most first.
+    pub(crate) under_faults: Vec<FunctionReport<'a>>,
+}
+
+#[derive(Clone, Copy, Default, Serialize)]
+pub(crate) struct Share {
+    pub(crate) reached: u64,
+    pub(crate) all: u64,
+}
+
+/// A function, or a part of it.
+#[derive(Serialize)]
+pub(crate) struct FunctionReport<'a> {
+    pub(crate) name: &'a str,
+    /// Empty without debug information.
+    #[serde(skip_serializing_if = "str::is_empty")]
+    pub(crate) file: &'a str,
+    /// The first line of a whole function, or all lines of a part.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) lines: Vec<u32>,
+    /// Of machine code.
+    pub(crate) bytes: u64,
+    pub(crate) is_whole: bool,
+}
+
+/// What the blocks of one function show.
+#[derive(Clone, Default)]
+struct FunctionUse {
+    visits: Visits,
+    bytes_under_faults: u64,
+}
+
+impl ReachedCode {
+    pub(crate) fn report(&self) -> CodeReport<'_> {
+        let mut programs = Vec::from_iter(self.of_servers().map(ReachedProgram::report));
+        programs.sort_shared_by_key(|program| (Reverse(program.blocks.all), program.names));
+        let unseen = self.unseen.iter().map(|(name, why)| (name.as_str(), why.as_str())).collect();
+        CodeReport { runs: self.runs, programs, interpreters: &self.interpreters, unseen }
+    }
+
+    /// For each file of the source, whether a run has reached each of its lines with code.
+    pub(crate) fn lines_by_file(&self) -> BTreeMap<&str, BTreeMap<u32, bool>> {
+        let mut files = BTreeMap::<&str, BTreeMap<u32, bool>>::new();
+        for ((file, line), Visits(runs, _)) in self.of_servers().flat_map(ReachedProgram::lines) {
+            *files.entry(file).or_default().entry(line).or_default() |= 0 < runs;
+        }
+        files
+    }
+
+    fn of_servers(&self) -> impl Iterator<Item = &ReachedProgram> {
+        self.programs.values().filter(|program| !program.names.is_empty())
+    }
+}
+
+impl ReachedProgram {
+    fn visits_of(&self, BlockCode(offset, ..): &BlockCode) -> Visits {
+        self.blocks.get(offset).copied().unwrap_or_default()
+    }
+
+    /// The functions of a block with their numbers, each once for each of its lines.
+    fn sources_of<'a>(&'a self, block: &'a BlockCode) -> impl Iterator<Item = (usize, &'a Function, u32)> {
+        block.2.iter().filter_map(|(number, line)| {
+            Some((*number as usize, self.code.functions.get(*number as usize)?, *line))
+        })
+    }
+
+    /// By file and line.
+    fn lines(&self) -> BTreeMap<(&str, u32), Visits> {
+        let mut lines = BTreeMap::<_, Visits>::new();
+        for block in &self.code.blocks {
+            let visits = self.visits_of(block);
+            for (_, function, line) in self.sources_of(block).filter(|(.., line)| 0 < *line) {
+                let known = lines.entry((function.file.as_str(), line)).or_default();
+                *known = known.with(visits);
+            }
+        }
+        lines
+    }
+
+    fn report(&self) -> ProgramReport<'_> {
+        let (lines, mut uses) = (self.lines(), vec![FunctionUse::default(); self.code.functions.len()]);
+        let mut lines_under_faults = BTreeMap::<usize, BTreeSet<u32>>::new();
+        for block in &self.code.blocks {
+            let (visits, mut previous) = (self.visits_of(block), None);
+            for (number, function, line) in self.sources_of(block) {
+                uses[number].visits = uses[number].visits.with(visits);
+                // Another copy of the same line may have run without a fault.
+                let of_line = lines.get(&(function.file.as_str(), line)).copied().unwrap_or(visits);
+                if 0 < visits.0 && !of_line.1 {
+                    lines_under_faults.entry(number).or_default().extend((0 < line).then_some(line));
+                    let is_new = previous.replace(number) != Some(number);
+                    uses[number].bytes_under_faults += if is_new { block.1.into() } else { 0 };
+                }
+            }
+        }
+        let named =
+            || self.code.functions.iter().zip(&uses).enumerate().filter(|(_, (it, _))| !it.name.is_empty());
+        let unreached =
+            named().filter(|(_, (_, used))| used.visits.0 == 0).map(|(_, (it, _))| FunctionReport::of(it));
+        let under_faults = named().filter_map(|(number, (function, used))| {
+            let (lines, whole) = (lines_under_faults.remove(&number)?, FunctionReport::of(function));
+            let lines = if used.visits.1 { lines.into_iter().collect() } else { whole.lines.clone() };
+            Some(FunctionReport { lines, bytes: used.bytes_under_faults, is_whole: !used.visits.1, ..whole })
+        });
+        let visits = || self.code.blocks.iter().map(|block| self.visits_of(block));
+        let is_unnamed =
+            |block: &&BlockCode| self.sources_of(block).all(|(_, it, line)| it.name.is_empty() && line == 0);
+        ProgramReport {
+            names: &self.names,
+            functions: Share::of(named().map(|(_, (_, used))| used.visits)),
+            lines: Share::of(lines.values().copied()),
+            blocks: Share::of(visits()),
+            unnamed_blocks: self.code.blocks.iter().filter(is_unnamed).count() as u64,
+            blocks_of_one_run: visits().filter(|visits| visits.0 == 1).count() as u64,
+            unreached: largest_first(unreached),
+            under_faults: largest_first(under_faults),
+        }
+    }
+}
+
+impl Share {
+    fn of(all: impl Iterator<Item = Visits>) -> Self {
+        all.fold(Self::default(), |sum, Visits(runs, _)| Self {
+            reached: sum.reached + u64::from(0 < runs),
+            all: sum.all + 1,
+        })
+    }
+}
+
+impl<'a> FunctionReport<'a> {
+    fn of(Function { name, file, line, bytes }: &'a Function) -> Self {
+        Self {
+            name,
+            file,
+            lines: Vec::from_iter((0 < *line).then_some(*line)),
+            bytes: *bytes,
+            is_whole: true,
+        }
+    }
+}
+
+fn largest_first<'a>(functions: impl Iterator<Item = FunctionReport<'a>>) -> Vec<FunctionReport<'a>> {
+    let mut functions = Vec::from_iter(functions);
+    functions.sort_shared_by_key(|function| (Reverse(function.bytes), function.name, function.file));
+    functions
+}

@@ -1,0 +1,86 @@
+//! The folder with the [marked copies](seaworthy_protocol::blocks) of the programs, for as long as a sweep lasts.
+
+use super::reached_code::ReachedCode;
+use crate::base::catch_panic::catch_panic;
+use crate::engine::features::RunFeatures;
+use crate::engine::report::RunReportExt;
+use crate::simulator::{CodeObserver, Simulator};
+use seaworthy_protocol::blocks::{Block, DescribeCode, ProgramId, marked_copy};
+use std::collections::BTreeSet;
+use std::fs::File;
+use std::io::{self, Seek, SeekFrom, Write};
+use tempfile::TempDir;
+
+pub(crate) struct MarkedPrograms<'a> {
+    observer: &'a dyn CodeObserver,
+    folder: TempDir,
+    /// The blocks that have lost their breakpoints, each with the `is_after_fault` of that copy.
+    unmarked: BTreeSet<(ProgramId, bool, u32)>,
+}
+
+impl<'a> MarkedPrograms<'a> {
+    /// Lets all later runs of a sweep report their blocks. It must come before any survey. The error says why they cannot.
+    pub(crate) fn begin(simulator: &'a Simulator) -> Result<Self, String> {
+        let observer =
+            simulator.code_observer.as_deref().ok_or("the system file has `code_coverage = false`")?;
+        let folder =
+            tempfile::tempdir().map_err(|error| format!("cannot make a temporary folder: {error}"))?;
+        let scenario = simulator.system().calm_scenario(1);
+        let fingerprint = || {
+            let (report, _) = catch_panic(|| simulator.run_for_sweep(&scenario, 0, false)).ok()?;
+            (!report.is_interrupted()).then_some(report.fingerprint)
+        };
+        let plain = fingerprint();
+        observer.use_copies_in(Some(folder.path()));
+        let marked = Self { observer, folder, unmarked: BTreeSet::new() };
+        if plain.zip(fingerprint()).is_some_and(|(plain, marked)| plain != marked) {
+            return Err("breakpoints have changed a run; if the program reads its own code, write \
+                        `code_coverage = false` in the system file"
+                .into());
+        }
+        Ok(marked)
+    }
+
+    /// Removes the breakpoints that are needless since `code` has counted this run.
+    pub(crate) fn after_run(&mut self, code: &ReachedCode, features: &RunFeatures) {
+        for (id, blocks) in &features.blocks {
+            for is_after_fault in [false, true] {
+                let needless = blocks.keys().filter(|Block(offset, _)| {
+                    !code.programs[id].blocks[offset].needs_breakpoint(is_after_fault)
+                        && self.unmarked.insert((*id, is_after_fault, *offset))
+                });
+                let path = marked_copy(self.folder.path(), *id, is_after_fault);
+                // A breakpoint that stays only costs time.
+                let _ = File::options().write(true).open(path).and_then(|file| restore(file, needless));
+            }
+        }
+    }
+
+    /// Gives each program of a server its functions and lines.
+    pub(crate) fn describe(&self, code: &mut ReachedCode) {
+        for (id, program) in code.programs.iter_mut().filter(|(_, program)| !program.names.is_empty()) {
+            let (path, result) = (program.real_path.clone().into(), self.folder.path().join("description"));
+            match self.observer.describe(&DescribeCode { path, program: *id, result }) {
+                Ok(described) => program.code = described,
+                Err(why) => {
+                    code.unseen.extend(
+                        std::mem::take(&mut program.names).into_iter().map(|name| (name, why.clone())),
+                    );
+                }
+            }
+        }
+    }
+}
+
+impl Drop for MarkedPrograms<'_> {
+    fn drop(&mut self) {
+        self.observer.use_copies_in(None);
+    }
+}
+
+fn restore<'b>(mut copy: File, mut blocks: impl Iterator<Item = &'b Block>) -> io::Result<()> {
+    blocks.try_for_each(|Block(offset, byte)| {
+        copy.seek(SeekFrom::Start((*offset).into()))?;
+        copy.write_all(&[*byte])
+    })
+}

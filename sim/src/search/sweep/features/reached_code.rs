@@ -1,0 +1,136 @@
+//! Counts the runs that have reached each block of the programs.
+//!
+//! A count stops at a limit, from which on the block needs no breakpoint. So it does not matter which later runs still report it.
+
+use crate::engine::features::RunFeatures;
+use seaworthy_protocol::blocks::{ProgramCode, ProgramId, ProgramKind};
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// That of a block which a run has reached without a fault. It tells the blocks that only one run has reached.
+const CALM_RUNS_MAX: u8 = 2;
+
+/// That of any other block.
+const RUNS_MAX: u8 = 4;
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct ReachedCode {
+    pub(super) runs: u64,
+    /// By their ids.
+    pub(super) programs: BTreeMap<ProgramId, ReachedProgram>,
+    pub(super) interpreters: BTreeSet<String>,
+    /// The names of the other programs whose code is not seen, each with the reason.
+    pub(super) unseen: BTreeSet<(String, String)>,
+}
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(super) struct ReachedProgram {
+    /// Those under which servers have run it. Empty if only other commands have.
+    pub(super) names: BTreeSet<String>,
+    #[serde(skip)]
+    pub(super) real_path: String,
+    /// By their offsets.
+    pub(super) blocks: BTreeMap<u32, Visits>,
+    /// Empty until the runs have ended.
+    pub(super) code: ProgramCode,
+}
+
+/// The number of runs that have reached a block, up to its limit, and whether any has done so without a fault.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Visits(pub(super) u8, pub(super) bool);
+
+impl Visits {
+    pub(super) fn with(self, Self(runs, is_calm): Self) -> Self {
+        let is_calm = self.1 || is_calm;
+        Self(self.0.saturating_add(runs).min(if is_calm { CALM_RUNS_MAX } else { RUNS_MAX }), is_calm)
+    }
+
+    /// Whether a further visit by a node could change them. One that starts after a fault makes no visit without a fault.
+    pub(super) fn needs_breakpoint(self, is_after_fault: bool) -> bool {
+        self.with(Self(1, !is_after_fault)) != self
+    }
+}
+
+impl ReachedCode {
+    pub(super) fn add_run(&mut self, features: &RunFeatures) {
+        self.runs += 1;
+        for (name, kind) in &features.programs {
+            match kind {
+                ProgramKind::Native(id, path) => {
+                    let program = self.programs.entry(*id).or_default();
+                    program.names.insert(name.clone());
+                    program.real_path.clone_from(path);
+                }
+                ProgramKind::Interpreter => drop(self.interpreters.insert(name.clone())),
+                ProgramKind::Unmarked(why) => drop(self.unseen.insert((name.clone(), why.clone()))),
+            }
+        }
+        for (id, blocks) in &features.blocks {
+            let program = self.programs.entry(*id).or_default();
+            for (block, appearance) in blocks {
+                program.add(block.0, Visits(1, !appearance.is_after_fault));
+            }
+        }
+    }
+
+    pub(super) fn add_calm_run(&mut self, features: &RunFeatures) {
+        for (id, blocks) in &features.blocks {
+            let Some(program) = self.programs.get_mut(id) else { continue };
+            for (block, appearance) in blocks {
+                if let Some(visits) = program.blocks.get_mut(&block.0) {
+                    *visits = visits.with(Visits(0, !appearance.is_after_fault));
+                }
+            }
+        }
+    }
+
+    pub(super) fn has_any_under_faults(&self) -> bool {
+        self.programs.values().flat_map(|program| program.blocks.values()).any(|Visits(_, is_calm)| !is_calm)
+    }
+
+    /// The sum of two shards.
+    pub(super) fn with(mut self, other: &Self) -> Self {
+        self.runs = self.runs.saturating_add(other.runs);
+        self.interpreters.extend(other.interpreters.iter().cloned());
+        self.unseen.extend(other.unseen.iter().cloned());
+        for (id, theirs) in &other.programs {
+            let program = self.programs.entry(*id).or_default();
+            program.names.extend(theirs.names.iter().cloned());
+            theirs.blocks.iter().for_each(|(offset, visits)| program.add(*offset, *visits));
+            // The machine of one shard may lack a separate debug file.
+            if program.code.functions.len() < theirs.code.functions.len() {
+                program.code = theirs.code.clone();
+            }
+        }
+        self
+    }
+}
+
+impl ReachedProgram {
+    fn add(&mut self, offset: u32, visits: Visits) {
+        let known = self.blocks.entry(offset).or_default();
+        *known = known.with(visits);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A node that has started before the first fault makes both kinds of visits.
+    #[test]
+    fn the_visits_of_a_block_are_the_same_if_it_loses_its_breakpoints() {
+        let kinds = [(false, true), (false, false), (true, false)];
+        for number in 0..3_usize.pow(7) {
+            let (mut all, mut reported) = (Visits::default(), Visits::default());
+            for (is_after_fault, is_calm) in (0..7).map(|digit| kinds[number / 3_usize.pow(digit) % 3]) {
+                all = all.with(Visits(1, is_calm));
+                if reported.needs_breakpoint(is_after_fault) {
+                    reported = reported.with(Visits(1, is_calm));
+                }
+            }
+            assert_eq!(all, reported);
+            assert!(!all.needs_breakpoint(true));
+        }
+    }
+}

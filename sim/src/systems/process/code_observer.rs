@@ -1,0 +1,43 @@
+//! Lets the hosts of a system file report the blocks of their programs, and asks one of them what these blocks are.
+
+use super::Pool;
+use crate::simulator::CodeObserver;
+use seaworthy_protocol::blocks::{DescribeCode, ProgramCode};
+use serde_json::{Value, json};
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, PoisonError};
+
+pub(super) struct HostObserver {
+    pool: Arc<Pool>,
+    folder: Mutex<Option<PathBuf>>,
+}
+
+impl HostObserver {
+    pub(super) fn new(pool: &Arc<Pool>) -> Self {
+        Self { pool: Arc::clone(pool), folder: Mutex::default() }
+    }
+
+    /// That of the marked copies.
+    pub(super) fn folder(&self) -> Option<PathBuf> {
+        self.folder.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+}
+
+impl CodeObserver for HostObserver {
+    fn use_copies_in(&self, folder: Option<&Path>) {
+        *self.folder.lock().unwrap_or_else(PoisonError::into_inner) = folder.map(Path::to_owned);
+    }
+
+    fn describe(&self, request: &DescribeCode) -> Result<ProgramCode, String> {
+        let mut input = serde_json::to_value(request).map_err(|error| error.to_string())?;
+        input["type"] = json!("describe_code");
+        let output =
+            self.pool.start_child().and_then(|mut child| child.exchange_outside_steps(&input.to_string()));
+        let output = output.map_err(|violation| violation.detail)?;
+        if let Some(error) = serde_json::from_str::<Value>(&output).unwrap_or_default()["error"].as_str() {
+            return Err(error.to_owned());
+        }
+        let bytes = std::fs::read(&request.result).map_err(|error| error.to_string())?;
+        serde_json::from_slice(&bytes).map_err(|error| error.to_string())
+    }
+}
