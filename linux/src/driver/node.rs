@@ -9,7 +9,7 @@ use crate::kernel::Kernel;
 use crate::output::Ending;
 use crate::process::Exit;
 use crate::protocol::Start;
-use seaworthy_protocol::commands::services::JOB_FINISHED;
+use seaworthy_protocol::commands::services::{JOB_FINISHED, SuiteCommand};
 use seaworthy_protocol::commands::{CommandLine, Commands, READY, RestartPolicy};
 use seaworthy_protocol::process_end::FINISHED;
 use seaworthy_protocol::test_commands::TestOrder;
@@ -23,7 +23,8 @@ pub(super) struct Node {
     tests: TestCommands,
     watches: Watches,
     post_start: PostStart,
-    start: CommandLine,
+    /// `None` if the node only runs a test suite.
+    start: Option<CommandLine>,
     stop_signal: i32,
     tests_itself: bool,
     /// Whether its exit with 0 alone makes a run one that has checked something. That of a mere service does not.
@@ -77,11 +78,15 @@ impl Node {
         let post_start = PostStart::new(start, role);
         let stop_signal =
             commands.container_of(&start.role).stop_signal_number().expect("the rules have checked it");
-        let tests = TestCommands::find(kernel, &commands, &start.role, &shell);
+        let command = role.and_then(|role| role.start.clone()).or_else(|| commands.start.clone());
+        let (command, suite) = match role.and_then(|role| role.service.suite.clone()) {
+            Some(SuiteCommand::OfRole(true)) => (None, command),
+            Some(SuiteCommand::Beside(suite)) => (command, Some(suite)),
+            Some(SuiteCommand::OfRole(false)) | None => (command, None),
+        };
+        let tests = TestCommands::find(kernel, &commands, &start.role, &shell, suite);
         let role = commands.roles.into_iter().find(|role| role.name == start.role);
-        let (of_role, install) = role.map_or((None, None), |role| (role.start, role.install));
-        let command = of_role.or(commands.start).expect("each role has a command");
-        let install = install.or(commands.install).filter(|_| start.host.is_blank);
+        let install = role.and_then(|role| role.install).or(commands.install).filter(|_| start.host.is_blank);
         for name in &commands.fault_points {
             kernel.output.push("asked", name);
         }
@@ -91,7 +96,7 @@ impl Node {
         }
         let job = match install {
             Some(install) => run_install(kernel, &shell, &install),
-            None => run_server(kernel, &shell, &command),
+            None => run_server(kernel, &shell, command.as_ref()),
         };
         Self {
             shell,
@@ -141,8 +146,8 @@ impl Node {
         self.watches.stop(kernel);
         // A shell would not pass the signal on.
         match self.start {
-            CommandLine::Script(_) => self.job.signal(kernel, self.stop_signal),
-            CommandLine::Arguments(_) => kernel.signal_process(self.job.pid, self.stop_signal),
+            Some(CommandLine::Script(_)) | None => self.job.signal(kernel, self.stop_signal),
+            Some(CommandLine::Arguments(_)) => kernel.signal_process(self.job.pid, self.stop_signal),
         }
         self.phase = Phase::Stopping;
     }
@@ -212,13 +217,14 @@ impl Node {
             }
             (Phase::Installing, Exit::Code(0)) => {
                 io::finish_install(kernel);
-                (self.phase, self.job) = (Phase::Running, run_server(kernel, &self.shell, &self.start));
+                (self.phase, self.job) =
+                    (Phase::Running, run_server(kernel, &self.shell, self.start.as_ref()));
             }
             (Phase::Running, Exit::Code(0)) if self.tests_itself || self.is_job => self.finish(kernel),
             (Phase::Finished, _) => {}
             // With a list of words, it ends with its first process, as a container does.
             (Phase::Running, Exit::Code(0)) | (Phase::Stopping, _)
-                if self.start.script().is_some() && self.job.has_processes(kernel) => {}
+                if matches!(self.start, Some(CommandLine::Script(_))) && self.job.has_processes(kernel) => {}
             (Phase::Running, Exit::Code(0)) if self.stays_ended => self.finish(kernel),
             (Phase::Installing, _) => self.end(kernel, exit, " (in `install`)"),
             _ => self.end(kernel, exit, ""),
@@ -260,8 +266,8 @@ fn report_failures(kernel: &mut Kernel) {
     }
 }
 
-fn run_server(kernel: &mut Kernel, shell: &Shell, line: &CommandLine) -> Job {
-    let job = shell.run_server(kernel, line, LOGGED);
+fn run_server(kernel: &mut Kernel, shell: &Shell, line: Option<&CommandLine>) -> Job {
+    let job = line.map_or(Job::IDLE, |line| shell.run_server(kernel, line, LOGGED));
     (kernel.server_job, kernel.failures.job) = (job.pid, job.pid);
     job
 }

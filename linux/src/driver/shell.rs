@@ -276,6 +276,9 @@ impl Shell {
 }
 
 impl Job {
+    /// It has no processes, and never ends.
+    pub(super) const IDLE: Self = Self { pid: 0, exit: None };
+
     /// How its shell has ended; `None` while that runs.
     pub(super) fn exit(&mut self, kernel: &mut Kernel) -> Option<Exit> {
         self.exit = self.exit.or_else(|| kernel.job_exits.remove(&self.pid));

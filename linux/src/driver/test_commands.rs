@@ -6,7 +6,7 @@ use crate::kernel::Kernel;
 use crate::output::Ending;
 use seaworthy_protocol::commands::{CommandLine, Commands, NAME_RULE, is_name};
 use seaworthy_protocol::host::Call;
-use seaworthy_protocol::test_commands::{TestKind, TestOrder, TestReport};
+use seaworthy_protocol::test_commands::{SUITE, TestKind, TestOrder, TestReport};
 use std::time::Duration;
 
 /// Where an image has its templates.
@@ -14,6 +14,9 @@ const USUAL_FOLDER: &str = "/opt/antithesis/test/v1";
 
 /// The end of a command's output in which the simulator looks for the cause of its failure.
 const OUTPUT_BYTES_MAX: usize = 16 << 10;
+
+/// The same for a suite, which may name a failed test long before it ends.
+const SUITE_OUTPUT_BYTES_MAX: usize = 256 << 10;
 
 /// The most bytes of a wrong request that an error quotes.
 const QUOTED_BYTES_MAX: usize = 400;
@@ -23,8 +26,9 @@ const QUIET_TIME_MAX: Duration = Duration::from_secs(365 * 86_400);
 
 #[derive(Default)]
 pub(super) struct TestCommands {
-    /// Absolute; `None` if the node has no commands.
+    /// Absolute; `None` if the node has no files that are commands.
     folder: Option<String>,
+    suite: Option<CommandLine>,
     running: Vec<RunningCommand>,
     /// They wait for the end of `install`.
     pub(super) orders: Vec<TestOrder>,
@@ -35,6 +39,7 @@ struct RunningCommand {
     job: Job,
     pipe: DriverPipe,
     last_output: Vec<u8>,
+    output_bytes_max: usize,
     /// A command that has ended can leave processes, which still print.
     has_ended: bool,
 }
@@ -46,53 +51,54 @@ struct Listing {
 }
 
 impl TestCommands {
-    pub(super) fn find(kernel: &mut Kernel, commands: &Commands, role: &str, shell: &Shell) -> Self {
-        let container = commands.container_of(role);
-        let role = commands.roles.iter().find(|it| it.name == role);
-        let named = role.and_then(|role| role.tests.as_deref()).or(commands.tests.as_deref());
-        let folder = match named {
-            None if container.root.is_some() || container.mounts.is_some() => USUAL_FOLDER.to_owned(),
-            None | Some("") => return Self::default(),
-            Some(path) => shell.absolute(path),
-        };
-        let mut listing = Listing::default();
-        let mistake = match (listing.add(kernel, &folder, ""), named) {
-            (Err(mistake), _) => mistake,
-            (Ok(()), _) if !listing.commands.is_empty() => {
-                report(kernel, TestReport::Found { commands: listing.commands, ignored: listing.ignored });
-                return Self { folder: Some(folder), ..Self::default() };
-            }
-            (Ok(()), None) => return Self::default(),
-            (Ok(()), Some(_)) if io::list_folder(kernel, &folder).is_none() => {
-                format!("`tests` names {folder}, which is no folder")
-            }
-            (Ok(()), Some(_)) => {
-                format!("`tests` names {folder}, which has no command: {}", TestKind::rule())
+    pub(super) fn find(
+        kernel: &mut Kernel,
+        commands: &Commands,
+        role: &str,
+        shell: &Shell,
+        suite: Option<CommandLine>,
+    ) -> Self {
+        let (folder, mut listing) = match Listing::of_role(kernel, commands, role, shell) {
+            Ok(found) => found.unzip(),
+            Err(mistake) => {
+                kernel.output.end(Ending::Error(mistake));
+                return Self::default();
             }
         };
-        kernel.output.end(Ending::Error(mistake));
-        Self::default()
+        if suite.is_some() {
+            listing.get_or_insert_default().commands.push(SUITE.to_owned());
+        }
+        if let Some(Listing { commands, ignored }) = listing {
+            report(kernel, TestReport::Found { commands, ignored });
+        }
+        Self { folder, suite, ..Self::default() }
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        self.folder.is_none()
+        self.folder.is_none() && self.suite.is_none()
     }
 
     fn obey(&mut self, kernel: &mut Kernel, shell: &Shell, order: TestOrder) {
         match order {
             TestOrder::Start { id, command } => {
-                let folder = self.folder.as_ref().expect("the node has reported the command");
+                let (line, output_bytes_max) = match (&self.suite, &self.folder) {
+                    (Some(line), _) if command == SUITE => (line.clone(), SUITE_OUTPUT_BYTES_MAX),
+                    (_, Some(folder)) => {
+                        (CommandLine::Arguments(vec![format!("{folder}/{command}")]), OUTPUT_BYTES_MAX)
+                    }
+                    _ => unreachable!("the node has reported the command"),
+                };
                 let pipe = DriverPipe::new(kernel);
                 let stdio = [Stdio::Null, Stdio::Pipe(pipe.clone()), Stdio::Pipe(pipe.clone())];
                 let variables =
                     Variables::from([("ANTITHESIS_STOP_FAULTS".into(), io::STOP_FAULTS_PATH.into())]);
-                let line = CommandLine::Arguments(vec![format!("{folder}/{command}")]);
                 let job = shell.run_line(kernel, &line, variables, stdio);
                 self.running.push(RunningCommand {
                     id,
                     job,
                     pipe,
                     last_output: Vec::new(),
+                    output_bytes_max,
                     has_ended: false,
                 });
             }
@@ -125,7 +131,7 @@ impl RunningCommand {
         let printed = self.pipe.take(kernel);
         kernel.output.print(&printed);
         self.last_output.extend(printed);
-        self.last_output.drain(..self.last_output.len().saturating_sub(OUTPUT_BYTES_MAX));
+        self.last_output.drain(..self.last_output.len().saturating_sub(self.output_bytes_max));
         let Some(exit) = self.job.exit(kernel).filter(|_| !self.has_ended) else { return };
         self.has_ended = true;
         if self.last_output.last().is_some_and(|byte| *byte != b'\n') {
@@ -134,7 +140,7 @@ impl RunningCommand {
         let (code, text) = (exit.shell_code(), String::from_utf8_lossy(&self.last_output));
         let output = match text.trim().split_once('\n') {
             _ if code == 0 => "",
-            Some((_, whole_lines)) if self.last_output.len() == OUTPUT_BYTES_MAX => whole_lines,
+            Some((_, whole_lines)) if self.last_output.len() == self.output_bytes_max => whole_lines,
             _ => text.trim(),
         };
         report(kernel, TestReport::Ended { id: self.id, code, output: output.to_owned() });
@@ -142,11 +148,40 @@ impl RunningCommand {
 }
 
 impl Listing {
+    /// The folder of a role with its files; `None` if it has no commands.
+    fn of_role(
+        kernel: &mut Kernel,
+        commands: &Commands,
+        role: &str,
+        shell: &Shell,
+    ) -> Result<Option<(String, Self)>, String> {
+        let container = commands.container_of(role);
+        let role = commands.roles.iter().find(|it| it.name == role);
+        let named = role.and_then(|role| role.tests.as_deref()).or(commands.tests.as_deref());
+        let has_default = (container.root.is_some() || container.mounts.is_some())
+            && !commands.roles.iter().any(|role| role.service.has_suite());
+        let folder = match named {
+            None if has_default => USUAL_FOLDER.to_owned(),
+            None | Some("") => return Ok(None),
+            Some(path) => shell.absolute(path),
+        };
+        let mut listing = Self::default();
+        listing.add(kernel, &folder, "")?;
+        match named {
+            _ if !listing.commands.is_empty() => Ok(Some((folder, listing))),
+            None => Ok(None),
+            Some(_) if io::list_folder(kernel, &folder).is_none() => {
+                Err(format!("`tests` names {folder}, which is no folder"))
+            }
+            Some(_) => Err(format!("`tests` names {folder}, which has no command: {}", TestKind::rule())),
+        }
+    }
+
     /// `template` is empty, or ends with a slash.
     fn add(&mut self, kernel: &mut Kernel, folder: &str, template: &str) -> Result<(), String> {
         for (file, kind) in io::list_folder(kernel, &format!("{folder}/{template}")).unwrap_or_default() {
             let name = format!("{template}{file}");
-            match (kind, TestKind::of(&file)) {
+            match (kind, TestKind::of_file(&file)) {
                 _ if file.starts_with("helper_") || file.starts_with('.') || file == "__pycache__" => {}
                 (EntryKind::Folder, _) if template.is_empty() => {
                     self.add(kernel, folder, &format!("{name}/"))?

@@ -4,6 +4,9 @@
 
 use serde::{Deserialize, Serialize};
 
+/// The name of the command that the key `suite` gives. It belongs to each template.
+pub const SUITE: &str = "suite";
+
 /// When a command runs, and beside which others. The start of its file's name says so.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TestKind {
@@ -21,6 +24,8 @@ pub enum TestKind {
     Eventually,
     /// After the faults, if all commands have ended by themselves.
     Finally,
+    /// The command [`SUITE`]. It runs before, during and after the faults, beside no driver.
+    Suite,
 }
 
 const PREFIXES: [(&str, TestKind); 7] = [
@@ -36,7 +41,11 @@ const PREFIXES: [(&str, TestKind); 7] = [
 impl TestKind {
     /// `None` if the name is not that of a command.
     pub fn of(command: &str) -> Option<Self> {
-        let file = command.rsplit('/').next()?;
+        if command == SUITE { Some(Self::Suite) } else { Self::of_file(command.rsplit('/').next()?) }
+    }
+
+    /// `None` if a file of this name is no command.
+    pub fn of_file(file: &str) -> Option<Self> {
         PREFIXES.iter().find(|(prefix, _)| file.starts_with(prefix)).map(|(_, kind)| *kind)
     }
 
@@ -48,9 +57,9 @@ impl TestKind {
         )
     }
 
-    /// Whether it is one of the three kinds of drivers.
+    /// Whether it is one of the three kinds of drivers, or the suite.
     pub fn is_driver(self) -> bool {
-        matches!(self, Self::ParallelDriver | Self::SerialDriver | Self::SingletonDriver)
+        matches!(self, Self::ParallelDriver | Self::SerialDriver | Self::SingletonDriver | Self::Suite)
     }
 
     /// Whether it runs while faults happen.

@@ -21,6 +21,7 @@ mod template;
 mod system_description;
 mod calm;
 pub(crate) mod surveyor;
+pub(crate) mod main_process;
 pub(crate) mod suite;
 pub(crate) mod journal;
 

@@ -1,6 +1,7 @@
 //! The tests that a system brings along. Only a run shows them: a node finds its commands in its own files, and nothing announces
 //! that a program will say `ready`.
 
+use super::main_process::periods_of_work;
 use super::model::{Action, Setup, TimelineEvent};
 use super::scalar::Target;
 use super::survey_event::{SurveyEvent, SurveyEventKind};
@@ -10,7 +11,7 @@ use seaworthy_protocol::test_commands::{TestKind, template_of};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A setup may take so long, or [`TIMEOUTS_MAX`] of the longest election timeouts.
-const TIME_MAX: Span = Span::seconds(120);
+pub(crate) const TIME_MAX: Span = Span::seconds(120);
 const TIMEOUTS_MAX: u64 = 30;
 
 /// Without a sign of readiness, the nodes get this time after the last of them has begun to use the network.
@@ -36,20 +37,30 @@ pub(crate) struct TestCommand {
 }
 
 impl SystemDescription {
-    /// `None` if no node has test commands or says `ready`. The first call makes a run.
+    /// `None` if no node has test commands, says `ready`, or has a main process whose test begins late. The first call makes a run.
     pub(crate) fn suite(&self) -> Option<Suite> {
         let surveyor = self.surveyor.as_ref()?;
         surveyor.once(("suite", 0), || {
             let events = surveyor.run(&self.scenario_until_setup(true)).events;
             let ready_line = events.iter().any(|it| it.kind == SurveyEventKind::ReadyLine);
-            let earliest = if ready_line { Span::ZERO } else { guessed_readiness(&events) };
+            let has_signs = events.iter().any(shows_suite);
+            let earliest = if ready_line || !has_signs { Span::ZERO } else { guessed_readiness(&events) };
             let signs = [SurveyEventKind::Ready, SurveyEventKind::ReadyLine]
                 .map(|sign| last_first(&events, |kind| *kind == sign));
-            events.iter().any(shows_suite).then(|| Suite {
+            let ready = signs.into_iter().fold(earliest, Span::max);
+            let begins_late = || {
+                let timeout = self.calm_scenario(3).cluster.election_timeout_max;
+                let is_application = self.declaration.has_services() && !self.declaration.has_clients;
+                is_application
+                    && periods_of_work(&events, Span::ZERO, timeout)
+                        .first()
+                        .is_some_and(|at| ready + timeout < *at)
+            };
+            (has_signs || begins_late()).then(|| Suite {
                 commands: TestCommand::all_in(&events),
                 setup: Setup { ready_line, ends_run: false },
                 earliest,
-                ready: signs.into_iter().fold(earliest, Span::max),
+                ready,
             })
         })
     }
@@ -97,11 +108,13 @@ fn last_first(events: &[SurveyEvent], is_wanted: impl Fn(&SurveyEventKind) -> bo
 
 impl Suite {
     pub(crate) fn templates(&self) -> Vec<&str> {
-        Vec::from_iter(BTreeSet::from_iter(self.commands.iter().map(|it| template_of(&it.name))))
+        let files = self.commands.iter().filter(|it| it.kind != TestKind::Suite || self.commands.len() == 1);
+        Vec::from_iter(BTreeSet::from_iter(files.map(|it| template_of(&it.name))))
     }
 
     pub(crate) fn select(&self, template: &str, is_wanted: impl Fn(TestKind) -> bool) -> Vec<&TestCommand> {
-        self.commands.iter().filter(|it| template_of(&it.name) == template && is_wanted(it.kind)).collect()
+        let is_member = |it: &&TestCommand| template_of(&it.name) == template || it.kind == TestKind::Suite;
+        self.commands.iter().filter(is_member).filter(|it| is_wanted(it.kind)).collect()
     }
 }
 

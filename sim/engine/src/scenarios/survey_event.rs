@@ -32,6 +32,9 @@ pub enum SurveyEventKind {
     TestCommands(Vec<String>),
     /// The setup and any `first_` are over. The node means nothing.
     SetupEnded,
+    /// A program has checked an assertion, or has passed with its exit code.
+    Check,
+    TestBegan,
     /// A test command has ended by itself.
     TestEnded,
     /// An operation on the file at this path gets to a point.

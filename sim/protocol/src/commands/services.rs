@@ -2,8 +2,9 @@
 
 use super::{CommandLine, Commands, RestartPolicy, Role};
 use crate::host_id::{HostId, HostIdExt};
-use schemars::JsonSchema;
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
@@ -56,6 +57,10 @@ pub struct Service {
     /// Whether its command may end with 0. The node then never starts again. It implies `clients = false` and `state = false`.
     #[schemars(example = true)]
     pub job: bool,
+    /// The command of an ordinary test suite, which runs inside its node. It must pass before the faults and after them, and is the
+    /// load while they last. With `true`, the role's own command is the suite, and the role has no server. By default, it has none.
+    #[schemars(extend("examples" = ["pytest tests/integration"]))]
+    pub suite: Option<SuiteCommand>,
     /// Further names that resolve to its nodes, as `name` does. By default, there are none.
     #[schemars(extend("examples" = [["postgres"]]))]
     pub aliases: Vec<String>,
@@ -85,7 +90,37 @@ pub struct Hook {
     pub variables: BTreeMap<String, String>,
 }
 
+/// The value of the key `suite`.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(untagged)]
+pub enum SuiteCommand {
+    /// Whether the command of the role is the suite.
+    OfRole(bool),
+    /// It runs beside the command of the role.
+    Beside(CommandLine),
+}
+
+impl JsonSchema for SuiteCommand {
+    fn schema_name() -> Cow<'static, str> {
+        "SuiteCommand".into()
+    }
+
+    fn json_schema(_: &mut SchemaGenerator) -> Schema {
+        json_schema!({"type": ["string", "array", "boolean"], "minLength": 1, "minItems": 1, "items": {"type": "string"}})
+    }
+}
+
 impl Service {
+    /// Whether its nodes run a test suite.
+    pub fn has_suite(&self) -> bool {
+        !matches!(self.suite, None | Some(SuiteCommand::OfRole(false)))
+    }
+
+    /// Whether its own command is that suite.
+    pub fn is_suite(&self) -> bool {
+        matches!(self.suite, Some(SuiteCommand::OfRole(true)))
+    }
+
     /// `None` if the role leaves it to the file.
     pub fn restart_policy(&self) -> Option<RestartPolicy> {
         self.restart.or((self.supervised == Some(true)).then_some(RestartPolicy::Always))

@@ -94,6 +94,29 @@ fn all_that_cannot_work_is_refused_by_its_name() {
 }
 
 #[test]
+fn a_service_or_a_copy_of_one_can_be_the_suite() {
+    let directory = TestDirectory::new();
+    let web = json!({
+        "image": "shop", "command": ["serve"], "restart": "always", "scale": 2, "hostname": "shop", "environment": {"A": "b"},
+        "healthcheck": {"test": ["CMD", "ask"]},
+    });
+    fs::write(directory.path("c.json"), json!({"name": "shop", "services": {"web": web}}).to_string())
+        .unwrap();
+    let with =
+        |option: &str| directory.shell(&format!("seaworthy new --compose c.json --suite '{option}' -"));
+    let start = "count = 1\nimage = \"shop:latest\"\nsuite = true\n";
+    for (option, role) in [
+        ("web", format!("name = \"web\"\n{start}command = [\"serve\"]\nhostname = \"shop\"\nvariables.A")),
+        ("web=A=c pytest -x", format!("name = \"suite\"\n{start}start = \"A=c pytest -x\"\nvariables.A")),
+    ] {
+        let file = with(option).expect(0, "").stdout;
+        assert!(file.contains(&role) && file.contains("restart =") == (option != "web"), "{file}");
+    }
+    with("pytest").expect(2, "there is no service \"pytest\". The services are web");
+    with("web=").expect(2, "no command after `web=`");
+}
+
+#[test]
 fn the_timeout_of_a_health_check_is_kept() {
     for (timeout, line) in [("1m30s", "ready_timeout = \"90s\""), ("1.5s", "ready_timeout = \"1500ms\"")] {
         let directory = TestDirectory::new();

@@ -22,6 +22,7 @@ mod cause_ids;
 mod limits;
 mod little_tested;
 mod log_lines;
+mod suites;
 mod test_commands;
 mod sdk_assertions;
 mod opaque_messages_and_stacks;

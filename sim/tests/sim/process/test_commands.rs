@@ -7,7 +7,7 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt;
 
 /// The store says at each connection how often it was asked. With the bug, a restart forgets that.
-const STORE: &str = r#"
+pub(super) const STORE: &str = r#"
 name = "test"
 cluster_sizes = [2]
 bugs = ["forgets"]
@@ -39,10 +39,10 @@ const COUNTING: [(&str, &str); 3] = [
     ("eventually_answers", "until read -t 1 now </dev/tcp/10.0.0.1/7000; do sleep 1; done"),
 ];
 
-struct Suite(TestDirectory);
+pub(super) struct Suite(pub(super) TestDirectory);
 
 impl Suite {
-    fn new(file: &str, commands: &[(&str, &str)]) -> Self {
+    pub(super) fn new(file: &str, commands: &[(&str, &str)]) -> Self {
         let directory = TestDirectory::new();
         fs::write(directory.path("seaworthy.toml"), file).unwrap();
         for (name, script) in commands {
@@ -55,14 +55,14 @@ impl Suite {
     }
 
     #[track_caller]
-    fn expect(&self, command: &str, code: i32, parts: &[&str]) {
+    pub(super) fn expect(&self, command: &str, code: i32, parts: &[&str]) {
         let result = self.0.run(command).expect(code, "");
         let text = Vec::from_iter((result.stdout + &result.stderr).split_whitespace()).join(" ");
         assert!(parts.iter().all(|part| text.contains(part)), "{text}");
     }
 
     /// Writes `x.json`. Each event has its second, and an action or the name of a command.
-    fn scenario(&self, events: &[(u32, &str)]) -> &Self {
+    pub(super) fn scenario(&self, events: &[(u32, &str)]) -> &Self {
         let events = events.iter().map(|(at, what)| match what.starts_with('{') {
             true => format!(r#"{{"at": "{at}s", "do": {what}}}"#),
             false => format!(r#"{{"at": "{at}s", "do": {{"test": {{"command": "{what}"}}}}}}"#),
@@ -270,25 +270,44 @@ fn the_first_check_tries_each_command_of_each_template() {
     Suite::new(STORE, &[]).expect("process check", 1, &["tests, which is no folder"]);
 }
 
+/// A tester whose main process runs `before`, and then asks the store for a minute.
+fn with_main_process(before: &str) -> String {
+    let (store, _) = STORE.split_once("tests = ").unwrap();
+    let store = store.replace("[\"crash\"", "[\"pause\", \"isolate\", \"crash\"");
+    format!(
+        "{store}start = '''{before} echo 0 >/data/last
+        for round in $(seq 20); do tests/helper_count && ok=1 || ok=0; echo always $ok it grows >/proc/seaworthy; sleep 3; done'''\n"
+    )
+}
+
 #[test]
-fn faults_wait_for_a_main_process_that_says_when_its_test_begins() {
-    let file = |line: &str| {
-        let (store, _) = STORE.split_once("tests = ").unwrap();
-        let store = store.replace("[\"crash\"", "[\"pause\", \"isolate\", \"crash\"");
-        format!(
-            "{store}start = '''sleep 70; {line} echo 0 >/data/last
-            for round in $(seq 20); do tests/count && ok=1 || ok=0; echo always $ok it grows >/proc/seaworthy; sleep 3; done'''"
-        )
-    };
-    let suite = |line: &str| Suite::new(&file(line), &[("count", COUNT)]);
-    suite("echo ready >/proc/seaworthy;").expect(
-        "sweep windows --seeds 2 --inject forgets",
-        1,
-        &["it grows"],
-    );
-    suite("").expect(
+fn faults_wait_for_a_main_process_that_begins_late() {
+    for before in
+        ["sleep 70; echo ready >/proc/seaworthy;", "echo ready >/proc/seaworthy; sleep 70;", "sleep 70;"]
+    {
+        let suite = Suite::new(&with_main_process(before), &[("helper_count", COUNT)]);
+        suite.expect("sweep windows --seeds 2 --jobs 1 --max-failures 1 --inject forgets", 1, &["it grows"]);
+    }
+    Suite::new(&with_main_process("sleep 150;"), &[("helper_count", COUNT)]).expect(
         "sweep servers --seeds 2 --inject forgets",
         0,
         &["no assertion was checked during a fault"],
+    );
+}
+
+#[test]
+fn a_first_command_may_release_a_main_process_that_drives() {
+    let file = with_main_process("echo ready >/proc/seaworthy; until [ -e /data/go ]; do sleep 1; done;");
+    let suite = |first| {
+        Suite::new(&format!("{file}tests = 'tests'"), &[("helper_count", COUNT), ("first_go", first)])
+    };
+    let releasing = suite("sleep 5; touch /data/go");
+    releasing.expect("process check", 0, &["ok first_go"]);
+    releasing.expect("sweep windows --seeds 2 --jobs 1", 0, &["first_go 2 of 2"]);
+    releasing.expect("sweep windows --seeds 2 --jobs 1 --max-failures 1 --inject forgets", 1, &["it grows"]);
+    suite("true").scenario(&[(0, "first_go"), (5, r#"{"kill": [1]}"#)]).expect(
+        "sweep x.json --seeds 1",
+        4,
+        &[],
     );
 }

@@ -1,17 +1,21 @@
 //! The verdicts of test commands: one that fails is an assertion of its own name, and one that hangs is a standstill.
 
 use super::{Judge, Situation};
+use crate::base::log_template::template;
 use crate::base::property::{About, Quoted, Violation, rule};
-use crate::base::short_text::{printable, without_colors};
+use crate::base::short_text::{first_items, printable, without_colors};
 use crate::base::time::Span;
-use crate::engine::printed_cause::templates_of_exit;
+use crate::engine::printed_cause::{failed_tests, templates_of_exit};
 use crate::interface::replica::Replica;
 use seaworthy_core::types::NodeId;
-use seaworthy_protocol::test_commands::TestKind;
+use seaworthy_protocol::test_commands::{SUITE, TestKind};
 
 /// The end of the output of a command that a violation quotes.
 const QUOTED_BYTES_MAX: usize = 400;
 const QUOTED_CHARACTERS_MAX: usize = 1_000;
+
+/// Of the name of one test of a suite.
+const NAME_CHARACTERS_MAX: usize = 200;
 
 /// What the test commands of a run have given its rules to judge.
 #[derive(Clone, Copy, Debug, Default)]
@@ -42,6 +46,43 @@ impl<R: Replica> Judge<R> {
         })
     }
 
+    /// The suite has passed after the faults, or has failed in each of its `attempts`.
+    pub(crate) fn on_suite_verdict(
+        &mut self,
+        run: &Situation<'_, R>,
+        node: NodeId,
+        attempts: u32,
+        (code, output): (i32, &str),
+    ) -> Result<(), Violation> {
+        self.on_assertion(run, node.into(), SUITE.to_owned(), (code != 0).then_some("")).map_err(|violation| {
+            let detail = format!(
+                "the suite has passed before the faults, and has failed {attempts} times after them. It exits with {code} on {}{}",
+                run.name_of(node.into()),
+                failures_of_suite(output)
+            );
+            let templates = match failed_tests(output) {
+                tests if tests.is_empty() => templates_of_exit(output),
+                tests => tests.iter().map(|name| template(name)).collect(),
+            };
+            Violation { detail, ..violation.with_templates(templates) }
+        })
+    }
+
+    /// Why a run is undecided whose suite has failed without a fault. `end` is its exit code, or else its time limit.
+    pub(crate) fn failed_trial(is_first: bool, end: Result<i32, Span>, output: &str) -> String {
+        let end = end.map_or_else(
+            |limit| format!("has not ended within {limit}"),
+            |code| format!("exits with {code}"),
+        );
+        let what = match is_first {
+            true => "the suite fails without any fault, so it cannot judge the application",
+            false => {
+                "the suite passes once, and then fails without any fault. Let it use new data, or clean up first"
+            }
+        };
+        format!("{what}. It {end}{}", failures_of_suite(output))
+    }
+
     /// A command that has met no fault was killed at its time limit.
     pub(crate) fn overdue_test(
         run: &Situation<'_, R>,
@@ -61,6 +102,20 @@ impl<R: Replica> Judge<R> {
         let templates = [command.to_owned()].into_iter().chain(templates_of_exit(output));
         rule.violation(node, detail.about(&[&node, &Quoted(&output_text)]))
             .with_templates(templates.collect())
+    }
+}
+
+/// The end of a sentence about a suite that has printed this.
+fn failures_of_suite(output: &str) -> String {
+    let tests = Vec::from_iter(failed_tests(output).iter().map(|name| printable(name, NAME_CHARACTERS_MAX)));
+    match tests.len() {
+        0 => quoted(output),
+        1 => format!("{}\nThis test fails: {}", quoted(output), tests[0]),
+        _ => format!(
+            "{}\nThese tests fail: {}",
+            quoted(output),
+            first_items(&tests, QUOTED_CHARACTERS_MAX, "")
+        ),
     }
 }
 

@@ -7,8 +7,10 @@ mod entry;
 mod failing_code;
 mod vocabulary;
 mod recent_logs;
+mod failed_tests;
 
 pub(crate) use entry::{Weight, messages};
+pub(crate) use failed_tests::failed_tests;
 pub(crate) use recent_logs::RecentLogs;
 
 use crate::base::playground::IS_PLAYGROUND;

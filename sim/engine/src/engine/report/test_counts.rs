@@ -3,7 +3,7 @@
 use super::not_judged::Gap;
 use crate::base::service::Tries;
 use crate::base::short_text::{first_items, grouped, printable};
-use seaworthy_protocol::test_commands::TestKind;
+use seaworthy_protocol::test_commands::{SUITE, TestKind};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,6 +15,15 @@ const NAMES_WIDTH: usize = 400;
 pub struct TestCounts {
     /// For each command of the nodes, how often it has begun, and has ended with 0.
     pub commands: BTreeMap<String, Tries>,
+    /// The starts of the suite as load, and those that have ended with 0.
+    #[serde(skip_serializing_if = "is_unused")]
+    pub suite_as_load: Tries,
+    /// The runs in which the suite had to pass after the faults, and those in which it has.
+    #[serde(skip_serializing_if = "is_unused")]
+    pub suite_after_faults: Tries,
+    /// Whether a program has checked an assertion after the `first_` of a template without drivers.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) has_main_process_checked: bool,
     /// Those among the commands that lack either a kind or the permission to execute.
     pub(crate) ignored_files: BTreeSet<String>,
     /// The commands that have ended by themselves, without `first_`.
@@ -45,6 +54,9 @@ impl TestCounts {
             let known = self.crashes.entry(command.clone()).or_insert_with(|| text.clone());
             *known = text.min(known).clone();
         }
+        self.suite_as_load.add(other.suite_as_load);
+        self.suite_after_faults.add(other.suite_after_faults);
+        self.has_main_process_checked |= other.has_main_process_checked;
         self.ended += other.ended;
         self.after_fault += other.after_fault;
         self.runs_for_faults += other.runs_for_faults;
@@ -55,7 +67,9 @@ impl TestCounts {
     pub(super) fn why_unchecked(&self) -> Option<&'static str> {
         if self.commands.is_empty() {
             None
-        } else if self.ended == 0 {
+        } else if self.ended == 0 && self.commands.contains_key(SUITE) {
+            Some("the suite has had no verdict after the faults")
+        } else if self.ended == 0 && !self.has_main_process_checked {
             Some("no test command has ended, apart from any `first_`")
         } else if self.due_checks.iter().any(|name| self.commands.get(name).is_some_and(|it| it.tried == 0)) {
             Some("an `eventually_` or `finally_` command has never begun")
@@ -112,6 +126,10 @@ impl TestCounts {
         });
         ignored.into_iter().chain(spared)
     }
+}
+
+fn is_unused(tries: &Tries) -> bool {
+    tries.tried == 0
 }
 
 fn names<'a>(all: impl Iterator<Item = &'a String>) -> Option<String> {

@@ -1,4 +1,5 @@
-//! The end of a run of a system file: its services must run, their health checks must pass, and its drivers must end again.
+//! The end of a run of a system file: its services must run, their health checks must pass, its drivers must end again, and its suite
+//! must pass.
 //!
 //! These checks begin when the run would otherwise end, so they change nothing that another check sees.
 
@@ -48,7 +49,7 @@ impl<R: Replica> World<'_, R> {
         let (judge, run) = self.judge();
         let may_fail_again = judge.check_slow_loops(&run)?;
         let is_waiting = judge.excuse_of_services(&run).is_none()
-            && (self.awaits_health(began_at)? || self.awaits_repeated_tests());
+            && (self.awaits_health(began_at)? || self.awaits_repeated_tests() || self.awaits_suite());
         if !may_fail_again && !is_waiting {
             return Err(Stop::Ended);
         }

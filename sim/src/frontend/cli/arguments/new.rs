@@ -42,6 +42,9 @@ pub(crate) struct NewArguments {
     #[arg(long, value_name = "COMPOSE_FILE", help_heading = APPLICATION)]
     #[arg(conflicts_with_all = ["random", "system", "language", "kind", "server", "program", "seed", "inject"])]
     pub(crate) compose: Vec<PathBuf>,
+    /// Use a test suite: the command of this service, or another command in a further container like that of the service
+    #[arg(long, value_name = "SERVICE[=COMMAND]", requires = "compose", help_heading = APPLICATION)]
+    pub(crate) suite: Option<String>,
     /// Write a random scenario of this generator, such as staged; `list generators` shows the names
     #[arg(long, value_name = "NAME", group = "random", help_heading = RANDOM)]
     generator: Option<String>,

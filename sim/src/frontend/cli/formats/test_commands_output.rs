@@ -1,18 +1,37 @@
 //! What the test commands have done, for people.
 
-use super::human_output::grouped;
+use super::human_output::{counted, grouped};
 use super::rows::paragraph;
 use crate::base::short_text::printable;
-use crate::engine::report::{Reached, ReachedExt};
+use crate::engine::report::{Reached, ReachedExt, TestCounts};
 use crate::frontend::cli::terminal::output::{FAINT, Output, is_quiet};
+use seaworthy_protocol::test_commands::SUITE;
 use std::io;
 
 pub(crate) fn print(output: &mut Output, reached: &Reached, indent: &str) -> io::Result<()> {
     let tests = reached.internal().activity.iter().flat_map(|activity| &activity.tests);
-    let counts = Vec::from_iter(tests.flat_map(|tests| &tests.commands).map(|(name, starts)| {
+    if is_quiet() {
+        return Ok(());
+    }
+    for TestCounts { suite_as_load: load, suite_after_faults: last, .. } in
+        tests.clone().filter(|it| it.commands.contains_key(SUITE))
+    {
+        let text = format!(
+            "it has passed after the faults in {} of {}. As their load, it has failed in {} of {}.",
+            grouped(last.succeeded),
+            counted(last.tried, "run"),
+            grouped(load.tried - load.succeeded),
+            counted(load.tried, "start")
+        );
+        if 0 < last.tried + load.tried {
+            paragraph(output, FAINT, &format!("{indent}the suite:"), &text)?;
+        }
+    }
+    let commands = tests.flat_map(|tests| &tests.commands).filter(|(name, _)| *name != SUITE);
+    let counts = Vec::from_iter(commands.map(|(name, starts)| {
         format!("{} {} of {}", printable(name, 100), grouped(starts.succeeded), grouped(starts.tried))
     }));
-    if counts.is_empty() || is_quiet() {
+    if counts.is_empty() {
         return Ok(());
     }
     paragraph(output, FAINT, &format!("{indent}test commands that ended with 0:"), &counts.join(", "))

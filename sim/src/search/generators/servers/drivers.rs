@@ -33,21 +33,24 @@ pub(super) fn add_test_commands(run: &mut ServerRun<'_>) {
     let Some(ready) = run.survey.start.suite.clone() else { return };
     // A test may need each service.
     run.scenario.liveness.surviving_quorum = false;
-    if ready.drivers.is_empty() {
-        return;
-    }
-    let drivers = choose_drivers(run, &ready);
-    let last = choose_last_command(run, &ready, &drivers);
+    let (suite, others): (Vec<_>, Vec<_>) =
+        ready.drivers.iter().partition(|(it, _)| it.kind == TestKind::Suite);
+    let drivers = if others.is_empty() { others } else { choose_drivers(run, others) };
+    let last = choose_last_command(run, &ready, &drivers)
+        .filter(|_| !ready.drivers.is_empty() || !ready.first.is_empty());
+    let mut starts = if drivers.is_empty() { Vec::new() } else { times_of_starts(run, &drivers) };
+    starts.extend(suite.into_iter().flat_map(|suite| times_of_suite(run, suite)));
+    starts.sort_shared_by_key(|(at, _)| *at);
     let mut checks = ready.suite.select(&ready.template, |kind| kind == TestKind::Anytime);
     // One that never ends would keep the `finally_` from beginning.
     if last.is_some_and(|it| it.kind == TestKind::Finally) && run.draw.one_in(2) {
         checks.clear();
     }
     let (mut ends, mut next_check) = (Vec::new(), Span::ZERO);
-    for (at, (command, pace)) in times_of_starts(run, &drivers) {
+    for (at, (command, pace)) in starts {
         ends.retain(|end| at < *end);
         let is_singleton = command.kind == TestKind::SingletonDriver;
-        if ends.len() < if is_singleton { 1 } else { BUSY_MAX } {
+        if command.kind == TestKind::Suite || ends.len() < if is_singleton { 1 } else { BUSY_MAX } {
             let length = pace.length.unwrap_or(run.election_timeouts(WATCHED_TIMEOUTS));
             ends.push(if is_singleton { run.scenario.duration } else { at + length });
             start_test(run, command, at);
@@ -64,8 +67,7 @@ pub(super) fn add_test_commands(run: &mut ServerRun<'_>) {
 }
 
 /// One singleton, or else some of the other drivers: one that is left out cannot undo the work of the rest.
-fn choose_drivers<'r>(run: &mut ServerRun<'_>, ready: &'r ReadySuite) -> Vec<&'r Driver> {
-    let mut all = Vec::from_iter(&ready.drivers);
+fn choose_drivers<'r>(run: &mut ServerRun<'_>, mut all: Vec<&'r Driver>) -> Vec<&'r Driver> {
     let ((one, _), takes_all) = (run.draw.any_of(&all), run.draw.one_in(2));
     all.retain(|(it, _)| {
         let may_join = ![it.kind, one.kind].contains(&TestKind::SingletonDriver);
@@ -74,7 +76,6 @@ fn choose_drivers<'r>(run: &mut ServerRun<'_>, ready: &'r ReadySuite) -> Vec<&'r
     all
 }
 
-/// In the order of their times.
 fn times_of_starts<'r>(run: &mut ServerRun<'_>, drivers: &[&'r Driver]) -> Vec<(Span, &'r Driver)> {
     let (begin, mut starts) = (end_of_setup(run), Vec::new());
     let moments = moments_of_faults(run);
@@ -102,8 +103,21 @@ fn times_of_starts<'r>(run: &mut ServerRun<'_>, drivers: &[&'r Driver]) -> Vec<(
         let copies = if run.scenario.nemesis.is_empty() { 1 } else { BURST };
         starts.extend((0..copies).map(|_| (at, run.draw.any_of(drivers))));
     }
-    starts.sort_shared_by_key(|(at, _)| *at);
     starts
+}
+
+/// An ordinary suite is costly, so it meets only the first fault and one other moment.
+fn times_of_suite<'r>(run: &mut ServerRun<'_>, suite: &'r Driver) -> Vec<(Span, &'r Driver)> {
+    let (begin, mut moments) = (end_of_setup(run), moments_of_faults(run));
+    if run.is_idle {
+        return Vec::new();
+    } else if moments.is_empty() {
+        moments.push((run.any_span(begin, run.scenario.duration.max(begin)), None));
+    }
+    let moments = [moments[0], run.draw.any_of(&moments)];
+    let [first, second] = moments.map(|(at, node)| (at - busy_moment(run, &suite.1, node)).max(begin));
+    let is_apart = first + suite.1.length.unwrap_or_default() < second;
+    [(first, suite)].into_iter().chain(is_apart.then_some((second, suite))).collect()
 }
 
 /// The times of faults and repairs, each with a node that it names.

@@ -8,11 +8,11 @@ use super::clients::{
 };
 use super::cluster::{choose_cluster_of, cluster_sizes};
 use super::hosts::{choose_fault_points, choose_host_faults};
-use super::parts::{START, ServerRun};
+use super::parts::ServerRun;
 use super::self_tests::many_stalls_without_clients;
 use super::starts::after_start;
 use super::survey::calibration::calibrate;
-use super::survey::suites::end_of_setup;
+use super::survey::suites::time_of_first_fault;
 use super::survey::survey_start;
 use super::walk;
 use super::windows::{WINDOWS, Window};
@@ -124,9 +124,7 @@ fn short_run(run: &mut ServerRun<'_>, faults: impl FnOnce(&mut ServerRun<'_>)) {
     run.scenario.fault_points.retain(|rule| rule.name != STALL);
     choose_host_faults(run);
     choose_operations(run);
-    // A main process that is the test begins with it at the end of the setup.
-    let is_test_running = run.survey.start.suite.as_ref().is_some_and(|it| it.suite.commands.is_empty());
-    let start = if is_test_running { end_of_setup(run) } else { run.election_timeouts(START) };
+    let start = time_of_first_fault(run);
     run.wait(start);
     faults(run);
     // The writes of background clients take time, and can hide a loss.

@@ -38,7 +38,9 @@ pub(super) fn check(
         let Some(scenario) = trial(simulator.system(), &suite, command) else {
             report(
                 name,
-                CheckResult::Failed("it never runs: its template has no driver and no `anytime_`".into()),
+                CheckResult::Failed(
+                    "it never runs: its template has no driver, no `anytime_` and no `first_`".into(),
+                ),
             );
             continue;
         };
@@ -71,7 +73,8 @@ pub(super) fn check(
 /// The command, after a driver if it needs one. The run adds a `first_` by itself.
 fn trial(system: &SystemDescription, suite: &Suite, command: &TestCommand) -> Option<Scenario> {
     let workers = suite.select(template_of(&command.name), TestKind::meets_faults);
-    let driver = *workers.iter().min_by_key(|it| !it.kind.is_driver())?;
+    let firsts = suite.select(template_of(&command.name), |kind| kind == TestKind::First);
+    let driver = *workers.iter().min_by_key(|it| !it.kind.is_driver()).or(firsts.first())?;
     let before = (command.kind == TestKind::Anytime || command.kind.is_last()).then_some(driver);
     let until = Span((suite.ready.0 + 1).next_multiple_of(Span::millis(1).0));
     Some(Scenario {

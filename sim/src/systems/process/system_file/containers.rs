@@ -60,6 +60,10 @@ fn complete_all(commands: &mut Commands, stand_in: Option<&Image>) -> Result<(),
         if role.start.is_none() && (has_command || commands.start.is_none()) {
             role.start = command_of(own);
         }
+        if role.service.is_suite() {
+            // The checks of the file and of the image ask a server, which does not run.
+            role.service.ready.get_or_insert(CommandLine::Arguments(Vec::new()));
+        }
         if role.service.ready.is_none() && commands.ready.is_none() && !role.service.job {
             role.service.ready = health_check_of(own);
         }

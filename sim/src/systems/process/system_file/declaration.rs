@@ -35,7 +35,8 @@ pub(super) fn of(keys: &Keys) -> Value {
     if host.has_clients() && !host.has_workloads {
         hello["commands"] = templates(keys).into();
     }
-    let names_tests = host.tests.is_some() || host.roles.iter().any(|role| role.tests.is_some());
+    let names_tests = host.tests.is_some()
+        || host.roles.iter().any(|role| role.tests.is_some() || role.service.has_suite());
     let can_pass = host.roles.iter().any(|role| host.can_pass(Some(role)))
         || host.roles.is_empty() && host.can_pass(None);
     let own_marks = [

@@ -11,7 +11,8 @@ use super::warnings::OF_ALL;
 use super::workloads::{declared, operation_named, with_commands};
 use crate::base::fault::FAULT_KINDS;
 use crate::systems::process::hello::check_unchecked;
-use seaworthy_protocol::commands::{Commands, Guarantee, NAME_RULE, STALL_POINTS, is_name};
+use seaworthy_protocol::commands::services::SuiteCommand;
+use seaworthy_protocol::commands::{Commands, Guarantee, NAME_RULE, Role, STALL_POINTS, is_name};
 use seaworthy_protocol::workloads::Operation;
 use std::ops::Range;
 
@@ -55,9 +56,12 @@ impl Rules<'_> {
         if start.is_none() && roles.is_empty() {
             self.missing("start", "");
         }
-        for (position, role) in
-            roles.iter().enumerate().filter(|(_, role)| start.is_none() && role.start.is_none())
-        {
+        let lacks_command = |role: &Role| {
+            start.is_none()
+                && role.start.is_none()
+                && !matches!(role.service.suite, Some(SuiteCommand::Beside(_)))
+        };
+        for (position, role) in roles.iter().enumerate().filter(|(_, role)| lacks_command(role)) {
             let message = format!("the role {:?} has no command", role.name);
             self.add(
                 self.item("roles", position),

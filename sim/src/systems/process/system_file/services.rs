@@ -71,6 +71,7 @@ pub(super) fn check(document: &Document<'_>) -> Vec<Mistake> {
         rules.faults();
         rules.order();
         rules.hooks();
+        rules.suite();
     }
     if let Some((size, listed)) = fixed_size(host).zip(document.keys.hello.cluster_sizes.as_ref())
         && *listed != [size]
@@ -219,6 +220,23 @@ impl RoleRules<'_> {
             };
             self.add(&["post_start", &position.to_string(), key], message, help);
         }
+    }
+
+    fn suite(&mut self) {
+        let service = &self.role.service;
+        let earlier = self.host.roles[..self.position].iter().find(|other| other.service.has_suite());
+        let (message, help) = match earlier {
+            _ if !service.has_suite() => return,
+            Some(other) => {
+                (format!("the role {:?} has a `suite` too", other.name), "let one command run both suites")
+            }
+            None if service.job => ("a job ends, so it cannot run a suite again".into(), "remove `job`"),
+            None if self.role.count != Some(1) => {
+                ("a `suite` is for a single node".into(), "write: count = 1")
+            }
+            None => return,
+        };
+        self.add(&["suite"], message, help);
     }
 
     fn add(&mut self, path: &[&str], message: impl Into<String>, help: impl Into<String>) {

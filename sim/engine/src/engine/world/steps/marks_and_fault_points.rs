@@ -9,6 +9,7 @@ use crate::interface::custom_property::ActiveFault;
 use crate::interface::process_end::FINISHED;
 use crate::interface::replica::{MarkOrFiring, Replica, Trigger};
 use crate::scenarios::scalar::Ppm;
+use crate::scenarios::survey_event::SurveyEventKind;
 use seaworthy_protocol::commands::READY;
 use seaworthy_protocol::commands::services::{JOB_FINISHED, Milestone};
 
@@ -64,6 +65,7 @@ impl<R: Replica> World<'_, R> {
             self.reach(node, Milestone::Ready);
         }
         if Self::MAY_BE_SERVER && self.has_just_marked(FINISHED) {
+            self.note_for_survey(node, |_| SurveyEventKind::Check);
             self.on_passed(node);
         }
         if Self::MAY_BE_SERVER && self.has_just_marked(JOB_FINISHED) {

@@ -2,6 +2,7 @@
 
 mod queue;
 mod time_limits;
+mod suite;
 
 use super::{Phase, Stop, World};
 use crate::base::fault::FaultKind;
@@ -22,7 +23,8 @@ use crate::scenarios::survey_event::SurveyEventKind;
 use queue::{Queue, Running, Start};
 use seaworthy_core::types::NodeId;
 use seaworthy_protocol::commands::services::Milestone;
-use seaworthy_protocol::test_commands::{TestKind, TestOrder, TestReport, template_of};
+use seaworthy_protocol::test_commands::{SUITE, TestKind, TestOrder, TestReport, template_of};
+use suite::SuiteRuns;
 use time_limits::Repetition;
 
 /// A run goes on for so many election timeouts after its faults, in which a restart can fail.
@@ -39,6 +41,7 @@ pub(crate) struct Tests {
     queue: Queue,
     last_start: Time,
     repetition: Repetition,
+    suite: SuiteRuns,
     /// A node that asks to stop the faults, and for how long.
     quiet_requests: Vec<(NodeId, Span)>,
     quiet_until: Time,
@@ -101,22 +104,30 @@ impl Tests {
     }
 
     fn choose_template(&mut self, scenario: &Scenario) {
-        let template = scenario.test_commands().next().map(template_of);
+        let has_suite = scenario.test_commands().any(|name| name == SUITE);
+        let template = template_of_run(scenario);
         let mut own = self.found.iter().filter(|it| Some(template_of(&it.command)) == template);
-        self.queue.template_has_driver = own.clone().any(|it| it.kind.is_driver());
+        self.queue.suite_trials = if has_suite { suite::TRIALS } else { 0 };
+        self.queue.template_has_driver = has_suite || own.clone().any(|it| it.kind.is_driver());
+        self.queue.template_has_load = has_suite || own.clone().any(|it| it.kind.meets_faults());
         self.queue.template_has_first = own.any(|it| it.kind == TestKind::First);
     }
 
     /// A scenario that names no `first_` gets one before its other commands.
     fn add_missing_first(&mut self, scenario: &Scenario) {
         let is_named = scenario.test_commands().any(|name| TestKind::of(name) == Some(TestKind::First));
-        let next = self.queue.waiting.first().filter(|_| !is_named && !self.queue.has_begun(TestKind::First));
-        let template = next.map(|start| template_of(&start.command));
+        let is_due = !is_named && !self.queue.has_begun(TestKind::First) && !self.queue.waiting.is_empty();
+        let template = template_of_run(scenario).filter(|_| is_due);
         let is_wanted =
             |it: &&Start| it.kind == TestKind::First && Some(template_of(&it.command)) == template;
         let first = self.found.iter().find(is_wanted).cloned();
         self.queue.waiting.extend(first);
     }
+}
+
+/// `None` if the scenario starts no command.
+fn template_of_run(scenario: &Scenario) -> Option<&str> {
+    scenario.test_commands().min_by_key(|name| *name == SUITE).map(template_of)
 }
 
 impl<R: Replica> World<'_, R> {
@@ -189,13 +200,17 @@ impl<R: Replica> World<'_, R> {
 
     fn on_test_end(&mut self, node: NodeId, id: u64, code: i32, output: &str) -> Result<(), Stop> {
         let ended = self.tests().queue.running.extract_if(.., |it| it.id == id).next();
-        let Running { start, is_killed, missed_limit, crash, .. } =
-            ended.expect("only a command that runs can end");
-        let Start { command, kind, .. } = start.clone();
+        let ended = ended.expect("only a command that runs can end");
+        let Start { command, kind, .. } = ended.start.clone();
         let has_met_fault = self.has_had_fault();
         self.tests().counts.after_fault += u64::from(has_met_fault);
-        let code = (!is_killed).then_some(code);
+        let code = (!ended.is_killed).then_some(code);
         self.note_host(node, |_| TraceEvent::Test(TestEvent::Ended { id, command: command.clone(), code }));
+        if kind == TestKind::Suite {
+            self.note_for_survey(node, |_| SurveyEventKind::TestEnded);
+            return self.on_suite_end(&ended, code, output);
+        }
+        let Running { start, missed_limit, crash, .. } = ended;
         if let Some(limit) = missed_limit {
             let violation = Judge::overdue_test(&self.judge().1, node, (&command, kind), limit, output);
             return Err(match self.declaration.unchecked.excuses(rule::CHECKS_END) && !kind.meets_faults() {
@@ -216,6 +231,17 @@ impl<R: Replica> World<'_, R> {
         counts.commands.entry(command.clone()).or_default().succeeded += u64::from(code == 0);
         let (judge, run) = self.judge();
         Ok(judge.on_test_end(&run, node, command, (code, output), crash.as_deref())?)
+    }
+
+    /// A program has checked an assertion. If no command of the run drives, a main process does, and this stands for a command.
+    pub(crate) fn on_assertion_for_tests(&mut self) {
+        let tests = self.tests();
+        if tests.stage == Stage::Drivers && tests.queue.template_has_first && !tests.queue.template_has_load {
+            let is_after_fault = tests.counts.after_fault == 0 && self.has_had_fault();
+            let counts = &mut self.tests().counts;
+            counts.has_main_process_checked = true;
+            counts.after_fault += u64::from(is_after_fault);
+        }
     }
 
     pub(crate) fn has_had_fault(&self) -> bool {
@@ -257,7 +283,9 @@ impl<R: Replica> World<'_, R> {
         self.tests().enqueue_requests().map_err(|reason| self.undecided(reason))?;
         if self.tests().queue.awaits_first() {
             self.tests().add_missing_first(&scenario);
-        } else if std::mem::replace(&mut self.tests().stage, Stage::Drivers) == Stage::First {
+        } else if self.tests().queue.suite_trials == 0
+            && std::mem::replace(&mut self.tests().stage, Stage::Drivers) == Stage::First
+        {
             self.note_for_survey(self.hosts[0].id, |_| SurveyEventKind::SetupEnded);
             if scenario.setup.is_some_and(|setup| setup.ends_run) {
                 return Err(Stop::Ended);
@@ -265,7 +293,8 @@ impl<R: Replica> World<'_, R> {
         }
         self.start_tests();
         if self.may_end_tests() && self.tests().queue.is_eventually_next() {
-            self.end_drivers();
+            // A suite that is killed cannot clean up.
+            self.end_drivers(|kind| kind != TestKind::Suite);
         }
         Ok(())
     }
@@ -282,18 +311,25 @@ impl<R: Replica> World<'_, R> {
             self.hosts.iter().filter(|host| host.replica.is_some()).map(|host| only(host.id)).sum();
         let may_end = self.may_end_tests();
         while let Some((id, start)) = self.tests().queue.begin_next(may_end, &|node| up & only(node) != 0) {
-            let Start { command, node, .. } = start;
-            self.counts.has_started_test = true;
-            self.tests().last_start = self.now;
-            self.tests().counts.commands.entry(command.clone()).or_default().tried += 1;
-            self.observers.trace.note_bytes(command.as_bytes());
-            self.note_host(node, |_| TraceEvent::Test(TestEvent::Began { id, command: command.clone() }));
-            self.tell(node.into(), HostEvent::Test { order: TestOrder::Start { id, command } });
+            self.order_start(id, start);
         }
     }
 
-    fn end_drivers(&mut self) {
-        for (node, id) in self.tests().queue.end_drivers() {
+    fn order_start(&mut self, id: u64, Start { command, node, kind }: Start) {
+        self.counts.has_started_test |= kind != TestKind::First || self.tests().queue.template_has_load;
+        self.tests().last_start = self.now;
+        if kind == TestKind::Suite {
+            self.tests().suite.began_at = self.now;
+        }
+        self.note_for_survey(node, |_| SurveyEventKind::TestBegan);
+        self.tests().counts.commands.entry(command.clone()).or_default().tried += 1;
+        self.observers.trace.note_bytes(command.as_bytes());
+        self.note_host(node, |_| TraceEvent::Test(TestEvent::Began { id, command: command.clone() }));
+        self.tell(node.into(), HostEvent::Test { order: TestOrder::Start { id, command } });
+    }
+
+    fn end_drivers(&mut self, may_kill: fn(TestKind) -> bool) {
+        for (node, id) in self.tests().queue.end_drivers(may_kill) {
             self.tell(node.into(), HostEvent::Test { order: TestOrder::Kill { id } });
         }
         self.start_tests();
@@ -322,7 +358,11 @@ impl<R: Replica> World<'_, R> {
             self.scenario.shared_start.is_some() && !self.scenario.is_shrunk() && !self.scenario.varied_times;
         let is_asked = |it: &&Start| {
             let is_sibling = |other: &&Start| template_of(&other.command) == template_of(&it.command);
-            let lacks_driver = !tests.found.iter().filter(is_sibling).any(|other| other.kind.meets_faults());
+            let drives = |other: &Start| other.kind.meets_faults() || other.kind == TestKind::First;
+            let lacks_driver = !tests
+                .found
+                .iter()
+                .any(|other| other.kind == TestKind::Suite || is_sibling(&other) && drives(other));
             let is_named = self.scenario.test_commands().any(|name| name == it.command);
             is_random && lacks_driver || is_named && self.may_end_tests() && tests.queue.has_driven()
         };

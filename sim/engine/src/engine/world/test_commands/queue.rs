@@ -35,6 +35,10 @@ pub(super) struct Queue {
     pub(super) has_lost_command: bool,
     pub(super) template_has_first: bool,
     pub(super) template_has_driver: bool,
+    /// Whether it has a driver or an `anytime_`.
+    pub(super) template_has_load: bool,
+    /// How often the suite must still pass before the faults.
+    pub(super) suite_trials: u32,
 }
 
 impl Queue {
@@ -52,12 +56,14 @@ impl Queue {
     }
 
     pub(super) fn has_begun_last(&self) -> bool {
-        self.begun.last().is_some_and(|it| it.is_last())
+        self.begun.iter().any(|it| it.is_last())
     }
 
-    /// In a template without drivers, `anytime_` takes their place.
+    /// In a template without drivers, `anytime_` takes their place. Without that too, `first_` releases a main process that drives.
     pub(super) fn has_driven(&self) -> bool {
-        self.begun.iter().any(|kind| kind.meets_faults())
+        self.begun
+            .iter()
+            .any(|kind| kind.meets_faults() || *kind == TestKind::First && !self.template_has_load)
     }
 
     /// Begins the first waiting command that may run beside the others.
@@ -77,6 +83,7 @@ impl Queue {
                 && match kind {
                     TestKind::First => true,
                     _ if self.awaits_first() || RUNNING_MAX <= self.count_running(|it| it == kind) => false,
+                    _ if 0 < self.suite_trials => kind == TestKind::Suite && self.running.is_empty(),
                     TestKind::Anytime => self.has_driven() || !self.template_has_driver,
                     TestKind::Eventually | TestKind::Finally => {
                         let is_alone =
@@ -91,16 +98,16 @@ impl Queue {
                 }
         };
         let position = (0..self.waiting.len()).find(may_begin)?;
-        let (id, start) = (self.begun.len() as u64, self.waiting.remove(position));
+        let start = self.waiting.remove(position);
+        Some((self.begin(start.clone()), start))
+    }
+
+    /// Returns the id of the command.
+    pub(super) fn begin(&mut self, start: Start) -> u64 {
+        let id = self.begun.len() as u64;
         self.begun.push(start.kind);
-        self.running.push(Running {
-            id,
-            start: start.clone(),
-            is_killed: false,
-            missed_limit: None,
-            crash: None,
-        });
-        Some((id, start))
+        self.running.push(Running { id, start, is_killed: false, missed_limit: None, crash: None });
+        id
     }
 
     /// Whether no command of this kind can begin in the rest of the run.
@@ -108,12 +115,14 @@ impl Queue {
         self.has_begun_last()
             || match kind {
                 TestKind::First => self.has_begun(TestKind::First),
-                TestKind::SingletonDriver => self.begun.iter().any(|it| it.is_driver()),
+                TestKind::SingletonDriver => {
+                    self.begun.iter().any(|it| it.is_driver() && *it != TestKind::Suite)
+                }
                 TestKind::ParallelDriver | TestKind::SerialDriver => {
                     self.has_begun(TestKind::SingletonDriver)
                 }
                 TestKind::Finally => self.has_lost_command,
-                TestKind::Anytime | TestKind::Eventually => false,
+                TestKind::Anytime | TestKind::Eventually | TestKind::Suite => false,
             }
     }
 
@@ -122,22 +131,25 @@ impl Queue {
         self.has_driven() && last.is_some_and(|start| start.kind == TestKind::Eventually)
     }
 
-    /// Leaves only the last commands. Returns the node and the id of each command to kill.
-    pub(super) fn end_drivers(&mut self) -> Vec<(NodeId, u64)> {
-        self.waiting.retain(|start| start.kind.is_last());
+    /// Lets only the last commands wait, and the trial of a suite. Returns the node and the id of each command to kill.
+    pub(super) fn end_drivers(&mut self, may_kill: fn(TestKind) -> bool) -> Vec<(NodeId, u64)> {
+        self.waiting
+            .retain(|start| start.kind.is_last() || start.kind == TestKind::Suite && 0 < self.suite_trials);
         let mut killed = Vec::new();
-        for running in self.running.iter_mut().filter(|it| !it.is_killed) {
+        for running in self.running.iter_mut().filter(|it| !it.is_killed && may_kill(it.start.kind)) {
             (running.is_killed, self.has_lost_command) = (true, true);
             killed.push((running.start.node, running.id));
         }
         killed
     }
 
-    /// Forgets the commands of a node whose main process has ended. A `first_` begins anew, since the others rely on its work.
+    /// Forgets the commands of a node whose main process has ended. A `first_` or a trial begins anew, since the others wait for it.
     pub(super) fn lose_node(&mut self, node: NodeId) {
         for Running { start, .. } in self.running.extract_if(.., |it| it.start.node == node) {
             if start.kind == TestKind::First {
                 self.begun.clear();
+                self.waiting.insert(0, start);
+            } else if 0 < self.suite_trials {
                 self.waiting.insert(0, start);
             } else {
                 self.has_lost_command = true;

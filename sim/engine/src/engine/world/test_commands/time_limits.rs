@@ -33,7 +33,7 @@ pub(super) struct Repetition {
 
 impl Start {
     pub(super) fn can_be_repeated(&self) -> bool {
-        self.kind.meets_faults() && self.kind != TestKind::SingletonDriver
+        self.kind.meets_faults() && !matches!(self.kind, TestKind::SingletonDriver | TestKind::Suite)
     }
 }
 
@@ -52,7 +52,7 @@ impl Repetition {
 }
 
 impl<R: Replica> World<'_, R> {
-    fn time_without_faults(&self) -> Span {
+    pub(super) fn time_without_faults(&self) -> Span {
         self.scenario.liveness.within.max(PATIENCE)
     }
 
@@ -61,9 +61,13 @@ impl<R: Replica> World<'_, R> {
         let Some(Running { start, is_killed, .. }) = self.tests().queue.running.first() else {
             return Ok(false);
         };
-        let (command, is_alone, is_killed) = (start.command.clone(), !start.kind.meets_faults(), *is_killed);
-        let limit =
-            if is_alone || is_killed { self.time_without_faults() } else { self.scenario.liveness.within };
+        let (command, kind, is_killed) = (start.command.clone(), start.kind, *is_killed);
+        let is_alone = !kind.meets_faults() || 0 < self.tests().queue.suite_trials;
+        let of_suite = self.tests().suite.usual_length.unwrap_or_default();
+        let limit = match is_alone || is_killed {
+            true => self.time_without_faults(),
+            false => self.scenario.liveness.within + of_suite,
+        };
         if self.tests().last_start + limit <= self.now {
             match () {
                 () if is_killed => {
@@ -72,7 +76,7 @@ impl<R: Replica> World<'_, R> {
                     )));
                 }
                 () if is_alone => self.kill_overdue_test(0),
-                () => self.end_drivers(),
+                () => self.end_drivers(|_| true),
             }
         }
         self.queue.schedule_last(self.now + Span::seconds(1), Event::LivenessDeadline);
@@ -80,7 +84,7 @@ impl<R: Replica> World<'_, R> {
     }
 
     /// Its node then reports its end, with its output.
-    fn kill_overdue_test(&mut self, position: usize) {
+    pub(super) fn kill_overdue_test(&mut self, position: usize) {
         let (limit, now) = (self.time_without_faults(), self.now);
         let tests = self.tests();
         let running = &mut tests.queue.running[position];

@@ -6,6 +6,7 @@ mod toml_text;
 mod remarks;
 mod mounts;
 mod faults;
+mod suite;
 mod roles;
 
 use super::file_generators::create_file;
@@ -19,6 +20,7 @@ use model::Project;
 use remarks::Remarks;
 use std::collections::BTreeSet;
 use std::path::Path;
+use suite::Suite;
 use toml_text::quoted;
 
 /// The archive beside the system file.
@@ -27,11 +29,13 @@ const IMAGES: &str = "images.tar";
 /// Creates the system file. An existing file is not changed.
 pub(crate) fn convert(arguments: &NewArguments, output: &mut Output) -> Result<Exit, Error> {
     let path = &arguments.file;
-    let project = reading::read(&arguments.compose).map_err(Error::Input)?;
+    let mut project = reading::read(&arguments.compose).map_err(Error::Input)?;
+    let suite = arguments.suite.as_ref().map(|argument| suite::add(&mut project, argument));
+    let suite = suite.transpose().map_err(Error::Input)?;
     let folder = (path.with_file_name(".").canonicalize())
         .map_err(|error| Error::Input(format!("cannot create {}: {error}", path.display())))?;
     let mut remarks = Remarks::default();
-    let text = system_file(&project, &folder, &mut remarks);
+    let text = system_file(&project, suite.as_ref(), &folder, &mut remarks);
     if let Some(refusal) = remarks.refusal() {
         return Err(Error::Input(refusal));
     }
@@ -65,7 +69,7 @@ fn check_loading(path: &Path, folder: &Path, text: &str) -> Result<(), Error> {
         })
 }
 
-fn system_file(project: &Project, folder: &Path, remarks: &mut Remarks) -> String {
+fn system_file(project: &Project, suite: Option<&Suite>, folder: &Path, remarks: &mut Remarks) -> String {
     let nodes: u64 = project.running().map(|(_, service)| u64::from(service.count())).sum();
     if !(1..=MAX_NODES).contains(&nodes) {
         remarks
@@ -85,7 +89,9 @@ fn system_file(project: &Project, folder: &Path, remarks: &mut Remarks) -> Strin
             format!("`networks.{name}.internal`; an unknown name gets NXDOMAIN, and not SERVFAIL"),
         );
     }
-    let roles = project.running().map(|(name, _)| roles::role(project, name, folder, remarks));
+    let roles = project
+        .running()
+        .map(|(name, _)| roles::role(project, name, suite.filter(|it| it.service == *name), folder, remarks));
     format!(
         "name = {}\nroot = \"{IMAGES}\"\n{}{}",
         quoted(&project.name),
@@ -116,10 +122,13 @@ fn next_steps(project: &Project, arguments: &NewArguments) -> Vec<String> {
     let is_default = arguments.file == Path::new("seaworthy.toml") || arguments.file == Path::new("-");
     let system =
         if is_default { String::new() } else { format!(" --system {}", path_argument(&arguments.file)) };
-    lines.push(
-        "Unless a service has /opt/antithesis/test/v1, name its folder of test commands with `tests`. Then:"
-            .into(),
-    );
+    lines.push(match arguments.suite {
+        Some(_) => "Then:".into(),
+        None => {
+            "Unless a service has /opt/antithesis/test/v1, give one a `suite`, or a folder of `tests`. Then:"
+                .into()
+        }
+    });
     lines.push(format!("  {0}{system} process check && {0}{system} sweep --max-failures 1", program()));
     lines
 }

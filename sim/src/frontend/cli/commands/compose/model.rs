@@ -17,7 +17,7 @@ pub(super) struct Project {
     pub(super) variables: BTreeMap<String, String>,
 }
 
-#[derive(Default, Deserialize)]
+#[derive(Clone, Default, Deserialize)]
 #[serde(default)]
 pub(super) struct Service {
     pub(super) image: Option<String>,
@@ -38,8 +38,8 @@ pub(super) struct Service {
     pub(super) depends_on: BTreeMap<String, Dependency>,
     pub(super) healthcheck: Healthcheck,
     pub(super) post_start: Vec<Hook>,
-    restart: Option<String>,
-    scale: Option<u32>,
+    pub(super) restart: Option<String>,
+    pub(super) scale: Option<u32>,
     pub(super) deploy: Deploy,
     pub(super) volumes: Vec<Volume>,
     /// Each is a path, perhaps with a colon and options.
@@ -52,7 +52,7 @@ pub(super) struct Service {
     pub(super) other: BTreeMap<String, Value>,
 }
 
-#[derive(Default, Deserialize)]
+#[derive(Clone, Default, Deserialize)]
 #[serde(default)]
 pub(super) struct Attachment {
     pub(super) aliases: Vec<String>,
@@ -61,7 +61,7 @@ pub(super) struct Attachment {
     pub(super) other: BTreeMap<String, Value>,
 }
 
-#[derive(Default, Deserialize)]
+#[derive(Clone, Default, Deserialize)]
 #[serde(default)]
 pub(super) struct Hook {
     pub(super) command: Vec<String>,
@@ -71,7 +71,7 @@ pub(super) struct Hook {
     pub(super) privileged: bool,
 }
 
-#[derive(Deserialize)]
+#[derive(Clone, Deserialize)]
 pub(super) struct Dependency {
     pub(super) condition: Condition,
 }
@@ -86,7 +86,7 @@ pub(super) enum Condition {
     Completed,
 }
 
-#[derive(Default, Deserialize)]
+#[derive(Clone, Default, Deserialize)]
 #[serde(default)]
 pub(super) struct Healthcheck {
     pub(super) test: Vec<String>,
@@ -96,7 +96,7 @@ pub(super) struct Healthcheck {
     pub(super) other: BTreeMap<String, Value>,
 }
 
-#[derive(Default, Deserialize)]
+#[derive(Clone, Default, Deserialize)]
 #[serde(default)]
 pub(super) struct Deploy {
     replicas: Option<u32>,
@@ -105,7 +105,7 @@ pub(super) struct Deploy {
     pub(super) other: BTreeMap<String, Value>,
 }
 
-#[derive(Default, Deserialize)]
+#[derive(Clone, Default, Deserialize)]
 #[serde(default)]
 pub(super) struct DeployRestart {
     condition: Option<String>,
@@ -114,7 +114,7 @@ pub(super) struct DeployRestart {
     pub(super) other: BTreeMap<String, Value>,
 }
 
-#[derive(Deserialize)]
+#[derive(Clone, Deserialize)]
 pub(super) struct Volume {
     #[serde(rename = "type")]
     pub(super) kind: String,
@@ -127,7 +127,7 @@ pub(super) struct Volume {
 }
 
 /// A secret or a config that a service gets.
-#[derive(Deserialize)]
+#[derive(Clone, Deserialize)]
 pub(super) struct FileUse {
     pub(super) source: String,
     pub(super) target: Option<String>,
@@ -169,6 +169,11 @@ impl Project {
 }
 
 impl Service {
+    /// The same with one container, which never restarts.
+    pub(super) fn running_once(&self) -> Self {
+        Self { restart: None, scale: None, deploy: Deploy::default(), ..self.clone() }
+    }
+
     pub(super) fn count(&self) -> u32 {
         self.scale.or(self.deploy.replicas).unwrap_or(1)
     }

@@ -2,6 +2,7 @@
 
 use super::model::{Condition, Hook, Project, Service};
 use super::remarks::Remarks;
+use super::suite::Suite;
 use super::toml_text::{key, list, quoted, texts};
 use super::{faults, mounts};
 use crate::base::time::Span;
@@ -18,14 +19,21 @@ const HOST_VARIABLES: [&str; 3] =
 const POSTGRESQL_CHECK: [&str; 3] = ["pg_isready", "-h", "127.0.0.1"];
 
 /// Its table of TOML. `folder` is that of the system file.
-pub(super) fn role(project: &Project, name: &str, folder: &Path, remarks: &mut Remarks) -> String {
+pub(super) fn role(
+    project: &Project,
+    name: &str,
+    suite: Option<&Suite>,
+    folder: &Path,
+    remarks: &mut Remarks,
+) -> String {
     let service = &project.services[name];
     remarks.on_other_keys(name, service);
     let mut dependents = project.running().filter_map(|(_, other)| other.depends_on.get(name));
     let is_job = dependents.any(|dependency| dependency.condition == Condition::Completed);
     let mut addresses = service.networks.values().flatten().filter_map(|it| it.ipv4_address.as_deref());
     let (aliases, mounts) = (aliases(project, name), mounts::mounts(project, name, folder, remarks));
-    let faults = faults::of_role(name, service, remarks);
+    // No fault ends the node of a suite anyway.
+    let faults = if suite.is_some() { BTreeSet::new() } else { faults::of_role(name, service, remarks) };
     let hooks = Vec::from_iter(service.post_start.iter().map(|it| hook(name, it, remarks)));
     let role = project.role_name(name);
     if role != name {
@@ -38,6 +46,8 @@ pub(super) fn role(project: &Project, name: &str, folder: &Path, remarks: &mut R
         ("name", Some(quoted(&role))),
         ("count", Some(service.count().to_string())),
         ("image", Some(quoted(&project.saved_image(name)))),
+        ("suite", suite.map(|_| "true".into())),
+        ("start", suite.and_then(|it| it.script.as_deref()).map(quoted)),
         ("entrypoint", service.entrypoint.as_ref().map(texts)),
         ("command", service.command.as_ref().map(texts)),
         ("user", text(&service.user)),
@@ -50,10 +60,10 @@ pub(super) fn role(project: &Project, name: &str, folder: &Path, remarks: &mut R
         ("mounts", (!mounts.is_empty()).then(|| list(&mounts))),
         ("after", after(project, name, remarks)),
         ("post_start", (!hooks.is_empty()).then(|| list(&hooks))),
-        ("ready", ready(name, service, remarks).map(texts)),
+        ("ready", suite.map_or_else(|| ready(name, service, remarks), |_| None).map(texts)),
         ("ready_timeout", ready_timeout(name, service, remarks)),
         ("job", is_job.then(|| "true".into())),
-        ("restart", restart(name, service, remarks)),
+        ("restart", restart(name, service, remarks).filter(|_| suite.is_none())),
         ("unsupported_faults", (!faults.is_empty()).then(|| texts(faults))),
         ("unset_variables", (!unset.is_empty()).then(|| texts(unset))),
     ];

@@ -32,9 +32,9 @@ pub(crate) struct ReadyCluster {
 pub(crate) struct ReadySuite {
     pub(crate) suite: Suite,
     pub(crate) template: String,
-    /// The start of its `first_`.
-    pub(crate) first: Option<TimelineEvent>,
-    /// When that and the setup are over.
+    /// The starts of its `first_`, and of the trial of an ordinary suite.
+    pub(crate) first: Vec<TimelineEvent>,
+    /// When those and the setup are over.
     pub(crate) end: Span,
     /// The commands of the template that drive the system.
     pub(crate) drivers: Vec<(TestCommand, Pace)>,

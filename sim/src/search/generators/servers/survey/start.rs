@@ -43,9 +43,9 @@ pub(crate) fn start_until(run: &ServerRun<'_>, until: Span) -> Scenario {
     run.system.adapt_commands(&mut start.timeline, &Operations::default(), run.seed);
     if let Some(ready) = &run.survey.start.suite {
         start.setup = Some(ready.suite.setup);
-        if let Some(first) = &ready.first {
+        if let Some(first) = ready.first.first() {
             start.timeline.retain(|event| event.at <= first.at);
-            start.timeline.push(first.clone());
+            start.timeline.extend(ready.first.iter().cloned());
         }
     }
     start

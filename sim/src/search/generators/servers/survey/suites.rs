@@ -2,15 +2,17 @@
 
 use super::start::{ready_time, start_until};
 use crate::base::time::Span;
-use crate::scenarios::model::Setup;
-use crate::scenarios::suite::{Suite, TestCommand};
+use crate::scenarios::Scenario;
+use crate::scenarios::main_process::periods_of_work;
+use crate::scenarios::model::{Setup, SharedStart};
+use crate::scenarios::suite::{Suite, TIME_MAX, TestCommand};
 use crate::scenarios::survey_event::{SurveyEvent, SurveyEventKind};
 use crate::scenarios::surveyor::Surveyor;
 use crate::search::generators::servers::parts::survey_results::{Pace, ReadySuite};
 use crate::search::generators::servers::parts::{START, ServerRun};
 use seaworthy_protocol::test_commands::TestKind;
 
-/// The survey waits so long for a `first_`.
+/// The survey waits so long for a `first_`, and for the trial of an ordinary suite.
 const FIRST_TIME_MAX: Span = Span::seconds(600);
 
 /// It watches a driver for so many election timeouts.
@@ -22,9 +24,8 @@ pub(crate) const BURST: usize = 3;
 /// The ways in which a run can begin: a template, with one of its `first_` if it has any.
 pub(super) fn openings(suite: &Suite) -> Vec<(&str, Option<&TestCommand>)> {
     let mut openings = Vec::new();
-    for template in
-        suite.templates().into_iter().filter(|it| !suite.select(it, TestKind::meets_faults).is_empty())
-    {
+    let can_begin = |template: &&str| !suite.select(template, |kind| !kind.is_last()).is_empty();
+    for template in suite.templates().into_iter().filter(can_begin) {
         let firsts = suite.select(template, |kind| kind == TestKind::First);
         openings.extend(firsts.is_empty().then_some((template, None)));
         openings.extend(firsts.into_iter().map(|first| (template, Some(first))));
@@ -35,59 +36,130 @@ pub(super) fn openings(suite: &Suite) -> Vec<(&str, Option<&TestCommand>)> {
 /// The starts go through the openings in turn.
 pub(super) fn survey_suite(run: &mut ServerRun<'_>, surveyor: &Surveyor, suite: &Suite) {
     let openings = openings(suite);
-    let opening = openings.get((run.seed % openings.len().max(1) as u64) as usize);
-    let (template, first) = opening.copied().unwrap_or_default();
+    let (count, ordinary) =
+        (openings.len().max(1) as u64, suite.select("", |kind| kind == TestKind::Suite).pop());
+    let (template, first) = openings.get((run.seed % count) as usize).copied().unwrap_or_default();
     let earliest = if run.system.declaration.has_clients { ready_time(run) } else { suite.earliest };
     let mut ready = ReadySuite {
         suite: suite.clone(),
         template: template.to_owned(),
-        first: first.map(|first| first.start(earliest, None)),
+        first: first.into_iter().chain(ordinary).map(|first| first.start(earliest, None)).collect(),
         end: earliest,
         drivers: Vec::new(),
     };
     run.survey.start.suite = Some(ready.clone());
-    if suite.commands.is_empty() {
-        ready.end = earliest.max(await_ready_line(run, surveyor, suite));
-    } else {
-        (ready.end, ready.suite.commands) = await_first_command(run, surveyor, &ready);
+    let has_load = !suite.select(template, TestKind::meets_faults).is_empty();
+    let (end, events) = match has_load {
+        true => await_first_command(run, surveyor, &ready),
+        false => await_end_of_setup(run, surveyor, &ready),
+    };
+    (ready.end, ready.suite.commands) = (end, TestCommand::all_in(&events));
+    if !has_load {
+        let (delays, turn) =
+            (delays_of_main_process(run, surveyor, &ready, run.seed % count), run.seed / count);
+        // Every second start has the period that leads to the first check.
+        let position = if turn.is_multiple_of(2) { 0 } else { (turn / 2 + 1) as usize % delays.len().max(1) };
+        ready.end = earliest.max(end + delays.get(position).copied().unwrap_or_default());
     }
     let mut drivers = ready.suite.select(template, TestKind::is_driver);
     if drivers.is_empty() {
         drivers = ready.suite.select(template, TestKind::meets_faults);
     }
-    ready.drivers =
-        drivers.into_iter().map(|it| (it.clone(), measure_pace(run, surveyor, it, ready.end))).collect();
+    let pace = |command: &TestCommand| match command.kind {
+        TestKind::Suite => pace_of_trial(&events),
+        _ => measure_pace(run, surveyor, command, ready.end),
+    };
+    ready.drivers = drivers.into_iter().map(|it| (it.clone(), pace(it))).collect();
     // Drivers begin before the first fault.
-    let faults_begin = ready.end.0 + run.election_timeouts(opening.is_some().into()).0;
-    run.survey.start.delay = Span(faults_begin.saturating_sub(run.election_timeouts(START).0));
+    let faults_begin = ready.end + run.election_timeouts(has_load.into());
+    run.survey.start.delay = faults_begin - run.election_timeouts(START);
     run.survey.start.suite = Some(ready);
 }
 
-/// A main process goes on with its test at once, so this start must end exactly.
-fn await_ready_line(run: &ServerRun<'_>, surveyor: &Surveyor, suite: &Suite) -> Span {
-    let mut scenario = start_until(run, Span(2 * suite.ready.0 + run.election_timeouts(WATCHED_TIMEOUTS).0));
-    scenario.setup = Some(Setup { ends_run: true, ..suite.setup });
-    let ended = surveyor.run(&scenario).events.into_iter().find(|it| it.kind == SurveyEventKind::SetupEnded);
-    Span((ended.map_or(suite.ready.0, |it| it.at.0) + 1).next_multiple_of(Span::millis(1).0))
+/// The time of the schedule at which the faults of a short run begin.
+pub(crate) fn time_of_first_fault(run: &ServerRun<'_>) -> Span {
+    let Some(ready) = &run.survey.start.suite else { return run.election_timeouts(START) };
+    let ordinary = ready.drivers.iter().find(|(it, _)| it.kind == TestKind::Suite);
+    match ready.drivers.is_empty() {
+        // A main process that is the test is at work already.
+        true => end_of_setup(run),
+        // A fault must be able to meet the last test of an ordinary suite too.
+        false => {
+            run.election_timeouts(START)
+                + whole_millis(ordinary.and_then(|(_, pace)| pace.length).unwrap_or_default())
+        }
+    }
 }
 
-/// Runs the start for longer and longer, each time from the checkpoint of the run before. Returns its end, and the commands.
+fn whole_millis(span: Span) -> Span {
+    Span(span.0.next_multiple_of(Span::millis(1).0))
+}
+
+fn end_of_setup_in(events: &[SurveyEvent]) -> Option<Span> {
+    events.iter().find(|it| it.kind == SurveyEventKind::SetupEnded).map(|it| it.at.since_start())
+}
+
+/// A main process goes on with its test at once, so this start must end exactly.
+fn await_end_of_setup(
+    run: &ServerRun<'_>,
+    surveyor: &Surveyor,
+    ready: &ReadySuite,
+) -> (Span, Vec<SurveyEvent>) {
+    let suite = &ready.suite;
+    let more = if ready.first.is_empty() { run.election_timeouts(WATCHED_TIMEOUTS) } else { FIRST_TIME_MAX };
+    let mut scenario = start_until(run, suite.ready * 2 + more);
+    scenario.setup = Some(Setup { ends_run: true, ..suite.setup });
+    let events = surveyor.run(&scenario).events;
+    (whole_millis(end_of_setup_in(&events).unwrap_or(suite.ready) + Span(1)), events)
+}
+
+/// How long after the setup a main process begins each of its periods of work. One run serves all starts with this `opening`.
+fn delays_of_main_process(
+    run: &ServerRun<'_>,
+    surveyor: &Surveyor,
+    ready: &ReadySuite,
+    opening: u64,
+) -> Vec<Span> {
+    if run.system.declaration.has_clients {
+        return Vec::new();
+    }
+    surveyor.once(("main process", opening), || {
+        let calm =
+            Scenario { timeline: ready.first.clone(), ..run.system.scenario_for_tests(ready.suite.setup) };
+        let (gap, mut more) = (calm.cluster.election_timeout_max, Span::seconds(1));
+        loop {
+            let until = whole_millis(ready.suite.ready) + more;
+            let shared_start = Some(SharedStart { seed: 0, until });
+            let mut scenario = Scenario { duration: until + Span::micros(1), shared_start, ..calm.clone() };
+            scenario.liveness.check = false;
+            let seen = surveyor.run(&scenario);
+            let end = end_of_setup_in(&seen.events).unwrap_or(until);
+            let periods = periods_of_work(&seen.events, end, gap);
+            if !periods.is_empty() || !seen.is_whole || TIME_MAX <= more {
+                return periods.into_iter().map(|at| whole_millis(at - end)).collect();
+            }
+            more = more * 2;
+        }
+    })
+}
+
+/// Runs the start for longer and longer, each time from the checkpoint of the run before. Returns its end, and its events.
 fn await_first_command(
     run: &ServerRun<'_>,
     surveyor: &Surveyor,
     ready: &ReadySuite,
-) -> (Span, Vec<TestCommand>) {
+) -> (Span, Vec<SurveyEvent>) {
     let begin = ready.end.max(ready.suite.ready).0.next_multiple_of(Span::millis(100).0);
     let timeout =
-        if ready.first.is_some() { FIRST_TIME_MAX } else { run.election_timeouts(WATCHED_TIMEOUTS) };
+        if !ready.first.is_empty() { FIRST_TIME_MAX } else { run.election_timeouts(WATCHED_TIMEOUTS) };
     let mut more = Span::millis(500).0;
     loop {
         let until = Span(begin + more);
         let start = surveyor.run(&start_until(run, until));
-        let has_ended = start.events.iter().any(|it| it.kind == SurveyEventKind::SetupEnded);
+        let has_ended = end_of_setup_in(&start.events).is_some();
         // Without an end, the runs of the sweep report what has happened.
         if has_ended || !start.is_whole || begin + timeout.0 < more {
-            return (until, TestCommand::all_in(&start.events));
+            return (until, start.events);
         }
         more *= 2;
     }
@@ -110,6 +182,12 @@ fn measure_pace(run: &ServerRun<'_>, surveyor: &Surveyor, command: &TestCommand,
         true => pace_since(second, &events),
         false => pace_since(begin, &watch(&[begin], WATCHED_TIMEOUTS)),
     }
+}
+
+/// That of the last run of an ordinary suite among the events of a start.
+fn pace_of_trial(events: &[SurveyEvent]) -> Pace {
+    let began = events.iter().rposition(|it| it.kind == SurveyEventKind::TestBegan);
+    began.map_or_else(Pace::default, |began| pace_since(events[began].at.since_start(), &events[began..]))
 }
 
 /// The time of the schedule at which the shared start ends.

@@ -24,7 +24,7 @@ pub(super) fn service_outage(run: &mut ServerRun<'_>) {
     let most = timeout * 4 / run.draw.any_of(&[1, 8, 64]);
     run.wait_between(Span::ZERO, most);
     // A main process that is the test costs more than a restart.
-    let has_commands = run.all_nodes().into_iter().any(|node| run.has_test_commands_at(node));
+    let has_commands = run.survey.start.suite.as_ref().is_some_and(|it| !it.drivers.is_empty());
     for _ in 0..if ends && has_commands { run.draw.between(1, 2) } else { 3 } {
         let is_whole = (ends || *outage == &PAUSE) && run.draw.one_in(3);
         let nodes = if is_whole { nodes.clone() } else { vec![run.draw.any_of(nodes)] };

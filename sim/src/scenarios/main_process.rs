@@ -1,0 +1,57 @@
+//! Finds out when a main process that is the test does its work. It may sleep or wait for long before that.
+
+use super::survey_event::{SurveyEvent, SurveyEventKind};
+use crate::base::time::Span;
+use std::collections::BTreeSet;
+
+/// The times after `since` at which such a process begins to work, after a pause that is longer than `gap`. The period of its first
+/// check comes first, and then the earlier ones, in which it may have made the load that it checks. Empty if no such process has
+/// checked anything.
+///
+/// A test talks to other nodes, and does not listen. If several nodes do so, the one that checks last is taken.
+pub(crate) fn periods_of_work(events: &[SurveyEvent], since: Span, gap: Span) -> Vec<Span> {
+    let nodes_with = |is_wanted: fn(&SurveyEventKind) -> bool| {
+        BTreeSet::from_iter(events.iter().filter(|it| is_wanted(&it.kind)).map(|it| it.node))
+    };
+    let mut testers = &nodes_with(|kind| matches!(kind, SurveyEventKind::PacketTo(_)))
+        - &nodes_with(|kind| *kind == SurveyEventKind::Listens);
+    let later = events.iter().filter(|it| since <= it.at.since_start());
+    let first_checks =
+        later.clone().filter(|it| it.kind == SurveyEventKind::Check && testers.remove(&it.node));
+    let Some(check) = Vec::from_iter(first_checks).pop() else { return Vec::new() };
+    let is_work = |it: &&SurveyEvent| {
+        it.node == check.node && it.at <= check.at && matches!(it.kind, SurveyEventKind::PacketTo(_))
+    };
+    let times = Vec::from_iter(later.filter(is_work).map(|it| it.at.since_start()));
+    let periods = times.chunk_by(|one, next| *next <= *one + gap);
+    periods.rev().map(|period| period[0]).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::time::Time;
+    use SurveyEventKind::*;
+    use seaworthy_core::types::NodeId;
+
+    #[test]
+    fn the_work_that_leads_to_the_first_check_of_a_client_counts() {
+        let [server, tester] = [1, 2].map(NodeId::new);
+        let events = [
+            (0, server, Listens),
+            (1, tester, PacketTo(server)),
+            (1, server, PacketTo(tester)),
+            (2, server, Check),
+            (70, tester, PacketTo(server)),
+            (71, tester, PacketTo(server)),
+            (80, tester, Check),
+            (90, tester, PacketTo(server)),
+        ];
+        let events =
+            events.map(|(at, node, kind)| SurveyEvent { at: Time::ZERO + Span::seconds(at), node, kind });
+        let periods = |events, since| periods_of_work(events, Span::seconds(since), Span::seconds(2));
+        assert_eq!(periods(&events, 0), [70, 1].map(Span::seconds));
+        assert_eq!(periods(&events, 2), [Span::seconds(70)]);
+        assert_eq!(periods(&events[..6], 0), []);
+    }
+}

@@ -1,0 +1,96 @@
+//! The key `suite`: ordinary tests, which must pass before and after the faults.
+
+#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
+
+use super::test_commands::{STORE, Suite};
+
+const ASK: &str = "read -t 1 now </dev/tcp/10.0.0.1/7000";
+
+/// A trial, a kill of the store, load while it is down, and load after its restart.
+const OUTAGE: [(u32, &str); 5] =
+    [(1, "suite"), (12, r#"{"kill": [1]}"#), (13, "suite"), (14, r#"{"restart": [1]}"#), (16, "suite")];
+
+/// With the bug, the store says nothing after a restart.
+fn application(keys: &str, script: &str, commands: &[(&str, &str)]) -> Suite {
+    let store =
+        STORE.replace("while (1)", "sleep 9999 if -s F and $ENV{BUGS}; while (1)").replace("rm -f", ":");
+    let file = store.replace("tests = \"tests\"", &format!("count = 1\n{keys}"));
+    Suite::new(&file, &[&[("helper_suite", script)], commands].concat())
+}
+
+fn with_suite(script: &str) -> Suite {
+    application("suite = 'tests/helper_suite'", script, &[])
+}
+
+#[test]
+fn a_suite_is_load_during_the_faults_and_a_verdict_after_them() {
+    let suite =
+        with_suite(&format!("{ASK} || {{ echo 'FAILED test_store.py::test_count - no answer'; exit 3; }}"));
+    suite.scenario(&OUTAGE).expect(
+        "sweep x.json --seeds 1",
+        0,
+        &["passed after the faults in 1 of 1 run.", "it has failed in 1 of 2 starts"],
+    );
+    let parts = ["VIOLATION \"suite\"", "It exits with 3", "This test fails: test_store.py::test_count"];
+    suite.expect("sweep x.json --seeds 1 --inject forgets", 1, &parts);
+    suite.expect("sweep x.json --seeds 1 --inject forgets --without suite", 4, &["has had no verdict"]);
+    suite.expect("process check", 0, &["ok suite"]);
+    suite.expect("sweep windows walk --seeds 3 --jobs 1", 0, &["passed after the faults in 6 of 6 runs"]);
+    suite.expect("sweep windows --seeds 4 --jobs 1 --max-failures 1 --inject forgets", 1, &parts);
+}
+
+#[test]
+fn a_suite_that_fails_without_faults_is_no_finding() {
+    for (script, reason) in [
+        (
+            "echo no such table; exit 2",
+            "fails without any fault, so it cannot judge the application. It exits with 2: no such table",
+        ),
+        ("mkdir /data/alice", "passes once, and then fails without any fault"),
+        ("sleep 9999", "It has not ended within 600s"),
+    ] {
+        let suite = with_suite(script);
+        suite.scenario(&OUTAGE).expect("sweep x.json --seeds 1", 3, &[reason]);
+        suite.expect("process check", 1, &[reason]);
+    }
+}
+
+#[test]
+fn a_suite_gets_further_attempts_and_must_end() {
+    let after_four =
+        |then: &str| format!("echo >>/data/runs; runs=$(wc -l </data/runs); [ $runs -le 4 ] || {then}");
+    with_suite(&after_four("[ $runs = 9 ]")).scenario(&OUTAGE).expect(
+        "sweep x.json --seeds 1",
+        0,
+        &["in 1 of 1 run."],
+    );
+    with_suite(&after_four("sleep 9999")).scenario(&OUTAGE).expect(
+        "sweep x.json --seeds 1",
+        1,
+        &["`suite` has not ended within"],
+    );
+}
+
+#[test]
+fn a_suite_joins_the_commands_of_any_template() {
+    let commands = [("t/first_a", "touch /data/a"), ("t/eventually_b", "true")];
+    let suite = application("suite = ['tests/helper_suite']\ntests = 'tests'", "[ -e /data/a ]", &commands);
+    suite.expect("sweep windows --seeds 2 --jobs 1", 0, &["in 2 of 2 runs", "t/eventually_b 2 of 2"]);
+}
+
+#[test]
+fn the_command_of_a_role_can_be_its_suite() {
+    let (store, _) = STORE.split_once("tests = ").unwrap();
+    let with = |keys: &str| Suite::new(&format!("{store}{keys}"), &[("helper_suite", ASK)]);
+    let role = "count = 1\nsuite = true\nstart = 'tests/helper_suite'\n";
+    with(role).expect("sweep windows --seeds 2 --jobs 1", 0, &["in 2 of 2 runs"]);
+    with("count = 1\nsuite = 'tests/helper_suite'").expect("process check", 0, &["ok suite"]);
+    for (keys, mistake) in [
+        ("count = 1\nsuite = true".to_owned(), "has no command"),
+        ("count = 1\nsuite = []".to_owned(), "is empty"),
+        (format!("{role}job = true"), "a job ends"),
+        (format!("{role}[[roles]]\nname = 'more'\n{role}"), "has a `suite` too"),
+    ] {
+        with(&keys).expect("process check", 2, &[mistake]);
+    }
+}
