@@ -31,8 +31,8 @@ pub(crate) use reading::expectation_place::line_of_expectation;
 pub use reading::schema::schema;
 pub(crate) use reading::unused::warnings_about;
 pub(crate) use seaworthy_engine::scenarios::{
-    ClusterFeaturesExt, CommandText, Scenario, Unused, UnusedPart, evaluate_expectations, json_text,
-    message_wording, model, random_operations, restrictions, scalar, shown, survey_event,
+    ClusterFeaturesExt, CommandText, Scenario, Unused, UnusedPart, evaluate_expectations, exchange,
+    json_text, message_wording, model, random_operations, restrictions, scalar, shown, survey_event,
 };
 pub use system_description::SystemDescription;
 #[cfg(feature = "system-cli")]

@@ -39,6 +39,9 @@ impl Simulator {
             };
             events.push(SurveyEvent { at: *at, node, kind });
         }
+        events.extend(std::mem::take(&mut recording.internal_mut().exchanges).into_iter().map(|it| {
+            SurveyEvent { at: it.at, node: it.caller, kind: SurveyEventKind::Exchange(Box::new(it)) }
+        }));
         events.sort_shared_by_key(|event| event.at);
         SurveyRun { events, is_whole: scenario.duration <= report.virtual_time }
     }

@@ -184,7 +184,7 @@ impl Declaration {
             FaultKind::CrashAt | FaultKind::CrashMidStep => self.supports(FaultKind::Crash),
             FaultKind::KillAt => self.supports(FaultKind::Kill),
             FaultKind::TearWrite => self.supports(FaultKind::CrashAt) && self.supports(FaultKind::TornWrite),
-            FaultKind::InterruptStart => self.has_machine(),
+            FaultKind::InterruptStart | FaultKind::InterruptExchange => self.has_machine(),
             FaultKind::HangSync => self.supports(FaultKind::SlowDisk),
             FaultKind::ResetConnection => self.supports(FaultKind::ResetConnections),
             // A large write arrives late, and in parts.

@@ -90,7 +90,7 @@ impl FaultKind {
                 self,
                 SlowDisk | FailSync | FillDisk | RenameBeforeData | SyncWithoutNames | RangeSync | ZeroTail
             )
-            || matches!(self, LostWrites)
+            || matches!(self, LostWrites | InterruptExchange)
             || matches!(
                 self,
                 Leftovers | UptimeReset | DistinctHosts | SmallBuffers | CoarseFileTimes | ReusedInodes

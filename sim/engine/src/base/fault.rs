@@ -386,6 +386,8 @@ fault_kinds! {
     UnorderedNames = "unordered_names",
     /// The answer to a lookup has lacked a node that does not run.
     ContainerDns = "container_dns",
+    /// A chosen request between two nodes is lost, or its reply is lost or late, or its caller is killed before the reply.
+    InterruptExchange = "interrupt_exchange",
 }
 
 impl FaultKind {
@@ -399,6 +401,7 @@ impl FaultKind {
                     | Self::LimitBandwidth
                     | Self::ResetConnection
                     | Self::InterruptStart
+                    | Self::InterruptExchange
             )
             || self.first_revision().is_some()
     }

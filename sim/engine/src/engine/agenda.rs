@@ -42,7 +42,7 @@ pub(crate) enum ServerEvent {
     MemberStep {
         after: u64,
     },
-    /// The time of an `interrupt_start` is over. `pause` is the number of its pause, if it is one.
+    /// The time of an `interrupt_start` or an `interrupt_exchange` is over. `pause` is the number of its pause, if it is one.
     InterruptionOver {
         node: usize,
         incarnation: u32,

@@ -4,6 +4,7 @@ use crate::base::fault::FaultKind;
 use crate::base::service::Tries;
 use crate::base::sorted_map::SortedMap;
 use crate::engine::report::{MessageCounts, OperationCounts, SdkUse};
+use seaworthy_core::types::NodeId;
 
 #[derive(Debug, Default)]
 pub(crate) struct Counts {
@@ -14,6 +15,8 @@ pub(crate) struct Counts {
     /// The most that one `file_fault` has counted.
     pub(crate) file_operations: u32,
     pub(crate) faults: SortedMap<FaultKind, u64>,
+    /// Those of them that were aimed at nodes.
+    pub(crate) faults_of_nodes: SortedMap<(NodeId, FaultKind), u64>,
     /// Whether the time of the faults has ended before the first answer, for which they were waiting.
     pub(crate) has_started_late: bool,
     pub(crate) has_started_test: bool,
@@ -26,5 +29,11 @@ impl Counts {
     /// Counts a fault that took effect.
     pub(crate) fn fault(&mut self, kind: FaultKind) {
         *self.faults.get_or_default(kind) += 1;
+    }
+
+    /// The same for a fault that was aimed at these nodes.
+    pub(crate) fn fault_at(&mut self, nodes: &[NodeId], kind: FaultKind) {
+        self.fault(kind);
+        nodes.iter().for_each(|node| *self.faults_of_nodes.get_or_default((*node, kind)) += 1);
     }
 }

@@ -6,6 +6,7 @@ pub mod evaluate_expectations;
 pub mod restrictions;
 mod fit_to_design;
 pub mod random_operations;
+pub mod exchange;
 pub mod survey_event;
 mod command_text;
 mod unused;

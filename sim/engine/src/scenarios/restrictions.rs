@@ -141,6 +141,7 @@ fn action_needs(system: &Declaration, action: &Action) -> Option<Need> {
             Some(Need::Other("`learn` and `node` in a change of the members".into()))
         }
         Action::InterruptStart { fault, .. } => fault_needs(system, fault.kind()),
+        Action::InterruptExchange { fault, .. } => fault_needs(system, fault.kind()),
         Action::FileFault { .. } if system.server.is_none() => {
             Some(Need::Other("`file_fault`, which is only for servers".into()))
         }

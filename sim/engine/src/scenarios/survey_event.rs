@@ -1,6 +1,7 @@
 //! What the survey of a server learns from a run. It is no part of the fingerprint.
 
 use crate::base::time::Time;
+use crate::scenarios::exchange::Exchange;
 use crate::scenarios::model::CrashPoint;
 use seaworthy_core::types::NodeId;
 
@@ -34,6 +35,8 @@ pub enum SurveyEventKind {
     SetupEnded,
     /// A program has checked an assertion, or has passed with its exit code.
     Check,
+    /// The node has made this request.
+    Exchange(Box<Exchange>),
     TestBegan,
     /// A test command has ended by itself.
     TestEnded,

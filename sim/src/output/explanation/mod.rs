@@ -36,7 +36,7 @@ pub use causal_past::causal_depth;
 pub(crate) use property_text::rule_text;
 pub use property_text::statement;
 pub(crate) use property_text::statement_for;
-pub(crate) use servers::{PathItem, path_of_data};
+pub(crate) use servers::{PathItem, line_with_names, path_of_data};
 
 use crate::base::history::OperationId;
 use crate::base::property::Property;

@@ -102,6 +102,8 @@ impl PageData {
             has_own_words: false,
             is_of_server: false,
             services: Vec::new(),
+            fault: None,
+            packets: Vec::new(),
             absences: Vec::new(),
             cuts: Vec::new(),
             arrows: Vec::new(),

@@ -293,13 +293,15 @@ function drawGutter(c, height) {
   for (const [lane, place] of view.places) {
     c.font = "600 12px system-ui, sans-serif";
     c.fillStyle = ink.ink;
-    c.fillText(laneName(lane), 8, place.middle, GUTTER - 12);
+    const isService = run.services !== undefined && lane < run.nodes;
+    c.fillText(laneName(lane), 8, place.middle, isService ? GUTTER - 60 : GUTTER - 12);
     c.font = "11px system-ui, sans-serif";
     if (lane >= run.nodes) continue;
-    const [doing, progress] = stateOf(lane + 1, cursor());
-    const [role, commit] = run.services ? [run.services[lane], doing] : [doing, progress];
+    const [role, commit] = stateOf(lane + 1, cursor());
     c.fillStyle = ink.faint;
-    if (place.height >= 28) {
+    if (isService) {
+      c.fillText(role, GUTTER - 46, place.middle, 42);
+    } else if (place.height >= 28) {
       c.fillText(role, 32, place.middle - 7, GUTTER - 36);
       c.fillText(commit, 32, place.middle + 7);
     } else {

@@ -41,7 +41,7 @@ pub(super) fn kind_of_event(event: &TraceEvent) -> Kind {
         TraceEvent::Print(_) | TraceEvent::ClientPrint { .. } => Kind::Print,
         TraceEvent::Operation(_) | TraceEvent::Asked(_) | TraceEvent::ClientPacket { .. } => Kind::Client,
         TraceEvent::Statement { client: Some(_), .. } => Kind::Statement,
-        TraceEvent::Packet(_)
+        TraceEvent::Packet { .. }
         | TraceEvent::Statement { .. }
         | TraceEvent::Note(_)
         | TraceEvent::Test(_)

@@ -56,7 +56,7 @@ const atLine = (index) => run.lines[index][AT];
 const failureAt = () => (isHistory() ? atLine(run.focus) : run.end);
 
 function laneName(lane) {
-  if (lane < run.nodes) return "n" + (lane + 1);
+  if (lane < run.nodes) return run.services?.[lane] ?? "n" + (lane + 1);
   return isHistory() ? run.processes[lane] : "c" + (lane - run.nodes + 1);
 }
 
@@ -81,6 +81,7 @@ function loadRun(data) {
   model = {
     ...linkLines(clientOf),
     clientOf,
+    packets: new Map(run.packets),
     lanes: [...Array(run.nodes).keys(), ...clients].sort((a, b) => a - b),
     // Lines that are drawn as a mark at their time. Messages and operations have their own shapes.
     marks: [...run.lines.keys()].filter((index) => Object.hasOwn(MARK_OFFSETS, run.lines[index][KIND])),

@@ -43,16 +43,22 @@ function select(index) {
     scrollToLine(index);
   }
   byId("detail").textContent = line ? detailOf(index) : "";
+  byId("detail").classList.toggle("of-packet", packetOf(index) !== undefined);
   drawRows();
   redraw();
   document.dispatchEvent(new Event("cursorchange"));
 }
 
+// The whole text of the packet that a line sends or delivers, if the line lacks some.
+const packetOf = (index) => model.packets.get(index) ?? model.packets.get(model.otherEnd.get(index));
+
 function detailOf(index) {
   const line = run.lines[index],
     source = run.sources?.[index];
   if (isHistory()) return source ? `${source.place} · ${source.text}` : line[TEXT];
-  return `line ${index + 1} of ${run.lines.length} · ${clock(line[AT], 1)} · step ${line[STEP]} · ${line[TEXT]}`;
+  const packet = packetOf(index);
+  const text = packet ? `${line[TEXT]}\n${packet}` : line[TEXT];
+  return `line ${index + 1} of ${run.lines.length} · ${clock(line[AT], 1)} · step ${line[STEP]} · ${text}`;
 }
 
 // Shows the run as far as it has come at the time `at`, on an axis of `length` nanoseconds.
@@ -111,7 +117,15 @@ function setWhy(wanted) {
   document.dispatchEvent(new Event("whychange"));
   drawLegend();
   if (run.focus === null) toBeginning();
-  else toFocus();
+  else if (run.fault === undefined) toFocus();
+  else toFault();
+}
+
+// Shows the fault that matters to an application, with the lines around it.
+function toFault() {
+  if (state.why) lookAtAll();
+  else look(atLine(Math.max(0, run.fault - 40)), atLine(Math.min(run.lines.length - 1, run.fault + 10)));
+  select(run.fault);
 }
 
 // The fragment for the current view, such as `why&t=3.52`.

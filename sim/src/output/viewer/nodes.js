@@ -47,7 +47,7 @@ function drawBands(c) {
         view.captions.push({ x: left, y: middle - 6, w: wide, h: 12 });
       }
     }
-    hit(band.line, `n${band.node} ${band.role} ${run.has_own_words ? "@" : "in term "}${band.term}`, { x, y, w, h });
+    hit(band.line, `${laneName(nodeLane(band.node))} ${band.role} ${run.has_own_words ? "@" : "in term "}${band.term}`, { x, y, w, h });
   });
   model.absences.each(state.start, state.end, (absence) => {
     const place = view.places.get(nodeLane(absence.node));
@@ -64,7 +64,7 @@ function drawBands(c) {
       c.fillStyle = absence.paused ? ink.unsure : ink.bad;
       c.fillText(word, x + 13, place.middle);
     }
-    hit(absence.line, `n${absence.node} ${word}`, { x, y, w, h });
+    hit(absence.line, `${laneName(nodeLane(absence.node))} ${word}`, { x, y, w, h });
   });
 }
 

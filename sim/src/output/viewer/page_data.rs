@@ -14,13 +14,18 @@ use crate::engine::report::{
 };
 use crate::engine::trace::arrows::{DrawnArrow, arrows};
 use crate::engine::trace::cut_links::{CutPeriod, cut_periods};
-use crate::engine::trace::{EventLine, Record, Recording, RecordingExt, TraceEvent, TraceLine};
+use crate::engine::trace::{
+    EventLine, HostFaultEvent, Record, Recording, RecordingExt, TraceEvent, TraceLine,
+};
 use crate::output::artifact::{HistoryKind, HistoryRecord};
-use crate::output::explanation::{Explanation, omission, path_of_data, subjects_of};
+use crate::output::explanation::{Explanation, line_with_names, omission, path_of_data, subjects_of};
 use crate::scenarios::Scenario;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
 use serde::Serialize;
+
+/// The most bytes of the whole texts of packets.
+const PACKET_BYTES_MAX: usize = 4 << 20;
 
 /// A run as a timeline. Times are nanoseconds since its start; lines of the trace are numbered from 0.
 #[derive(Debug, Serialize)]
@@ -62,6 +67,12 @@ pub(super) struct PageData {
     /// The name of each node. Left out if they have none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) services: Vec<String>,
+    /// The line at which the page of an application opens. Left out for other runs.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) fault: Option<usize>,
+    /// The lines that show only the beginning of a packet, each with its whole text. Left out if there are none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) packets: Vec<(usize, String)>,
     pub(super) absences: Vec<Absence>,
     pub(super) cuts: Vec<CutPeriod>,
     pub(super) arrows: Vec<DrawnArrow>,
@@ -180,6 +191,11 @@ impl PageData {
         let last_step = report.violation.as_ref().map_or(u64::MAX, |found| found.step);
         let is_event = |line: EventLine| !matches!(line.event, Some(TraceEvent::End(_)));
         let focus = recording.lines().rposition(|line| line.step <= last_step && is_event(line));
+        let services = &recording.internal().services;
+        for (shown, line) in builder.lines.iter_mut().zip(recording.lines()).filter(|_| !services.is_empty())
+        {
+            shown.4 = line_with_names(&line, &line.text, services);
+        }
         let PageDataBuilder {
             lines, bands, absences, calls, client_lines, mut operations, positions, ..
         } = builder;
@@ -208,6 +224,8 @@ impl PageData {
             nodes: scenario.cluster.servers(),
             clients: operations.iter().map(|operation| operation.client).max().unwrap_or(0),
             focus: focus.filter(|_| explanation.is_some()),
+            fault: fault_that_matters(recording, &lines),
+            packets: whole_packets(recording),
             lines,
             bands,
             logs: log_changes(recording),
@@ -216,12 +234,12 @@ impl PageData {
             states: state_changes(recording),
             has_own_words: recording.internal().has_own_words,
             is_of_server: recording.is_of_server(),
-            services: recording.internal().services.clone(),
+            services: services.clone(),
             absences,
             cuts: cut_periods(&recording.trace, end),
             arrows: arrows(&recording.trace)
                 .iter()
-                .map(|arrow| arrow.drawn(recording.internal().has_own_words))
+                .map(|arrow| arrow.drawn(recording.internal().has_own_words).with_names(services))
                 .collect(),
             calls,
             client_lines,
@@ -235,6 +253,33 @@ impl PageData {
             sources: Vec::new(),
         }
     }
+}
+
+/// The last interruption of an exchange, or else the beginning of the last fault.
+fn fault_that_matters(recording: &Recording, lines: &[Line]) -> Option<usize> {
+    let is_aimed = |line: EventLine| {
+        matches!(line.event, Some(TraceEvent::Fault(HostFaultEvent::ExchangeInterrupted { .. })))
+    };
+    let is_fault = |line: &Line| matches!(line.3, Kind::Fault);
+    let last = || {
+        let at = lines.iter().rfind(|line| is_fault(line))?.0;
+        lines.iter().position(|line| line.0 == at && is_fault(line))
+    };
+    recording.lines().rposition(is_aimed).or_else(last).filter(|_| !recording.internal().services.is_empty())
+}
+
+/// The last ones, as far as the page has room.
+fn whole_packets(recording: &Recording) -> Vec<(usize, String)> {
+    let mut bytes = 0;
+    let packets = recording.lines().enumerate().rev().filter_map(|(position, line)| match line.event? {
+        TraceEvent::Packet { whole_text, .. } => Some((position, whole_text.clone()?)),
+        _ => None,
+    });
+    let fits = |(_, text): &(usize, String)| {
+        bytes += text.len();
+        bytes <= PACKET_BYTES_MAX
+    };
+    packets.take_while(fits).collect()
 }
 
 /// Builds the data from the trace, line by line.

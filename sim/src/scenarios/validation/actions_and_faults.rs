@@ -44,6 +44,9 @@ impl Validator<'_> {
                 self.counted(&path.key("interrupt_start"), *node, *nth);
                 self.positive(&path.key("interrupt_start").key("for"), *duration);
             }
+            Action::InterruptExchange { callers, callees, nth, duration, .. } => {
+                self.interrupt_exchange(&path.key("interrupt_exchange"), [callers, callees], *nth, *duration)
+            }
             Action::Resume(target) => self.target(&path.key("resume"), *target),
             Action::Campaign(target) => self.target(&path.key("campaign"), *target),
             Action::Crash(targets) => self.targets(&path.key("crash"), targets),
@@ -130,6 +133,19 @@ impl Validator<'_> {
     fn limit_bandwidth(&mut self, path: &Path<'_>, node: Target, bytes_per_second: u64, duration: Span) {
         self.timed(path, node, duration);
         self.range(&path.key("bytes_per_second"), bytes_per_second, 1_000, 1_000_000_000);
+    }
+
+    fn interrupt_exchange(
+        &mut self,
+        path: &Path<'_>,
+        [callers, callees]: [&[Target]; 2],
+        nth: u32,
+        duration: Span,
+    ) {
+        self.targets(&path.key("callers"), callers);
+        self.targets(&path.key("callees"), callees);
+        self.range(&path.key("nth"), nth.into(), 1, u32::MAX.into());
+        self.positive(&path.key("for"), duration);
     }
 
     fn reset_connection(&mut self, path: &Path<'_>, node: Target, peers: &[Target], nth: Option<u32>) {

@@ -182,7 +182,7 @@ impl Validator<'_> {
             }
             Need::Fault(kind)
                 if !self.system.declaration.has_machine()
-                    && (kind == FaultKind::InterruptStart
+                    && (matches!(kind, FaultKind::InterruptStart | FaultKind::InterruptExchange)
                         || HostFault::ALL
                             .iter()
                             .any(|fault| fault.kind() == kind && fault.needs_machine())) =>

@@ -34,6 +34,7 @@ use language::draw::Draw;
 use language::script::Script;
 use language::timed_runs;
 use seaworthy_core::kv::Store;
+pub(crate) use servers::each_exchange;
 pub(crate) use servers::starts::has_fault_in_first_start;
 use servers::windows::Window;
 use servers::{long_runs, short_runs};
@@ -291,6 +292,14 @@ pub(crate) static SINGLE_WINDOWS: LazyLock<Vec<Generator>> = LazyLock::new(|| {
     servers::windows::WINDOWS.iter().map(generator).collect()
 });
 
+/// The runs of `sweep --exchanges`. It is in no list, because its seeds only count the interruptions.
+pub(crate) static EACH_EXCHANGE: Generator = Generator {
+    name: "each-exchange",
+    description: "One interruption of one exchange between services.",
+    write: each_exchange::write,
+    ..WINDOWS
+};
+
 /// The system for which scenarios are drawn if a program names none.
 pub(crate) static FULL_RAFT: LazyLock<SystemDescription> = LazyLock::new(|| {
     let commands = Arc::new(Store::specification());
@@ -307,12 +316,16 @@ pub(crate) static FULL_RAFT: LazyLock<SystemDescription> = LazyLock::new(|| {
 
 impl Generator {
     pub(crate) fn named(name: &str) -> Option<&'static Self> {
-        GENERATORS.iter().chain(&*SINGLE_WINDOWS).find(|generator| generator.name == name)
+        GENERATORS
+            .iter()
+            .chain(&*SINGLE_WINDOWS)
+            .chain([&EACH_EXCHANGE])
+            .find(|generator| generator.name == name)
     }
 
     /// Whether a file of its name is meant instead. Such a file could be named before the generator existed.
     pub(crate) fn yields_to_file(&self) -> bool {
-        self.name == WALK.name || self.window.is_some()
+        [WALK.name, EACH_EXCHANGE.name].contains(&self.name) || self.window.is_some()
     }
 
     fn is_for_servers(&self) -> bool {

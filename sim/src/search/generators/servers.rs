@@ -19,5 +19,6 @@ mod walk;
 pub(super) mod windows;
 pub(super) mod short_runs;
 pub(super) mod long_runs;
+pub(crate) mod each_exchange;
 #[cfg(test)]
 mod tests;

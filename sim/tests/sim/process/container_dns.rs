@@ -108,7 +108,7 @@ fn only_an_application_gets_the_fault_and_can_rule_it_out() {
     let roles =
         [("job", "job = true\nstart = 'sleep 1'"), ("api", "after = { job = 'finished' }"), ("proxy", proxy)];
     let application = services("", &roles);
-    application.run("process check").expect(1, "n3 (proxy) has ended: exit code 2");
+    application.run("process check").expect(1, "proxy has ended: exit code 2");
     application.run("sweep --runs 1 --jobs 1").expect(1, "Without the fault `container_dns`");
     application.shell("seaworthy new y.json && cat y.json").expect(0, r#"["real_machine", "container_dns"]"#);
     services("unsupported_faults = ['container_dns']", &roles).run("process check").expect(0, "");

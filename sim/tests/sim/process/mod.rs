@@ -7,6 +7,7 @@ mod code_coverage;
 mod container_dns;
 mod declarations;
 mod ends;
+mod exchanges;
 mod facts_and_properties;
 mod conformance;
 mod folders;

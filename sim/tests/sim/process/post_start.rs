@@ -47,7 +47,7 @@ fn a_restart_repeats_them_only_if_they_have_never_succeeded_or_the_disk_is_blank
 fn one_that_fails_or_hangs_is_reported() {
     for (hook, code, text) in [
         ("command = 'echo no bucket; exit 3'", 1, "no bucket (in `post_start`)"),
-        ("command = 'sleep 9999'", 1, "n1 (db) has not finished its `post_start`"),
+        ("command = 'sleep 9999'", 1, "db has not finished its `post_start`"),
         ("command = ['absent']", 1, "absent does not start"),
         ("command = []", 2, "`command` is empty"),
         ("command = 'true', working_dir = 'a'", 2, "this path is not absolute"),

@@ -28,7 +28,7 @@ fn a_health_check_must_pass_again_after_the_faults() {
     let stuck = api(100_000);
     run(&stuck, &restart(), "")
         .expect(1, "liveness.health")
-        .expect(1, "`ready` has not succeeded on n1 (api)")
+        .expect(1, "`ready` has not succeeded on api")
         .expect(1, "exits with 7: no database");
     run(&stuck, &restart(), "--without liveness.health").expect(0, "");
 }
@@ -36,7 +36,7 @@ fn a_health_check_must_pass_again_after_the_faults() {
 #[test]
 fn a_health_check_also_runs_again_on_a_node_that_has_had_no_fault() {
     let api = "start = ': >/run/up; sleep 5; rm /run/up; exec sleep 100000'\nready = 'test -e /run/up'";
-    run(&services("", &[ASSERTS, ("api", api)]), &restart(), "").expect(1, "has not succeeded on n2 (api)");
+    run(&services("", &[ASSERTS, ("api", api)]), &restart(), "").expect(1, "has not succeeded on api");
 }
 
 #[test]
@@ -91,7 +91,7 @@ fn a_service_may_end_with_0_only_if_it_does_so_without_faults() {
     for keys in ["", "restart = 'on-failure'"] {
         run(&worker(keys, gives_up), &restart(), "")
             .expect(1, "liveness.services")
-            .expect(1, "n1 (worker) has ended with 0");
+            .expect(1, "worker has ended with 0");
         run(&worker(keys, "sleep 40"), &restart(), "").expect(0, "");
     }
     run(&worker("", gives_up), &restart(), "--without liveness.services").expect(0, "");

@@ -40,7 +40,7 @@ fn a_policy_restarts_after_the_same_ends_as_a_container_engine() {
 fn the_start_by_an_operator_renews_the_restarts_of_a_node() {
     let app = "restart = 'on-failure:1'\nstart = 'sleep 2; echo >>/data/n; [ $(wc -l </data/n) = 3 ] && sleep 1000; exit 3'";
     let directory = services("", &[("app", app), WITNESS]);
-    run(&directory, &timeline(2, &[]), "").expect(1, "n1 (app) has used up the restarts of `on-failure:1`");
+    run(&directory, &timeline(2, &[]), "").expect(1, "app has used up the restarts of `on-failure:1`");
     run(&directory, &timeline(2, &[(3, r#""kill": [1]"#), (4, r#""restart": [1]"#)]), "").expect(0, "");
 }
 
@@ -50,7 +50,7 @@ fn a_service_that_has_ended_with_0_gets_no_fault_and_is_not_ready() {
     let faults = [(1, r#""crash": [1]"#), (2, r#""restart": [1]"#)];
     assert_eq!(results(run(&services("", &[("app", once), WITNESS]), &timeline(2, &faults), "")), ["once"]);
     let awaited = services("", &[("db", &format!("{once}\nready = 'false'")), ("app", "after.db = 'ready'")]);
-    run(&awaited, &timeline(2, &[]), "").expect(1, "n1 (db) has not become ready");
+    run(&awaited, &timeline(2, &[]), "").expect(1, "db has not become ready");
 }
 
 #[test]

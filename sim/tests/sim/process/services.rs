@@ -66,9 +66,9 @@ fn a_service_that_never_starts_or_a_job_that_fails_is_a_violation() {
     stuck
         .run("process check")
         .expect(1, "FAILED   start")
-        .expect(1, "n2 (app) has never started, because n1 (db) has not become ready");
+        .expect(1, "app has never started, because db has not become ready");
     let failing = services("", &[("db", ""), ("migrate", "job = true\nstart = 'exit 3'")]);
-    run(&failing, &timeline(2, &[]), "").expect(1, "n2 (migrate) has ended: exit code 3");
+    run(&failing, &timeline(2, &[]), "").expect(1, "migrate has ended: exit code 3");
 }
 
 #[test]
@@ -206,8 +206,8 @@ fn a_report_and_its_tools_use_the_names_of_services() {
     write_scenario(&directory, &timeline(2, &[]));
     directory
         .run("run x.json")
-        .expect(1, "n2 (api) finds the assertion false")
-        .expect(1, "Services: n1 is db, n2 is api.")
+        .expect(1, "api finds the assertion false")
+        .expect(1, "db is n1, api is n2.")
         .expect(1, "  api  n2");
     directory.shell("seaworthy replay --at 0.5s --on db --exec 'echo on $ROLE'").expect(0, "on db");
     directory.run("replay --on web --shell").expect(2, "or one of db, api");

@@ -51,7 +51,7 @@ fn a_later_change_ends_the_run_undecided_only_if_another_service_would_see_it() 
         );
         let result = run(&directory, &timeline(2, &[]), "");
         match seen {
-            Some(path) => result.expect(3, &format!("what n1 (writer) does with {path:?}")),
+            Some(path) => result.expect(3, &format!("what writer does with {path:?}")),
             None => result.expect(0, ""),
         };
     }

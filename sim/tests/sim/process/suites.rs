@@ -94,3 +94,30 @@ fn the_command_of_a_role_can_be_its_suite() {
         with(&keys).expect("process check", 2, &[mistake]);
     }
 }
+
+#[test]
+fn reports_and_pages_speak_of_services() {
+    let request = "a-long-request-".repeat(30);
+    let suite = with_suite(&format!("echo {request}end >/dev/tcp/10.0.0.1/7000; {ASK}"));
+    let parts = ["exits with 142 on tester", "store crashed", "tester test: #", "store is n1, tester is n2"];
+    suite.scenario(&OUTAGE).expect("sweep x.json --seeds 1 --inject forgets --html s.html", 1, &parts);
+    let page = std::fs::read_to_string(suite.0.path("s.html")).unwrap();
+    for part in [
+        r#"<span class="name">suite</span></th><td class="bad">failed</td>"#,
+        r#"<th class="number">store</th><th class="number">tester</th>"#,
+        r#"kill</span></th><td class="number">1</td><td class="number faint">0</td>"#,
+    ] {
+        assert!(
+            page.contains(part) && !page.contains("unknown</td>") && !page.contains("0 answers"),
+            "{part}"
+        );
+    }
+    let report = suite.0.run("replay --html r.html").stdout;
+    assert!(!report.contains("#1 suite begins"), "{report}");
+    let page = std::fs::read_to_string(suite.0.path("r.html")).unwrap();
+    let data = page.split_once("id=\"run\">").unwrap().1.split_once("</script>").unwrap().0;
+    let data: serde_json::Value = serde_json::from_str(data).unwrap();
+    let fault = &data["lines"][data["fault"].as_u64().unwrap() as usize];
+    assert!(fault[0] == 12_000_000_000_u64 && fault[4].as_str().unwrap().starts_with("store "), "{fault}");
+    assert_eq!(data["packets"][0][1], format!("{request}end"));
+}

@@ -169,7 +169,7 @@ fn commands_that_never_end_are_no_success() {
     );
     let suite =
         Suite::new(STORE, &[("anytime_a", "true"), ("eventually_a", "echo job 7 is open; sleep 9999")]);
-    let parts = ["`eventually_a` has not ended within 600s on n2 (tester): job 7 is open"];
+    let parts = ["`eventually_a` has not ended within 600s on tester: job 7 is open"];
     suite.expect("sweep windows --seeds 1", 1, &["liveness.checks", parts[0], "Replay:"]);
     suite.expect("replay", 1, &parts);
     suite.expect("sweep windows --seeds 1 --without liveness.checks", 3, &parts);

@@ -47,7 +47,7 @@ pub(super) fn of(release: &str, archive: &str) -> &'static [Cause] {
             ("app.toml process check", "ok * parallel_driver_ask"),
             ("failure-register", "VIOLATION register *[register.lost]"),
             ("failure-register", "same violation"),
-            ("failure-test", "VIOLATION \"eventually_answers\" *n2 (tests)"),
+            ("failure-test", "VIOLATION \"eventually_answers\" *tests"),
             ("failure-test", "same violation"),
             ("failure-exit", "VIOLATION no_panic *the index is missing after a restart"),
             ("failure-exit", "same violation"),

@@ -28,11 +28,9 @@ pub(crate) struct Situation<'a, R: Replica> {
 }
 
 impl<R: Replica> Situation<'_, R> {
-    /// A host in the text of a violation. A service has its name too, as in `n3 (worker-1)`.
+    /// A host in the text of a violation. A service has its name, as in `worker-1`.
     pub(crate) fn name_of(&self, host: HostId) -> String {
         let names = self.declaration.names_of_services(self.hosts.len() as u64);
-        host.node()
-            .and_then(|node| names.get(position(node)))
-            .map_or(host.to_string(), |name| format!("{host} ({name})"))
+        host.node().and_then(|node| names.get(position(node))).map_or(host.to_string(), String::clone)
     }
 }

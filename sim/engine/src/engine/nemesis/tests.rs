@@ -159,6 +159,7 @@ impl World {
             | Action::ResetConnection { .. }
             | Action::TearWrite { .. }
             | Action::Test { .. }
+            | Action::InterruptExchange { .. }
             | Action::InterruptStart { .. } => panic!("only a timeline has this fault"),
             Action::FileFault { .. } => panic!("a nemesis aims at no file"),
             Action::Invoke { .. } => panic!("a nemesis sends no requests"),

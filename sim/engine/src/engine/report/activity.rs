@@ -40,6 +40,9 @@ pub struct Activity {
     /// The nodes on which the command `ready` has failed in each run, and never succeeded. Each has how it has ended in one run.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub unready_nodes: BTreeMap<String, String>,
+    /// For each service, how often each fault was aimed at one of its nodes.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub faults_of_services: BTreeMap<String, BTreeMap<String, u64>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tests: Option<TestCounts>,
 }
@@ -64,6 +67,10 @@ impl Activity {
         }
         for (node, runs) in &other.silent_nodes {
             *self.silent_nodes.entry(node.clone()).or_default() += runs;
+        }
+        for (service, faults) in &other.faults_of_services {
+            let sums = self.faults_of_services.entry(service.clone()).or_default();
+            faults.iter().for_each(|(name, count)| *sums.entry(name.clone()).or_default() += count);
         }
         if let Some(tests) = &other.tests {
             self.tests.get_or_insert_default().add(tests);

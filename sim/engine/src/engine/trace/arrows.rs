@@ -42,6 +42,18 @@ pub struct Arrow {
 #[derive(Debug, Serialize)]
 pub struct DrawnArrow(u64, u64, u64, u64, usize, Option<usize>, MessageOutcome, String, usize);
 
+impl DrawnArrow {
+    /// For a line whose two nodes have these names in place of `n1`, `n2` and so on.
+    pub fn with_names(mut self, names: &[String]) -> Self {
+        for node in [self.0, self.1] {
+            if let Some(name) = names.get(node as usize - 1) {
+                self.8 = self.8 + name.encode_utf16().count() - format!("n{node}").len();
+            }
+        }
+        self
+    }
+}
+
 impl Arrow {
     pub fn drawn(&self, has_own_words: bool) -> DrawnArrow {
         use MessageKind::{AppendEntries, AppendReply, RequestVote, VoteReply};

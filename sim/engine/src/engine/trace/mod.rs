@@ -25,6 +25,7 @@ pub mod waiting_messages;
 pub mod arrows;
 pub mod cut_links;
 
+pub use super::host::connections::packet::readable;
 pub use super::host::storage::countdown::count_file_operations;
 pub use data_flow::{DataFlow, FileCopy};
 pub use details::{Detail, MessageLabel, NodeSoFar, PlacedDetail};

@@ -8,6 +8,7 @@ use crate::base::version::Version;
 use crate::engine::features::RunFeatures;
 use crate::engine::network::Owner;
 use crate::interface::replica::Firing;
+use crate::scenarios::exchange::Exchange;
 use crate::scenarios::model::{Action, Expectation};
 use crate::scenarios::survey_event::SurveyEvent;
 use seaworthy_core::types::NodeId;
@@ -52,6 +53,10 @@ pub struct InternalRecording {
     pub has_sockets_and_files: bool,
     /// The name of each node, if the system is a file with roles.
     pub services: Vec<String>,
+    /// When the setup of an application and its first commands were over.
+    pub end_of_setup: Option<Time>,
+    /// The last exchanges between the nodes of a system file, in order. A survey keeps them too.
+    pub exchanges: Vec<Exchange>,
     /// Whether its clients open no sessions.
     pub lacks_sessions: bool,
     /// Whether it is known to be the run of a shrunk scenario.

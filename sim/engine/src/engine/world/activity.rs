@@ -8,6 +8,7 @@ use crate::base::shared_sort::tree_of;
 use crate::engine::report::Activity;
 use crate::interface::replica::Replica;
 use seaworthy_protocol::commands::services::Milestone;
+use std::collections::BTreeMap;
 
 /// The faults that a user would look for, each with the smallest cluster in which it has an effect. Their variants, such as
 /// `crash_at` or `isolate`, would only make the list longer.
@@ -53,6 +54,7 @@ impl<R: Replica> World<'_, R> {
             ),
             late_starts: (counts.has_started_late && !planned.is_empty()).into(),
             unplanned_faults: tree_of(unplanned),
+            faults_of_services: self.faults_of_services(),
             tests: self.test_counts(),
             ..Activity::default()
         };
@@ -66,5 +68,18 @@ impl<R: Replica> World<'_, R> {
         }
         activity.note_attendance(attendance);
         Some(Box::new(activity))
+    }
+
+    fn faults_of_services(&self) -> BTreeMap<String, BTreeMap<String, u64>> {
+        let mut services = BTreeMap::<String, BTreeMap<String, u64>>::new();
+        for host in self.hosts.iter().filter(|_| self.declaration.has_services()) {
+            let faults = services.entry(self.declaration.roles.of(host.id).name.to_owned()).or_default();
+            for ((_, kind), count) in
+                self.counts.faults_of_nodes.iter().filter(|((node, _), _)| *node == host.id)
+            {
+                *faults.entry(kind.name().to_owned()).or_default() += count;
+            }
+        }
+        services
     }
 }

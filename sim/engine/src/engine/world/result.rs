@@ -201,6 +201,8 @@ impl<R: Replica> World<'_, R> {
             is_shrunk: self.options.record && self.scenario.is_shrunk(),
             has_sockets_and_files: self.servers.is_some(),
             services: self.declaration.names_of_services(self.hosts.len() as u64),
+            end_of_setup: self.servers.as_ref().and_then(|servers| servers.tests.end_of_setup),
+            exchanges: self.servers.as_mut().map(|servers| servers.exchanges.take_all()).unwrap_or_default(),
             lacks_sessions: !self.declaration.has_sessions(),
             records: self.observers.trace.records.take().unwrap_or_default(),
             survey_events: self

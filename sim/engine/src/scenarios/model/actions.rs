@@ -1,6 +1,6 @@
 //! The table of actions. The rows before `added:` are also the variants of the [`frozen::Action`], which is released.
 
-use super::{CrashPoint, Distribution, FileFault, ReadModeName, StartFault};
+use super::{CrashPoint, Distribution, ExchangeFault, FileFault, ReadModeName, StartFault};
 use crate::base::time::Span;
 use crate::scenarios::scalar::{Ppm, Target};
 use schemars::JsonSchema;
@@ -326,6 +326,30 @@ actions! {
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         counts_all: bool,
         /// The time from the fault until the node is resumed, or started again.
+        #[serde(rename = "for")]
+        duration: Span,
+    },
+    /// Lets a fault wait for a request over TCP from one node to another, or for its reply. Only for a system file.
+    InterruptExchange {
+        /// The nodes that may have opened the connection.
+        callers: Vec<Target>,
+        /// The nodes that may have accepted it.
+        callees: Vec<Target>,
+        /// What happens to the exchange.
+        fault: ExchangeFault,
+        /// Only a request counts that has all these words in its first 256 bytes.
+        #[serde(default, skip_serializing_if = "String::is_empty")]
+        request: String,
+        /// The same for the request before it on its connection.
+        #[serde(default, skip_serializing_if = "String::is_empty")]
+        previous: String,
+        /// Only a reply counts whose first packet has at least so many bytes. It does not apply to `lose_request`.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        min_reply_bytes: Option<u32>,
+        /// The number of the exchange, from 1, among those that count.
+        #[schemars(range(min = 1))]
+        nth: u32,
+        /// How long the reply is held back, or the caller stays down. A reset takes no time.
         #[serde(rename = "for")]
         duration: Span,
     },

@@ -83,6 +83,7 @@ impl Action {
             Self::LimitBandwidth { .. } => FaultKind::LimitBandwidth,
             Self::ResetConnection { .. } => FaultKind::ResetConnection,
             Self::InterruptStart { .. } => FaultKind::InterruptStart,
+            Self::InterruptExchange { .. } => FaultKind::InterruptExchange,
             Self::Test { .. } => return None,
         }
     }

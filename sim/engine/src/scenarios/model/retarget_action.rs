@@ -95,6 +95,7 @@ impl Action {
             | Self::Downgrade(nodes)
             | Self::CutClient { from: nodes, .. } => (vec![nodes], None),
             Self::ResetConnection { node, peers, .. } => (vec![peers], Some(node)),
+            Self::InterruptExchange { callers, callees, .. } => (vec![callers, callees], None),
             Self::Cut { from, to } => (vec![from, to], None),
             Self::Sever { between, and } => (vec![between, and], None),
             Self::Partition { groups } => (groups.iter_mut().collect(), None),

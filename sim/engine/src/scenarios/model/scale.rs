@@ -50,6 +50,7 @@ impl Scenario {
                 | Action::HangSync { duration: span, .. }
                 | Action::LimitBandwidth { duration: span, .. }
                 | Action::InterruptStart { duration: span, .. }
+                | Action::InterruptExchange { duration: span, .. }
                 | Action::PauseFor { duration: span, .. } => spans.push(span),
                 Action::SlowDisk { sync: time, .. } | Action::Latency(time) => random.push(time),
                 _ => {}

@@ -76,6 +76,9 @@ pub(crate) struct SweepArguments {
     /// Let a server lose power at each file operation of the scenario in turn [default seeds: 1]
     #[arg(long, requires = "scenarios", conflicts_with = "swarm_seeds", help_heading = SELECTION)]
     pub(crate) crash_points: bool,
+    /// List the exchanges between services that the drivers cause, and interrupt each in every way, one per run
+    #[arg(long, conflicts_with_all = ["scenarios", "seeds", "swarm_seeds", "crash_points"], help_heading = SELECTION)]
+    pub(crate) exchanges: bool,
     /// Run part K of N, to split the sweep among N machines
     #[arg(long, value_name = "K/N", value_parser = shard, allow_hyphen_values = true)]
     #[arg(help_heading = SELECTION)]

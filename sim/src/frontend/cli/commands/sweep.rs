@@ -18,6 +18,7 @@ use crate::frontend::cli::formats::sweep_page::SweepPage;
 use crate::frontend::cli::terminal::output::{UNSURE, is_quiet, note, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output, print_skipped, print_warnings};
 use crate::output::viewer;
+use crate::search::generators::{EACH_EXCHANGE, each_exchange};
 use crate::search::sweep::{
     Batch, ExaminedRun, Mix, Outcome, Plan, PlannedRuns, ScenarioFigures, Source, bundled_sources,
     find_sources, runs,
@@ -139,6 +140,9 @@ fn requested(simulator: &Simulator, arguments: &SweepArguments) -> Result<Vec<(S
             "--lcov needs a system file that does not have `code_coverage = false`".into(),
         ));
     }
+    if arguments.exchanges {
+        return each_interruption(simulator, arguments).map(|requested| vec![requested]);
+    }
     let by_default = arguments.scenarios.is_empty();
     let injects = !arguments.inject.bugs.is_empty();
     let defaults = if arguments.test_defaults { SEEDS_OF_TEST } else { SEEDS };
@@ -167,6 +171,27 @@ fn requested(simulator: &Simulator, arguments: &SweepArguments) -> Result<Vec<(S
     let inject = |(source, seeds)| Ok((arguments.inject.apply(simulator, source)?, seeds));
     let all: Vec<_> = all.into_iter().map(inject).collect::<Result<_, Error>>()?;
     if arguments.crash_points { with_crash_points(simulator, all) } else { Ok(all) }
+}
+
+/// Lists the exchanges, and returns the runs that interrupt them.
+fn each_interruption(
+    simulator: &Simulator,
+    arguments: &SweepArguments,
+) -> Result<(Source, Range<u64>), Error> {
+    let source =
+        arguments.inject.apply(simulator, Source::of_generator(&EACH_EXCHANGE, simulator.system()))?;
+    let system = simulator.system();
+    let (runs, lines) =
+        system.declaration.has_services().then(|| each_exchange::listing(system)).unwrap_or_default();
+    if runs == 0 {
+        return Err(Error::Input(
+            "--exchanges has found no exchange to interrupt. It needs a system file with roles, and a driver or a suite that \
+             makes requests over TCP; `process check` tries those"
+                .into(),
+        ));
+    }
+    note(format_args!("{} runs interrupt these exchanges:\n  {}", grouped(runs), lines.join("\n  ")));
+    Ok((source, 0..runs))
 }
 
 /// Adds each crash point of each run to the requested scenarios.

@@ -80,7 +80,7 @@ pub(super) fn data_path(
             let (from, to, sent) =
                 (hop.from.to_string(), hop.to.to_string(), trace[sending.unwrap_or(hop).line].at.0);
             let text = match trace[hop.line].event {
-                Some(TraceEvent::Packet(content) | TraceEvent::ClientPacket { content, .. }) => {
+                Some(TraceEvent::Packet { content, .. } | TraceEvent::ClientPacket { content, .. }) => {
                     content.clone()
                 }
                 _ => format!("a packet with {}", trail.name),

@@ -1,6 +1,7 @@
 //! What the lines in the trace of a server say about its faults and files.
 
 use crate::base::shared_sort::tree_of;
+use crate::base::time::Time;
 use crate::engine::trace::{Ending, EventLine, FileCall, Loss, TraceEvent, TraceLine};
 use seaworthy_core::types::NodeId;
 use std::collections::BTreeSet;
@@ -52,5 +53,9 @@ pub(super) fn is_of_files(line: &EventLine) -> bool {
 
 /// `3.900s`
 pub(super) fn time(line: &TraceLine) -> String {
-    format!("{}.{:03}s", line.at.0 / 1_000_000_000, line.at.0 / 1_000_000 % 1_000)
+    seconds(line.at)
+}
+
+pub(super) fn seconds(at: Time) -> String {
+    format!("{}.{:03}s", at.0 / 1_000_000_000, at.0 / 1_000_000 % 1_000)
 }

@@ -17,10 +17,12 @@ mod failed_start;
 mod data_path;
 mod stalls;
 mod services;
+mod exchanges;
 mod logs;
 pub(super) mod client_errors;
 
 pub(crate) use data_path::PathItem;
+pub(crate) use services::line_with_names;
 
 use super::action_text::action_text;
 use super::subjects::{Subjects, subjects_of};
@@ -112,7 +114,9 @@ pub(super) fn explain(
 ) -> Explanation {
     let (trace, nodes) = (&Vec::from_iter(recording.lines())[..], subjects.nodes.iter().copied().collect());
     let mut story = Story { trace, chosen: SortedMap::new(), nodes, loops: exit_loops(recording, trace) };
-    explanation.notes.extend(story.loops.iter().rev().take(LOOPS_MAX).rev().map(|each| each.note(trace)));
+    let names = &recording.internal().services;
+    let loops = story.loops.iter().rev().take(LOOPS_MAX).rev();
+    explanation.notes.extend(loops.map(|each| services::with_names(&each.note(trace), names)));
     let (operations, lead) = follow(report, recording, subjects);
     let of_failed_start = || failed_start::lead(report.violation.as_ref()?, recording, trace, &story.loops);
     let mut lead = lead.or_else(of_failed_start).unwrap_or_default();
@@ -125,7 +129,9 @@ pub(super) fn explain(
         lead.sentences.extend(stalls::cut_short(&trace[first..], &story.nodes));
     }
     if !lead.sentences.is_empty() {
-        explanation.notes.insert(0, format!("{LEAD}{}", lead.sentences.join(" ")));
+        explanation
+            .notes
+            .insert(0, format!("{LEAD}{}", services::with_names(&lead.sentences.join(" "), names)));
     }
     // What came before an update is no cause of its loss, unless shrinking has kept it, or it has harmed the disk.
     let since = if lead.tells_loss && !recording.internal().is_shrunk { trace[first].at } else { Time::ZERO };
@@ -151,13 +157,16 @@ pub(super) fn explain(
     }
     story.add_logs(recording, &lead, wrong.map(|(line, _)| first..line));
     story.add_operations(&operations::operations(recording, report.evidence().unanswered.as_slice()));
-    let mut steps = Vec::from_iter(story.chosen.iter().map(|(line, is_fact)| story.step(*line, *is_fact)));
+    story.leave_out_setup(recording);
+    let mut steps =
+        Vec::from_iter(story.chosen.iter().map(|(line, is_fact)| story.step(*line, *is_fact, names)));
     steps.extend(actions(recording));
     steps.sort_shared_by_key(|step| (step.line, !step.lines.is_empty()));
-    services::add_column(&mut steps, &recording.internal().services);
-    explanation.notes.extend(services::note(&recording.internal().services));
+    explanation.notes.extend(exchanges::notes(recording, trace).into_iter().chain(services::note(names)));
     let state = |line: &EventLine| match line.event? {
-        TraceEvent::End(text) => Some(format!("{}: {text}", line.node?)),
+        TraceEvent::End(text) => {
+            Some(format!("{}: {text}", services::with_names(&line.node?.to_string(), names)))
+        }
         _ => None,
     };
     Explanation {
@@ -326,7 +335,9 @@ impl Story<'_> {
             HistoryEvent::Completed { completion: Completion::Ok(_), at, .. } => Some(*at),
             _ => None,
         });
-        let serving = first_answer.map_or(0, |at| trace.partition_point(|line| line.at < at));
+        let serving = first_answer
+            .or(recording.internal().end_of_setup)
+            .map_or(0, |at| trace.partition_point(|line| line.at < at));
         let values = Vec::from_iter(
             lead.trails.iter().filter(|trail| trail.value.is_some()).map(|trail| &trail.name[..]),
         );
@@ -351,9 +362,25 @@ impl Story<'_> {
         });
     }
 
-    fn step(&self, line: usize, is_fact: bool) -> ShownStep {
+    /// The first start of an application is the same in the runs that pass.
+    fn leave_out_setup(&mut self, recording: &Recording) {
+        let Some(end) = recording.internal().end_of_setup else { return };
+        let is_early = |line: &usize| self.trace[*line].at <= end;
+        // Without a fault, the cause may well lie in the setup.
+        if self
+            .trace
+            .iter()
+            .any(|line| end < line.at && is_fault(line) && line.record != Some(Record::Healed))
+            || !actions(recording).is_empty()
+        {
+            let early = self.chosen.iter().filter(|(line, is_fact)| is_early(line) && !**is_fact);
+            Vec::from_iter(early.map(|(line, _)| *line)).iter().for_each(|line| _ = self.chosen.remove(line));
+        }
+    }
+
+    fn step(&self, line: usize, is_fact: bool, names: &[String]) -> ShownStep {
         let TraceLine { at, step: number, node, .. } = *self.trace[line];
-        let text = logs::shown_text(&self.trace[line]);
+        let text = line_with_names(&self.trace[line], &logs::shown_text(&self.trace[line]), names);
         ShownStep {
             at,
             number,
@@ -412,7 +439,10 @@ fn actions(recording: &Recording) -> Vec<ShownStep> {
             number: placed.step,
             node: None,
             is_fact: false,
-            text: action_text(&applied.action).filter(|_| is_wanted)?,
+            text: services::with_names(
+                &action_text(&applied.action).filter(|_| is_wanted)?,
+                &recording.internal().services,
+            ),
             message: None,
             logged: Vec::new(),
             line: placed.lines_before.min(recording.trace.len().saturating_sub(1)),

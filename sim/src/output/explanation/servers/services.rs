@@ -1,19 +1,61 @@
-//! Tells which service each node of a report is.
+//! Puts the names of services in place of `n1`, `n2` and so on.
 
-use crate::engine::host::position;
-use crate::output::explanation::ShownStep;
+use crate::engine::trace::{EventLine, Record, TraceEvent};
 
-/// A sentence with the name of each node; `None` if they have none.
+/// A sentence with the node of each service; `None` if they have no names.
 pub(super) fn note(names: &[String]) -> Option<String> {
-    let named = Vec::from_iter(names.iter().zip(1..).map(|(name, node)| format!("n{node} is {name}")));
-    (!named.is_empty()).then(|| format!("Services: {}.", named.join(", ")))
+    let named = Vec::from_iter(names.iter().zip(1..).map(|(name, node)| format!("{name} is n{node}")));
+    (!named.is_empty()).then(|| format!("In scenarios and in JSON, {}.", named.join(", ")))
 }
 
-/// Gives the steps a column with the names of their nodes.
-pub(super) fn add_column(steps: &mut [ShownStep], names: &[String]) {
-    let Some(width) = names.iter().map(String::len).max() else { return };
-    for step in steps {
-        let name = step.node.and_then(|node| names.get(position(node))).map_or("", String::as_str);
-        step.text = format!("{name:width$}  {}", step.text);
+/// `text` is that of the line, or a short form of it. What a program has printed, written or sent stays as it is.
+pub(crate) fn line_with_names(line: &EventLine, text: &str, names: &[String]) -> String {
+    // A line begins with its own nodes.
+    let nodes = match (line.record, line.event) {
+        (
+            Some(
+                Record::Sent { .. }
+                | Record::Duplicated { .. }
+                | Record::Delivered { .. }
+                | Record::Lost { .. },
+            ),
+            _,
+        ) => 2,
+        (Some(_), None) | (_, Some(TraceEvent::Fault(_))) => usize::MAX,
+        _ => line.node.iter().count(),
+    };
+    with_first_names(text, names, nodes)
+}
+
+/// For a sentence that quotes no program.
+pub(super) fn with_names(text: &str, names: &[String]) -> String {
+    with_first_names(text, names, usize::MAX)
+}
+
+/// Replaces at most `count` nodes.
+fn with_first_names(text: &str, names: &[String], mut count: usize) -> String {
+    let mut named = String::with_capacity(text.len());
+    for word in text.split_inclusive(' ') {
+        let (node, rest) = word.split_at(word.find(|c: char| " ,.:;@')".contains(c)).unwrap_or(word.len()));
+        let number = node.strip_prefix('n').and_then(|digits| digits.parse::<usize>().ok()?.checked_sub(1));
+        let name = number.and_then(|position| names.get(position)).filter(|_| 0 < count);
+        count -= usize::from(name.is_some());
+        named.extend([name.map_or(node, String::as_str), rest]);
+    }
+    named
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_node_is_named_once_and_no_other_word_changes() {
+        let names = ["n2", "db"].map(str::to_owned);
+        assert_eq!(
+            with_names("links n1 ↔ n2, n3 cut; n2:80 /n1 n1x n0", &names),
+            "links n2 ↔ db, n3 cut; db:80 /n1 n1x n0"
+        );
+        assert_eq!(with_first_names("n2 prints: n2 is up", &names, 1), "db prints: n2 is up");
     }
 }

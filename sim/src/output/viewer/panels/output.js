@@ -40,7 +40,7 @@ function drawOutput(run, search) {
       const lines = all.filter((line) => run.lines[line][4].toLowerCase().includes(search.toLowerCase())),
         shown = lines.slice(-OUTPUT_LINES_MAX),
         count = `${shown.length < lines.length ? "the last " : ""}${shown.length} of ${all.length} lines`;
-      const name = run.services ? `n${node} ${run.services[node - 1]} ` : `n${node} `;
+      const name = run.services ? `${run.services[node - 1]} ` : `n${node} `;
       return element("div", "", element("h2", "", name, element("small", "", count)), ...shown.map(row));
     });
   byId("output").replaceChildren(...columns);

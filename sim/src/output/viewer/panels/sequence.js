@@ -27,9 +27,9 @@ function drawSequence(run, why, isWhole) {
     diagram = byId("diagram"),
     ends = run.lines.filter(([, , , kind]) => kind === "end").map(([, , , , text]) => text);
   byId("lead").textContent = why.lead.join(" ");
-  byId("circumstances").textContent = why.notes.join(" ");
+  byId("circumstances").textContent = why.notes.join(run.services ? "\n" : " ");
   byId("ends").replaceChildren(...ends.map((text) => element("li", "", text)));
-  const drawn = fillDiagram(rows, spans);
+  const drawn = fillDiagram(rows, spans, run.services);
   let excess = diagram.scrollHeight - diagram.clientHeight;
   const kept = new Set(rows);
   for (const row of rows.filter((row) => row.rank < Infinity).sort((a, b) => a.rank - b.rank)) {
@@ -40,7 +40,7 @@ function drawSequence(run, why, isWhole) {
   const more = byId("more-rows");
   more.hidden = kept.size === rows.length;
   more.textContent = isWhole ? "show fewer rows" : `show ${rows.length - kept.size} more`;
-  if (!isWhole && kept.size < rows.length) fillDiagram([...kept], spans);
+  if (!isWhole && kept.size < rows.length) fillDiagram([...kept], spans, run.services);
   return (isWhole ? rows : [...kept]).map((row) => row.line);
 }
 
@@ -59,8 +59,10 @@ function lanesOfRows(rows) {
  * Returns the elements of the rows.
  * @param {SequenceRow[]} rows
  * @param {Span[]} spans
+ * @param {string[]} [services]
  */
-function fillDiagram(rows, spans) {
+function fillDiagram(rows, spans, services) {
+  const name = (/** @type {string} */ lane) => lane.replace(/^n(\d+)/, (node, id) => services?.[id - 1] ?? node);
   const diagram = byId("diagram"),
     lanes = lanesOfRows(rows),
     values = [...new Set(rows.flatMap((row) => row.value ?? []))];
@@ -69,7 +71,7 @@ function fillDiagram(rows, spans) {
   const x = (/** @type {string} */ lane) => LANE_MARGIN + (lanes.indexOf(lane) + 0.5) * width;
   diagram.style.setProperty("--lanes", `${Math.max(lanes.length, 1) * width + 2 * LANE_MARGIN}px`);
   byId("lane-names").replaceChildren(
-    ...lanes.map((lane) => placed(lane.endsWith(" disk") ? "host of-disk" : "host", x(lane), lane)),
+    ...lanes.map((lane) => placed(lane.endsWith(" disk") ? "host of-disk" : "host", x(lane), name(lane))),
   );
   const drawn = rows.map((row, i) => {
     const gap = i === 0 || row.at === rows[i - 1].at ? "" : `+${lengthText(row.at - rows[i - 1].at)}`;

@@ -82,7 +82,10 @@ function rowsOfHop(run, hop, text = run.lines[hop.line][4]) {
     case "packet": {
       // The arrow of an answer stands for its packet.
       if (!isNodeLane(hop.to)) return [];
-      return [{ ...row, shape: "packet", from: hop.from, lane: hop.to, text: `${hop.from} → ${hop.to}, ${hop.text}` }];
+      const [from, to] = [hop.from, hop.to].map(
+        (lane) => (isNodeLane(lane) && run.services?.[Number(lane.slice(1)) - 1]) || lane,
+      );
+      return [{ ...row, shape: "packet", from: hop.from, lane: hop.to, text: `${from} → ${to}, ${hop.text}` }];
     }
     case "write": {
       const lane = diskOf(hop.node),
@@ -132,7 +135,7 @@ function rowOfStep(run, step, client) {
     [, , , kind] = run.lines[line] ?? [],
     node = step.node === null ? null : `n${step.node}`;
   const isFault = step.lines.length === 0 || ["fault", "loss", "role"].includes(kind);
-  const row = { at, line, text, label: "", rank: step.is_fact ? Infinity : isFault ? FAULT : CONTEXT };
+  const row = { at, line, text, label: "", rank: step.is_fact || line === run.fault ? Infinity : isFault ? FAULT : CONTEXT };
   if (step.lines.length === 0) return { ...row, shape: "band", lane: null };
   const operation = run.operations.find((operation) => operation.line === line || operation.end === line);
   if (operation) {

@@ -60,6 +60,8 @@ export interface Why {
 export interface Run {
   headline: string;
   services?: string[];
+  fault?: number;
+  packets?: [number, string][];
   start?: number;
   end: number;
   lines: Line[];

@@ -33,8 +33,11 @@ pub(super) fn add_test_commands(run: &mut ServerRun<'_>) {
     let Some(ready) = run.survey.start.suite.clone() else { return };
     // A test may need each service.
     run.scenario.liveness.surviving_quorum = false;
-    let (suite, others): (Vec<_>, Vec<_>) =
-        ready.drivers.iter().partition(|(it, _)| it.kind == TestKind::Suite);
+    let (suite, others): (Vec<_>, Vec<_>) = ready
+        .drivers
+        .iter()
+        .filter(|_| !run.starts_own_drivers)
+        .partition(|(it, _)| it.kind == TestKind::Suite);
     let drivers = if others.is_empty() { others } else { choose_drivers(run, others) };
     let last = choose_last_command(run, &ready, &drivers)
         .filter(|_| !ready.drivers.is_empty() || !ready.first.is_empty());

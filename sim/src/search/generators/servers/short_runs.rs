@@ -95,6 +95,15 @@ fn write(script: &mut Script<'_>, faults: impl FnOnce(&mut ServerRun<'_>)) {
     });
 }
 
+/// A short run that goes on from a given start.
+pub(super) fn write_after_start(
+    script: &mut Script<'_>,
+    start: &ServerRun<'_>,
+    faults: impl FnOnce(&mut ServerRun<'_>),
+) {
+    ServerRun::continuing(script, |run| after_start(run, start, true, |run| short_run(run, faults)));
+}
+
 /// About the part of an update that is spent in links and disks, whose speeds differ from start to start.
 fn time_in_transit(start: &ServerRun<'_>) -> Span {
     let most =
@@ -103,7 +112,7 @@ fn time_in_transit(start: &ServerRun<'_>) -> Span {
     most(&scenario.network.latency) * if start.has_peers() { 2 } else { 0 } + most(&scenario.disk.sync) * 2
 }
 
-fn start_of_short_runs(system: &SystemDescription, seed: u64) -> ServerRun<'_> {
+pub(super) fn start_of_short_runs(system: &SystemDescription, seed: u64) -> ServerRun<'_> {
     let mut start = ServerRun::new(seed, system);
     let mut sizes = cluster_sizes(&start);
     let usual = sizes[0].0;

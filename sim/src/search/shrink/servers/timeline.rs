@@ -214,7 +214,9 @@ impl<'a> Lasting<'a> {
             Loss(loss) if *loss != scenario.network.loss => Self::Loss,
             Duplicate(duplicate) if *duplicate != scenario.network.duplicate => Self::Duplication,
             Upgrade(_) | Downgrade(_) | ChangeMembership { .. } => Self::Permanent,
-            HangSync { .. } | LimitBandwidth { .. } | InterruptStart { .. } => Self::Timed,
+            HangSync { .. } | LimitBandwidth { .. } | InterruptStart { .. } | InterruptExchange { .. } => {
+                Self::Timed
+            }
             _ => return None,
         })
     }

@@ -1,10 +1,23 @@
-//! Whether a fault keeps data from its receiver.
+//! Data that a fault keeps from its receiver.
 
-use super::packet::EndId;
-use super::{State, Streams};
+use super::packet::{EndId, Packet};
+use super::{Alarm, Output, Stall, State, Streams};
 use crate::base::time::Time;
 
 impl Streams {
+    /// The sender of a packet repeats it only at the time `until`, with all that it sends meanwhile.
+    pub(crate) fn hold_back(&mut self, now: Time, packet: &Packet, until: Time) {
+        let Some(sender) = packet.sender() else { return };
+        self.ends[sender.0].stall = Some(Stall { since: now, retries: 0, is_waiting: true });
+        self.outputs.push_back(Output::Wake(until, Alarm::Retry(sender)));
+        self.held.push(sender);
+    }
+
+    /// Lets all that is held back be repeated at once.
+    pub(crate) fn release_held(&mut self, now: Time) {
+        self.outputs.extend(self.held.drain(..).map(|sender| Output::Wake(now, Alarm::Retry(sender))));
+    }
+
     /// Whether something that was sent arrives only after this time, or a node has not heard that another has lost their connection.
     pub(crate) fn are_held_up(&self, time: Time) -> bool {
         self.ends.iter().enumerate().any(|(place, end)| {

@@ -7,6 +7,7 @@ pub(crate) mod packet;
 pub(crate) mod arrivals;
 pub(crate) mod backlog;
 pub(crate) mod bandwidth;
+pub(crate) mod exchanges;
 mod resets;
 mod hold_ups;
 mod keep_alive;
@@ -46,6 +47,8 @@ pub(crate) struct Streams {
     open: BTreeMap<(HostId, u64), EndId>,
     listeners: SortedSet<(HostId, u16)>,
     limits: BTreeMap<HostId, bandwidth::Limit>,
+    /// The ends whose data a fault has held back.
+    held: Vec<EndId>,
     /// What the caller has to do next, in order.
     pub(crate) outputs: VecDeque<Output>,
 }

@@ -1,6 +1,6 @@
 //! Resets connections at both ends, as a firewall can.
 
-use super::packet::EndId;
+use super::packet::{EndId, Packet};
 use super::{Item, State, Streams};
 use crate::interface::host::{HostId, StreamError};
 
@@ -48,6 +48,13 @@ impl Streams {
         };
         self.reset_both_ends(id);
         Some([id, id.peer()].map(|id| (self.ends[id.0].host, self.ends[id.0].port)))
+    }
+
+    /// Resets the connection of a packet, if it has one.
+    pub(crate) fn reset_instead_of(&mut self, packet: &Packet) {
+        if let Some(sender) = packet.sender() {
+            self.reset_both_ends(sender.peer());
+        }
     }
 
     /// In both directions.

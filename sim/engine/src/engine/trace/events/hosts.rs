@@ -4,6 +4,7 @@ use super::SyncTarget;
 use crate::base::time::Span;
 use crate::base::version::Version;
 use crate::interface::host::{HostId, MemberStep, MemberStepExt};
+use crate::scenarios::model::ExchangeFault;
 use std::fmt;
 
 /// How the process of a server has ended.
@@ -42,6 +43,12 @@ pub enum HostFaultEvent {
     StartInterrupted {
         nth: u32,
         counts_all: bool,
+    },
+    /// The action `interrupt_exchange` meets a request of this node.
+    ExchangeInterrupted {
+        fault: ExchangeFault,
+        callee: HostId,
+        duration: Span,
     },
     CutOffFrom(HostId),
     OperatorCommand(String),
@@ -101,6 +108,12 @@ impl fmt::Display for HostFaultEvent {
                 let among = if *counts_all { "" } else { " on its data" };
                 write!(f, "its start is interrupted after system call {nth}{among}")
             }
+            Self::ExchangeInterrupted { fault, callee, duration } => match fault {
+                ExchangeFault::LoseReply => write!(f, "a reset takes the place of a reply from {callee}"),
+                ExchangeFault::KillCaller => write!(f, "it is about to get a reply from {callee}"),
+                ExchangeFault::DelayReply => write!(f, "a reply from {callee} is held back for {duration}"),
+                ExchangeFault::LoseRequest => write!(f, "a reset takes the place of its request to {callee}"),
+            },
             Self::CutOffFrom(client) => write!(f, "cut off from {client}"),
             Self::OperatorCommand(command) => write!(f, "the operator gives the command {command:?}"),
             Self::WallClockForward(by) => write!(f, "its wall clock is set forward by {by}"),

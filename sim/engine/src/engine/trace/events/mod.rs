@@ -60,8 +60,12 @@ pub enum TraceEvent {
         content: String,
         loss: Option<&'static str>,
     },
-    /// The content of a packet between nodes, whose line has a record.
-    Packet(String),
+    /// A packet between nodes, whose line has a record.
+    Packet {
+        content: String,
+        /// All its text, if the system has services and `content` lacks some.
+        whole_text: Option<String>,
+    },
     /// A server is about to call this.
     File(FileCall),
     /// A sync has succeeded.
@@ -102,7 +106,7 @@ impl TraceEvent {
                 let loss = loss.map_or(String::new(), |cause| format!(" ({cause})"));
                 format!("{node} client packet: {kind} {way} {client}, {content}{loss}")
             }
-            Self::Packet(content) => format!("{node} packet: {content}"),
+            Self::Packet { content, .. } => format!("{node} packet: {content}"),
             Self::File(call) => format!("{node} files: {call}"),
             Self::Synced(target) => format!("{node} files: the sync of {target} ends"),
             Self::Fault(fault) => format!("{node} host: {fault}"),

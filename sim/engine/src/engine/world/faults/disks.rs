@@ -102,7 +102,7 @@ impl<R: Replica> World<'_, R> {
     /// Stops a node whose disk operation was interrupted, before it can send anything. Only a crash stops its host, too.
     pub(crate) fn on_disk_failure(&mut self, node: usize, failure: DiskFailure) -> Result<(), Stop> {
         self.note(Record::DiskFailed { node: self.hosts[node].id, failure });
-        self.counts.fault(FaultKind::from(failure));
+        self.counts.fault_at(&[self.hosts[node].id], FaultKind::from(failure));
         if let DiskFailure::Crash(_) = failure {
             self.crash(node)
         } else {

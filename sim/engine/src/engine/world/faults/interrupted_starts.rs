@@ -28,7 +28,7 @@ impl<R: Replica> World<'_, R> {
         else {
             return Ok(());
         };
-        self.counts.fault(FaultKind::InterruptStart);
+        self.counts.fault_at(&[id], FaultKind::InterruptStart);
         self.note_fault_of_host(id, HostFaultEvent::StartInterrupted { nth, counts_all });
         let action = match fault {
             StartFault::Stop => Action::Stop(id.into()),

@@ -20,26 +20,26 @@ impl<R: Replica> World<'_, R> {
             Action::Cut { from, to } => {
                 let (from, to) = (self.resolve_targets(owner, from), self.resolve_targets(owner, to));
                 let is_new = self.cut(owner, kind, &from, &to);
-                self.count_fault_if(FaultKind::Cut, is_new);
+                self.count_fault_at_if(&[from, to].concat(), FaultKind::Cut, is_new);
             }
             Action::Sever { between, and } => {
                 let (between, and) = (self.resolve_targets(owner, between), self.resolve_targets(owner, and));
                 let is_new = self.cut(owner, kind, &between, &and) | self.cut(owner, kind, &and, &between);
-                self.count_fault_if(FaultKind::Sever, is_new);
+                self.count_fault_at_if(&[between, and].concat(), FaultKind::Sever, is_new);
             }
             Action::Isolate(target) => {
                 for node in self.resolve_target(owner, *target) {
                     let others = self.all_nodes_except(&[node]);
                     let is_new =
                         self.cut(owner, kind, &[node], &others) | self.cut(owner, kind, &others, &[node]);
-                    self.count_fault_if(FaultKind::Isolate, is_new);
+                    self.count_fault_at_if(&[node], FaultKind::Isolate, is_new);
                 }
             }
             Action::Clog(target) => {
                 for node in self.resolve_target(owner, *target) {
                     let is_new = self.network.clog(owner, node);
                     self.note(Record::Clogged { node });
-                    self.count_fault_if(FaultKind::Clog, is_new);
+                    self.count_fault_at_if(&[node], FaultKind::Clog, is_new);
                 }
             }
             Action::Unclog {} => {
@@ -96,7 +96,7 @@ impl<R: Replica> World<'_, R> {
                 is_new |= self.cut(owner, kind, side, other) | self.cut(owner, kind, other, side);
             }
         }
-        self.count_fault_if(FaultKind::Partition, is_new);
+        self.count_fault_at_if(&taken, FaultKind::Partition, is_new);
     }
 
     /// Cuts all links from some nodes to others. Returns whether `owner` had not cut one of them yet.

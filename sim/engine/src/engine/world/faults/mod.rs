@@ -6,6 +6,7 @@ mod processes;
 mod disks;
 mod servers;
 mod interrupted_starts;
+pub(super) mod interrupted_exchanges;
 mod campaign;
 mod upgrades;
 mod first_answer;
@@ -202,7 +203,7 @@ impl<R: Replica> World<'_, R> {
             Action::Crash(targets) => {
                 for node in self.resolve_targets(owner, targets) {
                     if self.hosts[position(node)].can_crash() && self.may_lose_power(node) {
-                        self.count_fault_if(FaultKind::Crash, true);
+                        self.counts.fault_at(&[node], FaultKind::Crash);
                         self.crash(position(node))?;
                     }
                 }
@@ -270,6 +271,7 @@ impl<R: Replica> World<'_, R> {
             | Action::WallClockForward { .. }
             | Action::WallClockBack { .. }
             | Action::Operate { .. } => self.apply_server_action(owner, action)?,
+            Action::InterruptExchange { .. } => self.await_exchange(action),
             Action::Test { command, node } => self.request_test(command, *node),
             Action::Upgrade(_) | Action::Downgrade(_) => self.change_version(owner, action)?,
         }
@@ -292,7 +294,7 @@ impl<R: Replica> World<'_, R> {
                 (host.paused, host.pauses) = (true, host.pauses + 1);
                 host.process.fault_times.on_pause(self.now);
                 self.note(Record::Paused { node });
-                self.count_fault_if(FaultKind::Pause, true);
+                self.counts.fault_at(&[node], FaultKind::Pause);
             }
             Action::Resume(_) => self.resume(node),
             Action::Campaign(_) if up => {
@@ -308,7 +310,7 @@ impl<R: Replica> World<'_, R> {
                 self.observers.note_fault(ActiveFault::ClockJump(node));
                 // A deadline may have passed by the new time.
                 self.arm_timer(position(node));
-                self.count_fault_if(FaultKind::ClockJump, true);
+                self.counts.fault_at(&[node], FaultKind::ClockJump);
             }
             _ => {}
         }
@@ -413,6 +415,13 @@ impl<R: Replica> World<'_, R> {
             nodes.extend(more.into_iter().filter(|node| !nodes.contains(node)).collect::<Vec<_>>());
         }
         nodes
+    }
+
+    /// Counts a fault of these nodes if it had an effect.
+    pub(super) fn count_fault_at_if(&mut self, nodes: &[NodeId], kind: FaultKind, did: bool) {
+        if did {
+            self.counts.fault_at(nodes, kind);
+        }
     }
 
     /// Counts a fault if it had an effect.

@@ -35,7 +35,7 @@ impl<R: Replica> World<'_, R> {
         };
         for node in self.resolve_targets(owner, targets) {
             if self.apply_to_host(owner, action, node)? {
-                self.counts.fault(action.fault_kind().expect("each of these actions is counted"));
+                self.counts.fault_at(&[node], action.fault_kind().expect("each of these actions is counted"));
             }
         }
         Ok(())
@@ -140,11 +140,13 @@ impl<R: Replica> World<'_, R> {
             .note_fault(fault, (self.now + duration).min(Time::ZERO + self.scenario.duration));
     }
 
-    /// Ends the limits of the bandwidth, and the faults that wait for a start.
+    /// Ends the limits of the bandwidth, and the faults that wait for a start or an exchange.
     pub(super) fn heal_servers(&mut self) -> Result<(), Stop> {
         let now = self.now;
         self.hosts.iter_mut().for_each(|host| host.process.interruption = None);
         self.servers().interruptions.clear();
+        self.servers().awaited_exchanges.clear();
+        self.servers().streams.release_held(now);
         self.servers().streams.end_limits(now);
         self.follow_streams()
     }

@@ -16,6 +16,7 @@ use crate::engine::event::Event;
 use crate::engine::features::RunFeatures;
 use crate::engine::host::connections::Streams;
 use crate::engine::host::connections::backlog;
+use crate::engine::host::connections::exchanges::Exchanges;
 use crate::engine::host::connections::packet::Packet;
 use crate::engine::host::limits::ServerLimits;
 use crate::engine::host::position;
@@ -27,6 +28,7 @@ use crate::engine::printed_cause::RecentLogs;
 use crate::engine::report::Cutoff;
 use crate::engine::trace::{HostFaultEvent, TraceEvent, logged_text};
 use crate::engine::world::Phase;
+use crate::engine::world::faults::interrupted_exchanges::AwaitedExchange;
 use crate::engine::world::last_checks::LastChecks;
 use crate::engine::world::operators::command_after_faults::CommandAfterFaults;
 use crate::engine::world::operators::members::Members;
@@ -63,6 +65,10 @@ pub(crate) struct Servers<R: Replica> {
     pub(super) absent: Nodes,
     /// The faults that wait for the next start of a node.
     pub(crate) interruptions: SortedMap<NodeId, Interruption>,
+    pub(crate) exchanges: Exchanges,
+    /// Whether the scenario has an `interrupt_exchange`, and those that wait.
+    pub(crate) aims_at_exchanges: bool,
+    pub(crate) awaited_exchanges: Vec<AwaitedExchange>,
     /// What a host needs that cannot be simulated, which has ended the run.
     pub(crate) unsupported: Option<String>,
     /// The random numbers of the run's own seed, while the world has those of its shared start.
@@ -99,6 +105,9 @@ impl<R: Replica> ServersIfAny<R> {
                 clogged: Vec::new(),
                 absent: Nodes::MAX,
                 interruptions: SortedMap::new(),
+                exchanges: Exchanges::default(),
+                aims_at_exchanges: scenario.enabled_faults().contains(&FaultKind::InterruptExchange),
+                awaited_exchanges: Vec::new(),
                 unsupported: None,
                 own_random: None,
                 hides_refusals: false,

@@ -7,7 +7,7 @@ use crate::base::host_fault::HostFault;
 use crate::base::randomness::Stream;
 use crate::base::time::Time;
 use crate::engine::agenda::ServerEvent;
-use crate::engine::host::connections::packet::{Packet, Payload, SEGMENT};
+use crate::engine::host::connections::packet::{Packet, Payload, SEGMENT, TEXT_MAX, readable};
 use crate::engine::host::connections::{Alarm, Output};
 use crate::engine::host::position;
 use crate::engine::network::LossCause;
@@ -18,6 +18,9 @@ use crate::scenarios::survey_event::SurveyEventKind;
 
 /// The first bytes of a packet, whose text its line shows.
 const SHOWN_BYTES: usize = 256;
+
+/// Those whose text the page of an application shows.
+const WHOLE_BYTES: usize = 16 << 10;
 
 impl<R: Replica> World<'_, R> {
     pub(super) fn socket_call(&mut self, host: HostId, mut call: Call) -> Result<(), Stop> {
@@ -167,6 +170,15 @@ impl<R: Replica> World<'_, R> {
             self.lose_packet(&packet, cause);
             return self.follow_streams();
         }
+        if self.interrupts_exchange(&packet)? {
+            self.counts.messages.dropped += 1;
+            self.note_packet(
+                &packet,
+                facts.map(|message| Record::Lost { message, cause: LossCause::Cut }),
+                None,
+            );
+            return Ok(());
+        }
         if let Some(facts) = facts {
             self.counts.messages.delivered += 1;
             if self.observers.judge.scenario_use.watches_kinds {
@@ -215,7 +227,9 @@ impl<R: Replica> World<'_, R> {
             if self.options.record {
                 let text = self.packet_text(packet);
                 self.observers.trace.add_message_text(&text);
-                self.observers.trace.set_event(TraceEvent::Packet(text));
+                let whole_text = self.whole_text(packet);
+                self.observers.trace.value_bytes += whole_text.as_ref().map_or(0, String::len);
+                self.observers.trace.set_event(TraceEvent::Packet { content: text, whole_text });
             }
         } else if let Some(node) = from.node().or(to.node()) {
             let is_to_client = from.node().is_some();
@@ -232,6 +246,15 @@ impl<R: Replica> World<'_, R> {
 
     fn packet_text(&mut self, packet: &Packet) -> String {
         packet.text(&self.servers().streams.data_of(packet, SHOWN_BYTES))
+    }
+
+    /// `None` if the line of the packet has all of it.
+    fn whole_text(&mut self, packet: &Packet) -> Option<String> {
+        if !self.declaration.has_services() {
+            return None;
+        }
+        let text = readable(&self.servers().streams.data_of(packet, WHOLE_BYTES + 1), WHOLE_BYTES);
+        (TEXT_MAX < text.len() || SHOWN_BYTES < packet.bytes && !text.is_empty()).then_some(text)
     }
 
     /// Lets the packets arrive that were held back. Those of links that are still clogged are held again.

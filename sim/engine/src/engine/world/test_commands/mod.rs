@@ -36,6 +36,7 @@ pub(crate) struct Tests {
     /// The commands of all nodes that have started.
     found: Vec<Start>,
     has_ready_line: bool,
+    pub(crate) end_of_setup: Option<Time>,
     /// The starts of the timeline that are not in the queue yet.
     requests: Vec<(String, Option<Target>)>,
     queue: Queue,
@@ -286,6 +287,7 @@ impl<R: Replica> World<'_, R> {
         } else if self.tests().queue.suite_trials == 0
             && std::mem::replace(&mut self.tests().stage, Stage::Drivers) == Stage::First
         {
+            self.tests().end_of_setup = Some(self.now);
             self.note_for_survey(self.hosts[0].id, |_| SurveyEventKind::SetupEnded);
             if scenario.setup.is_some_and(|setup| setup.ends_run) {
                 return Err(Stop::Ended);

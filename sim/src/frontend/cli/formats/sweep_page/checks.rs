@@ -1,6 +1,7 @@
 //! The tables of the properties, assertions and rules, with the runs in which each has held, was violated or was not judged.
 
 use super::SweepPage;
+use super::application::test_counts;
 use super::markup::{NAME_MAX, Text, list_within};
 use crate::base::missing_checks::MissingChecks;
 use crate::base::property::{PropertyExt, TABLE};
@@ -42,6 +43,13 @@ impl Verdict {
 /// The first `shown` causes are on the page.
 pub(super) fn section(page: &SweepPage<'_>, shown: usize) -> String {
     let mut results = page.summary.check_results();
+    if let Some(tests) = test_counts(page) {
+        // Test commands have a table of their own, and an application that has them need not state facts.
+        let is_unused = |result: &CheckResult<'_>| {
+            result.name == "facts_agree" && Verdict::of(result) == Verdict::NotJudged
+        };
+        results.retain(|result| !tests.commands.contains_key(result.name) && !is_unused(result));
+    }
     // The user's own checks come before the built-in ones.
     results.sort_shared_by_key(|result| (Verdict::of(result), statement(page, result).is_some()));
     let (rules, properties): (Vec<_>, Vec<_>) = results.iter().partition(|result| result.rule.is_some());

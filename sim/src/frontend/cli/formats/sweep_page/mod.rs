@@ -6,6 +6,7 @@
 mod markup;
 mod causes;
 mod plot;
+mod application;
 mod checks;
 mod lists;
 mod features;
@@ -50,7 +51,9 @@ impl SweepPage<'_> {
             numbers.map_or_else(String::new, |numbers| plot::section(self, &numbers, shown)),
             lists::undecided(self),
             lists::programs(self),
+            application::test_commands(self),
             checks::section(self, shown),
+            application::faults_of_services(self),
             lists::faults(self),
             lists::marks(self.summary),
             features::log_lines(self),
@@ -96,12 +99,15 @@ impl SweepPage<'_> {
                 )
             )
         };
+        let answers = match (summary.tally.operations.ok, application::test_counts(self)) {
+            (0, Some(_)) => String::new(),
+            (answers, _) => format!(" and {}", counted(answers, "answer")),
+        };
         format!(
             "<header><h1>Sweep of {}</h1>\n<p id=\"verdict\"><b class=\"{class}\">{word}</b>{rest}{causes}</p>\n\
-             <p class=\"faint\">{} and {} in {} of virtual time · fingerprint {} · seaworthy {}</p></header>\n",
+             <p class=\"faint\">{}{answers} in {} of virtual time · fingerprint {} · seaworthy {}</p></header>\n",
             Text(self.system, LINE_MAX),
             counted(summary.tally.steps, "step"),
-            counted(summary.tally.operations.ok, "answer"),
             short_duration(summary.tally.virtual_time),
             summary.fingerprint,
             Text(self.version, NAME_MAX),

@@ -38,6 +38,8 @@ pub(crate) struct ServerRun<'a> {
     pub(crate) follower: Target,
     /// Whether clients and drivers leave the system alone around its faults.
     pub(crate) is_idle: bool,
+    /// Whether its window has started the drivers that it needs.
+    pub(crate) starts_own_drivers: bool,
     /// The name of the window, if the run has one.
     pub(crate) window: Option<&'static str>,
     periods: Vec<periods::Period>,
@@ -60,6 +62,7 @@ impl<'a> ServerRun<'a> {
             leader,
             follower,
             is_idle: false,
+            starts_own_drivers: false,
             window: None,
             periods,
             requests: BTreeMap::new(),

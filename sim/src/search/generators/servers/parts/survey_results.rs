@@ -2,6 +2,7 @@
 
 use crate::base::time::Span;
 use crate::scenarios::model::TimelineEvent;
+use crate::scenarios::scalar::Target;
 use crate::scenarios::suite::{Suite, TestCommand};
 
 #[derive(Clone, Debug, Default)]
@@ -38,6 +39,24 @@ pub(crate) struct ReadySuite {
     pub(crate) end: Span,
     /// The commands of the template that drive the system.
     pub(crate) drivers: Vec<(TestCommand, Pace)>,
+    /// What those cause, in the order of each driver's work.
+    pub(crate) exchanges: Vec<ExchangePoint>,
+}
+
+/// An exchange that a driver causes, in the terms of the action `interrupt_exchange`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct ExchangePoint {
+    /// The position of the driver.
+    pub(crate) driver: usize,
+    pub(crate) callers: Vec<Target>,
+    pub(crate) callees: Vec<Target>,
+    pub(crate) request: String,
+    pub(crate) previous: String,
+    pub(crate) min_reply_bytes: Option<u32>,
+    pub(crate) nth: u32,
+    pub(crate) has_reply: bool,
+    /// The time from the start of the driver.
+    pub(crate) delay: Span,
 }
 
 /// What a burst of one command does in a run without faults.

@@ -2,6 +2,7 @@
 
 pub(super) mod start;
 mod readiness;
+mod exchanges;
 pub(super) mod suites;
 pub(super) mod calibration;
 

@@ -1,5 +1,6 @@
 //! The survey of a system with tests of its own: a start that includes the setup and a `first_`, and the pace of each driver.
 
+use super::exchanges::list_exchanges;
 use super::start::{ready_time, start_until};
 use crate::base::time::Span;
 use crate::scenarios::Scenario;
@@ -22,7 +23,7 @@ pub(crate) const WATCHED_TIMEOUTS: u64 = 5;
 pub(crate) const BURST: usize = 3;
 
 /// The ways in which a run can begin: a template, with one of its `first_` if it has any.
-pub(super) fn openings(suite: &Suite) -> Vec<(&str, Option<&TestCommand>)> {
+pub(crate) fn openings(suite: &Suite) -> Vec<(&str, Option<&TestCommand>)> {
     let mut openings = Vec::new();
     let can_begin = |template: &&str| !suite.select(template, |kind| !kind.is_last()).is_empty();
     for template in suite.templates().into_iter().filter(can_begin) {
@@ -46,6 +47,7 @@ pub(super) fn survey_suite(run: &mut ServerRun<'_>, surveyor: &Surveyor, suite: 
         first: first.into_iter().chain(ordinary).map(|first| first.start(earliest, None)).collect(),
         end: earliest,
         drivers: Vec::new(),
+        exchanges: Vec::new(),
     };
     run.survey.start.suite = Some(ready.clone());
     let has_load = !suite.select(template, TestKind::meets_faults).is_empty();
@@ -70,6 +72,7 @@ pub(super) fn survey_suite(run: &mut ServerRun<'_>, surveyor: &Surveyor, suite: 
         _ => measure_pace(run, surveyor, command, ready.end),
     };
     ready.drivers = drivers.into_iter().map(|it| (it.clone(), pace(it))).collect();
+    ready.exchanges = list_exchanges(run, surveyor, &ready, &events);
     // Drivers begin before the first fault.
     let faults_begin = ready.end + run.election_timeouts(has_load.into());
     run.survey.start.delay = faults_begin - run.election_timeouts(START);

@@ -7,6 +7,7 @@ mod long_outage;
 mod late_messages;
 mod rival_updates;
 mod services;
+pub(super) mod exchanges;
 
 use super::parts::ServerRun;
 use super::parts::outages::*;
@@ -23,13 +24,20 @@ pub(crate) struct Window {
     pub(super) write: fn(&mut ServerRun<'_>),
 }
 
-pub(crate) static WINDOWS: [Window; 14] = [
+pub(crate) static WINDOWS: [Window; 15] = [
     Window {
         name: "windows/service-outage",
         description: "Each service of an application with tests has each kind of outage in turn.",
         weight: 48,
         needs: services::has_services,
         write: services::service_outage,
+    },
+    Window {
+        name: "windows/exchanges",
+        description: "A request between two services is lost, its reply is lost or late, or its caller dies. The exchanges of the drivers take turns.",
+        weight: 64,
+        needs: |run| !exchanges::interruptions(run).is_empty(),
+        write: exchanges::some_exchanges,
     },
     Window {
         name: "windows/long-outage",

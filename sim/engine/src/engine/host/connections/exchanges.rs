@@ -1,0 +1,112 @@
+//! Divides what arrives on the connections between nodes into exchanges.
+
+use super::arrivals::{Arrival, Content};
+use crate::base::shared_sort::SharedSort;
+use crate::base::time::{Span, Time};
+use crate::scenarios::exchange::{Exchange, KEPT_BYTES};
+use std::collections::{BTreeMap, VecDeque};
+
+/// After such a pause, further data is a new request, although the last one has had no reply.
+const REQUEST_GAP: Span = Span::millis(50);
+
+/// The most finished exchanges that are kept, besides those that were interrupted.
+const FINISHED_MAX: usize = 50_000;
+
+#[derive(Debug, Default)]
+pub(crate) struct Exchanges {
+    /// The last one of each connection, with the time of the last data of its request.
+    current: BTreeMap<usize, (Exchange, Time)>,
+    finished: VecDeque<Exchange>,
+    old_interrupted: Vec<Exchange>,
+    count: u64,
+}
+
+/// What a packet brings to its exchange.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Part {
+    Request,
+    FirstOfReply,
+}
+
+impl Exchanges {
+    /// Takes the parts of one packet of `bytes`. Returns its connection, if a fault can aim at the packet.
+    pub(crate) fn follow(
+        &mut self,
+        now: Time,
+        arrivals: &[Arrival<'_>],
+        bytes: usize,
+    ) -> Option<(usize, Part)> {
+        let Arrival { from, to, sender, .. } = arrivals.first()?;
+        let (from, to, connection) = (from.0.node()?, to.0.node()?, sender / 2);
+        let data =
+            arrivals.iter().flat_map(|it| if let Content::Data(data) = it.content { data } else { &[] });
+        let data = Vec::from_iter(data.copied().take(KEPT_BYTES));
+        let is_end = |it: &Arrival<'_>| {
+            matches!(it.content, Content::Reset) || matches!(it.content, Content::Close) && sender % 2 == 1
+        };
+        if let Some((exchange, _)) = self.current.get_mut(&connection).filter(|_| arrivals.iter().any(is_end))
+        {
+            exchange.closed_at.get_or_insert(now);
+        }
+        let append = |kept: &mut Vec<u8>| kept.extend(data.iter().take(KEPT_BYTES - kept.len()));
+        match self.current.get_mut(&connection) {
+            _ if data.is_empty() => None,
+            None if sender % 2 == 1 => None,
+            Some((exchange, _)) if sender % 2 == 1 => {
+                // A packet that was held back comes again.
+                if exchange.interruption.is_none() {
+                    append(&mut exchange.reply);
+                }
+                let is_first = exchange.replied.is_none();
+                exchange.replied.get_or_insert((now, bytes));
+                is_first.then_some((connection, Part::FirstOfReply))
+            }
+            Some((exchange, last)) if exchange.replied.is_none() && now <= *last + REQUEST_GAP => {
+                append(&mut exchange.request);
+                *last = now;
+                Some((connection, Part::Request))
+            }
+            before => {
+                let previous = before.map(|(it, _)| it.request.clone()).unwrap_or_default();
+                let exchange = Exchange {
+                    number: self.count,
+                    caller: from,
+                    callee: to,
+                    at: now,
+                    request: data,
+                    previous,
+                    reply: Vec::new(),
+                    replied: None,
+                    closed_at: None,
+                    interruption: None,
+                };
+                self.begin(connection, exchange);
+                Some((connection, Part::Request))
+            }
+        }
+    }
+
+    fn begin(&mut self, connection: usize, exchange: Exchange) {
+        let at = exchange.at;
+        self.count += 1;
+        if let Some((mut finished, _)) = self.current.insert(connection, (exchange, at)) {
+            finished.closed_at.get_or_insert(at);
+            self.finished.push_back(finished);
+        }
+        if FINISHED_MAX < self.finished.len() {
+            self.old_interrupted.extend(self.finished.pop_front().filter(|it| it.interruption.is_some()));
+        }
+    }
+
+    pub(crate) fn of(&mut self, connection: usize) -> &mut Exchange {
+        &mut self.current.get_mut(&connection).expect("`follow` has returned the connection").0
+    }
+
+    /// In the order of their requests.
+    pub(crate) fn take_all(&mut self) -> Vec<Exchange> {
+        let Self { current, finished, old_interrupted: mut all, .. } = std::mem::take(self);
+        all.extend(finished.into_iter().chain(current.into_values().map(|(exchange, _)| exchange)));
+        all.sort_shared_by_key(|exchange| exchange.number);
+        all
+    }
+}

@@ -1,0 +1,137 @@
+//! The action `interrupt_exchange`. It waits for a packet, and strikes as that is about to arrive.
+
+use super::{Phase, Stop, World};
+use crate::base::fault::FaultKind;
+use crate::base::time::Span;
+use crate::engine::agenda::ServerEvent;
+use crate::engine::host::connections::exchanges::Part;
+use crate::engine::host::connections::packet::Packet;
+use crate::engine::host::position;
+use crate::engine::network::Owner;
+use crate::engine::trace::HostFaultEvent;
+use crate::interface::custom_property::ActiveFault;
+use crate::interface::replica::Replica;
+use crate::scenarios::exchange::Exchange;
+use crate::scenarios::model::{Action, ExchangeFault};
+use seaworthy_core::types::NodeId;
+
+/// An action that waits.
+#[derive(Debug)]
+pub(crate) struct AwaitedExchange {
+    action: Action,
+    /// The numbers of the exchanges that have counted.
+    counted: Vec<u64>,
+}
+
+impl AwaitedExchange {
+    /// Returns the fault and its length, if this is the exchange that it waits for.
+    fn count(&mut self, exchange: &Exchange, part: Part) -> Option<(ExchangeFault, Span)> {
+        let Action::InterruptExchange {
+            callers,
+            callees,
+            fault,
+            request,
+            previous,
+            min_reply_bytes,
+            nth,
+            duration,
+        } = &self.action
+        else {
+            unreachable!("no other action waits for an exchange")
+        };
+        let is_due = match (part, exchange.replied) {
+            (Part::FirstOfReply, Some((_, bytes))) => {
+                *fault != ExchangeFault::LoseRequest && min_reply_bytes.unwrap_or(0) as usize <= bytes
+            }
+            _ => *fault == ExchangeFault::LoseRequest,
+        };
+        let counts = is_due
+            && callers.contains(&exchange.caller.into())
+            && callees.contains(&exchange.callee.into())
+            && !self.counted.contains(&exchange.number)
+            && exchange.has_words(request, previous);
+        self.counted.extend(counts.then_some(exchange.number));
+        (counts && *nth as usize <= self.counted.len()).then_some((*fault, *duration))
+    }
+}
+
+impl<R: Replica> World<'_, R> {
+    pub(super) fn await_exchange(&mut self, action: &Action) {
+        self.observers.trace.note_bytes(FaultKind::InterruptExchange.name().as_bytes());
+        self.servers()
+            .awaited_exchanges
+            .push(AwaitedExchange { action: action.clone(), counted: Vec::new() });
+    }
+
+    /// A packet is about to arrive. Returns whether a fault has taken its place.
+    pub(crate) fn interrupts_exchange(&mut self, packet: &Packet) -> Result<bool, Stop> {
+        let is_kept = self.options.record || self.observers.trace.records.is_some();
+        let (now, may_strike) = (self.now, self.phase == Phase::Faults && !self.holds_faults_back());
+        if !self.servers().aims_at_exchanges && !(is_kept && self.declaration.has_services()) {
+            return Ok(false);
+        }
+        let servers = self.servers();
+        let followed = servers.exchanges.follow(now, &servers.streams.arrivals(packet), packet.bytes);
+        let Some((connection, part)) = followed.filter(|_| may_strike) else { return Ok(false) };
+        let exchange = servers.exchanges.of(connection);
+        let (caller, callee) = (exchange.caller, exchange.callee);
+        let due = servers.awaited_exchanges.iter_mut().map(|awaited| awaited.count(exchange, part));
+        let due = Vec::from_iter(due.enumerate().filter_map(|(place, due)| Some((place, due?))));
+        let Some((place, (fault, duration))) =
+            due.into_iter().find(|(_, (fault, _))| self.allows_in_exchange(*fault, caller, callee))
+        else {
+            return Ok(false);
+        };
+        self.servers().awaited_exchanges.remove(place);
+        self.servers().exchanges.of(connection).interruption = Some((now, fault));
+        self.interrupt_exchange(packet, [caller, callee], fault, duration)?;
+        // The host of a caller that was killed answers the packet with a reset.
+        Ok(fault != ExchangeFault::KillCaller)
+    }
+
+    fn allows_in_exchange(&mut self, fault: ExchangeFault, caller: NodeId, callee: NodeId) -> bool {
+        !self.spares(caller, fault.kind())
+            && match fault {
+                ExchangeFault::KillCaller => {
+                    self.is_up(caller)
+                        && !self.within_limit(vec![Action::Kill(vec![caller.into()])]).is_empty()
+                }
+                _ => !self.spares(callee, fault.kind()),
+            }
+    }
+
+    fn interrupt_exchange(
+        &mut self,
+        packet: &Packet,
+        [caller, callee]: [NodeId; 2],
+        fault: ExchangeFault,
+        duration: Span,
+    ) -> Result<(), Stop> {
+        let now = self.now;
+        self.counts.fault_at(&[caller, callee], FaultKind::InterruptExchange);
+        self.observers.trace.note_bytes(format!("{caller} {callee} {}", fault.kind().name()).as_bytes());
+        self.note_fault_of_host(
+            caller,
+            HostFaultEvent::ExchangeInterrupted { fault, callee: callee.into(), duration },
+        );
+        self.observers.judge.note_change();
+        self.observers.touch(caller);
+        self.observers.touch(callee);
+        match fault {
+            ExchangeFault::LoseReply | ExchangeFault::LoseRequest => {
+                self.servers().streams.reset_instead_of(packet)
+            }
+            ExchangeFault::DelayReply => {
+                self.servers().streams.hold_back(now, packet, now + duration);
+                self.note_fault_for(callee, ActiveFault::SlowLink(callee, caller), duration);
+            }
+            ExchangeFault::KillCaller => {
+                let (node, incarnation) = (position(caller), self.hosts[position(caller)].incarnation);
+                self.apply_resolved_action(Owner::Timeline, &Action::Kill(vec![caller.into()]))?;
+                let end = ServerEvent::InterruptionOver { node, incarnation, pause: None };
+                self.queue.schedule_for_server(now + duration, end);
+            }
+        }
+        self.follow_streams()
+    }
+}

@@ -1,0 +1,47 @@
+//! The runs of `sweep --exchanges`: each has one interruption of one exchange, and no other fault.
+
+use super::parts::ServerRun;
+use super::short_runs::{start_of_short_runs, write_after_start};
+use super::survey::suites::openings;
+use super::windows::exchanges::{interruptions, one_exchange};
+use crate::scenarios::SystemDescription;
+use crate::search::generators::language::script::Script;
+
+/// The seeds go through the interruptions in turn.
+pub(crate) fn write(script: &mut Script<'_>) {
+    let mut starts = starts(script.system);
+    let mut number =
+        script.seed as usize % starts.iter().map(|it| interruptions(it).len()).sum::<usize>().max(1);
+    while 1 < starts.len() && interruptions(&starts[0]).len() <= number {
+        number -= interruptions(&starts.remove(0)).len();
+    }
+    write_after_start(script, &starts[0], |run| one_exchange(run, number));
+}
+
+/// The number of runs that try all interruptions, and a line for each exchange.
+#[cfg(feature = "system-cli")]
+pub(crate) fn listing(system: &SystemDescription) -> (u64, Vec<String>) {
+    use super::parts::outages::number_of;
+    let (mut runs, mut lines) = (0, Vec::new());
+    for start in starts(system) {
+        let all = interruptions(&start);
+        runs += all.len() as u64;
+        let Some(ready) = &start.survey.start.suite else { continue };
+        let names = system.declaration.names_of_services(start.scenario.cluster.nodes);
+        for point in ready.exchanges.iter().filter(|point| all.iter().any(|(it, _)| it == *point)) {
+            let [caller, callee] = [&point.callers, &point.callees].map(|nodes| {
+                let named = nodes.iter().filter_map(|node| names.get(number_of(*node)? as usize - 1));
+                Vec::from_iter(named.map(String::as_str)).join(", ")
+            });
+            let request = if point.request.is_empty() { "a request without text" } else { &point.request };
+            lines.push(format!("{}: {caller} → {callee}: {request}", ready.drivers[point.driver].0.name));
+        }
+    }
+    (runs, lines)
+}
+
+/// One for each way in which the tests can begin.
+fn starts(system: &SystemDescription) -> Vec<ServerRun<'_>> {
+    let count = system.suite().map_or(0, |suite| openings(&suite).len()).max(1);
+    (0..count as u64).map(|seed| start_of_short_runs(system, seed)).collect()
+}

@@ -1,0 +1,92 @@
+//! Faults between the steps of a request.
+
+#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
+
+use super::test_commands::Suite;
+
+/// For each order, the API writes two lines into the ledger, and tries again after an error. The ledger ignores a repetition.
+const SHOP: &str = r#"
+name = "shop"
+unsupported_faults = ["crash", "corrupt_disk", "fill_disk", "fail_sync", "stall"]
+
+[[roles]]
+name = "ledger"
+count = 1
+unsupported_faults = ["kill"]
+start = '''exec perl -MSocket -e '$SIG{PIPE} = "IGNORE"; socket S, PF_INET, SOCK_STREAM, 0; bind S, sockaddr_in(7000, INADDR_ANY); listen S, 9;
+    while (accept C, S) { $_ = <C>; /^(\w+) (\d+)/ and $n{$1}{$2}++;
+        syswrite C, /^COUNT/ ? join(" ", map { $k = $_; COUNTED } "DEBIT", "CREDIT") . "\n" : "OK\n"; close C }'
+'''
+
+[[roles]]
+name = "api"
+count = 1
+restart = "always"
+start = '''exec perl -MSocket -e '$SIG{PIPE} = "IGNORE"; socket S, PF_INET, SOCK_STREAM, 0; setsockopt S, SOL_SOCKET, SO_REUSEADDR, 1;
+    bind S, sockaddr_in(7000, INADDR_ANY); listen S, 9;
+    sub call { do { socket L, PF_INET, SOCK_STREAM, 0; connect L, sockaddr_in(7000, inet_aton "10.0.0.1"); syswrite L, "@_\n" } until <L> }
+    while (accept C, S) { ($id) = <C> =~ /(\d+)/ or next; call "DEBIT $id"; call "CREDIT $id"; syswrite C, "done\n"; close C }'
+'''
+
+[[roles]]
+name = "tester"
+count = 1
+tests = "tests"
+start = "sleep 1; echo ready >/proc/seaworthy"
+"#;
+
+const CHECK: &str = "sleep 5; exec 3<>/dev/tcp/10.0.0.1/7000; echo COUNT >&3; read a b <&3; echo $a debits, $b credits; [ $a = $b ]";
+
+/// With `ignores_repetitions` and a driver that tries again, it is correct.
+fn shop(ignores_repetitions: bool, attempts: u32) -> Suite {
+    let counted =
+        if ignores_repetitions { "scalar keys %{$n{$k}}" } else { "eval join q(+), 0, values %{$n{$k}}" };
+    let order = format!(
+        "id=$RANDOM$RANDOM; for n in $(seq {attempts}); do
+            (exec 3<>/dev/tcp/10.0.0.2/7000; echo ORDER $id >&3; read <&3) && break; sleep 0.3; done; true"
+    );
+    Suite::new(
+        &SHOP.replace("COUNTED", counted),
+        &[("serial_driver_order", &order), ("finally_balanced", CHECK)],
+    )
+}
+
+#[test]
+fn each_exchange_is_tried_and_the_report_names_the_interrupted_request() {
+    let list = "11 runs interrupt these exchanges: serial_driver_order: tester → api: ORDER serial_driver_order: api → ledger: DEBIT";
+    shop(true, 99).expect("sweep --exchanges --jobs 1", 0, &[list, "finally_balanced 11 of 11"]);
+    let parts = [
+        "2 debits, 1 credits",
+        "api → ledger \"DEBIT",
+        "the caller was killed",
+        "It was part of tester → api \"ORDER",
+    ];
+    let half = shop(true, 1);
+    half.expect("sweep --exchanges --jobs 1 --max-failures 1", 1, &parts);
+    half.expect("replay each-exchange --seed 0", 1, &parts);
+    half.expect("sweep windows/exchanges --seeds 2 --jobs 1 --max-failures 1", 1, &["Interrupted at"]);
+}
+
+#[test]
+fn only_a_lost_reply_makes_a_retry_do_its_work_twice() {
+    let shop = shop(false, 1);
+    for (fault, request, code, part) in [
+        ("lose_reply", "CREDIT", 1, "its reply was lost. It was part of tester → api"),
+        ("lose_reply", "CREDIT", 1, "Before: api → ledger \"DEBIT"),
+        ("lose_request", "CREDIT", 0, "finally_balanced 1 of 1"),
+        ("delay_reply", "CREDIT", 0, "finally_balanced 1 of 1"),
+        ("lose_reply", "REFUND", 4, "no test command has met a fault"),
+    ] {
+        let action = format!(
+            r#"{{"interrupt_exchange": {{"callers": [2], "callees": [1], "fault": "{fault}", "request": "{request}", "nth": 1, "for": "9s"}}}}"#
+        );
+        shop.scenario(&[(5, &action), (5, "serial_driver_order"), (29, "finally_balanced")]);
+        let path = shop.0.path("x.json");
+        std::fs::write(
+            &path,
+            std::fs::read_to_string(&path).unwrap().replace("\"nodes\": 2", "\"nodes\": 3"),
+        )
+        .unwrap();
+        shop.expect("sweep x.json --seeds 1", code, &[part]);
+    }
+}
