@@ -34,14 +34,6 @@ pub(super) fn action_text(action: &Action) -> Option<String> {
         Action::InterruptStart { node, fault, .. } => {
             format!("{} will get the fault {} in its next start", name(node), serialized_name(fault))
         }
-        Action::InterruptExchange { callers, callees, fault, .. } => {
-            format!(
-                "an exchange {} → {} will get the fault {}",
-                names(callers),
-                names(callees),
-                serialized_name(fault)
-            )
-        }
         Action::TearWrite { node, .. } => format!("{} will lose power in the middle of a write", name(node)),
         Action::HangSync { node, duration } => {
             format!("the next sync of {} will hang for {duration}", name(node))
@@ -89,6 +81,7 @@ pub(super) fn action_text(action: &Action) -> Option<String> {
         | Action::Wipe(_)
         | Action::BackUp(_)
         | Action::RestoreBackup(_)
+        | Action::InterruptExchange { .. }
         | Action::Test { .. }
         | Action::Invoke { .. } => return None,
     })

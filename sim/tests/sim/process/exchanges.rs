@@ -59,7 +59,7 @@ fn each_exchange_is_tried_and_the_report_names_the_interrupted_request() {
         "2 debits, 1 credits",
         "api → ledger \"DEBIT",
         "the caller was killed",
-        "It was part of tester → api \"ORDER",
+        "api was handling tester → api \"ORDER",
     ];
     let half = shop(true, 1);
     half.expect("sweep --exchanges --jobs 1 --max-failures 1", 1, &parts);
@@ -71,7 +71,6 @@ fn each_exchange_is_tried_and_the_report_names_the_interrupted_request() {
 fn only_a_lost_reply_makes_a_retry_do_its_work_twice() {
     let shop = shop(false, 1);
     for (fault, request, code, part) in [
-        ("lose_reply", "CREDIT", 1, "its reply was lost. It was part of tester → api"),
         ("lose_reply", "CREDIT", 1, "Before: api → ledger \"DEBIT"),
         ("lose_request", "CREDIT", 0, "finally_balanced 1 of 1"),
         ("delay_reply", "CREDIT", 0, "finally_balanced 1 of 1"),

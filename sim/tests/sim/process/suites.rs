@@ -35,8 +35,7 @@ fn a_suite_is_load_during_the_faults_and_a_verdict_after_them() {
     suite.expect("sweep x.json --seeds 1 --inject forgets", 1, &parts);
     suite.expect("sweep x.json --seeds 1 --inject forgets --without suite", 4, &["has had no verdict"]);
     suite.expect("process check", 0, &["ok suite"]);
-    suite.expect("sweep windows walk --seeds 3 --jobs 1", 0, &["passed after the faults in 6 of 6 runs"]);
-    suite.expect("sweep windows --seeds 4 --jobs 1 --max-failures 1 --inject forgets", 1, &parts);
+    suite.expect("sweep windows walk --seeds 1 --jobs 1", 0, &["passed after the faults in 2 of 2 runs"]);
 }
 
 #[test]

@@ -288,11 +288,11 @@ fn faults_wait_for_a_main_process_that_begins_late() {
         let suite = Suite::new(&with_main_process(before), &[("helper_count", COUNT)]);
         suite.expect("sweep windows --seeds 2 --jobs 1 --max-failures 1 --inject forgets", 1, &["it grows"]);
     }
-    Suite::new(&with_main_process("sleep 150;"), &[("helper_count", COUNT)]).expect(
-        "sweep servers --seeds 2 --inject forgets",
-        0,
-        &["no assertion was checked during a fault"],
-    );
+    Suite::new(
+        &with_main_process("perl -e 'socket S, 2, 1, 0; listen S, 1'; sleep 70;"),
+        &[("helper_count", COUNT)],
+    )
+    .expect("sweep servers --seeds 2 --inject forgets", 0, &["no assertion was checked during a fault"]);
 }
 
 #[test]

@@ -41,6 +41,8 @@ pub(crate) struct Process {
     pub(crate) restarts: u32,
     /// When its program has exited with 0 and was not started again, if a fault had happened by then.
     pub(crate) ended_after_fault: Option<Time>,
+    /// Whether it has checked an assertion without listening, after the `first_` of a template without drivers.
+    pub(crate) is_released_test: bool,
     /// Whether it has got SIGTERM.
     pub(crate) is_stopping: bool,
     /// Whether a restart waits for its end.

@@ -56,7 +56,8 @@ impl<R: Replica> Judge<R> {
         }
         for host in run.hosts.iter().filter(|host| !declaration.roles.deployment_of(host.id).is_job) {
             let Some(end) = host.process.ended_after_fault else { continue };
-            if ONE_SHOT_TIME.0 / 2 < (end - host.process.started_at).0 {
+            // No `first_` releases such a process in the run without faults.
+            if host.process.is_released_test || ONE_SHOT_TIME.0 / 2 < (end - host.process.started_at).0 {
                 continue;
             }
             if !self.doubted_ends.contains(&host.id) {

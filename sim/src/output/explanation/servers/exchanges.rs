@@ -94,7 +94,7 @@ impl Teller<'_> {
         before.reverse();
         let after = calls().find(|it| at < it.at && it.at <= at + NEAR);
         let sentences = [
-            outer.map(|it| format!(" It was part of {}.", self.text(it))),
+            outer.map(|it| format!(" {} was handling {}.", self.name(node), self.text(it))),
             (!before.is_empty()).then(|| format!(" Before: {}.", before.join("; "))),
             after.map(|it| format!(" After, at {}: {}.", seconds(it.at), self.text(it))),
         ];

@@ -387,6 +387,10 @@ impl Streams {
         }
     }
 
+    pub(crate) fn is_listening(&self, host: HostId) -> bool {
+        self.listeners.iter().any(|(other, _)| *other == host)
+    }
+
     /// The host at the other end of a stream that is open at `host`.
     pub(crate) fn peer(&self, host: HostId, stream: u64) -> Option<HostId> {
         self.open.get(&(host, stream)).map(|id| self.ends[id.peer().0].host)

@@ -442,8 +442,10 @@ impl<R: Replica> World<'_, R> {
             return Err(mistake(host, "the name of an assertion must be one line of 1 to 100 bytes".into()));
         }
         self.counts.has_asserted_in_time.get_or_insert(self.phase == Phase::Faults);
-        self.on_assertion_for_tests();
-        host.node().inspect(|node| self.note_for_survey(*node, |_| SurveyEventKind::Check));
+        if let Some(node) = host.node() {
+            self.on_assertion_for_tests(node);
+            self.note_for_survey(node, |_| SurveyEventKind::Check);
+        }
         if let Some(runs) = self.counts.sdk.as_mut().and_then(|sdk| sdk.assertions.get_mut(&name)) {
             *runs = 1;
         }

@@ -235,13 +235,15 @@ impl<R: Replica> World<'_, R> {
     }
 
     /// A program has checked an assertion. If no command of the run drives, a main process does, and this stands for a command.
-    pub(crate) fn on_assertion_for_tests(&mut self) {
+    pub(crate) fn on_assertion_for_tests(&mut self, node: NodeId) {
         let tests = self.tests();
         if tests.stage == Stage::Drivers && tests.queue.template_has_first && !tests.queue.template_has_load {
             let is_after_fault = tests.counts.after_fault == 0 && self.has_had_fault();
             let counts = &mut self.tests().counts;
             counts.has_main_process_checked = true;
             counts.after_fault += u64::from(is_after_fault);
+            let is_server = self.servers().streams.is_listening(node.into());
+            self.hosts[position(node)].process.is_released_test |= !is_server;
         }
     }
 
