@@ -255,15 +255,27 @@ impl PageData {
     }
 }
 
-/// The last interruption of an exchange, or else the beginning of the last fault.
+/// The last interruption of an exchange, or else the beginning of the last fault of a host or a link.
 fn fault_that_matters(recording: &Recording, lines: &[Line]) -> Option<usize> {
     let is_aimed = |line: EventLine| {
         matches!(line.event, Some(TraceEvent::Fault(HostFaultEvent::ExchangeInterrupted { .. })))
     };
-    let is_fault = |line: &Line| matches!(line.3, Kind::Fault);
+    // A change of the whole network may as well be a repair.
+    let is_fault = |position: &usize| {
+        let is_of_network = matches!(
+            recording.trace[*position].record,
+            Some(
+                Record::LatencyChanged
+                    | Record::LossChanged { .. }
+                    | Record::DuplicateChanged { .. }
+                    | Record::Unclogged
+            )
+        );
+        matches!(lines[*position].3, Kind::Fault) && !is_of_network
+    };
     let last = || {
-        let at = lines.iter().rfind(|line| is_fault(line))?.0;
-        lines.iter().position(|line| line.0 == at && is_fault(line))
+        let at = lines[(0..lines.len()).rfind(is_fault)?].0;
+        (0..lines.len()).filter(is_fault).find(|position| lines[*position].0 == at)
     };
     recording.lines().rposition(is_aimed).or_else(last).filter(|_| !recording.internal().services.is_empty())
 }
