@@ -161,8 +161,7 @@ pub struct Commands {
     #[schemars(length(min = 1), extend("examples" = ["my-client $IP list | sort"]))]
     pub value: Option<String>,
     /// A folder of test commands, or of templates with them, as a node sees it. They run inside the node, which is never killed, and
-    /// fail by their exit codes. "" means none. With `root` or `mounts`, the default is /opt/antithesis/test/v1, unless a role has a
-    /// `suite`.
+    /// fail by their exit codes. "" means none. The default is /opt/antithesis/test/v1 with `root` or `mounts`, and else none.
     #[schemars(extend("examples" = ["tests"]))]
     pub tests: Option<String>,
     /// Properties of your own. Each `check` runs on each node from time to time. The exit code 0 means true, 1 means false, and any

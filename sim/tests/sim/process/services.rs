@@ -208,7 +208,7 @@ fn a_report_and_its_tools_use_the_names_of_services() {
         .run("run x.json")
         .expect(1, "api finds the assertion false")
         .expect(1, "db is n1, api is n2.")
-        .expect(1, "  api  n2");
+        .expect(1, "  api prints: bye");
     directory.shell("seaworthy replay --at 0.5s --on db --exec 'echo on $ROLE'").expect(0, "on db");
     directory.run("replay --on web --shell").expect(2, "or one of db, api");
 }

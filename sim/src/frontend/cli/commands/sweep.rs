@@ -182,7 +182,7 @@ fn each_interruption(
         arguments.inject.apply(simulator, Source::of_generator(&EACH_EXCHANGE, simulator.system()))?;
     let system = simulator.system();
     let (runs, lines) =
-        system.declaration.has_services().then(|| each_exchange::listing(system)).unwrap_or_default();
+        if system.declaration.has_services() { each_exchange::listing(system) } else { (0, Vec::new()) };
     if runs == 0 {
         return Err(Error::Input(
             "--exchanges has found no exchange to interrupt. It needs a system file with roles, and a driver or a suite that \

@@ -238,10 +238,7 @@ impl<R: Replica> World<'_, R> {
     pub(crate) fn on_assertion_for_tests(&mut self, node: NodeId) {
         let tests = self.tests();
         if tests.stage == Stage::Drivers && tests.queue.template_has_first && !tests.queue.template_has_load {
-            let is_after_fault = tests.counts.after_fault == 0 && self.has_had_fault();
-            let counts = &mut self.tests().counts;
-            counts.has_main_process_checked = true;
-            counts.after_fault += u64::from(is_after_fault);
+            tests.counts.has_main_process_checked = true;
             let is_server = self.servers().streams.is_listening(node.into());
             self.hosts[position(node)].process.is_released_test |= !is_server;
         }
@@ -376,6 +373,9 @@ impl<R: Replica> World<'_, R> {
         (tests.stage != Stage::Unused || tests.exist() && !self.declaration.has_clients).then(|| TestCounts {
             incomplete_setups: (tests.stage == Stage::Setup).into(),
             runs_for_faults: (is_random || self.planned_faults().next().is_some()).into(),
+            // A host reports only the first time that an assertion holds.
+            after_fault: tests.counts.after_fault
+                + u64::from(tests.counts.has_main_process_checked && self.has_had_fault()),
             due_checks: checks.collect(),
             are_on_all_nodes: self.hosts.iter().all(|host| tests.are_at(host.id.into())),
             ..tests.counts.clone()
