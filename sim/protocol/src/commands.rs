@@ -143,8 +143,8 @@ pub struct Commands {
     #[schemars(extend("examples" = [{"add": "my-admin $IP add $NODE_IP", "remove": "my-admin $IP remove $NODE_IP"}]))]
     pub members: Option<Members>,
 
-    /// A command that runs on each node after its start, until it exits with 0. The faults of random scenarios begin when
-    /// it has done so on all nodes. Without it, they begin when the nodes answer.
+    /// A command that runs on each node after its start, until it exits with 0. The faults of random scenarios wait until
+    /// it has done so on all nodes, except in a few runs that test the first start.
     #[schemars(extend("examples" = ["my-client $IP status | grep -q 'members: 3'"]))]
     pub ready: Option<CommandLine>,
     /// The time after which the command `ready` is killed, and counts as failed. The default is the timeout of the image's health
