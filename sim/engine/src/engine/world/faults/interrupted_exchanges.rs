@@ -67,7 +67,8 @@ impl<R: Replica> World<'_, R> {
     pub(crate) fn interrupts_exchange(&mut self, packet: &Packet) -> Result<bool, Stop> {
         let is_kept = self.options.record || self.observers.trace.records.is_some();
         let (now, may_strike) = (self.now, self.phase == Phase::Faults && !self.holds_faults_back());
-        if !self.servers().aims_at_exchanges && !(is_kept && self.declaration.has_services()) {
+        let is_needed = self.servers().aims_at_exchanges || is_kept && self.declaration.has_services();
+        if !is_needed {
             return Ok(false);
         }
         let servers = self.servers();
