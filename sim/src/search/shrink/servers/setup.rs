@@ -62,7 +62,7 @@ fn changes(scenario: &Scenario) -> Vec<Change> {
     for name in SortedSet::from_iter(scenario.fault_points.iter().map(|rule| rule.name.clone())) {
         changes.push(Box::new(move |scenario| scenario.fault_points.retain(|rule| rule.name != name)));
     }
-    for name in scenario.settings.keys().cloned() {
+    for name in Vec::from_iter(scenario.settings.keys().cloned()) {
         changes.push(Box::new(move |scenario| drop(scenario.settings.remove(&name))));
     }
     changes.retain(|change| {
