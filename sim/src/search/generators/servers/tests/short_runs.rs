@@ -86,7 +86,7 @@ fn each_window_makes_its_faults_and_names_itself() {
     for generator in SINGLE_WINDOWS.iter() {
         let expected: &[FaultKind] = match generator.name.trim_start_matches("windows/") {
             // They need what only a survey finds, and have tests of their own.
-            "service-outage" | "rival-updates" => {
+            "service-outage" | "exchanges" | "rival-updates" => {
                 assert!(!generator.suits(&system));
                 continue;
             }
