@@ -69,7 +69,7 @@ fn the_command_ready_decides_if_there_is_one() {
 #[test]
 fn a_server_without_files_gets_no_fault_of_its_disk() {
     let result = answering_if(1, "1", "unchecked = ['register']")
-        .run(&format!("sweep windows --seeds {} --format json", plain_or_gate(3, 8)));
+        .run(&format!("sweep walk windows --seeds {} --format json", plain_or_gate(3, 8)));
     let faults = json(&result.expect(0, "").stdout).to_string();
     assert!(faults.contains(r#""crash":"#), "{faults}");
     for fault in ["crash_at", "fail_sync", "fill_disk", "hang_sync", "tear_write"] {
