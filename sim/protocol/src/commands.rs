@@ -144,7 +144,7 @@ pub struct Commands {
     pub members: Option<Members>,
 
     /// A command that runs on each node after its start, until it exits with 0. The faults of random scenarios wait until
-    /// it has done so on all nodes, except in a few runs that test the first start.
+    /// it has done so on all nodes, except in a few runs that test the first start. Without it, they wait for the nodes to answer.
     #[schemars(extend("examples" = ["my-client $IP status | grep -q 'members: 3'"]))]
     pub ready: Option<CommandLine>,
     /// The time after which the command `ready` is killed, and counts as failed. The default is the timeout of the image's health
