@@ -199,8 +199,6 @@ fn no_unfinished_code_and_no_ignored_tests() {
     for (path, text) in
         sources(&["core", "history", "sim", "server", "tokio", "linux", "tests", "fuzz/fuzz_targets"])
     {
-        // The Test Anything Protocol has this directive, and the output of a suite is searched for it.
-        let text = text.replace(concat!(" # TO", "DO"), "");
         for mark in marks {
             if text.contains(mark) {
                 found.push(format!("{}: {mark}", relative(&path)));
