@@ -192,9 +192,10 @@ pub(super) fn make_steps(run: &mut ServerRun<'_>, steps: u64) {
 fn choose_kinds(run: &mut ServerRun<'_>) -> Vec<(Move, u32)> {
     let mut rest = Vec::from_iter(MOVES.into_iter().filter(|(kind, _)| allows(run, *kind)));
     let count = rest.len().min(run.draw.between(3, 7) as usize);
-    let choose = |_| {
+    let choose = |number| {
         let weights = Vec::from_iter(rest.iter().map(|(_, weight)| *weight).enumerate());
-        rest.remove(run.draw.of(&weights))
+        // The first kind goes by turns, so that a short sweep has each.
+        rest.remove(if number == 0 { run.seed as usize % rest.len() } else { run.draw.of(&weights) })
     };
     (0..count).map(choose).collect()
 }
@@ -345,8 +346,9 @@ impl Walk {
         nodes.truncate(if run.draw.one_in(10) { 0 } else { (nodes.len() - 1) / 2 });
         (self.quorum, self.minority) = (run.nodes_but(&nodes), Some(run.begin(absence, &nodes)));
         // A node that has left takes updates which reach no quorum.
-        if !nodes.is_empty() && run.draw.one_in(3) {
-            let count = if run.is_leaderless() || run.survey.calibration.starts_slowly() { 1 } else { 5 };
+        if !nodes.is_empty() && run.draw.one_in(2) {
+            let is_one = run.is_leaderless() || run.survey.calibration.starts_slowly();
+            let count = if is_one { 1 } else { run.draw.any_of(&[3, 9]) };
             run.load(Load::of(&[Write], count.into()).at(&nodes[..1]).by_clients(count));
         }
         // The next step often meets a node that is catching up.
