@@ -1,7 +1,8 @@
 //! The runs of `sweep --exchanges`: each has one interruption of one exchange, and no other fault.
 
 use super::parts::ServerRun;
-use super::short_runs::{start_of_short_runs, write_after_start};
+use super::short_runs::{short_run, start_of_short_runs};
+use super::starts::after_start;
 use super::survey::suites::openings;
 use super::windows::exchanges::{interruptions, one_exchange};
 use crate::scenarios::SystemDescription;
@@ -9,13 +10,15 @@ use crate::search::generators::language::script::Script;
 
 /// The seeds go through the interruptions in turn.
 pub(crate) fn write(script: &mut Script<'_>) {
-    let mut starts = starts(script.system);
-    let mut number =
-        script.seed as usize % starts.iter().map(|it| interruptions(it).len()).sum::<usize>().max(1);
-    while 1 < starts.len() && interruptions(&starts[0]).len() <= number {
-        number -= interruptions(&starts.remove(0)).len();
-    }
-    write_after_start(script, &starts[0], |run| one_exchange(run, number));
+    let starts = starts(script.system);
+    let all = Vec::from_iter(
+        starts.iter().flat_map(|start| interruptions(start).into_iter().map(move |it| (start, Some(it)))),
+    );
+    let chosen = all.get(script.seed as usize % all.len().max(1)).cloned();
+    let (start, interruption) = chosen.unwrap_or((&starts[0], None));
+    ServerRun::continuing(script, |run| {
+        after_start(run, start, true, |run| short_run(run, |run| one_exchange(run, interruption)));
+    });
 }
 
 /// The number of runs that try all interruptions, and a line for each exchange.

@@ -95,15 +95,6 @@ fn write(script: &mut Script<'_>, faults: impl FnOnce(&mut ServerRun<'_>)) {
     });
 }
 
-/// A short run that goes on from a given start.
-pub(super) fn write_after_start(
-    script: &mut Script<'_>,
-    start: &ServerRun<'_>,
-    faults: impl FnOnce(&mut ServerRun<'_>),
-) {
-    ServerRun::continuing(script, |run| after_start(run, start, true, |run| short_run(run, faults)));
-}
-
 /// About the part of an update that is spent in links and disks, whose speeds differ from start to start.
 fn time_in_transit(start: &ServerRun<'_>) -> Span {
     let most =
@@ -127,7 +118,7 @@ pub(super) fn start_of_short_runs(system: &SystemDescription, seed: u64) -> Serv
     start
 }
 
-fn short_run(run: &mut ServerRun<'_>, faults: impl FnOnce(&mut ServerRun<'_>)) {
+pub(super) fn short_run(run: &mut ServerRun<'_>, faults: impl FnOnce(&mut ServerRun<'_>)) {
     await_start_and_recovery(run);
     choose_fault_points(run);
     run.scenario.fault_points.retain(|rule| rule.name != STALL);

@@ -1,7 +1,7 @@
 //! The parts from which each run of a server is written: an outage with its repair, a load, a command and a gap.
 
 pub(crate) mod survey_results;
-mod times;
+pub(crate) mod times;
 mod nodes;
 pub(crate) mod outages;
 mod periods;

@@ -256,12 +256,18 @@ impl ServerRun<'_> {
     /// The nodes that are not exempt from an outage. Test commands keep their state on their node, so its process never ends.
     pub(crate) fn nodes_for(&self, outage: &Outage) -> Vec<Target> {
         let can_have_it = |number: &u64| {
-            let deployment = self.system.declaration.roles.deployment_of(NodeId::new(*number));
-            !deployment.is_job
-                && !outage.kind.is_some_and(|kind| deployment.rules_out(kind))
-                && (outage.process == GoesOn || !self.has_test_commands_at(Target::Node(*number)))
+            let node = Target::Node(*number);
+            !self.system.declaration.roles.deployment_of(NodeId::new(*number)).is_job
+                && !outage.kind.is_some_and(|kind| self.is_exempt(node, kind))
+                && (outage.process == GoesOn || !self.has_test_commands_at(node))
         };
         (1..=self.scenario.cluster.nodes).filter(can_have_it).map(Target::Node).collect()
+    }
+
+    /// Whether the role of a node rules out this kind of fault.
+    pub(crate) fn is_exempt(&self, node: Target, kind: Kind) -> bool {
+        let roles = self.system.declaration.roles;
+        number_of(node).is_some_and(|number| roles.deployment_of(NodeId::new(number)).rules_out(kind))
     }
 }
 

@@ -12,6 +12,9 @@ const UPDATE_MIN: Span = Span::millis(5);
 /// It outlasts the retries of a typical client library, whose timeouts are a few seconds.
 const LONG_OUTAGE_MIN: Span = Span::seconds(6);
 
+/// It outlasts the 30 s that many leases and timeouts have by default.
+pub(crate) const BEYOND_LEASES: Span = Span::seconds(35);
+
 impl ServerRun<'_> {
     /// This many of the longest election timeouts.
     pub(crate) fn election_timeouts(&self, count: u64) -> Span {

@@ -101,7 +101,6 @@ fn each_window_makes_its_faults_and_names_itself() {
             "relay" => &[Isolate, Partition, Crash],
             "damaged-disk" => &[CorruptDisk],
             "growing-file" => &[CrashAt],
-            "members" => &[ChangeMembership],
             other => panic!("this test does not know the window {other}"),
         };
         let all = valid_scenarios(generator, &system, 24);

@@ -6,28 +6,20 @@ use crate::scenarios::model::{Action, ExchangeFault};
 use crate::scenarios::scalar::Target;
 use crate::search::generators::language::draw::whole_micros;
 use crate::search::generators::servers::parts::ServerRun;
-use crate::search::generators::servers::parts::outages::number_of;
 use crate::search::generators::servers::parts::survey_results::ExchangePoint;
+use crate::search::generators::servers::parts::times::BEYOND_LEASES;
 use ExchangeFault::*;
-use seaworthy_core::types::NodeId;
 use seaworthy_protocol::test_commands::TestKind;
 
 /// They share the cost of the run and of its last check.
 const INTERRUPTIONS_PER_RUN: usize = 6;
-
-/// It outlasts the 30 s that many timeouts and leases have by default.
-const LONGEST_DELAY: Span = Span::seconds(35);
 
 pub(crate) type Interruption = (ExchangePoint, ExchangeFault);
 
 /// Each exchange with each fault that it can have.
 pub(crate) fn interruptions(run: &ServerRun<'_>) -> Vec<Interruption> {
     let Some(ready) = &run.survey.start.suite else { return Vec::new() };
-    let allows = |nodes: &[Target], kind: FaultKind| {
-        let deployment =
-            number_of(nodes[0]).map(|it| run.system.declaration.roles.deployment_of(NodeId::new(it)));
-        run.system.supports(kind) && deployment.is_some_and(|it| !it.rules_out(kind))
-    };
+    let allows = |nodes: &[Target], kind| run.system.supports(kind) && !run.is_exempt(nodes[0], kind);
     let is_possible = |(point, fault): &(&ExchangePoint, ExchangeFault)| {
         let ends = [&point.callers, &point.callees];
         let is_from_tests = run.has_test_commands_at(point.callers[0]);
@@ -54,14 +46,13 @@ pub(super) fn some_exchanges(run: &mut ServerRun<'_>) {
     // Neighbours often break the same thing, so each run has exchanges from all parts of the list.
     let first = run.draw.in_turn(&Vec::from_iter(0..groups));
     let longest = run.election_timeouts(3);
-    let delay = run.draw.of(&[(longest, 2), (LONGEST_DELAY.max(longest), 1)]);
+    let delay = run.draw.of(&[(longest, 2), (BEYOND_LEASES.max(longest), 1)]);
     interrupt(run, all.into_iter().skip(first).step_by(groups), delay);
 }
 
-/// The interruption with this number, and no other fault.
-pub(crate) fn one_exchange(run: &mut ServerRun<'_>, number: usize) {
-    let delay = LONGEST_DELAY.max(run.election_timeouts(3));
-    interrupt(run, interruptions(run).into_iter().nth(number), delay);
+/// At most this interruption, and no other fault.
+pub(crate) fn one_exchange(run: &mut ServerRun<'_>, interruption: Option<Interruption>) {
+    interrupt(run, interruption, BEYOND_LEASES.max(run.election_timeouts(3)));
 }
 
 /// Starts a driver for each interruption, and lets the services recover in between. A reply is held back for the time `delay`.

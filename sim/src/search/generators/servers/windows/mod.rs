@@ -24,7 +24,7 @@ pub(crate) struct Window {
     pub(super) write: fn(&mut ServerRun<'_>),
 }
 
-pub(crate) static WINDOWS: [Window; 15] = [
+pub(crate) static WINDOWS: [Window; 14] = [
     Window {
         name: "windows/service-outage",
         description: "Each service of an application with tests has each kind of outage in turn.",
@@ -127,12 +127,5 @@ pub(crate) static WINDOWS: [Window; 15] = [
             system.has_machine() && system.has_clients && run.allows(&POWER_LOSS_AT_FILE)
         },
         write: disks::growing_file,
-    },
-    Window {
-        name: "windows/members",
-        description: "Nodes join, leave, or are replaced.",
-        weight: 1,
-        needs: |run| run.can_change_members(),
-        write: |run| run.change_members(),
     },
 ];

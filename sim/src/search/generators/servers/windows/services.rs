@@ -5,9 +5,7 @@ use crate::base::time::Span;
 use crate::scenarios::scalar::Target;
 use crate::search::generators::servers::parts::ServerRun;
 use crate::search::generators::servers::parts::outages::*;
-
-/// It outlasts the 30 s that many leases and timeouts have by default.
-const LONGEST: Span = Span::seconds(35);
+use crate::search::generators::servers::parts::times::BEYOND_LEASES;
 
 static ORDER: [&Outage; 11] =
     [&PAUSE, &POWER_LOSS, &ISOLATION, &KILL, &RESET, &MUTE, &PAUSE, &STOP, &CUT_LINK, &KILL, &SLOW_LINKS];
@@ -28,7 +26,7 @@ pub(super) fn service_outage(run: &mut ServerRun<'_>) {
     for _ in 0..if ends && has_commands { run.draw.between(1, 2) } else { 3 } {
         let is_whole = (ends || *outage == &PAUSE) && run.draw.one_in(3);
         let nodes = if is_whole { nodes.clone() } else { vec![run.draw.any_of(nodes)] };
-        let lengths = [(timeout / 8, 4), (timeout * 2, 9), (timeout * 6, 2), (LONGEST, 1)];
+        let lengths = [(timeout / 8, 4), (timeout * 2, 9), (timeout * 6, 2), (BEYOND_LEASES, 1)];
         let most = if *outage == &RESET { lengths[0].0 } else { run.draw.of(&lengths) };
         let length = run.any_span(most / 8 * 7, most);
         if *outage == &SLOW_LINKS {
