@@ -48,6 +48,7 @@ use crate::engine::trace::{Recording, RecordingExt};
 use crate::interface::host::machine::ADVICE_ON_MARKS;
 use seaworthy_core::types::NodeId;
 use selection::Rank;
+pub(crate) use servers::{TOLD_INTERRUPTIONS_MAX, interruptions};
 use std::time::Duration;
 use steps::Steps;
 pub(super) use subjects::subjects_of;

@@ -1,6 +1,7 @@
 //! Repeats a failing run with one thing changed, so that its report can say what the failure needs.
 
 use super::needed_faults::{lacks_real_machine, missing_fault, needed_faults, suspects};
+use super::needed_interruption::needed_interruption;
 use super::one_version::compare_with_one_version;
 use crate::engine::report::RunReport;
 use crate::engine::trace::{Recording, RecordingExt};
@@ -17,10 +18,11 @@ pub(crate) fn has_slow_runs(simulator: &Simulator) -> bool {
 /// Whether a run has controls, and they may take seconds each.
 #[cfg_attr(not(feature = "system-cli"), allow(dead_code))]
 pub(crate) fn has_slow_controls(simulator: &Simulator, scenario: &Scenario, report: &RunReport) -> bool {
-    simulator.system().declaration.server.is_some()
+    let declaration = &simulator.system().declaration;
+    declaration.server.is_some()
         && (!suspects(report).is_empty()
             || lacks_real_machine(simulator, scenario, report)
-            || scenario.has_old_version() && report.violation.is_some())
+            || (scenario.has_old_version() || declaration.has_services()) && report.violation.is_some())
 }
 
 /// Adds the results to the recording. Does nothing for most runs.
@@ -31,6 +33,8 @@ pub(crate) fn compare_with_controls(
     recording: &mut Recording,
 ) {
     compare_with_one_version(simulator, scenario, report, recording);
-    recording.internal_mut().needed_faults = needed_faults(simulator, scenario, report);
-    recording.internal_mut().needed_faults.extend(missing_fault(simulator, scenario, report));
+    let mut notes = Vec::from_iter(needed_interruption(simulator, scenario, (report, recording)));
+    notes.extend(needed_faults(simulator, scenario, report));
+    notes.extend(missing_fault(simulator, scenario, report));
+    recording.internal_mut().needed_faults = notes;
 }

@@ -19,6 +19,7 @@ mod failing_run;
 mod controls;
 mod one_version;
 mod needed_faults;
+mod needed_interruption;
 #[cfg(feature = "system-cli")]
 mod start_check;
 mod turns;

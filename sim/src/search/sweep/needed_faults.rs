@@ -85,7 +85,7 @@ pub(super) fn missing_fault(
 }
 
 /// A missed expectation does not count, because the scenario may expect the violation.
-fn has_passed(report: &RunReport) -> bool {
+pub(super) fn has_passed(report: &RunReport) -> bool {
     report.violation.is_none() && report.verdict != Verdict::Cutoff
 }
 

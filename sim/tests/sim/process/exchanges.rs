@@ -64,7 +64,9 @@ fn each_exchange_is_tried_and_the_report_names_the_interrupted_request() {
     let half = shop(true, 1);
     half.expect("sweep --exchanges --jobs 1 --max-failures 1", 1, &parts);
     half.expect("replay each-exchange --seed 0", 1, &parts);
-    half.expect("sweep windows/exchanges --seeds 2 --jobs 1 --max-failures 1", 1, &["Interrupted at"]);
+    let of_window =
+        ["Faults have interrupted", "this seed does not fail. Interrupted at", parts[1], parts[2]];
+    half.expect("sweep windows/exchanges --seeds 2 --jobs 1 --max-failures 1", 1, &of_window);
 }
 
 #[test]

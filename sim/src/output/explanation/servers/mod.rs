@@ -22,6 +22,7 @@ mod logs;
 pub(super) mod client_errors;
 
 pub(crate) use data_path::PathItem;
+pub(crate) use exchanges::{TOLD_INTERRUPTIONS_MAX, interruptions};
 pub(crate) use services::line_with_names;
 
 use super::action_text::action_text;
@@ -162,7 +163,7 @@ pub(super) fn explain(
         Vec::from_iter(story.chosen.iter().map(|(line, is_fact)| story.step(*line, *is_fact, names)));
     steps.extend(actions(recording));
     steps.sort_shared_by_key(|step| (step.line, !step.lines.is_empty()));
-    explanation.notes.extend(exchanges::notes(recording, trace).into_iter().chain(services::note(names)));
+    explanation.notes.extend(exchanges::notes(recording).into_iter().chain(services::note(names)));
     let state = |line: &EventLine| match line.event? {
         TraceEvent::End(text) => {
             Some(format!("{}: {text}", services::with_names(&line.node?.to_string(), names)))

@@ -12,7 +12,7 @@ use ExchangeFault::*;
 use seaworthy_protocol::test_commands::TestKind;
 
 /// They share the cost of the run and of its last check.
-const INTERRUPTIONS_PER_RUN: usize = 6;
+const INTERRUPTIONS_PER_RUN: usize = 16;
 
 pub(crate) type Interruption = (ExchangePoint, ExchangeFault);
 

@@ -1,0 +1,54 @@
+//! Finds out which of several interrupted requests the failure of an application needs.
+//!
+//! A run without its later faults is the same up to the first of these. So a bisection finds the interruption from which on the run
+//! fails, and the recording of the whole run can describe it.
+
+use super::needed_faults::has_passed;
+use crate::base::catch_panic::catch_panic;
+use crate::base::fault::FaultKind;
+use crate::base::time::Time;
+use crate::engine::report::RunReport;
+use crate::engine::trace::{Recording, RecordingExt};
+use crate::output::explanation::{TOLD_INTERRUPTIONS_MAX, interruptions};
+use crate::scenarios::Scenario;
+use crate::scenarios::exchange::Exchange;
+use crate::scenarios::model::Action;
+use crate::simulator::Simulator;
+
+/// The note about that interruption, if the report does not tell all of them.
+pub(super) fn needed_interruption(
+    simulator: &Simulator,
+    scenario: &Scenario,
+    (failed, recording): (&RunReport, &Recording),
+) -> Option<String> {
+    let all = interruptions(recording);
+    if failed.violation.is_none() || all.len() <= TOLD_INTERRUPTIONS_MAX {
+        return None;
+    }
+    let passing = all.partition_point(|interruption| {
+        let calmer = without_faults_from(interruption.at, scenario, &recording.internal().exchanges);
+        catch_panic(|| simulator.simulate(&calmer, failed.seed)).is_ok_and(|report| has_passed(&report))
+    });
+    let needed = &all[passing.checked_sub(1)?];
+    let time = needed.time_text();
+    Some(format!("Without the faults from {time} on, this seed does not fail. {}", needed.note))
+}
+
+/// An `interrupt_exchange` waits for its exchange, so it stays only if it has struck before that time.
+fn without_faults_from(time: Time, scenario: &Scenario, exchanges: &[Exchange]) -> Scenario {
+    let mut calmer = scenario.clone();
+    calmer.timeline.retain(|event| {
+        let begin = Time::ZERO + event.at;
+        match &event.action {
+            Action::InterruptExchange { fault, request, previous, .. } => exchanges.iter().any(|it| {
+                it.interruption.is_some_and(|(at, own)| own == *fault && begin <= at && at < time)
+                    && it.has_words(request, previous)
+            }),
+            action => {
+                begin < time
+                    || matches!(action.fault_kind(), None | Some(FaultKind::Restart | FaultKind::Heal))
+            }
+        }
+    });
+    calmer
+}
