@@ -1,10 +1,14 @@
 //! Reads the names of the failed tests from the output of the usual test runners.
 
 use crate::base::short_text::without_colors;
+use serde_json::Value;
 use std::collections::BTreeSet;
 
 /// TAP's directive for a test that is expected to fail. It is split, because the rules for our source forbid that word.
 const TAP_PLANNED: &str = concat!(" # TO", "DO");
+
+/// unittest prints a line of so many `=` above each failure.
+const UNITTEST_RULE_WIDTH: usize = 70;
 
 /// The line of a failed test, without its indentation.
 struct Form {
@@ -12,7 +16,7 @@ struct Form {
     end: &'static str,
     /// What the rest between these two must contain, so that a line of a log is not taken for it.
     sign: &'static str,
-    /// The name ends before this, if the rest has it.
+    /// The name ends before this, if the rest has it. In a form with an `end`, the last occurrence counts, and otherwise the first.
     cut: Option<&'static str>,
 }
 
@@ -20,20 +24,16 @@ const fn form(start: &'static str, end: &'static str, sign: &'static str, cut: O
     Form { start, end, sign, cut }
 }
 
-const FORMS: [Form; 15] = [
+const FORMS: [Form; 13] = [
     // pytest
     form("FAILED ", "", "::", Some(" - ")),
     form("ERROR ", "", ".py::", Some(" - ")),
-    // unittest
-    form("FAIL: ", ")", " (", Some(" (")),
-    form("ERROR: ", ")", ".test", Some(" (")),
     // go test
     form("--- FAIL: ", "s)", " (", Some(" (")),
-    // cargo test
-    form("test ", " ... FAILED", "", None),
-    // TAP, as from bats and prove
-    form("not ok ", "", "", Some(" # ")),
-    // node --test
+    // cargo test, also with --quiet
+    form("test ", " ... FAILED", "", Some(" - should panic")),
+    form("", " --- FAILED", "", None),
+    // node --test, with the reporter `spec`
     form("✖ ", "ms)", " (", Some(" (")),
     // Jest
     form("● ", "", " › ", None),
@@ -53,17 +53,52 @@ const FORMS: [Form; 15] = [
 /// In the order of the alphabet, since tests that run at once may fail in any order.
 pub(crate) fn failed_tests(output: &str) -> Vec<String> {
     let output = without_colors(output);
-    let names = output.lines().filter_map(|line| FORMS.iter().find_map(|form| form.name_in(line.trim())));
-    BTreeSet::from_iter(names).into_iter().map(str::to_owned).collect()
+    let lines = Vec::from_iter(output.lines());
+    let mut names = BTreeSet::new();
+    for (position, line) in lines.iter().map(|line| line.trim()).enumerate() {
+        names.extend(FORMS.iter().find_map(|form| form.name_in(line)).map(str::to_owned));
+        names.extend(name_of_tap(line).or_else(|| name_of_go_event(line)));
+        let mut below = lines[position + 1..].iter();
+        if line == "failures:" {
+            // With --nocapture, only this list of cargo test has each name on a line of its own.
+            names.extend(below.map_while(|line| line.strip_prefix("    ")).map(str::to_owned));
+        } else if line.ends_with(&"=".repeat(UNITTEST_RULE_WIDTH)) {
+            names.extend(below.next().and_then(|heading| name_of_unittest(heading)));
+        }
+    }
+    names.into_iter().filter(|name| !name.is_empty()).collect()
+}
+
+/// TAP comes from bats, prove and `node --test`. The number of a test is left out, because it changes when a test is added.
+fn name_of_tap(line: &str) -> Option<String> {
+    let rest = line.strip_prefix("not ok ").filter(|rest| !rest.contains(TAP_PLANNED))?;
+    let test = rest.split_once(" # ").map_or(rest, |(test, _)| test);
+    let description = test.split_once(' ').filter(|(number, _)| number.parse::<u64>().is_ok());
+    Some(description.map_or(test, |(_, text)| text).trim_start_matches("- ").replace("\\#", "#"))
+}
+
+/// Reads a line of `go test -json`.
+fn name_of_go_event(line: &str) -> Option<String> {
+    let event: Value = serde_json::from_str(line).ok()?;
+    event["Test"].as_str().filter(|_| event["Action"] == "fail").map(str::to_owned)
+}
+
+/// The heading is `FAIL: test_a (shop.Tests.test_a)`. Before Python 3.11, and for `setUpClass`, the parentheses have only the class.
+fn name_of_unittest(heading: &str) -> Option<String> {
+    let rest =
+        ["FAIL: ", "ERROR: ", "UNEXPECTED SUCCESS: "].iter().find_map(|start| heading.strip_prefix(start))?;
+    let (method, rest) = rest.split_once(" (")?;
+    let (path, _) = rest.split_once(')')?;
+    let class = path.strip_suffix(&format!(".{method}")).unwrap_or(path);
+    Some(format!("{class}.{method}"))
 }
 
 impl Form {
     fn name_in<'a>(&self, line: &'a str) -> Option<&'a str> {
-        let rest = line.strip_prefix(self.start)?.strip_suffix(self.end)?;
-        let name = self.cut.and_then(|cut| rest.split_once(cut)).map_or(rest, |(name, _)| name);
-        let is_planned = rest.contains(TAP_PLANNED);
-        Some(name.trim_end_matches([' ', '-']).trim_start())
-            .filter(|name| rest.contains(self.sign) && !name.is_empty() && !is_planned)
+        let rest =
+            line.strip_prefix(self.start)?.strip_suffix(self.end).filter(|rest| rest.contains(self.sign))?;
+        let cut = self.cut.and_then(|cut| if self.end.is_empty() { rest.find(cut) } else { rest.rfind(cut) });
+        Some(rest[..cut.unwrap_or(rest.len())].trim_end_matches([' ', '-']).trim_start())
     }
 }
 
@@ -79,12 +114,19 @@ mod tests {
                 "tests/test_shop.py::test_order[a-1]",
             ),
             ("\x1b[31mERROR\x1b[0m test_shop.py::test_stock - OSError", "test_shop.py::test_stock"),
-            ("FAIL: test_order (shop.Tests.test_order)", "test_order"),
-            ("ERROR: test_order (shop.Tests.test_order)", "test_order"),
             ("    --- FAIL: TestOrder/twice (0.01s)", "TestOrder/twice"),
             ("test shop::order ... FAILED", "shop::order"),
-            ("not ok 2 an order is kept # in 3 ms", "2 an order is kept"),
-            ("✖ an order is kept (1.2ms)", "an order is kept"),
+            (r#"{"Action":"fail","Package":"shop","Test":"TestOrder","Elapsed":0}"#, "TestOrder"),
+            ("test shop::refuses - should panic ... FAILED", "shop::refuses"),
+            ("shop::order --- FAILED", "shop::order"),
+            (
+                "test shop::order ... a print\nFAILED\n\nfailures:\n\nfailures:\n    shop::order\n",
+                "shop::order",
+            ),
+            ("not ok 2 an order is kept # in 3 ms", "an order is kept"),
+            ("    not ok 1 - is paid (twice) \\#1", "is paid (twice) #1"),
+            ("not ok 7", "7"),
+            ("  ✖ is paid (twice) #1 (0.277209ms)", "is paid (twice) #1"),
             ("  ● shop › keeps an order", "shop › keeps an order"),
             ("  ✕ keeps an order (3 ms)", "keeps an order"),
             (" FAIL  shop.test.ts > keeps an order", "shop.test.ts > keeps an order"),
@@ -94,6 +136,20 @@ mod tests {
             ("  Failed Shop.OrderTest.Keeps [12 ms]", "Shop.OrderTest.Keeps"),
         ] {
             assert_eq!(failed_tests(&format!("starting\n{line}\n{line}\n1 failed")), [name]);
+        }
+    }
+
+    #[test]
+    fn unittest_names_a_test_with_its_class() {
+        for (heading, name) in [
+            ("FAIL: test_paid (shop.Orders.test_paid)", "shop.Orders.test_paid"),
+            ("ERROR: test_paid (shop.Orders)", "shop.Orders.test_paid"),
+            ("FAIL: test_paid (shop.Orders.test_paid) [twice] (i=1)", "shop.Orders.test_paid"),
+            ("UNEXPECTED SUCCESS: test_paid (shop.Orders.test_paid)", "shop.Orders.test_paid"),
+            ("ERROR: setUpClass (shop.Orders)", "shop.Orders.setUpClass"),
+        ] {
+            assert_eq!(failed_tests(&format!(".F\n{}\n{heading}\n", "=".repeat(70))), [name]);
+            assert_eq!(failed_tests(heading), [""; 0]);
         }
     }
 
