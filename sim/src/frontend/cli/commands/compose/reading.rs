@@ -2,12 +2,12 @@
 #![allow(clippy::disallowed_methods, reason = "the environment has the values of secrets; no run sees it")]
 
 use super::model::{Project, Service};
-use crate::base::short_text::printable;
+use crate::base::short_text::{listed, printable};
 use crate::frontend::cli::terminal::output::note;
 use seaworthy_history::formats::decode_text;
 use serde::Deserialize;
 use serde_json::{Value, json};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
@@ -87,12 +87,32 @@ fn resolve(files: &[PathBuf], further: Option<&Value>) -> Result<(Vec<u8>, Vec<S
     command.args(further.iter().flat_map(|_| ["-f", "-"])).args(["config", "--format", "json"]);
     let output = output_of(&mut command, &further.map(Value::to_string).unwrap_or_default())
         .map_err(|error| format!("cannot start {program}: {error}"))?;
-    let stderr = String::from_utf8_lossy(&output.stderr);
-    let lines = Vec::from_iter(stderr.lines().map(|line| printable(line, LINE_MAX)));
+    let lines = messages(&String::from_utf8_lossy(&output.stderr));
     if !output.status.success() {
         return Err(format!("Compose does not accept the file: {}", lines.join("\n")));
     }
     Ok((output.stdout, lines))
+}
+
+/// Compose warns of a variable at each use, so the variables that are not set get one line together. No other line is repeated.
+fn messages(stderr: &str) -> Vec<String> {
+    let (mut unset, mut lines) = (BTreeSet::new(), Vec::new());
+    for line in stderr.lines() {
+        let message =
+            line.split_once(" msg=").and_then(|(_, quoted)| serde_json::from_str::<String>(quoted).ok());
+        let message = printable(message.as_deref().unwrap_or(line), LINE_MAX);
+        let variable =
+            message.strip_prefix("The \"").and_then(|rest| rest.split_once("\" variable is not set"));
+        if let Some((name, _)) = variable {
+            unset.insert(name.to_owned());
+        } else if !lines.contains(&message) {
+            lines.push(message);
+        }
+    }
+    if !unset.is_empty() {
+        lines.insert(0, format!("these variables are not set, and so are empty: {}", listed(unset)));
+    }
+    lines
 }
 
 fn output_of(command: &mut Command, input: &str) -> io::Result<Output> {
@@ -123,5 +143,28 @@ fn unescaped(value: Value) -> Value {
             fields.into_iter().map(|(key, value)| (key.replace("$$", "$"), unescaped(value))).collect()
         }
         other => other,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::messages;
+
+    #[test]
+    fn the_variables_that_are_not_set_share_one_line() {
+        let warning = |text: &str| format!("time=\"2025-01-01T00:00:00Z\" level=warning msg={text:?}\n");
+        let unset =
+            |name| warning(&format!("The \"{name}\" variable is not set. Defaulting to a blank string."));
+        let obsolete = warning("`version` is obsolete");
+        let stderr =
+            [unset("B"), obsolete.clone(), unset("A"), unset("B"), obsolete, "invalid project".into()];
+        assert_eq!(
+            messages(&stderr.concat()),
+            [
+                "these variables are not set, and so are empty: A and B",
+                "`version` is obsolete",
+                "invalid project"
+            ]
+        );
     }
 }
