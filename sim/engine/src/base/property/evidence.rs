@@ -64,6 +64,9 @@ pub struct Evidence {
     /// The client whose request a node has neglected, and the arrival of that request if it has arrived only once.
     #[serde(skip)]
     pub request: Option<(ClientId, Option<Time>)>,
+    /// Whether the text of the violation quotes the input at which a process has failed.
+    #[serde(skip)]
+    pub quotes_input: bool,
     /// Whether no operation leads to the wrong answer.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub never_written: bool,
@@ -126,6 +129,7 @@ impl Evidence {
         anomaly: None,
         value: None,
         request: None,
+        quotes_input: false,
         never_written: false,
         disk_fault: None,
         kind_of_fact: None,

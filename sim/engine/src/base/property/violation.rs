@@ -65,6 +65,12 @@ impl Violation {
         self
     }
 
+    /// Notes that its text quotes the input of a process.
+    pub(crate) fn quoting_input(mut self) -> Self {
+        self.evidence.quotes_input = true;
+        self
+    }
+
     /// Adds a fault that came before it, to its evidence and to its text.
     pub(crate) fn add_disk_fault(&mut self, fault: DiskFault) {
         self.evidence.disk_fault = Some(fault);

@@ -224,6 +224,7 @@ impl Child {
             let inputs = String::from_iter(String::from_utf8_lossy(inputs).lines().map(|line| quote_line("input", line)));
             let detail = format!("the process {what}{inputs}").about(&[&panic.as_deref().map(Quoted), &Quoted(&inputs)]);
             let mut violation = Violation::new(property, detail).at_place(place).with_signature(signature);
+            violation.evidence.quotes_input = !inputs.is_empty();
             violation.evidence.exit_code = exit_code;
             violation.evidence.templates.0 = stderr.as_deref().map(templates_of_end);
             violation

@@ -42,6 +42,7 @@ pub(super) fn error_or_invalid(mistake: &str, input: &str, line: &str) -> Violat
             let detail = format!("the process reported an error: {error}{input}")
                 .about(&[&Quoted(&error), &Quoted(&input)]);
             Violation::new(Property::NoPanic, detail)
+                .quoting_input()
                 .at_place(place_of_panic(&error))
                 .with_signature(signature_of_text(&error))
                 .with_templates(templates_of_text(&error))
@@ -91,6 +92,7 @@ pub(super) fn invalid(mistake: &str, input: &str, line: &str) -> Violation {
         format!("the output of the process is not valid: {mistake}{input}{line}")
             .about(&[&Quoted(&input), &Quoted(&line)]),
     )
+    .quoting_input()
 }
 
 /// A further line for the detail of a violation.

@@ -4,7 +4,7 @@ use super::{CheckResult, Results};
 use crate::base::fault::FaultKind;
 use crate::base::property::Property;
 use crate::base::version::Version;
-use crate::engine::report::RunReport;
+use crate::engine::report::{RunReport, RunReportExt};
 use crate::engine::run::Settings;
 use crate::scenarios::Scenario;
 use crate::systems::process::ProcessSystem;
@@ -140,7 +140,9 @@ impl ShortRun {
             found.filter(|found| matches!(found.property, Property::ProcessProtocol | Property::NoPanic));
         let mistake = found.map(|found| {
             let mut text = found.detail.clone();
-            text.extend(transcript.last().filter(|_| !found.detail.contains("\n  input:")).map(quoted));
+            if !report.evidence().quotes_input {
+                text.extend(transcript.last().map(quoted));
+            }
             let logged = recording.trace.iter().filter(|line| line.step == report.steps && line.is_logged());
             logged.fold(text, |text, line| text + &quote("stderr", &line.text))
         });
