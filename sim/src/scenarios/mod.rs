@@ -35,6 +35,7 @@ pub(crate) use seaworthy_engine::scenarios::{
     json_text, message_wording, model, random_operations, restrictions, scalar, shown, survey_event,
 };
 pub use system_description::SystemDescription;
+pub(crate) use system_description::UsedImage;
 #[cfg(feature = "system-cli")]
 pub(crate) use template::template_for;
 pub use template::{name_for, schema_for, template, template_for_any_system};

@@ -15,6 +15,8 @@ use crate::base::property::{Property, PropertyExt, PropertyRule};
 use crate::interface::custom_property::When;
 use crate::interface::replica::{InjectedBug, InjectedBugExt};
 use crate::scenarios::model::{ExpectationExt, FaultPointRuleExt};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
 
@@ -47,6 +49,18 @@ pub struct SystemDescription {
     pub(crate) saves_found_bugs: bool,
     /// Only the server of a system file has one.
     pub(crate) surveyor: Option<Arc<Surveyor>>,
+    pub(crate) images: BTreeSet<UsedImage>,
+}
+
+/// The image of a role, or of a system file without roles.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct UsedImage {
+    /// Empty for the whole file.
+    pub(crate) role: String,
+    /// The key `image`, or else `root`.
+    pub(crate) name: String,
+    /// The SHA-256 of its configuration.
+    pub(crate) id: String,
 }
 
 impl fmt::Debug for SystemDescription {
@@ -86,6 +100,7 @@ impl SystemDescription {
             program: None,
             saves_found_bugs: true,
             surveyor: None,
+            images: BTreeSet::new(),
         }
     }
 

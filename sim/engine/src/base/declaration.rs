@@ -8,12 +8,14 @@ use crate::base::excuse::Excuse;
 use crate::base::fault::{FAULT_KINDS, FaultKind};
 use crate::base::host_fault::{HostFault, MACHINE_REVISION};
 use crate::base::node_role::{FIXED_NODES_MAX, NodeRoles};
+use crate::base::node_sets::position;
 use crate::base::property::{Need, Property, PropertyExt, Unchecked};
 use crate::base::server_design::DeclaredServer;
 use crate::base::service::{CalmEnds, CalmServices};
 use crate::base::time::Span;
 use crate::base::workloads::{Kind, KindExt, Workload, WorkloadExt};
 use seaworthy_core::membership::Membership;
+use seaworthy_core::types::NodeId;
 
 /// The least time for which a server may lag at the end. Shrinking must not make a loss out of a delay.
 pub(crate) const READ_BACK_PATIENCE: Span = Span::seconds(60);
@@ -240,6 +242,14 @@ impl Declaration {
     /// The name of each node in a cluster of this size. Empty unless it is a system file with roles.
     pub fn names_of_services(&self, nodes: u64) -> Vec<String> {
         if self.has_machine() { self.roles.names_of_nodes(nodes) } else { Vec::new() }
+    }
+
+    /// What a report calls a node in a cluster of this size: the name of its service, or else `n1`.
+    pub(crate) fn name_of(&self, node: NodeId, nodes: usize) -> String {
+        self.names_of_services(nodes as u64)
+            .into_iter()
+            .nth(position(node))
+            .unwrap_or_else(|| node.to_string())
     }
 
     /// Whether it is a server that claims to notice damage to its files.

@@ -36,7 +36,7 @@ pub use causal_past::causal_depth;
 pub(crate) use property_text::rule_text;
 pub use property_text::statement;
 pub(crate) use property_text::statement_for;
-pub(crate) use servers::{PathItem, line_with_names, path_of_data};
+pub(crate) use servers::{PathItem, line_with_names, path_of_data, with_names};
 
 use crate::base::history::OperationId;
 use crate::base::property::Property;
@@ -128,7 +128,8 @@ impl Explanation {
             return Self { statement, notes, ..Self::default() };
         }
         let subjects = subjects_of(report, recording);
-        notes.extend(versions::notes(report, recording));
+        let names = &recording.internal().services;
+        notes.extend(versions::notes(report, recording).iter().map(|note| with_names(note, names)));
         if recording.is_of_server() {
             let advised =
                 ADVICE_ON_MARKS.iter().filter(|(mark, ..)| report.reached.marks.contains_key(*mark));

@@ -1,7 +1,7 @@
 //! The explanation of a failure as data of the page.
 
 use crate::engine::trace::{EventLine, Note, Recording, RecordingExt, TraceEvent};
-use crate::output::explanation::{Explanation, LEAD, PathItem, ShownStep};
+use crate::output::explanation::{Explanation, LEAD, PathItem, ShownStep, with_names};
 use seaworthy_history::FailedOrder;
 use serde::Serialize;
 
@@ -54,7 +54,8 @@ impl Why {
         );
         let step = |ShownStep { at, number, node, is_fact, text, message, line, lines, .. }| {
             let own = lines.first().filter(|_| recording.is_of_server()).map(|line| recording.line(*line));
-            let (note, client_text) = (own.and_then(kind_of_note), own.and_then(text_at_client));
+            let (note, client_text) =
+                (own.and_then(kind_of_note), own.and_then(|line| text_at_client(line, recording)));
             let node = node.map(|node| node.get());
             WhyStep { at: at.0, number, node, is_fact, text, message, line, lines, note, client_text }
         };
@@ -75,8 +76,8 @@ fn kind_of_note(line: EventLine) -> Option<&'static str> {
     }
 }
 
-fn text_at_client(line: EventLine) -> Option<String> {
-    let node = line.node?;
+fn text_at_client(line: EventLine, recording: &Recording) -> Option<String> {
+    let node = with_names(&line.node?.to_string(), &recording.internal().services);
     match line.event? {
         TraceEvent::ClientPrint { client, text } => Some(format!("{client} (at {node}) prints: {text}")),
         TraceEvent::Statement { client: Some(client), key, value } => {

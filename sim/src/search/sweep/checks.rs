@@ -7,7 +7,7 @@ use crate::base::program::program;
 use crate::base::property::{Evidence, PropertyExt, PropertyRule, rule};
 use crate::base::workloads::promises;
 use crate::engine::report::{FoundViolation, ReachedExt, RunReport, RunReportExt, Verdict};
-use crate::scenarios::SystemDescription;
+use crate::scenarios::{SystemDescription, UsedImage};
 use seaworthy_history::workloads::Rule;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -27,6 +27,8 @@ pub(crate) struct Checks {
     pub(crate) program: String,
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub(crate) files: BTreeSet<TestedFile>,
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) images: BTreeSet<UsedImage>,
 }
 
 /// A program, a library or a setting of the system.
@@ -56,6 +58,7 @@ impl Checks {
             is_raft,
             program,
             files: BTreeSet::new(),
+            images: system.images.clone(),
         }
     }
 
@@ -74,6 +77,7 @@ impl Checks {
         let mut whole = shards.next()??.clone();
         for shard in shards {
             whole.files.extend(shard?.files.iter().cloned());
+            whole.images.extend(shard?.images.iter().cloned());
             for (name, runs) in &shard?.expected_violations {
                 let sum = whole.expected_violations.entry(name.clone()).or_default();
                 *sum = sum.saturating_add(*runs);

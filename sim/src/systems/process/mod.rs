@@ -137,6 +137,7 @@ impl ProcessSystem {
         })?;
         let (mut description, kind) = Self::describe(&both);
         description.declaration.design.upgrades = true;
+        description.images = &self.description.images | &old.description.images;
         Ok(Self { description, kind, old: Some(Arc::new(old)), ..self })
     }
 

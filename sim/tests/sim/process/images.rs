@@ -52,6 +52,18 @@ fn an_image_gives_the_defaults_and_its_layers_apply_in_order() {
 }
 
 #[test]
+fn the_page_of_a_sweep_has_the_image_of_each_service() {
+    let directory = with_image();
+    run(&directory, "[[roles]]\nname = 'db'\ncount = 1", &[]).expect(0, "");
+    seaworthy(&directory, "--system s.toml sweep x.json --seeds 1 --jobs 1 --html s.html").expect(0, "");
+    let id = directory.shell("cd cache/seaworthy/images-1; echo */").stdout;
+    let row =
+        format!(r#"image.tar</span></th><td>db</td><td class="id">{}<"#, id.trim_end_matches(['/', '\n']));
+    let page = fs::read_to_string(directory.path("s.html")).unwrap();
+    assert!(page.contains(&row) && page.matches("image.tar").count() == 1, "{page}");
+}
+
+#[test]
 fn the_variables_of_an_image_are_over_ours_and_a_role_can_remove_any() {
     let role = "[[roles]]\nname = 'db'\ncount = 1\nstart = ['sh', '-c', 'echo = $ROLE ${ID-none} ${WORD-none} $HOME']";
     let directory = with_image();

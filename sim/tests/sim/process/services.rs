@@ -198,6 +198,17 @@ fn a_power_loss_keeps_all_files_of_a_role_that_rules_out_lost_writes() {
 }
 
 #[test]
+fn the_notes_and_the_warnings_of_a_sweep_use_the_names_of_services() {
+    let db = "start = '[ ! -e /data/ran ] || echo ERROR recovers; : >/data/ran; exec sleep 1000'";
+    let directory = services("", &[("api", "ready = 'false'"), ("db", db)]);
+    write_scenario(&directory, &timeline(2, &[(1, r#""kill": [2]"#), (2, r#""restart": 2"#)]));
+    directory
+        .run("sweep x.json --seeds 1 --jobs 1 --without liveness.health")
+        .expect(4, "--node 2  # db at 2")
+        .expect(4, "`ready` never succeeds on api");
+}
+
+#[test]
 fn a_report_and_its_tools_use_the_names_of_services() {
     let directory = services(
         "",

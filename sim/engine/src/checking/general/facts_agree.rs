@@ -63,9 +63,9 @@ impl FactsAgree {
 }
 
 impl Statement {
-    fn author(&self) -> String {
-        self.client
-            .map_or_else(|| self.node.to_string(), |client| format!("c{client}, asking {},", self.node))
+    fn author(&self, name_of: &dyn Fn(NodeId) -> String) -> String {
+        let node = name_of(self.node);
+        self.client.map_or_else(|| node.clone(), |client| format!("c{client}, asking {node},"))
     }
 
     /// The key and the value as a line has them.
@@ -95,14 +95,14 @@ impl Disagreement {
         Self { key, statements }
     }
 
-    pub(crate) fn violation(&self) -> Violation {
+    pub(crate) fn violation(&self, name_of: &dyn Fn(NodeId) -> String) -> Violation {
         let [earlier, later] = &self.statements;
         let detail = format!(
             "{} stated that {}, but at {} {} had stated that {}",
-            later.author(),
+            later.author(name_of),
             later.text(&self.key),
             earlier.at.since_start(),
-            earlier.author(),
+            earlier.author(name_of),
             earlier.text(&self.key)
         )
         .about(&[&Quoted(&later.text(&self.key)), &earlier.node, &Quoted(&earlier.text(&self.key))]);
@@ -143,7 +143,9 @@ mod tests {
                 step: 0,
                 value: value.into(),
             };
-            let violation = Disagreement::new(key.into(), [said("this is 1"), said("this is 2")]).violation();
+            let violation = Disagreement::new(key.into(), [said("this is 1"), said("this is 2")])
+                .violation(&|_| "db".into());
+            assert!(violation.detail.starts_with("db stated that"), "{}", violation.detail);
             assert_eq!(violation.evidence.kind_of_fact.unwrap(), kind);
         }
     }

@@ -1,9 +1,10 @@
 //! The assertions of a server, and the kinds of its facts. Each is a cause of its own, with its own switch.
 
 use super::{Judge, Situation};
+use crate::base::declaration::Declaration;
 use crate::base::excuse::Excuse;
 use crate::base::log_template::template;
-use crate::base::property::{About, Property, PropertyExt, Quoted, Unchecked, Violation};
+use crate::base::property::{About, Property, PropertyExt, Quoted, Violation};
 use crate::base::short_text::printable;
 use crate::checking::{Disagreement, Statement, kind_of_fact};
 use crate::interface::host::HostId;
@@ -63,7 +64,8 @@ impl<R: Replica> Judge<R> {
     /// A fact that a node has stated waits for no write any more. The error comes with its evidence.
     pub(crate) fn on_statement(
         &mut self,
-        unchecked: &Unchecked,
+        declaration: &Declaration,
+        nodes: usize,
         key: String,
         statement: Statement,
     ) -> Result<(), (Violation, Box<Disagreement>)> {
@@ -71,9 +73,9 @@ impl<R: Replica> Judge<R> {
         // Releases up to 0.1.4 end the name of a kind before its first "is", and tests may have switched it off by that name.
         let (key, short) =
             (disagreement.key.as_str(), disagreement.key.split(" is ").next().unwrap_or_default());
-        if [key, short].into_iter().any(|key| unchecked.has_custom(&kind_of_fact(key))) {
+        if [key, short].into_iter().any(|key| declaration.unchecked.has_custom(&kind_of_fact(key))) {
             return Ok(());
         }
-        Err((disagreement.violation(), disagreement))
+        Err((disagreement.violation(&|node| declaration.name_of(node, nodes)), disagreement))
     }
 }

@@ -263,7 +263,8 @@ impl<R: Replica> Judge<R> {
     ) -> Result<(), Violation> {
         let signature = signature_of_threads(stacks);
         let stacks = String::from_iter(stacks.iter().map(|stack| format!("\n  {stack}")));
-        let detail = format!("{id} is deadlocked: all its threads wait, and nothing can wake one{stacks}");
+        let name = run.name_of(id);
+        let detail = format!("{name} is deadlocked: all its threads wait, and nothing can wake one{stacks}");
         let violation = rule::NO_DEADLOCK.violation(id.node(), detail).with_signature(signature);
         run.declaration.unchecked.filter(Err(violation.at_place(place_of_panic(&stacks))))
     }

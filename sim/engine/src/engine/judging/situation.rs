@@ -4,7 +4,6 @@ use crate::base::declaration::Declaration;
 use crate::base::time::Time;
 use crate::engine::counts::Counts;
 use crate::engine::host::Host;
-use crate::engine::host::position;
 use crate::engine::network::Network;
 use crate::interface::host::HostId;
 use crate::interface::replica::{Effects, Replica, ReplicaType};
@@ -30,7 +29,6 @@ pub(crate) struct Situation<'a, R: Replica> {
 impl<R: Replica> Situation<'_, R> {
     /// A host in the text of a violation. A service has its name, as in `worker-1`.
     pub(crate) fn name_of(&self, host: HostId) -> String {
-        let names = self.declaration.names_of_services(self.hosts.len() as u64);
-        host.node().and_then(|node| names.get(position(node))).map_or(host.to_string(), String::clone)
+        host.node().map_or_else(|| host.to_string(), |node| self.declaration.name_of(node, self.hosts.len()))
     }
 }

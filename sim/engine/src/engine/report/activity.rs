@@ -40,6 +40,9 @@ pub struct Activity {
     /// The nodes on which the command `ready` has failed in each run, and never succeeded. Each has how it has ended in one run.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub unready_nodes: BTreeMap<String, String>,
+    /// The name of each node that is a service, such as `db` for `n1`.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) services: BTreeMap<String, String>,
     /// For each service, how often each fault was aimed at one of its nodes.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub faults_of_services: BTreeMap<String, BTreeMap<String, u64>>,
@@ -68,6 +71,11 @@ impl Activity {
         for (node, runs) in &other.silent_nodes {
             *self.silent_nodes.entry(node.clone()).or_default() += runs;
         }
+        for (node, name) in &other.services {
+            // `api` is `api-1` in a larger cluster. The order of the runs must not decide between them.
+            let known = self.services.entry(node.clone()).or_default();
+            *known = name.max(known).clone();
+        }
         for (service, faults) in &other.faults_of_services {
             let sums = self.faults_of_services.entry(service.clone()).or_default();
             faults.iter().for_each(|(name, count)| *sums.entry(name.clone()).or_default() += count);
@@ -85,11 +93,20 @@ impl Activity {
         self.unplanned_faults.retain(|name| other.unplanned_faults.contains(name));
     }
 
+    /// What a text calls a node such as `n1`.
+    pub fn name_of<'a>(&'a self, node: &'a str) -> &'a str {
+        self.services.get(node).map_or(node, String::as_str)
+    }
+
+    fn names_in<T>(&self, of_nodes: &BTreeMap<String, T>) -> String {
+        listed(of_nodes.keys().map(|node| self.name_of(node)))
+    }
+
     /// `None` if the command `ready` has succeeded on each node that has run it.
     pub fn gap_of_readiness(&self) -> Option<Gap> {
         let failure = self.unready_nodes.values().next()?;
         Some(Gap {
-            what: format!("the command `ready` never succeeds on {}", listed(self.unready_nodes.keys())),
+            what: format!("the command `ready` never succeeds on {}", self.names_in(&self.unready_nodes)),
             remedy: format!("it {}", printable(failure, 1_000)),
         })
     }
@@ -150,7 +167,7 @@ impl Activity {
             add(
                 format!(
                     "{} {verb} answered nothing after the last fault{when}",
-                    listed(self.silent_nodes.keys())
+                    self.names_in(&self.silent_nodes)
                 ),
                 "that is no violation for a standby, or after a fault of the node's disk. --trace shows what the node prints.",
             );

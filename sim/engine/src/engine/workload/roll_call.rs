@@ -248,7 +248,7 @@ impl RollCall {
     }
 
     /// The calls of a stage that have stayed without an answer, once it is over. A second call returns `None`.
-    pub(super) fn take_standstill(&mut self) -> Option<Violation> {
+    pub(super) fn take_standstill(&mut self, name_of: &dyn Fn(NodeId) -> String) -> Option<Violation> {
         if !self.waiting.is_empty() || !self.current.is_empty() {
             return None;
         }
@@ -267,7 +267,7 @@ impl RollCall {
             calls.iter().filter(|call| call.service == *service).fold(0, |set, call| set | only(call.node));
         let detail = format!(
             "after the last fault, {} {} answered no `{service}` for {patience}, although every node answers that in a run without faults",
-            listed(members(silent)),
+            listed(members(silent).map(name_of)),
             if silent == only(*node) { "has" } else { "have" },
         );
         let detail = detail.about(&[&Vec::from_iter(members(silent)).as_slice()]);

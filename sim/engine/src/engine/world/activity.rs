@@ -46,7 +46,9 @@ impl<R: Replica> World<'_, R> {
         let unplanned = faults.filter(is_unplanned).map(|(kind, _)| kind.name().to_owned());
         let unready = self.hosts.iter().filter(|host| host.milestone < Some(Milestone::Ready));
         let unready = unready.filter_map(|host| Some((host.id.to_string(), host.failure_of_check()?)));
+        let names = self.declaration.names_of_services(self.hosts.len() as u64);
         let mut activity = Activity {
+            services: tree_of(self.hosts.iter().map(|host| host.id.to_string()).zip(names)),
             unready_nodes: tree_of(unready),
             operations: self.clients.tries(),
             operator_commands: tree_of(

@@ -40,7 +40,9 @@ impl<R: Replica> World<'_, R> {
         {
             return Ok(true);
         }
-        if let Some(standstill) = self.clients.take_standstill() {
+        if let Some(standstill) =
+            self.clients.take_standstill(&|node| self.declaration.name_of(node, self.hosts.len()))
+        {
             let standstill = self.with_notes_of_clients(standstill);
             let (judge, run) = self.judge();
             judge.on_standstill(&run, standstill)?;
@@ -73,7 +75,8 @@ impl<R: Replica> World<'_, R> {
     fn with_notes_of_clients(&self, mut standstill: Violation) -> Violation {
         let waits = standstill.rule == Some(rule::OPERATIONS_END);
         if Self::MAY_BE_SERVER && self.servers.is_some() && waits {
-            let waiting = self.clients.waiting_text(self.observers.judge.text.command);
+            let name_of = |node| self.declaration.name_of(node, self.hosts.len());
+            let waiting = self.clients.waiting_text(self.observers.judge.text.command, &name_of);
             let waiting = waiting.filter(|_| self.clients.await_read_back() || !self.scenario.read_back);
             let (operation, waiting) = waiting.unzip();
             standstill.evidence.unanswered = standstill.evidence.unanswered.or(operation);

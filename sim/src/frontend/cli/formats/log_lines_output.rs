@@ -5,8 +5,9 @@ use crate::base::program::program;
 use crate::base::short_text::printable;
 use crate::base::time::Span;
 use crate::engine::features::Severity;
+use crate::engine::report::ReachedExt;
 use crate::frontend::cli::terminal::output::{FAINT, Output, is_quiet};
-use crate::search::sweep::{LineUnderFaults, SweepFeatures};
+use crate::search::sweep::{LineUnderFaults, Summary};
 use std::io;
 
 /// Without `--all-rows`.
@@ -19,7 +20,8 @@ pub(super) const TITLE: &str = "logged only under faults";
 
 pub(super) const OF_SAMPLE: &str = "the logs have too many kinds of lines, so this is a sample";
 
-pub(crate) fn print(output: &mut Output, features: &SweepFeatures, all_rows: bool) -> io::Result<()> {
+pub(crate) fn print(output: &mut Output, summary: &Summary, all_rows: bool) -> io::Result<()> {
+    let Some(features) = &summary.features else { return Ok(()) };
     let lines = features.lines.under_faults();
     if lines.is_empty() || is_quiet() {
         return Ok(());
@@ -29,7 +31,11 @@ pub(crate) fn print(output: &mut Output, features: &SweepFeatures, all_rows: boo
     for line in &lines[..shown] {
         let (severity, runs) = (name_of(line.severity), counted(line.seen.runs, "run"));
         output.line(format_args!("  {severity}, {runs}: {}", printable(line.template, TEMPLATE_MAX)))?;
-        output.line(format_args!("    {FAINT}{}  # {}{FAINT:#}", line.command(program()), place_of(line)))?;
+        output.line(format_args!(
+            "    {FAINT}{}  # {}{FAINT:#}",
+            line.command(program()),
+            place_of(line, summary)
+        ))?;
     }
     if shown < lines.len() {
         output.line(format_args!(
@@ -52,11 +58,14 @@ pub(super) fn name_of(severity: Severity) -> &'static str {
 }
 
 /// Where the run of its command has the line, as in `n2 at 3.5s, in /data/server.log`.
-pub(super) fn place_of(line: &LineUnderFaults<'_>) -> String {
+pub(super) fn place_of(line: &LineUnderFaults<'_>, summary: &Summary) -> String {
     let first = &line.seen.first;
     let file = first
         .file
         .as_ref()
         .map_or_else(String::new, |path| format!(", in {}", printable(path, TEMPLATE_MAX)));
-    format!("n{} at {}{file}", first.node, Span::millis(first.at.0 / Span::millis(1).0))
+    let node = format!("n{}", first.node);
+    let name =
+        summary.reached.internal().activity.as_ref().map_or(&*node, |activity| activity.name_of(&node));
+    format!("{name} at {}{file}", Span::millis(first.at.0 / Span::millis(1).0))
 }

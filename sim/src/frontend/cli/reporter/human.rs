@@ -106,13 +106,13 @@ impl Reporter for Human {
         if let Some(covered) = &summary.coverage {
             sweep_coverage::print(covered, output)?;
         }
-        if let Some(features) = &summary.features {
-            // With `--html` alone, it is only on the page.
-            if let Some(code) = features.code.as_ref().filter(|_| summary.coverage.is_some()) {
-                code_output::print(output, &code.report(), self.all_rows)?;
-            }
-            log_lines_output::print(output, features, self.all_rows)?;
+        // With `--html` alone, the code is only on the page.
+        if summary.coverage.is_some()
+            && let Some(code) = summary.features.as_ref().and_then(|features| features.code.as_ref())
+        {
+            code_output::print(output, &code.report(), self.all_rows)?;
         }
+        log_lines_output::print(output, summary, self.all_rows)?;
         marks_output::print_sweep(output, &summary.reached, self.all_rows)?;
         test_commands_output::print(output, &summary.reached, "")?;
         excused_ends_output::print(output, &summary.reached, "", (!self.all_rows).then_some("--all-rows"))?;

@@ -23,7 +23,7 @@ pub(super) mod client_errors;
 
 pub(crate) use data_path::PathItem;
 pub(crate) use exchanges::{TOLD_INTERRUPTIONS_MAX, interruptions};
-pub(crate) use services::line_with_names;
+pub(crate) use services::{line_with_names, with_names};
 
 use super::action_text::action_text;
 use super::subjects::{Subjects, subjects_of};
@@ -117,7 +117,7 @@ pub(super) fn explain(
     let mut story = Story { trace, chosen: SortedMap::new(), nodes, loops: exit_loops(recording, trace) };
     let names = &recording.internal().services;
     let loops = story.loops.iter().rev().take(LOOPS_MAX).rev();
-    explanation.notes.extend(loops.map(|each| services::with_names(&each.note(trace), names)));
+    explanation.notes.extend(loops.map(|each| with_names(&each.note(trace), names)));
     let (operations, lead) = follow(report, recording, subjects);
     let of_failed_start = || failed_start::lead(report.violation.as_ref()?, recording, trace, &story.loops);
     let mut lead = lead.or_else(of_failed_start).unwrap_or_default();
@@ -130,9 +130,7 @@ pub(super) fn explain(
         lead.sentences.extend(stalls::cut_short(&trace[first..], &story.nodes));
     }
     if !lead.sentences.is_empty() {
-        explanation
-            .notes
-            .insert(0, format!("{LEAD}{}", services::with_names(&lead.sentences.join(" "), names)));
+        explanation.notes.insert(0, format!("{LEAD}{}", with_names(&lead.sentences.join(" "), names)));
     }
     // What came before an update is no cause of its loss, unless shrinking has kept it, or it has harmed the disk.
     let since = if lead.tells_loss && !recording.internal().is_shrunk { trace[first].at } else { Time::ZERO };
@@ -165,9 +163,7 @@ pub(super) fn explain(
     steps.sort_shared_by_key(|step| (step.line, !step.lines.is_empty()));
     explanation.notes.extend(exchanges::notes(recording).into_iter().chain(services::note(names)));
     let state = |line: &EventLine| match line.event? {
-        TraceEvent::End(text) => {
-            Some(format!("{}: {text}", services::with_names(&line.node?.to_string(), names)))
-        }
+        TraceEvent::End(text) => Some(format!("{}: {text}", with_names(&line.node?.to_string(), names))),
         _ => None,
     };
     Explanation {
@@ -440,7 +436,7 @@ fn actions(recording: &Recording) -> Vec<ShownStep> {
             number: placed.step,
             node: None,
             is_fact: false,
-            text: services::with_names(
+            text: with_names(
                 &action_text(&applied.action).filter(|_| is_wanted)?,
                 &recording.internal().services,
             ),

@@ -28,7 +28,7 @@ pub(crate) fn line_with_names(line: &EventLine, text: &str, names: &[String]) ->
 }
 
 /// For a sentence that quotes no program.
-pub(super) fn with_names(text: &str, names: &[String]) -> String {
+pub(crate) fn with_names(text: &str, names: &[String]) -> String {
     with_first_names(text, names, usize::MAX)
 }
 

@@ -4,13 +4,14 @@ use super::Mistake;
 use super::document::Document;
 use super::schema::example;
 use crate::base::short_text::printable;
+use crate::scenarios::UsedImage;
 use crate::scenarios::scalar::MAX_SPAN;
 use crate::systems::process::images::{ImageError, Images};
 use seaworthy_protocol::commands::containers::{Container, Mount};
 use seaworthy_protocol::commands::{CommandLine, Commands};
 use seaworthy_protocol::images::Image;
 use seaworthy_protocol::inputs::PackedInputs;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path};
 
 const MOUNTS_MAX: usize = 200;
@@ -81,6 +82,19 @@ fn complete_all(commands: &mut Commands, stand_in: Option<&Image>) -> Result<(),
     }
     commands.ready.take_if(|line| line.is_empty());
     Ok(())
+}
+
+/// The images of the nodes. `commands` must be complete.
+pub(super) fn used_images(commands: &Commands) -> BTreeSet<UsedImage> {
+    let of_roles = commands.roles.iter().map(|role| (role.name.as_str(), &role.container));
+    let used = |(role, container): (&str, &Container)| {
+        let id = container.unpacked.as_ref()?.folder.file_name()?.to_string_lossy().into_owned();
+        let name =
+            container.image.clone().or_else(|| Some(container.root.as_ref()?.display().to_string()))?;
+        Some(UsedImage { role: role.to_owned(), name, id })
+    };
+    let of_file = commands.roles.is_empty().then_some(("", &commands.container));
+    of_roles.chain(of_file).filter_map(used).collect()
 }
 
 fn inheriting(own: Container, whole: Container) -> Container {

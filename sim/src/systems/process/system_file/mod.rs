@@ -127,12 +127,13 @@ impl SystemFile {
             String::from_iter(variables.map(|(name, value)| format!("{name}={} ", shell_quoted(&value))));
         let [program, path] = [&*program.to_string_lossy(), &self.path].map(shell_quoted);
         let command = format!("{variables}exec {program} {HOST_ARGUMENT} {path}");
-        let system = ProcessSystem::start_named(&self.path, &command, self.timeout).map_err(|error| {
+        let mut system = ProcessSystem::start_named(&self.path, &command, self.timeout).map_err(|error| {
             let remedy =
                 "\nThe host is the program `seaworthy`. Install it, or name it in the variable SEAWORTHY";
             let remedy = if OWN_PROGRAM.get().is_none() { remedy } else { "" };
             FileError::NoHost { path: self.path.clone(), detail: error.detail + remedy }
         })?;
+        system.description.images = containers::used_images(&content.commands);
         let warnings = content.warnings.into_iter().map(|warning| warning.with_code(WARNING_CODE));
         let warnings = Diagnostics::warnings_of_other_file(&self.path, &content.text, warnings);
         let code_observer = content.allows_breakpoints.then(|| Arc::new(HostObserver::new(&system.pool)));

@@ -7,6 +7,7 @@ use crate::base::short_text::printable;
 use crate::base::time::Time;
 use crate::engine::workload::{Clients, HoldUps};
 use seaworthy_core::Application;
+use seaworthy_core::types::NodeId;
 use std::collections::BTreeMap;
 
 /// The most characters of a command in a sentence.
@@ -14,15 +15,23 @@ const COMMAND_MAX: usize = 80;
 
 impl<A: Application> Clients<A> {
     /// The last operation of the first client that still waits, and a sentence about it. `text` writes a command as in scenarios.
-    pub(crate) fn waiting_text(&self, text: fn(&A::Command) -> String) -> Option<(OperationId, Sentence)> {
+    pub(crate) fn waiting_text(
+        &self,
+        text: fn(&A::Command) -> String,
+        name_of: &dyn Fn(NodeId) -> String,
+    ) -> Option<(OperationId, Sentence)> {
         let client = self.clients.values().find(|client| 0 < client.open())?;
         let open = client.open.as_ref().map(|open| (open.operation, &open.command));
         let node = client.last_asked?;
         let (operation, command) =
             open.or(client.unanswered_probe.as_ref().map(|(operation, command)| (*operation, command)))?;
         let words = self.shared.commands.words(command).unwrap_or_else(|| text(command));
-        let sentence =
-            format!("Client {} has last asked {node} for `{}`", client.id.0, printable(&words, COMMAND_MAX));
+        let sentence = format!(
+            "Client {} has last asked {} for `{}`",
+            client.id.0,
+            name_of(node),
+            printable(&words, COMMAND_MAX)
+        );
         Some((operation, sentence.about(&[&node])))
     }
 

@@ -80,8 +80,11 @@ impl<A: Application> Clients<A> {
     }
 
     /// The request of the read-back or the roll call that was given up. A second call returns `None`.
-    pub(crate) fn take_standstill(&mut self) -> Option<Violation> {
-        self.shared.commands.take_standstill().or_else(|| self.shared.roll_call.as_mut()?.take_standstill())
+    pub(crate) fn take_standstill(&mut self, name_of: &dyn Fn(NodeId) -> String) -> Option<Violation> {
+        self.shared
+            .commands
+            .take_standstill()
+            .or_else(|| self.shared.roll_call.as_mut()?.take_standstill(name_of))
     }
 
     /// The workloads with an acknowledged update whose loss no read would have shown.

@@ -57,8 +57,10 @@ impl<R: Replica> World<'_, R> {
 
     /// What the operator of a server has not completed, in words.
     pub(crate) fn open_task_of_operator(&self) -> Option<Sentence> {
-        let command =
-            |node| format!("the command `after_faults` has not succeeded for {node}").about(&[&node]);
-        self.members()?.outstanding().or_else(|| self.node_awaiting_command().map(command))
+        let name_of = |node| self.declaration.name_of(node, self.hosts.len());
+        let command = |node| {
+            format!("the command `after_faults` has not succeeded for {}", name_of(node)).about(&[&node])
+        };
+        self.members()?.outstanding(&name_of).or_else(|| self.node_awaiting_command().map(command))
     }
 }

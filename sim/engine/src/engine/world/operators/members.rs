@@ -49,9 +49,9 @@ impl Members {
     }
 
     /// The step that is under way, in words.
-    pub(crate) fn outstanding(&self) -> Option<Sentence> {
+    pub(crate) fn outstanding(&self, name_of: &dyn Fn(NodeId) -> String) -> Option<Sentence> {
         self.steps.front().map(|(step, node)| {
-            format!("the operator has not been able to {} {node}", step.name()).about(&[node])
+            format!("the operator has not been able to {} {}", step.name(), name_of(*node)).about(&[node])
         })
     }
 

@@ -32,11 +32,12 @@ impl<R: Replica> World<'_, R> {
         if IS_PLAYGROUND {
             unreachable!("our Raft states no facts");
         }
+        let nodes = self.hosts.len();
         let host = &mut self.hosts[node];
         let count = host.held_facts.partition_point(|(after, ..)| *after <= host.disk.synced());
         for (_, key, statement) in host.held_facts.drain(..count) {
             if let Err((violation, disagreement)) =
-                self.observers.judge.on_statement(&self.declaration.unchecked, key, statement)
+                self.observers.judge.on_statement(&self.declaration, nodes, key, statement)
             {
                 self.observers.note_detail(|| Detail::Disagreement(disagreement));
                 return Err(violation.into());

@@ -22,7 +22,7 @@ pub(super) fn log_lines(page: &SweepPage<'_>) -> String {
             name_of(line.severity),
             grouped(line.seen.runs),
             Text(line.template, LINE_MAX),
-            Text(&place_of(line), LINE_MAX),
+            Text(&place_of(line, page.summary), LINE_MAX),
             Text(&line.seen.first.line, LINE_MAX),
             Text(&line.command(page.program), LINE_MAX),
         )

@@ -6,10 +6,11 @@ use crate::base::safe_text::path_argument;
 use crate::base::shared_sort::SharedSort;
 use crate::base::short_text::grouped;
 use crate::frontend::cli::formats::human_output::{counted, fault_name_for};
+use crate::scenarios::UsedImage;
 use crate::search::sweep::{
     CountedAs, KnownCause, ScenarioFigures, Summary, TestedFile, UndecidedRun, injected_faults,
 };
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Of each list.
 const BYTES_MAX: usize = 120_000;
@@ -70,9 +71,10 @@ pub(super) fn programs(page: &SweepPage<'_>) -> String {
     let start =
         "<table><thead><tr><th>File</th><th class=\"number\">Bytes</th><th>XXH3</th></tr></thead><tbody>";
     format!(
-        "<section id=\"programs\"><h2>Tested programs</h2>\n<p>{}, run by <span class=\"name\">{}</span></p>\n{}{}</section>\n",
+        "<section id=\"programs\"><h2>Tested programs</h2>\n<p>{}, run by <span class=\"name\">{}</span></p>\n{}{}{}</section>\n",
         Text(page.system, LINE_MAX),
         Text(&checks.program, LINE_MAX),
+        images(&checks.images),
         list_within(BYTES_MAX, start, others.into_iter().map(row), "</tbody></table>"),
         list_within(
             BYTES_MAX,
@@ -81,6 +83,19 @@ pub(super) fn programs(page: &SweepPage<'_>) -> String {
             "</tbody></table></details>"
         ),
     )
+}
+
+fn images(images: &BTreeSet<UsedImage>) -> String {
+    let row = |UsedImage { role, name, id }: &UsedImage| {
+        format!(
+            "<tr><th><span class=\"name\">{}</span></th><td>{}</td><td class=\"id\">{}</td></tr>\n",
+            Text(name, NAME_MAX),
+            Text(role, NAME_MAX),
+            Text(id, NAME_MAX)
+        )
+    };
+    let start = "<table id=\"images\"><thead><tr><th>Image</th><th>Service</th><th>SHA-256 of its configuration</th></tr></thead><tbody>";
+    list_within(BYTES_MAX, start, images.iter().map(row), "</tbody></table>")
 }
 
 pub(super) fn faults(page: &SweepPage<'_>) -> String {
