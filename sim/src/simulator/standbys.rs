@@ -30,7 +30,8 @@ impl Simulator {
             return run();
         }
         let is_answer_demanded = |first: &RunReport| {
-            let (doubted, cluster) = (&first.reached.internal().attendance.doubted, scenario.calm_cluster());
+            let (doubted, cluster) =
+                (&first.reached.internal().final_answers.doubted, scenario.calm_cluster());
             if doubted.is_empty() {
                 return Ok(false);
             }
@@ -58,9 +59,10 @@ impl Simulator {
     fn calm_services(&self, (nodes, injected): &CalmCluster) -> Result<Vec<Service>, Interrupted> {
         let scenario = Scenario { injected: injected.clone(), ..self.system.calm_scenario(*nodes) };
         let report = self.run_unchecked(&scenario, &self.system.demanding_every_service(&scenario))?;
-        let attendance = &report.reached.internal().attendance;
-        let is_everywhere = |service: &Service| attendance.silent.iter().all(|(_, silent)| silent != service);
-        let is_shown = attendance.is_complete && 1 < scenario.cluster.nodes;
+        let final_answers = &report.reached.internal().final_answers;
+        let is_everywhere =
+            |service: &Service| final_answers.silent.iter().all(|(_, silent)| silent != service);
+        let is_shown = final_answers.is_complete && 1 < scenario.cluster.nodes;
         Ok(Service::all().into_iter().filter(|service| is_shown && is_everywhere(service)).collect())
     }
 }

@@ -81,7 +81,7 @@ impl<Q: Ord, A: Clone> CalmFindings<Q, A> {
 
 /// What the nodes of a run have answered after its last fault.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Attendance {
+pub struct FinalAnswers {
     /// Whether every stage has been made.
     pub is_complete: bool,
     /// The services for which a node was found silent, also if it has answered later.

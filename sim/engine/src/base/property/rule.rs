@@ -79,7 +79,7 @@ impl PropertyRule {
 
     /// Those of this table, those of servers, and those of the workloads.
     pub fn all() -> impl Iterator<Item = &'static Self> {
-        let tables = [RULES, OF_PROCESSES, OF_ROLL_CALL, OF_APPLICATIONS];
+        let tables = [RULES, OF_PROCESSES, OF_FINAL_NODE_CHECK, OF_APPLICATIONS];
         tables.into_iter().flatten().copied().chain(OF_WORKLOADS.iter())
     }
 
@@ -362,7 +362,7 @@ rules! {
 
 rules! {
     /// The parts of `liveness` that follow the read-back of a server.
-    OF_ROLL_CALL:
+    OF_FINAL_NODE_CHECK:
     MEMBERS_SERVE = Liveness, "liveness.members",
         "After the last fault each running node of a server soon answers what all nodes answer without faults.";
     OLD_KEYS_CHANGE = Liveness, "liveness.old_keys",

@@ -5,7 +5,7 @@ use crate::base::capabilities::Shows;
 use crate::base::declaration::Declaration;
 use crate::base::excuse::Excuse;
 use crate::base::property::{Definition, Property, PropertyExt, PropertyRule, TABLE, rule};
-use crate::base::service::Attendance;
+use crate::base::service::FinalAnswers;
 use crate::base::time::Time;
 use crate::base::workloads::{Kind, KindExt};
 use crate::checking::Checkers;
@@ -25,7 +25,7 @@ pub(crate) struct LastRequests {
     pub(crate) has_open_change: bool,
     /// The workloads with an update that nobody has read back.
     pub(crate) unread: Vec<Kind>,
-    pub(crate) attendance: Attendance,
+    pub(crate) final_answers: FinalAnswers,
     pub(crate) services: ServiceChecks,
 }
 
@@ -182,13 +182,13 @@ impl<R: Replica> Ending<'_, R> {
         }
     }
 
-    /// Whether the roll call of a server has been made to its end.
-    fn roll_call(&self, is_asked_for: bool) -> Judged {
+    /// Whether the final node check of a server has been made to its end.
+    fn final_node_check(&self, is_asked_for: bool) -> Judged {
         self.recovery()?;
         match () {
             () if !self.run.scenario.read_back || !is_asked_for => Err(Excuse::Settings),
             () if !self.judge.was_asked => Err(Excuse::NoClients),
-            () => self.last_requests.attendance.is_complete.then_some(()).ok_or(Excuse::ShortRun),
+            () => self.last_requests.final_answers.is_complete.then_some(()).ok_or(Excuse::ShortRun),
         }
     }
 
@@ -196,8 +196,8 @@ impl<R: Replica> Ending<'_, R> {
         if self.run.hosts.len() == 1 {
             return Err(Excuse::NotApplicable);
         }
-        self.roll_call(true)?;
-        let silent = self.last_requests.attendance.silent.iter();
+        self.final_node_check(true)?;
+        let silent = self.last_requests.final_answers.silent.iter();
         let excuse = |node| match self.run.hosts[position(node)].has_had_disk_fault {
             true => Excuse::AwaitsOperator,
             false => Excuse::Standby,
@@ -260,7 +260,10 @@ impl<R: Replica> Ending<'_, R> {
                 results.push((rule::MEMBERS_SERVE.name, self.members_serve()));
             }
             if declaration.has_keys() {
-                results.push((rule::OLD_KEYS_CHANGE.name, self.roll_call(self.run.scenario.last_updates)));
+                results.push((
+                    rule::OLD_KEYS_CHANGE.name,
+                    self.final_node_check(self.run.scenario.last_updates),
+                ));
             }
             results.extend(self.rules_of_application().into_iter().map(|(rule, result)| (rule.name, result)));
             results.extend(self.operators().map(|result| (rule::OPERATORS_ARE_OBEYED.name, result)));

@@ -3,7 +3,7 @@
 
 use super::not_judged::Gap;
 use super::test_counts::TestCounts;
-use crate::base::service::{Attendance, Tries};
+use crate::base::service::{FinalAnswers, Tries};
 use crate::base::short_text::{grouped, listed, printable};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -51,11 +51,11 @@ pub struct Activity {
 }
 
 impl Activity {
-    pub(crate) fn note_attendance(&mut self, attendance: &Attendance) {
-        for node in attendance.absent.iter().filter(|_| attendance.is_complete) {
+    pub(crate) fn note_final_answers(&mut self, final_answers: &FinalAnswers) {
+        for node in final_answers.absent.iter().filter(|_| final_answers.is_complete) {
             self.silent_nodes.insert(node.to_string(), 1);
         }
-        let (tried, succeeded) = (attendance.later_requests, attendance.later_answers);
+        let (tried, succeeded) = (final_answers.later_requests, final_answers.later_answers);
         if UNANSWERED_MIN.max(UNANSWERED_PER_ANSWER * succeeded) < tried - succeeded {
             (self.unreliable_runs, self.unreliable_requests) = (1, Tries { tried, succeeded });
         }

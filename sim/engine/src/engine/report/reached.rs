@@ -4,7 +4,7 @@ use super::excused_ends::ExcusedEnds;
 use super::{Activity, Cutoff, Gap, NotJudged, SdkUse, TwoLeaders};
 use crate::base::fault::FaultKind;
 use crate::base::property::Evidence;
-use crate::base::service::Attendance;
+use crate::base::service::FinalAnswers;
 use crate::base::shared_sort::tree_of;
 use crate::scenarios::Unused;
 use seaworthy_core::types::NodeId;
@@ -60,7 +60,7 @@ pub struct InternalReached {
     pub activity: Option<Box<Activity>>,
     /// Empty for a sweep.
     #[serde(skip)]
-    pub attendance: Attendance,
+    pub final_answers: FinalAnswers,
     /// The nodes of a run whose programs have ended with 0.
     #[serde(skip)]
     pub ended_nodes: Vec<NodeId>,

@@ -13,7 +13,7 @@ mod store_commands;
 mod generator;
 mod application_commands;
 mod of_servers;
-mod roll_call;
+mod final_node_check;
 mod retries;
 
 pub(crate) use application_commands::{ApplicationCommands, Generate, mostly_small};
@@ -32,7 +32,7 @@ use crate::scenarios::Scenario;
 use crate::scenarios::model::{Cluster, Workload};
 pub(crate) use client::ScriptedOperation;
 use client::{Client, ClientKind};
-use roll_call::RollCall;
+use final_node_check::FinalNodeCheck;
 use seaworthy_core::Application;
 use seaworthy_core::raft::{ReadMode, Refusal};
 use seaworthy_core::state_machine::{Outcome, Request};
@@ -114,7 +114,7 @@ struct Shared<A: Application> {
     stop: Option<Time>,
     commands: Box<dyn CommandSource<A>>,
     /// `None` unless the system is a server that must recover.
-    roll_call: Option<Box<RollCall>>,
+    final_node_check: Option<Box<FinalNodeCheck>>,
     next_operation: OperationId,
     next_token: Token,
 }
@@ -162,7 +162,7 @@ impl<A: Application> Clients<A> {
             reads: workload.reads.iter().map(|(name, weight)| (ReadMode::from(*name), *weight)).collect(),
             stop: workload.stop.map(|stop| Time::ZERO + stop),
             commands,
-            roll_call: None,
+            final_node_check: None,
             next_operation: OperationId(0),
             next_token: Token::ZERO,
         };
@@ -207,7 +207,7 @@ impl<A: Application> Clients<A> {
         }
         self.shared.has_sessions = declaration.has_sessions();
         self.shared.at_most_once = declaration.requests == Requests::AtMostOnce;
-        self.shared.roll_call = RollCall::new(declaration, scenario);
+        self.shared.final_node_check = FinalNodeCheck::new(declaration, scenario);
         Self { converges: declaration.converges, ..self }
     }
 

@@ -3,7 +3,7 @@
 use super::World;
 use crate::base::fault::FaultKind;
 use crate::base::host_fault::HostFault;
-use crate::base::service::Attendance;
+use crate::base::service::FinalAnswers;
 use crate::base::shared_sort::tree_of;
 use crate::engine::report::Activity;
 use crate::interface::replica::Replica;
@@ -31,7 +31,7 @@ const MAIN_FAULTS: [(FaultKind, u64); 14] = [
 
 impl<R: Replica> World<'_, R> {
     /// `None` unless the system is a server.
-    pub(super) fn server_activity(&self, attendance: &Attendance) -> Option<Box<Activity>> {
+    pub(super) fn server_activity(&self, final_answers: &FinalAnswers) -> Option<Box<Activity>> {
         self.servers.as_ref()?;
         let (counts, planned) = (&self.counts, self.scenario.enabled_faults());
         let largest = self.declaration.design.cluster_sizes.iter().copied().max().unwrap_or(u64::MAX);
@@ -68,7 +68,7 @@ impl<R: Replica> World<'_, R> {
         {
             activity.runs_with_assertions.count(is_in_time);
         }
-        activity.note_attendance(attendance);
+        activity.note_final_answers(final_answers);
         Some(Box::new(activity))
     }
 

@@ -31,7 +31,7 @@ impl<R: Replica> World<'_, R> {
         Ok(())
     }
 
-    /// Begins the read-back once all else has ended, and then the roll call. Returns whether the run must wait for these, or
+    /// Begins the read-back once all else has ended, and then the final node check. Returns whether the run must wait for these, or
     /// for the operator.
     fn waits_for_server(&mut self) -> Result<bool, Stop> {
         if self.members().is_some_and(Members::are_changing)
@@ -53,9 +53,9 @@ impl<R: Replica> World<'_, R> {
                 self.now + Span(3 * self.declaration.read_back_patience(self.scenario.liveness.within).0);
             if self.clients.await_read_back() {
                 self.clients.begin_read_back(self.now, end, &mut self.client_effects);
-            } else if self.clients.await_roll_call() {
+            } else if self.clients.await_final_node_check() {
                 let excused = self.nodes_that_may_await_operator();
-                self.clients.go_on_with_roll_call(self.now, end, excused, &mut self.client_effects);
+                self.clients.go_on_with_final_node_check(self.now, end, excused, &mut self.client_effects);
             }
             self.apply_client_effects()?;
         }
@@ -167,7 +167,7 @@ impl<R: Replica> World<'_, R> {
                 || self.node_awaiting_command().is_some()
                 || self.members().is_some_and(|it| it.are_changing() || it.has_started_over),
             unread: self.clients.unread_kinds(),
-            attendance: self.clients.attendance(),
+            final_answers: self.clients.final_answers(),
             services: self.service_checks(),
         }
     }

@@ -75,8 +75,8 @@ impl<R: Replica> World<'_, R> {
         let stop = self.final_stop(stop);
         self.describe_end();
         let last_requests = self.last_requests();
-        let attendance = last_requests.attendance.clone();
-        let activity = self.server_activity(&attendance);
+        let final_answers = last_requests.final_answers.clone();
+        let activity = self.server_activity(&final_answers);
         let (judge, run) = self.judge();
         let not_judged = judge.not_judged(&run, &stop, last_requests);
         let verdict = stop.verdict(&self.scenario);
@@ -113,7 +113,7 @@ impl<R: Replica> World<'_, R> {
             added_faults,
             evidence,
             activity,
-            attendance,
+            final_answers,
             ended_nodes: self.hosts.iter().filter(|host| host.is_done()).map(|host| host.id).collect(),
             doubted_ends: std::mem::take(&mut self.observers.judge.doubted_ends),
             two_leaders: self.observers.judge.two_leaders(&self.declaration),

@@ -3,7 +3,7 @@
 use super::fault_table::{STALLS, rows};
 use crate::base::excuse::Excuse;
 use crate::base::nearest_name::nearest;
-use crate::base::property::rule::{ELECTED_ONCE, OF_APPLICATIONS, OF_PROCESSES, OF_ROLL_CALL};
+use crate::base::property::rule::{ELECTED_ONCE, OF_APPLICATIONS, OF_FINAL_NODE_CHECK, OF_PROCESSES};
 use crate::base::property::{Property, PropertyExt, PropertyRule, TABLE};
 use crate::base::serialized_name::serialized_name;
 use crate::base::short_text::printable;
@@ -161,7 +161,8 @@ pub(super) fn property(system: &SystemDescription, property: Property) -> Entry 
 /// The rules of the properties that are checked, unless they are switched off.
 fn rules(system: &SystemDescription) -> Vec<Entry> {
     let rules = system.checked_properties().flat_map(PropertyRule::all_of);
-    let is_of_servers = |rule: &&PropertyRule| OF_PROCESSES.contains(rule) || OF_ROLL_CALL.contains(rule);
+    let is_of_servers =
+        |rule: &&PropertyRule| OF_PROCESSES.contains(rule) || OF_FINAL_NODE_CHECK.contains(rule);
     let applies = |rule: &&PropertyRule| {
         (system.declaration.server.is_some() || !is_of_servers(rule))
             && (system.declaration.has_machine() || !OF_APPLICATIONS.contains(rule))

@@ -200,7 +200,7 @@ impl FirstRun<'_> {
 
     /// The first run has asked each node once. Only if one was silent, another run waits for it.
     fn each_node(&self) -> CheckResult {
-        let absent = |run: &Run| run.report.reached.internal().attendance.absent.clone();
+        let absent = |run: &Run| run.report.reached.internal().final_answers.absent.clone();
         if !self.system.description.declaration.has_clients || self.scenario.cluster.nodes == 1 {
             return CheckResult::Skipped("clients ask no further node".into());
         } else if absent(self.run).is_empty() {

@@ -2,7 +2,7 @@
 
 use crate::base::history::OperationId;
 use crate::base::property::{About, Sentence};
-use crate::base::service::{Attendance, Tries};
+use crate::base::service::{FinalAnswers, Tries};
 use crate::base::short_text::printable;
 use crate::base::time::Time;
 use crate::engine::workload::{Clients, HoldUps};
@@ -55,7 +55,11 @@ impl<A: Application> Clients<A> {
         self.shared.commands.tries()
     }
 
-    pub(crate) fn attendance(&self) -> Attendance {
-        self.shared.roll_call.as_ref().map(|roll_call| roll_call.attendance()).unwrap_or_default()
+    pub(crate) fn final_answers(&self) -> FinalAnswers {
+        self.shared
+            .final_node_check
+            .as_ref()
+            .map(|final_node_check| final_node_check.final_answers())
+            .unwrap_or_default()
     }
 }

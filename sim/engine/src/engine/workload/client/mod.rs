@@ -7,7 +7,7 @@ mod read_back;
 mod accounts;
 
 use super::command_source::{Choices, Wanted};
-use super::roll_call::RollCall;
+use super::final_node_check::FinalNodeCheck;
 use super::{ClientEffect, Context, MIN_PAUSE, Shared};
 use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
 use crate::base::randomness::Stream;
@@ -98,7 +98,7 @@ struct Task<A: Application> {
     node: Option<NodeId>,
     stay: bool,
     probe: Option<Probe>,
-    /// Whether it is a call of the roll call, which has one attempt.
+    /// Whether it is a call of the final node check, which has one attempt.
     is_call: bool,
 }
 
@@ -229,7 +229,7 @@ impl<A: Application> Client<A> {
             (Ok(Outcome::Answer(answer)), Stage::Asking(_)) => {
                 self.contact = Some(from);
                 if self.stopped {
-                    context.shared.note_for_roll_call(&open.command, from, RollCall::on_answer);
+                    context.shared.note_for_final_node_check(&open.command, from, FinalNodeCheck::on_answer);
                 }
                 if open.overtime_ends.is_some() {
                     self.skip_backlog(context);
@@ -431,7 +431,7 @@ impl<A: Application> Client<A> {
         (open.waiting, open.overtime_ends) = (Some(context.shared.next_token), None);
         self.last_asked = Some(open.target);
         if self.stopped {
-            context.shared.note_for_roll_call(&open.command, open.target, RollCall::on_request);
+            context.shared.note_for_final_node_check(&open.command, open.target, FinalNodeCheck::on_request);
         }
         let twice = self.kind != ClientKind::Timeline && context.random.chance(stream, context.shared.resend);
         let copies = if twice && !open.is_sent_once(context) { 2 } else { 1 };
@@ -470,8 +470,8 @@ impl<A: Application> Client<A> {
             self.unanswered_probes += 1;
             self.unanswered_probe = Some((open.operation, open.command));
         }
-        if let Some(roll_call) = &mut context.shared.roll_call {
-            roll_call.ended(context.now, self.id, open.operation, answered);
+        if let Some(final_node_check) = &mut context.shared.final_node_check {
+            final_node_check.ended(context.now, self.id, open.operation, answered);
         }
         context.effects.push(ClientEffect::History(HistoryEvent::Completed {
             operation: open.operation,

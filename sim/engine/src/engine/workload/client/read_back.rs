@@ -1,5 +1,5 @@
-//! The last phase of the clients: they ask every node for what was acknowledged. The source of commands says what to ask. The roll
-//! call follows.
+//! The last phase of the clients: they ask every node for what was acknowledged. The source of commands says what to ask. The final
+//! node check follows.
 
 use super::{Client, Task};
 use crate::base::node_sets::Nodes;
@@ -8,7 +8,7 @@ use crate::base::service::Service;
 use crate::base::time::Time;
 use crate::base::workloads::Kind;
 use crate::engine::workload::command_source::ReadBack;
-use crate::engine::workload::roll_call::{Next, Purpose, RollCall, Stage};
+use crate::engine::workload::final_node_check::{FinalNodeCheck, Next, Purpose, Stage};
 use crate::engine::workload::{ClientEffect, Clients, Context, MIN_PAUSE, Shared};
 use seaworthy_core::Application;
 use seaworthy_core::raft::ReadMode;
@@ -42,26 +42,32 @@ impl<A: Application> Clients<A> {
         self.wake_all_until(now, end, effects);
     }
 
-    /// Whether a stage of the roll call is still to come.
-    pub(crate) fn await_roll_call(&self) -> bool {
-        self.shared.roll_call.as_ref().is_some_and(|roll_call| roll_call.has_stages())
+    /// Whether a stage of the final node check is still to come.
+    pub(crate) fn await_final_node_check(&self) -> bool {
+        self.shared.final_node_check.as_ref().is_some_and(|final_node_check| final_node_check.has_stages())
     }
 
     /// Begins its next stage, in which no operation begins after `end`. The `excused` nodes need not serve.
-    pub(crate) fn go_on_with_roll_call(
+    pub(crate) fn go_on_with_final_node_check(
         &mut self,
         now: Time,
         end: Time,
         excused: Nodes,
         effects: &mut Vec<ClientEffect<A>>,
     ) {
-        let (living, Shared { roll_call, commands, .. }) = (self.shared.living_nodes(), &mut self.shared);
-        let Some(roll_call) = roll_call else { return };
+        let (living, Shared { final_node_check, commands, .. }) =
+            (self.shared.living_nodes(), &mut self.shared);
+        let Some(final_node_check) = final_node_check else { return };
         // An update would hide whether a wrong answer was stale, or has shown a loss.
         if commands.has_doubt() || living.is_empty() {
-            return roll_call.cancel();
+            return final_node_check.cancel();
         }
-        match roll_call.begin_stage(now, (&living, excused), &commands.services(), &commands.old_keys()) {
+        match final_node_check.begin_stage(
+            now,
+            (&living, excused),
+            &commands.services(),
+            &commands.old_keys(),
+        ) {
             Some(Stage::ReadBack) => self.begin_read_back(now, end, effects),
             Some(Stage::SilentNodes | Stage::LastUpdates) => self.wake_all_until(now, end, effects),
             None => {}
@@ -79,12 +85,12 @@ impl<A: Application> Clients<A> {
         self.clients.values().any(|client| client.reads_back_until.is_some())
     }
 
-    /// The request of the read-back or the roll call that was given up. A second call returns `None`.
+    /// The request of the read-back or the final node check that was given up. A second call returns `None`.
     pub(crate) fn take_standstill(&mut self, name_of: &dyn Fn(NodeId) -> String) -> Option<Violation> {
         self.shared
             .commands
             .take_standstill()
-            .or_else(|| self.shared.roll_call.as_mut()?.take_standstill(name_of))
+            .or_else(|| self.shared.final_node_check.as_mut()?.take_standstill(name_of))
     }
 
     /// The workloads with an acknowledged update whose loss no read would have shown.
@@ -104,17 +110,17 @@ impl<A: Application> Clients<A> {
 }
 
 impl<A: Application> Shared<A> {
-    /// Tells the roll call of a request or an answer after the last fault.
-    pub(super) fn note_for_roll_call(
+    /// Tells the final node check of a request or an answer after the last fault.
+    pub(super) fn note_for_final_node_check(
         &mut self,
         command: &A::Command,
         node: NodeId,
-        note: fn(&mut RollCall, NodeId, Service),
+        note: fn(&mut FinalNodeCheck, NodeId, Service),
     ) {
-        if let Some(roll_call) = &mut self.roll_call
+        if let Some(final_node_check) = &mut self.final_node_check
             && let Some(service) = self.commands.service_of(command)
         {
-            note(roll_call, node, service);
+            note(final_node_check, node, service);
         }
     }
 }
@@ -137,10 +143,13 @@ impl<A: Application> Client<A> {
         None
     }
 
-    /// The same for the roll call.
+    /// The same for the final node check.
     fn call(&mut self, context: &mut Context<'_, A>) -> Option<Task<A>> {
-        let Shared { roll_call, commands, .. } = &mut *context.shared;
-        match roll_call.as_mut().map_or(Next::Done, |roll_call| roll_call.next(context.now, self.id)) {
+        let Shared { final_node_check, commands, .. } = &mut *context.shared;
+        match final_node_check
+            .as_mut()
+            .map_or(Next::Done, |final_node_check| final_node_check.next(context.now, self.id))
+        {
             Next::Call(call) => {
                 let key = if let Purpose::OldKey(key) = &call.purpose { Some(key) } else { None };
                 let command = commands.request((self.id, self.begun), call.service, key, context.random);

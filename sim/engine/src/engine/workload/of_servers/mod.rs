@@ -69,7 +69,7 @@ struct State {
     last_reads: LastReads,
     old_keys: OldKeys,
     lost_takes: LostTakes,
-    /// The number of requests that the roll call has asked for.
+    /// The number of requests that the final node check has asked for.
     requests: u64,
     /// By the type of the operation.
     tries: SortedMap<&'static str, Tries>,

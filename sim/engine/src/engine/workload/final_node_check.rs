@@ -9,7 +9,7 @@ use crate::base::declaration::Declaration;
 use crate::base::history::{ClientId, OperationId};
 use crate::base::node_sets::{Nodes, members, only};
 use crate::base::property::{About, Violation, rule};
-use crate::base::service::{Attendance, Service};
+use crate::base::service::{FinalAnswers, Service};
 use crate::base::short_text::{listed, printable};
 use crate::base::sorted_map::{SortedMap, SortedSet};
 use crate::base::time::{Span, Time};
@@ -23,7 +23,7 @@ const BACKOFF: Backoff = Backoff::up_to(Span::seconds(2));
 /// The most characters of a key in a violation.
 const KEY_MAX: usize = 60;
 
-pub(super) struct RollCall {
+pub(super) struct FinalNodeCheck {
     stages: VecDeque<Stage>,
     /// The services that every node gives without faults. Empty while that is not known.
     demanded: Vec<Service>,
@@ -95,7 +95,7 @@ pub(super) enum Next {
     Done,
 }
 
-impl RollCall {
+impl FinalNodeCheck {
     /// `None` unless a server must recover for its clients.
     pub(super) fn new(declaration: &Declaration, scenario: &Scenario) -> Option<Box<Self>> {
         if declaration.server.is_none() || !declaration.has_clients || !scenario.liveness.check {
@@ -274,14 +274,14 @@ impl RollCall {
         Some(rule::MEMBERS_SERVE.violation(*node, detail).with_unanswered(*last_operation))
     }
 
-    pub(super) fn attendance(&self) -> Attendance {
+    pub(super) fn final_answers(&self) -> FinalAnswers {
         let silent = self.silent();
         let has_answered =
             |node| self.records.iter().any(|((other, _), it)| *other == node && 0 < it.answers);
         let absent =
             SortedSet::from_iter(silent.iter().map(|(node, _)| *node).filter(|node| !has_answered(*node)));
         let is_over = self.stages.is_empty() && self.waiting.is_empty() && self.current.is_empty();
-        Attendance {
+        FinalAnswers {
             is_complete: is_over && !self.is_cut_short,
             doubted: self.doubted.iter().copied().collect(),
             absent: absent.into_iter().collect(),
