@@ -40,7 +40,7 @@ pub enum UnusedPart {
     /// One that was left out, because too many nodes were down.
     TooManyDown(usize),
     /// One that was left out, because the roles of its nodes rule it out.
-    Spared(usize),
+    Exempt(usize),
     /// An action that prepared a fault, whose moment never came.
     NeverDue(usize),
     /// An expectation about something that the system has not shown, with what would show it.

@@ -88,7 +88,7 @@ fn problem(unused: &Unused, part: UnusedPart, scenario: &Scenario) -> Problem {
         UnusedPart::TooManyDown(position) => {
             action(position, "other nodes were down or had not recovered, so `limits_nodes_down` left it out")
         }
-        UnusedPart::Spared(position) => action(
+        UnusedPart::Exempt(position) => action(
             position,
             "its nodes have finished their job, or their role has it in `unsupported_faults`",
         ),

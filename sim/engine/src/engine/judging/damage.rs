@@ -30,7 +30,7 @@ fn waived_rules() -> impl Iterator<Item = Rule> {
 impl<R: Replica> Judge<R> {
     /// A disk has just been damaged.
     pub(crate) fn on_damage(&mut self, run: &Situation<'_, R>) {
-        if run.declaration.detects_damage() && !can_spare_damaged_nodes(run) {
+        if run.declaration.detects_damage() && !tolerates_damaged_nodes(run) {
             self.has_lost_needed_data = true;
             waived_rules().for_each(|rule| self.operations.waive(rule));
         }
@@ -63,7 +63,7 @@ impl<R: Replica> Judge<R> {
 }
 
 /// Whether the other nodes have each acknowledged update, and are a quorum. Nothing says that of nodes with roles.
-fn can_spare_damaged_nodes<R: Replica>(run: &Situation<'_, R>) -> bool {
+fn tolerates_damaged_nodes<R: Replica>(run: &Situation<'_, R>) -> bool {
     let (system, nodes) = (run.declaration, run.scenario.cluster.nodes as usize);
     let damaged = run.hosts.iter().filter(|host| host.disk.faults.is_damaged).count();
     !system.converges

@@ -172,7 +172,7 @@ impl ScenarioUse {
                 && Time::ZERO + event.at <= run.now
                 && !unused.parts.contains(&UnusedPart::NoTarget(position))
                 && !unused.parts.contains(&UnusedPart::NoChange(position))
-                && !unused.parts.contains(&UnusedPart::Spared(position))
+                && !unused.parts.contains(&UnusedPart::Exempt(position))
             {
                 unused.parts.push(UnusedPart::NeverDue(position));
             }

@@ -137,7 +137,7 @@ impl Network {
     }
 
     /// Gives the links of a node settings of their own, so that they do not get the faults which its role rules out.
-    pub(crate) fn spare(&mut self, node: NodeId, role: &Deployment) {
+    pub(crate) fn exempt(&mut self, node: NodeId, role: &Deployment) {
         let rate = |own: Option<Ppm>, usual, lasting, burst| match role.rules_out(lasting) {
             true => Some(Ppm::ZERO),
             false => own.or(role.rules_out(burst).then_some(usual)),

@@ -470,7 +470,7 @@ pub impl<'a, R: Replica> World<'a, R> {
         if world.declaration.capabilities.assumes_ordered_links {
             world.network.order_links();
         }
-        world.spare_links();
+        world.exempt_links();
         world.arm_fault_points();
         world.begin_shared_start();
         world.begin_descriptions();

@@ -91,13 +91,13 @@ impl<R: Replica> World<'_, R> {
     }
 
     fn allows_in_exchange(&mut self, fault: ExchangeFault, caller: NodeId, callee: NodeId) -> bool {
-        !self.spares(caller, fault.kind())
+        !self.is_exempt(caller, fault.kind())
             && match fault {
                 ExchangeFault::KillCaller => {
                     self.is_up(caller)
                         && !self.within_limit(vec![Action::Kill(vec![caller.into()])]).is_empty()
                 }
-                _ => !self.spares(callee, fault.kind()),
+                _ => !self.is_exempt(callee, fault.kind()),
             }
     }
 

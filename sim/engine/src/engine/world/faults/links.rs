@@ -110,8 +110,9 @@ impl<R: Replica> World<'_, R> {
         let mut any = false;
         for from in senders {
             for to in receivers {
-                let is_spared = kind.is_some_and(|kind| self.spares(*from, kind) || self.spares(*to, kind));
-                if !is_spared && self.network.cut(owner, *from, *to) {
+                let is_exempt =
+                    kind.is_some_and(|kind| self.is_exempt(*from, kind) || self.is_exempt(*to, kind));
+                if !is_exempt && self.network.cut(owner, *from, *to) {
                     self.note(Record::Cut { from: *from, to: *to, owner });
                     any = true;
                 }

@@ -11,7 +11,7 @@ mod campaign;
 mod upgrades;
 mod first_answer;
 mod nodes_down;
-mod spared_nodes;
+mod exempt_nodes;
 mod shared_start;
 mod repair;
 
@@ -73,8 +73,8 @@ impl<R: Replica> World<'_, R> {
                 .any(|from| self.hosts.iter().any(|to| self.network.is_clogged(from.id, to.id)));
         let aimed = self.aim(Owner::Timeline, action);
         let has_target = !aimed.is_empty();
-        let aimed = self.without_spared(aimed);
-        let is_spared = aimed.is_empty();
+        let aimed = self.without_exempt(aimed);
+        let is_exempt = aimed.is_empty();
         let aimed = self.within_limit(aimed);
         self.apply_aimed_actions(Owner::Timeline, &aimed)?;
         let has_changed = match action {
@@ -87,7 +87,7 @@ impl<R: Replica> World<'_, R> {
         if !has_changed {
             let part = match (has_target, aimed.is_empty()) {
                 (false, _) => UnusedPart::NoTarget,
-                _ if is_spared => UnusedPart::Spared,
+                _ if is_exempt => UnusedPart::Exempt,
                 (true, true) if self.has_test_commands() => UnusedPart::HeldByTests,
                 (true, true) => UnusedPart::TooManyDown,
                 (true, false) => UnusedPart::NoChange,
@@ -152,7 +152,7 @@ impl<R: Replica> World<'_, R> {
     /// Applies an action to the nodes that its targets stand for now.
     pub(super) fn apply_action(&mut self, owner: Owner, action: &Action) -> Result<(), Stop> {
         let aimed = self.aim(owner, action);
-        let aimed = self.within_limit(self.without_spared(aimed));
+        let aimed = self.within_limit(self.without_exempt(aimed));
         self.apply_aimed_actions(owner, &aimed)
     }
 

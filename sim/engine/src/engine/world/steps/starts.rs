@@ -141,7 +141,7 @@ impl<R: Replica> World<'_, R> {
         let faults = self.scenario.host_faults.iter().filter(|_| 1 < design.revision);
         // Runs that differ only in the other faults can share a start.
         let faults = faults.filter(|fault| !design.can_be_copied || fault.can_reach_a_running_host());
-        let faults = faults.filter(|fault| !id.node().is_some_and(|node| self.spares(node, fault.kind())));
+        let faults = faults.filter(|fault| !id.node().is_some_and(|node| self.is_exempt(node, fault.kind())));
         let mut start = blank_start();
         start.id = id;
         let mut names = listed.iter().filter(|stored| stored.file == ROOT).flat_map(|top| top.entries.keys());

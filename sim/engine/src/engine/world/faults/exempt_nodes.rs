@@ -10,14 +10,14 @@ use crate::scenarios::scalar::Target;
 use seaworthy_core::types::NodeId;
 
 impl<R: Replica> World<'_, R> {
-    pub(crate) fn spares(&self, node: NodeId, fault: FaultKind) -> bool {
+    pub(crate) fn is_exempt(&self, node: NodeId, fault: FaultKind) -> bool {
         self.servers.is_some()
             && (self.hosts[position(node)].has_finished
                 || self.declaration.roles.deployment_of(node).rules_out(fault))
     }
 
-    /// Removes the spared nodes from the targets of aimed actions.
-    pub(super) fn without_spared(&self, aimed: Vec<Action>) -> Vec<Action> {
+    /// Removes the exempt nodes from the targets of aimed actions.
+    pub(super) fn without_exempt(&self, aimed: Vec<Action>) -> Vec<Action> {
         if self.declaration.roles.0.is_empty() {
             return aimed;
         }
@@ -30,18 +30,18 @@ impl<R: Replica> World<'_, R> {
             };
             action.map_targets(&mut |target| {
                 let Target::Node(number) = target else { unreachable!("the action is aimed") };
-                let is_spared =
-                    kinds.into_iter().flatten().any(|kind| self.spares(NodeId::new(number), kind));
-                Vec::from_iter((!is_spared).then_some(target))
+                let is_exempt =
+                    kinds.into_iter().flatten().any(|kind| self.is_exempt(NodeId::new(number), kind));
+                Vec::from_iter((!is_exempt).then_some(target))
             })
         };
         aimed.iter().flat_map(rest).collect()
     }
 
-    /// Exempts the links of spared nodes from the faults of the whole network.
-    pub(crate) fn spare_links(&mut self) {
+    /// Keeps the faults of the whole network from the links of exempt nodes.
+    pub(crate) fn exempt_links(&mut self) {
         for host in self.hosts.iter().filter(|_| !self.declaration.roles.0.is_empty()) {
-            self.network.spare(host.id, self.declaration.roles.deployment_of(host.id));
+            self.network.exempt(host.id, self.declaration.roles.deployment_of(host.id));
         }
     }
 }
