@@ -41,7 +41,7 @@ mod simplify_values;
 mod wait;
 mod test_setup;
 mod search;
-mod checkpoint;
+mod candidate;
 mod trials;
 mod same_failure;
 mod candidate_runs;
@@ -62,7 +62,7 @@ use crate::scenarios::model::{Expectation, Liveness, Predicate};
 use crate::scenarios::{Scenario, json_text};
 use crate::search::sweep::Panic;
 use crate::simulator::Simulator;
-use checkpoint::Checkpoint;
+use candidate::Candidate;
 use search::{SEEDS_PER_ATTEMPT, Search};
 pub use size::Size;
 pub(crate) use size::steps_of_wait;
@@ -258,13 +258,13 @@ pub(crate) fn shrink_with_premise(
 
 /// Makes all attempts to shrink a violation.
 fn reduce(search: &mut Search<'_>) {
-    let given = search.checkpoint();
+    let given = search.best_candidate();
     search.is_last_attempt = false;
     search.effort.limit_candidates(CANDIDATES_PER_ATTEMPT);
     simplify_scenario::take_large_steps(search);
     explicit_timeline::write_out(search);
     simplify_values::simplify(search, Timing::Rare);
-    let first = search.checkpoint();
+    let first = search.best_candidate();
     let is_enough = first.is_short() && !search.system().declaration.has_cheap_steps();
     let best = if is_enough { first } else { try_other_seeds(search, given, first) };
     search.restore(best);
@@ -272,23 +272,23 @@ fn reduce(search: &mut Search<'_>) {
     search.is_last_attempt = true;
     search.effort.limit_candidates(u64::MAX);
     explicit_timeline::write_out(search);
-    let written = search.checkpoint();
+    let written = search.best_candidate();
     // Default timeouts are easier to read; rare heartbeats make a shorter explanation.
     let simplified = [Timing::Rare, Timing::Usual].map(|timing| {
         search.restore(written.clone());
         simplify_values::simplify(search, timing);
-        search.checkpoint()
+        search.best_candidate()
     });
-    search.restore(simplified.into_iter().min_by_key(Checkpoint::cost).expect("there are two"));
+    search.restore(simplified.into_iter().min_by_key(Candidate::cost).expect("there are two"));
 }
 
 /// Starts again from the `given` run, and lets candidates fail at any seed. Returns `best`, or a better result.
-fn try_other_seeds(search: &mut Search<'_>, given: Checkpoint, mut best: Checkpoint) -> Checkpoint {
+fn try_other_seeds(search: &mut Search<'_>, given: Candidate, mut best: Candidate) -> Candidate {
     search.restore(given);
     search.effort.set_optional(true);
     search.effort.limit_candidates(u64::MAX);
     simplify_scenario::drop_features(search);
-    let reduced = search.checkpoint();
+    let reduced = search.best_candidate();
     for attempt in 0..ATTEMPTS {
         search.restore(reduced.clone());
         search.effort.limit_candidates(CANDIDATES_PER_ATTEMPT);
@@ -297,7 +297,7 @@ fn try_other_seeds(search: &mut Search<'_>, given: Checkpoint, mut best: Checkpo
         }
         explicit_timeline::write_out(search);
         simplify_values::simplify(search, Timing::Rare);
-        best = std::cmp::min_by_key(best, search.checkpoint(), Checkpoint::cost);
+        best = std::cmp::min_by_key(best, search.best_candidate(), Candidate::cost);
     }
     search.effort.set_optional(false);
     best

@@ -2,10 +2,10 @@
 
 mod result;
 
+use super::candidate::{Candidate, RecordedRun, StepLimit};
 use super::candidate_runs::{
     CandidateRuns, KnownRuns, NewRuns, ending, ending_at_first_violation, has_last_phase,
 };
-use super::checkpoint::{Checkpoint, RecordedRun, StepLimit};
 use super::effort::{Effort, cost_of_run};
 use super::environment::is_worse;
 use super::missed_expectation::is_same_cluster;
@@ -51,7 +51,7 @@ pub(super) struct Search<'a> {
     pub(super) is_last_attempt: bool,
     run: RecordedRun,
     /// The search may pass through larger scenarios. This is the smallest whose run is no longer than the given one.
-    smallest: Checkpoint,
+    smallest: Candidate,
     given_fingerprint: u64,
     given_cost: u64,
     /// That of a result.
@@ -109,7 +109,7 @@ impl<'a> Search<'a> {
             runs.find(|(run, _)| same.shows_in(&run.report)).ok_or_else(nothing)?
         };
         let mut search = Self {
-            smallest: Checkpoint { scenario: best.clone(), any_seed: false, run: run.clone() },
+            smallest: Candidate { scenario: best.clone(), any_seed: false, run: run.clone() },
             best,
             any_seed: false,
             effort: Effort::new(options),
@@ -151,7 +151,7 @@ impl<'a> Search<'a> {
                 ShrinkError::FailsWithoutBug { property }
             });
         }
-        self.smallest = self.checkpoint();
+        self.smallest = self.best_candidate();
         Ok(())
     }
 
@@ -238,9 +238,9 @@ impl<'a> Search<'a> {
     /// Tries `count` candidates one after the other, and accepts each that lowers the cost.
     pub(super) fn take_if_less(&mut self, count: usize, build: Build<'_>) {
         for number in 0..count {
-            let before = self.checkpoint();
+            let before = self.best_candidate();
             let taken = self.take(1, &|best, _| build(best, number));
-            if taken.is_some() && before.cost() <= self.checkpoint().cost() {
+            if taken.is_some() && before.cost() <= self.best_candidate().cost() {
                 self.restore(before);
             }
         }
@@ -317,18 +317,18 @@ impl<'a> Search<'a> {
     }
 
     /// The current state.
-    pub(super) fn checkpoint(&self) -> Checkpoint {
-        Checkpoint { scenario: self.best.clone(), any_seed: self.any_seed, run: self.run.clone() }
+    pub(super) fn best_candidate(&self) -> Candidate {
+        Candidate { scenario: self.best.clone(), any_seed: self.any_seed, run: self.run.clone() }
     }
 
     /// Returns to an earlier state.
-    pub(super) fn restore(&mut self, checkpoint: Checkpoint) {
-        Checkpoint { scenario: self.best, any_seed: self.any_seed, run: self.run } = checkpoint;
+    pub(super) fn restore(&mut self, candidate: Candidate) {
+        Candidate { scenario: self.best, any_seed: self.any_seed, run: self.run } = candidate;
     }
 
     /// Returns to the smallest scenario, if the search has ended at a larger one.
     pub(super) fn take_smallest(&mut self) {
-        if !self.given.allows(&self.run) || self.smallest.is_clearly_smaller(&self.checkpoint()) {
+        if !self.given.allows(&self.run) || self.smallest.is_clearly_smaller(&self.best_candidate()) {
             self.restore(self.smallest.clone());
         }
     }
@@ -340,7 +340,7 @@ impl<'a> Search<'a> {
     }
 
     /// Forgets all scenarios so far, and takes `candidate` if it fails, or else `otherwise`. It runs even if the search is over.
-    pub(super) fn confirm(&mut self, candidate: Scenario, otherwise: Checkpoint) -> bool {
+    pub(super) fn confirm(&mut self, candidate: Scenario, otherwise: Candidate) -> bool {
         self.short_wait = None;
         let seeds = self.seeds();
         let mut confirm = |seeds: &[u64]| {
@@ -352,7 +352,7 @@ impl<'a> Search<'a> {
         if !is_confirmed {
             self.restore(otherwise);
         }
-        self.smallest = self.checkpoint();
+        self.smallest = self.best_candidate();
         is_confirmed
     }
 
@@ -457,7 +457,7 @@ impl<'a> Search<'a> {
         if !self.same.shows_in(&run.report) || self.short_wait.is_some_and(|limit| !limit.allows(&run)) {
             return false;
         }
-        let taken = Checkpoint { scenario, any_seed, run };
+        let taken = Candidate { scenario, any_seed, run };
         self.restore(taken.clone());
         if self.given.allows(&taken.run) && taken.cost() <= self.smallest.cost() {
             if taken.cost() < self.smallest.cost() {

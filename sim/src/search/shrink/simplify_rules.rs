@@ -40,8 +40,8 @@ pub(super) fn simplify_rules(search: &mut Search<'_>) {
     }
     for number in (0..search.best.rules.len()).rev() {
         for change in SIMPLER {
-            let before = search.checkpoint();
-            if change_rule(search, number, change) && before.cost() < search.checkpoint().cost() {
+            let before = search.best_candidate();
+            if change_rule(search, number, change) && before.cost() < search.best_candidate().cost() {
                 search.restore(before);
             }
         }
@@ -50,9 +50,9 @@ pub(super) fn simplify_rules(search: &mut Search<'_>) {
 
 /// Undoes `steps` unless they lower the cost.
 fn if_cheaper(search: &mut Search<'_>, steps: impl FnOnce(&mut Search<'_>)) {
-    let before = search.checkpoint();
+    let before = search.best_candidate();
     steps(search);
-    if before.cost() <= search.checkpoint().cost() {
+    if before.cost() <= search.best_candidate().cost() {
         search.restore(before);
     }
 }

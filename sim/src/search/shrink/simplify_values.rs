@@ -30,7 +30,7 @@ pub(super) fn simplify(search: &mut Search<'_>, timing: Timing) {
     drop_nodes(search);
     reset_settings(search);
     simplify_timing(search, timing);
-    if search.checkpoint().is_small() {
+    if search.best_candidate().is_small() {
         reduce_causal_events(search);
     }
     replace_ignored_campaigns(search);

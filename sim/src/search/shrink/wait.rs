@@ -10,7 +10,7 @@ const TIMEOUTS: u64 = 8;
 /// Reduces the scenario while it has a short wait. A result counts only if it fails with the whole wait too; otherwise the
 /// cluster may just have been slow, and the search starts again.
 pub(super) fn with_short_wait(search: &mut Search<'_>, reduce: fn(&mut Search<'_>)) {
-    let (given, whole) = (search.checkpoint(), search.best.liveness.within);
+    let (given, whole) = (search.best_candidate(), search.best.liveness.within);
     let short = Span(TIMEOUTS * search.longest_election_timeout().0);
     let waits =
         search.best.liveness.check && search.best.duration.0 + whole.0 <= given.run.report.virtual_time.0;

@@ -2,7 +2,7 @@
 
 use super::{Search, record};
 use crate::scenarios::Scenario;
-use crate::search::shrink::checkpoint::RecordedRun;
+use crate::search::shrink::candidate::RecordedRun;
 use crate::search::shrink::name_and_claim::labelled;
 use crate::search::shrink::raft_settings::without_raft_settings;
 use crate::search::shrink::size::repairs_of_run;

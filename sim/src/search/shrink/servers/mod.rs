@@ -17,7 +17,7 @@ mod setup;
 mod timeline;
 mod removal;
 
-use super::checkpoint::Checkpoint;
+use super::candidate::Candidate;
 use super::firings::write_firings;
 use super::search::Search;
 use super::simplify_scenario::{drop_clients, drop_nodes, take_large_steps};
@@ -68,7 +68,7 @@ pub(super) fn reduce(search: &mut Search<'_>) {
     drop_nodes(search);
     search.enter("removing events");
     drop_remaining_events(search);
-    let reduced = search.checkpoint();
+    let reduced = search.best_candidate();
     tidy(search);
     try_other_seeds(search, &reduced);
 }
@@ -99,9 +99,9 @@ fn drop_remaining_events(search: &mut Search<'_>) -> bool {
 
 /// A candidate may have passed by chance. So this goes on from `reduced` at another seed at which that fails, and keeps the better
 /// result.
-fn try_other_seeds(search: &mut Search<'_>, reduced: &Checkpoint) {
+fn try_other_seeds(search: &mut Search<'_>, reduced: &Candidate) {
     for attempt in 1..=search.effort.multiple {
-        let best = search.checkpoint();
+        let best = search.best_candidate();
         search.enter("trying other seeds");
         if best.any_seed || search.is_over() {
             break;
@@ -113,7 +113,7 @@ fn try_other_seeds(search: &mut Search<'_>, reduced: &Checkpoint) {
                 tidy(search);
             }
         }
-        search.restore(match search.checkpoint() {
+        search.restore(match search.best_candidate() {
             other if other.is_clearly_smaller(&best) => other,
             _ => best,
         });

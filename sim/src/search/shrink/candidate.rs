@@ -12,9 +12,9 @@ const FEW_ACTIONS: u64 = 5;
 /// The most events of a short explanation.
 const FEW_EVENTS: u64 = 16;
 
-/// A state of the search to return to.
+/// A candidate that has failed, with its run. The search can return to it.
 #[derive(Clone, Debug)]
-pub(super) struct Checkpoint {
+pub(super) struct Candidate {
     pub(super) scenario: Scenario,
     /// Whether it fails at every seed.
     pub(super) any_seed: bool,
@@ -62,7 +62,7 @@ impl RecordedRun {
     }
 }
 
-impl Checkpoint {
+impl Candidate {
     /// Whether the failure does not depend on randomness, and needs few faults and operations.
     pub(super) fn is_small(&self) -> bool {
         self.any_seed && self.run.size.actions() <= FEW_ACTIONS
