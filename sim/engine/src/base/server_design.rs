@@ -43,7 +43,7 @@ pub struct DeclaredServer {
     /// Whether each node states the mark `READY`.
     pub has_ready_command: bool,
     /// Whether its hosts are processes that handle `copy` and `reseed`.
-    pub can_be_copied: bool,
+    pub has_checkpoints: bool,
     /// Whether its hosts take the bytes of their files by reference.
     pub has_shared_extents: bool,
     /// Whether a client needs much more real time for an operation than the server does.
@@ -76,7 +76,7 @@ impl Default for DeclaredServer {
             changes_members: false,
             operates_after_faults: false,
             has_ready_command: false,
-            can_be_copied: false,
+            has_checkpoints: false,
             has_shared_extents: false,
             has_costly_operations: false,
             mount: String::new(),

@@ -179,7 +179,7 @@ impl ProcessSystem {
                 && settings.options.details
                 && matches!(settings.process_use, ProcessUse::NewToRecord);
             let placement = if is_new { Placement::NewProcess } else { Placement::OneProcess };
-            let cached = if is_new { None } else { system.run_with_copies(scenario, random, settings) };
+            let cached = if is_new { None } else { system.run_with_checkpoints(scenario, random, settings) };
             cached.unwrap_or_else(|| {
                 let mut connection = system.connect(scenario, placement);
                 connection.marked_copies = system.marked_copies().filter(|_| settings.collects_features);
@@ -261,17 +261,17 @@ impl ProcessSystem {
 
     /// A run that skips the steps which it has in common with earlier ones. `None` if the hosts cannot be copied, or if one
     /// has not repeated its steps: only a run from nothing shows why.
-    fn run_with_copies(
+    fn run_with_checkpoints(
         &self,
         scenario: &Scenario,
         random: &Randomness,
         settings: Settings<'_>,
     ) -> Option<(RunReport, Recording)> {
-        if !self.description.declaration.server.as_ref()?.can_be_copied || debugger::is_enabled() {
+        if !self.description.declaration.server.as_ref()?.has_checkpoints || debugger::is_enabled() {
             return None;
         }
         let shared_start = scenario.shared_start.map(|start| start.seed);
-        let mut connection = self.connect(scenario, Placement::OneProcess).with_copies(shared_start);
+        let mut connection = self.connect(scenario, Placement::OneProcess).with_checkpoints(shared_start);
         // Also for a survey, from whose checkpoints the runs of a sweep go on.
         connection.marked_copies = self.marked_copies();
         let connection = Rc::new(RefCell::new(connection));

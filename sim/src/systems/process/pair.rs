@@ -99,7 +99,7 @@ pub(super) fn combined(old: &Hello, new: &Hello) -> Result<Hello, String> {
             return Err("they declare none of their `workloads` alike".into());
         }
         json["server"]["workloads"] = common.into();
-        json["server"]["copies"] = (old.can_be_copied && new.can_be_copied).into();
+        json["server"]["copies"] = (old.has_checkpoints && new.has_checkpoints).into();
         json["server"]["shared_extents"] = (old.has_shared_extents && new.has_shared_extents).into();
     }
     if old_json["initial_logs"] == false {

@@ -1,8 +1,8 @@
 //! The processes of one run, which it takes from a pool and gives back.
 
 use super::batch::BatchedRun;
+use super::checkpoints::CachedRun;
 use super::child::Child;
-use super::copies::CachedRun;
 use super::hello::Hello;
 use super::input::InputLine;
 use super::kept_outputs::OutputLog;
@@ -181,11 +181,11 @@ impl Connection {
         self
     }
 
-    /// The same with the outputs and the copies of earlier runs. It counts only if it has not [diverged](Self::has_diverged).
-    pub fn with_copies(mut self, shared_start: Option<u64>) -> Self {
-        self.new.cached = CachedRun::begin(&self.new.pool.copies, shared_start);
+    /// The same with the outputs and the checkpoints of earlier runs. It counts only if it has not [diverged](Self::has_diverged).
+    pub fn with_checkpoints(mut self, shared_start: Option<u64>) -> Self {
+        self.new.cached = CachedRun::begin(&self.new.pool.checkpoints, shared_start);
         if let Some(old) = &mut self.old {
-            old.cached = CachedRun::begin(&old.pool.copies, None);
+            old.cached = CachedRun::begin(&old.pool.checkpoints, None);
         }
         self
     }

@@ -96,7 +96,7 @@ impl ServerJson {
             max_nodes_down: self.max_nodes_down.map(NonZeroU64::get),
             recovery_time: self.recovery_time.map(|micros| Span(micros.saturating_mul(1_000))),
             client_timeout: self.client_timeout.map(|micros| Span(micros.saturating_mul(1_000))),
-            can_be_copied: self.copies.unwrap_or(false),
+            has_checkpoints: self.copies.unwrap_or(false),
             has_shared_extents: self.shared_extents.unwrap_or(false),
             has_costly_operations: self.costly_operations.unwrap_or(false),
             mount: self.mount.as_deref().unwrap_or_default().trim_end_matches('/').to_owned(),

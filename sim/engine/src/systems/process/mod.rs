@@ -22,7 +22,7 @@ pub mod connection;
 pub mod batch;
 pub mod known_errors;
 pub mod kept_outputs;
-pub mod copies;
+pub mod checkpoints;
 pub mod pool;
 pub mod child;
 pub mod pipes;

@@ -1,7 +1,7 @@
 //! The processes that no run uses.
 
+use super::checkpoints::Cache;
 use super::child::Child;
-use super::copies::Cache;
 use super::hello::{Hello, ReadHello};
 use super::kept_outputs::KeptOutputs;
 use super::known_errors::KnownErrors;
@@ -22,7 +22,7 @@ pub struct Pool {
     idle: Mutex<Vec<Child>>,
     pub(super) known_errors: KnownErrors,
     pub kept_outputs: KeptOutputs,
-    pub(super) copies: Arc<Cache>,
+    pub(super) checkpoints: Arc<Cache>,
 }
 
 impl Pool {
@@ -36,7 +36,7 @@ impl Pool {
             idle: Mutex::new(vec![first]),
             known_errors: KnownErrors::default(),
             kept_outputs: KeptOutputs::default(),
-            copies: Arc::default(),
+            checkpoints: Arc::default(),
         }
     }
 

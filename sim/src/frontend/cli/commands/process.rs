@@ -117,12 +117,12 @@ pub(crate) fn simulator_for(
     let Some(process) = process else { return Ok(None) };
     let simulator = process.simulator();
     let delay = (started.elapsed() * DELAY_IN_STARTS).min(DELAY_MAX);
-    let can_be_copied =
-        simulator.system().declaration.server.as_ref().is_some_and(|server| server.can_be_copied);
+    let has_checkpoints =
+        simulator.system().declaration.server.as_ref().is_some_and(|server| server.has_checkpoints);
     let measured = process.clone();
     let mut further = FurtherProcesses {
         delay,
-        has_copies: can_be_copied && process.programs().count() == 1,
+        has_checkpoints: has_checkpoints && process.programs().count() == 1,
         cpu_seconds: Some(Box::new(move || measured.cpu_seconds())),
         ..FurtherProcesses::default()
     };
@@ -130,7 +130,7 @@ pub(crate) fn simulator_for(
         Command::Run(arguments) => arguments.outcome.verify_determinism,
         command => matches!(command, Command::Sweep(_) | Command::Bugs(_)),
     };
-    if further.has_copies && matches!(command, Command::Sweep(_)) {
+    if further.has_checkpoints && matches!(command, Command::Sweep(_)) {
         let check =
             move || compare_each(&process, &[process.sample_transcript()], ProcessSystem::compare_in_place);
         further.check = Some(Box::new(check));

@@ -21,7 +21,7 @@ pub(crate) fn has_fault_in_first_start(system: &SystemDescription, scenario: &Sc
 pub(super) fn can_share_start(run: &ServerRun<'_>) -> bool {
     let system = &run.system.declaration;
     (system.has_clients || run.survey.start.suite.is_some())
-        && system.server.as_ref().is_some_and(|server| server.can_be_copied)
+        && system.server.as_ref().is_some_and(|server| server.has_checkpoints)
 }
 
 /// Writes the `faults` on the cluster of `start`, from which all comes that a host can notice before the first fault. A start that could

@@ -80,7 +80,7 @@ fn each_scenario_is_valid_for_its_server_and_leaves_it_time_to_recover() {
 #[test]
 fn runs_with_the_same_start_differ_in_nothing_that_a_host_notices_before_a_fault() {
     let system =
-        server_with(DeclaredServer { can_be_copied: true, revision: 2, ..Default::default() }.builder());
+        server_with(DeclaredServer { has_checkpoints: true, revision: 2, ..Default::default() }.builder());
     let (mut starts, mut early_faults) = (BTreeMap::new(), 0);
     let some_of =
         |generator: Generator| Vec::from_iter((0..40).map(|seed| generator.scenario(seed, &system)));

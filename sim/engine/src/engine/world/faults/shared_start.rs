@@ -48,7 +48,7 @@ impl<R: Replica> World<'_, R> {
         let Some(own) = self.servers.as_mut().and_then(|servers| servers.own_random.take()) else { return };
         *self.random = own;
         self.clients.end_shared_start();
-        if self.declaration.server.as_ref().is_some_and(|server| server.can_be_copied) {
+        if self.declaration.server.as_ref().is_some_and(|server| server.has_checkpoints) {
             let mut hosts = Vec::from_iter(self.hosts.iter().map(|host| HostId::from(host.id)));
             hosts.extend(self.servers().clients.keys().copied());
             for host in hosts {

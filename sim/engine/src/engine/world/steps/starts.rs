@@ -140,7 +140,7 @@ impl<R: Replica> World<'_, R> {
         let host = id.node().map(|node| &self.hosts[position(node)]);
         let faults = self.scenario.host_faults.iter().filter(|_| 1 < design.revision);
         // Runs that differ only in the other faults can share a start.
-        let faults = faults.filter(|fault| !design.can_be_copied || fault.can_reach_a_running_host());
+        let faults = faults.filter(|fault| !design.has_checkpoints || fault.can_reach_a_running_host());
         let faults = faults.filter(|fault| !id.node().is_some_and(|node| self.is_exempt(node, fault.kind())));
         let mut start = blank_start();
         start.id = id;

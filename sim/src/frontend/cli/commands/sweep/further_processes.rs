@@ -24,7 +24,7 @@ pub(crate) struct FurtherProcesses {
     /// Checks that another process gives the same outputs. `None` once that is done.
     pub(crate) check: Option<Check>,
     /// Whether the system is one version of a server whose hosts can be copied.
-    pub(crate) has_copies: bool,
+    pub(crate) has_checkpoints: bool,
     /// The scenario of the last run with a shared start. That start is checked instead, because it has been made once.
     pub(crate) with_start: Option<Scenario>,
     /// Says where the CPU time has gone so far.
@@ -32,10 +32,10 @@ pub(crate) struct FurtherProcesses {
 }
 
 impl FurtherProcesses {
-    /// Notes a run, and returns whether its recording can begin at the copies of its shared start. Before the check it cannot,
+    /// Notes a run, and returns whether its recording can begin at the checkpoints of its shared start. Before the check it cannot,
     /// because a recording from nothing takes the place of the check.
     pub(super) fn note_run(&mut self, source: &Source, seed: u64, outcome: &Outcome) -> bool {
-        let (true, Outcome::Finished(report)) = (self.has_copies, outcome) else { return false };
+        let (true, Outcome::Finished(report)) = (self.has_checkpoints, outcome) else { return false };
         let scenario = source.scenario(seed);
         if !has_left_shared_start(&scenario, report) {
             return false;
@@ -52,7 +52,7 @@ impl FurtherProcesses {
         has_failure: bool,
         has_ended: bool,
     ) -> Result<(), Error> {
-        let runs = if self.has_copies { RUNS_OF_SERVER_BEFORE_CHECK } else { RUNS_BEFORE_CHECK };
+        let runs = if self.has_checkpoints { RUNS_OF_SERVER_BEFORE_CHECK } else { RUNS_BEFORE_CHECK };
         let is_due = has_failure || has_ended || runs <= summary.tally.runs;
         match (self.check.take_if(|_| is_due).filter(|_| !has_failure), &self.with_start) {
             (None, _) => Ok(()),

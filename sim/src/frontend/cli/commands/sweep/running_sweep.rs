@@ -69,8 +69,8 @@ pub(super) fn run_batches<'a>(
         };
     limits.sweep(&sweep, total, threads(arguments.jobs), &mut |run| {
         observation.add_run(batches[run.position].source.argument(), run.seed, &run.features);
-        let can_use_copies = further.note_run(&batches[run.position].source, run.seed, &run.outcome);
-        let recording = if can_use_copies { ProcessUse::Any } else { ProcessUse::NewToRecord };
+        let can_use_checkpoints = further.note_run(&batches[run.position].source, run.seed, &run.outcome);
+        let recording = if can_use_checkpoints { ProcessUse::Any } else { ProcessUse::NewToRecord };
         written = (sweep.count(run, recording, &mut summary, &mut failures, output).map_err(Error::from))
             .and_then(|()| check(further, &summary, &failures, false));
         if written.is_ok() && !summary.stop_if_undecided() {

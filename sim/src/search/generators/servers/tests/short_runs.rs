@@ -19,7 +19,7 @@ use crate::search::generators::{Generator, SINGLE_WINDOWS, WALK, WINDOWS};
 use std::collections::BTreeSet;
 
 fn system_file(sizes: &[u64]) -> SystemDescription {
-    let declared = DeclaredServer { can_be_copied: true, revision: 4, ..Default::default() };
+    let declared = DeclaredServer { has_checkpoints: true, revision: 4, ..Default::default() };
     let server = declared
         .builder()
         .workload(Workload::register())

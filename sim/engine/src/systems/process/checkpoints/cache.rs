@@ -1,4 +1,4 @@
-//! The outputs and the parked copies of one program, which all runs share. It forgets what the last runs have not used.
+//! The outputs and the checkpoints of one program, which all runs share. It forgets what the last runs have not used.
 
 use crate::systems::process::child::Child;
 use std::collections::BTreeMap;
@@ -11,19 +11,19 @@ const RUNS_UNUSED_MAX: u64 = 16;
 
 const OUTPUT_BYTES_MAX: usize = 256 << 20;
 
-/// Beyond this, only the steps of shared starts are added. Without these, their copies would be useless.
+/// Beyond this, only the steps of shared starts are added. Without these, their checkpoints would be useless.
 const UNSHARED_OUTPUT_BYTES_MAX: usize = 128 << 20;
 
 /// What a step takes besides its output.
 const STEP_BYTES: usize = 128;
 
-const COPY_BYTES_MAX: u64 = 2 << 30;
+const CHECKPOINT_BYTES_MAX: u64 = 2 << 30;
 
-/// Beyond this, only the copies stay that were used since the last run has ended, or by that run.
-const IDLE_COPY_BYTES_MAX: u64 = 640 << 20;
+/// Beyond this, only the checkpoints stay that were used since the last run has ended, or by that run.
+const IDLE_CHECKPOINT_BYTES_MAX: u64 = 640 << 20;
 
 /// Each takes four descriptors, of which a process often has only 1,024.
-const COPIES_MAX: usize = 64;
+const CHECKPOINTS_MAX: usize = 64;
 
 const NEVER_POISONED: &str = "nothing panics while it holds the lock";
 
@@ -50,7 +50,7 @@ struct Entries {
     /// By the position after each.
     steps: BTreeMap<Position, Entry<Arc<Step>>>,
     output_bytes: usize,
-    copies: BTreeMap<Position, Entry<ParkedCopy>>,
+    checkpoints: BTreeMap<Position, Entry<Checkpoint>>,
     /// By the seed of a shared start: whether its first run is still in it.
     starts: BTreeMap<u64, Entry<bool>>,
 }
@@ -62,7 +62,7 @@ struct Entry<T> {
 }
 
 /// A process that gets no input but `copy`.
-struct ParkedCopy {
+struct Checkpoint {
     child: Arc<Mutex<Child>>,
     bytes: u64,
 }
@@ -112,35 +112,36 @@ impl Cache {
     /// A new process in the state of the one that is parked there, if any.
     pub(super) fn copy_at(&self, position: Position) -> Option<Child> {
         let parked = {
-            let Entries { copies, ended_runs, .. } = &mut *self.entries();
-            let entry = copies.get_mut(&position)?;
+            let Entries { checkpoints, ended_runs, .. } = &mut *self.entries();
+            let entry = checkpoints.get_mut(&position)?;
             entry.used = *ended_runs;
             Arc::clone(&entry.value.child)
         };
         let copy = parked.lock().expect(NEVER_POISONED).copy();
         if copy.is_none() {
-            self.entries().copies.remove(&position);
+            self.entries().checkpoints.remove(&position);
         }
         copy.map(|(child, _)| child)
     }
 
-    /// Keeps a copy of a process, unless that refuses. The copies that were used least recently make room.
+    /// Keeps a copy of a process, unless that refuses. The checkpoints that were used least recently make room.
     pub(super) fn park(&self, position: Position, original: &mut Child) {
-        if self.entries().copies.contains_key(&position) {
+        if self.entries().checkpoints.contains_key(&position) {
             return;
         }
         let Some((child, bytes)) = original.copy() else { return };
-        let Entries { copies, ended_runs, .. } = &mut *self.entries();
-        let value = ParkedCopy { child: Arc::new(Mutex::new(child)), bytes };
-        copies.insert(position, Entry { value, used: *ended_runs });
-        while let Some((oldest, entry)) = copies.iter().min_by_key(|(_, entry)| entry.used) {
-            let bytes = copies.values().fold(0, |sum, entry| entry.value.bytes.saturating_add(sum));
-            let most = if *ended_runs - entry.used <= 1 { COPY_BYTES_MAX } else { IDLE_COPY_BYTES_MAX };
-            if copies.len() <= COPIES_MAX && bytes <= most {
+        let Entries { checkpoints, ended_runs, .. } = &mut *self.entries();
+        let value = Checkpoint { child: Arc::new(Mutex::new(child)), bytes };
+        checkpoints.insert(position, Entry { value, used: *ended_runs });
+        while let Some((oldest, entry)) = checkpoints.iter().min_by_key(|(_, entry)| entry.used) {
+            let bytes = checkpoints.values().fold(0, |sum, entry| entry.value.bytes.saturating_add(sum));
+            let most =
+                if *ended_runs - entry.used <= 1 { CHECKPOINT_BYTES_MAX } else { IDLE_CHECKPOINT_BYTES_MAX };
+            if checkpoints.len() <= CHECKPOINTS_MAX && bytes <= most {
                 break;
             }
             let oldest = *oldest;
-            copies.remove(&oldest);
+            checkpoints.remove(&oldest);
         }
     }
 
@@ -160,10 +161,10 @@ impl Cache {
     }
 
     pub(super) fn end_run(&self) {
-        let Entries { steps, output_bytes, copies, starts, ended_runs, .. } = &mut *self.entries();
+        let Entries { steps, output_bytes, checkpoints, starts, ended_runs, .. } = &mut *self.entries();
         *ended_runs += 1;
         let is_recent = |used: u64| *ended_runs - used <= RUNS_UNUSED_MAX;
-        copies.retain(|_, entry| is_recent(entry.used));
+        checkpoints.retain(|_, entry| is_recent(entry.used));
         starts.retain(|_, entry| entry.value || is_recent(entry.used));
         let dropped = steps.extract_if(.., |_, entry| !is_recent(entry.used));
         *output_bytes -= dropped.map(|(_, entry)| STEP_BYTES + entry.value.output.len()).sum::<usize>();

@@ -6,7 +6,7 @@
 #![allow(
     clippy::disallowed_types,
     clippy::disallowed_methods,
-    reason = "real time only decides where copies are parked"
+    reason = "real time only decides where checkpoints are parked"
 )]
 
 mod cache;
@@ -24,8 +24,8 @@ use std::time::{Duration, Instant};
 /// Steps that take less time are cheaper to repeat than to save.
 const SAVED_TIME_MIN: Duration = Duration::from_millis(20);
 
-/// The most copies that are parked while one host repeats its steps.
-const COPIES_PER_REPETITION: u32 = 4;
+/// The most checkpoints that are parked while one host repeats its steps.
+const CHECKPOINTS_PER_REPETITION: u32 = 4;
 
 /// The hosts of one program in one run.
 pub(super) struct CachedRun {
@@ -48,7 +48,7 @@ struct CachedHost {
 }
 
 impl CachedRun {
-    /// `None` if the cache is not in use. It waits while the first run with this shared start makes its copies.
+    /// `None` if the cache is not in use. It waits while the first run with this shared start makes its checkpoints.
     pub(super) fn begin(cache: &Arc<Cache>, shared_start: Option<u64>) -> Option<Self> {
         cache.is_in_use().then(|| Self {
             cache: Arc::clone(cache),
@@ -94,7 +94,7 @@ impl CachedRun {
         };
         // Two runs have come this way, so more will probably follow, and leave it at any step.
         let total: Duration = skipped[done..].iter().map(|(_, step, _)| step.time).sum();
-        let (period, mut unsaved) = (SAVED_TIME_MIN.max(total / COPIES_PER_REPETITION), Duration::ZERO);
+        let (period, mut unsaved) = (SAVED_TIME_MIN.max(total / CHECKPOINTS_PER_REPETITION), Duration::ZERO);
         for (input, step, position) in &skipped[done..] {
             if !child
                 .exchange(input)
