@@ -18,7 +18,7 @@ use seaworthy_core::membership::Membership;
 use seaworthy_core::types::NodeId;
 
 /// The least time for which a server may lag at the end. Shrinking must not make a loss out of a delay.
-pub(crate) const READ_BACK_PATIENCE: Span = Span::seconds(60);
+pub(crate) const FINAL_READS_PATIENCE: Span = Span::seconds(60);
 
 /// How clients send a request that changes the state. They repeat a read in every case.
 ///
@@ -308,16 +308,16 @@ impl Declaration {
             || self.operates_after_faults()
     }
 
-    /// Whether a run can end with a read-back. Without workloads, no last read would judge a cluster that need not recover.
-    pub fn can_read_back(&self, must_recover: bool) -> bool {
+    /// Whether a run can end with final reads. Without workloads, no last read would judge a cluster that need not recover.
+    pub fn allows_final_reads(&self, must_recover: bool) -> bool {
         !self.workloads().is_empty()
             || self.server.is_some() && self.has_all(&[Need::Linearizability]) && must_recover
     }
 
-    /// How long the read-back waits for an update or a message, if the cluster must recover `within` this time.
-    pub(crate) fn read_back_patience(&self, within: Span) -> Span {
+    /// How long the final reads wait for an update or a message, if the cluster must recover `within` this time.
+    pub(crate) fn final_reads_patience(&self, within: Span) -> Span {
         let redeliveries = self.workloads().iter().map(Workload::redelivery_time);
-        redeliveries.fold(within.max(READ_BACK_PATIENCE), Span::max)
+        redeliveries.fold(within.max(FINAL_READS_PATIENCE), Span::max)
     }
 
     pub fn has_operator(&self) -> bool {

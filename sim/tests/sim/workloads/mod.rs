@@ -218,7 +218,7 @@ fn only_the_read_back_shows_a_loss_that_no_client_asks_for() {
     }
 }
 
-/// The fields of a scenario with one operation, and a read-back.
+/// The fields of a scenario with one operation, and final reads.
 fn after(command: &str) -> String {
     let event = format!(r#"{{"at": "1s", "do": {{"invoke": {{"client": 1, "command": {command}}}}}}}"#);
     format!(r#""duration": "3s", "read_back": true, "timeline": [{event}]"#)

@@ -197,7 +197,7 @@ impl Store {
             Command::Take { .. } => Answer::Value(self.take(asked)),
             Command::Confirm { value } => {
                 if self.behaviour == "repeats its head" {
-                    // Once per second, so that the read-back has few steps.
+                    // Once per second, so that the final reads have few steps.
                     self.queue[0].1 = asked.at + 1_000;
                     self.queue.truncate(1);
                 } else if !self.now_and_then("delivers again") {

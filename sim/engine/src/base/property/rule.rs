@@ -361,7 +361,7 @@ rules! {
 }
 
 rules! {
-    /// The parts of `liveness` that follow the read-back of a server.
+    /// The parts of `liveness` that follow the final reads of a server.
     OF_FINAL_NODE_CHECK:
     MEMBERS_SERVE = Liveness, "liveness.members",
         "After the last fault each running node of a server soon answers what all nodes answer without faults.";

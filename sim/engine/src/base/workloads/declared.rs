@@ -19,7 +19,7 @@ const REDELIVERY_MAX: u64 = 3_600_000_000;
 /// The lease of a lock that declares none, in microseconds.
 const USUAL_LEASE: u64 = 1_000_000;
 
-/// The leases that it can declare. The read-back waits for at least twice the longest one.
+/// The leases that it can declare. The final reads wait for at least twice the longest one.
 const LEASES: RangeInclusive<u64> = 10_000..=30_000_000;
 
 #[doc(hidden)]
@@ -41,8 +41,8 @@ pub impl Kind {
         Self::ALL.into_iter().find(|kind| kind.property() == property)
     }
 
-    /// The rule for which the read-back is made.
-    fn rule_of_read_back(self) -> Rule {
+    /// The rule for which the final reads are made.
+    fn rule_of_final_reads(self) -> Rule {
         match self {
             Self::Register => Rule::RegisterLost,
             Self::Counter => Rule::CounterLost,

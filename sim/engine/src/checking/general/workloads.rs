@@ -20,7 +20,7 @@ const BUDGET_OF_CUT: Budget = Budget { steps: 500_000 };
 pub(crate) struct WorkloadChecker<A: Application> {
     carrier: Carrier<A>,
     checker: Checker,
-    /// How long the read-back waits before it settles.
+    /// How long the final reads wait before they settle.
     patience: Span,
     /// By operation. The checker numbers operations as the run does.
     clients: Vec<ClientId>,
@@ -79,7 +79,7 @@ impl<A: Application> WorkloadChecker<A> {
         Self {
             carrier,
             checker: settings.checker(),
-            patience: declaration.read_back_patience(within),
+            patience: declaration.final_reads_patience(within),
             clients: Vec::new(),
             open: SortedMap::new(),
             settings,
@@ -223,7 +223,7 @@ impl<A: Application> ApplicationChecker<A> for WorkloadChecker<A> {
         let by_clocks = self.checker.excused_by_clocks().iter().map(|rule| (*rule, Excuse::WrongClock));
         let taken = Kind::ALL.into_iter().filter(|kind| self.has_lost_last_updates && *kind != Kind::Lock);
         taken
-            .map(|kind| (kind.rule_of_read_back(), Excuse::LastUpdatesLost))
+            .map(|kind| (kind.rule_of_final_reads(), Excuse::LastUpdatesLost))
             .chain(by_clocks)
             .chain(swallowed)
             .collect()

@@ -249,7 +249,7 @@ impl<R: Replica> Ending<'_, R> {
                 .extend(PropertyRule::all().filter(is_off).map(|rule| (rule.name, Err(Excuse::SwitchedOff))));
         }
         let unread =
-            self.last_requests.unread.iter().map(|kind| (kind.rule_of_read_back(), Excuse::NoReadBack));
+            self.last_requests.unread.iter().map(|kind| (kind.rule_of_final_reads(), Excuse::NoReadBack));
         for (rule, excuse) in self.judge.operations.excused().into_iter().chain(unread) {
             let row = PropertyRule::named(rule.name()).expect("the table has each rule of a workload");
             results.extend(declaration.checks(row.property).then_some((row.name, Err(excuse))));

@@ -50,7 +50,7 @@ impl<R: Replica> Judge<R> {
             })
     }
 
-    /// The clients have given up a request of the read-back or of the final node check.
+    /// The clients have given up a request of the final reads or of the final node check.
     pub(crate) fn on_standstill(
         &mut self,
         run: &Situation<'_, R>,

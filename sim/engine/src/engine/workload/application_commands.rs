@@ -1,6 +1,6 @@
 //! The commands of any application, made from random bytes.
 
-use super::command_source::{CommandSource, ReadBack, Wanted};
+use super::command_source::{CommandSource, NextFinalRead, Wanted};
 use crate::base::history::{ClientId, Completion};
 use crate::base::randomness::{Randomness, Stream};
 use crate::base::time::Time;
@@ -22,7 +22,7 @@ const BYTES: usize = 128;
 /// The number of answers that a generator sees.
 const ANSWERS: usize = 16;
 
-/// The most different reads that a read-back repeats.
+/// The most different reads that the final reads repeat.
 const READS: usize = 8;
 
 /// How often a command is drawn to get a read or a write. An application may have only one of the two.
@@ -34,12 +34,12 @@ pub(crate) struct ApplicationCommands<A: Application> {
     answers: Vec<A::Answer>,
     /// The first different reads that were answered, each with its bytes. Nothing else is known to show the data.
     reads: Vec<(A::Command, Vec<u8>)>,
-    read_back: Vec<(A::Command, NodeId)>,
+    final_reads: Vec<(A::Command, NodeId)>,
 }
 
 impl<A: Application> ApplicationCommands<A> {
     pub(crate) fn new(generate: Arc<Generate<A>>) -> Self {
-        Self { generate, answers: Vec::new(), reads: Vec::new(), read_back: Vec::new() }
+        Self { generate, answers: Vec::new(), reads: Vec::new(), final_reads: Vec::new() }
     }
 }
 
@@ -75,13 +75,13 @@ impl<A: Application> CommandSource<A> for ApplicationCommands<A> {
         }
     }
 
-    fn begin_read_back(&mut self, _: Time, nodes: &[NodeId]) {
+    fn begin_final_reads(&mut self, _: Time, nodes: &[NodeId]) {
         let at = |node: &NodeId| Vec::from_iter(self.reads.iter().map(|(read, _)| (read.clone(), *node)));
-        self.read_back = nodes.iter().rev().flat_map(at).collect();
+        self.final_reads = nodes.iter().rev().flat_map(at).collect();
     }
 
-    fn read_back(&mut self, _: Time, _: ClientId) -> ReadBack<A::Command> {
-        self.read_back.pop().map_or(ReadBack::Done, |(read, node)| ReadBack::Ask(read, node))
+    fn next_final_read(&mut self, _: Time, _: ClientId) -> NextFinalRead<A::Command> {
+        self.final_reads.pop().map_or(NextFinalRead::Done, |(read, node)| NextFinalRead::Ask(read, node))
     }
 }
 

@@ -48,14 +48,14 @@ pub trait CommandSource<A: Application> {
     fn end_shared_start(&mut self) {}
 
     /// All faults and operations have ended. These nodes are to be asked for what was acknowledged.
-    fn begin_read_back(&mut self, _: Time, _: &[NodeId]) {}
+    fn begin_final_reads(&mut self, _: Time, _: &[NodeId]) {}
 
     /// What a client without an open operation does next for that.
-    fn read_back(&mut self, _: Time, _: ClientId) -> ReadBack<A::Command> {
-        ReadBack::Done
+    fn next_final_read(&mut self, _: Time, _: ClientId) -> NextFinalRead<A::Command> {
+        NextFinalRead::Done
     }
 
-    /// Why the read-back was given up. A second call returns `None`.
+    /// Why the final reads were given up. A second call returns `None`.
     fn take_standstill(&mut self) -> Option<Violation> {
         None
     }
@@ -153,7 +153,7 @@ pub enum Wanted {
 
 /// What a source needs to choose the node of an operation.
 pub struct Choices<'a> {
-    /// The node that the timeline names, or the read-back.
+    /// The node that the timeline names, or the final reads.
     pub(crate) named: Option<NodeId>,
     pub(crate) nodes: &'a [NodeId],
     pub(crate) random: &'a mut Randomness,
@@ -175,7 +175,7 @@ pub enum Sending<A: Application> {
 }
 
 /// The next step of a client that reads back.
-pub enum ReadBack<C> {
+pub enum NextFinalRead<C> {
     Ask(C, NodeId),
     /// The same, but no other node is asked if that one refuses.
     AskOnly(C, NodeId),

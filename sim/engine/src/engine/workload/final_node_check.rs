@@ -1,6 +1,6 @@
-//! What follows the read-back of a server: each node must serve again, and old keys must take updates.
+//! What follows the final reads of a server: each node must serve again, and old keys must take updates.
 //!
-//! The probes and the read-back are content with any node that answers, and update only new keys. A stage without a call takes no
+//! The probes and the final reads are content with any node that answers, and update only new keys. A stage without a call takes no
 //! step, so a run in which every node has answered ends as it would without this module.
 
 use super::command_source::OldKey;
@@ -40,7 +40,7 @@ pub(super) struct FinalNodeCheck {
     given_up: Vec<Call>,
     /// The nodes that have been given up.
     lost: Nodes,
-    /// Whether a node has answered a read only after the read-back.
+    /// Whether a node has answered a read only after the final reads.
     has_late_reader: bool,
     doubted: SortedSet<Service>,
     /// Whether a stage was left out, or has ended before its calls.
@@ -51,8 +51,8 @@ pub(super) struct FinalNodeCheck {
 pub(super) enum Stage {
     /// Asks each node whose last request has had no answer, until it answers.
     SilentNodes,
-    /// The read-back again, because other nodes have answered for a late one.
-    ReadBack,
+    /// The final reads again, because other nodes have answered for a late one.
+    FinalReads,
     /// Updates old keys, and asks each node once for each service that it was not asked for.
     LastUpdates,
 }
@@ -101,7 +101,7 @@ impl FinalNodeCheck {
         if declaration.server.is_none() || !declaration.has_clients || !scenario.liveness.check {
             return None;
         }
-        let mut stages = vec![Stage::SilentNodes, Stage::ReadBack];
+        let mut stages = vec![Stage::SilentNodes, Stage::FinalReads];
         if scenario.last_updates {
             stages.extend([Stage::LastUpdates, Stage::SilentNodes]);
         }
@@ -110,7 +110,7 @@ impl FinalNodeCheck {
             demanded: declaration.calm_services.of(&scenario.calm_cluster()).unwrap_or_default(),
             checks_members: !declaration.unchecked.excuses(rule::MEMBERS_SERVE),
             checks_old_keys: !declaration.unchecked.excuses(rule::OLD_KEYS_CHANGE),
-            patience: declaration.read_back_patience(scenario.liveness.within),
+            patience: declaration.final_reads_patience(scenario.liveness.within),
             deadline: Time::ZERO,
             nodes: Vec::new(),
             records: SortedMap::new(),
@@ -161,8 +161,8 @@ impl FinalNodeCheck {
         while let Some(stage) = self.stages.pop_front() {
             match stage {
                 Stage::SilentNodes => self.call_silent_nodes(excused),
-                Stage::ReadBack if self.has_late_reader => return Some(stage),
-                Stage::ReadBack => {}
+                Stage::FinalReads if self.has_late_reader => return Some(stage),
+                Stage::FinalReads => {}
                 Stage::LastUpdates => self.plan_last_updates(services, old_keys),
             }
             if !self.waiting.is_empty() {

@@ -80,8 +80,8 @@ pub(crate) struct Clients<A: Application> {
     start: Time,
     /// Whether the system promises convergence.
     converges: bool,
-    /// Whether the scenario asks for a read-back that has not begun.
-    read_back_is_due: bool,
+    /// Whether the scenario asks for final reads that have not begun.
+    are_final_reads_due: bool,
 }
 
 /// The state that all clients share.
@@ -182,7 +182,7 @@ impl<A: Application> Clients<A> {
             shared,
             start: Time::ZERO + workload.start,
             converges: false,
-            read_back_is_due: scenario.read_back,
+            are_final_reads_due: scenario.read_back,
         }
     }
 

@@ -2,7 +2,7 @@
 
 use super::operators::members::Members;
 use super::{Phase, Stop, World};
-use crate::base::declaration::READ_BACK_PATIENCE;
+use crate::base::declaration::FINAL_READS_PATIENCE;
 use crate::base::node_sets::{Nodes, only};
 use crate::base::property::{Property, Violation, rule};
 use crate::base::time::Span;
@@ -25,13 +25,13 @@ impl<R: Replica> World<'_, R> {
         self.heal_everything()?;
         self.give_command_after_faults()?;
         self.queue.schedule_last(
-            self.now + self.clients.overtime_ahead() + if check { within } else { READ_BACK_PATIENCE },
+            self.now + self.clients.overtime_ahead() + if check { within } else { FINAL_READS_PATIENCE },
             Event::LivenessDeadline,
         );
         Ok(())
     }
 
-    /// Begins the read-back once all else has ended, and then the final node check. Returns whether the run must wait for these, or
+    /// Begins the final reads once all else has ended, and then the final node check. Returns whether the run must wait for these, or
     /// for the operator.
     fn waits_for_server(&mut self) -> Result<bool, Stop> {
         if self.members().is_some_and(Members::are_changing)
@@ -47,19 +47,19 @@ impl<R: Replica> World<'_, R> {
             let (judge, run) = self.judge();
             judge.on_standstill(&run, standstill)?;
         }
-        if self.scenario.read_back && self.clients.open() == 0 && !self.clients.are_reading_back() {
+        if self.scenario.read_back && self.clients.open() == 0 && !self.clients.are_in_final_reads() {
             // Enough for a server that lags, after subscribers and slow nodes have taken their time.
             let end =
-                self.now + Span(3 * self.declaration.read_back_patience(self.scenario.liveness.within).0);
-            if self.clients.await_read_back() {
-                self.clients.begin_read_back(self.now, end, &mut self.client_effects);
+                self.now + Span(3 * self.declaration.final_reads_patience(self.scenario.liveness.within).0);
+            if self.clients.await_final_reads() {
+                self.clients.begin_final_reads(self.now, end, &mut self.client_effects);
             } else if self.clients.await_final_node_check() {
                 let excused = self.nodes_that_may_await_operator();
                 self.clients.go_on_with_final_node_check(self.now, end, excused, &mut self.client_effects);
             }
             self.apply_client_effects()?;
         }
-        Ok(self.clients.are_reading_back())
+        Ok(self.clients.are_in_final_reads())
     }
 
     /// None does if the operator has had a command for it, unless it may refuse its damaged disk.
@@ -71,13 +71,13 @@ impl<R: Replica> World<'_, R> {
         hosts.filter(|host| host.has_had_disk_fault).map(|host| only(host.id)).sum()
     }
 
-    /// Adds to the standstill of a server which operation waits, and which updates a read-back would have looked for.
+    /// Adds to the standstill of a server which operation waits, and which updates the final reads would have looked for.
     fn with_notes_of_clients(&self, mut standstill: Violation) -> Violation {
         let waits = standstill.rule == Some(rule::OPERATIONS_END);
         if Self::MAY_BE_SERVER && self.servers.is_some() && waits {
             let name_of = |node| self.declaration.name_of(node, self.hosts.len());
             let waiting = self.clients.waiting_text(self.observers.judge.text.command, &name_of);
-            let waiting = waiting.filter(|_| self.clients.await_read_back() || !self.scenario.read_back);
+            let waiting = waiting.filter(|_| self.clients.await_final_reads() || !self.scenario.read_back);
             let (operation, waiting) = waiting.unzip();
             standstill.evidence.unanswered = standstill.evidence.unanswered.or(operation);
             standstill.evidence.subjects.add(&[&waiting]);
@@ -113,7 +113,7 @@ impl<R: Replica> World<'_, R> {
             return Ok(());
         }
         let within = self.scenario.liveness.within;
-        if self.clients.are_reading_back() {
+        if self.clients.are_in_final_reads() {
             self.queue.schedule_last(self.now + within.max(Span::seconds(1)), Event::LivenessDeadline);
             return Ok(());
         } else if !self.scenario.liveness.check {

@@ -30,7 +30,7 @@ const NEIGHBORS_MAX: usize = 4;
 /// The same for the updates of any key that a fault has interrupted.
 const INTERRUPTED_MAX: usize = 2;
 
-/// The clients of a read-back have lower numbers.
+/// The clients of the final reads have lower numbers.
 const FIRST_FURTHER_CLIENT: u32 = 50;
 
 #[derive(Clone, Copy)]

@@ -95,7 +95,7 @@ impl Timeline {
         Self(events.into_iter().map(entry).collect()).with_repairs(scenario)
     }
 
-    /// Adds the `further` operations that begin within the scenario's duration, such as those of a read-back. Each operation
+    /// Adds the `further` operations that begin within the scenario's duration, such as those of the final reads. Each operation
     /// begins with its last attempt, so that it depends on no timeout of its client.
     pub(super) fn with_last_attempts(mut self, scenario: &Scenario, further: Operations) -> Self {
         for (client, own) in further.0 {

@@ -86,7 +86,7 @@ impl WrittenRun {
     }
 }
 
-/// Whether the read-back has told the checker that the server has had its time, which a timeline cannot do.
+/// Whether the final reads have told the checker that the server has had its time, which a timeline cannot do.
 fn has_settled(recording: &Recording) -> bool {
     let name = Command::Settle {}.name();
     let mut events = recording.history.iter();

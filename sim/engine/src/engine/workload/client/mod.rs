@@ -3,7 +3,7 @@
 mod open_operation;
 mod giving_up;
 mod dead_nodes;
-mod read_back;
+mod final_reads;
 mod accounts;
 
 use super::command_source::{Choices, Wanted};
@@ -49,8 +49,8 @@ pub(super) struct Client<A: Application> {
     /// For how long it has waited for nodes that stay down, since the end of the workload.
     time_at_dead_nodes: Span,
     at_dead_node_since: Option<Time>,
-    /// The end of the read-back, while it takes part in that.
-    reads_back_until: Option<Time>,
+    /// The end of the final reads, while the client takes part in them.
+    final_reads_until: Option<Time>,
 }
 
 /// The source of a client's operations.
@@ -122,7 +122,7 @@ impl<A: Application> Client<A> {
             last_asked: None,
             time_at_dead_nodes: Span::ZERO,
             at_dead_node_since: None,
-            reads_back_until: None,
+            final_reads_until: None,
         }
     }
 
@@ -382,8 +382,8 @@ impl<A: Application> Client<A> {
             let mode = ReadMode::Leader;
             return Some(Task { command, mode, node: None, stay: false, probe: Some(probe), is_call: false });
         }
-        if let Some(end) = self.reads_back_until {
-            return self.read_back(end, context);
+        if let Some(end) = self.final_reads_until {
+            return self.next_final_read(end, context);
         }
         let over = self.stopped || context.shared.stop.is_some_and(|stop| stop <= context.now);
         if over || self.kind == ClientKind::Timeline {
@@ -481,7 +481,7 @@ impl<A: Application> Client<A> {
         }));
         context.retire_keys();
         let over = self.stopped || self.kind == ClientKind::Timeline;
-        let pause = if !self.scripts.is_empty() || self.reads_back_until.is_some() {
+        let pause = if !self.scripts.is_empty() || self.final_reads_until.is_some() {
             MIN_PAUSE
         } else if !self.probes.is_empty() {
             // No think time between the last operations.

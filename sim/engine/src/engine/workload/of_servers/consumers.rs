@@ -55,7 +55,7 @@ impl Consumers {
         Some(confirm)
     }
 
-    /// The same in the read-back, which confirms each message where it was taken.
+    /// The same in the final reads, which confirm each message where it was taken.
     pub(super) fn next_at_end(&self, client: ClientId) -> Option<(Command, NodeId)> {
         let message = self.held.get(&client)?.last()?;
         Some((message.confirm(self.queue.as_ref()?)?, message.node))

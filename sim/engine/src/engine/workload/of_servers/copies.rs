@@ -1,4 +1,4 @@
-//! Compares what the nodes have answered in the read-back, if their reads may lag.
+//! Compares what the nodes have answered in the final reads, if their reads may lag.
 //!
 //! After two concurrent writes, either value is a right answer, so no single read shows that two copies differ for good.
 

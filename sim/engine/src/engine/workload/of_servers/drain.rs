@@ -1,8 +1,8 @@
-//! Notices a queue that delivers one message again and again in the read-back. No take finds it empty, so the checker of the history
+//! Notices a queue that delivers one message again and again in the final reads. No take finds it empty, so the checker of the history
 //! would never miss the other messages.
 //!
 //! [`Drain`] counts the deliveries of each message, and remembers when a message has last come for the first time. A message blocks
-//! the queue if it has come too often while others were due, and no new one has come within the time limit of the read-back.
+//! the queue if it has come too often while others were due, and no new one has come within the time limit of the final reads.
 
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::{Span, Time};

@@ -3,14 +3,14 @@
 mod subscriptions;
 mod consumers;
 mod holders;
-mod read_back;
+mod final_reads;
 mod copies;
 mod old_keys;
 mod lost_takes;
 mod drain;
 mod queue_trial;
 
-use super::command_source::{Choices, CommandSource, HoldUps, OldKey, ReadBack, Sending, Wanted};
+use super::command_source::{Choices, CommandSource, HoldUps, NextFinalRead, OldKey, Sending, Wanted};
 use super::retries::Backoff;
 use crate::base::declaration::Declaration;
 use crate::base::history::{ClientId, Completion, OperationId};
@@ -27,11 +27,11 @@ use crate::scenarios::model::Operations;
 use crate::scenarios::random_operations::{Dice, RandomOperations, WAIT_MS};
 use consumers::Consumers;
 use copies::Copies;
+use final_reads::FinalReads;
 use holders::Holders;
 use lost_takes::LostTakes;
 use old_keys::OldKeys;
 use queue_trial::QueueTrial;
-use read_back::LastReads;
 use seaworthy_core::Application;
 use seaworthy_core::types::NodeId;
 use seaworthy_history::workloads::{Checker, Rule};
@@ -39,10 +39,10 @@ use seaworthy_protocol::workloads::OperationType;
 use std::collections::BTreeMap;
 use subscriptions::Subscriptions;
 
-/// The pauses before a read of the read-back is repeated.
+/// The pauses before a final read is repeated.
 const BACKOFF: Backoff = Backoff::up_to(Span::seconds(5));
 
-/// Above all values that are drawn, and those of the read-back.
+/// Above all values that are drawn, and those of the final reads.
 const FIRST_REQUEST: u64 = 30_000_000;
 
 pub(crate) struct WorkloadCommands<A: Application> {
@@ -58,7 +58,7 @@ struct State {
     settings: Operations,
     /// It tells whether an answer misses an update. The judge has its own, so that a run is the same without one.
     checker: Checker,
-    /// Whether a power loss may take updates, and whether one has happened. `checker` still misses them, so that the read-back looks
+    /// Whether a power loss may take updates, and whether one has happened. `checker` still misses them, so that the final reads look
     /// for each.
     loses_last_updates: bool,
     may_have_lost_updates: bool,
@@ -66,7 +66,7 @@ struct State {
     subscriptions: Subscriptions,
     holders: Holders,
     consumers: Consumers,
-    last_reads: LastReads,
+    final_reads: FinalReads,
     old_keys: OldKeys,
     lost_takes: LostTakes,
     /// The number of requests that the final node check has asked for.
@@ -103,7 +103,7 @@ impl<A: Application> WorkloadCommands<A> {
             Kind::Log | Kind::Queue | Kind::Lock => false,
         };
         let copies = Copies::new(lagging.iter().copied().filter(is_compared).collect());
-        let patience = declaration.read_back_patience(scenario.liveness.within);
+        let patience = declaration.final_reads_patience(scenario.liveness.within);
         let trial = QueueTrial::new(
             scenario.liveness.check && !PropertyRule::named(Rule::QueueLost.name()).is_ok_and(is_off),
         );
@@ -121,7 +121,7 @@ impl<A: Application> WorkloadCommands<A> {
             subscriptions: Subscriptions::default(),
             holders: Holders::default(),
             consumers: Consumers::new(declared.iter().find(|workload| workload.kind == Kind::Queue)),
-            last_reads: LastReads::new(
+            final_reads: FinalReads::new(
                 declared,
                 scenario.liveness.check.then_some(patience),
                 lagging,
@@ -182,7 +182,7 @@ impl<A: Application> CommandSource<A> for WorkloadCommands<A> {
 
     fn note_broken_connections(&mut self) {
         self.state.subscriptions.distrust_all();
-        self.state.last_reads.has_broken_connections = true;
+        self.state.final_reads.has_broken_connections = true;
     }
 
     fn note_power_loss(&mut self) {
@@ -197,33 +197,37 @@ impl<A: Application> CommandSource<A> for WorkloadCommands<A> {
         self.state.operations.change_settings(&self.state.declared, &self.state.settings);
     }
 
-    fn begin_read_back(&mut self, now: Time, nodes: &[NodeId]) {
-        let State { last_reads, subscriptions, .. } = &mut self.state;
-        last_reads.begin(now, nodes, subscriptions.subscribers());
+    fn begin_final_reads(&mut self, now: Time, nodes: &[NodeId]) {
+        let State { final_reads, subscriptions, .. } = &mut self.state;
+        final_reads.begin(now, nodes, subscriptions.subscribers());
     }
 
-    fn read_back(&mut self, now: Time, client: ClientId) -> ReadBack<A::Command> {
+    fn next_final_read(&mut self, now: Time, client: ClientId) -> NextFinalRead<A::Command> {
         let state = &mut self.state;
         let confirm = state.consumers.next_at_end(client);
-        let next = match confirm.or_else(|| state.holders.release(client).zip(state.last_reads.first_node()))
+        let next = match confirm.or_else(|| state.holders.release(client).zip(state.final_reads.first_node()))
         {
-            Some((command, node)) => ReadBack::Ask(command, node),
-            None => state.last_reads.next(now, client, state.subscriptions.node_of(client).is_some()),
+            Some((command, node)) => NextFinalRead::Ask(command, node),
+            None => state.final_reads.next(now, client, state.subscriptions.node_of(client).is_some()),
         };
         match next {
-            ReadBack::Ask(command, node) => ReadBack::Ask((self.carrier.pack_command)(command), node),
-            ReadBack::AskOnly(command, node) => ReadBack::AskOnly((self.carrier.pack_command)(command), node),
-            ReadBack::WaitUntil(time) => ReadBack::WaitUntil(time),
-            ReadBack::Done => ReadBack::Done,
+            NextFinalRead::Ask(command, node) => {
+                NextFinalRead::Ask((self.carrier.pack_command)(command), node)
+            }
+            NextFinalRead::AskOnly(command, node) => {
+                NextFinalRead::AskOnly((self.carrier.pack_command)(command), node)
+            }
+            NextFinalRead::WaitUntil(time) => NextFinalRead::WaitUntil(time),
+            NextFinalRead::Done => NextFinalRead::Done,
         }
     }
 
     fn take_standstill(&mut self) -> Option<Violation> {
-        self.state.last_reads.standstill.take()
+        self.state.final_reads.standstill.take()
     }
 
     fn unread_kinds(&self) -> Vec<Kind> {
-        Vec::from_iter(self.state.last_reads.unread_kinds())
+        Vec::from_iter(self.state.final_reads.unread_kinds())
     }
 
     fn services(&self) -> Vec<Service> {
@@ -415,7 +419,7 @@ impl State {
         // The judge reports an anomaly. Here, the check only finds doubts.
         let _ = self.checker.check();
         let is_behind = self.checker.is_behind(number);
-        self.last_reads.ended((client, number), command, &completion, &self.checker);
+        self.final_reads.ended((client, number), command, &completion, &self.checker);
         self.old_keys.ended(number, command, &completion, is_behind);
         if let (Command::Take { .. }, Some(node)) = (command, node) {
             self.lost_takes.ended(number, (client, node), &completion);

@@ -29,7 +29,7 @@ struct Key {
     last_update: (Ending, Reverse<usize>),
     /// Its last acknowledged update, and the number of power losses before the answer.
     acknowledged: Option<(Command, u64)>,
-    /// `None` unless its last read has missed an update.
+    /// `None` unless its final read has missed an update.
     miss: Option<Miss>,
 }
 
@@ -112,7 +112,7 @@ impl OldKeys {
         updates
     }
 
-    /// A sentence about the keys whose last read has missed an update; `None` without any.
+    /// A sentence about the keys whose final read has missed an update; `None` without any.
     pub(super) fn missing_text(&self) -> Option<String> {
         let misses = Vec::from_iter(self.keys.values().filter_map(|key| key.miss.as_ref()));
         let updates = Vec::from_iter(misses.iter().map(|miss| format!("`{}`", miss.update.checked())));

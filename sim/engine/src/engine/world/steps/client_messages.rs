@@ -140,7 +140,7 @@ impl<R: Replica> World<'_, R> {
                         Completion::Unknown => counts.info += 1,
                     }
                 }
-                if self.servers.is_some() && self.clients.need_early_read_back() {
+                if self.servers.is_some() && self.clients.need_early_final_reads() {
                     if self.phase == Phase::Faults {
                         self.queue.schedule(now, Event::DurationElapsed);
                     }

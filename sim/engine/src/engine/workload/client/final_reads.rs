@@ -7,7 +7,7 @@ use crate::base::property::Violation;
 use crate::base::service::Service;
 use crate::base::time::Time;
 use crate::base::workloads::Kind;
-use crate::engine::workload::command_source::ReadBack;
+use crate::engine::workload::command_source::NextFinalRead;
 use crate::engine::workload::final_node_check::{FinalNodeCheck, Next, Purpose, Stage};
 use crate::engine::workload::{ClientEffect, Clients, Context, MIN_PAUSE, Shared};
 use seaworthy_core::Application;
@@ -15,15 +15,15 @@ use seaworthy_core::raft::ReadMode;
 use seaworthy_core::types::NodeId;
 
 impl<A: Application> Clients<A> {
-    /// Whether the scenario asks for a read-back that has not begun.
+    /// Whether the scenario asks for final reads that have not begun.
     #[inline(always)]
-    pub(crate) fn await_read_back(&self) -> bool {
-        self.read_back_is_due
+    pub(crate) fn await_final_reads(&self) -> bool {
+        self.are_final_reads_due
     }
 
-    /// Whether faults should end now, so that no update hides what the read-back is to show.
-    pub(crate) fn need_early_read_back(&self) -> bool {
-        self.read_back_is_due && self.shared.commands.has_doubt()
+    /// Whether faults should end now, so that no update hides what the final reads are to show.
+    pub(crate) fn need_early_final_reads(&self) -> bool {
+        self.are_final_reads_due && self.shared.commands.has_doubt()
     }
 
     /// Drops the operations that have not begun, for the same reason.
@@ -34,11 +34,11 @@ impl<A: Application> Clients<A> {
         }
     }
 
-    /// Begins the read-back, in which no operation begins after `end`. No operation may be open.
-    pub(crate) fn begin_read_back(&mut self, now: Time, end: Time, effects: &mut Vec<ClientEffect<A>>) {
-        self.read_back_is_due = false;
+    /// Begins the final reads, in which no operation begins after `end`. No operation may be open.
+    pub(crate) fn begin_final_reads(&mut self, now: Time, end: Time, effects: &mut Vec<ClientEffect<A>>) {
+        self.are_final_reads_due = false;
         let living = self.shared.living_nodes();
-        self.shared.commands.begin_read_back(now, &living);
+        self.shared.commands.begin_final_reads(now, &living);
         self.wake_all_until(now, end, effects);
     }
 
@@ -68,7 +68,7 @@ impl<A: Application> Clients<A> {
             &commands.services(),
             &commands.old_keys(),
         ) {
-            Some(Stage::ReadBack) => self.begin_read_back(now, end, effects),
+            Some(Stage::FinalReads) => self.begin_final_reads(now, end, effects),
             Some(Stage::SilentNodes | Stage::LastUpdates) => self.wake_all_until(now, end, effects),
             None => {}
         }
@@ -76,16 +76,16 @@ impl<A: Application> Clients<A> {
 
     fn wake_all_until(&mut self, now: Time, end: Time, effects: &mut Vec<ClientEffect<A>>) {
         for client in self.clients.values_mut() {
-            client.reads_back_until = Some(end);
+            client.final_reads_until = Some(end);
             client.sleep(now + MIN_PAUSE, effects);
         }
     }
 
-    pub(crate) fn are_reading_back(&self) -> bool {
-        self.clients.values().any(|client| client.reads_back_until.is_some())
+    pub(crate) fn are_in_final_reads(&self) -> bool {
+        self.clients.values().any(|client| client.final_reads_until.is_some())
     }
 
-    /// The request of the read-back or the final node check that was given up. A second call returns `None`.
+    /// The request of the final reads or the final node check that was given up. A second call returns `None`.
     pub(crate) fn take_standstill(&mut self, name_of: &dyn Fn(NodeId) -> String) -> Option<Violation> {
         self.shared
             .commands
@@ -126,19 +126,22 @@ impl<A: Application> Shared<A> {
 }
 
 impl<A: Application> Client<A> {
-    /// The next operation of the read-back; `None` if the client waits, or has done its part.
-    pub(super) fn read_back(&mut self, end: Time, context: &mut Context<'_, A>) -> Option<Task<A>> {
+    /// The next operation of the final reads; `None` if the client waits, or has done its part.
+    pub(super) fn next_final_read(&mut self, end: Time, context: &mut Context<'_, A>) -> Option<Task<A>> {
         let is_over = end <= context.now;
-        let next =
-            if is_over { ReadBack::Done } else { context.shared.commands.read_back(context.now, self.id) };
-        let stay = matches!(next, ReadBack::AskOnly(..));
+        let next = if is_over {
+            NextFinalRead::Done
+        } else {
+            context.shared.commands.next_final_read(context.now, self.id)
+        };
+        let stay = matches!(next, NextFinalRead::AskOnly(..));
         match next {
-            ReadBack::Ask(command, node) | ReadBack::AskOnly(command, node) => {
+            NextFinalRead::Ask(command, node) | NextFinalRead::AskOnly(command, node) => {
                 return Some(Task { stay, ..Task::at(node, command) });
             }
-            ReadBack::WaitUntil(time) => self.sleep(time, context.effects),
-            ReadBack::Done if is_over => self.reads_back_until = None,
-            ReadBack::Done => return self.call(context),
+            NextFinalRead::WaitUntil(time) => self.sleep(time, context.effects),
+            NextFinalRead::Done if is_over => self.final_reads_until = None,
+            NextFinalRead::Done => return self.call(context),
         }
         None
     }
@@ -156,7 +159,7 @@ impl<A: Application> Client<A> {
                 return Some(Task { stay: true, is_call: true, ..Task::at(call.node, command) });
             }
             Next::WaitUntil(time) => self.sleep(time, context.effects),
-            Next::Done => self.reads_back_until = None,
+            Next::Done => self.final_reads_until = None,
         }
         None
     }

@@ -1,4 +1,4 @@
-//! The last reads of a run, which ask every node for all that was acknowledged.
+//! The final reads of a run, which ask every node for all that was acknowledged.
 //!
 //! A read that misses something is repeated. If the server may lag, that goes on for as long as a cluster has to recover. Then
 //! [`Command::Settle`] tells the checker that one more such answer is a loss.
@@ -6,7 +6,7 @@
 use super::copies::Copies;
 use super::drain::Drain;
 use super::queue_trial::QueueTrial;
-use super::{BACKOFF, ReadBack};
+use super::{BACKOFF, NextFinalRead};
 use crate::base::history::{ClientId, Completion, OperationId};
 use crate::base::property::{PropertyRule, Violation, rule};
 use crate::base::short_text::printable;
@@ -33,7 +33,7 @@ const MESSAGE_MAX: usize = 40;
 /// Above all values that are drawn.
 const FIRST_NUDGE: u64 = 20_000_000;
 
-pub(super) struct LastReads {
+pub(super) struct FinalReads {
     lock: Option<Workload>,
     /// How long a server may lag; `None` if the cluster need not recover.
     patience: Option<Span>,
@@ -41,7 +41,7 @@ pub(super) struct LastReads {
     copies: Copies,
     /// The keys that have had an acknowledged update. That of a log or a queue is empty.
     updated: SortedSet<(Kind, String)>,
-    /// Those that no last read has shown completely; `None` before the read-back.
+    /// Those that no final read has shown completely; `None` before the final reads.
     unread: Option<SortedSet<(Kind, String)>>,
     /// Why it was given up.
     pub(super) standstill: Option<Violation>,
@@ -66,7 +66,7 @@ struct Task {
     is_compared: bool,
     /// Whether the subscription of its client is the one to follow.
     has_subscribed: bool,
-    /// Whether that subscription is older than the read-back, and so may have begun anywhere.
+    /// Whether that subscription is older than the final reads, and so may have begun anywhere.
     is_inherited: bool,
     /// Whether a fault may have cut that subscription, so that it need not get the rest.
     may_be_silent: bool,
@@ -124,7 +124,7 @@ impl Task {
     }
 }
 
-impl LastReads {
+impl FinalReads {
     pub(super) fn new(
         declared: &[Workload],
         patience: Option<Span>,
@@ -180,7 +180,12 @@ impl LastReads {
         self.nodes.first().copied()
     }
 
-    pub(super) fn next(&mut self, now: Time, client: ClientId, is_subscribed: bool) -> ReadBack<Command> {
+    pub(super) fn next(
+        &mut self,
+        now: Time,
+        client: ClientId,
+        is_subscribed: bool,
+    ) -> NextFinalRead<Command> {
         let Some(mut task) = self.current.remove(&client).or_else(|| self.waiting.pop_front()) else {
             return self.compare_copies(now);
         };
@@ -190,7 +195,7 @@ impl LastReads {
             self.standstill = standstill;
             self.waiting.clear();
             self.current.clear();
-            return ReadBack::Done;
+            return NextFinalRead::Done;
         }
         let needs_nudge = task.kind == Kind::Log && self.has_broken_connections && !task.has_nudged;
         let next = match (self.patience.filter(|_| self.lagging.contains(&task.kind)), task.stuck_since) {
@@ -199,7 +204,7 @@ impl LastReads {
                     && self.trial.needs_settled_server()
                     && now < self.began + patience =>
             {
-                ReadBack::WaitUntil(self.began + patience)
+                NextFinalRead::WaitUntil(self.began + patience)
             }
             (None, Some(_)) if self.began + SHORT_PATIENCE <= now => {
                 return self.next(now, client, is_subscribed);
@@ -208,26 +213,26 @@ impl LastReads {
             (_, Some(since)) if needs_nudge && since + SHORT_PATIENCE <= now => {
                 (task.has_nudged, self.nudges) = (true, self.nudges + 1);
                 let value = (FIRST_NUDGE + self.nudges).to_string();
-                ReadBack::Ask(Command::Append { key: format!("ek{value}"), value }, task.node)
+                NextFinalRead::Ask(Command::Append { key: format!("ek{value}"), value }, task.node)
             }
             (Some(patience), Some(since)) if since + patience <= now && !self.is_settled => {
                 // No other task has had its time.
                 (self.is_settled, task.pause) = (true, None);
                 self.waiting.clear();
                 self.current.clear();
-                ReadBack::Ask(Command::Settle {}, task.node)
+                NextFinalRead::Ask(Command::Settle {}, task.node)
             }
             _ => match task.pause.take() {
-                Some(pause) => ReadBack::WaitUntil(now + pause),
-                None if task.kind == Kind::Queue => ReadBack::Ask(
+                Some(pause) => NextFinalRead::WaitUntil(now + pause),
+                None if task.kind == Kind::Queue => NextFinalRead::Ask(
                     self.trial.next_put().unwrap_or_else(|| task.command(false, self.lock.as_ref())),
                     task.node,
                 ),
                 // The answer of another node would say nothing about the one that has missed an update.
                 None if task.is_compared || task.is_stuck => {
-                    ReadBack::AskOnly(task.command(is_subscribed, self.lock.as_ref()), task.node)
+                    NextFinalRead::AskOnly(task.command(is_subscribed, self.lock.as_ref()), task.node)
                 }
-                None => ReadBack::Ask(task.command(is_subscribed, self.lock.as_ref()), task.node),
+                None => NextFinalRead::Ask(task.command(is_subscribed, self.lock.as_ref()), task.node),
             },
         };
         self.current.insert(client, task);
@@ -260,17 +265,17 @@ impl LastReads {
     }
 
     /// Once all tasks are done, the last client reads a key again whose copies have differed.
-    fn compare_copies(&mut self, now: Time) -> ReadBack<Command> {
+    fn compare_copies(&mut self, now: Time) -> NextFinalRead<Command> {
         let patience = self.patience.filter(|_| self.current.is_empty() && !self.is_settled);
         let Some(round) = patience.and_then(|patience| self.copies.next_round(now, patience)) else {
-            return ReadBack::Done;
+            return NextFinalRead::Done;
         };
         let task = |node: &NodeId| Task { is_compared: true, ..Task::new(round.kind, &round.key, *node) };
         self.waiting.extend(round.nodes.iter().map(task));
         self.is_settled = round.pause.is_none();
         match round.pause {
-            Some(pause) => ReadBack::WaitUntil(now + pause),
-            None => ReadBack::Ask(Command::Settle {}, round.nodes[0]),
+            Some(pause) => NextFinalRead::WaitUntil(now + pause),
+            None => NextFinalRead::Ask(Command::Settle {}, round.nodes[0]),
         }
     }
 
@@ -360,7 +365,7 @@ impl LastReads {
             && !others.any(|other| (other.kind, &other.key) == (task.kind, &task.key))
     }
 
-    /// The workloads in which a loss may have gone unnoticed. Without a read-back, the ordinary reads suffice unless they may lag.
+    /// The workloads in which a loss may have gone unnoticed. Without final reads, the ordinary reads suffice unless they may lag.
     pub(super) fn unread_kinds(&self) -> SortedSet<Kind> {
         let kinds = self.unread.as_ref().unwrap_or(&self.updated).iter().map(|(kind, _)| *kind);
         kinds.filter(|kind| self.unread.is_some() || self.lagging.contains(kind)).collect()
