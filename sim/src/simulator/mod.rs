@@ -7,7 +7,7 @@ mod one_shots;
 mod standstill_logs;
 #[cfg(feature = "process")]
 mod survey_runs;
-pub(crate) mod futile_starts;
+pub(crate) mod skipped_starts;
 
 #[cfg(feature = "system-cli")]
 use crate::base::property::{Property, broken_rules::BrokenRules};

@@ -4,8 +4,8 @@
 //! on an answer. So the result of a run is the same whether or not another one has needed this knowledge before.
 
 use super::Simulator;
-use super::futile_starts::skipping_futile_starts;
 use super::second_run::{Interrupted, first_or_second};
+use super::skipped_starts::with_skipped_starts;
 use crate::base::declaration::Declaration;
 use crate::base::randomness::Randomness;
 use crate::base::service::{CalmCluster, Service};
@@ -22,9 +22,8 @@ impl Simulator {
         random: &Randomness,
         settings: Settings<'_>,
     ) -> (RunReport, Recording) {
-        let run = || {
-            skipping_futile_starts(settings, &|settings| (self.run)(scenario, &mut random.clone(), settings))
-        };
+        let run =
+            || with_skipped_starts(settings, &|settings| (self.run)(scenario, &mut random.clone(), settings));
         let known = &settings.declaration.calm_services;
         if !scenario.read_back || known.of(&scenario.calm_cluster()).is_some() {
             return run();

@@ -62,8 +62,8 @@ pub struct Declaration {
     /// What a server cannot declare, and runs without faults have shown.
     pub calm_services: CalmServices,
     pub calm_ends: CalmEnds,
-    /// Whether a supervisor may skip futile starts. The caller must then repeat a run whose report `doubts_skipped_starts`.
-    pub skips_futile_starts: bool,
+    /// Whether a supervisor may skip starts that cannot succeed. The caller must then repeat a run whose report `doubts_skipped_starts`.
+    pub may_skip_starts: bool,
 }
 
 impl Declaration {
@@ -84,7 +84,7 @@ impl Declaration {
             is_linked: false,
             calm_services: CalmServices::default(),
             calm_ends: CalmEnds::default(),
-            skips_futile_starts: false,
+            may_skip_starts: false,
             unchecked: Unchecked { by_system: capabilities.unchecked, ..Unchecked::default() },
         }
     }

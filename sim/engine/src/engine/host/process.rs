@@ -119,13 +119,13 @@ pub(crate) struct Supervisor {
     /// When the process starts after that exit, and how long it had lived before it.
     next_start: Time,
     last_life: Span,
-    pub(crate) futile: FutileStarts,
+    pub(crate) skips: SkippedStarts,
 }
 
-/// A start is futile if it has no effect, and ends like the one before. Each costs as much as any other, so a supervisor skips most of
-/// a long row. That rests on a guess, which the next start confirms by being futile too.
+/// A start is a repetition if it has no effect, and ends like the one before. Each costs as much as any other, so a supervisor skips most of
+/// a long row. That rests on a guess, which the next start confirms by being a repetition too.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct FutileStarts {
+pub(crate) struct SkippedStarts {
     /// The time by which the node must stay up; `None` while no start may be skipped.
     pub(crate) deadline: Option<Time>,
     /// A hash of how the last start has ended; `None` if it has had an effect.
@@ -136,7 +136,7 @@ pub(crate) struct FutileStarts {
     is_refuted: bool,
 }
 
-impl FutileStarts {
+impl SkippedStarts {
     /// So many in a row come before the first that is skipped.
     const ROW_MIN: u32 = 3;
 
@@ -147,9 +147,9 @@ impl FutileStarts {
 
     /// Returns how many of the following starts are skipped. An exit comes once per `period`, which is `None` outside a loop.
     fn on_exit(&mut self, now: Time, end: Option<u64>, period: Option<Span>) -> u64 {
-        let is_futile = end.is_some() && end == self.last_end;
-        (self.last_end, self.in_row) = (end, if is_futile { self.in_row + 1 } else { 0 });
-        self.is_refuted |= 0 < self.skipped && !(is_futile && period.is_some());
+        let is_repetition = end.is_some() && end == self.last_end;
+        (self.last_end, self.in_row) = (end, if is_repetition { self.in_row + 1 } else { 0 });
+        self.is_refuted |= 0 < self.skipped && !(is_repetition && period.is_some());
         self.skipped = match self.deadline.zip(period) {
             Some((deadline, period)) if Self::ROW_MIN <= self.in_row && !self.is_refuted => {
                 // The last start that ends before the deadline is always made.
@@ -181,7 +181,7 @@ impl Supervisor {
         let delay = Span(Self::FIRST_DELAY.0 << earlier.min(16)).min(Self::DELAY_MAX);
         (self.exits, self.last_life) = (earlier + 1, now - self.next_start.min(now));
         let period = Span(delay.0 + self.last_life.0);
-        let skipped = self.futile.on_exit(now, end, (Self::EXITS_OF_LOOP <= self.exits).then_some(period));
+        let skipped = self.skips.on_exit(now, end, (Self::EXITS_OF_LOOP <= self.exits).then_some(period));
         self.last_exit = now + Span(skipped * period.0);
         self.next_start = self.last_exit + delay;
         self.next_start
@@ -189,7 +189,7 @@ impl Supervisor {
 
     /// The time of the next start, if some are skipped before it.
     pub(crate) fn skips_until(&self) -> Option<Time> {
-        (0 < self.futile.skipped).then_some(self.next_start)
+        (0 < self.skips.skipped).then_some(self.next_start)
     }
 
     /// Faults have ended, so their exits count as one.

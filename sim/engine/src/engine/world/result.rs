@@ -117,7 +117,7 @@ impl<R: Replica> World<'_, R> {
             ended_nodes: self.hosts.iter().filter(|host| host.is_done()).map(|host| host.id).collect(),
             doubted_ends: std::mem::take(&mut self.observers.judge.doubted_ends),
             two_leaders: self.observers.judge.two_leaders(&self.declaration),
-            doubts_skipped_starts: self.hosts.iter().any(|host| host.supervisor.futile.are_in_doubt()),
+            doubts_skipped_starts: self.hosts.iter().any(|host| host.supervisor.skips.are_in_doubt()),
             ..reached.internal
         };
         let report = RunReport {

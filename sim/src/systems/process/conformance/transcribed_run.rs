@@ -9,7 +9,7 @@ use crate::engine::report::{ReachedExt, RunReport};
 use crate::engine::run::Settings;
 use crate::interface::host::HostId;
 use crate::scenarios::Scenario;
-use crate::simulator::futile_starts::skipping_futile_starts;
+use crate::simulator::skipped_starts::with_skipped_starts;
 use crate::systems::process::line::quote;
 use crate::systems::process::{ProcessSystem, TRANSCRIPT_BYTES_MAX};
 use seaworthy_protocol::inputs::Lookup;
@@ -38,7 +38,7 @@ impl Run {
 
     pub(super) fn with(system: &ProcessSystem, scenario: &Scenario, mut settings: Settings<'_>) -> Self {
         settings.options.record = true;
-        let (report, transcript) = skipping_futile_starts(settings, &|settings| {
+        let (report, transcript) = with_skipped_starts(settings, &|settings| {
             let (report, _, transcript) =
                 system.run_with_transcript((Version::New, TRANSCRIPT_BYTES_MAX), scenario, 0, settings);
             (report, transcript)

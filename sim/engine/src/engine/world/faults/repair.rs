@@ -71,12 +71,11 @@ impl<R: Replica> World<'_, R> {
         if leaves_minority_down {
             self.shut_down_all_but_a_quorum()?;
         }
-        let skips_starts =
-            self.declaration.skips_futile_starts && self.scenario.liveness.check && !may_change;
+        let skips_starts = self.declaration.may_skip_starts && self.scenario.liveness.check && !may_change;
         self.add_names_before_starts(|_, _| true);
         for node in 0..self.hosts.len() {
             self.hosts[node].supervisor.begin_anew();
-            self.hosts[node].supervisor.futile.deadline =
+            self.hosts[node].supervisor.skips.deadline =
                 skips_starts.then(|| self.now + self.scenario.liveness.within);
             self.heal_host(node)?;
         }

@@ -5,15 +5,16 @@ use crate::base::declaration::Declaration;
 use crate::engine::report::{ReachedExt, RunReport};
 use crate::engine::run::Settings;
 
-/// Makes a run in which supervisors skip futile starts. If one of those might have succeeded, the result is that of a run with all.
-pub(crate) fn skipping_futile_starts<T: Default>(
+/// Makes a run in which supervisors skip starts that cannot succeed. If one of those might have succeeded, the result is that of
+/// a run with all.
+pub(crate) fn with_skipped_starts<T: Default>(
     settings: Settings<'_>,
     run: &dyn Fn(Settings<'_>) -> (RunReport, T),
 ) -> (RunReport, T) {
     if !settings.declaration.has_machine() {
         return run(settings);
     }
-    let declaration = &Declaration { skips_futile_starts: true, ..settings.declaration.clone() };
+    let declaration = &Declaration { may_skip_starts: true, ..settings.declaration.clone() };
     first_or_second(
         || run(Settings { declaration, ..settings }),
         |first| Ok(first.reached.internal().doubts_skipped_starts),
