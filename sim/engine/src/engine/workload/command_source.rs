@@ -112,7 +112,7 @@ pub trait CommandSource<A: Application> {
     }
 
     /// Returns those that no longer can.
-    fn expire_takes(&mut self, _: Time, _: HoldUps) -> Vec<OperationId> {
+    fn expire_takes(&mut self, _: Time, _: Delays) -> Vec<OperationId> {
         Vec::new()
     }
 
@@ -133,7 +133,7 @@ pub struct OldKey {
 
 /// What may keep a request waiting.
 #[derive(Clone, Copy)]
-pub struct HoldUps {
+pub struct Delays {
     /// Whether a fault can hold a request up at the moment.
     pub(crate) is_any: bool,
     /// When the oldest process of a node has started.

@@ -17,7 +17,7 @@ mod final_node_check;
 mod retries;
 
 pub(crate) use application_commands::{ApplicationCommands, Generate, mostly_small};
-pub(crate) use command_source::{CommandSource, HoldUps, Wanted};
+pub(crate) use command_source::{CommandSource, Delays, Wanted};
 pub(crate) use of_servers::WorkloadCommands;
 pub(crate) use store_commands::StoreCommands;
 

@@ -9,7 +9,7 @@ pub(crate) mod backlog;
 pub(crate) mod bandwidth;
 pub(crate) mod exchanges;
 mod resets;
-mod hold_ups;
+mod delayed_data;
 mod keep_alive;
 mod time_wait;
 

@@ -5,7 +5,7 @@ use crate::base::property::{About, Sentence};
 use crate::base::service::{FinalAnswers, Tries};
 use crate::base::short_text::printable;
 use crate::base::time::Time;
-use crate::engine::workload::{Clients, HoldUps};
+use crate::engine::workload::{Clients, Delays};
 use seaworthy_core::Application;
 use seaworthy_core::types::NodeId;
 use std::collections::BTreeMap;
@@ -46,8 +46,8 @@ impl<A: Application> Clients<A> {
     }
 
     /// Returns those that no longer can.
-    pub(crate) fn expire_takes(&mut self, now: Time, hold_ups: HoldUps) -> Vec<OperationId> {
-        self.shared.commands.expire_takes(now, hold_ups)
+    pub(crate) fn expire_takes(&mut self, now: Time, delays: Delays) -> Vec<OperationId> {
+        self.shared.commands.expire_takes(now, delays)
     }
 
     /// The operations that were sent and answered, by their type.

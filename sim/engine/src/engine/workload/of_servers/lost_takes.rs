@@ -7,7 +7,7 @@
 use crate::base::history::{ClientId, Completion};
 use crate::base::time::{Span, Time};
 use crate::base::workloads::Answer;
-use crate::engine::workload::command_source::HoldUps;
+use crate::engine::workload::command_source::Delays;
 use seaworthy_core::types::NodeId;
 
 pub(super) struct LostTakes {
@@ -21,7 +21,7 @@ struct Take {
     /// The next call of [`LostTakes::expire`] sets it, which comes at the same time.
     ended_at: Option<Time>,
     is_overtaken: bool,
-    /// `None` until it is overtaken, and after each hold-up.
+    /// `None` until it is overtaken, and after each delay.
     is_free_since: Option<Time>,
 }
 
@@ -59,7 +59,7 @@ impl LostTakes {
     }
 
     /// Returns the takes that are over.
-    pub(super) fn expire(&mut self, now: Time, HoldUps { is_any, oldest_process }: HoldUps) -> Vec<usize> {
+    pub(super) fn expire(&mut self, now: Time, Delays { is_any, oldest_process }: Delays) -> Vec<usize> {
         let is_over = |take: &mut Take| {
             let is_forgotten = *take.ended_at.get_or_insert(now) < oldest_process;
             take.is_free_since = (take.is_overtaken && !is_any).then(|| take.is_free_since.unwrap_or(now));

@@ -10,7 +10,7 @@ mod lost_takes;
 mod drain;
 mod queue_trial;
 
-use super::command_source::{Choices, CommandSource, HoldUps, NextFinalRead, OldKey, Sending, Wanted};
+use super::command_source::{Choices, CommandSource, Delays, NextFinalRead, OldKey, Sending, Wanted};
 use super::retries::Backoff;
 use crate::base::declaration::Declaration;
 use crate::base::history::{ClientId, Completion, OperationId};
@@ -283,8 +283,8 @@ impl<A: Application> CommandSource<A> for WorkloadCommands<A> {
         !self.state.lost_takes.is_empty()
     }
 
-    fn expire_takes(&mut self, now: Time, hold_ups: HoldUps) -> Vec<OperationId> {
-        let takes = self.state.lost_takes.expire(now, hold_ups);
+    fn expire_takes(&mut self, now: Time, delays: Delays) -> Vec<OperationId> {
+        let takes = self.state.lost_takes.expire(now, delays);
         takes.iter().for_each(|take| self.state.checker.expire(*take));
         takes.into_iter().map(|take| OperationId(take as u64)).collect()
     }

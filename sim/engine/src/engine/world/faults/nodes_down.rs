@@ -30,7 +30,7 @@ impl<R: Replica> World<'_, R> {
             || self
                 .servers
                 .as_ref()
-                .is_some_and(|it| !it.clogged.is_empty() || it.streams.are_nodes_held_up(soon));
+                .is_some_and(|it| !it.clogged.is_empty() || it.streams.is_data_of_nodes_delayed(soon));
         for Host { process, .. } in self.hosts.iter_mut().filter(|host| host.replica.is_some()) {
             if is_held_up {
                 process.held_up_at = now;

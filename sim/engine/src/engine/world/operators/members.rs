@@ -210,7 +210,7 @@ impl<R: Replica> World<'_, R> {
     /// The operator's host reports the result of an attempt.
     pub(crate) fn on_attempt_result(&mut self, id: u64, is_done: bool) -> Result<(), Stop> {
         let (now, pause) = (self.now, Span(self.scenario.cluster.election_timeout_min.0 / 2));
-        let are_held_up = self.are_requests_held_up();
+        let is_data_delayed = self.are_requests_held_up();
         let members = &mut self.servers().members;
         if !is_done {
             self.queue.schedule_for_server(now + pause, ServerEvent::MemberStep { after: id });
@@ -218,7 +218,7 @@ impl<R: Replica> World<'_, R> {
             && let Some((step, node)) = members.steps.pop_front()
         {
             let after = members.attempt;
-            if are_held_up && members.earlier_attempt + 1 < after {
+            if is_data_delayed && members.earlier_attempt + 1 < after {
                 members.late_attempts.push((node, step == MemberStep::Remove));
             }
             (members.earlier_attempt, members.changed_at) = (after, Some(now));

@@ -7,7 +7,7 @@ use crate::base::observation::Fact;
 use crate::engine::event::Event;
 use crate::engine::host::{PendingRequest, position};
 use crate::engine::trace::{Detail, Record};
-use crate::engine::workload::{ClientEffect, HoldUps};
+use crate::engine::workload::{ClientEffect, Delays};
 use crate::engine::world::Phase;
 use crate::interface::replica::{Replica, ReplyOf};
 use seaworthy_core::state_machine::Outcome;
@@ -77,11 +77,11 @@ impl<R: Replica> World<'_, R> {
             || self.servers.as_ref().is_some_and(|servers| {
                 !servers.clogged.is_empty()
                     || !servers.client_cuts.is_empty()
-                    || servers.streams.are_held_up(soon)
+                    || servers.streams.is_data_delayed(soon)
             });
         let running = self.hosts.iter().filter(|host| host.replica.is_some());
         let oldest_process = running.map(|host| host.process.started_at).min().unwrap_or(now);
-        for take in self.clients.expire_takes(now, HoldUps { is_any, oldest_process }) {
+        for take in self.clients.expire_takes(now, Delays { is_any, oldest_process }) {
             self.observers.judge.operations.on_expired(take);
         }
     }

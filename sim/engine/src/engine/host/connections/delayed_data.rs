@@ -19,7 +19,7 @@ impl Streams {
     }
 
     /// Whether something that was sent arrives only after this time, or a node has not heard that another has lost their connection.
-    pub(crate) fn are_held_up(&self, time: Time) -> bool {
+    pub(crate) fn is_data_delayed(&self, time: Time) -> bool {
         self.ends.iter().enumerate().any(|(place, end)| {
             let peer = &self.ends[EndId(place).peer().0];
             match (end.state, peer.state) {
@@ -32,7 +32,7 @@ impl Streams {
     }
 
     /// Whether data between two nodes is still on its way at this time.
-    pub(crate) fn are_nodes_held_up(&self, time: Time) -> bool {
+    pub(crate) fn is_data_of_nodes_delayed(&self, time: Time) -> bool {
         let is_of_node = |place: usize| {
             self.ends[place].host.node().is_some() && !matches!(self.ends[place].state, State::Gone)
         };
