@@ -13,7 +13,7 @@ impl Steps<'_> {
         let record = |step: &Step| {
             self.recording.trace[*step.lines.first()?].record.filter(|_| (step.node, step.at) == (node, now))
         };
-        let Record::ClockJumped { by, .. } = record(jump).filter(|_| self.has_own_words)? else {
+        let Record::ClockJumped { by, .. } = record(jump).filter(|_| self.has_system_text)? else {
             return None;
         };
         let earlier =

@@ -58,7 +58,7 @@ pub(super) fn select<'a>(report: &RunReport, run: &'a Steps<'a>, subjects: &'a S
             }
         }
     }
-    if run.has_own_words {
+    if run.has_system_text {
         selection.add_own_evidence();
     }
     selection.add_causal_past();

@@ -31,7 +31,7 @@ impl<'a> Steps<'a> {
                 cuts: cut_periods(trace, end),
                 end,
                 replies: ReplyNotation::of(trace),
-                has_own_words: recording.internal().has_own_words,
+                has_system_text: recording.internal().has_system_text,
                 lacks_sessions: recording.internal().lacks_sessions,
                 shows_raft_state: false,
                 shows_writes: false,
@@ -227,7 +227,7 @@ impl<'a> Grouping<'a> {
             }
             Detail::WorkFinished(node) => self.begin(Some(node), Input::Local, ""),
             Detail::State(ref view) => {
-                self.run.shows_raft_state |= Term::ZERO < view.term && !self.run.has_own_words;
+                self.run.shows_raft_state |= Term::ZERO < view.term && !self.run.has_system_text;
                 self.node(view.node).view = Some(view);
                 self.current().after = Some(view);
                 self.current().number = self.number;
@@ -335,7 +335,7 @@ impl<'a> Grouping<'a> {
     fn wrote_text(&mut self, node: NodeId, write: TextWrite<'a>) {
         let place = (self.position(), self.current().effects.len());
         self.add(Effect::WroteText(write));
-        if self.run.has_own_words {
+        if self.run.has_system_text {
             self.node(node).pending_writes.push_back(place);
         }
     }

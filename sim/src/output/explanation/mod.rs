@@ -111,7 +111,7 @@ fn labeled_statement(property: Property, report: &RunReport, recording: &Recordi
     match report.evidence().rule.filter(|rule| OF_APPLICATIONS.contains(rule)) {
         _ if property.custom_name().is_some() => statement(property),
         Some(rule) => format!("Property: {}", rule.statement),
-        None => format!("Property: {}", statement_for(property, !recording.internal().has_own_words)),
+        None => format!("Property: {}", statement_for(property, !recording.internal().has_system_text)),
     }
 }
 
@@ -162,7 +162,7 @@ impl Explanation {
         notes.extend(omission(recording));
         let mut shown = SortedMap::new();
         let mut lines = 0;
-        let lines_max = if run.has_own_words { OWN_STEP_LINES_MAX } else { STEP_LINES_MAX };
+        let lines_max = if run.has_system_text { OWN_STEP_LINES_MAX } else { STEP_LINES_MAX };
         for (rank, position) in selection.best_first() {
             let mut step = step_text::shown(&selection, position, rank == Rank::Fact);
             if selection.violating == Some(position) {
@@ -184,7 +184,7 @@ impl Explanation {
                 shown.get_or_insert_with(position, || step_text::shown(&selection, position, false));
             }
         }
-        if run.has_own_words {
+        if run.has_system_text {
             notes.extend(summary::notation(&run, shown.keys().copied()));
         }
         Self {

@@ -9,8 +9,8 @@ use crate::base::observation::{RequestKind, View};
 use crate::base::sorted_map::SortedSet;
 use crate::checking::{MembershipText, list_nodes};
 use crate::engine::trace::bracketed_text::{fields, request_text};
-use crate::engine::trace::own_words::VALUE_WIDTH;
 use crate::engine::trace::shortened::{Width, shortened};
+use crate::engine::trace::system_text::VALUE_WIDTH;
 use crate::engine::trace::{MessageLabel, Record, Write, entries_text, write_content};
 use crate::interface::replica::{MessageFacts, MessageKind};
 use seaworthy_core::raft::ReadMode;
@@ -40,7 +40,7 @@ pub(super) fn shown(selection: &Selection, position: usize, is_fact: bool) -> Sh
     let logged = if has_own_lines { without_middle(mem::take(&mut texts), LOGGED_MAX) } else { Vec::new() };
     let effects = [
         states.map_or(Vec::new(), |(before, after)| role_and_vote(step, before, after)),
-        Vec::from_iter(own_role(step).filter(|_| selection.run.has_own_words)),
+        Vec::from_iter(own_role(step).filter(|_| selection.run.has_system_text)),
         at_most(writes(step)),
         step.effects.iter().filter_map(stated).collect(),
         states.map_or(Vec::new(), |(before, after)| progress(step, before, after, selection.shows_leases)),
@@ -262,7 +262,7 @@ fn written(write: &Write) -> String {
 
 /// The applied entries, and the requests in those that the violation names.
 fn applied(selection: &Selection, step: &Step) -> Vec<String> {
-    if selection.run.has_own_words {
+    if selection.run.has_system_text {
         return Vec::from_iter(own_applied(selection, step));
     }
     let (mut ids, mut requests) = (Vec::new(), Vec::new());

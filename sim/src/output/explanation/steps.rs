@@ -26,7 +26,7 @@ pub(super) struct Steps<'a> {
     pub(super) end: Time,
     pub(super) replies: ReplyNotation,
     /// Whether the system is no Raft.
-    pub(super) has_own_words: bool,
+    pub(super) has_system_text: bool,
     pub(super) lacks_sessions: bool,
     /// Whether nodes have shown Raft's terms. Otherwise their roles and commit indexes mean nothing.
     pub(super) shows_raft_state: bool,

@@ -146,7 +146,7 @@ pub(super) fn states(run: &Steps) -> Vec<String> {
             parts.push(if parts.is_empty() { format!("{id} {text}") } else { text.to_owned() });
         }
         if !parts.is_empty() {
-            parts.extend((node.is_paused && run.has_own_words).then(|| "paused".to_owned()));
+            parts.extend((node.is_paused && run.has_system_text).then(|| "paused".to_owned()));
             let pending = node.pending_writes.len() as u64;
             parts.extend((0 < pending).then(|| format!("{} not yet durable", count(pending, "write"))));
             lines.push(parts.join("; "));

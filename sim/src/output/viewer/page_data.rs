@@ -232,14 +232,14 @@ impl PageData {
             named_indexes: subjects_of(report, recording).entries.iter().map(|entry| entry.index.0).collect(),
             progress: progress(recording),
             states: state_changes(recording),
-            has_own_words: recording.internal().has_own_words,
+            has_own_words: recording.internal().has_system_text,
             is_of_server: recording.is_of_server(),
             services: services.clone(),
             absences,
             cuts: cut_periods(&recording.trace, end),
             arrows: arrows(&recording.trace)
                 .iter()
-                .map(|arrow| arrow.drawn(recording.internal().has_own_words).with_names(services))
+                .map(|arrow| arrow.drawn(recording.internal().has_system_text).with_names(services))
                 .collect(),
             calls,
             client_lines,

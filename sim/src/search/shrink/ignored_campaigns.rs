@@ -37,7 +37,7 @@ pub(super) fn replace_ignored_campaigns(search: &mut Search<'_>) {
 fn has_elections(recording: &Recording) -> bool {
     let is_election =
         |record| matches!(record, Record::Became { term, role, .. } if 0 < term.0 || role == Role::Candidate);
-    !recording.internal().has_own_words
+    !recording.internal().has_system_text
         || recording.trace.iter().filter_map(|line| line.record).any(is_election)
 }
 

@@ -55,13 +55,13 @@ impl DrawnArrow {
 }
 
 impl Arrow {
-    pub fn drawn(&self, has_own_words: bool) -> DrawnArrow {
+    pub fn drawn(&self, has_system_text: bool) -> DrawnArrow {
         use MessageKind::{AppendEntries, AppendReply, RequestVote, VoteReply};
         let Self { message, sent, arrival, line, end, outcome } = *self;
         let kind = message.kind.to_string();
         // The colour of the arrow shows the most common kinds.
         let is_common = matches!(message.kind, AppendEntries | AppendReply | RequestVote | VoteReply);
-        let caption = route(&message, '→', has_own_words).to_string().encode_utf16().count()
+        let caption = route(&message, '→', has_system_text).to_string().encode_utf16().count()
             + if is_common { kind.len() } else { 0 };
         DrawnArrow(message.from.get(), message.to.get(), sent.0, arrival.0, line, end, outcome, kind, caption)
     }

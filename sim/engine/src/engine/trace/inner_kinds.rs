@@ -1,6 +1,6 @@
 //! Finds the kind inside a message that wraps another, such as the `Append` in `Message { from: 1, body: Append { .. } }`.
 
-use super::own_words::guarded;
+use super::system_text::guarded;
 use super::value_names::wrapped_kind;
 use crate::base::catch_panic::catch_panic;
 use crate::base::short_text::debug_up_to;

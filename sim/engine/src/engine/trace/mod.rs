@@ -17,7 +17,7 @@ mod inner_kinds;
 mod data_flow;
 pub mod long_values;
 mod written_log;
-pub mod own_words;
+pub mod system_text;
 pub mod shortened;
 mod value_names;
 pub mod bracketed_text;
@@ -47,10 +47,10 @@ use crate::base::time::Time;
 use crate::interface::replica::{MessageKind, MessageName};
 use fingerprint_hasher::FingerprintHasher;
 use inner_kinds::{beginning_of, inner_kind};
-use own_words::{Place, Values};
 use seaworthy_core::encoding::Encoding;
 use seaworthy_core::types::NodeId;
 use std::fmt::{Debug, Display};
+use system_text::{Place, Values};
 
 /// The most lines that the nodes of a run can log, and the most characters in each.
 const LOGGED_LINES_MAX: usize = 500_000;
@@ -75,7 +75,7 @@ pub struct Trace {
     /// The first line of the last input.
     input_line: Option<usize>,
     /// Whether the system does not show the state of a Raft, so that terms and logs mean nothing.
-    has_own_words: bool,
+    has_system_text: bool,
     pub(crate) values: Values,
     /// The records without any text; `None` unless they are kept.
     pub(crate) records: Option<Vec<(Time, Record)>>,
@@ -88,12 +88,12 @@ impl Trace {
     }
 
     /// Leaves Raft's notation out of the lines.
-    pub(crate) fn use_own_words(&mut self) {
-        self.has_own_words = true;
+    pub(crate) fn use_system_text(&mut self) {
+        self.has_system_text = true;
     }
 
-    pub(crate) fn has_own_words(&self) -> bool {
-        self.has_own_words
+    pub(crate) fn has_system_text(&self) -> bool {
+        self.has_system_text
     }
 
     /// Adds a record.
@@ -295,7 +295,7 @@ impl Trace {
 
     /// The lines; empty unless the trace was recorded.
     pub fn into_lines(self) -> Vec<TraceLine> {
-        with_texts(self.lines.unwrap_or_default(), self.has_own_words)
+        with_texts(self.lines.unwrap_or_default(), self.has_system_text)
     }
 
     /// Leaves out the older half of the lines, and the same part of `rest`, which has everything else of the recording. Returns the
@@ -309,7 +309,7 @@ impl Trace {
             rest.internal
                 .omitted
                 .trace
-                .push(pack(&with_texts(rest.trace[..start].to_vec(), self.has_own_words), carried));
+                .push(pack(&with_texts(rest.trace[..start].to_vec(), self.has_system_text), carried));
         }
         let first_detail = rest.omit_before(start, limit.pack_history);
         self.lines = Some(std::mem::take(&mut rest.trace));
@@ -332,11 +332,11 @@ pub(crate) fn logged_text(text: &str) -> String {
 }
 
 /// Puts the text of each record before the remarks in its line.
-fn with_texts(mut lines: Vec<TraceLine>, has_own_words: bool) -> Vec<TraceLine> {
+fn with_texts(mut lines: Vec<TraceLine>, has_system_text: bool) -> Vec<TraceLine> {
     let replies = ReplyNotation::of(&lines);
     for TraceLine { text, record, .. } in &mut lines {
         if let Some(record) = record {
-            let own = if has_own_words { own_words::record_text(record) } else { record.to_string() };
+            let own = if has_system_text { system_text::record_text(record) } else { record.to_string() };
             let own = replies.complete_record(record, own);
             // The cause of a loss stays at the end.
             let end = own.rfind(" (").filter(|_| matches!(record, Record::Lost { .. })).unwrap_or(own.len());

@@ -361,13 +361,13 @@ fn write_message(f: &mut fmt::Formatter<'_>, message: &MessageFacts, arrow: char
 }
 
 /// What the line of a message has before its content: `n1@3 → n2 `.
-pub(super) fn route(message: &MessageFacts, arrow: char, has_own_words: bool) -> impl fmt::Display {
-    fmt::from_fn(move |f| write!(f, "{} {arrow} {} ", sender(message, has_own_words), message.to))
+pub(super) fn route(message: &MessageFacts, arrow: char, has_system_text: bool) -> impl fmt::Display {
+    fmt::from_fn(move |f| write!(f, "{} {arrow} {} ", sender(message, has_system_text), message.to))
 }
 
 /// `n1@3`. A message that Raft does not have may carry no term.
-fn sender(message: &MessageFacts, has_own_words: bool) -> impl fmt::Display {
-    let is_optional = has_own_words || matches!(message.kind, MessageKind::Other(_));
+fn sender(message: &MessageFacts, has_system_text: bool) -> impl fmt::Display {
+    let is_optional = has_system_text || matches!(message.kind, MessageKind::Other(_));
     fmt::from_fn(move |f| match message.term {
         Term::ZERO if is_optional => write!(f, "{}", message.from),
         term => write!(f, "{}@{term}", message.from),

@@ -49,7 +49,7 @@ pub struct InternalRecording {
     pub settings: Vec<String>,
     pub details: Vec<PlacedDetail>,
     /// Whether the system does not show the state of a Raft.
-    pub has_own_words: bool,
+    pub has_system_text: bool,
     pub has_sockets_and_files: bool,
     /// The name of each node, if the system is a file with roles.
     pub services: Vec<String>,

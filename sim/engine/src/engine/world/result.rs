@@ -197,7 +197,7 @@ impl<R: Replica> World<'_, R> {
             stalls: Vec::new(),
             lookups: Default::default(),
             file_operations: self.counts.file_operations,
-            has_own_words: self.observers.trace.has_own_words(),
+            has_system_text: self.observers.trace.has_system_text(),
             is_shrunk: self.options.record && self.scenario.is_shrunk(),
             has_sockets_and_files: self.servers.is_some(),
             services: self.declaration.names_of_services(self.hosts.len() as u64),

@@ -7,7 +7,7 @@ use crate::base::shared_sort::SharedSort;
 use crate::base::short_text::{debug_up_to, printable};
 use crate::engine::host::{Host, position};
 use crate::engine::trace::bracketed_text::{RequestId, requests};
-use crate::engine::trace::own_words::{Place, VALUE_WIDTH, Values, guarded};
+use crate::engine::trace::system_text::{Place, VALUE_WIDTH, Values, guarded};
 use crate::engine::trace::{Detail, TraceEvent, UNKNOWN_WRITE};
 use crate::interface::replica::{MessageKind, Replica};
 use seaworthy_core::kv::Store;
@@ -93,7 +93,7 @@ impl<R: Replica> World<'_, R> {
     pub(crate) fn begin_descriptions(&mut self) {
         self.effects.is_recorded = self.options.record;
         if !self.declaration.capabilities.shows_raft_state() {
-            self.observers.trace.use_own_words();
+            self.observers.trace.use_system_text();
         }
         self.observers.followed = (self.options.record && self.servers.is_some()).then(Box::default);
         if self.observers.details.is_some() {
@@ -103,7 +103,7 @@ impl<R: Replica> World<'_, R> {
                 writes: vec![0; self.hosts.len()],
                 write_size: self.replica_type.write_size,
                 disks: vec![(self.replica_type.blank_disk)(); self.hosts.len()],
-                shows_disks: self.observers.trace.has_own_words() && !self.servers.is_some(),
+                shows_disks: self.observers.trace.has_system_text() && !self.servers.is_some(),
             });
         }
     }
@@ -142,7 +142,7 @@ impl<R: Replica> World<'_, R> {
         for (_, write) in &self.effects.writes {
             let whole = match (guarded(&|| R::write_text(write)), (R::DEBUG_FORMS.write)(write)) {
                 (Some(text), _) => text,
-                _ if !observers.trace.has_own_words() => continue,
+                _ if !observers.trace.has_system_text() => continue,
                 (None, Some(form)) => observers.trace.values.format(form),
                 (None, None) => UNKNOWN_WRITE.to_owned(),
             };
@@ -170,7 +170,7 @@ impl<R: Replica> World<'_, R> {
         else {
             return;
         };
-        let has_own_words = self.observers.trace.has_own_words();
+        let has_system_text = self.observers.trace.has_system_text();
         let (mut parts, mut disks, mut stores) = (Vec::new(), Vec::new(), Vec::new());
         let (mut running_states, mut appendices) = (Vec::new(), Vec::new());
         for (host, state) in self.hosts.iter().zip(&states) {
@@ -179,7 +179,7 @@ impl<R: Replica> World<'_, R> {
             running_states.push(state.map(str::to_owned));
             appendices.push(appendix.unwrap_or_default());
             disks.push(shows_disks.then(|| disk_text::<R>(host.disk.durable())).flatten());
-            let application = || Some(replica.filter(|_| has_own_words)?.application()? as &dyn Any);
+            let application = || Some(replica.filter(|_| has_system_text)?.application()? as &dyn Any);
             stores.push(guarded(&|| store_text(application()?.downcast_ref()?)));
             parts.push(Vec::new());
         }
