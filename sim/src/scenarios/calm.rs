@@ -7,7 +7,7 @@ use crate::base::service::{CalmServices, Service};
 use crate::base::time::Span;
 
 /// How long a cluster may need for its first answer.
-const PATIENCE: Span = Span::seconds(60);
+const TIME_LIMIT: Span = Span::seconds(60);
 
 impl SystemDescription {
     /// One client asks a cluster of about this size for a few election timeouts, and then each node for each kind of request.
@@ -28,7 +28,7 @@ impl SystemDescription {
         scenario.cluster.nodes = declaration.voters_near(nodes);
         scenario.host_faults.extend(declaration.usual_host_faults());
         declaration.design.scale(&mut scenario);
-        scenario.liveness.within = scenario.liveness.within.max(PATIENCE);
+        scenario.liveness.within = scenario.liveness.within.max(TIME_LIMIT);
         self.adapt(scenario.clone(), 0).unwrap_or(scenario)
     }
 

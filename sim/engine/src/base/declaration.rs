@@ -18,7 +18,7 @@ use seaworthy_core::membership::Membership;
 use seaworthy_core::types::NodeId;
 
 /// The least time for which a server may lag at the end. Shrinking must not make a loss out of a delay.
-pub(crate) const FINAL_READS_PATIENCE: Span = Span::seconds(60);
+pub(crate) const FINAL_READS_TIME_LIMIT: Span = Span::seconds(60);
 
 /// How clients send a request that changes the state. They repeat a read in every case.
 ///
@@ -315,9 +315,9 @@ impl Declaration {
     }
 
     /// How long the final reads wait for an update or a message, if the cluster must recover `within` this time.
-    pub(crate) fn final_reads_patience(&self, within: Span) -> Span {
+    pub(crate) fn final_reads_time_limit(&self, within: Span) -> Span {
         let redeliveries = self.workloads().iter().map(Workload::redelivery_time);
-        redeliveries.fold(within.max(FINAL_READS_PATIENCE), Span::max)
+        redeliveries.fold(within.max(FINAL_READS_TIME_LIMIT), Span::max)
     }
 
     pub fn has_operator(&self) -> bool {

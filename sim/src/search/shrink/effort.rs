@@ -4,11 +4,11 @@ use super::{CANDIDATES, Options};
 
 /// The steps without a smaller result after which the search gives up: a few seconds' worth, for a system whose steps are
 /// cheap and for any other.
-const PATIENCE_WITH_CHEAP_STEPS: u64 = 1_000_000;
-const PATIENCE: u64 = 25_000;
+const ALLOWANCE_WITH_CHEAP_STEPS: u64 = 1_000_000;
+const ALLOWANCE: u64 = 25_000;
 
 /// However long the runs are, so many get a chance.
-const PATIENCE_RUNS: u64 = 40;
+const RUNS_IN_ALLOWANCE: u64 = 40;
 
 /// The start of a run costs about as much as this many steps.
 pub(super) const STEPS_PER_START: u64 = 20;
@@ -39,23 +39,23 @@ pub(super) struct Effort {
     /// The number at which the current attempt ends, and that at which the search does.
     candidate_limit: u64,
     candidates_max: u64,
-    patience: u64,
-    /// How many times as patient as by default the search is.
+    allowance: u64,
+    /// The allowance as a multiple of the default.
     pub(super) multiple: u64,
     /// The steps since the search has gained something, or a required stage has begun.
     fruitless_steps: u64,
-    /// The stages since the last gain that have used up their patience. Each halves that of the next.
+    /// The stages since the last gain that have used up their allowance. Each halves that of the next.
     setbacks: u32,
     /// Whether the search has a result, and hopes for a better one at other seeds.
     is_optional: bool,
-    /// Whether the search goes through a finite list of removals, each of which would be a gain. That needs no patience.
+    /// Whether the search goes through a finite list of removals, each of which would be a gain. That needs no allowance.
     is_thorough: bool,
 }
 
 impl Effort {
     pub(super) fn new(options: &Options<'_>) -> Self {
         let has_cheap_steps = options.simulator.system().declaration.has_cheap_steps();
-        let patience = if has_cheap_steps { PATIENCE_WITH_CHEAP_STEPS } else { PATIENCE };
+        let allowance = if has_cheap_steps { ALLOWANCE_WITH_CHEAP_STEPS } else { ALLOWANCE };
         let multiple = (options.candidates / CANDIDATES).max(1);
         Self {
             cost: 0,
@@ -63,7 +63,7 @@ impl Effort {
             candidates: 0,
             candidate_limit: options.candidates,
             candidates_max: options.candidates,
-            patience: patience.saturating_mul(multiple),
+            allowance: allowance.saturating_mul(multiple),
             multiple,
             fruitless_steps: 0,
             setbacks: 0,
@@ -77,7 +77,7 @@ impl Effort {
         self.candidate_limit = self.candidates.saturating_add(candidates).min(self.candidates_max);
     }
 
-    /// Optional stages try other seeds, and share their patience. Each required stage has its own.
+    /// Optional stages try other seeds, and share their allowance. Each required stage has its own.
     pub(super) fn set_optional(&mut self, is_optional: bool) {
         self.is_optional = is_optional;
         if is_optional {
@@ -97,7 +97,7 @@ impl Effort {
         }
     }
 
-    /// Whether a stage has ended for lack of patience, and nothing was gained afterwards.
+    /// Whether a stage has ended for lack of allowance, and nothing was gained afterwards.
     pub(super) fn has_given_up(&self) -> bool {
         0 < self.setbacks
     }
@@ -128,18 +128,18 @@ impl Effort {
             return u64::MAX;
         }
         let halvings = if self.is_optional { 0 } else { self.setbacks.min(u64::BITS - 1) };
-        (self.patience.max(PATIENCE_RUNS * run_steps) >> halvings).saturating_sub(self.fruitless_steps)
+        (self.allowance.max(RUNS_IN_ALLOWANCE * run_steps) >> halvings).saturating_sub(self.fruitless_steps)
     }
 
     /// The number of other seeds for a candidate. Each change makes a run take another course, in which a rare failure may be
     /// common. Short runs get more seeds.
     pub(super) fn other_seeds(&self, run_steps: u64) -> u64 {
-        let steps = MOST_STEPS_FOR_SEEDS.min(self.patience / 100);
+        let steps = MOST_STEPS_FOR_SEEDS.min(self.allowance / 100);
         if self.is_optional { (steps / (run_steps + 1)).clamp(1, MOST_SEEDS) } else { self.further_seeds }
     }
 
     /// The most steps of a candidate that is made from a run of this length.
     pub(super) fn max_steps(&self, run_steps: u64) -> u64 {
-        run_steps + run_steps / 4 + self.patience / 100
+        run_steps + run_steps / 4 + self.allowance / 100
     }
 }

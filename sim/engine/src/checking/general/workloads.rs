@@ -21,7 +21,7 @@ pub(crate) struct WorkloadChecker<A: Application> {
     carrier: Carrier<A>,
     checker: Checker,
     /// How long the final reads wait before they settle.
-    patience: Span,
+    time_limit: Span,
     /// By operation. The checker numbers operations as the run does.
     clients: Vec<ClientId>,
     open: SortedMap<OperationId, Command>,
@@ -79,7 +79,7 @@ impl<A: Application> WorkloadChecker<A> {
         Self {
             carrier,
             checker: settings.checker(),
-            patience: declaration.final_reads_patience(within),
+            time_limit: declaration.final_reads_time_limit(within),
             clients: Vec::new(),
             open: SortedMap::new(),
             settings,
@@ -133,7 +133,7 @@ impl<A: Application> WorkloadChecker<A> {
         };
         let mut detail = anomaly.sentence(&name) + more;
         if anomaly.rule == Rule::QueueLost {
-            detail += &format!(". The final reads have waited {}", self.patience);
+            detail += &format!(". The final reads have waited {}", self.time_limit);
             if self.settings.promises.redelivers {
                 detail += ". If the queue redelivers later than that, declare `redelivers_within`";
             }

@@ -149,10 +149,10 @@ impl CatchUp {
                 watch.get_or_insert(Watch { since: at, leader, term, standstill: None, snapshots: None });
             }
             if self.attempts.are_needed() {
-                let patience = self.settings.timeouts(TIMEOUTS);
+                let time_limit = self.settings.timeouts(TIMEOUTS);
                 let led = LastFault::at(self.led_since.1, Excuse::LeaderChanges);
                 let watched = LastFault::at(watch.map_or(at, |watch| watch.since), Excuse::ShortRun);
-                let is_over = |last: LastFault| last.is_over_for(patience, at);
+                let is_over = |last: LastFault| last.is_over_for(time_limit, at);
                 self.attempts.count(at, is_over(fault).and(is_over(led)).and(is_over(watched)));
             }
             self.on_commit(node, view, member, at)?;

@@ -94,21 +94,21 @@ impl ElectionProgress {
         }
         let (health, node) = (&observed.environment.health, observed.node(candidate));
         let group = group_of(health, candidate);
-        let patience = if health.were_slow & group == 0 {
+        let time_limit = if health.were_slow & group == 0 {
             least
         } else {
             self.settings.timeouts(TIMEOUTS_AFTER_SLOW_HOST)
         };
         let fault = health.last_event(group).max(LastFault::change(health.last_change_around(group)));
         let voters = fault
-            .is_over_for(patience, at)
+            .is_over_for(time_limit, at)
             .and_then(|()| self.allows_election(observed, group, candidate))
             .and_then(|()| voters_for(observed, node, group, activation).ok_or(Excuse::NoQuorum));
         if observed.committed_log.configurations.latest().1.voters.contains(candidate) {
             self.attempts.count(at, voters.map(drop));
         }
         let since = members(group).map(|node| self.active_at[position(node)]).fold(fault.until, Time::max);
-        let is_led = at < since + patience || members(group).any(|node| observed.node(node).leads());
+        let is_led = at < since + time_limit || members(group).any(|node| observed.node(node).leads());
         let Some(voters) = voters.ok().filter(|_| !is_led) else { return Ok(()) };
         let removal =
             if node.membership.voters.contains(candidate) { "" } else { ", whose removal is not committed," };

@@ -160,7 +160,7 @@ impl RequestsAnswered {
         let node = &self.nodes[position(request.node)];
         // In some protocols another node answers the reads, such as the tail of a chain.
         let serves =
-            || request.is_write && 0 < node.writes && self.changed_at + self.patience() <= request.at;
+            || request.is_write && 0 < node.writes && self.changed_at + self.time_limit() <= request.at;
         self.healthy & only(request.node) != 0
             && self.changed_at <= request.at
             && (node.leads.is_some() || serves())
@@ -206,7 +206,7 @@ impl RequestsAnswered {
             }
             _ => {
                 node.applied < node.last
-                    || self.open.iter().any(|open| at < open.request.at + self.patience())
+                    || self.open.iter().any(|open| at < open.request.at + self.time_limit())
             }
         }
     }
@@ -255,9 +255,9 @@ impl RequestsAnswered {
         }
         self.next_check = at + self.timeout;
         if self.attempts.are_needed() {
-            let has_waited = self.replied_at.is_some_and(|replied_at| replied_at + self.patience() <= at);
+            let has_waited = self.replied_at.is_some_and(|replied_at| replied_at + self.time_limit() <= at);
             let owed = if has_waited { Ok(()) } else { Err(Excuse::NoOccasion) };
-            self.attempts.count(at, self.fault.is_over_for(self.patience(), at).and(owed));
+            self.attempts.count(at, self.fault.is_over_for(self.time_limit(), at).and(owed));
         }
         (0..self.open.len()).try_for_each(|place| self.check(place, at))
     }
@@ -274,7 +274,7 @@ impl RequestsAnswered {
             Awaited::Entries { cluster, own } if cluster.max(own.min(node.last)) <= node.applied => {
                 Awaited::Reply { since: at }
             }
-            Awaited::Reply { since } if since + self.patience() <= at => {
+            Awaited::Reply { since } if since + self.time_limit() <= at => {
                 // If the rule is switched off, the run goes on, and must not wait for this request.
                 self.open[place].is_owed = false;
                 let detail = format!(
@@ -316,7 +316,7 @@ impl RequestsAnswered {
         self.nodes.iter().map(|node| node.applied).max().unwrap_or_default()
     }
 
-    fn patience(&self) -> Span {
+    fn time_limit(&self) -> Span {
         Span(self.timeout.max(self.slowest).0.saturating_mul(TIMEOUTS))
     }
 }

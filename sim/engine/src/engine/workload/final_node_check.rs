@@ -29,7 +29,7 @@ pub(super) struct FinalNodeCheck {
     demanded: Vec<Service>,
     checks_members: bool,
     checks_old_keys: bool,
-    patience: Span,
+    time_limit: Span,
     /// A call that begins from then on, and has no answer, is given up. Each answer moves it on.
     deadline: Time,
     /// The living nodes that take requests.
@@ -110,7 +110,7 @@ impl FinalNodeCheck {
             demanded: declaration.calm_services.of(&scenario.calm_cluster()).unwrap_or_default(),
             checks_members: !declaration.unchecked.excuses(rule::MEMBERS_SERVE),
             checks_old_keys: !declaration.unchecked.excuses(rule::OLD_KEYS_CHANGE),
-            patience: declaration.final_reads_patience(scenario.liveness.within),
+            time_limit: declaration.final_reads_time_limit(scenario.liveness.within),
             deadline: Time::ZERO,
             nodes: Vec::new(),
             records: SortedMap::new(),
@@ -157,7 +157,7 @@ impl FinalNodeCheck {
         self.is_cut_short |= !self.waiting.is_empty() || !self.current.is_empty();
         self.waiting.clear();
         self.current.clear();
-        (self.nodes, self.deadline) = (nodes.to_vec(), now + self.patience);
+        (self.nodes, self.deadline) = (nodes.to_vec(), now + self.time_limit);
         while let Some(stage) = self.stages.pop_front() {
             match stage {
                 Stage::SilentNodes => self.call_silent_nodes(excused),
@@ -231,7 +231,7 @@ impl FinalNodeCheck {
         let Some(mut call) = self.current.remove(&client) else { return };
         call.last_operation = Some(operation);
         if is_answered {
-            self.deadline = self.deadline.max(now + self.patience);
+            self.deadline = self.deadline.max(now + self.time_limit);
             self.has_late_reader |= !call.service.is_update;
         } else if call.purpose == Purpose::FirstRequest {
             // The next stage repeats it.
@@ -253,11 +253,12 @@ impl FinalNodeCheck {
             return None;
         }
         let calls = std::mem::take(&mut self.given_up);
-        let (Call { node, service, purpose, last_operation, .. }, patience) = (calls.first()?, self.patience);
+        let (Call { node, service, purpose, last_operation, .. }, time_limit) =
+            (calls.first()?, self.time_limit);
         if let Purpose::OldKey(OldKey { key, operation, .. }) = purpose {
             let operation = operation.map_or_else(|| service.to_string(), |it| it.row().name.to_owned());
             let detail = format!(
-                "after the last fault, no node has answered a `{operation}` of the old key {} for {patience}, although updates of new keys \
+                "after the last fault, no node has answered a `{operation}` of the old key {} for {time_limit}, although updates of new keys \
                  were answered",
                 printable(key, KEY_MAX)
             );
@@ -266,7 +267,7 @@ impl FinalNodeCheck {
         let silent =
             calls.iter().filter(|call| call.service == *service).fold(0, |set, call| set | only(call.node));
         let detail = format!(
-            "after the last fault, {} {} answered no `{service}` for {patience}, although every node answers that in a run without faults",
+            "after the last fault, {} {} answered no `{service}` for {time_limit}, although every node answers that in a run without faults",
             listed(members(silent).map(name_of)),
             if silent == only(*node) { "has" } else { "have" },
         );

@@ -2,7 +2,7 @@
 
 use super::operators::members::Members;
 use super::{Phase, Stop, World};
-use crate::base::declaration::FINAL_READS_PATIENCE;
+use crate::base::declaration::FINAL_READS_TIME_LIMIT;
 use crate::base::node_sets::{Nodes, only};
 use crate::base::property::{Property, Violation, rule};
 use crate::base::time::Span;
@@ -25,7 +25,7 @@ impl<R: Replica> World<'_, R> {
         self.heal_everything()?;
         self.give_command_after_faults()?;
         self.queue.schedule_last(
-            self.now + self.clients.overtime_ahead() + if check { within } else { FINAL_READS_PATIENCE },
+            self.now + self.clients.overtime_ahead() + if check { within } else { FINAL_READS_TIME_LIMIT },
             Event::LivenessDeadline,
         );
         Ok(())
@@ -50,7 +50,7 @@ impl<R: Replica> World<'_, R> {
         if self.scenario.read_back && self.clients.open() == 0 && !self.clients.are_in_final_reads() {
             // Enough for a server that lags, after subscribers and slow nodes have taken their time.
             let end =
-                self.now + Span(3 * self.declaration.final_reads_patience(self.scenario.liveness.within).0);
+                self.now + Span(3 * self.declaration.final_reads_time_limit(self.scenario.liveness.within).0);
             if self.clients.await_final_reads() {
                 self.clients.begin_final_reads(self.now, end, &mut self.client_effects);
             } else if self.clients.await_final_node_check() {

@@ -75,8 +75,8 @@ impl UserCommand {
                 continue;
             }
             // Virtual time must not race ahead while the user types.
-            let patience = if has_advanced { TICK.min((cluster.time() - before).into()) } else { TICK };
-            if let Some(bytes) = read_input(patience) {
+            let wait = if has_advanced { TICK.min((cluster.time() - before).into()) } else { TICK };
+            if let Some(bytes) = read_input(wait) {
                 self.need.set(InputNeed::None);
                 give_order(cluster, node, &Order::Input(bytes));
                 cluster.wake(node);
@@ -86,8 +86,8 @@ impl UserCommand {
 }
 
 /// `None` if nothing comes within this time, and no bytes at the end of the input.
-fn read_input(patience: Duration) -> Option<Vec<u8>> {
-    let (stdin, timeout) = (io::stdin(), Timespec::try_from(patience).ok());
+fn read_input(wait: Duration) -> Option<Vec<u8>> {
+    let (stdin, timeout) = (io::stdin(), Timespec::try_from(wait).ok());
     poll(&mut [PollFd::new(&stdin, PollFlags::IN)], timeout.as_ref()).ok().filter(|ready| 0 < *ready)?;
     let mut bytes = vec![0; 64 << 10];
     let count = rustix::io::retry_on_intr(|| rustix::io::read(&stdin, &mut bytes[..])).unwrap_or(0);

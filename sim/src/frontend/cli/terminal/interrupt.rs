@@ -101,7 +101,7 @@ fn install() -> io::Result<()> {
 }
 
 fn keep_time() {
-    const PATIENCE: Duration = Duration::from_secs(3);
+    const TIME_LIMIT: Duration = Duration::from_secs(3);
     let (mut since_interrupted, mut since_terminated) = (Duration::ZERO, Duration::ZERO);
     while since_terminated < GRACE_TIME {
         thread::sleep(TICK);
@@ -115,7 +115,7 @@ fn keep_time() {
         IS_NEXT_INTERRUPT_NEW.store(SAME_INTERRUPT <= since_interrupted, Ordering::SeqCst);
         if is_terminated() {
             since_terminated += TICK;
-        } else if since_interrupted == PATIENCE {
+        } else if since_interrupted == TIME_LIMIT {
             note("still finishing; a second Ctrl-C ends the program at once");
         }
     }

@@ -63,7 +63,7 @@ impl Script<'_> {
 
     /// Clients wait so long for each reply that a request which a node has lost is noticed.
     pub(crate) fn make_clients_patient(&mut self) {
-        let patience = self.time_to_notice(0);
-        (self.workload().attempt_timeout, self.workload().operation_timeout) = (patience, patience);
+        let timeout = self.time_to_notice(0);
+        (self.workload().attempt_timeout, self.workload().operation_timeout) = (timeout, timeout);
     }
 }

@@ -141,7 +141,7 @@ impl<'a> Script<'a> {
 
     /// The scenario, named `<name>-<seed>`, with the commands and fault points of the system.
     pub(crate) fn finish(mut self, name: &str) -> Scenario {
-        let patience = self.time_to_recover();
+        let time_limit = self.time_to_recover();
         let empty = Schedule::new(&self.system.declaration);
         let (schedule, scenario) = (std::mem::replace(&mut self.schedule, empty), &mut self.scenario);
         let ends_after_last_move = schedule.end.is_none();
@@ -150,7 +150,7 @@ impl<'a> Script<'a> {
         if ends_after_last_move {
             let end = scenario.duration;
             // Messages that were held arrive for as long as they were held.
-            scenario.liveness.within = Span(end.0 + patience.0 + Span::seconds(8).0);
+            scenario.liveness.within = Span(end.0 + time_limit.0 + Span::seconds(8).0);
             // Without other clients, one begins when the faults have ended, and insists on its answers.
             scenario.workload.get_or_insert_with(|| Workload {
                 clients: 1,

@@ -34,7 +34,7 @@ const FURTHER_STEPS_MAX: u64 = 10_000;
 const TIMEOUTS_TO_RECOVER: u64 = 20;
 
 /// A cluster that has not recovered in time gets so many times as long, because it may only have had more to do.
-const PATIENCE: u64 = 4;
+const WAIT_FACTOR: u64 = 4;
 
 /// After one of these, the search goes on for so many runs, in the hope of a wrong answer or lost data.
 const RUNS_AFTER_WEAK_HARM: u64 = 3_000;
@@ -234,10 +234,10 @@ impl<'a> HarmSearch<'a> {
         let passes_without_bugs =
             || scenario.injected.is_empty() || run(&scenario.without_bugs()).verdict == Verdict::Ok;
         let lasts = || {
-            let mut patient = scenario.clone();
-            patient.liveness.within.0 *= PATIENCE;
+            let mut longer = scenario.clone();
+            longer.liveness.within.0 *= WAIT_FACTOR;
             harm.at.0 < scenario.duration.0 + scenario.liveness.within.0
-                || run(&patient).verdict == Verdict::Violation
+                || run(&longer).verdict == Verdict::Violation
         };
         (passes_without_bugs() && lasts()).then_some(harm)
     }

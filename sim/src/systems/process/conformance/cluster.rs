@@ -30,7 +30,7 @@ const INSTANT_ANSWERS_MAX: u32 = 32;
 
 /// A check waits for both this many election timeouts and this many inputs per node: a node may have longer timeouts than
 /// it was told, or count short ticks.
-const PATIENCE: (u64, usize) = (20, 2_000);
+const TIME_LIMIT: (u64, usize) = (20, 2_000);
 
 /// The most inputs of one check.
 const INPUTS_MAX: usize = 200_000;
@@ -254,8 +254,8 @@ impl<'a> Cluster<'a> {
 
     /// The same for as long as any Raft may need.
     pub(super) fn run_until(&mut self, done: impl Fn(&Self, &[Step]) -> bool) -> Result<bool, String> {
-        let end = self.now + self.election_timeouts(PATIENCE.0);
-        let inputs = self.steps.len() + PATIENCE.1 * self.progress.len();
+        let end = self.now + self.election_timeouts(TIME_LIMIT.0);
+        let inputs = self.steps.len() + TIME_LIMIT.1 * self.progress.len();
         self.run(done, |cluster, deadline| end < deadline && inputs < cluster.steps.len())
     }
 

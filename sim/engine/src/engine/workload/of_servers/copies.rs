@@ -46,7 +46,7 @@ impl Copies {
     }
 
     /// `None` if all nodes agree.
-    pub(super) fn next_round(&mut self, now: Time, patience: Span) -> Option<Round> {
+    pub(super) fn next_round(&mut self, now: Time, time_limit: Span) -> Option<Round> {
         let differ = |answers: &SortedMap<NodeId, Answer>| {
             answers.values().zip(answers.values().skip(1)).any(|(one, other)| one != other)
         };
@@ -54,7 +54,7 @@ impl Copies {
         let nodes = self.answers.remove(&name)?.keys().copied().collect();
         let same_key = self.last_round.take().filter(|(last, _)| *last == name);
         let pause = self.last_round.insert(same_key.unwrap_or((name.clone(), BACKOFF))).1.next_pause();
-        let has_time = now < *self.since.get_or_insert(now) + patience;
+        let has_time = now < *self.since.get_or_insert(now) + time_limit;
         Some(Round { kind: name.0, key: name.1, nodes, pause: has_time.then_some(pause) })
     }
 }

@@ -30,8 +30,8 @@ impl Drain {
     }
 
     /// The message that has kept all others back for so long. Call it after each delivery.
-    pub(super) fn blocking_message(&mut self, now: Time, patience: Span) -> Option<&str> {
+    pub(super) fn blocking_message(&mut self, now: Time, time_limit: Span) -> Option<&str> {
         let since = *self.news_at.get_or_insert(now);
-        self.repeated.as_deref().filter(|_| since + patience <= now)
+        self.repeated.as_deref().filter(|_| since + time_limit <= now)
     }
 }

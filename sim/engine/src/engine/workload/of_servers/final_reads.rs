@@ -19,7 +19,7 @@ use seaworthy_history::workloads::{Checker, Rule};
 use std::collections::VecDeque;
 
 /// For how long a missing update is looked for, unless the server may lag. This only tells "stale" from "lost".
-const SHORT_PATIENCE: Span = Span::seconds(2);
+const SHORT_TIME_LIMIT: Span = Span::seconds(2);
 
 /// After so many operations in a row without an answer, a task is left to the other nodes. The last one for a key goes on.
 const FAILURES_MAX: u32 = 4;
@@ -36,7 +36,7 @@ const FIRST_NUDGE: u64 = 20_000_000;
 pub(super) struct FinalReads {
     lock: Option<Workload>,
     /// How long a server may lag; `None` if the cluster need not recover.
-    patience: Option<Span>,
+    time_limit: Option<Span>,
     lagging: SortedSet<Kind>,
     copies: Copies,
     /// The keys that have had an acknowledged update. That of a log or a queue is empty.
@@ -127,14 +127,14 @@ impl Task {
 impl FinalReads {
     pub(super) fn new(
         declared: &[Workload],
-        patience: Option<Span>,
+        time_limit: Option<Span>,
         lagging: SortedSet<Kind>,
         copies: Copies,
         trial: QueueTrial,
     ) -> Self {
         Self {
             lock: declared.iter().find(|workload| workload.kind == Kind::Lock).cloned(),
-            patience,
+            time_limit,
             lagging,
             copies,
             updated: SortedSet::new(),
@@ -198,24 +198,24 @@ impl FinalReads {
             return NextFinalRead::Done;
         }
         let needs_nudge = task.kind == Kind::Log && self.has_broken_connections && !task.has_nudged;
-        let next = match (self.patience.filter(|_| self.lagging.contains(&task.kind)), task.stuck_since) {
-            (Some(patience), _)
+        let next = match (self.time_limit.filter(|_| self.lagging.contains(&task.kind)), task.stuck_since) {
+            (Some(time_limit), _)
                 if task.kind == Kind::Queue
                     && self.trial.needs_settled_server()
-                    && now < self.began + patience =>
+                    && now < self.began + time_limit =>
             {
-                NextFinalRead::WaitUntil(self.began + patience)
+                NextFinalRead::WaitUntil(self.began + time_limit)
             }
-            (None, Some(_)) if self.began + SHORT_PATIENCE <= now => {
+            (None, Some(_)) if self.began + SHORT_TIME_LIMIT <= now => {
                 return self.next(now, client, is_subscribed);
             }
             // A subscription can wait on a connection from before a fault, as long as its client sends nothing on it.
-            (_, Some(since)) if needs_nudge && since + SHORT_PATIENCE <= now => {
+            (_, Some(since)) if needs_nudge && since + SHORT_TIME_LIMIT <= now => {
                 (task.has_nudged, self.nudges) = (true, self.nudges + 1);
                 let value = (FIRST_NUDGE + self.nudges).to_string();
                 NextFinalRead::Ask(Command::Append { key: format!("ek{value}"), value }, task.node)
             }
-            (Some(patience), Some(since)) if since + patience <= now && !self.is_settled => {
+            (Some(time_limit), Some(since)) if since + time_limit <= now && !self.is_settled => {
                 // No other task has had its time.
                 (self.is_settled, task.pause) = (true, None);
                 self.waiting.clear();
@@ -241,23 +241,23 @@ impl FinalReads {
 
     /// The violation, if a task has had its time without getting any further.
     fn standstill_of(&mut self, now: Time, task: &mut Task) -> Option<Violation> {
-        let patience = self.patience?;
-        if task.insists_since.is_some_and(|since| since + patience <= now) {
+        let time_limit = self.time_limit?;
+        if task.insists_since.is_some_and(|since| since + time_limit <= now) {
             let command = task.command(false, self.lock.as_ref()).checked();
             let detail = format!(
-                "no node has answered `{command}` for {patience}, in the final reads after the last fault"
+                "no node has answered `{command}` for {time_limit}, in the final reads after the last fault"
             );
             return Some(rule::OPERATIONS_END.violation(None, detail).with_unanswered(task.last_operation));
         }
         if task.kind == Kind::Queue
-            && task.stuck_since.is_some_and(|since| since + patience <= now)
-            && let violation @ Some(_) = self.trial.violation(patience)
+            && task.stuck_since.is_some_and(|since| since + time_limit <= now)
+            && let violation @ Some(_) = self.trial.violation(time_limit)
         {
             return violation;
         }
-        let message = self.drain.blocking_message(now, patience).filter(|_| task.kind == Kind::Queue)?;
+        let message = self.drain.blocking_message(now, time_limit).filter(|_| task.kind == Kind::Queue)?;
         let detail = format!(
-            "for {patience} after the last fault, takes have got no new message, but {} again and again. Acknowledged messages were \
+            "for {time_limit} after the last fault, takes have got no new message, but {} again and again. Acknowledged messages were \
              never delivered",
             printable(message, MESSAGE_MAX)
         );
@@ -266,8 +266,8 @@ impl FinalReads {
 
     /// Once all tasks are done, the last client reads a key again whose copies have differed.
     fn compare_copies(&mut self, now: Time) -> NextFinalRead<Command> {
-        let patience = self.patience.filter(|_| self.current.is_empty() && !self.is_settled);
-        let Some(round) = patience.and_then(|patience| self.copies.next_round(now, patience)) else {
+        let time_limit = self.time_limit.filter(|_| self.current.is_empty() && !self.is_settled);
+        let Some(round) = time_limit.and_then(|time_limit| self.copies.next_round(now, time_limit)) else {
             return NextFinalRead::Done;
         };
         let task = |node: &NodeId| Task { is_compared: true, ..Task::new(round.kind, &round.key, *node) };
@@ -337,7 +337,7 @@ impl FinalReads {
             unread.remove(&(task.kind, task.key.clone()));
         }
         let is_exhausted = FAILURES_MAX <= task.failures;
-        task.insists = is_exhausted && !has_answer && self.patience.is_some() && self.is_last_chance(&task);
+        task.insists = is_exhausted && !has_answer && self.time_limit.is_some() && self.is_last_chance(&task);
         let is_given_up = is_exhausted && !task.insists || task.may_be_silent && !has_news;
         if self.is_settled || is_given_up || !has_failed && is_complete {
             return;

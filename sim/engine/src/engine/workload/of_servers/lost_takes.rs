@@ -12,7 +12,7 @@ use seaworthy_core::types::NodeId;
 
 pub(super) struct LostTakes {
     takes: Vec<Take>,
-    patience: Span,
+    time_limit: Span,
 }
 
 struct Take {
@@ -26,8 +26,8 @@ struct Take {
 }
 
 impl LostTakes {
-    pub(super) fn new(patience: Span) -> Self {
-        Self { takes: Vec::new(), patience }
+    pub(super) fn new(time_limit: Span) -> Self {
+        Self { takes: Vec::new(), time_limit }
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -64,7 +64,7 @@ impl LostTakes {
             let is_forgotten = *take.ended_at.get_or_insert(now) < oldest_process;
             take.is_free_since = (take.is_overtaken && !is_any).then(|| take.is_free_since.unwrap_or(now));
             take.is_overtaken && is_forgotten
-                || take.is_free_since.is_some_and(|since| since + self.patience <= now)
+                || take.is_free_since.is_some_and(|since| since + self.time_limit <= now)
         };
         self.takes.extract_if(.., is_over).map(|take| take.operation).collect()
     }

@@ -103,7 +103,7 @@ impl<A: Application> WorkloadCommands<A> {
             Kind::Log | Kind::Queue | Kind::Lock => false,
         };
         let copies = Copies::new(lagging.iter().copied().filter(is_compared).collect());
-        let patience = declaration.final_reads_patience(scenario.liveness.within);
+        let time_limit = declaration.final_reads_time_limit(scenario.liveness.within);
         let trial = QueueTrial::new(
             scenario.liveness.check && !PropertyRule::named(Rule::QueueLost.name()).is_ok_and(is_off),
         );
@@ -123,13 +123,13 @@ impl<A: Application> WorkloadCommands<A> {
             consumers: Consumers::new(declared.iter().find(|workload| workload.kind == Kind::Queue)),
             final_reads: FinalReads::new(
                 declared,
-                scenario.liveness.check.then_some(patience),
+                scenario.liveness.check.then_some(time_limit),
                 lagging,
                 copies,
                 trial,
             ),
             old_keys: OldKeys::default(),
-            lost_takes: LostTakes::new(patience),
+            lost_takes: LostTakes::new(time_limit),
             requests: 0,
             tries: SortedMap::new(),
         };

@@ -99,13 +99,13 @@ impl QueueTrial {
         is_behind && !batch.missing.is_empty() || self.has_had_loss && batch.may_be_swallowed()
     }
 
-    /// The violation, now that no take has got a message for `patience`.
-    pub(super) fn violation(&self, patience: Span) -> Option<Violation> {
+    /// The violation, now that no take has got a message for `time_limit`.
+    pub(super) fn violation(&self, time_limit: Span) -> Option<Violation> {
         let batch = self.batch.as_ref().filter(|_| self.has_had_loss)?;
         let ((node, take), (message, put)) = batch.suspect.zip(batch.missing.iter().next())?;
         let detail = format!(
-            "takes swallow messages without a fault: {patience} after the last one, `put {message}` was acknowledged, a take at {node} \
-             had no answer, and no take has got the message in another {patience}"
+            "takes swallow messages without a fault: {time_limit} after the last one, `put {message}` was acknowledged, a take at {node} \
+             had no answer, and no take has got the message in another {time_limit}"
         );
         let evidence = Evidence { operations: vec![take, *put], ..Evidence::default() };
         Some(

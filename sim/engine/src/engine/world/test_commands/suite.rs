@@ -41,7 +41,7 @@ struct Verdict {
 impl<R: Replica> World<'_, R> {
     /// Returns whether the run must wait for the suite to pass.
     pub(crate) fn awaits_suite(&mut self) -> bool {
-        let (now, patience) = (self.now, self.time_without_faults());
+        let (now, time_limit) = (self.now, self.time_without_faults());
         let is_off = self.declaration.unchecked.has_custom(SUITE);
         let tests = self.tests();
         let start = tests.found.iter().find(|it| it.kind == TestKind::Suite).cloned();
@@ -54,7 +54,7 @@ impl<R: Replica> World<'_, R> {
         }
         let tests = self.tests();
         let Some(Verdict { next_attempt: Some(next), .. }) = tests.suite.verdict else { return false };
-        let is_overdue = tests.last_start + patience + usual <= now;
+        let is_overdue = tests.last_start + time_limit + usual <= now;
         match tests.queue.running.first() {
             None if next <= now => {
                 let id = tests.queue.begin(start.clone());

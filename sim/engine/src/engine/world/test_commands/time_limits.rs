@@ -13,7 +13,7 @@ use crate::interface::replica::Replica;
 use seaworthy_protocol::test_commands::{TestKind, TestOrder, template_of};
 
 /// A command that meets no fault gets at least so long. The last ones wait for the recovery by themselves, often for minutes.
-const PATIENCE: Span = Span::seconds(600);
+const TIME_LIMIT: Span = Span::seconds(600);
 
 /// The least time between two rounds of a [`Repetition`].
 const ROUND_TIME_MIN: Span = Span::seconds(10);
@@ -53,7 +53,7 @@ impl Repetition {
 
 impl<R: Replica> World<'_, R> {
     pub(super) fn time_without_faults(&self) -> Span {
-        self.scenario.liveness.within.max(PATIENCE)
+        self.scenario.liveness.within.max(TIME_LIMIT)
     }
 
     /// The time to recover is over. Returns whether the commands get more.
