@@ -14,7 +14,7 @@ use crate::scenarios::scalar::Target;
 const KEYS: u32 = 32;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Sequel {
+enum NextEvent {
     Transfer,
     Snapshot,
     ChangeOfLeader,
@@ -28,10 +28,10 @@ pub(super) fn write(script: &mut Script<'_>) {
     script.choose(&[SnapshotInterval(&[(0, 1)]), TrailingEntries(&[(0, 1)]), InflightMessages(&[(1, 1)])]);
     script.prepare_moves();
     let system = script.system;
-    let sequel = script.draw.of(&[
-        (Sequel::Transfer, 2 * u32::from(system.has(Feature::LeadershipTransfer))),
-        (Sequel::Snapshot, 2 * u32::from(system.has(Feature::Snapshots))),
-        (Sequel::ChangeOfLeader, 1),
+    let next_event = script.draw.of(&[
+        (NextEvent::Transfer, 2 * u32::from(system.has(Feature::LeadershipTransfer))),
+        (NextEvent::Snapshot, 2 * u32::from(system.has(Feature::Snapshots))),
+        (NextEvent::ChangeOfLeader, 1),
     ]);
     // One message has an entry of each client, so a follower on a slower link hardly gains on the leader.
     let clients = script.draw.of(&[(2, 4), (8, 1)]);
@@ -50,8 +50,8 @@ pub(super) fn write(script: &mut Script<'_>) {
     });
     script.schedule.wait(script.timeouts(2));
     script.isolate_victim();
-    script.schedule.wait(script.timeouts(if sequel == Sequel::Snapshot { 3 } else { 35 }));
-    if sequel == Sequel::Snapshot {
+    script.schedule.wait(script.timeouts(if next_event == NextEvent::Snapshot { 3 } else { 35 }));
+    if next_event == NextEvent::Snapshot {
         // The backlog grows while the follower installs a state that counts as large.
         script.scenario.cpu.nodes = vec![CpuOfNode { node: victim, slowdown: 1 }];
         script.scenario.cpu.state_scale = script.draw.any_of(&[100_000, 300_000, 600_000]);
@@ -64,13 +64,13 @@ pub(super) fn write(script: &mut Script<'_>) {
     }
     script.release(100);
     script.wait_one_of(&[script.heartbeat(), script.timeouts(2)]);
-    match sequel {
-        Sequel::Transfer => script.schedule.act(Action::TransferLeadership(Target::Node(victim))),
-        Sequel::ChangeOfLeader => {
+    match next_event {
+        NextEvent::Transfer => script.schedule.act(Action::TransferLeadership(Target::Node(victim))),
+        NextEvent::ChangeOfLeader => {
             let next = script.bystander();
             script.elect(next);
         }
-        Sequel::Snapshot => {}
+        NextEvent::Snapshot => {}
     }
     script.schedule.wait(script.time_to_notice(3));
 }

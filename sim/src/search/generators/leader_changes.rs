@@ -4,7 +4,7 @@
 //! Two quorums may share a single node, so that all depends on what this node has kept. And because all rounds have the same
 //! layout, a message that is whole rounds late arrives just when its receiver waits for one of its kind.
 //!
-//! A scenario has only a few kinds of [`Trouble`], but those in many rounds: most bugs need two or three kinds at once, and
+//! A scenario has only a few kinds of [`RoundFault`], but those in many rounds: most bugs need two or three kinds at once, and
 //! are hidden by the others.
 
 use super::language::draw::Odds::{Never, OneIn};
@@ -18,7 +18,7 @@ use crate::scenarios::model::{Action, ReadModeName};
 use crate::scenarios::scalar::Target;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Trouble {
+enum RoundFault {
     /// A member's writes do not become durable in this round, and are lost at its end.
     Forgetting,
     /// A member's writes become durable only in the next round.
@@ -45,20 +45,20 @@ enum Trouble {
     Snapshot,
 }
 
-const TROUBLES: [(Trouble, u32); 13] = [
-    (Trouble::Forgetting, 6),
-    (Trouble::LateWrites, 2),
-    (Trouble::Restart, 4),
-    (Trouble::SlowLink, 3),
-    (Trouble::LateOutsiders, 4),
-    (Trouble::Repetition, 3),
-    (Trouble::Interruption, 5),
-    (Trouble::OtherVoters, 2),
-    (Trouble::Rival, 2),
-    (Trouble::StaleLeader, 2),
-    (Trouble::Pipelining, 2),
-    (Trouble::Reads, 2),
-    (Trouble::Snapshot, 2),
+const FAULTS: [(RoundFault, u32); 13] = [
+    (RoundFault::Forgetting, 6),
+    (RoundFault::LateWrites, 2),
+    (RoundFault::Restart, 4),
+    (RoundFault::SlowLink, 3),
+    (RoundFault::LateOutsiders, 4),
+    (RoundFault::Repetition, 3),
+    (RoundFault::Interruption, 5),
+    (RoundFault::OtherVoters, 2),
+    (RoundFault::Rival, 2),
+    (RoundFault::StaleLeader, 2),
+    (RoundFault::Pipelining, 2),
+    (RoundFault::Reads, 2),
+    (RoundFault::Snapshot, 2),
 ];
 
 /// The times of a round, in milliseconds from its start. It begins with the election.
@@ -90,7 +90,7 @@ struct Round {
     shared: u64,
     /// The number of rounds after this one.
     left: u64,
-    troubles: Vec<Trouble>,
+    faults: Vec<RoundFault>,
 }
 
 pub(super) fn write(script: &mut Script<'_>) {
@@ -112,9 +112,9 @@ pub(super) fn write(script: &mut Script<'_>) {
 impl Script<'_> {
     /// Some rounds, of which `first` leads the first.
     pub(crate) fn rounds(&mut self, first: u64, count: u64, layout: Layout) {
-        let is_possible = |trouble| trouble != Trouble::Snapshot || self.system.has(Feature::Snapshots);
-        let weights = TROUBLES.map(|(trouble, weight)| (trouble, weight * u32::from(is_possible(trouble))));
-        let troubles = Vec::from_iter((0..self.draw.between(2, 4)).map(|_| self.draw.of(&weights)));
+        let is_possible = |fault| fault != RoundFault::Snapshot || self.system.has(Feature::Snapshots);
+        let weights = FAULTS.map(|(fault, weight)| (fault, weight * u32::from(is_possible(fault))));
+        let faults = Vec::from_iter((0..self.draw.between(2, 4)).map(|_| self.draw.of(&weights)));
         // In some protocols, only the next node can lead.
         let (in_turn, reads) = (self.draw.one_in(5), self.draw.one_in(2));
         let mut quorum = self.quorum_of(first, None);
@@ -124,10 +124,10 @@ impl Script<'_> {
             let next = self.quorum_of(next_leader, Some(&quorum));
             let shared = quorum.partners.iter().copied().find(|node| !next.outsiders.contains(node));
             let shared = shared.unwrap_or(quorum.leader);
-            let mut troubles = troubles.clone();
-            troubles.retain(|_| self.draw.one_in(2));
+            let mut faults = faults.clone();
+            faults.retain(|_| self.draw.one_in(2));
             let (start, previous_leader) = (self.schedule.now, self.leader);
-            self.round(&Round { start, layout, quorum, previous_leader, shared, left, troubles }, reads);
+            self.round(&Round { start, layout, quorum, previous_leader, shared, left, faults }, reads);
             quorum = next;
         }
     }
@@ -153,7 +153,7 @@ impl Script<'_> {
         let Round { layout, quorum, .. } = round;
         self.make_leader(quorum.leader);
         self.victim = quorum.partners.first().copied().unwrap_or(self.victim);
-        if round.troubles.contains(&Trouble::OtherVoters) {
+        if round.faults.contains(&RoundFault::OtherVoters) {
             let voters = self.quorum_of(quorum.leader, Some(quorum));
             // Without a leader, the first round trip of each write takes the place of the election.
             let is_leaderless = !self.system.shows_raft_state() && self.varies(2);
@@ -174,7 +174,7 @@ impl Script<'_> {
             self.go_to(round, layout.read);
             self.schedule.read(Target::Node(quorum.leader), ReadModeName::Leader);
         }
-        round.troubles.iter().for_each(|trouble| self.trouble(round, *trouble));
+        round.faults.iter().for_each(|fault| self.fault(round, *fault));
         self.go_to(round, layout.end - 1);
         self.release(100);
     }
@@ -185,7 +185,7 @@ impl Script<'_> {
 
     /// Until this time of the round, no message of these nodes arrives. Mostly they get none either.
     fn exclude(&mut self, round: &Round, nodes: &[u64], until: u64) {
-        let are_late = round.troubles.contains(&Trouble::LateOutsiders);
+        let are_late = round.faults.contains(&RoundFault::LateOutsiders);
         for &node in nodes {
             let listens = self.draw.one_in(if are_late { 2 } else { 6 });
             if listens && until == round.layout.end && self.draw.one_in(2) {
@@ -224,73 +224,74 @@ impl Script<'_> {
         self.schedule.impair_for(&[impairment(messages), Impairment::Hold(messages)], delay);
     }
 
-    fn trouble(&mut self, round: &Round, trouble: Trouble) {
+    fn fault(&mut self, round: &Round, fault: RoundFault) {
         let Round { layout, quorum: Quorum { outsiders, .. }, previous_leader, shared, .. } = round;
         let (leader, partner) = (self.leader, self.victim);
         let outsider = outsiders.iter().find(|node| *node == previous_leader).or(outsiders.first()).copied();
         let any_time = self.draw.between(2, layout.read);
         self.go_to(round, 0);
-        match (trouble, outsider) {
-            (Trouble::Forgetting, _) => {
+        match (fault, outsider) {
+            (RoundFault::Forgetting, _) => {
                 let millis = self.draw.any_of(&[0, any_time / 4, any_time, layout.write - 1]);
                 self.go_to(round, millis);
                 let node = self.draw.of(&[(*shared, 4), (leader, 1), (partner, 1)]);
                 self.schedule.impair(&[Impairment::LoseWrites(node)]);
             }
-            (Trouble::LateWrites, _) if 0 < round.left => {
+            (RoundFault::LateWrites, _) if 0 < round.left => {
                 self.go_to(round, layout.write - 1);
                 let length = Span::millis(layout.end - layout.write + any_time);
                 self.schedule.impair_for(&[Impairment::StallDisk(*shared)], length);
             }
-            (Trouble::SlowLink, _) => {
+            (RoundFault::SlowLink, _) => {
                 let other = self.draw.any_of(&[partner, outsider.unwrap_or(partner)]);
                 let millis = self.draw.any_of(&[0, any_time, layout.write - 1]);
                 self.go_to(round, millis);
                 self.slow_link(other);
             }
-            (Trouble::Reads, _) => {
+            (RoundFault::Reads, _) => {
                 let node = Target::Node(self.any_node());
                 for millis in [any_time, layout.write, layout.read] {
                     self.go_to(round, millis);
                     self.schedule.read(node, ReadModeName::Follower);
                 }
             }
-            (Trouble::Restart, _) => {
+            (RoundFault::Restart, _) => {
                 let [leader, partner, previous] = [leader, partner, *previous_leader].map(Target::Node);
                 let node = self.draw.any_of(&[leader, partner, previous, Target::All]);
                 self.restart(node);
             }
-            (Trouble::Repetition, _) => {
+            (RoundFault::Repetition, _) => {
                 let messages = self.draw.any_of(&[Messages::to(leader), Messages::from(leader)]);
                 self.postpone(round, messages, Impairment::Repeat);
             }
-            (Trouble::Interruption, _) => {
+            (RoundFault::Interruption, _) => {
                 let millis = self.draw.any_of(&[any_time / 4 + 2, any_time, layout.write - 1]);
                 self.go_to(round, millis);
                 self.interrupt_leader(round);
             }
-            (Trouble::Rival, Some(rival)) => self.rival(round, rival, partner),
-            (Trouble::StaleLeader, Some(node)) => {
+            (RoundFault::Rival, Some(rival)) => self.rival(round, rival, partner),
+            (RoundFault::StaleLeader, Some(node)) => {
                 self.go_to(round, layout.write);
                 (0..self.draw.of(&[(0, 2), (1, 2), (10, 1)]))
                     .for_each(|_| self.schedule.write_other_key(Target::Node(node)));
                 self.go_to(round, layout.read);
                 self.schedule.read(Target::Node(node), ReadModeName::Leader);
             }
-            (Trouble::Pipelining, _) => {
+            (RoundFault::Pipelining, _) => {
                 for _ in 0..self.draw.between(1, 3) {
                     let millis = self.draw.between(layout.write - 10, layout.read);
                     self.go_to(round, millis);
                     self.schedule.append(Target::Node(leader));
                 }
             }
-            (Trouble::Snapshot, _) => {
+            (RoundFault::Snapshot, _) => {
                 let millis = self.draw.any_of(&[any_time, layout.read]);
                 self.go_to(round, millis);
                 let node = self.draw.any_of(&[Target::Node(leader), Target::Node(partner), Target::All]);
                 self.schedule.act(Action::TakeSnapshot(node));
             }
-            (Trouble::LateOutsiders | Trouble::OtherVoters | Trouble::LateWrites, _) | (_, None) => {}
+            (RoundFault::LateOutsiders | RoundFault::OtherVoters | RoundFault::LateWrites, _) | (_, None) => {
+            }
         }
     }
 

@@ -21,7 +21,7 @@ enum Plot {
     LaggingFollower,
     MinorityWrite,
     ForgottenWrite,
-    TroubledTransfer,
+    TransferUnderFaults,
     LateMessage,
     ReturningLeader,
     Free,
@@ -35,7 +35,7 @@ pub(super) fn write(script: &mut Script<'_>) {
         (Plot::LaggingFollower, 5),
         (Plot::MinorityWrite, 4),
         (Plot::ForgottenWrite, 4),
-        (Plot::TroubledTransfer, transfers),
+        (Plot::TransferUnderFaults, transfers),
         (Plot::Free, 3),
     ]);
     let plot = if script.varies(12) { Plot::LateMessage } else { plot };
@@ -47,13 +47,13 @@ pub(super) fn write(script: &mut Script<'_>) {
         Plot::DeposedLeader | Plot::LaggingFollower | Plot::ForgottenWrite | Plot::LateMessage => {
             &[(3, 6), (4, 1), (5, 1)]
         }
-        Plot::TroubledTransfer | Plot::Free => &[(2, 2), (3, 5), (4, 3), (5, 1)],
+        Plot::TransferUnderFaults | Plot::Free => &[(2, 2), (3, 5), (4, 3), (5, 1)],
     });
     // With the longer timeout, the leader mostly changes when the schedule says so.
     let timeout = script.draw.of(&[(100, if plot == Plot::Free { 4 } else { 1 }), (600, 4)]);
     script.cluster_of(nodes, timeout);
     // A transfer is the one way to a new leader that does not wait for a lease to end.
-    if plot == Plot::TroubledTransfer && system.has(Feature::Leases) && script.draw.one_in(2) {
+    if plot == Plot::TransferUnderFaults && system.has(Feature::Leases) && script.draw.one_in(2) {
         script.choose(&[CheckQuorum(Always), Leases(Always)]);
     }
     if plot == Plot::ReturningLeader {
@@ -94,7 +94,7 @@ pub(super) fn write(script: &mut Script<'_>) {
             }
             script.forgotten_write(next);
         }
-        Plot::TroubledTransfer => script.troubled_transfer(),
+        Plot::TransferUnderFaults => script.transfer_under_faults(),
         Plot::LateMessage => script.late_message(),
         Plot::ReturningLeader => script.returning_leader(),
         Plot::Free => script.free_stages(),
@@ -264,7 +264,7 @@ impl Script<'_> {
     }
 
     /// A transfer of leadership meets a slow target, a rival, or another transfer. Later the first leader may lead again.
-    pub(crate) fn troubled_transfer(&mut self) {
+    pub(crate) fn transfer_under_faults(&mut self) {
         let old = self.leader;
         match self.draw.below(7) {
             0 => self.impair_victim(),

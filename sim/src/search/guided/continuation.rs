@@ -226,7 +226,7 @@ impl Script<'_> {
                 let first = self.draw.any_of(&[self.leader, next]);
                 self.forgotten_write(first);
             }
-            4 if self.system.has(Feature::LeadershipTransfer) => self.troubled_transfer(),
+            4 if self.system.has(Feature::LeadershipTransfer) => self.transfer_under_faults(),
             4 | 5 => {
                 let count = self.draw.between(1, 3);
                 self.rounds(next, count, BY_CAMPAIGN);

@@ -19,7 +19,7 @@ use crate::search::generators::language::script::{LATENCY, ROUNDS, Script};
 
 /// What goes wrong on the side of the leader. A continuation mostly has one kind, but may have it in several splits.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Trouble {
+enum SplitFault {
     /// The leader is elected, but its entries reach no node.
     LostEntries,
     /// The writes of the leader, or of a partner, are lost at the end of the split.
@@ -36,15 +36,15 @@ enum Trouble {
     None,
 }
 
-const TROUBLES: [(Trouble, u32); 8] = [
-    (Trouble::LostEntries, 3),
-    (Trouble::ForgetfulLeader, 1),
-    (Trouble::ForgetfulPartner, 1),
-    (Trouble::Contest, 2),
-    (Trouble::LateOutsiders, 2),
-    (Trouble::Reads, 1),
-    (Trouble::Impairment, 1),
-    (Trouble::None, 3),
+const FAULTS: [(SplitFault, u32); 8] = [
+    (SplitFault::LostEntries, 3),
+    (SplitFault::ForgetfulLeader, 1),
+    (SplitFault::ForgetfulPartner, 1),
+    (SplitFault::Contest, 2),
+    (SplitFault::LateOutsiders, 2),
+    (SplitFault::Reads, 1),
+    (SplitFault::Impairment, 1),
+    (SplitFault::None, 3),
 ];
 
 /// What the splits of one continuation share.
@@ -76,13 +76,13 @@ pub(super) fn splits(seed: u64, system: &SystemDescription, scenario: &Scenario,
         let (leaders, forgetful) = (danger.contenders.clone(), stalls.then_some(danger.aim.node));
         let mut splits =
             Splits { danger, leaders, side: Vec::new(), forgetful, has_forgotten: None, changes_members };
-        let (trouble, count) = (script.draw.of(&TROUBLES), script.draw.of(&[(1, 2), (2, 4), (3, 4), (4, 2)]));
-        // The splits without trouble show what it has done.
-        let troubled = script.draw.between(1, (count - 1).max(1));
+        let (fault, count) = (script.draw.of(&FAULTS), script.draw.of(&[(1, 2), (2, 4), (3, 4), (4, 2)]));
+        // The splits without a fault show what it has done.
+        let faulty = script.draw.between(1, (count - 1).max(1));
         for number in 0..count {
-            let is_troubled = number < troubled && (number + 1 == troubled || !script.draw.one_in(3));
-            let other = if script.draw.one_in(4) { script.draw.of(&TROUBLES) } else { Trouble::None };
-            script.split(&mut splits, if is_troubled { trouble } else { other });
+            let has_fault = number < faulty && (number + 1 == faulty || !script.draw.one_in(3));
+            let other = if script.draw.one_in(4) { script.draw.of(&FAULTS) } else { SplitFault::None };
+            script.split(&mut splits, if has_fault { fault } else { other });
         }
     }
     script.reunite();
@@ -90,20 +90,20 @@ pub(super) fn splits(seed: u64, system: &SystemDescription, scenario: &Scenario,
 }
 
 impl Script<'_> {
-    fn split(&mut self, splits: &mut Splits<'_>, trouble: Trouble) {
+    fn split(&mut self, splits: &mut Splits<'_>, fault: SplitFault) {
         let (old, leader) = (self.leader, self.next_leader(splits));
         let (side, outsiders) = self.side_of(leader, splits);
         splits.has_forgotten = None;
         self.make_leader(leader);
         self.victim = side.iter().copied().find(|node| *node != leader).unwrap_or(self.victim);
         self.schedule.act(Action::Heal {});
-        let has_rival = trouble == Trouble::Contest || self.draw.one_in(3);
+        let has_rival = fault == SplitFault::Contest || self.draw.one_in(3);
         let rival =
             has_rival.then(|| if outsiders.is_empty() { self.victim } else { self.draw.any_of(&outsiders) });
-        if let Some(rival) = rival.filter(|_| trouble == Trouble::Contest) {
+        if let Some(rival) = rival.filter(|_| fault == SplitFault::Contest) {
             self.contest(rival, splits.leaders.contains(&leader) || splits.leaders.contains(&rival));
         }
-        if trouble == Trouble::LateOutsiders {
+        if fault == SplitFault::LateOutsiders {
             for node in &outsiders {
                 self.schedule.impair(&[Impairment::Clog(*node), Impairment::Pause(*node)]);
             }
@@ -111,8 +111,8 @@ impl Script<'_> {
             self.schedule.act(Action::Partition { groups: vec![targets(&side)] });
         }
         let has_led = splits.leaders.contains(&leader);
-        let is_elected =
-            trouble == Trouble::Contest || has_led && trouble != Trouble::LostEntries && self.draw.one_in(2);
+        let is_elected = fault == SplitFault::Contest
+            || has_led && fault != SplitFault::LostEntries && self.draw.one_in(2);
         if !is_elected {
             self.forget_leaders(&side, has_led);
         }
@@ -122,14 +122,14 @@ impl Script<'_> {
         }
         let end = std::mem::replace(&mut self.schedule.now, begin);
         if !is_elected
-            && matches!(trouble, Trouble::ForgetfulLeader | Trouble::ForgetfulPartner)
+            && matches!(fault, SplitFault::ForgetfulLeader | SplitFault::ForgetfulPartner)
             && self.draw.one_in(2)
         {
             // The disk stalls in the middle of the last campaign.
             self.schedule.now = Span(end.0 - self.election_time().0);
             self.wait_up_to(2);
         }
-        self.begin_trouble(trouble);
+        self.begin_fault(fault);
         self.schedule.now = end;
         splits.leaders.retain(|node| *node != leader && Some(*node) != rival);
         splits.leaders.extend(rival);
@@ -143,12 +143,12 @@ impl Script<'_> {
         }
         self.ask_both_sides(old, &stale);
         self.release(90);
-        if matches!(trouble, Trouble::LateOutsiders | Trouble::Impairment) {
+        if matches!(fault, SplitFault::LateOutsiders | SplitFault::Impairment) {
             self.wait_up_to(2);
         }
         splits.side = side;
         if let Some(node) =
-            splits.forgetful.take().or((trouble == Trouble::ForgetfulLeader).then_some(leader))
+            splits.forgetful.take().or((fault == SplitFault::ForgetfulLeader).then_some(leader))
         {
             splits.leaders.retain(|other| *other != node);
             splits.has_forgotten = Some(node);
@@ -199,20 +199,20 @@ impl Script<'_> {
         (others, outsiders)
     }
 
-    fn begin_trouble(&mut self, trouble: Trouble) {
+    fn begin_fault(&mut self, fault: SplitFault) {
         let (leader, partner) = (self.leader, self.victim);
-        match trouble {
-            Trouble::LostEntries => self.drop_entries_of(leader),
-            Trouble::ForgetfulLeader => self.schedule.impair(&[Impairment::LoseWrites(leader)]),
-            Trouble::ForgetfulPartner => self.schedule.impair(&[Impairment::LoseWrites(partner)]),
-            Trouble::Reads => {
+        match fault {
+            SplitFault::LostEntries => self.drop_entries_of(leader),
+            SplitFault::ForgetfulLeader => self.schedule.impair(&[Impairment::LoseWrites(leader)]),
+            SplitFault::ForgetfulPartner => self.schedule.impair(&[Impairment::LoseWrites(partner)]),
+            SplitFault::Reads => {
                 for _ in 0..6 {
                     self.wait_up_to(3);
                     self.schedule.read(Target::Node(partner), ReadModeName::Follower);
                 }
             }
-            Trouble::Impairment => self.impair(),
-            Trouble::Contest | Trouble::LateOutsiders | Trouble::None => {}
+            SplitFault::Impairment => self.impair(),
+            SplitFault::Contest | SplitFault::LateOutsiders | SplitFault::None => {}
         }
     }
 
