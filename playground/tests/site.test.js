@@ -14,12 +14,12 @@ test("the page links to the licences of its dependencies, which are not in the o
   assert.ok(!read("service-worker.js").includes(NOTICES));
 });
 
-test("all files that a visit downloads have at most 1 MB with gzip", (t) => {
+test("all files that a visit downloads have at most 2 MB with gzip", (t) => {
   const names = readdirSync(process.env.SITE, { recursive: true });
   const files = names.filter((name) => name.includes(".") && name !== NOTICES);
   const bytes = files.reduce((sum, name) => sum + gzipSync(readFileSync(join(process.env.SITE, name))).length, 0);
   t.diagnostic(`${bytes} bytes`);
-  assert.ok(bytes <= 1_000_000);
+  assert.ok(bytes <= 2_000_000);
 });
 
 pageTest("the content security policy allows only the site's own files and WebAssembly", async (page) => {

@@ -1,7 +1,6 @@
 //! The one record of what a system shows, assumes, supports and promises.
 
 use super::invalid_field::InvalidField;
-use super::playground::IS_PLAYGROUND;
 use crate::base::capabilities::{Capabilities, CapabilitiesExt, Feature, Shows};
 use crate::base::design::DeclaredDesign;
 use crate::base::excuse::Excuse;
@@ -264,10 +263,7 @@ impl Declaration {
 
     /// The workloads of a server; none if it has other commands.
     pub fn workloads(&self) -> &[Workload] {
-        match &self.server {
-            Some(server) if !IS_PLAYGROUND => &server.workloads,
-            _ => &[],
-        }
+        self.server.as_ref().map_or(&[], |server| &server.workloads)
     }
 
     /// Whether it is a server of whose updates a power loss may leave only a prefix.

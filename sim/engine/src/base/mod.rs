@@ -14,7 +14,6 @@ pub mod catch_panic;
 pub mod internal_error;
 pub mod interleaving;
 pub mod interruption;
-pub mod playground;
 pub mod program;
 pub mod work_counter;
 pub mod fault;

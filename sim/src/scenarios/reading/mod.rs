@@ -17,7 +17,6 @@ pub(super) mod unused;
 
 use super::diagnostic::json_path;
 use super::{Diagnostics, Problem, Scenario, SystemDescription, bundled, validation};
-use crate::base::playground::IS_PLAYGROUND;
 use std::fs::File;
 use std::io::Read;
 use std::path::Path;
@@ -34,7 +33,7 @@ impl SystemDescription {
         let mut diagnostics = Diagnostics::new(name, text);
         normalize::normalize(&mut tree, schema_tree::scenario(), &mut diagnostics);
         // A bundled scenario is written for its size.
-        let is_bundled = !IS_PLAYGROUND && bundled().iter().any(|entry| entry.text == text);
+        let is_bundled = bundled().iter().any(|entry| entry.text == text);
         if !is_bundled {
             cluster_size::fill_in(&mut tree, &self.declaration);
         }

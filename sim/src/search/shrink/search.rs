@@ -14,7 +14,6 @@ use super::test_setup::keeps_setup;
 use super::trials::{Failing, Outcome, Trial, outcomes};
 use super::{Failure, Options, Premise, Progress, ShrinkError};
 use crate::base::interruption::has_ended_a_run;
-use crate::base::playground::IS_PLAYGROUND;
 use crate::base::property::Property;
 use crate::base::randomness::Randomness;
 use crate::base::time::{Span, Time};
@@ -160,7 +159,7 @@ impl<'a> Search<'a> {
     }
 
     pub(super) fn is_of_server(&self) -> bool {
-        !IS_PLAYGROUND && self.system().declaration.server.is_some()
+        self.system().declaration.server.is_some()
     }
 
     /// That of the best scenario, or that which the system has built in.

@@ -13,7 +13,6 @@ mod varying_words;
 pub use level::Level;
 pub(crate) use masks::SOURCE_EXTENSIONS;
 
-use super::playground::IS_PLAYGROUND;
 use super::short_text::{printable, without_colors};
 use fields::Fields;
 
@@ -56,9 +55,6 @@ impl LogLine {
 
     pub fn read_in(context: Context<'_>, line: &str) -> Self {
         let masked = |text: &str| masks::masked(text, context);
-        if IS_PLAYGROUND {
-            return Self { template: line.to_owned(), ..Self::default() };
-        }
         let line = without_colors(&line[..line.floor_char_boundary(READ_BYTES_MAX)]);
         let (text, Fields { level, message, others, inner_lines }) = Fields::at_end_of(line.trim());
         let (level_in_text, words) = header::without_times_and_threads(text);

@@ -4,7 +4,6 @@ use super::{Answer, ClientEvent, Judge, Situation};
 use crate::base::declaration::Declaration;
 use crate::base::excuse::Excuse;
 use crate::base::node_role::NodeRoles;
-use crate::base::playground::IS_PLAYGROUND;
 use crate::base::property::{Property, Sentence, Violation};
 use crate::base::time::Time;
 use crate::checking::convergent::{
@@ -68,10 +67,8 @@ impl<R: Replica> Judge<R> {
         run: &Situation<'_, R>,
         event: &ClientEvent<R::Application>,
     ) -> Result<(), Violation> {
-        let Some(convergence) = self
-            .convergence
-            .as_mut()
-            .filter(|_| !IS_PLAYGROUND && self.checkers.is_some() && !self.has_lost_needed_data)
+        let Some(convergence) =
+            self.convergence.as_mut().filter(|_| self.checkers.is_some() && !self.has_lost_needed_data)
         else {
             return Ok(());
         };
@@ -132,7 +129,7 @@ impl<R: Replica> Judge<R> {
         run: &Situation<'a, R>,
     ) -> Option<(&'a ConvergentHistory<R::Application>, Nodes<'a, R>)> {
         let Convergence { history, states } =
-            self.convergence.as_deref().filter(|_| !IS_PLAYGROUND && self.checkers.is_some())?;
+            self.convergence.as_deref().filter(|_| self.checkers.is_some())?;
         Some((history, Nodes { hosts: run.hosts, states }))
     }
 }

@@ -13,7 +13,6 @@ pub(crate) use entry::{Weight, messages};
 pub(crate) use failed_tests::failed_tests;
 pub(crate) use recent_logs::RecentLogs;
 
-use crate::base::playground::IS_PLAYGROUND;
 use entry::{Entry, entries};
 
 /// So many entries before the last one are searched.
@@ -41,9 +40,6 @@ pub(crate) fn templates_of_abort(text: &str) -> Vec<String> {
 
 /// For a panic or an exception, with the lines that were printed `before` and `after` its message.
 pub(crate) fn templates_of_panic(before: &[&str], message: &str, after: &[&str]) -> Vec<String> {
-    if IS_PLAYGROUND {
-        return Vec::new();
-    }
     with_causes(&Entry::of_panic(message, after), &entries(before), false)
 }
 

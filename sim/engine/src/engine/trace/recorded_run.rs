@@ -2,7 +2,6 @@
 
 use super::{DataFlow, Detail, EventLine, PlacedDetail, Record, TraceEvent, TraceLine};
 use crate::base::history::RecordedEvent;
-use crate::base::playground::IS_PLAYGROUND;
 use crate::base::time::Time;
 use crate::base::version::Version;
 use crate::engine::features::RunFeatures;
@@ -104,7 +103,7 @@ pub impl Recording {
 
     #[inline]
     fn is_of_server(&self) -> bool {
-        !IS_PLAYGROUND && self.internal.has_sockets_and_files
+        self.internal.has_sockets_and_files
     }
 
     /// The line at this position of the trace.

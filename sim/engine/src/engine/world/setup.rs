@@ -4,7 +4,6 @@ use crate::base::capabilities::{Capabilities, Feature};
 use crate::base::declaration::Declaration;
 use crate::base::fault::FaultKind;
 use crate::base::observation::{HardStateFact, View};
-use crate::base::playground::IS_PLAYGROUND;
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::{Span, Time};
 use crate::engine::host::clock::Clock;
@@ -85,7 +84,7 @@ pub(super) fn host<R: Replica>(
             base_sync(scenario, id),
         )
         .with_blank(replica_type.blank_disk)
-        .with_files(declaration.server.as_ref().filter(|_| !IS_PLAYGROUND).map(|server| {
+        .with_files(declaration.server.as_ref().map(|server| {
             let faults =
                 scenario.host_faults.iter().copied().filter(|fault| !deployment.rules_out(fault.kind()));
             ServerFiles::new(server.posix_names, &Vec::from_iter(faults))

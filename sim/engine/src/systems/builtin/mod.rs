@@ -3,7 +3,6 @@
 pub mod raft_replica;
 pub mod bug_catalogue;
 
-use crate::base::playground::IS_PLAYGROUND;
 use crate::base::randomness::Randomness;
 use crate::engine::report::RunReport;
 use crate::engine::run::{Settings, by_application, run_world};
@@ -48,8 +47,7 @@ fn run_with_or_without_bugs<A: TestedApplication>(
     random: &mut Randomness,
     settings: Settings<'_>,
 ) -> (RunReport, Recording) {
-    // Without a bug both make the same run, so the download of the playground needs only one.
-    if !IS_PLAYGROUND && scenario.injected.is_empty() {
+    if scenario.injected.is_empty() {
         run_world(ReplicaType::<RaftReplica<A>>::OWN, &(), specification, scenario, random, settings)
     } else {
         run_world(

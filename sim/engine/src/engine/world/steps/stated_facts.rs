@@ -1,7 +1,6 @@
 //! Holds the facts that nodes state until their writes are durable, and then passes them to the judge.
 
 use super::{Stop, World};
-use crate::base::playground::IS_PLAYGROUND;
 use crate::base::property::Property;
 use crate::checking::Statement;
 use crate::engine::trace::Detail;
@@ -29,9 +28,6 @@ impl<R: Replica> World<'_, R> {
     /// Checks the facts of a node that wait for no write any more.
     #[inline(never)]
     pub(super) fn count_durable_facts(&mut self, node: usize) -> Result<(), Stop> {
-        if IS_PLAYGROUND {
-            unreachable!("our Raft states no facts");
-        }
         let nodes = self.hosts.len();
         let host = &mut self.hosts[node];
         let count = host.held_facts.partition_point(|(after, ..)| *after <= host.disk.synced());
