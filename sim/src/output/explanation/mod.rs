@@ -45,7 +45,6 @@ use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::engine::report::{RunReport, RunReportExt};
 use crate::engine::trace::{Recording, RecordingExt};
-use crate::interface::host::machine::ADVICE_ON_MARKS;
 use seaworthy_core::types::NodeId;
 use selection::Rank;
 pub(crate) use servers::{TOLD_INTERRUPTIONS_MAX, interruptions};
@@ -131,19 +130,7 @@ impl Explanation {
         let names = &recording.internal().services;
         notes.extend(versions::notes(report, recording).iter().map(|note| with_names(note, names)));
         if recording.is_of_server() {
-            let advised =
-                ADVICE_ON_MARKS.iter().filter(|(mark, ..)| report.reached.marks.contains_key(*mark));
-            notes.extend(advised.map(|(.., advice)| (*advice).to_owned()));
-            let settings = recording.internal().settings.join(", ");
-            notes.extend((!settings.is_empty()).then(|| format!("Settings of this run: {settings}.")));
-            notes.extend(servers::client_errors::note(report, recording));
-            notes.extend(recording.internal().needed_faults.iter().cloned().chain(omission(recording)));
-            return servers::explain(
-                Self { statement, notes, ..Self::default() },
-                report,
-                recording,
-                &subjects,
-            );
+            return servers::explain(statement, notes, report, recording, &subjects);
         }
         let run = Steps::new(recording, Time::ZERO + report.virtual_time);
         let mut selection = evidence::select(report, &run, &subjects);

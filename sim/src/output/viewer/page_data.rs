@@ -199,10 +199,12 @@ impl PageData {
         let PageDataBuilder {
             lines, bands, absences, calls, client_lines, mut operations, positions, ..
         } = builder;
-        if recording.is_of_server() {
-            operations.iter_mut().for_each(Operation::put_into_words);
-        }
         let explanation = (failed || report.violation.is_some()).then(|| Explanation::new(report, recording));
+        let (is_of_server, mut path) = (recording.is_of_server(), Vec::new());
+        if is_of_server {
+            operations.iter_mut().for_each(Operation::put_into_words);
+            path.extend(explanation.iter().flat_map(|_| path_of_data(report, recording)));
+        }
         let position = |operation| positions.get(&operation).copied();
         let involved = explanation.iter().flat_map(|explanation| &explanation.operations);
         let involved: Vec<usize> = involved.copied().filter_map(position).collect();
@@ -233,7 +235,7 @@ impl PageData {
             progress: progress(recording),
             states: state_changes(recording),
             has_own_words: recording.internal().has_system_text,
-            is_of_server: recording.is_of_server(),
+            is_of_server,
             services: services.clone(),
             absences,
             cuts: cut_periods(&recording.trace, end),
@@ -247,8 +249,7 @@ impl PageData {
             wrong: involved.first().copied(),
             orders: orders.filter_map(|order| order.renamed(position)).map(Order::from).collect(),
             cycle,
-            why: explanation
-                .map(|explanation| Why::new(explanation, path_of_data(report, recording), recording)),
+            why: explanation.map(|explanation| Why::new(explanation, path, recording)),
             processes: None,
             sources: Vec::new(),
         }

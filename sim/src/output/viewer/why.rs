@@ -53,7 +53,7 @@ impl Why {
             notes.extract_if(.., |note| note.starts_with(LEAD)).map(|note| note[LEAD.len()..].to_owned()),
         );
         let step = |ShownStep { at, number, node, is_fact, text, message, line, lines, .. }| {
-            let own = lines.first().filter(|_| recording.is_of_server()).map(|line| recording.line(*line));
+            let own = lines.first().map(|line| recording.line(*line));
             let (note, client_text) =
                 (own.and_then(kind_of_note), own.and_then(|line| text_at_client(line, recording)));
             let node = node.map(|node| node.get());

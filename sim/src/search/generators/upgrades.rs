@@ -36,22 +36,15 @@ const FAULTS: [Fault; 8] = [
     Fault::ResetConnections,
 ];
 
-pub(super) fn write(script: &mut Script<'_>) {
-    let is_server = script.system.declaration.server.is_some();
-    if !is_server && script.draw.one_in(4) {
-        return script.other_plot_with_two_versions();
-    }
-    let unit = if is_server { script.servers_to_upgrade() } else { script.cluster_to_upgrade() };
+pub(super) fn write<'a>(script: &mut Script<'a>) {
+    let (unit, add_clients): (Span, fn(&mut Script<'a>)) = match script.system.declaration.server {
+        Some(_) => (script.servers_to_upgrade(), Script::clients_of_servers),
+        None if script.draw.one_in(4) => return script.other_plot_with_two_versions(),
+        None => (script.cluster_to_upgrade(), Script::clients_with_varied_data),
+    };
     let stop = Rollout::new(script, unit).write();
     script.end_at(script.schedule.now);
-    if is_server {
-        ServerRun::continuing(script, |run| {
-            serve_until_the_end(run);
-            await_old_version(run);
-        });
-    } else {
-        script.clients_with_varied_data();
-    }
+    add_clients(script);
     if let Some(workload) = &mut script.scenario.workload {
         workload.stop = stop;
     }
@@ -78,7 +71,15 @@ impl Script<'_> {
         unit
     }
 
-    /// The same for any other system. Its limits are so small that a short run has snapshots of several chunks.
+    fn clients_of_servers(&mut self) {
+        ServerRun::continuing(self, |run| {
+            serve_until_the_end(run);
+            await_old_version(run);
+        });
+    }
+
+    /// Chooses the cluster of a system that is no server, and returns the unit of time. Its limits are so small that a short run has
+    /// snapshots of several chunks.
     fn cluster_to_upgrade(&mut self) -> Span {
         self.choose(&[
             Nodes(&[(3, 6), (5, 1)]),

@@ -241,17 +241,16 @@ pub(crate) fn shrink_with_premise(
         .system()
         .validate_scenario(scenario)
         .map_err(|problems| ShrinkError::Invalid(problems[0].message.clone()))?;
-    let mut search = Search::begin(scenario, seed, options, premise)?;
+    let is_server = options.simulator.system().declaration.server.is_some();
+    let mut search = Search::begin(scenario, seed, options, premise, is_server)?;
     if let Failure::Misses(_) = search.failure() {
         search.effort.set_optional(true);
         simplify_scenario::drop_features(&mut search);
         // With other times or names, the expectation would say something else.
         explicit_timeline::write_out(&mut search);
         simplify_rules::drop_counted_events(&mut search);
-    } else if search.is_of_server() {
-        wait::with_short_wait(&mut search, servers::reduce);
     } else {
-        wait::with_short_wait(&mut search, reduce);
+        wait::with_short_wait(&mut search, if is_server { servers::reduce } else { reduce });
     }
     Ok(search.finish())
 }

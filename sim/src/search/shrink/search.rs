@@ -63,6 +63,8 @@ pub(super) struct Search<'a> {
     known: KnownRuns,
     recent: Mutex<KnownRuns>,
     options: &'a Options<'a>,
+    /// Whether a run costs far more than its recording. Then none is repeated to record it, and candidates get less extra time.
+    has_slow_runs: bool,
     stage: &'static str,
 }
 
@@ -76,14 +78,14 @@ impl<'a> Search<'a> {
         seed: u64,
         options: &'a Options<'a>,
         premise: Premise<'a>,
+        has_slow_runs: bool,
     ) -> Result<Self, ShrinkError> {
         let (simulator, panics) = (options.simulator, |panic| ShrinkError::Panics { seed, panic });
         let run = |scenario: &Scenario, seed| {
             let scenario = ending_at_first_violation(scenario);
             simulator.simulate_with(&scenario, Randomness::seeded(seed), seed, WorldOptions::default())
         };
-        let is_of_server = simulator.system().declaration.server.is_some();
-        let first_run = || match is_of_server {
+        let first_run = || match has_slow_runs {
             true => record(simulator, &ending_at_first_violation(scenario), seed),
             false => run(scenario, seed),
         };
@@ -97,7 +99,7 @@ impl<'a> Search<'a> {
         });
         let same = same.map_err(panics)?;
         let cut = ending(simulator, whole.clone(), Time::ZERO + first.virtual_time);
-        let (run, best) = if is_of_server && first.violation.is_some() {
+        let (run, best) = if has_slow_runs && first.violation.is_some() {
             (RecordedRun::uncut(whole, (first.clone(), recording)), cut)
         } else {
             // What follows the failure should not matter, but there must be a result even if it does.
@@ -127,6 +129,7 @@ impl<'a> Search<'a> {
             known: KnownRuns::default(),
             recent: Mutex::default(),
             options,
+            has_slow_runs,
             stage: "begin",
         };
         search.check_need_of_bugs()?;
@@ -156,10 +159,6 @@ impl<'a> Search<'a> {
 
     pub(super) fn system(&self) -> &SystemDescription {
         self.options.simulator.system()
-    }
-
-    pub(super) fn is_of_server(&self) -> bool {
-        self.system().declaration.server.is_some()
     }
 
     /// That of the best scenario, or that which the system has built in.
@@ -195,7 +194,7 @@ impl<'a> Search<'a> {
     pub(super) fn enter(&mut self, stage: &'static str) {
         self.stage = stage;
         self.effort.on_stage(self.run.size.steps);
-        if self.is_of_server() {
+        if self.has_slow_runs {
             self.report_progress();
         }
     }
@@ -407,7 +406,7 @@ impl<'a> Search<'a> {
         if !has_last_phase(&scenario) && self.same.failure.ends_run() {
             // The candidate may need more time than the best scenario, which ends when it fails.
             let longest = self.longest.max(scenario.duration);
-            let more = if self.is_of_server() { scenario.duration.0 / 8 } else { scenario.duration.0 };
+            let more = if self.has_slow_runs { scenario.duration.0 / 8 } else { scenario.duration.0 };
             scenario.duration = Span(scenario.duration.0 + more + GRACE.0).min(longest);
         }
         if self.system().validate_scenario(&scenario).is_err()
@@ -420,7 +419,7 @@ impl<'a> Search<'a> {
     }
 
     fn run_candidate(&self, scenario: Scenario, seeds: &[u64], max_steps: u64) -> Outcome {
-        let records_next = self.is_of_server() && self.same.failure.property().is_some() && seeds.len() == 1;
+        let records_next = self.has_slow_runs && self.same.failure.property().is_some() && seeds.len() == 1;
         let mut runs = CandidateRuns { records_next, ..self.runs() };
         // A panic is another bug than the one that is shrunk.
         let at = catch_panic(|| self.same.time_in(&mut runs, [&self.best, &scenario], seeds, max_steps));

@@ -13,7 +13,7 @@ const LINES_MAX: usize = 4;
 const LENGTH_MAX: usize = 200;
 
 /// `None` unless operations have stayed without an answer, and a client has printed something about them.
-pub(in super::super) fn note(report: &RunReport, recording: &Recording) -> Option<String> {
+pub(super) fn note(report: &RunReport, recording: &Recording) -> Option<String> {
     report.evidence().rule.filter(|broken| *broken == rule::OPERATIONS_END)?;
     let (mut waiting, mut answered) = (SortedMap::new(), BTreeSet::new());
     for event in &recording.history {

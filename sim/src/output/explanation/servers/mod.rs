@@ -19,7 +19,7 @@ mod stalls;
 mod services;
 mod exchanges;
 mod logs;
-pub(super) mod client_errors;
+mod client_errors;
 
 pub(crate) use data_path::PathItem;
 pub(crate) use exchanges::{TOLD_INTERRUPTIONS_MAX, interruptions};
@@ -27,7 +27,7 @@ pub(crate) use services::{line_with_names, with_names};
 
 use super::action_text::action_text;
 use super::subjects::{Subjects, subjects_of};
-use super::{Explanation, LEAD, ShownStep};
+use super::{Explanation, LEAD, ShownStep, omission};
 use crate::base::history::{Completion, HistoryEvent};
 use crate::base::shared_sort::SharedSort;
 use crate::base::sorted_map::SortedMap;
@@ -36,6 +36,7 @@ use crate::engine::report::{RunReport, RunReportExt};
 use crate::engine::trace::{
     Detail, EventLine, FileCall, Note, Record, Recording, RecordingExt, TestEvent, TraceEvent, TraceLine,
 };
+use crate::interface::host::machine::ADVICE_ON_MARKS;
 use crate::scenarios::model::Action;
 use exit_loops::{ExitLoop, exit_loops};
 use lead::Lead;
@@ -89,12 +90,9 @@ fn follow<'a>(
     (operations, lead)
 }
 
-/// The way of the values that the failure of a server is about. Empty for any other run. It is followed a second time, because the
+/// The way of the values that the failure of a server is about. It is followed a second time, because the
 /// released [`Explanation`] has no field for it.
 pub(crate) fn path_of_data(report: &RunReport, recording: &Recording) -> Vec<PathItem> {
-    if !recording.is_of_server() {
-        return Vec::new();
-    }
     let (operations, lead) = follow(report, recording, &subjects_of(report, recording));
     data_path::data_path(&Vec::from_iter(recording.lines()), &lead.unwrap_or_default().trails, &operations).0
 }
@@ -106,18 +104,25 @@ pub(super) fn place_of_wrong_answer(report: &RunReport, recording: &Recording) -
     Some((recording.trace[wrong.answer_left?.checked_sub(1)?].step, node))
 }
 
-/// Adds the first sentences, the steps and the states to the explanation of a server's run.
+/// The explanation of a server's run. It has the `statement` and the `notes` that any system gets.
 pub(super) fn explain(
-    mut explanation: Explanation,
+    statement: Option<String>,
+    mut notes: Vec<String>,
     report: &RunReport,
     recording: &Recording,
     subjects: &Subjects,
 ) -> Explanation {
+    let advised = ADVICE_ON_MARKS.iter().filter(|(mark, ..)| report.reached.marks.contains_key(*mark));
+    notes.extend(advised.map(|(.., advice)| (*advice).to_owned()));
+    let settings = recording.internal().settings.join(", ");
+    notes.extend((!settings.is_empty()).then(|| format!("Settings of this run: {settings}.")));
+    notes.extend(client_errors::note(report, recording));
+    notes.extend(recording.internal().needed_faults.iter().cloned().chain(omission(recording)));
     let (trace, nodes) = (&Vec::from_iter(recording.lines())[..], subjects.nodes.iter().copied().collect());
     let mut story = Story { trace, chosen: SortedMap::new(), nodes, loops: exit_loops(recording, trace) };
     let names = &recording.internal().services;
     let loops = story.loops.iter().rev().take(LOOPS_MAX).rev();
-    explanation.notes.extend(loops.map(|each| with_names(&each.note(trace), names)));
+    notes.extend(loops.map(|each| with_names(&each.note(trace), names)));
     let (operations, lead) = follow(report, recording, subjects);
     let of_failed_start = || failed_start::lead(report.violation.as_ref()?, recording, trace, &story.loops);
     let mut lead = lead.or_else(of_failed_start).unwrap_or_default();
@@ -130,7 +135,7 @@ pub(super) fn explain(
         lead.sentences.extend(stalls::cut_short(&trace[first..], &story.nodes));
     }
     if !lead.sentences.is_empty() {
-        explanation.notes.insert(0, format!("{LEAD}{}", with_names(&lead.sentences.join(" "), names)));
+        notes.insert(0, format!("{LEAD}{}", with_names(&lead.sentences.join(" "), names)));
     }
     // What came before an update is no cause of its loss, unless shrinking has kept it, or it has harmed the disk.
     let since = if lead.tells_loss && !recording.internal().is_shrunk { trace[first].at } else { Time::ZERO };
@@ -161,17 +166,18 @@ pub(super) fn explain(
         Vec::from_iter(story.chosen.iter().map(|(line, is_fact)| story.step(*line, *is_fact, names)));
     steps.extend(actions(recording));
     steps.sort_shared_by_key(|step| (step.line, !step.lines.is_empty()));
-    explanation.notes.extend(exchanges::notes(recording).into_iter().chain(services::note(names)));
+    notes.extend(exchanges::notes(recording).into_iter().chain(services::note(names)));
     let state = |line: &EventLine| match line.event? {
         TraceEvent::End(text) => Some(format!("{}: {text}", with_names(&line.node?.to_string(), names))),
         _ => None,
     };
     Explanation {
+        statement,
+        notes,
         left_out: trace.len() - story.chosen.len(),
         steps,
         states: trace.iter().filter_map(state).collect(),
         operations: subjects.operations.clone(),
-        ..explanation
     }
 }
 
