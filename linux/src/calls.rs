@@ -6,14 +6,16 @@ use crate::io::calls::{
 use crate::io::endpoints::{devices, epoll, eventfd, inotify, signalfd, timerfd};
 use crate::io::sockets::{message_calls, option_calls, setup_calls};
 use crate::kernel::Kernel;
+use crate::machine;
 use crate::memory::{mapping_calls, segments};
 use crate::outcome::{Errno, Outcome, Stop, unsupported};
+use crate::process::futex;
 use crate::process::{attributes, creation, ending, execution, scheduling};
 use crate::real::cpu::Registers;
 use crate::real::voidstar::MESSAGE_CALL;
 use crate::signals::{frame, signal_calls};
+use crate::time::{clock, timers};
 use crate::users::{capability_calls, id_calls};
-use crate::{clock, futex, machine, timers};
 use syscalls::Sysno;
 
 /// Each line has a call, its arguments, and the function that performs it. The function's types convert the registers.

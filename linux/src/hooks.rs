@@ -1,7 +1,7 @@
 //! How the kernel reaches the floor above it, which decides what runs on the host.
 
 use crate::kernel::Kernel;
-use crate::protocol::Request;
+use crate::simulator::protocol::Request;
 use seaworthy_protocol::host::HostEvent;
 
 /// The last four hooks run within a system call. They may only note what has happened, or tell the simulator.

@@ -1,14 +1,14 @@
 //! The start of a host: it answers `hello`, and at `start` it joins a kernel and a driver.
 
 use crate::blocks::describe_code;
-use crate::connection::Connection;
 use crate::driver::{Driver, Launch};
 use crate::io;
 use crate::kernel::Kernel;
 use crate::outcome::Stop;
-use crate::output::Ending;
-use crate::protocol::{Input, InputKind, Inspect, Start};
 use crate::real::{confinement, heap, turns, vdso};
+use crate::simulator::connection::Connection;
+use crate::simulator::output::Ending;
+use crate::simulator::protocol::{Input, InputKind, Inspect, Start};
 use seaworthy_protocol::inspection::Order;
 use serde_json::json;
 use std::process::ExitCode;

@@ -3,7 +3,7 @@
 //! The kernel has no stack for a waiting thread. A call that must wait returns a [`Wait`], and runs again from its start
 //! when the wait is over. So a waiting thread holds nothing, and can be killed or copied at any time.
 
-use crate::scheduler::Channel;
+use crate::process::scheduler::Channel;
 pub(crate) use rustix::io::Errno;
 
 /// The value for the program, or why there is none.
@@ -58,7 +58,7 @@ impl Wait {
         Self { channels, ..Self::default() }
     }
 
-    /// Also runs the call again at this time of [`Clock::now`](crate::clock::Clock::now).
+    /// Also runs the call again at this time of [`Clock::now`](crate::time::clock::Clock::now).
     pub(crate) fn until(self, deadline: impl Into<Option<u64>>) -> Self {
         Self { deadline: deadline.into(), ..self }
     }

@@ -6,7 +6,7 @@
 use crate::calls::{self, SystemCall};
 use crate::kernel::Kernel;
 use crate::process::Pid;
-use crate::protocol::Start;
+use crate::simulator::protocol::Start;
 use std::fs::File;
 use std::io::{BufWriter, Write};
 use std::path::Path;

@@ -9,7 +9,7 @@ pub(crate) use copies::describe_code;
 
 use crate::kernel::Kernel;
 use crate::memory::MappedFile;
-use crate::protocol::Start;
+use crate::simulator::protocol::Start;
 use seaworthy_protocol::blocks::{Block, BlockReport, MarkedCopies, ProgramId, ProgramKind};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;

@@ -9,6 +9,8 @@ mod blocks;
 mod own_go;
 mod debug_files;
 mod description;
+pub(crate) mod stack;
+pub(crate) mod sanitizers;
 
 pub(crate) use blocks::is_trap_of_program;
 pub(crate) use functions::Unindexed;

@@ -1,7 +1,7 @@
 //! The assertions and marks that programs state. A program writes them as lines to `/proc/seaworthy`, which a real machine lacks.
 
 use crate::kernel::Kernel;
-use crate::output::Ending;
+use crate::simulator::output::Ending;
 use seaworthy_protocol::commands::{NAME_RULE, is_name};
 use seaworthy_protocol::host::Call;
 use serde::Deserialize;

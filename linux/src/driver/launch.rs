@@ -1,10 +1,10 @@
 //! The two ways in which the host's program is started: to answer `hello`, or as one start of a host.
 
-use crate::host_names::HostNames;
 use crate::machine::Machine;
+use crate::machine::host_names::HostNames;
 use crate::process::attributes::Limit;
-use crate::protocol::Start;
-use crate::search_cache;
+use crate::processor::search_cache;
+use crate::simulator::protocol::Start;
 use seaworthy_protocol::commands::{COMMANDS_VARIABLE, Commands, HELLO_VARIABLE, TRACE_VARIABLE};
 use serde::de::DeserializeOwned;
 use serde_json::Value;

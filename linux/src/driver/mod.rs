@@ -23,11 +23,11 @@ mod user_command;
 
 pub(crate) use launch::Launch;
 
-use crate::clock::SECOND;
 use crate::hooks::Hooks;
 use crate::kernel::Kernel;
 use crate::machine::OPERATOR;
-use crate::protocol::{Request, Start};
+use crate::simulator::protocol::{Request, Start};
+use crate::time::clock::SECOND;
 use forbidden_lines::ForbiddenLines;
 use line_client::LineClient;
 use new_lines::NewLines;

@@ -7,7 +7,7 @@ use super::subscription::Subscription;
 use crate::io::{DriverPipe, Stdio};
 use crate::kernel::Kernel;
 use crate::process::Exit;
-use crate::protocol::Request;
+use crate::simulator::protocol::Request;
 use seaworthy_protocol::commands::Commands;
 use seaworthy_protocol::requests::as_text;
 use seaworthy_protocol::workloads::{Access, OperationType};

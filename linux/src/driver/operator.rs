@@ -2,11 +2,11 @@
 
 use super::requests::{Action, Exchange, Expected, Links, Outcome, Question};
 use super::shell::{Job, Shell};
-use crate::clock::SECOND;
 use crate::io::Stdio;
 use crate::kernel::Kernel;
-use crate::output::Ending;
 use crate::process::Exit;
+use crate::simulator::output::Ending;
+use crate::time::clock::SECOND;
 use seaworthy_protocol::commands::Commands;
 use seaworthy_protocol::host::{Call, HostId, MemberStep, MemberStepExt, host_with_number};
 use std::collections::BTreeMap;

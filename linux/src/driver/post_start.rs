@@ -4,7 +4,7 @@ use super::shell::{Job, LOGGED, Shell};
 use crate::io;
 use crate::kernel::Kernel;
 use crate::process::Exit;
-use crate::protocol::Start;
+use crate::simulator::protocol::Start;
 use seaworthy_protocol::commands::Role;
 use seaworthy_protocol::commands::services::Hook;
 use seaworthy_protocol::host::machine::MachineChange;

@@ -2,7 +2,7 @@
 
 use super::assertions::Assertion;
 use crate::kernel::Kernel;
-use crate::output::Ending;
+use crate::simulator::output::Ending;
 use seaworthy_protocol::host::Call;
 use seaworthy_protocol::host::sdk::{SdkNotice, name_of_message};
 use serde::Deserialize;

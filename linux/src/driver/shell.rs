@@ -1,13 +1,13 @@
 //! Starts the commands of a system file, each with the variables of its host.
 
-use crate::host_names::HostNames;
 use crate::io::{self, DriverPipe, Stdio};
 use crate::kernel::Kernel;
 use crate::machine::OPERATOR;
+use crate::machine::host_names::HostNames;
 use crate::outcome::{Errno, Stop};
-use crate::output::Ending;
 use crate::process::{Command, Exit, Pid};
-use crate::protocol::Start;
+use crate::simulator::output::Ending;
+use crate::simulator::protocol::Start;
 use seaworthy_protocol::commands::{CommandLine, Commands};
 use seaworthy_protocol::host::{HostId, HostIdExt};
 use seaworthy_protocol::requests::as_text;
@@ -57,7 +57,7 @@ impl Shell {
         let folder = container
             .working_dir
             .clone()
-            .unwrap_or_else(|| crate::shown_folder::path_of(&commands.folder, &kernel.machine.root));
+            .unwrap_or_else(|| crate::machine::shown_folder::path_of(&commands.folder, &kernel.machine.root));
         let service = commands.role_of_host(start.node).map(|role| &role.service);
         let (of_role, unset) =
             service.map(|it| (it.variables.clone(), it.unset_variables.clone())).unwrap_or_default();

@@ -3,7 +3,7 @@
 use super::shell::{Job, Shell, Variables};
 use crate::io::{self, DriverPipe, EntryKind, Stdio};
 use crate::kernel::Kernel;
-use crate::output::Ending;
+use crate::simulator::output::Ending;
 use seaworthy_protocol::commands::{CommandLine, Commands, NAME_RULE, is_name};
 use seaworthy_protocol::host::Call;
 use seaworthy_protocol::test_commands::{SUITE, TestKind, TestOrder, TestReport};

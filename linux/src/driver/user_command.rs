@@ -3,7 +3,7 @@
 use super::shell::{Job, Shell, Variables};
 use crate::io::{DriverPipe, Stdio};
 use crate::kernel::Kernel;
-use crate::scheduler::Channel;
+use crate::process::scheduler::Channel;
 use seaworthy_protocol::inspection::{InputNeed, Observed};
 
 pub(super) struct UserCommand {

@@ -13,7 +13,7 @@ use super::pseudo_files::{ETC_DEVICE, FIRST_TMPFS_DEVICE, etc};
 use crate::kernel::Kernel;
 use crate::machine::USER;
 use crate::outcome::{Errno, Result, Stop, unsupported};
-use crate::output::Ending;
+use crate::simulator::output::Ending;
 use crate::users::{Credentials, Owner, accounts};
 use seaworthy_protocol::commands::containers::{Container, InlineFile, Mount, volume_directory};
 use seaworthy_protocol::host::machine::MachineChange;

@@ -14,7 +14,7 @@ use crate::kernel::Kernel;
 use crate::memory::MappedFile;
 use crate::outcome::{Errno, Result};
 use crate::process::Pid;
-use crate::scheduler::Channel;
+use crate::process::scheduler::Channel;
 use seaworthy_protocol::host::machine::Look;
 use std::rc::Rc;
 

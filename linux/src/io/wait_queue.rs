@@ -2,7 +2,7 @@
 
 use crate::kernel::Kernel;
 use crate::process::Pid;
-use crate::scheduler::Channel;
+use crate::process::scheduler::Channel;
 use crate::signals::SignalInfo;
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;

@@ -5,7 +5,7 @@
 
 use crate::kernel::Kernel;
 use crate::outcome::{Stop, Wait};
-use crate::scheduler::Channel;
+use crate::process::scheduler::Channel;
 
 #[derive(Default)]
 pub(super) struct Withheld {

@@ -176,7 +176,7 @@ impl Map {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::random::Random;
+    use crate::machine::random::Random;
 
     #[test]
     fn a_map_agrees_with_a_list_of_pages() {

@@ -16,8 +16,8 @@ pub(crate) use map::{MappedFile, Mapping, MarkedCopy};
 pub(crate) use reuse::Snapshot;
 pub(crate) use spaces::{STACK_TOP, SpaceId};
 
+use crate::machine::random::Fingerprint;
 use crate::outcome::{Errno, Result};
-use crate::random::Fingerprint;
 use crate::real::pages;
 use bytemuck::Pod;
 use segments::Segments;

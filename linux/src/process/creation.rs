@@ -2,13 +2,13 @@
 
 use super::failures::LastWrites;
 use super::{INIT, Pid, Preparation, Process, Thread, attributes, execution};
-use crate::boot::HostFault;
 use crate::io::{self, Stdio};
 use crate::kernel::Kernel;
+use crate::machine::boot::HostFault;
 use crate::memory::{Address, SpaceId};
 use crate::outcome::{Errno, Outcome, Result, Wait, unsupported};
+use crate::process::scheduler::Channel;
 use crate::real::cpu::Context;
-use crate::scheduler::Channel;
 use crate::signals::ProcessSignals;
 use crate::users::Credentials;
 use libc::{CLONE_FILES, CLONE_FS, CLONE_SIGHAND, CLONE_THREAD, CLONE_VFORK, CLONE_VM};

@@ -2,7 +2,7 @@
 
 use super::{Pid, Preparation, Process};
 use crate::kernel::Kernel;
-use crate::scheduler::Channel;
+use crate::process::scheduler::Channel;
 use crate::{calls, io};
 
 impl Kernel {

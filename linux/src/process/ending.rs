@@ -1,13 +1,13 @@
 //! How threads and processes end, and how their parents wait for that.
 
 use super::{Exit, INIT, Pid, Process, Thread};
-use crate::clock::Usage;
 use crate::io;
 use crate::kernel::Kernel;
 use crate::memory::Address;
 use crate::outcome::{Errno, Outcome, Result, Wait};
-use crate::scheduler::Channel;
+use crate::process::scheduler::Channel;
 use crate::signals::SignalInfo;
+use crate::time::clock::Usage;
 use bytemuck::Zeroable;
 use libc::{WCONTINUED, WEXITED, WNOHANG, WNOWAIT, WSTOPPED};
 

@@ -6,7 +6,7 @@ use crate::io;
 use crate::kernel::Kernel;
 use crate::memory::Address;
 use crate::outcome::{Errno, Outcome, Result};
-use crate::scheduler::Channel;
+use crate::process::scheduler::Channel;
 
 /// Linux's limits on one string, and on all arguments and variables with their pointers.
 const LONGEST_STRING: usize = 128 << 10;

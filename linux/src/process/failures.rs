@@ -1,11 +1,12 @@
 //! What the kernel knows about a process that fails: its signal, its stack, and what it has printed last.
 
 use super::{Exit, Pid};
-use crate::clock::SECOND;
+use crate::code::sanitizers;
 use crate::kernel::Kernel;
-use crate::protocol::{Failure, FailureKind};
 use crate::real::cpu::Fault;
-use crate::{sanitizers, signals};
+use crate::signals;
+use crate::simulator::protocol::{Failure, FailureKind};
+use crate::time::clock::SECOND;
 use libc::{SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGSYS, SIGTRAP};
 use std::collections::VecDeque;
 

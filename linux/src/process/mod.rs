@@ -10,6 +10,8 @@ pub(crate) mod deadlock;
 pub(crate) mod attributes;
 pub(crate) mod scheduling;
 mod table;
+pub(crate) mod scheduler;
+pub(crate) mod futex;
 
 pub(crate) use creation::Command;
 pub(crate) use table::Table;
@@ -21,7 +23,7 @@ use crate::outcome::{Errno, PendingCall, Result};
 use crate::real::cpu::Context;
 use crate::signals::{self, ProcessSignals, ThreadSignals};
 use crate::stalls::{Followed, Stall};
-use crate::timers::Timer;
+use crate::time::timers::Timer;
 use crate::users::Credentials;
 use attributes::{Limit, Settings};
 use failures::LastWrites;

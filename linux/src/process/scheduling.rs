@@ -1,10 +1,10 @@
 //! The processors and the policy of a thread. A program reads them back, but they do not change which thread runs.
 
 use super::Pid;
-use crate::clock::Timespec;
 use crate::kernel::Kernel;
 use crate::memory::Address;
 use crate::outcome::{Errno, Outcome};
+use crate::time::clock::Timespec;
 
 /// A new thread inherits it.
 #[derive(Clone, Copy)]

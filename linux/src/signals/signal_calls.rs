@@ -1,12 +1,12 @@
 //! The calls that send signals, wait for them, and say what they do.
 
 use super::{Action, SIGNALS, SignalInfo, UNBLOCKABLE, bit};
-use crate::clock::Timespec;
 use crate::kernel::Kernel;
 use crate::memory::Address;
 use crate::outcome::{Errno, Outcome, Wait};
+use crate::process::scheduler::Channel;
 use crate::process::{INIT, Pid};
-use crate::scheduler::Channel;
+use crate::time::clock::Timespec;
 
 pub(crate) fn sigaction(kernel: &mut Kernel, signal: i32, new: Address, old: Address, size: u64) -> Outcome {
     let new = kernel.memory.read_optional::<Action>(new)?;

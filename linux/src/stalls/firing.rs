@@ -7,8 +7,8 @@
 
 use super::sites::{Function, Kind};
 use super::visits::{Spot, Visits};
+use crate::machine::random::Random;
 use crate::memory::{CodePage, PAGE};
-use crate::random::Random;
 use seaworthy_protocol::stalls::CodePlace;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 

@@ -12,13 +12,13 @@ mod without_sites;
 
 pub(crate) use without_sites::Followed;
 
-use crate::clock::SECOND;
 use crate::kernel::Kernel;
 use crate::machine::OPERATOR;
 use crate::memory::{Address, CodePage};
 use crate::outcome::Wait;
-use crate::protocol::{Input, Start};
 use crate::real::cpu::{Fault, Trap};
+use crate::simulator::protocol::{Input, Start};
+use crate::time::clock::SECOND;
 use firing::Firing;
 use pace::Pace;
 use seaworthy_protocol::commands::SHORT_STALL;

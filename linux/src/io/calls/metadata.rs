@@ -1,7 +1,6 @@
 //! The calls that read and set the permissions, owners and times of files.
 
 use super::arguments::inode_at;
-use crate::clock::{SECOND, Timespec, Timeval};
 use crate::io::descriptors::{any_description, description};
 use crate::io::errors::{only_flags, require};
 use crate::io::files::inode::Times;
@@ -13,6 +12,7 @@ use crate::io::files::watches::notify;
 use crate::kernel::Kernel;
 use crate::memory::Address;
 use crate::outcome::{Errno, Outcome, Result};
+use crate::time::clock::{SECOND, Timespec, Timeval};
 use std::rc::Rc;
 
 const LOOKUP_FLAGS: i32 = libc::AT_SYMLINK_NOFOLLOW | libc::AT_EMPTY_PATH;

@@ -1,6 +1,5 @@
 //! `poll` and `select`.
 
-use crate::clock::{Timespec, Timeval};
 use crate::io::description::limit_wait;
 use crate::io::descriptors::description;
 use crate::io::errors::require;
@@ -9,6 +8,7 @@ use crate::io::withheld::await_next_part;
 use crate::kernel::Kernel;
 use crate::memory::Address;
 use crate::outcome::{Errno, Outcome, Stop, Wait};
+use crate::time::clock::{Timespec, Timeval};
 use bytemuck::{Pod, Zeroable};
 
 /// A `pollfd`.

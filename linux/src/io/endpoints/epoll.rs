@@ -1,6 +1,5 @@
 //! An epoll instance. As in Linux, a change puts a watch on a list, and a wait examines only that list.
 
-use crate::clock::Timespec;
 use crate::io::description::{Description, Endpoint, limit_wait};
 use crate::io::descriptors::{description, install, with_description};
 use crate::io::errors::{only_flags, require};
@@ -11,6 +10,7 @@ use crate::io::withheld::await_next_part;
 use crate::kernel::Kernel;
 use crate::memory::Address;
 use crate::outcome::{Errno, Outcome, Result, Wait};
+use crate::time::clock::Timespec;
 use bytemuck::{Pod, Zeroable};
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};

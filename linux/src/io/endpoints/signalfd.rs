@@ -8,7 +8,7 @@ use crate::io::wait_queue::{Events, READABLE, WaitQueue, events_if};
 use crate::kernel::Kernel;
 use crate::memory::Address;
 use crate::outcome::{Errno, Outcome, Result, Wait};
-use crate::scheduler::Channel;
+use crate::process::scheduler::Channel;
 use crate::signals::SignalInfo;
 use std::cell::Cell;
 

@@ -1,6 +1,5 @@
 //! A timer with a descriptor.
 
-use crate::clock::Timespec;
 use crate::io::buffers::Buffers;
 use crate::io::description::{Description, Endpoint, limit_wait};
 use crate::io::descriptors::{description, install};
@@ -9,6 +8,7 @@ use crate::io::wait_queue::{Events, READABLE, WaitQueue, events_if};
 use crate::kernel::Kernel;
 use crate::memory::Address;
 use crate::outcome::{Errno, Outcome, Result, Wait};
+use crate::time::clock::Timespec;
 use std::cell::Cell;
 use std::rc::Rc;
 

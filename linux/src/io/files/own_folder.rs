@@ -1,10 +1,10 @@
-//! The folder of the system file and those above it, at [their fixed paths](crate::shown_folder).
+//! The folder of the system file and those above it, at [their fixed paths](crate::machine::shown_folder).
 
 use super::inode::{Body, Directory, Inode, Name, Source};
 use super::inputs::RealFolder;
 use super::volume::Volume;
 use crate::kernel::Kernel;
-use crate::shown_folder::{self, LEVELS, STEP, TOP, is_tmp};
+use crate::machine::shown_folder::{self, LEVELS, STEP, TOP, is_tmp};
 use std::cell::OnceCell;
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;

@@ -3,8 +3,8 @@
 use super::content::Content;
 use super::inode::{Body, Inode, Name, Times};
 use super::volume::{Volume, VolumeKind};
-use crate::boot::HostFault;
 use crate::kernel::Kernel;
+use crate::machine::boot::HostFault;
 use crate::outcome::{Result, unsupported};
 use seaworthy_protocol::host::machine::{FileAttributes, MachineChange};
 use seaworthy_protocol::host::{Call, FileKind};

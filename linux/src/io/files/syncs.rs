@@ -3,7 +3,7 @@
 use super::mappings::report_mapped_writes;
 use crate::kernel::Kernel;
 use crate::outcome::{Errno, Outcome, Wait};
-use crate::scheduler::Channel;
+use crate::process::scheduler::Channel;
 use seaworthy_protocol::host::Call;
 use seaworthy_protocol::host::machine::MachineChange;
 use std::collections::{BTreeMap, BTreeSet};

@@ -2,8 +2,8 @@
 
 use super::inode::{Inode, Times};
 use super::reports::report_attributes;
-use crate::boot::HostFault;
 use crate::kernel::Kernel;
+use crate::machine::boot::HostFault;
 
 /// The tick of a Linux with 250 Hz, in nanoseconds.
 const TICK: u64 = 4_000_000;

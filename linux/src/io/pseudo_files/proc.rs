@@ -1,7 +1,6 @@
 //! The files of `/proc` that describe the whole machine.
 
 use super::tree::{add_line, add_link, add_text};
-use crate::clock::SECOND;
 use crate::io::calls::control::PIPE_SIZE_MAX;
 use crate::io::files::inode::Inode;
 use crate::io::sockets::bindings::EPHEMERAL_PORTS;
@@ -9,6 +8,7 @@ use crate::io::sockets::interfaces::interfaces;
 use crate::io::sockets::listing;
 use crate::kernel::Kernel;
 use crate::machine::{MEMORY_SIZE, RELEASE};
+use crate::time::clock::SECOND;
 use std::rc::Rc;
 
 /// The settings below `/proc/sys`. They have the values that servers ask for.

@@ -1,10 +1,10 @@
 //! The directory of each process and thread in `/proc`. Nothing here is kept: each lookup makes a new inode.
 
 use super::mounts;
-use crate::clock::SECOND;
 use crate::io::files::inode::{Body, Device, Inode, Name, Source, Text};
 use crate::kernel::Kernel;
 use crate::process::{INIT, Pid, Process};
+use crate::time::clock::SECOND;
 use crate::users::Ids;
 use std::rc::Rc;
 

@@ -3,7 +3,6 @@
 use super::address::{SocketAddress, is_local, own_ip};
 use super::options::{BINDS_FREELY, ONLY_IPV6, REUSES_ADDRESS, REUSES_PORT};
 use super::socket::{Binding, Kind, PortUse, Socket, State};
-use crate::clock::SECOND;
 use crate::io::descriptors::table;
 use crate::io::errors::require;
 use crate::io::files::changes::create;
@@ -11,6 +10,7 @@ use crate::io::files::inode::Body;
 use crate::io::files::paths::{Lookup, find, resolve};
 use crate::kernel::Kernel;
 use crate::outcome::{Errno, Result, unsupported};
+use crate::time::clock::SECOND;
 use std::net::{IpAddr, SocketAddr};
 use std::ops::RangeInclusive;
 use std::rc::Rc;

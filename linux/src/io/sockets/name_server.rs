@@ -1,9 +1,9 @@
 //! Answers the programs that ask DNS with the names of all hosts (RFC 1035 §4.1). It is a part of the host, so no
 //! fault of the network reaches it.
 
-use crate::boot::HostFault;
-use crate::host_names::LOCALHOST;
 use crate::kernel::Kernel;
+use crate::machine::boot::HostFault;
+use crate::machine::host_names::LOCALHOST;
 use seaworthy_protocol::host::machine::MachineChange;
 use std::net::{Ipv4Addr, SocketAddr};
 

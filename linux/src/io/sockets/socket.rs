@@ -7,7 +7,7 @@ use crate::io::wait_queue::{ANY_CHANGE, READABLE, WaitQueue};
 use crate::kernel::Kernel;
 use crate::outcome::{Errno, Result};
 use crate::process::Pid;
-use crate::scheduler::Channel;
+use crate::process::scheduler::Channel;
 use seaworthy_protocol::host::HostStart;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, VecDeque};

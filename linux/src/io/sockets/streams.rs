@@ -4,12 +4,12 @@ use super::address::Family;
 use super::inbox::{Envelope, Receipt};
 use super::options::{IDLE_SECONDS, KEEPS_ALIVE, PROBE_COUNT, PROBE_SECONDS, SEND_BUFFER, USER_TIMEOUT};
 use super::socket::{Kind, Link, Socket, State};
-use crate::boot::HostFault;
 use crate::io::buffers::Buffers;
 use crate::io::errors::require;
 use crate::io::files::mappings::report_mapped_writes;
 use crate::io::wait_queue::{ANY_CHANGE, WRITABLE};
 use crate::kernel::Kernel;
+use crate::machine::boot::HostFault;
 use crate::outcome::{Errno, Result};
 use seaworthy_protocol::host::Call;
 

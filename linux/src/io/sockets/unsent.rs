@@ -4,10 +4,10 @@
 
 use super::options::USER_TIMEOUT;
 use super::socket::{Socket, State};
-use crate::clock::SECOND;
 use crate::kernel::Kernel;
 use crate::outcome::{Errno, Result, Wait};
-use crate::scheduler::{Alarm, Channel};
+use crate::process::scheduler::{Alarm, Channel};
+use crate::time::clock::SECOND;
 use seaworthy_protocol::host::WINDOW;
 
 /// Linux's default for the buffer of a receiver.

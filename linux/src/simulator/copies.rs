@@ -1,8 +1,8 @@
 //! The input `copy`, which makes a second host in the same state, between two steps.
 
+use super::protocol::CopyRequest;
 use crate::kernel::Kernel;
 use crate::memory::{Image, PAGE, SpaceId};
-use crate::protocol::CopyRequest;
 use crate::real::copying::Side;
 use crate::real::turns::Handover;
 use crate::trace::Trace;

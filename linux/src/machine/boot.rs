@@ -1,10 +1,10 @@
 //! What a start of the host takes from its machine: the host faults that the kernel carries out, the uptime and the process ids.
 
-use crate::clock::SECOND;
+use super::random::Random;
 use crate::kernel::Kernel;
 use crate::process::Pid;
-use crate::protocol::Start;
-use crate::random::Random;
+use crate::simulator::protocol::Start;
+use crate::time::clock::SECOND;
 use seaworthy_protocol::host::Call;
 use seaworthy_protocol::host::machine::MachineChange;
 use std::ops::Range;

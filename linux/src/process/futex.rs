@@ -1,10 +1,10 @@
 //! Futexes: threads that wait on a word of memory.
 
-use crate::clock::Timespec;
 use crate::kernel::Kernel;
 use crate::memory::{Address, WordId};
 use crate::outcome::{Errno, Outcome, Result, Wait, unsupported};
 use crate::process::Pid;
+use crate::time::clock::Timespec;
 use libc::{FUTEX_CLOCK_REALTIME, FUTEX_CMP_REQUEUE, FUTEX_PRIVATE_FLAG, FUTEX_REQUEUE};
 use libc::{FUTEX_LOCK_PI, FUTEX_TRYLOCK_PI, FUTEX_UNLOCK_PI};
 use libc::{FUTEX_WAIT, FUTEX_WAIT_BITSET, FUTEX_WAKE, FUTEX_WAKE_BITSET, FUTEX_WAKE_OP};

@@ -3,8 +3,8 @@
 use crate::kernel::Kernel;
 use crate::memory::Address;
 use crate::outcome::{Errno, Outcome, Result, Wait};
-use crate::protocol::Start;
 use crate::real::vdso::ClockPage;
+use crate::simulator::protocol::Start;
 use bytemuck::{Pod, Zeroable};
 use libc::{CLOCK_BOOTTIME, CLOCK_MONOTONIC, CLOCK_MONOTONIC_COARSE, CLOCK_MONOTONIC_RAW};
 use libc::{CLOCK_REALTIME, CLOCK_REALTIME_COARSE, CLOCK_TAI};

@@ -1,11 +1,11 @@
 //! Instructions that trap. The host carries out those whose real results would not repeat, such as `rdtsc` and `cpuid`.
 
-use crate::cpuid_sites::{CPUID, REPLACED_CPUID};
+use super::cpuid_sites::{CPUID, REPLACED_CPUID};
+use super::processor_model::Model;
+use super::replaced_instructions::Sites;
 use crate::kernel::{Kernel, TRAP_TIME};
-use crate::processor_model::Model;
 use crate::real::cpu::Fault;
 use crate::real::{confinement, pages};
-use crate::replaced_instructions::Sites;
 
 /// The time stamp counter runs at 2 GHz.
 const CYCLES_PER_NANOSECOND: u64 = 2;

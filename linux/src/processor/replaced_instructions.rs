@@ -4,13 +4,13 @@
 //! bytes also occur inside of other instructions and in tables, where a change would corrupt the program. So each
 //! occurrence is checked by decoding its function.
 
+use super::{cpuid_sites, search_cache};
 use crate::code::Code;
 use crate::kernel::Kernel;
 use crate::memory::{Address, MappedFile, Mapping, PAGE};
 use crate::outcome::Result;
 use crate::real::cpu::{ARITHMETIC_FLAGS, Registers};
 use crate::real::pages::FileView;
-use crate::{cpuid_sites, search_cache};
 use iced_x86::{Decoder, DecoderOptions, Mnemonic};
 use std::collections::BTreeMap;
 use std::ops::Range;

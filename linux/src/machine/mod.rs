@@ -1,12 +1,17 @@
 //! The machine that a program sees: its name, its processors and its root.
 
-use crate::clock::SECOND;
-use crate::host_names::HostNames;
+pub(crate) mod boot;
+pub(crate) mod host_names;
+pub(crate) mod shown_folder;
+pub(crate) mod random;
+
 use crate::kernel::Kernel;
 use crate::memory::Address;
 use crate::outcome::{Errno, Outcome};
 use crate::process::attributes::Limit;
-use crate::protocol::Start;
+use crate::simulator::protocol::Start;
+use crate::time::clock::SECOND;
+use host_names::HostNames;
 use std::net::Ipv4Addr;
 use std::path::PathBuf;
 

@@ -1,8 +1,8 @@
 //! The kernel's conversation with the simulator: one output and one input for each step.
 
+use super::protocol::{Input, InputKind, Inspect};
 use crate::io;
 use crate::kernel::Kernel;
-use crate::protocol::{Input, InputKind, Inspect};
 use crate::real::turns;
 use rustix::io::Errno;
 use seaworthy_protocol::host::HostEvent;

@@ -1,6 +1,6 @@
 //! The output of a step, while it is collected.
 
-use crate::shown_folder::append_with_real_paths;
+use crate::machine::shown_folder::append_with_real_paths;
 use seaworthy_protocol::blocks::{BlockReport, START_OF_OUTPUT};
 use seaworthy_protocol::host::{Call, HostStart};
 use serde::Serialize;

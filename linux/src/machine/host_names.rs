@@ -1,7 +1,7 @@
 //! The names and the addresses of all hosts of a run.
 
-use crate::boot::HostFault;
-use crate::protocol::Start;
+use super::boot::HostFault;
+use crate::simulator::protocol::Start;
 use seaworthy_protocol::commands::services::name_in_role;
 use seaworthy_protocol::commands::{Commands, Role};
 use seaworthy_protocol::host::machine::free_address_of;

@@ -2,12 +2,12 @@
 //!
 //! Computing takes no virtual time. So a timer of CPU time counts only calls, readings of the clock, and spin loops.
 
-use crate::clock::{self, SECOND, Timespec, Timeval};
+use super::clock::{self, SECOND, Timespec, Timeval};
 use crate::kernel::Kernel;
 use crate::memory::Address;
 use crate::outcome::{Errno, Outcome, Result};
 use crate::process::Pid;
-use crate::scheduler::Alarm;
+use crate::process::scheduler::Alarm;
 use crate::signals::{self, SignalInfo};
 use bytemuck::{Pod, Zeroable};
 

@@ -1,8 +1,8 @@
 //! Which threads can run, and what the others wait for.
 
+use crate::machine::random::Random;
 use crate::outcome::Wait;
 use crate::process::Pid;
-use crate::random::Random;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// One call in so many lets another thread run first.

@@ -1,0 +1,7 @@
+//! The processor that programs see: its model, and the instructions that the host carries out itself.
+
+pub(crate) mod instructions;
+pub(crate) mod replaced_instructions;
+mod cpuid_sites;
+pub(crate) mod processor_model;
+pub(crate) mod search_cache;

@@ -1,0 +1,7 @@
+//! What the host and the simulator say to each other, and what happens between two steps.
+
+pub(crate) mod connection;
+pub(crate) mod protocol;
+pub(crate) mod output;
+pub(crate) mod copies;
+mod awaited_call;
