@@ -55,7 +55,9 @@ pub fn main() -> ExitCode {
                 Ok(()) => json!({}),
                 Err(error) => json!({"error": error.to_string()}),
             }),
-            InputKind::Request | InputKind::Copy | InputKind::Other => connection.send_value(&json!({})),
+            InputKind::Request | InputKind::Checkpoint | InputKind::Other => {
+                connection.send_value(&json!({}))
+            }
         }
     };
     // The simulator names a role for a client too.

@@ -17,12 +17,12 @@ use crate::process::linked::LinkedPrograms;
 use crate::process::scheduler::{Alarm, Scheduler};
 use crate::process::{Exit, Pid, Process, Table, Thread};
 use crate::processor::instructions::Processor;
-use crate::real::copying::Side;
+use crate::real::checkpointing::Side;
 use crate::real::cpu::Trap;
 use crate::real::turns::Handover;
 use crate::real::vdso::ClockPage;
+use crate::simulator::checkpoints::PendingCheckpoint;
 use crate::simulator::connection::Connection;
-use crate::simulator::copies::PendingCopy;
 use crate::simulator::output::{Ending, Output};
 use crate::simulator::protocol::Start;
 use crate::spin::SpinSearch;
@@ -82,7 +82,7 @@ pub(crate) struct Kernel {
     pub(crate) connection: Connection,
     /// Whether the host is between two steps.
     pub(crate) awaits_input: bool,
-    pub(crate) copy: Option<PendingCopy>,
+    pub(crate) checkpoint: Option<PendingCheckpoint>,
     /// The simulator's time in this step. The clock runs ahead of it while threads work.
     pub(crate) step_began: u64,
     /// Whether overdue timers wait for the next step.
@@ -132,7 +132,7 @@ impl Kernel {
             trace: Trace::new(start),
             connection,
             awaits_input: false,
-            copy: None,
+            checkpoint: None,
             step_began: start.now * 1_000,
             holds_timers: false,
             failures: Failures::default(),
@@ -148,10 +148,10 @@ impl Kernel {
         self.stalls.seed = seed;
     }
 
-    /// Runs threads until another real process is needed. `copied` is the result of a [`Handover::Copy`].
-    pub(crate) fn run(&mut self, copied: Option<Result<Side, Errno>>) -> Handover {
-        if let Some(result) = copied {
-            self.finish_copy(result);
+    /// Runs threads until another real process is needed. `checkpointed` is the result of a [`Handover::Checkpoint`].
+    pub(crate) fn run(&mut self, checkpointed: Option<Result<Side, Errno>>) -> Handover {
+        if let Some(result) = checkpointed {
+            self.finish_checkpoint(result);
         }
         self.memory.begin_turn();
         loop {
@@ -164,7 +164,7 @@ impl Kernel {
                 {
                     return handover;
                 }
-                match self.copy.take().map(|copy| self.continue_copy(copy)) {
+                match self.checkpoint.take().map(|checkpoint| self.continue_checkpoint(checkpoint)) {
                     Some(Some(handover)) => return handover,
                     Some(None) => {}
                     None => self.take_input(),

@@ -77,7 +77,7 @@ fn top_of_layer(kernel: &mut Kernel, disk: &Rc<Inode>, name: &str) -> Result<Rc<
     layers::store(kernel, &top).map(|()| top)
 }
 
-/// Comes once paths can be resolved. A key that does not fit the root ends the host.
+/// Sets up the user, `/etc` and the mounts. Call it once paths can be resolved. A key that does not fit the root ends the host.
 pub(super) fn set_up(kernel: &mut Kernel, container: &Container, host: &HostStart) -> Result<()> {
     let is_new = host.machine.as_ref().is_none_or(|machine| machine.origins.is_empty());
     kernel.users.first = Rc::new(Credentials::new([0; 2], Vec::new()));

@@ -1,4 +1,4 @@
-//! The address spaces of a copy of the host.
+//! The address spaces of a checkpoint of the host.
 //!
 //! Real processes cannot be forked together, because they share their descriptors. So only the one with the largest space is
 //! forked. Each other space leaves an image in the heap, from which a new real process builds it when it is first needed.
@@ -24,10 +24,10 @@ const PAGES_PER_READ: u64 = 8 << 10;
 pub(crate) type Image = BTreeMap<Address, Box<[u8]>>;
 
 impl Memory {
-    /// The spaces that must be [imaged](Self::take_image) for a copy, each in its turn. The last one is forked.
+    /// The spaces that must be [imaged](Self::take_image) for a checkpoint, each in its turn. The last one is forked.
     ///
-    /// `None` if no copy would behave like the original.
-    pub(crate) fn spaces_to_copy(&self) -> Option<Vec<SpaceId>> {
+    /// `None` if no checkpoint would behave like the original.
+    pub(crate) fn spaces_to_checkpoint(&self) -> Option<Vec<SpaceId>> {
         let held = self.spaces.iter().filter(|(id, space)| {
             !matches!(space.holder, Holder::Nothing(_)) && (0 < space.users || **id == self.first)
         });
@@ -37,7 +37,7 @@ impl Memory {
         (is_small && !self.spaces.values().any(|space| space.layout.is_wiped_on_fork)).then_some(ids)
     }
 
-    /// That of the current space. If it will be forked, only the pages that the copy must map again.
+    /// That of the current space. If it will be forked, only the pages that the checkpoint must map again.
     pub(crate) fn take_image(&self, is_forked: bool) -> Result<Image, Errno> {
         let parts = self.space().layout.map.parts();
         self.image_of(parts.filter(|(_, mapping)| !is_forked || has_file_in_memory(mapping)), usize::MAX)
@@ -77,8 +77,8 @@ impl Memory {
         PageTable::open().ok()?.written_pages(range).ok()
     }
 
-    /// In the one real process of a new copy, with the images of [`spaces_to_copy`](Self::spaces_to_copy).
-    pub(crate) fn begin_copy(&mut self, mut images: BTreeMap<SpaceId, Image>) {
+    /// In the one real process of a new checkpoint, with the images of [`spaces_to_checkpoint`](Self::spaces_to_checkpoint).
+    pub(crate) fn begin_checkpoint(&mut self, mut images: BTreeMap<SpaceId, Image>) {
         self.first = self.current;
         // Remains may have mappings of the original's files.
         if self.space().remains.is_some() {

@@ -8,7 +8,7 @@ pub(crate) mod cpu;
 pub(crate) mod floats;
 pub(crate) mod pages;
 pub(crate) mod turns;
-pub(crate) mod copying;
+pub(crate) mod checkpointing;
 mod elf_library;
 pub(crate) mod vdso;
 pub(crate) mod voidstar;

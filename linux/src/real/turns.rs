@@ -2,7 +2,7 @@
 //!
 //! They share the heap and the table of real descriptors. All are children of the first one, and die with it.
 
-use super::copying::{self, Side};
+use super::checkpointing::{self, Side};
 use super::pages::{self, MAPPABLE};
 use super::{call, cpu};
 use rustix::io::Errno;
@@ -24,7 +24,7 @@ pub(crate) enum Handover {
     /// The same without the program's memory, whose pages a fork would have to protect one by one.
     ForkEmpty(Turn),
     /// Makes a second host, with these standard streams and in this process group. Both go on.
-    Copy { streams: [OwnedFd; 3], group: u32 },
+    Checkpoint { streams: [OwnedFd; 3], group: u32 },
 }
 
 /// The real id of the first process, which never ends. Forks inherit it.
@@ -56,7 +56,7 @@ impl Turn {
     }
 }
 
-/// Calls `run` again and again, in whichever process has the turn. After a copy, it gets the result.
+/// Calls `run` again and again, in whichever process has the turn. After a checkpoint, it gets the result.
 ///
 /// No reference to the state exists while another process changes it, or while it is copied.
 pub(crate) fn take_turns<State>(
@@ -65,10 +65,10 @@ pub(crate) fn take_turns<State>(
 ) -> ! {
     let state = Box::into_raw(state);
     become_first();
-    let mut copied = None;
+    let mut checkpointed = None;
     loop {
         // SAFETY: The state is in the shared heap, is never freed, and belongs to the process that has the turn.
-        match run(unsafe { &mut *state }, copied.take()) {
+        match run(unsafe { &mut *state }, checkpointed.take()) {
             Handover::Pass { own, next } => {
                 next.give();
                 own.wait();
@@ -92,9 +92,9 @@ pub(crate) fn take_turns<State>(
                     advise_all(libc::MADV_DOFORK);
                 }
             }
-            Handover::Copy { streams, group } => {
+            Handover::Checkpoint { streams, group } => {
                 // SAFETY: `run` has returned, so nothing borrows the state.
-                copied = Some(unsafe { copying::copy_host(&streams, group) });
+                checkpointed = Some(unsafe { checkpointing::checkpoint_host(&streams, group) });
             }
         }
     }

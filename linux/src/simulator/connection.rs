@@ -42,7 +42,7 @@ impl Connection {
         serde_json::from_slice(&self.received[..self.line_length]).expect("the simulator sends valid inputs")
     }
 
-    /// After a large step, they would be most of what a copy needs.
+    /// After a large step, they would be most of what a checkpoint needs.
     pub(crate) fn free_buffers(&mut self) {
         self.received.drain(..std::mem::take(&mut self.line_length));
         self.received.shrink_to_fit();
@@ -87,7 +87,7 @@ impl Kernel {
         self.awaits_input = true;
     }
 
-    /// Begins the next step, a copy, or an order.
+    /// Begins the next step, a checkpoint, or an order.
     pub(crate) fn take_input(&mut self) {
         self.connection.receive();
         while self.output.has_ended() {
@@ -95,8 +95,8 @@ impl Kernel {
             self.connection.receive();
         }
         let input: Input = self.connection.parse();
-        if input.kind == InputKind::Copy {
-            return self.on_copy(self.connection.parse());
+        if input.kind == InputKind::Checkpoint {
+            return self.on_checkpoint(self.connection.parse());
         } else if input.kind == InputKind::Inspect {
             self.inspection.owes_output = true;
             return self.on_inspect(self.connection.parse::<Inspect>().order);

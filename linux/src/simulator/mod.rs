@@ -3,5 +3,5 @@
 pub(crate) mod connection;
 pub(crate) mod protocol;
 pub(crate) mod output;
-pub(crate) mod copies;
+pub(crate) mod checkpoints;
 mod awaited_call;

@@ -33,7 +33,8 @@ pub(crate) enum InputKind {
     Hello,
     Start,
     Request,
-    Copy,
+    #[serde(rename = "copy")]
+    Checkpoint,
     Inspect,
     DescribeCode,
     #[serde(other)]
@@ -81,9 +82,9 @@ pub(crate) struct Inspect {
     pub(crate) order: Order,
 }
 
-/// The paths of the pipes that a copy of the host gets, and its process group.
+/// The paths of the pipes that a checkpoint of the host gets, and its process group.
 #[derive(Debug, Deserialize)]
-pub(crate) struct CopyRequest {
+pub(crate) struct CheckpointRequest {
     pub(crate) stdin: String,
     pub(crate) stdout: String,
     pub(crate) stderr: String,

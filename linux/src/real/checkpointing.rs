@@ -1,31 +1,31 @@
 //! Turns this real process into two, of which the new one is the first process of a host of its own.
 //!
-//! A fork copies only private memory. So the copy gets new files in place of all that are in memory, among them the heap.
+//! A fork copies only private memory. So the checkpoint gets new files in place of all that are in memory, among them the heap.
 
 use super::{call, heap, turns, vdso};
 use rustix::fs::{MemfdFlags, OFlags, SeekFrom};
 use rustix::io::Errno;
 use std::os::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd, RawFd};
 
-/// Which of the two hosts a process belongs to after a copy.
+/// Which of the two hosts a process belongs to after a checkpoint.
 pub(crate) enum Side {
     /// With the bytes of the files that were copied.
     Original(u64),
     /// Its mappings of files in memory still show the files of the original.
-    Copy,
+    Checkpoint,
 }
 
-/// Whether a copy gets a file of its own in place of this one. Inputs are open only for reading.
+/// Whether a checkpoint gets a file of its own in place of this one. Inputs are open only for reading.
 fn is_in_memory(file: BorrowedFd<'_>) -> bool {
     rustix::fs::fcntl_getfl(file).is_ok_and(|flags| flags.contains(OFlags::RDWR))
         && rustix::fs::fcntl_get_seals(file).is_ok()
 }
 
-/// The copy has these as its stdin, stdout and stderr, and joins this process group. It is no child of the original.
+/// The checkpoint has these as its stdin, stdout and stderr, and joins this process group. It is no child of the original.
 ///
 /// # Safety
-/// No mutable reference into the heap may be in use: the compiler could keep its changes from memory until after the copy.
-pub(super) unsafe fn copy_host(streams: &[OwnedFd; 3], group: u32) -> Result<Side, Errno> {
+/// No mutable reference into the heap may be in use: the compiler could keep its changes from memory until after the checkpoint.
+pub(super) unsafe fn checkpoint_host(streams: &[OwnedFd; 3], group: u32) -> Result<Side, Errno> {
     let mut files = Vec::new();
     for number in open_descriptors()?.into_iter().filter(|number| is_in_memory(borrow(*number))) {
         files.push((number, rustix::fs::memfd_create(c"copy", MemfdFlags::CLOEXEC)?));
@@ -46,7 +46,7 @@ pub(super) unsafe fn copy_host(streams: &[OwnedFd; 3], group: u32) -> Result<Sid
         Ok(0) => turns::become_first(),
         result => turns::exit(result.is_err().into()),
     }
-    Ok(Side::Copy)
+    Ok(Side::Checkpoint)
 }
 
 /// Gives each descriptor its new file, and leaves the original's memory and group.
@@ -79,7 +79,7 @@ fn open_descriptors() -> Result<Vec<RawFd>, Errno> {
 }
 
 fn borrow(number: RawFd) -> BorrowedFd<'static> {
-    // SAFETY: It is one of the open descriptors, and none is closed during a copy.
+    // SAFETY: It is one of the open descriptors, and none is closed during a checkpoint.
     unsafe { BorrowedFd::borrow_raw(number) }
 }
 

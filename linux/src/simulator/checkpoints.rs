@@ -1,0 +1,91 @@
+//! Makes a checkpoint: a second host in the same state, between two steps. The simulator asks for one with the input `copy`.
+
+use super::protocol::CheckpointRequest;
+use crate::kernel::Kernel;
+use crate::memory::{Image, PAGE, SpaceId};
+use crate::real::checkpointing::Side;
+use crate::real::turns::Handover;
+use crate::trace::Trace;
+use rustix::fs::{Mode, OFlags};
+use rustix::io::Errno;
+use rustix::thread::{CpuSet, sched_setaffinity};
+use serde_json::json;
+use std::collections::{BTreeMap, VecDeque};
+use std::os::fd::OwnedFd;
+
+/// A checkpoint while the real processes make their images.
+pub(crate) struct PendingCheckpoint {
+    request: CheckpointRequest,
+    spaces_left: VecDeque<SpaceId>,
+    images: BTreeMap<SpaceId, Image>,
+}
+
+impl Kernel {
+    pub(crate) fn on_checkpoint(&mut self, request: CheckpointRequest) {
+        // Two hosts would write to the one file of a trace.
+        match self.memory.spaces_to_checkpoint().filter(|_| !matches!(self.trace, Trace::File(_))) {
+            Some(spaces) => {
+                self.checkpoint =
+                    Some(PendingCheckpoint { request, spaces_left: spaces.into(), images: BTreeMap::new() });
+            }
+            None => self.connection.send_value(&json!({"copied": false})),
+        }
+    }
+
+    /// Does the part of one real process, or hands over to it.
+    pub(crate) fn continue_checkpoint(&mut self, mut checkpoint: PendingCheckpoint) -> Option<Handover> {
+        if let Some(handover) = self.memory.pass_to(checkpoint.spaces_left[0]) {
+            self.checkpoint = Some(checkpoint);
+            return Some(handover);
+        }
+        let space = checkpoint.spaces_left.pop_front().expect("the last space ends the checkpoint");
+        let is_last = checkpoint.spaces_left.is_empty();
+        let imaged = self.memory.take_image(is_last).map(|image| checkpoint.images.insert(space, image));
+        if imaged.is_ok() && !is_last {
+            self.checkpoint = Some(checkpoint);
+            return None;
+        }
+        move_to(&checkpoint.request.cores);
+        self.connection.free_buffers();
+        self.output.free_buffers();
+        let streams = imaged.and_then(|_| open_streams(&checkpoint.request));
+        let group = checkpoint.request.group;
+        self.checkpoint = Some(checkpoint);
+        let streams = streams.map_err(|error| self.finish_checkpoint(Err(error))).ok()?;
+        Some(Handover::Checkpoint { streams, group })
+    }
+
+    pub(crate) fn finish_checkpoint(&mut self, result: Result<Side, Errno>) {
+        let checkpoint = self.checkpoint.take().expect("a checkpoint is under way");
+        match result {
+            Ok(Side::Checkpoint) => self.memory.begin_checkpoint(checkpoint.images),
+            Ok(Side::Original(of_files)) => {
+                self.connection.send_value(&json!({"copied": true, "memory": of_files + private_bytes()}));
+            }
+            Err(_) => self.connection.send_value(&json!({"copied": false})),
+        }
+    }
+}
+
+/// A checkpoint inherits the cores of the real process that makes it.
+fn move_to(cores: &[usize]) {
+    let mut set = CpuSet::new();
+    cores.iter().for_each(|core| set.set(*core));
+    // On other cores, the host is only slower.
+    let _ = sched_setaffinity(None, &set);
+}
+
+fn open_streams(
+    CheckpointRequest { stdin, stdout, stderr, .. }: &CheckpointRequest,
+) -> Result<[OwnedFd; 3], Errno> {
+    let open = |path, flags| rustix::fs::open(path, flags, Mode::empty());
+    Ok([open(stdin, OFlags::RDONLY)?, open(stdout, OFlags::WRONLY)?, open(stderr, OFlags::WRONLY)?])
+}
+
+/// The resident memory of this real process that belongs to no file.
+fn private_bytes() -> u64 {
+    let text = std::fs::read_to_string("/proc/self/statm").unwrap_or_default();
+    let pages =
+        |position| text.split(' ').nth(position).and_then(|word| word.parse::<u64>().ok()).unwrap_or(0);
+    pages(1).saturating_sub(pages(2)) * PAGE
+}
