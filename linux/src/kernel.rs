@@ -188,6 +188,7 @@ impl Kernel {
             || self.output.has_ended()
             || self.stalls.asks_again()
             || self.has_made_awaited_call
+            || self.io.shared_volumes.has_unlocked
     }
 
     /// Ends the step if no thread can run in it.
@@ -292,6 +293,7 @@ impl Kernel {
         let call = calls::SystemCall::of(&registers);
         let description = self.describe_call(&call);
         (self.io.has_used_changeable_path, self.io.has_used_disk) = (false, false);
+        self.io.shared_volumes.is_used_by_call = false;
         self.users.is_in_call = true;
         let outcome = call.perform(self);
         self.users.is_in_call = false;
@@ -330,6 +332,7 @@ impl Kernel {
         } else {
             self.restore_signal_mask();
             self.offer_stall_at_call(Some(call.number));
+            self.offer_preemption();
         }
     }
 

@@ -1,13 +1,14 @@
 //! Sets up a host whose whole root is writable: its layers, its user and its mounts.
 //!
 //! Programs do not see the top directory of its disk. That has `root` with the changes of the root, `mount.N` with those of each
-//! mounted real file or folder, and `volume.NAME` for each volume.
+//! mounted real file or folder, and `volume.NAME` for each volume of its own. A shared volume has such a directory for itself.
 
 use super::files::changes::{add_preexisting, new_inode};
 use super::files::inode::{Body, Directory, Inode, MountAccess};
 use super::files::layers::{self, LayerFile, ROOT_LAYER};
 use super::files::paths::{Lookup, Place, child, find, list, resolve};
 use super::files::permissions::{set_owner, set_permissions};
+use super::files::shared_volumes;
 use super::files::volume::Volume;
 use super::pseudo_files::{ETC_DEVICE, FIRST_TMPFS_DEVICE, etc};
 use crate::kernel::Kernel;
@@ -37,7 +38,7 @@ pub(super) fn find_layers(kernel: &mut Kernel, container: &Container, host: &Hos
     for (number, mount) in numbered_mounts(container) {
         if let Some(source) = &mount.source {
             let layer = real_layer(kernel, source.clone())?;
-            kernel.io.layers.tops.insert(layer_name(number), layer);
+            kernel.io.layers.tops.insert(layer_name(number, mount), layer);
         }
     }
     host.machine.iter().for_each(|machine| kernel.io.layers.add_stored(&machine.origins));
@@ -48,8 +49,8 @@ fn numbered_mounts(container: &Container) -> impl Iterator<Item = (u64, &Mount)>
     (1..).zip(container.mounts.iter().flatten())
 }
 
-fn layer_name(mount: u64) -> String {
-    format!("mount.{mount}")
+fn layer_name(number: u64, mount: &Mount) -> String {
+    mount.volume.as_deref().map_or_else(|| format!("mount.{number}"), volume_directory)
 }
 
 fn real_layer(kernel: &mut Kernel, mut path: PathBuf) -> Result<LayerFile> {
@@ -79,7 +80,6 @@ fn top_of_layer(kernel: &mut Kernel, disk: &Rc<Inode>, name: &str) -> Result<Rc<
 
 /// Sets up the user, `/etc` and the mounts. Call it once paths can be resolved. A key that does not fit the root ends the host.
 pub(super) fn set_up(kernel: &mut Kernel, container: &Container, host: &HostStart) -> Result<()> {
-    let is_new = host.machine.as_ref().is_none_or(|machine| machine.origins.is_empty());
     kernel.users.first = Rc::new(Credentials::new([0; 2], Vec::new()));
     let privileges = kernel.users.first.effective;
     let result = cover_etc(kernel);
@@ -91,7 +91,7 @@ pub(super) fn set_up(kernel: &mut Kernel, container: &Container, host: &HostStar
     kernel.users.first = Rc::new(privileged);
     // Only an image can give a directory to its user beforehand.
     let owner = if container.unpacked.is_some() { [0; 2] } else { user.owner() };
-    add_mounts(kernel, container, owner, is_new)?;
+    add_mounts(kernel, container, host, owner)?;
     let own = [("/data", 0o755), ("/tmp", 0o1777)].into_iter().filter(|_| container.unpacked.is_none());
     for (path, mode) in own.chain(container.working_dir.as_deref().map(|path| (path, 0o755))) {
         let result = make_directories(kernel, path.as_ref(), mode, owner);
@@ -149,11 +149,19 @@ fn text_at(kernel: &mut Kernel, path: &str) -> Result<String> {
     Ok(String::from_utf8_lossy(&bytes).into_owned())
 }
 
-fn add_mounts(kernel: &mut Kernel, container: &Container, owner: Owner, is_new: bool) -> Result<()> {
-    let (disk, mut tops) = (Rc::clone(&kernel.io.fixed().data), Vec::new());
+fn add_mounts(kernel: &mut Kernel, container: &Container, host: &HostStart, owner: Owner) -> Result<()> {
+    let is_new = host.machine.as_ref().is_none_or(|machine| machine.origins.is_empty());
+    let mut tops = Vec::new();
     // A volume gets the files of the root, and not those of another mount.
     for (number, mount) in numbered_mounts(container) {
-        let top = if let Some(name) = &mount.volume {
+        let shared = host.machine.as_ref().and_then(|machine| machine.volumes.get(mount.volume.as_ref()?));
+        let disk = match shared {
+            Some(start) => shared_volumes::load(kernel, start, host.disk_size)?,
+            None => Rc::clone(&kernel.io.fixed().data),
+        };
+        let top = if mount.source.is_some() {
+            top_of_layer(kernel, &disk, &layer_name(number, mount))?
+        } else if let Some(name) = &mount.volume {
             let name = volume_directory(name).into_bytes();
             let top = child(kernel, &disk, &name)
                 .map_or_else(|| make_directory(kernel, &disk, &name, 0o755, owner), Ok)?;
@@ -171,10 +179,9 @@ fn add_mounts(kernel: &mut Kernel, container: &Container, owner: Owner, is_new: 
             top.mode.update(|mode| mode | 0o1777);
             top.owner.set(owner);
             top
-        } else if let Some(file) = &mount.file {
-            inline_file(kernel, &Volume::scratch(FIRST_TMPFS_DEVICE + number), file)?
         } else {
-            top_of_layer(kernel, &disk, &layer_name(number))?
+            let file = mount.file.as_ref().expect("the rules demand one of the four keys");
+            inline_file(kernel, &Volume::scratch(FIRST_TMPFS_DEVICE + number), file)?
         };
         tops.push((mount, top));
     }

@@ -174,7 +174,7 @@ pub(crate) fn unlock_unmapped(kernel: &mut Kernel) {
 
 fn unlock_unless_mapped(kernel: &mut Kernel, description: u64, inode: &Rc<Inode>) {
     let owners = [Owner::Description(description), Owner::Flock(description)];
-    if owners.iter().any(|owner| kernel.io.locks.has_owner(inode.id(), *owner))
+    if owners.iter().any(|owner| kernel.io.locks.has_owner(inode.lock_key(), *owner))
         && kernel.memory.has_mapping_of(description)
     {
         kernel.io.locks.closed.push((description, Rc::clone(inode)));
@@ -184,7 +184,8 @@ fn unlock_unless_mapped(kernel: &mut Kernel, description: u64, inode: &Rc<Inode>
 }
 
 pub(super) fn unlock(kernel: &mut Kernel, inode: &Inode, owner: Owner, bytes: std::ops::Range<u64>) {
-    if kernel.io.locks.release(inode.id(), owner, bytes) {
+    if kernel.io.locks.release(inode.lock_key(), owner, bytes) {
+        kernel.io.shared_volumes.note_unlock(inode.lock_key());
         kernel.scheduler.wake(kernel.io.fixed().unlocked);
     }
 }

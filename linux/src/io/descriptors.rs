@@ -4,11 +4,9 @@ use super::description::{Description, unlock};
 use super::errors::require;
 use super::files::inode::Inode;
 use super::files::locks::{Owner, WHOLE_FILE};
-use super::files::shared_volumes::note_look;
 use crate::kernel::Kernel;
 use crate::outcome::{Errno, OnSignal, Outcome, Result, Stop};
 use crate::process::Pid;
-use seaworthy_protocol::host::machine::Look;
 use seaworthy_protocol::host::machine::OUT_OF_DESCRIPTORS;
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -60,9 +58,7 @@ pub(super) fn table_of(kernel: &mut Kernel, pid: Pid) -> &mut Table {
 pub(super) fn any_description(kernel: &mut Kernel, fd: i32) -> Result<Rc<Description>> {
     let description = Rc::clone(&table(kernel).get(fd).ok_or(Errno::BADF)?.description);
     kernel.io.has_used_disk |= description.inode.on_disk().is_some();
-    if !description.inode.is_directory() {
-        note_look(kernel, &description.inode, || Look::Content);
-    }
+    kernel.io.shared_volumes.is_used_by_call |= description.inode.volume.is_shared.get();
     Ok(description)
 }
 
@@ -193,7 +189,7 @@ pub(crate) fn exit(kernel: &mut Kernel, pid: Pid) {
 
 /// No thread of the process waits any longer.
 fn close_all(kernel: &mut Kernel, pid: Pid, closes: fn(&Descriptor) -> bool) {
-    kernel.io.locks.awaited.remove(&pid);
+    kernel.io.locks.awaited.remove(&(None, Owner::Process(pid)));
     for description in std::mem::take(&mut table_of(kernel, pid).awaited).into_values() {
         description.release(kernel);
     }

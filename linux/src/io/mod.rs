@@ -49,7 +49,8 @@ use files::locks::Locks;
 use files::mappings::{Mappings, report_mapped_writes};
 use files::real_files::RealFiles;
 use files::real_tmp::Wanted;
-use files::shared_volumes::{SharedVolumes, find_shared_volumes};
+use files::remote_changes;
+use files::shared_volumes::{self, SharedVolumes};
 use files::syncs::{self, Syncs};
 use files::volume::Volume;
 use files::watches::Watches;
@@ -82,7 +83,7 @@ pub(crate) struct Io {
     pub(crate) has_used_changeable_path: bool,
     /// Whether it has used a path or a descriptor of the disk.
     pub(crate) has_used_disk: bool,
-    shared_volumes: SharedVolumes,
+    pub(crate) shared_volumes: SharedVolumes,
     wanted_in_tmp: Wanted,
     mappings: Mappings,
     syncs: Syncs,
@@ -110,6 +111,11 @@ struct Fixed {
 impl Io {
     fn fixed(&self) -> &Fixed {
         self.fixed.as_ref().expect("the host has started")
+    }
+
+    /// The disk of the node, and its shared volumes.
+    fn disks(&self) -> impl Iterator<Item = &Rc<Volume>> {
+        self.fixed.iter().map(|fixed| &fixed.data.volume).chain(self.shared_volumes.volumes())
     }
 
     fn root(&self) -> Rc<Inode> {
@@ -147,16 +153,18 @@ pub(crate) fn start(kernel: &mut Kernel, start: &Start, commands: &Commands) -> 
         unlocked: kernel.scheduler.new_channel(),
     });
     leftovers::load(kernel, &start.host)?;
-    writable.map_or(Ok(()), |container| container::set_up(kernel, container, &start.host))?;
-    find_shared_volumes(kernel, commands);
-    Ok(())
+    writable.map_or(Ok(()), |container| container::set_up(kernel, container, &start.host))
 }
 
 /// Takes an event of the disk or the network.
 pub(crate) fn on_event(kernel: &mut Kernel, event: HostEvent) {
     match event {
         HostEvent::Synced { id, failed } => syncs::on_synced(kernel, id, failed),
-        HostEvent::Disk { is_full } => kernel.io.fixed().data.volume.is_full.set(is_full),
+        HostEvent::Disk { is_full } => kernel.io.disks().for_each(|disk| disk.is_full.set(is_full)),
+        HostEvent::Volume { node, call } => {
+            let result = remote_changes::apply(kernel, node, *call);
+            end_if_unsupported(kernel, result);
+        }
         HostEvent::Withheld { streams } => withheld::on_withheld(kernel, streams),
         event => sockets::events::on_event(kernel, event),
     }
@@ -174,9 +182,9 @@ pub(crate) fn is_reachable(kernel: &Kernel) -> bool {
 /// A step ends. What mappings have written so far survives a kill.
 pub(crate) fn before_output(kernel: &mut Kernel) {
     report_lookups(kernel);
-    kernel.io.shared_volumes.reported.clear();
     let result = report_mapped_writes(kernel);
-    if kernel.io.fixed.as_ref().is_some_and(|fixed| fixed.data.volume.has_lacked_space.take()) {
+    shared_volumes::end_step(kernel);
+    if 0 < kernel.io.disks().filter(|disk| disk.has_lacked_space.take()).count() {
         kernel.report(MachineChange::MetFullDisk);
     }
     end_if_unsupported(kernel, result);

@@ -8,14 +8,12 @@ use super::errors::require;
 use super::files::inode::{Body, Device, Inode};
 use super::files::mappings::map;
 use super::files::paths::find;
-use super::files::shared_volumes::note_look;
 use super::pipe::{ATOMIC_SIZE, Pipe};
 use crate::kernel::Kernel;
 use crate::memory::MappedFile;
 use crate::outcome::{Errno, Result};
 use crate::process::Pid;
 use crate::process::scheduler::Channel;
-use seaworthy_protocol::host::machine::Look;
 use std::rc::Rc;
 
 /// Where a standard stream of a new process leads.
@@ -136,7 +134,6 @@ pub(crate) fn file_to_map(
     if matches!(description.inode.body, Body::Device(Device::Zero)) {
         Ok(None)
     } else {
-        note_look(kernel, &description.inode, || Look::Watch);
         map(kernel, &description.inode, Some(description.id), !description.is_writable()).map(Some)
     }
 }

@@ -129,6 +129,14 @@ fn wake(kernel: &mut Kernel, word: WordId, bits: u32, count: u32) -> u64 {
     woken.take(count as usize).map(|waiter| kernel.scheduler.wake_thread(waiter.tid)).count() as u64
 }
 
+/// Another node has written to the file with this id, perhaps through a mapping. Its own wakes do not reach this host, so each waiter
+/// looks at its word again.
+pub(crate) fn wake_all_in(kernel: &mut Kernel, file: u64) {
+    let is_in_file =
+        |waiter: &mut Waiter| matches!(waiter.word, WordId::Shared { inode, .. } if inode == file);
+    kernel.futexes.0.extract_if(.., is_in_file).for_each(|waiter| kernel.scheduler.wake_thread(waiter.tid));
+}
+
 /// The part of `FUTEX_WAKE_OP` that concerns its second word.
 fn change_and_compare(kernel: &mut Kernel, address: Address, encoded: u32) -> Result<bool> {
     let (operand, bound) = ((encoded << 8) as i32 >> 20, (encoded << 20) as i32 >> 20);

@@ -160,6 +160,11 @@ impl Scheduler {
         self.keeps_current &= self.random.below(SWITCH_ODDS) != 0;
     }
 
+    /// A random number below `bound`, for another choice of when a thread runs.
+    pub(crate) fn draw(&mut self, bound: u64) -> u64 {
+        self.random.below(bound)
+    }
+
     /// Lets another thread run, if one can. Returns the nanoseconds that this takes. They grow while the host stays busy,
     /// so that threads which poll reach the time for which they wait.
     pub(crate) fn yield_current(&mut self) -> u64 {

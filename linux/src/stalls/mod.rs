@@ -9,6 +9,7 @@ mod places;
 mod pace;
 mod visits;
 mod without_sites;
+mod preemptions;
 
 pub(crate) use without_sites::Followed;
 
@@ -57,6 +58,8 @@ pub(crate) struct Stalls {
     /// When the latest stalls end.
     ends: Vec<u64>,
     short_ends: Vec<u64>,
+    /// The time at which the [`preemptions`] so far are within their share.
+    preempted_until: u64,
     pace: Pace,
     visits: Visits,
     sites: Sites,
@@ -67,8 +70,8 @@ pub(crate) struct Stalls {
 /// That of a thread.
 pub(crate) struct Stall {
     end: u64,
-    /// Only a recorded run has it.
-    place: String,
+    /// `None` for a preemption. Only a recorded run has the text.
+    place: Option<String>,
 }
 
 impl Stalls {
@@ -292,7 +295,7 @@ impl Kernel {
         } else {
             self.stalls.ends.push(end);
         }
-        self.thread_mut().stall = Some(Stall { end, place });
+        self.thread_mut().stall = Some(Stall { end, place: Some(place) });
     }
 
     /// Lets the current thread wait until its stall is over. Its signals wait too, as for a thread without a processor.
@@ -301,8 +304,8 @@ impl Kernel {
             let wait = Wait::forever().until(stall.end);
             self.thread_mut().stall = Some(stall);
             self.scheduler.park(wait);
-        } else {
-            self.output.record("notes", &format!("the stalled thread goes on at {}", stall.place));
+        } else if let Some(place) = stall.place {
+            self.output.record("notes", &format!("the stalled thread goes on at {place}"));
         }
     }
 }

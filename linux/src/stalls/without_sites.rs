@@ -67,7 +67,8 @@ impl Kernel {
             .firings
             .iter()
             .position(|firing| firing.selects_spot(spot, has_read, &self.stalls.visits));
-        let due = due.filter(|_| self.can_stall());
+        let due =
+            due.filter(|_| self.can_stall() || completed.is_some() && self.io.shared_volumes.is_used_by_call);
         let Some(firing) = due.and_then(|position| self.stalls.firings.remove(position)) else { return };
         if matches!(firing.reach, Reach::GeneratedCode { .. })
             && self.memory.mappings().any(|(_, it)| is_generated(it))

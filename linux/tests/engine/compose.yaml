@@ -1,4 +1,5 @@
 # Each service is compared by itself. The label `fault` says what happens to it once it has started.
+# One with the label `partner_of` only runs beside that service.
 name: engine
 x-box: &box {image: localhost/box}
 x-configured: &configured {image: localhost/configured}
@@ -57,6 +58,19 @@ services:
     tmpfs: /memory
     labels: {fault: kill}
 
+  shared-volume: {<<: *box, command: [sh, -c, "share first /a; exec life"], volumes: ["shared:/a"]}
+  shared-volume-partner:
+    <<: *box
+    command: [sh, -c, "share second /b; exec sleep 1000000"]
+    volumes: ["shared:/b"]
+    labels: {partner_of: shared-volume}
+  shared-folder: {<<: *box, command: [sh, -c, "share first /a; exec life"], volumes: ["./bound:/a"]}
+  shared-folder-partner:
+    <<: *box
+    command: [sh, -c, "share second /b; exec sleep 1000000"]
+    volumes: ["./bound:/b"]
+    labels: {partner_of: shared-folder}
+
   post-start:
     <<: *box
     command: [sh, -c, 'until test -e /var/second; do sleep 0.1; done; cat /var/first /var/second; exec life']
@@ -89,6 +103,6 @@ services:
   check-disabled: {image: localhost/checked, command: life, healthcheck: {disable: true}}
   check-of-image-too-slow: {image: localhost/slow, command: life}
 
-volumes: {named: null, locked: null}
+volumes: {named: null, locked: null, shared: null}
 secrets: {password: {environment: PASSWORD}}
 configs: {hello: {content: "#!/bin/sh\necho hello $$0\n"}}

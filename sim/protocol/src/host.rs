@@ -5,6 +5,8 @@ pub mod machine;
 #[doc(hidden)]
 pub mod sdk;
 pub mod shared_extents;
+#[doc(hidden)]
+pub mod shared_volumes;
 
 pub use super::host_id::{HostId, HostIdExt, host_with_number};
 use super::process_end::ProcessReport;
@@ -417,6 +419,9 @@ pub enum HostEvent {
     /// With the host fault `container_dns`: the names of these nodes do not resolve. It replaces the last such list.
     #[doc(hidden)]
     Absent { nodes: Vec<HostId> },
+    /// A call of another node about a [shared volume](shared_volumes). It comes before any further step.
+    #[doc(hidden)]
+    Volume { node: u64, call: Box<Call> },
 }
 
 /// A part of a change of the members. Each must be safe to repeat.

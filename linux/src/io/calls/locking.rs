@@ -4,6 +4,7 @@ use crate::io::description::{Description, unlock};
 use crate::io::descriptors::with_description;
 use crate::io::errors::require;
 use crate::io::files::locks::{Lock, LockKind, Owner, WHOLE_FILE};
+use crate::io::files::shared_volumes::prepare_lock;
 use crate::kernel::Kernel;
 use crate::memory::Address;
 use crate::outcome::{Errno, Outcome, Result, Wait};
@@ -35,25 +36,32 @@ pub(crate) fn flock(kernel: &mut Kernel, fd: i32, operation: i32) -> Outcome {
         let owner = Owner::Flock(description.id);
         unlock(kernel, &description.inode, owner, WHOLE_FILE);
         let Some(kind) = kind else { return Ok(0) };
-        acquire(kernel, description, Lock { owner, kind, bytes: WHOLE_FILE }, operation & libc::LOCK_NB == 0)
+        acquire(
+            kernel,
+            description,
+            Lock { holder: (None, owner), kind, bytes: WHOLE_FILE },
+            operation & libc::LOCK_NB == 0,
+        )
     })
 }
 
 fn acquire(kernel: &mut Kernel, description: &Description, lock: Lock, may_wait: bool) -> Outcome {
-    let (file, unlocked) = (description.inode.id(), kernel.io.fixed().unlocked);
+    prepare_lock(kernel, &description.inode)?;
+    let (file, unlocked) = (description.inode.lock_key(), kernel.io.fixed().unlocked);
     let Some(conflict) = kernel.io.locks.conflict(file, &lock) else {
         // An exclusive lock may have become a shared one.
         if lock.kind == LockKind::Shared {
             kernel.scheduler.wake(unlocked);
+            kernel.io.shared_volumes.note_unlock(file);
         }
         kernel.io.locks.set(file, lock);
         return Ok(0);
     };
     require(may_wait, Errno::AGAIN)?;
-    if let Owner::Process(pid) = lock.owner {
-        require(!kernel.io.locks.waits_for(conflict.owner, pid), Errno::DEADLK)?;
+    if let (_, Owner::Process(pid)) = lock.holder {
+        require(!kernel.io.locks.waits_for(conflict.holder, pid), Errno::DEADLK)?;
         if !kernel.is_interrupted() {
-            kernel.io.locks.awaited.insert(pid, (file, lock));
+            kernel.io.locks.awaited.insert(lock.holder, (file, lock));
         }
     }
     Err(Wait::on(unlocked).into())
@@ -81,7 +89,12 @@ impl Request {
     fn describing(lock: &Lock) -> Self {
         let kind = if lock.kind == LockKind::Shared { libc::F_RDLCK } else { libc::F_WRLCK };
         let length = if lock.bytes.end == WHOLE_FILE.end { 0 } else { lock.bytes.end - lock.bytes.start };
-        let pid = if let Owner::Process(pid) = lock.owner { pid } else { -1 };
+        let pid = match lock.holder {
+            (None, Owner::Process(pid)) => pid,
+            // Linux shows this for a process of another container.
+            (Some(_), Owner::Process(_)) => 0,
+            _ => -1,
+        };
         Self {
             kind: kind as i16,
             start: lock.bytes.start as i64,
@@ -96,7 +109,7 @@ impl Request {
 pub(super) fn lock_bytes(kernel: &mut Kernel, fd: i32, command: i32, address: Address) -> Outcome {
     with_description(kernel, fd, |kernel, description| {
         let pid = kernel.pid();
-        kernel.io.locks.awaited.remove(&pid);
+        kernel.io.locks.awaited.remove(&(None, Owner::Process(pid)));
         let request: Request = kernel.memory.read(address)?;
         let bytes = request.bytes(description)?;
         let is_of_process = matches!(command, libc::F_GETLK | libc::F_SETLK | libc::F_SETLKW);
@@ -112,9 +125,9 @@ pub(super) fn lock_bytes(kernel: &mut Kernel, fd: i32, command: i32, address: Ad
             }
             _ => return Err(Errno::INVAL.into()),
         };
-        let lock = Lock { owner, kind, bytes };
+        let lock = Lock { holder: (None, owner), kind, bytes };
         if only_asks {
-            let conflict = kernel.io.locks.conflict(description.inode.id(), &lock);
+            let conflict = kernel.io.locks.conflict(description.inode.lock_key(), &lock);
             let answer = conflict
                 .as_ref()
                 .map_or(Request { kind: libc::F_UNLCK as i16, ..request }, Request::describing);

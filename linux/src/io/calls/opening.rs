@@ -14,6 +14,7 @@ use crate::io::files::layers::store_bytes;
 use crate::io::files::mappings::report_mapped_writes;
 use crate::io::files::paths::{Lookup, resolve};
 use crate::io::files::sdk_files::takes_messages;
+use crate::io::files::shared_volumes::report_endpoint;
 use crate::io::files::volume::VolumeKind;
 use crate::io::files::watches::notify;
 use crate::io::pipe::Pipe;
@@ -144,6 +145,7 @@ pub(in crate::io) fn open_inode(
     let flags = flags & KEPT_FLAGS | LARGE_FILE;
     let description = match &inode.body {
         Body::Pipe(pipe) => {
+            report_endpoint(kernel, &inode);
             let must_find_reader =
                 flags & (libc::O_ACCMODE | libc::O_NONBLOCK) == libc::O_WRONLY | libc::O_NONBLOCK;
             require(!must_find_reader || pipe.readers.open.get() > 0, Errno::NXIO)?;

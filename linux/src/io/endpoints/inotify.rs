@@ -5,13 +5,12 @@ use crate::io::description::{Description, Endpoint};
 use crate::io::descriptors::{description, install, table};
 use crate::io::errors::{only_flags, require};
 use crate::io::files::paths::find;
-use crate::io::files::shared_volumes::note_look;
+use crate::io::files::shared_volumes::report_watch;
 use crate::io::files::watches::{Notice, Notices, Watch};
 use crate::io::wait_queue::{Events, READABLE, WaitQueue, events_if};
 use crate::kernel::Kernel;
 use crate::memory::Address;
 use crate::outcome::{Errno, Outcome, Result};
-use seaworthy_protocol::host::machine::Look;
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
@@ -42,7 +41,7 @@ pub(crate) fn inotify_add_watch(kernel: &mut Kernel, fd: i32, path: Address, mas
     let inode = find(kernel, start, &path, mask & libc::IN_DONT_FOLLOW == 0)?;
     require(mask & libc::IN_ONLYDIR == 0 || inode.is_directory(), Errno::NOTDIR)?;
     inode.check_access(kernel.credentials(), libc::R_OK)?;
-    note_look(kernel, &inode, || Look::Watch);
+    report_watch(kernel, &inode);
     let watches = kernel.io.watches.by_file.entry(inode.id()).or_default();
     if let Some(watch) = watches.iter_mut().find(|watch| inotify.owns(watch)) {
         require(mask & libc::IN_MASK_CREATE == 0, Errno::EXIST)?;

@@ -7,7 +7,7 @@ use super::paths::{Place, list};
 use super::reports::{report_bytes, report_name};
 use super::times::file_time;
 use super::volume::{Volume, VolumeKind};
-use super::watches::{new_cookie, notify, notify_directory, notify_self};
+use super::watches::{notify, notify_directory, notify_lost_name, notify_rename, notify_self};
 use crate::io::errors::require;
 use crate::kernel::Kernel;
 use crate::machine::boot::HostFault;
@@ -55,11 +55,15 @@ fn check_new_name(kernel: &Kernel, place: &Place, is_directory: bool) -> Result<
 /// A file that has no name yet.
 pub(in crate::io) fn new_inode(kernel: &mut Kernel, volume: &Rc<Volume>, mode: u32, body: Body) -> Rc<Inode> {
     let freed = volume.take_freed_number().inspect(|_| kernel.meet(HostFault::ReusedInodes));
-    let shown_number = freed.unwrap_or_else(|| volume.take_shown_number());
-    let inode = Inode { shown_number, ..Inode::new(volume, volume.take_number(), mode, body) };
+    let number = volume.take_number();
+    // Only the numbers of the simulator are the same on all hosts.
+    let shown_number =
+        if volume.is_shared.get() { number } else { freed.unwrap_or_else(|| volume.take_shown_number()) };
+    let inode = Rc::new(Inode { shown_number, ..Inode::new(volume, number, mode, body) });
     inode.owner.set(kernel.credentials().owner());
     inode.times.set(Times::all(file_time(kernel)));
-    Rc::new(inode)
+    kernel.io.shared_volumes.add(number, &inode);
+    inode
 }
 
 pub(in crate::io) fn create(kernel: &mut Kernel, place: &Place, mode: u32, body: Body) -> Result<Rc<Inode>> {
@@ -149,11 +153,8 @@ fn check_removal(kernel: &mut Kernel, place: &Place, inode: &Rc<Inode>, wants_di
 
 fn note_lost_name(kernel: &mut Kernel, inode: &Rc<Inode>) {
     inode.touch_status(kernel);
-    if !inode.is_directory() {
-        notify_self(kernel, inode, libc::IN_ATTRIB);
-    }
+    notify_lost_name(kernel, inode);
     if inode.names.get() == 0 {
-        notify_self(kernel, inode, libc::IN_DELETE_SELF);
         release(kernel, inode);
     }
 }
@@ -162,7 +163,7 @@ fn note_lost_name(kernel: &mut Kernel, inode: &Rc<Inode>) {
 fn release(kernel: &mut Kernel, inode: &Rc<Inode>) {
     let volume = &inode.volume;
     if volume.kind == VolumeKind::Disk {
-        if kernel.boot.has(HostFault::ReusedInodes) {
+        if kernel.boot.has(HostFault::ReusedInodes) && !volume.is_shared.get() {
             volume.removed.borrow_mut().insert(inode.shown_number, Rc::<Inode>::downgrade(inode));
         }
     } else if let Some(file) = inode.stored.take().filter(|_| inode.content().is_ok()) {
@@ -226,12 +227,8 @@ pub(in crate::io) fn rename(kernel: &mut Kernel, from: &Place, to: &Place, may_r
     }
     from.directory.detach(&from.name);
     to.directory.attach(&to.name, &inode);
-    let cookie = new_cookie(kernel);
-    for (place, event) in [(from, libc::IN_MOVED_FROM), (to, libc::IN_MOVED_TO)] {
-        notify_directory(kernel, &place.directory, &place.name, &inode, event, cookie);
-    }
+    notify_rename(kernel, [(&from.directory, &from.name), (&to.directory, &to.name)], &inode);
     inode.touch_status(kernel);
-    notify_self(kernel, &inode, libc::IN_MOVE_SELF);
     if let Some(replaced) = &to.inode {
         note_lost_name(kernel, replaced);
     }

@@ -8,6 +8,7 @@ use super::volume::{DISK_DEVICE, Volume, VolumeKind};
 use crate::io::pipe::Pipe;
 use crate::kernel::Kernel;
 use crate::outcome::{Result, unsupported};
+use seaworthy_protocol::host::machine::FileAttributes;
 use seaworthy_protocol::host::shared_extents::STORE_VARIABLE;
 use seaworthy_protocol::host::{Call, FileKind, HostStart, ROOT, StoredFile};
 use std::cell::Cell;
@@ -31,7 +32,7 @@ pub(in crate::io) fn load(kernel: &mut Kernel, host: &HostStart) -> Result<Rc<In
 
 /// Fills the volume whose top directory this is. A file without attributes seems to have been written at this start.
 pub(in crate::io) fn load_below(kernel: &mut Kernel, top: &Rc<Inode>, files: &[StoredFile]) -> Result<()> {
-    let volume = &top.volume;
+    let (volume, first) = (&top.volume, top.stored.get().expect("the simulator knows the top directory"));
     let shown_number =
         |stored: &StoredFile| stored.attributes.map_or(stored.file, |attributes| attributes.inode);
     volume.next_number.update(|next| files.iter().map(|stored| stored.file + 1).fold(next, u64::max));
@@ -40,8 +41,8 @@ pub(in crate::io) fn load_below(kernel: &mut Kernel, top: &Rc<Inode>, files: &[S
         .set(files.iter().map(|stored| shown_number(stored) + 1).fold(volume.next_number.get(), u64::max));
     // The simulator cannot tell a hole from space that was allocated. Only files that would not fit are taken for sparse.
     let is_dense = files.iter().map(|file| file.size.div_ceil(BLOCK)).sum::<u64>() <= volume.total_blocks;
-    let (mut inodes, mut taken) = (BTreeMap::from([(ROOT, Rc::clone(top))]), BTreeSet::new());
-    for stored in files.iter().filter(|stored| stored.file != ROOT) {
+    let (mut inodes, mut taken) = (BTreeMap::from([(first, Rc::clone(top))]), BTreeSet::new());
+    for stored in files.iter().filter(|stored| stored.file != first) {
         let mut inode = load_file(kernel, volume, stored)?;
         super::layers::reconnect(kernel, &mut inode, stored)?;
         if let Some(content) = inode.content().ok().filter(|_| is_dense) {
@@ -54,10 +55,11 @@ pub(in crate::io) fn load_below(kernel: &mut Kernel, top: &Rc<Inode>, files: &[S
         inodes.insert(stored.file, Rc::new(inode));
     }
     for stored in files {
-        let [accessed, modified, changed, created] =
-            stored.attributes.map_or_else(|| [file_time(kernel); 4], |attributes| attributes.times);
-        inodes[&stored.file].times.set(Times { accessed, modified, changed, created });
-        inodes[&stored.file].owner.update(|usual| stored.attributes.and_then(|it| it.owner).unwrap_or(usual));
+        match &stored.attributes {
+            Some(attributes) => set_attributes(kernel, &inodes[&stored.file], attributes),
+            None => inodes[&stored.file].times.set(Times::all(file_time(kernel))),
+        }
+        kernel.io.shared_volumes.add(stored.file, &inodes[&stored.file]);
         for (name, file) in &stored.entries {
             inodes[&stored.file].attach(&volume.loaded_name(name), &inodes[file]);
         }
@@ -65,8 +67,16 @@ pub(in crate::io) fn load_below(kernel: &mut Kernel, top: &Rc<Inode>, files: &[S
     Ok(())
 }
 
+/// Takes the times and the owner that a host has reported. A file of a shared volume without an owner belongs to the user of each node.
+pub(super) fn set_attributes(kernel: &Kernel, inode: &Inode, attributes: &FileAttributes) {
+    let [accessed, modified, changed, created] = attributes.times;
+    inode.times.set(Times { accessed, modified, changed, created });
+    let usual = if inode.volume.is_shared.get() { kernel.users.first.owner() } else { inode.owner.get() };
+    inode.owner.set(attributes.owner.unwrap_or(usual));
+}
+
 #[deny(clippy::wildcard_enum_match_arm)]
-fn load_file(kernel: &mut Kernel, volume: &Rc<Volume>, stored: &StoredFile) -> Result<Inode> {
+pub(super) fn load_file(kernel: &mut Kernel, volume: &Rc<Volume>, stored: &StoredFile) -> Result<Inode> {
     let (kind, body) = match stored.kind {
         FileKind::Directory => (libc::S_IFDIR, Body::Directory(Directory::default())),
         FileKind::Symlink => (

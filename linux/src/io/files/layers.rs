@@ -192,7 +192,11 @@ pub(in crate::io) fn store(kernel: &mut Kernel, inode: &Inode) -> Result<()> {
     let (directory, name) = inode.place.borrow().clone();
     let directory = directory.expect("the top of a layer is stored at the start");
     store(kernel, &directory)?;
-    let (directory, file) = (directory.stored.get().expect("it has just been stored"), volume.take_number());
+    let file = volume.take_number();
+    if let Some(own) = directory.directory()?.entries.borrow().get(&name) {
+        kernel.io.shared_volumes.add(file, own);
+    }
+    let directory = directory.stored.get().expect("it has just been stored");
     volume.as_preexisting(|| report_name(kernel, directory, &name, inode, || file))?;
     volume
         .report(kernel, Call::Machine { change: MachineChange::Origin { file, path: origin.path.clone() } });

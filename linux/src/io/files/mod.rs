@@ -9,6 +9,7 @@ pub(super) mod inode;
 pub(super) mod sdk_files;
 pub(super) mod paths;
 pub(super) mod shared_volumes;
+pub(super) mod remote_changes;
 pub(super) mod real_files;
 pub(super) mod inputs;
 pub(super) mod real_tmp;

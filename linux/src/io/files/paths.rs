@@ -4,12 +4,10 @@ use super::inode::{Body, Inode, Name};
 use super::own_folder::on_real_path;
 use super::real_tmp::refuse_leftover;
 use super::sdk_files;
-use super::shared_volumes::note_look;
 use super::volume::VolumeKind;
 use crate::io::errors::require;
 use crate::kernel::Kernel;
 use crate::outcome::{Errno, Result};
-use seaworthy_protocol::host::machine::Look;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
@@ -106,9 +104,9 @@ fn step(
     kernel.io.has_used_changeable_path |= directory.volume.is_writable() && !is_of_layer
         || directory.volume.kind == VolumeKind::Proc && matches!(name, b"fd" | b"cwd");
     kernel.io.has_used_disk |= directory.volume.kind == VolumeKind::Disk && (!is_of_layer || lookup.creates);
+    kernel.io.shared_volumes.is_used_by_call |= directory.volume.is_shared.get();
     directory.check_access(kernel.credentials(), libc::X_OK)?;
     require(name.len() <= NAME_MAX, Errno::NAMETOOLONG)?;
-    note_look(kernel, &directory, || Look::Name(String::from_utf8_lossy(name).into_owned()));
     let mut inode = match name {
         b"." => Some(Rc::clone(&directory)),
         b".." => Some(directory.parent()),
@@ -149,7 +147,6 @@ pub(in crate::io) fn child(kernel: &mut Kernel, directory: &Rc<Inode>, name: &[u
 /// The entries of a directory, with `.` and `..`.
 pub(in crate::io) fn list(kernel: &mut Kernel, directory: &Rc<Inode>) -> Result<Vec<(Name, Rc<Inode>)>> {
     let body = directory.directory()?;
-    note_look(kernel, directory, || Look::Content);
     let mut names: BTreeSet<Name> = body.entries.borrow().keys().cloned().collect();
     names.extend(body.source.iter().flat_map(|source| source.names(kernel)));
     let mut entries = vec![(b".".to_vec(), Rc::clone(directory)), (b"..".to_vec(), directory.parent())];

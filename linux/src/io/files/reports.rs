@@ -78,7 +78,11 @@ pub(super) fn report_attributes(kernel: &mut Kernel, inode: &Inode) {
     let Times { accessed, modified, changed, created } = inode.times.get();
     let mut attributes = FileAttributes::default();
     (attributes.inode, attributes.times) = (inode.shown_number, [accessed, modified, changed, created]);
-    attributes.owner = has_owners.then(|| inode.owner.get());
+    // A real file belongs to the user of each node that shares it, until a program gives it away.
+    let is_of_each_user = inode.volume.is_shared.get()
+        && inode.origin.is_some()
+        && inode.owner.get() == kernel.users.first.owner();
+    attributes.owner = (has_owners && !is_of_each_user).then(|| inode.owner.get());
     attributes.has_bytes_of_origin = inode.input().is_some();
     kernel.report(MachineChange::Attributes {
         mount: inode.volume.kept_as.get().map(Into::into),

@@ -1,38 +1,142 @@
-//! Tells the simulator what programs see of the volumes that other nodes mount too. It knows what those have changed.
+//! The volumes that other nodes mount too: how a host loads them, and what it reports besides the changes of their files.
+//! [`seaworthy_protocol::host::shared_volumes`] has the design.
 
+use super::disk::load_below;
 use super::inode::Inode;
+use super::layers::store;
+use super::volume::{DISK_DEVICE, Volume, VolumeKind};
 use crate::kernel::Kernel;
-use seaworthy_protocol::commands::Commands;
-use seaworthy_protocol::commands::containers::volume_directory;
-use seaworthy_protocol::host::Call;
-use seaworthy_protocol::host::machine::{Look, MachineChange};
-use std::collections::BTreeSet;
+use crate::outcome::Result;
+use seaworthy_protocol::host::machine::{FileAttributes, MachineChange, VolumeStart};
+use seaworthy_protocol::host::shared_volumes::{FileLock, VolumeUse, first_file_of, volume_of};
+use std::collections::BTreeMap;
+use std::rc::{Rc, Weak};
 
 #[derive(Default)]
-pub(in crate::io) struct SharedVolumes {
-    /// The ids of their top directories.
-    tops: Vec<u64>,
-    /// The looks of this step.
-    pub(in crate::io) reported: BTreeSet<(u64, Look)>,
+pub(crate) struct SharedVolumes {
+    /// By their positions in the simulator.
+    mounted: BTreeMap<usize, Mounted>,
+    /// By their numbers in the simulator. A file is gone once it has no name, and no program of this host has it open.
+    pub(super) files: BTreeMap<u64, Weak<Inode>>,
+    /// The attributes of the file that another node is about to create.
+    pub(super) announced: Option<(u64, FileAttributes)>,
+    /// Whether the current call has used one of them.
+    pub(crate) is_used_by_call: bool,
+    /// Whether this step has given up a lock for which another node may wait. It then ends, or it could take the lock again first.
+    pub(crate) has_unlocked: bool,
 }
 
-/// Comes after the volumes are mounted.
-pub(in crate::io) fn find_shared_volumes(kernel: &mut Kernel, commands: &Commands) {
-    let names =
-        commands.role_of_host(kernel.machine.host).into_iter().flat_map(|role| commands.shared_volumes(role));
-    let disk = kernel.io.fixed().data.directory().ok();
-    let top = |name| Some(disk?.entries.borrow().get(volume_directory(name).as_bytes())?.id());
-    kernel.io.shared_volumes.tops = names.filter_map(top).collect();
+pub(super) struct Mounted {
+    /// The hidden directory.
+    pub(super) top: Rc<Inode>,
+    /// See [`VolumeUse::Watch`].
+    pub(super) is_watched: bool,
+    /// The locks of this host, as the others know them.
+    reported_locks: Vec<FileLock>,
 }
 
-pub(in crate::io) fn note_look(kernel: &mut Kernel, inode: &Inode, look: impl FnOnce() -> Look) {
-    let SharedVolumes { tops, reported } = &mut kernel.io.shared_volumes;
-    let Some(file) = inode.stored.get().filter(|_| !tops.is_empty() && tops.contains(&inode.mount().0))
-    else {
-        return;
-    };
-    let look = look();
-    if reported.insert((file, look.clone())) {
-        inode.volume.report(kernel, Call::Machine { change: MachineChange::Looked { file, look } });
+impl SharedVolumes {
+    pub(in crate::io) fn volumes(&self) -> impl Iterator<Item = &Rc<Volume>> {
+        self.mounted.values().map(|mounted| &mounted.top.volume)
     }
+
+    pub(super) fn volume_with(&mut self, file: u64) -> Option<&mut Mounted> {
+        self.mounted.get_mut(&volume_of(file)?)
+    }
+
+    /// Lets the changes of other nodes find a file, if it is in a shared volume.
+    pub(super) fn add(&mut self, file: u64, inode: &Rc<Inode>) {
+        if inode.volume.is_shared.get() {
+            self.files.insert(file, Rc::downgrade(inode));
+        }
+    }
+
+    /// A lock on the file with this [key](Inode::lock_key) has ended, or has become a shared one.
+    pub(in crate::io) fn note_unlock(&mut self, file: u64) {
+        let is_known =
+            self.volume_with(file).is_some_and(|it| it.reported_locks.iter().any(|lock| lock.file == file));
+        self.has_unlocked |= is_known;
+    }
+}
+
+impl Inode {
+    /// The number under which all hosts know a file of a shared volume.
+    fn shared_number(&self) -> Option<u64> {
+        self.stored.get().filter(|_| self.volume.is_shared.get())
+    }
+
+    /// What stands for it in the table of locks.
+    pub(in crate::io) fn lock_key(&self) -> u64 {
+        self.shared_number().unwrap_or_else(|| self.id())
+    }
+}
+
+/// Returns the hidden directory of the volume.
+pub(in crate::io) fn load(kernel: &mut Kernel, start: &VolumeStart, size: u64) -> Result<Rc<Inode>> {
+    let (volume, first) = (Volume::new(VolumeKind::Disk, DISK_DEVICE, size), start.files[0].file);
+    volume.is_shared.set(true);
+    volume.is_full.set(kernel.io.fixed().data.volume.is_full.get());
+    volume.next_number.set(first);
+    let top = Inode::top_of(&volume);
+    top.stored.set(Some(first));
+    volume.next_number.set(start.next_file);
+    kernel.io.layers.add_stored(&start.origins);
+    load_below(kernel, &top, &start.files)?;
+    start.locks.iter().for_each(|lock| kernel.io.locks.add_of_other_node(lock));
+    let mounted = Mounted { top: Rc::clone(&top), is_watched: start.is_watched, reported_locks: Vec::new() };
+    kernel.io.shared_volumes.mounted.insert(volume_of(first).expect("it is a shared volume"), mounted);
+    Ok(top)
+}
+
+/// Gives a file of a shared volume the number by which other nodes find its locks, if it is still only in a layer.
+pub(in crate::io) fn prepare_lock(kernel: &mut Kernel, inode: &Inode) -> Result<()> {
+    if inode.volume.is_shared.get() { store(kernel, inode) } else { Ok(()) }
+}
+
+/// A program has opened a named pipe, or has bound or connected to a socket.
+pub(in crate::io) fn report_endpoint(kernel: &mut Kernel, inode: &Inode) {
+    if let Some(file) = inode.shared_number() {
+        kernel.report(MachineChange::Shared { file, news: VolumeUse::Endpoint });
+    }
+}
+
+/// A program watches a file with inotify.
+pub(in crate::io) fn report_watch(kernel: &mut Kernel, inode: &Inode) {
+    let mut mounted = kernel.io.shared_volumes.mounted.iter_mut();
+    if let Some((volume, mounted)) = mounted.find(|(_, it)| Rc::ptr_eq(&it.top.volume, &inode.volume))
+        && !std::mem::replace(&mut mounted.is_watched, true)
+    {
+        let file = first_file_of(*volume);
+        kernel.report(MachineChange::Shared { file, news: VolumeUse::Watch });
+    }
+}
+
+/// Passes an event of inotify on to the other nodes. They derive `IN_MODIFY` from the write itself.
+pub(super) fn report_notice(kernel: &mut Kernel, inode: &Inode, event: u32) {
+    if let Some(file) = inode.shared_number()
+        && event != libc::IN_MODIFY
+        && kernel.io.shared_volumes.volume_with(file).is_some_and(|mounted| mounted.is_watched)
+    {
+        kernel.report(MachineChange::Shared { file, news: VolumeUse::Notice(event) });
+    }
+}
+
+/// Reports the locks that have changed in this step, and how long it has taken.
+pub(in crate::io) fn end_step(kernel: &mut Kernel) {
+    kernel.io.shared_volumes.has_unlocked = false;
+    let mut changes = Vec::new();
+    for (volume, mounted) in &mut kernel.io.shared_volumes.mounted {
+        let file = first_file_of(*volume);
+        let locks = kernel.io.locks.own_in(file..first_file_of(volume + 1), kernel.machine.host);
+        if locks != mounted.reported_locks {
+            mounted.reported_locks.clone_from(&locks);
+            changes.push(MachineChange::Shared { file, news: VolumeUse::Locks(locks) });
+        }
+    }
+    // It is less than the time until the deadline of a busy host, so that the other nodes get their turn first.
+    let ahead = kernel.clock.now().saturating_sub(kernel.step_began + 1) / 1_000;
+    if 0 < ahead && !kernel.io.shared_volumes.mounted.is_empty() {
+        changes.push(MachineChange::Ahead(ahead));
+    }
+    changes.into_iter().for_each(|change| kernel.report(change));
 }

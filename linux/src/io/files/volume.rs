@@ -31,6 +31,8 @@ pub(in crate::io) struct Volume {
     pub(in crate::io) next_shown_number: Cell<u64>,
     /// With the host fault `reused_inodes`: the removed files, by their `st_ino`. That is free once the file is gone.
     pub(in crate::io) removed: RefCell<BTreeMap<u64, Weak<dyn Any>>>,
+    /// Whether other nodes mount it too.
+    pub(in crate::io) is_shared: Cell<bool>,
     /// The name under which the simulator keeps a volume in memory.
     pub(in crate::io) kept_as: Cell<Option<&'static str>>,
     /// Whether changes count as having been there before the start.
@@ -57,6 +59,7 @@ impl Volume {
             // The top directory has the first one.
             next_shown_number: Cell::new(2),
             removed: RefCell::default(),
+            is_shared: Cell::new(false),
             kept_as: Cell::new(None),
             reports_as_preexisting: Cell::new(false),
             held_calls: RefCell::default(),

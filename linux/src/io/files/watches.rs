@@ -1,6 +1,7 @@
 //! The watches of inotify, and the events that changes of files add to their queues.
 
 use super::inode::{Inode, Name};
+use super::shared_volumes::report_notice;
 use crate::io::wait_queue::{READABLE, WaitQueue};
 use crate::kernel::Kernel;
 use std::cell::RefCell;
@@ -61,6 +62,12 @@ impl Watch {
 
 /// Reports an event of a file to its own watches, and to those of its directory.
 pub(in crate::io) fn notify(kernel: &mut Kernel, inode: &Inode, event: u32) {
+    report_notice(kernel, inode, event);
+    notify_here(kernel, inode, event);
+}
+
+/// Like [`notify`], but only for the watches of this host.
+pub(super) fn notify_here(kernel: &mut Kernel, inode: &Inode, event: u32) {
     if kernel.io.watches.by_file.is_empty() {
         return;
     }
@@ -86,9 +93,24 @@ pub(in crate::io) fn notify_directory(
     deliver(kernel, directory, event | directory_bit(child), cookie, name);
 }
 
-pub(in crate::io) fn new_cookie(kernel: &mut Kernel) -> u32 {
-    kernel.io.watches.last_cookie = kernel.io.watches.last_cookie.wrapping_add(1);
-    kernel.io.watches.last_cookie
+/// `places` has the old and the new directory, each with the name in it.
+pub(super) fn notify_rename(kernel: &mut Kernel, places: [(&Inode, &[u8]); 2], inode: &Inode) {
+    let cookie = kernel.io.watches.last_cookie.wrapping_add(1);
+    kernel.io.watches.last_cookie = cookie;
+    for ((directory, name), event) in places.into_iter().zip([libc::IN_MOVED_FROM, libc::IN_MOVED_TO]) {
+        notify_directory(kernel, directory, name, inode, event, cookie);
+    }
+    notify_self(kernel, inode, libc::IN_MOVE_SELF);
+}
+
+/// Tells the watches of a file that it has lost a name, and perhaps its last one.
+pub(super) fn notify_lost_name(kernel: &mut Kernel, inode: &Inode) {
+    if !inode.is_directory() {
+        notify_self(kernel, inode, libc::IN_ATTRIB);
+    }
+    if inode.names.get() == 0 {
+        notify_self(kernel, inode, libc::IN_DELETE_SELF);
+    }
 }
 
 fn directory_bit(inode: &Inode) -> u32 {

@@ -8,6 +8,7 @@ use crate::io::errors::require;
 use crate::io::files::changes::create;
 use crate::io::files::inode::Body;
 use crate::io::files::paths::{Lookup, find, resolve};
+use crate::io::files::shared_volumes::report_endpoint;
 use crate::kernel::Kernel;
 use crate::outcome::{Errno, Result, unsupported};
 use crate::time::clock::SECOND;
@@ -80,6 +81,7 @@ pub(super) fn socket_named(kernel: &mut Kernel, kind: Kind, name: &[u8]) -> Resu
         let inode = find(kernel, start, name, true)?;
         require(inode.kind() == libc::S_IFSOCK, Errno::CONNREFUSED)?;
         inode.check_access(kernel.credentials(), libc::W_OK)?;
+        report_endpoint(kernel, &inode);
         Binding::File(inode.id())
     };
     let socket = bound_to(kernel, &binding).first().ok_or(Errno::CONNREFUSED)?;
@@ -179,7 +181,9 @@ impl Socket {
             let (start, umask) = (Rc::clone(&table(kernel).directory), table(kernel).umask);
             let place = resolve(kernel, start, &name, Lookup::NEW_NAME)?;
             require(place.inode.is_none(), Errno::ADDRINUSE)?;
-            Binding::File(create(kernel, &place, libc::S_IFSOCK | 0o777 & !umask, Body::Other)?.id())
+            let inode = create(kernel, &place, libc::S_IFSOCK | 0o777 & !umask, Body::Other)?;
+            report_endpoint(kernel, &inode);
+            Binding::File(inode.id())
         };
         require(bound_to(kernel, &binding).is_empty(), Errno::ADDRINUSE)?;
         self.register(kernel, binding, SocketAddress::Unix(name));

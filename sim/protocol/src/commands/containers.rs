@@ -60,11 +60,11 @@ pub struct Mount {
     #[schemars(length(min = 1), extend("examples" = ["/app"]))]
     pub target: String,
     /// The mount shows this real file or folder, relative to the system file. Changes go to the disk of the node, and never to the real
-    /// one. Without it, the mount needs `volume`, `tmpfs` or `file`.
+    /// one. With `volume`, they go to that volume. Without it, the mount needs `volume`, `tmpfs` or `file`.
     #[schemars(length(min = 1), extend("examples" = ["app"]))]
     pub source: Option<PathBuf>,
-    /// The mount shows the volume of this name, which is on the disk of the node. An empty one gets the files that the root has at
-    /// `target`. Without it, the mount needs `source`, `tmpfs` or `file`.
+    /// The mount shows the volume of this name, which all nodes that mount it share. It begins with the files of `source`, or else with
+    /// those that the root has at `target`. Without it, the mount needs `source`, `tmpfs` or `file`.
     #[schemars(length(min = 1), extend("examples" = ["data"]))]
     pub volume: Option<String>,
     /// Each node has a `volume` of its own, even if other nodes mount the same name.

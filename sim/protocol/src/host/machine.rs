@@ -1,5 +1,6 @@
 //! What the simulator keeps of a node's machine between two starts of its program, from revision 4 on.
 
+use super::shared_volumes::{FileLock, VolumeUse};
 use super::{Call, HostId, HostIdExt, StoredFile};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -41,6 +42,24 @@ pub struct MachineStart {
     /// Whether a start has reported [`MachineChange::RanPostStart`] since the node has got a blank disk.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub has_run_post_start: bool,
+    /// The [shared volumes](super::shared_volumes) that the node mounts, by their names.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub volumes: BTreeMap<String, VolumeStart>,
+}
+
+/// A shared volume, as a program finds it when it starts.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct VolumeStart {
+    /// All that have a name, from its hidden directory on.
+    pub files: Vec<StoredFile>,
+    /// The number for the next [`Call::Create`].
+    pub next_file: u64,
+    /// See [`MachineStart::origins`].
+    pub origins: BTreeMap<String, u64>,
+    /// Those of the other nodes.
+    pub locks: Vec<FileLock>,
+    /// See [`VolumeUse::Watch`].
+    pub is_watched: bool,
 }
 
 /// A system call of a server, by its number from 1.
@@ -94,8 +113,11 @@ pub enum MachineChange {
     Origin { file: u64, path: String },
     /// Programs see this file or directory of the disk at this path. Reports use it.
     Mounted { file: u64, path: String },
-    /// A program has looked at this file or directory of a volume that other nodes mount too.
-    Looked { file: u64, look: Look },
+    /// News of this file of a shared volume, or of the whole volume.
+    Shared { file: u64, news: VolumeUse },
+    /// At the end of this step, the clock of a host with shared volumes is so many microseconds ahead of the simulator's. A host that
+    /// gets changes from the step catches up, so that it sees none before its time.
+    Ahead(u64),
     /// The program has met the host fault of this name, which it carries out itself.
     MetFault(String),
     /// A further open file has got the error of a sync that has failed.
@@ -110,16 +132,33 @@ pub enum MachineChange {
     RanPostStart,
 }
 
-/// What a program learns of a file or a directory.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Look {
-    /// What this name in the directory stands for, if anything.
-    Name(String),
-    /// The bytes of the file, or all names in the directory.
-    Content,
-    /// The same, and each later change, as through a mapping or inotify.
-    Watch,
+impl MachineChange {
+    /// The file of a disk or of a shared volume that it is about.
+    pub fn file(&self) -> Option<u64> {
+        match self {
+            Self::Attributes { mount: None, file, .. }
+            | Self::Origin { file, .. }
+            | Self::Shared { file, .. } => Some(*file),
+            Self::Preexisting(call) => file_of(call),
+            _ => None,
+        }
+    }
+}
+
+/// The file that a call changes or syncs, or the directory in which it changes a name.
+pub fn file_of(call: &Call) -> Option<u64> {
+    match call {
+        Call::Create { directory, .. }
+        | Call::Link { directory, .. }
+        | Call::Rename { directory, .. }
+        | Call::Remove { directory, .. } => Some(*directory),
+        Call::Write { file, .. }
+        | Call::Resize { file, .. }
+        | Call::SetMode { file, .. }
+        | Call::Sync { file, .. }
+        | Call::SyncData { file, .. } => Some(*file),
+        _ => None,
+    }
 }
 
 /// The mark of a run in which a program has logged that a certificate is not valid at the date of its host.

@@ -19,14 +19,13 @@ use crate::engine::event::Event;
 use crate::engine::host::clock::Clock;
 use crate::engine::host::cpu::Cpu;
 use crate::engine::host::storage::Disk;
-use crate::engine::host::storage::files::VolumePath;
 use crate::interface::replica::{Replica, ReplyOf, WriteFacts};
 use crate::scenarios::model::Scenario;
 use process::{Process, Supervisor};
 use seaworthy_core::types::{LogIndex, NodeId, SessionId, Token, WriteSeq};
 use seaworthy_protocol::commands::services::Milestone;
 use seaworthy_protocol::test_commands::FailedCheck;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 /// The machine on which a node runs. It stays when the node crashes and restarts.
 pub(crate) struct Host<R: Replica> {
@@ -100,8 +99,6 @@ pub(crate) struct Host<R: Replica> {
     pub(crate) failed_check: Option<Box<FailedCheck>>,
     /// Whether its first start waits for other nodes.
     pub(crate) awaits_others: bool,
-    /// What another node has changed in a shared volume, so that the copy on this disk lacks it.
-    pub(crate) missed_changes: BTreeMap<VolumePath, NodeId>,
 }
 
 /// The place of a server's node in its cluster. That of any other node is in its state.

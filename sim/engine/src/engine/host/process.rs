@@ -1,7 +1,6 @@
 //! The process of a server, as far as its operating system keeps it.
 
 use super::storage::DiskFailure;
-use super::storage::files::VolumePath;
 use crate::base::time::{Span, Time};
 use crate::interface::host::HostEvent;
 use crate::scenarios::model::StartFault;
@@ -31,8 +30,8 @@ pub(crate) struct Process {
     /// Whether a call has met its full disk. A kernel without a machine does not say, so there it is assumed.
     pub(crate) has_met_full_disk: bool,
     pub(crate) fault_times: FaultTimes,
-    /// The parts of shared volumes that it has mapped, or watches with inotify.
-    pub(crate) watched_paths: BTreeSet<VolumePath>,
+    /// The named pipes and the sockets in shared volumes that it has used.
+    pub(crate) shared_endpoints: BTreeSet<u64>,
     /// When one of its connections was last refused, reset or timed out, or it has looked up a node that does not run.
     pub(crate) connection_failed_at: Option<Time>,
     /// Whether it has changed a file or used the network.

@@ -60,8 +60,7 @@ impl<R: Replica> Cluster for World<'_, R> {
     }
 
     fn disk(&self, node: NodeId) -> Vec<StoredFile> {
-        // A listing ends the loan of the extents that the running process reads.
-        self.hosts[position(node)].disk.files.clone().map(|mut files| files.list(false)).unwrap_or_default()
+        self.all_files_of(position(node))
     }
 
     fn connection(&self) -> &dyn Any {

@@ -19,7 +19,7 @@ use seaworthy_core::config::Config;
 use seaworthy_core::injected_bug::InjectedBugs;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::types::{LogIndex, NodeId, Term};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::num::NonZeroU64;
 use std::sync::Arc;
 
@@ -65,7 +65,6 @@ pub(super) fn host<R: Replica>(
         has_passed: false,
         has_finished: false,
         failed_check: None,
-        missed_changes: BTreeMap::new(),
         loses_power: false,
         has_had_disk_fault: false,
         wall_offset: 0,

@@ -8,7 +8,7 @@ use crate::scenarios::UsedImage;
 use crate::scenarios::scalar::MAX_SPAN;
 use crate::systems::process::images::{ImageError, Images};
 use seaworthy_protocol::commands::containers::{Container, Mount};
-use seaworthy_protocol::commands::{CommandLine, Commands};
+use seaworthy_protocol::commands::{CommandLine, Commands, Role};
 use seaworthy_protocol::images::Image;
 use seaworthy_protocol::inputs::PackedInputs;
 use std::collections::{BTreeMap, BTreeSet};
@@ -71,6 +71,7 @@ fn complete_all(commands: &mut Commands, stand_in: Option<&Image>) -> Result<(),
         role.service.ready_timeout =
             role.service.ready_timeout.or(commands.ready_timeout).or(health_timeout_of(own));
     }
+    check_sources_of_volumes(&commands.roles)?;
     if only_holds_images {
         *whole = Container::default();
     }
@@ -95,6 +96,23 @@ pub(super) fn used_images(commands: &Commands) -> BTreeSet<UsedImage> {
     };
     let of_file = commands.roles.is_empty().then_some(("", &commands.container));
     of_roles.chain(of_file).filter_map(used).collect()
+}
+
+/// All nodes that share a volume must find the same files in it.
+fn check_sources_of_volumes(roles: &[Role]) -> Result<(), (Option<usize>, Problem)> {
+    let mut sources = BTreeMap::new();
+    for (position, role) in roles.iter().enumerate() {
+        for mount in role.container.mounts.iter().flatten().filter(|mount| !mount.per_node) {
+            let Some(volume) = &mount.volume else { continue };
+            let (first_role, source) = *sources.entry(volume).or_insert((&role.name, &mount.source));
+            if *source != mount.source {
+                let message = format!("the volume {volume:?} has another `source` in the role {first_role}");
+                let help = "give each mount of the volume the same `source`, or none";
+                return Err((Some(position), Problem::new("mounts", message, help)));
+            }
+        }
+    }
+    Ok(())
 }
 
 fn inheriting(own: Container, whole: Container) -> Container {
@@ -219,7 +237,7 @@ impl Files<'_> {
     fn problem_of(&self, mount: &Mount, earlier: &[Mount]) -> Option<String> {
         let (target, kinds) = (
             Path::new(&mount.target),
-            [mount.source.is_some(), mount.volume.is_some(), mount.tmpfs, mount.file.is_some()],
+            [mount.source.is_some() || mount.volume.is_some(), mount.tmpfs, mount.file.is_some()],
         );
         let source =
             mount.source.as_ref().map(|source| self.folder.join(source)).filter(|_| self.packed.is_none());
@@ -232,7 +250,7 @@ impl Files<'_> {
             } else if target == Path::new("/dev") || target.starts_with("/proc") {
                 "would cover files that the host needs".into()
             } else if kinds.into_iter().filter(|is_set| *is_set).count() != 1 {
-                "needs exactly one of `source`, `volume`, `tmpfs` and `file`".into()
+                "needs exactly one of `source`, `volume`, `tmpfs` and `file`, or else a `volume` with its `source`".into()
             } else if mount.per_node && mount.volume.is_none() {
                 "has `per_node`, which is only for a `volume`".into()
             } else if earlier.iter().any(|other| Path::new(&other.target) == target) {

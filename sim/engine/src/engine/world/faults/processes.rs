@@ -38,6 +38,9 @@ impl<R: Replica> World<'_, R> {
         }
         let mut losses = self.hosts[node].disk.lose_power(self.now, self.random, Stream::Disk(id));
         self.hosts[node].has_power = false;
+        if Self::MAY_BE_SERVER {
+            self.cut_power_of_volumes(node, &mut losses);
+        }
         if let Some(servers) = self.servers.as_mut() {
             servers.streams.lose_power(id.into());
             self.clients.note_power_loss();
@@ -101,6 +104,9 @@ impl<R: Replica> World<'_, R> {
     fn go_down(&mut self, node: usize, pending: usize, how: Ending) -> Result<(), Stop> {
         let (id, replica) = (self.hosts[node].id, self.hosts[node].replica.take());
         self.hosts[node].go_down();
+        if Self::MAY_BE_SERVER {
+            self.release_locks_of(node);
+        }
         self.lose_tests_of(id);
         self.remove_names_of(id);
         if replica.is_none() && self.servers.is_some() {

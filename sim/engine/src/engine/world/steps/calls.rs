@@ -21,6 +21,7 @@ use crate::engine::host::connections::packet::Packet;
 use crate::engine::host::limits::ServerLimits;
 use crate::engine::host::position;
 use crate::engine::host::process::Interruption;
+use crate::engine::host::storage::files::SharedVolume;
 use crate::engine::judging::Judge;
 use crate::engine::network::Owner;
 use crate::engine::panic_kind::ProcessEndExt;
@@ -53,6 +54,7 @@ pub(crate) struct Servers<R: Replica> {
     /// The hosts of the clients that have begun, and that of the operator.
     pub(crate) clients: SortedMap<HostId, ClientHost<R>>,
     pub(crate) streams: Streams,
+    pub(super) volumes: Vec<SharedVolume>,
     pub(crate) members: Members,
     pub(crate) tests: Tests,
     pub(crate) last_checks: LastChecks,
@@ -97,6 +99,7 @@ impl<R: Replica> ServersIfAny<R> {
                 unmeasured: 0,
                 clients: SortedMap::new(),
                 streams: Streams::new(&scenario.host_faults),
+                volumes: Vec::new(),
                 members: Members::founded_by(scenario.cluster.nodes),
                 after_faults: CommandAfterFaults::default(),
                 tests: Tests::of(scenario),
@@ -321,6 +324,10 @@ impl<R: Replica> World<'_, R> {
             self.counts.fault(FaultKind::CrashMidStep);
             return self.crash(node);
         }
+        if self.hosts[node].has_finished {
+            // What a job has prepared for others is durable, like the files of `install`.
+            self.sync_volumes_of(node);
+        }
         self.arm_timer(node);
         if is_interrupted { self.interrupt_start(id) } else { Ok(()) }
     }
@@ -402,28 +409,6 @@ impl<R: Replica> World<'_, R> {
             }
         }
         Ok(Flow::GoesOn)
-    }
-
-    fn on_result_of_operator(&mut self, host: HostId, call: Call) -> Result<(), Stop> {
-        match call {
-            Call::Operated { command, done } if self.declaration.operator_commands().contains(&command) => {
-                self.counts.operator_commands.get_or_default(command).count(done);
-            }
-            Call::Operated { .. } => {
-                return Err(mistake(host, "`operated` must name a declared command".into()));
-            }
-            Call::MembersChanged { id, done } if host == HostId::OPERATOR => {
-                self.on_attempt_result(id, done)?
-            }
-            Call::AfterFaultsDone { node } if host == HostId::OPERATOR => {
-                self.on_command_after_faults_done(node)
-            }
-            Call::MembersChanged { .. } => {
-                return Err(mistake(host, "only the operator changes the members".into()));
-            }
-            _ => return Err(mistake(host, "only the operator has the command `after_faults`".into())),
-        }
-        Ok(())
     }
 
     fn on_report(&mut self, host: HostId, report: ProcessReport) -> Result<Flow, Stop> {

@@ -18,6 +18,7 @@ use crate::interface::host::{Call, HostEvent, HostId};
 use crate::interface::replica::Replica;
 use crate::scenarios::model::{CrashPoint, FileFault};
 use crate::scenarios::survey_event::SurveyEventKind;
+use seaworthy_protocol::host::machine::file_of;
 
 /// The end of a sync that hangs.
 const HUNG: Time = Time(u64::MAX);
@@ -45,13 +46,13 @@ impl<R: Replica> World<'_, R> {
             }
             return Ok(Flow::GoesOn);
         };
-        let (node, now) = (position(id), self.now);
-        let (before, later) = points(&call, self.files(node));
+        let (node, now, file) = (position(id), self.now, file_of(&call).unwrap_or_default());
+        let (before, later) = points(&call, self.files_with(node, file));
         let tear = self.due_tear(node, &call);
         let follows_growth =
             |files: &ServerFiles| matches!(call, Call::Sync { file, .. } if files.has_grown(file));
-        let fault =
-            self.count_down(node, before.iter().chain(later), follows_growth, |files| path(&call, files));
+        let fault = self
+            .count_down(node, file, before.iter().chain(later), follows_growth, |files| path(&call, files));
         if self.stop_at(node, before)? == Flow::ProcessEnded {
             return Ok(Flow::ProcessEnded);
         }
@@ -63,18 +64,24 @@ impl<R: Replica> World<'_, R> {
                 data.truncate(interrupted_length(*offset, data.len()));
             }
         }
-        if !grows_further(&call, next, self.files(node)) {
-            self.note_host(id, |world| TraceEvent::File(with_paths(&call, whole_length, world.files(node))));
+        if !grows_further(&call, next, self.files_with(node, file)) {
+            self.note_host(id, |world| {
+                TraceEvent::File(with_paths(&call, whole_length, world.files_with(node, file)))
+            });
         }
         if let Call::Sync { file, id: number } = call {
-            let last_change = self.files(node).begin_sync(file).map_err(|text| mistake(host, text))?;
+            let last_change =
+                self.files_with(node, file).begin_sync(file).map_err(|text| mistake(host, text))?;
             let awaits_hung = |sync: &PendingSync| sync.due == HUNG && (sync.file == file || file == 0);
             let mut due = HUNG;
             if fault == Some(FileFault::HangSync) || self.hosts[node].process.syncs.iter().any(awaits_hung) {
                 self.counts.fault(FaultKind::SlowDisk);
                 self.observers.touch(id);
                 self.note_host(id, |world| {
-                    TraceEvent::Fault(HostFaultEvent::SyncHangs(sync_target(file, world.files(node))))
+                    TraceEvent::Fault(HostFaultEvent::SyncHangs(sync_target(
+                        file,
+                        world.files_with(node, file),
+                    )))
                 });
             } else {
                 due = self.end_of_sync(node, file);
@@ -83,9 +90,14 @@ impl<R: Replica> World<'_, R> {
             self.hosts[node].process.syncs.push(PendingSync { due, id: number, file, last_change, bytes });
             return Ok(Flow::GoesOn);
         }
-        self.note_change_of_volume(node, &call)?;
-        self.files(node).change(now, &call).map_err(|text| mistake(host, text))?;
-        self.follow_file_call(node, &call);
+        self.files_with(node, file).change(now, &call).map_err(|text| mistake(host, text))?;
+        self.share_call(node, file, || call.clone());
+        if matches!(call, Call::Install) {
+            self.sync_volumes_of(node);
+        }
+        if self.volume_with(node, file).is_none() {
+            self.follow_file_call(node, &call);
+        }
         if let Some(tear) = tear {
             return self.tear_write(node, tear).map(|()| Flow::ProcessEnded);
         }
@@ -100,7 +112,7 @@ impl<R: Replica> World<'_, R> {
             self.counts.fault(FaultKind::HangSync);
             self.note_fault_for(id, ActiveFault::SlowDisk(id), length);
             self.note_host(id, |world| {
-                TraceEvent::Fault(HostFaultEvent::SyncHangs(sync_target(file, world.files(node))))
+                TraceEvent::Fault(HostFaultEvent::SyncHangs(sync_target(file, world.files_with(node, file))))
             });
         }
         let host = &self.hosts[node];
@@ -135,13 +147,16 @@ impl<R: Replica> World<'_, R> {
             return Ok(());
         };
         let PendingSync { id: number, file, last_change, bytes, .. } = syncs.remove(place);
-        let is_directory = self.files(node).is_directory(file);
+        let is_directory = self.files_with(node, file).is_directory(file);
         let point = if is_directory { CrashPoint::AfterDirectorySync } else { CrashPoint::AfterSync };
-        self.count_down(node, [point].iter(), |_| false, |files| synced(file, files));
+        self.count_down(node, file, [point].iter(), |_| false, |files| synced(file, files));
         // Linux reports no error for a sync of everything.
         let failed = file != 0 && std::mem::take(&mut self.hosts[node].disk.faults.fails_next_sync);
         if failed {
-            let files = self.hosts[node].disk.files.as_mut().expect("the system is a server");
+            let files = match self.volume_with(node, file).zip(self.servers.as_mut()) {
+                Some((volume, servers)) => &mut servers.volumes[volume].files,
+                None => self.hosts[node].disk.files.as_mut().expect("the system is a server"),
+            };
             files.fail_sync(now, file, last_change, bytes, &mut |bound| {
                 self.random.below(Stream::Disk(id), bound)
             });
@@ -151,10 +166,13 @@ impl<R: Replica> World<'_, R> {
             self.counts.fault(FaultKind::FailSync);
             self.observers.touch(id);
         } else {
-            self.files(node).sync(file, last_change, bytes);
+            self.files_with(node, file).sync(file, last_change, bytes);
+            if file == 0 {
+                self.sync_volumes_of(node);
+            }
         }
         self.count_effects_on_files(node);
-        self.note_host(id, |world| match sync_target(file, world.files(node)) {
+        self.note_host(id, |world| match sync_target(file, world.files_with(node, file)) {
             target if failed => TraceEvent::Fault(HostFaultEvent::SyncFails(target)),
             target => TraceEvent::Synced(target),
         });
@@ -165,7 +183,9 @@ impl<R: Replica> World<'_, R> {
 
     /// Counts the host faults that have changed what the files of a node keep.
     pub(crate) fn count_effects_on_files(&mut self, node: usize) {
-        let effects = self.hosts[node].disk.files.iter_mut().flat_map(|files| files.effects.drain(..));
+        let volumes = self.servers.as_mut().into_iter().flat_map(|servers| &mut servers.volumes);
+        let all = self.hosts[node].disk.files.iter_mut().chain(volumes.map(|volume| &mut volume.files));
+        let effects = all.flat_map(|files| files.effects.drain(..));
         effects.for_each(|fault| self.counts.fault(fault.kind()));
     }
 
@@ -177,20 +197,23 @@ impl<R: Replica> World<'_, R> {
     fn count_down<'a>(
         &mut self,
         node: usize,
+        file: u64,
         mut points: impl Iterator<Item = &'a CrashPoint> + Clone,
         follows_growth: impl Fn(&ServerFiles) -> bool,
         path: impl Fn(&ServerFiles) -> String,
     ) -> Option<FileFault> {
         for point in points.clone() {
             self.note_for_survey(self.hosts[node].id, |world| {
-                SurveyEventKind::FilePoint(*point, path(world.files(node)))
+                SurveyEventKind::FilePoint(*point, path(world.files_with(node, file)))
             });
         }
+        let awaits_growth = self.hosts[node].disk.countdown.as_ref()?.awaits_growth;
+        let files = self.files_with(node, file);
+        let (path, follows_growth) = (path(files), awaits_growth && follows_growth(files));
         let disk = &mut self.hosts[node].disk;
-        let (countdown, files) = disk.countdown.as_mut().zip(disk.files.as_ref())?;
-        let path = path(files);
+        let countdown = disk.countdown.as_mut()?;
         let due = points.find(|point| match countdown.awaits_growth {
-            true => follows_growth(files) && countdown.count(**point, &path),
+            true => follows_growth && countdown.count(**point, &path),
             false => countdown.reach(**point, &path),
         });
         self.counts.file_operations = self.counts.file_operations.max(countdown.count);

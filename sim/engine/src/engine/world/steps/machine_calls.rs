@@ -3,7 +3,7 @@
 use super::calls::mistake;
 use super::{Stop, World};
 use crate::engine::host::position;
-use crate::interface::host::HostId;
+use crate::interface::host::{Call, HostId};
 use crate::interface::replica::Replica;
 use seaworthy_protocol::commands::services::Milestone;
 use seaworthy_protocol::host::machine::MachineChange;
@@ -13,13 +13,16 @@ impl<R: Replica> World<'_, R> {
     pub(super) fn machine_call(&mut self, host: HostId, change: MachineChange) -> Result<(), Stop> {
         let node =
             || host.node().map(position).ok_or_else(|| mistake(host, "only a node starts again".into()));
+        let file = change.file().unwrap_or_default();
+        if let Some(id) = host.node() {
+            self.share_call(position(id), file, || Call::Machine { change: change.clone() });
+        }
         match change {
             MachineChange::ProcessId(id) => self.files(node()?).machine.last_process_id = Some(id),
             MachineChange::Attributes { mount, file, attributes } => {
-                let disk = self.files(node()?);
                 let files = match mount {
-                    Some(mount) => disk.machine.files_at(mount),
-                    None => disk,
+                    Some(mount) => self.files(node()?).machine.files_at(mount),
+                    None => self.files_with(node()?, file),
                 };
                 files.attributes.insert(file, attributes);
             }
@@ -29,14 +32,16 @@ impl<R: Replica> World<'_, R> {
             }
             MachineChange::Preexisting(call) => {
                 let now = self.now;
-                self.note_change_of_volume(node()?, &call)?;
-                self.files(node()?).add_preexisting(now, &call).map_err(|text| mistake(host, text))?;
+                self.files_with(node()?, file)
+                    .add_preexisting(now, &call)
+                    .map_err(|text| mistake(host, text))?;
             }
             MachineChange::Origin { file, path } => {
-                _ = self.files(node()?).machine.origins.insert(path, file)
+                _ = self.files_with(node()?, file).machine.origins.insert(path, file)
             }
             MachineChange::Mounted { file, path } => _ = self.files(node()?).mounted.insert(file, path),
-            MachineChange::Looked { file, look } => self.on_look(node()?, file, &look)?,
+            MachineChange::Shared { file, news } => self.on_use_of_volume(node()?, file, news)?,
+            MachineChange::Ahead(microseconds) => self.share_time(node()?, microseconds),
             MachineChange::MetFault(name) => {
                 let mut kinds = self.scenario.host_faults.iter().map(|fault| fault.kind());
                 let kind = kinds.find(|kind| kind.name() == name);

@@ -35,6 +35,10 @@ impl<R: Replica> World<'_, R> {
             let what = limit.exceeded("in its files, with unsynced and removed data");
             return Err(self.unsupported(self.hosts[node].id.into(), &what));
         }
+        if let Some(name) = self.volume_larger_than(max) {
+            let what = limit.exceeded(&format!("in the volume {name:?}, with unsynced and removed data"));
+            return Err(self.unsupported(host, &what));
+        }
         if max < self.bytes_in_sockets() + sent {
             return Err(self.unsupported(host, &limit.exceeded("on their way in sockets")));
         }

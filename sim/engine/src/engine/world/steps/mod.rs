@@ -18,6 +18,7 @@ pub(super) mod calls;
 mod packets;
 mod file_calls;
 mod machine_calls;
+mod operator_results;
 mod client_hosts;
 mod memory;
 
@@ -192,6 +193,13 @@ impl<R: Replica> World<'_, R> {
 
     /// Lets a node handle an input.
     pub(super) fn step_replica(&mut self, node: usize, input: InputOf<R>) -> Result<(), Stop> {
+        if Self::MAY_BE_SERVER && self.servers.is_some() && matches!(input, Input::Timeout) {
+            let changes = self.take_changes_of_volumes(node);
+            if !changes.is_empty() {
+                // A Linux host handles its timers in each step.
+                return self.step_program(node, changes, None, R::on_host_events);
+            }
+        }
         let received = self.hosts[node].cpu.takes_time().then(|| match &input {
             Input::Message(message) => R::message_work(message),
             _ => Work::default(),

@@ -1,94 +1,201 @@
-//! Volumes that several nodes mount. Each node gets a copy when it first starts. That is as good as one shared volume, until a node
-//! looks at something that another one has changed since. Then the run ends undecided.
+//! Volumes that several nodes mount. Each is stored once, and the other nodes get each change before their next step.
 
+use super::calls::mistake;
 use super::{Stop, World};
-use crate::engine::host::storage::files::VolumePath;
-use crate::engine::host::{Host, position};
-use crate::interface::host::Call;
+use crate::base::fault::FaultKind;
+use crate::base::randomness::Stream;
+use crate::engine::host::position;
+use crate::engine::host::storage::files::{Losses, ServerFiles, SharedVolume};
+use crate::interface::host::{Call, HostEvent, StoredFile};
 use crate::interface::replica::Replica;
 use seaworthy_core::types::NodeId;
-use seaworthy_protocol::commands::containers::volume_directory;
-use seaworthy_protocol::host::machine::Look;
+use seaworthy_protocol::host::machine::{MachineChange, VolumeStart};
+use seaworthy_protocol::host::shared_volumes::{VolumeUse, first_file_of, volume_of};
+use std::collections::BTreeMap;
 
 impl<R: Replica> World<'_, R> {
-    /// The name of the volume that a node shares, and has in this directory of its disk.
-    pub(super) fn shared_volume_at(&self, node: NodeId, directory: &str) -> Option<&'static String> {
-        self.declaration
-            .roles
-            .deployment_of(node)
-            .shared_volumes
-            .iter()
-            .find(|name| volume_directory(name) == directory)
+    fn volumes(&self) -> &[SharedVolume] {
+        self.servers.as_ref().map_or(&[], |servers| &servers.volumes)
     }
 
-    /// Gives a node the volumes that it lacks, each from the node that has missed the fewest changes.
-    pub(super) fn hand_over_volumes(&mut self, id: NodeId) {
-        for volume in &self.declaration.roles.deployment_of(id).shared_volumes {
-            let directory = volume_directory(volume);
-            let has_it = |host: &&Host<R>| {
-                self.shared_volume_at(host.id, &directory).is_some()
-                    && host.disk.files.iter().any(|files| files.top_names().any(|name| *name == directory))
+    /// The positions of the volumes that a node has mounted.
+    fn volumes_of(&self, node: usize) -> Vec<usize> {
+        (0..self.volumes().len()).filter(|volume| self.volumes()[*volume].nodes.contains(&node)).collect()
+    }
+
+    /// The position of the shared volume in which a node has this file.
+    pub(super) fn volume_with(&self, node: usize, file: u64) -> Option<usize> {
+        volume_of(file)
+            .filter(|volume| self.volumes().get(*volume).is_some_and(|it| it.nodes.contains(&node)))
+    }
+
+    /// The shared volume in which a node has this file, or else its own disk. Either has the paths that this node sees.
+    pub(super) fn files_with(&mut self, node: usize, file: u64) -> &mut ServerFiles {
+        let Some(volume) = self.volume_with(node, file) else { return self.files(node) };
+        let mounted = self.files(node).mounted.clone();
+        let files = &mut self.servers().volumes[volume].files;
+        files.mounted = mounted;
+        files
+    }
+
+    /// The other nodes that have mounted a volume, and can still run a program. A finished job can only do so for a test command.
+    fn other_users(&self, volume: usize, node: usize) -> Vec<usize> {
+        let has_tests = |id: NodeId| self.servers.as_ref().is_some_and(|it| it.tests.are_at(id.into()));
+        let is_user = |other: &usize| {
+            let host = &self.hosts[*other];
+            *other != node && host.has_power && (!host.has_finished || has_tests(host.id))
+        };
+        self.volumes()[volume].nodes.iter().copied().filter(is_user).collect()
+    }
+
+    /// What a node that starts finds in its shared volumes. Call it after its disk is listed.
+    pub(super) fn mount_volumes(&mut self, id: NodeId, shares: bool) -> BTreeMap<String, VolumeStart> {
+        let (node, mut starts) = (position(id), BTreeMap::new());
+        let (Some(servers), Some(disk)) = (self.servers.as_mut(), &mut self.hosts[node].disk.files) else {
+            return starts;
+        };
+        for name in &self.declaration.roles.deployment_of(id).shared_volumes {
+            let volumes = &mut servers.volumes;
+            let place = volumes.iter().position(|volume| volume.name == name).unwrap_or_else(|| {
+                let files = disk.blank_volume(first_file_of(volumes.len()));
+                volumes.push(SharedVolume {
+                    name,
+                    files,
+                    nodes: Vec::new(),
+                    locks: Vec::new(),
+                    is_watched: false,
+                });
+                volumes.len() - 1
+            });
+            let SharedVolume { files, nodes, locks, is_watched, .. } = &mut volumes[place];
+            if !nodes.contains(&node) {
+                nodes.push(node);
+            }
+            let start = VolumeStart {
+                files: files.list_volume(shares, disk),
+                next_file: files.next_file(),
+                origins: files.machine.origins.clone(),
+                locks: locks.clone(),
+                is_watched: *is_watched,
             };
-            let missed = |host: &Host<R>| {
-                let own = host.missed_changes.iter().filter(|(path, _)| path[0] == directory);
-                Vec::from_iter(own.map(|(path, writer)| (path.clone(), *writer)))
-            };
-            let best =
-                self.hosts.iter().filter(has_it).min_by_key(|host| (host.id != id, missed(host).len()));
-            let source = best.map_or(id, |host| host.id);
-            if let Ok([from, to]) = self.hosts.get_disjoint_mut([position(source), position(id)])
-                && let (Some(original), Some(files)) = (&from.disk.files, &mut to.disk.files)
+            starts.insert(name.clone(), start);
+        }
+        // The next start may find other files, so a supervisor must not skip it.
+        self.hosts[node].process.has_had_effect |= !starts.is_empty();
+        starts
+    }
+
+    /// Passes a call of a node on to the others, if its file is in a shared volume.
+    pub(super) fn share_call(&mut self, node: usize, file: u64, call: impl Fn() -> Call) {
+        let Some(volume) = self.volume_with(node, file) else { return };
+        for other in self.other_users(volume, node) {
+            let event = HostEvent::Volume { node: self.hosts[node].id.get(), call: Box::new(call()) };
+            self.tell(self.hosts[other].id.into(), event);
+        }
+    }
+
+    /// Passes [`MachineChange::Ahead`] on to the nodes that have yet to get changes of this one.
+    pub(super) fn share_time(&mut self, node: usize, microseconds: u64) {
+        let node = self.hosts[node].id.get();
+        for inbox in self.hosts.iter_mut().map(|host| &mut host.process.inbox) {
+            if inbox
+                .iter()
+                .rev()
+                .any(|event| matches!(event, HostEvent::Volume { node: from, .. } if *from == node))
             {
-                to.missed_changes.retain(|path, _| path[0] != directory);
-                to.missed_changes
-                    .extend(files.copy_volume(original, &directory).into_iter().map(|path| (path, source)));
-                to.missed_changes.extend(missed(from));
+                let call = Box::new(Call::Machine { change: MachineChange::Ahead(microseconds) });
+                inbox.push(HostEvent::Volume { node, call });
             }
         }
     }
 
-    /// Comes before a call changes the disk of a node.
-    pub(super) fn note_change_of_volume(&mut self, node: usize, call: &Call) -> Result<(), Stop> {
-        let writer = self.hosts[node].id;
-        if self.declaration.roles.deployment_of(writer).shared_volumes.is_empty() {
-            return Ok(());
-        }
-        for path in self.files(node).changed_by(call).into_iter().filter(|path| 1 < path.len()) {
-            let of_directory = [&path[..path.len() - 1], &[String::new()]].concat();
-            for other in self.all_nodes_except(&[writer]) {
-                if self.shared_volume_at(other, &path[0]).is_none() {
-                    continue;
-                }
-                let host = &mut self.hosts[position(other)];
-                host.missed_changes.insert(path.clone(), writer);
-                if !host.has_finished
-                    && [&path, &of_directory].iter().any(|it| host.process.watched_paths.contains(*it))
-                {
-                    return Err(self.would_see(other, &path, writer));
-                }
-            }
-        }
-        Ok(())
+    /// The changes of other nodes that a node has not got yet.
+    pub(super) fn take_changes_of_volumes(&mut self, node: usize) -> Vec<HostEvent> {
+        self.hosts[node]
+            .process
+            .inbox
+            .extract_if(.., |event| matches!(event, HostEvent::Volume { .. }))
+            .collect()
     }
 
-    pub(super) fn on_look(&mut self, node: usize, file: u64, look: &Look) -> Result<(), Stop> {
-        let path =
-            self.files(node).volume_path(file, if let Look::Name(name) = look { Some(name) } else { None });
-        if let Some(writer) = self.hosts[node].missed_changes.get(&path).copied() {
-            return Err(self.would_see(self.hosts[node].id, &path, writer));
-        }
-        self.hosts[node].process.watched_paths.extend((*look == Look::Watch).then_some(path));
-        Ok(())
-    }
-
-    fn would_see(&mut self, reader: NodeId, path: &VolumePath, writer: NodeId) -> Stop {
+    pub(super) fn on_use_of_volume(&mut self, node: usize, file: u64, news: VolumeUse) -> Result<(), Stop> {
+        let id = self.hosts[node].id;
+        let volume = self.volume_with(node, file);
         let volume =
-            self.shared_volume_at(reader, &path[0]).expect("a node misses only changes of its volumes");
-        let (place, writer) = (format!("/{}", path[1..].join("/")), self.judge().1.name_of(writer.into()));
-        let what = format!(
-            "the volume {volume:?} is shared while it is in use: this node would see what {writer} does with {place:?} in it. A node \
-             gets only a copy of the files, at its first start; `after` can let it wait until they are written"
-        );
-        self.unsupported(reader.into(), &what)
+            volume.ok_or_else(|| mistake(id.into(), format!("file {file} is in no shared volume")))?;
+        let SharedVolume { locks, is_watched, .. } = &mut self.servers().volumes[volume];
+        match news {
+            VolumeUse::Locks(own) => {
+                locks.retain(|lock| lock.node != id.get());
+                locks.extend(own);
+            }
+            VolumeUse::Watch => *is_watched = true,
+            VolumeUse::Notice(_) => {}
+            VolumeUse::Endpoint => {
+                self.hosts[node].process.shared_endpoints.insert(file);
+                let uses_it = |other: &usize| self.hosts[*other].process.shared_endpoints.contains(&file);
+                if let Some(other) = self.other_users(volume, node).into_iter().find(uses_it) {
+                    let (path, other) = (self.files_with(node, file).path(file), self.hosts[other].id);
+                    let (name, other) = (self.volumes()[volume].name, self.judge().1.name_of(other.into()));
+                    let what = format!(
+                        "a Unix socket or a named pipe between two nodes: {other} also uses {path:?}, in the volume {name:?}. \
+                         Let them talk over TCP, or run both programs on one node"
+                    );
+                    return Err(self.unsupported(id.into(), &what));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// The programs of a node have ended.
+    pub(crate) fn release_locks_of(&mut self, node: usize) {
+        let id = self.hosts[node].id.get();
+        for volume in self.volumes_of(node) {
+            if 0 < self.servers().volumes[volume].locks.extract_if(.., |lock| lock.node == id).count() {
+                let file = first_file_of(volume);
+                let change = MachineChange::Shared { file, news: VolumeUse::Locks(Vec::new()) };
+                self.share_call(node, file, || Call::Machine { change: change.clone() });
+            }
+        }
+    }
+
+    /// Makes all shared volumes of a node durable.
+    pub(super) fn sync_volumes_of(&mut self, node: usize) {
+        for volume in self.volumes_of(node) {
+            self.servers().volumes[volume].files.sync(0, u64::MAX, None);
+        }
+    }
+
+    /// A node loses power. A volume keeps its cache while any of its nodes has power, because their programs have seen it.
+    pub(crate) fn cut_power_of_volumes(&mut self, node: usize, losses: &mut Losses) {
+        let (id, now) = (self.hosts[node].id, self.now);
+        if self.declaration.roles.deployment_of(id).rules_out(FaultKind::LostWrites) {
+            self.sync_volumes_of(node);
+        }
+        for volume in self.volumes_of(node) {
+            if !self.other_users(volume, node).is_empty() {
+                continue;
+            }
+            // The losses then have the paths of this node.
+            self.files_with(node, first_file_of(volume));
+            let files = &mut self.servers.as_mut().expect("the system is a server").volumes[volume].files;
+            let lost = files.lose_power(now, &mut |bound| self.random.below(Stream::Disk(id), bound));
+            losses.kinds.writes |= lost.kinds.writes;
+            losses.kinds.torn |= lost.kinds.torn;
+            losses.kinds.names |= lost.kinds.names;
+            losses.changes.extend(lost.changes);
+        }
+    }
+
+    /// The name of a shared volume that takes more than so many bytes of memory.
+    pub(super) fn volume_larger_than(&self, bytes: u64) -> Option<&'static str> {
+        self.volumes().iter().find(|volume| bytes < volume.files.held_bytes()).map(|volume| volume.name)
+    }
+
+    /// The files of a node's disk, with its shared volumes.
+    pub(crate) fn all_files_of(&self, node: usize) -> Vec<StoredFile> {
+        let volumes = self.volumes_of(node).into_iter().map(|volume| &self.volumes()[volume].files);
+        self.hosts[node].disk.files.as_ref().map(|disk| disk.list_with_volumes(volumes)).unwrap_or_default()
     }
 }

@@ -13,7 +13,7 @@ use crate::engine::host::storage::{DiskFailure, StartFailure};
 use crate::engine::judging::Judge;
 use crate::engine::trace::Record;
 use crate::engine::world::setup::config;
-use crate::interface::host::{HostId, HostIdExt, HostStart, ROOT, WINDOW, blank_start};
+use crate::interface::host::{HostId, HostIdExt, HostStart, WINDOW, blank_start};
 use crate::interface::replica::{Boot, Replica};
 use crate::scenarios::model::ClusterExt;
 use seaworthy_core::role::Role;
@@ -128,13 +128,15 @@ impl<R: Replica> World<'_, R> {
     /// What a new process finds; `None` if the system is no server.
     fn host_start(&mut self, id: HostId, seed: u64, local: Instant) -> Option<HostStart> {
         let node = id.node().filter(|_| self.declaration.has_machine());
-        node.inspect(|node| self.hand_over_volumes(*node));
-        let machine = node.map(|node| self.machine_start(node, seed, local));
+        let mut machine = node.map(|node| self.machine_start(node, seed, local));
         let (shares, mut blank) =
             (self.declaration.server.as_ref()?.has_shared_extents, ServerFiles::new(false, &[]));
         let files =
             id.node().and_then(|node| self.hosts[position(node)].disk.files.as_mut()).unwrap_or(&mut blank);
         let (next_file, listed) = (files.next_file(), files.list(shares));
+        if let Some((node, machine)) = node.zip(machine.as_mut()) {
+            machine.volumes = self.mount_volumes(node, shares);
+        }
         let (Servers { limits, streams, members, .. }, design) =
             (self.servers.as_ref()?, self.declaration.server.as_ref()?);
         let host = id.node().map(|node| &self.hosts[position(node)]);
@@ -144,9 +146,7 @@ impl<R: Replica> World<'_, R> {
         let faults = faults.filter(|fault| !id.node().is_some_and(|node| self.is_exempt(node, fault.kind())));
         let mut start = blank_start();
         start.id = id;
-        let mut names = listed.iter().filter(|stored| stored.file == ROOT).flat_map(|top| top.entries.keys());
-        start.is_blank =
-            names.all(|name| node.is_some_and(|node| self.shared_volume_at(node, name).is_some()));
+        start.is_blank = listed.iter().all(|stored| stored.entries.is_empty());
         start.keeps_log = self.options.record;
         start.disk_size = design.disk_size;
         (start.max_data, start.max_log) = (limits.data.bytes, limits.log.bytes);

@@ -98,6 +98,7 @@ fn content(
         (kind, _) => return Err(format!("the type `{kind}` is not supported")),
     };
     let is_same = |other: &&Volume| other.source == volume.source;
+    let mounts_twice = |service: &Service| 1 < service.volumes.iter().filter(is_same).count();
     let users = Vec::from_iter(
         project
             .running()
@@ -125,16 +126,19 @@ fn content(
         // Docker makes a missing folder.
         remarks.note(name, format!("{shown} is missing or empty, so a volume takes its place"));
         new_volume(&shown)
+    } else if is_shared && !project.running().any(|(_, service)| mounts_twice(service)) {
+        format!("{}, {}", real_source(source, folder), new_volume(&shown))
     } else {
         if is_shared {
-            remarks.note(name, format!("no container sees what another one writes to {shown}"));
+            remarks.note(
+                name,
+                format!("no container sees what another one writes to {shown}, because one mounts it twice"),
+            );
         }
         return Ok(real_source(source, folder));
     };
-    if 1 < project.services[name].volumes.iter().filter(is_same).count() {
+    if mounts_twice(&project.services[name]) {
         return Err(format!("a service can mount {shown} only once"));
-    } else if is_shared {
-        remarks.note(name, format!("{shown} is handed on at the first start; a later write that another container would see ends the run undecided"));
     }
     Ok(content)
 }

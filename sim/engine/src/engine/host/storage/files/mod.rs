@@ -18,7 +18,7 @@ mod tests;
 
 pub(crate) use damage::FindValues;
 pub(crate) use power_loss::{Losses, Tear};
-pub(crate) use volumes::VolumePath;
+pub(crate) use volumes::SharedVolume;
 
 use crate::base::host_fault::HostFault;
 use crate::base::shared_sort::tree_of;

@@ -1,0 +1,189 @@
+//! Repeats on this host what another node has done in a shared volume. That node has checked the call, and has reported it.
+//!
+//! A change of an unknown file does nothing: that file has lost its last name, or a mount of this host covers it.
+
+use super::content::Content;
+use super::disk::{load_file, set_attributes};
+use super::inode::{Body, Inode};
+use super::paths::child;
+use super::watches::{notify_directory, notify_here, notify_lost_name, notify_rename, notify_self};
+use crate::kernel::Kernel;
+use crate::outcome::Result;
+use crate::process::futex;
+use seaworthy_protocol::host::machine::MachineChange;
+use seaworthy_protocol::host::shared_volumes::{VolumeUse, first_file_of, volume_of};
+use seaworthy_protocol::host::{Call, StoredFile, StoredFileExt};
+use std::cell::RefCell;
+use std::rc::Rc;
+
+pub(in crate::io) fn apply(kernel: &mut Kernel, node: u64, call: Call) -> Result<()> {
+    match call {
+        Call::Machine { change: MachineChange::Preexisting(call) } => change_files(kernel, *call, false)?,
+        Call::Machine { change: MachineChange::Attributes { file, attributes, .. } } => {
+            match known(kernel, file) {
+                Some(inode) => {
+                    set_attributes(kernel, &inode, &attributes);
+                    if !attributes.has_bytes_of_origin {
+                        leave_origin(kernel, &inode);
+                    }
+                }
+                None => kernel.io.shared_volumes.announced = Some((file, attributes)),
+            }
+        }
+        Call::Machine { change: MachineChange::Shared { file, news } } => take_news(kernel, node, file, news),
+        Call::Machine { change: MachineChange::Ahead(microseconds) } => {
+            kernel.clock.advance_to(kernel.step_began + microseconds * 1_000)
+        }
+        call => change_files(kernel, call, true)?,
+    }
+    Ok(())
+}
+
+fn known(kernel: &Kernel, file: u64) -> Option<Rc<Inode>> {
+    kernel.io.shared_volumes.files.get(&file)?.upgrade()
+}
+
+fn take_news(kernel: &mut Kernel, node: u64, file: u64, news: VolumeUse) {
+    match news {
+        VolumeUse::Locks(locks) => {
+            let volume = volume_of(file).expect("it is a shared volume");
+            kernel.io.locks.remove_of_other_node(file..first_file_of(volume + 1), node);
+            locks.iter().for_each(|lock| kernel.io.locks.add_of_other_node(lock));
+            kernel.scheduler.wake(kernel.io.fixed().unlocked);
+        }
+        VolumeUse::Watch => {
+            kernel.io.shared_volumes.volume_with(file).expect("this host mounts it").is_watched = true
+        }
+        VolumeUse::Notice(event) => {
+            known(kernel, file).into_iter().for_each(|inode| notify_here(kernel, &inode, event))
+        }
+        VolumeUse::Endpoint => {}
+    }
+}
+
+/// Unless the change `is_new`, it counts as having been there before, and inotify does not show it.
+fn change_files(kernel: &mut Kernel, call: Call, is_new: bool) -> Result<()> {
+    match call {
+        Call::Create { directory, name, file, kind, mode } => {
+            create(kernel, directory, name.as_bytes(), &StoredFile::empty(file, kind, mode), is_new)?
+        }
+        Call::Link { directory, name, file } => {
+            if let Some((directory, inode)) = place(kernel, directory, &name).zip(known(kernel, file)) {
+                notify_self(kernel, &inode, libc::IN_ATTRIB);
+                directory.attach(name.as_bytes(), &inode);
+                notify_directory(kernel, &directory, name.as_bytes(), &inode, libc::IN_CREATE, 0);
+            }
+        }
+        Call::Remove { directory, name } => {
+            if let Some((directory, inode)) = take_name(kernel, directory, &name) {
+                notify_lost_name(kernel, &inode);
+                notify_directory(kernel, &directory, name.as_bytes(), &inode, libc::IN_DELETE, 0);
+            }
+        }
+        Call::Rename { directory, name, to_directory, to_name } => {
+            let (from, replaced) =
+                (take_name(kernel, directory, &name), take_name(kernel, to_directory, &to_name));
+            if let Some(((from, inode), to)) = from.zip(place(kernel, to_directory, &to_name)) {
+                to.attach(to_name.as_bytes(), &inode);
+                notify_rename(kernel, [(&from, name.as_bytes()), (&to, to_name.as_bytes())], &inode);
+            }
+            replaced.into_iter().for_each(|(_, inode)| notify_lost_name(kernel, &inode));
+        }
+        Call::Write { file, offset, data } => match known(kernel, file) {
+            Some(link) if link.kind() == libc::S_IFLNK => set_target(kernel, &link, data),
+            _ => change_bytes(kernel, file, is_new, |content| content.write(offset, &data).map(drop))?,
+        },
+        Call::Resize { file, size } => change_bytes(kernel, file, is_new, |content| content.resize(size))?,
+        Call::SetMode { file, mode } => {
+            if let Some(inode) = known(kernel, file) {
+                kernel.io.linker_names.note_change_of(&inode);
+                inode.mode.set(inode.kind() | mode);
+            }
+        }
+        _ => {}
+    }
+    Ok(())
+}
+
+/// The directory in which a name is about to change. `None` if a mount of this host covers the name.
+fn place(kernel: &mut Kernel, directory: u64, name: impl AsRef<[u8]>) -> Option<Rc<Inode>> {
+    let directory = known(kernel, directory)?;
+    kernel.io.linker_names.note_change(&directory, name.as_ref());
+    let is_covered = entry(&directory, name.as_ref()).is_some_and(|inode| inode.mounted.get().is_some());
+    (!is_covered).then_some(directory)
+}
+
+fn entry(directory: &Inode, name: &[u8]) -> Option<Rc<Inode>> {
+    directory.directory().ok()?.entries.borrow().get(name).cloned()
+}
+
+/// Returns the directory, and the file that had the name.
+fn take_name(kernel: &mut Kernel, directory: u64, name: &str) -> Option<(Rc<Inode>, Rc<Inode>)> {
+    let directory = place(kernel, directory, name)?;
+    let inode = entry(&directory, name.as_bytes())?;
+    directory.detach(name.as_bytes());
+    Some((directory, inode))
+}
+
+fn create(kernel: &mut Kernel, directory: u64, name: &[u8], stored: &StoredFile, is_new: bool) -> Result<()> {
+    let mounted = kernel.io.shared_volumes.volume_with(stored.file).expect("this host mounts it");
+    mounted.top.volume.next_number.update(|next| next.max(stored.file + 1));
+    let Some(directory) = place(kernel, directory, name) else { return Ok(()) };
+    // The other node may have stored a file of the layer, which this host finds there too.
+    let inode = match child(kernel, &directory, name).filter(|_| !is_new) {
+        Some(inode) => inode,
+        None => {
+            let inode = Rc::new(load_file(kernel, &directory.volume, stored)?);
+            directory.attach(name, &inode);
+            inode
+        }
+    };
+    inode.stored.set(Some(stored.file));
+    kernel.io.shared_volumes.add(stored.file, &inode);
+    if let Some((_, attributes)) =
+        kernel.io.shared_volumes.announced.take_if(|(file, _)| *file == stored.file)
+    {
+        set_attributes(kernel, &inode, &attributes);
+    }
+    if is_new {
+        notify_directory(kernel, &directory, name, &inode, libc::IN_CREATE, 0);
+    }
+    Ok(())
+}
+
+/// The target of a new symbolic link follows its creation, before any program runs.
+fn set_target(kernel: &mut Kernel, empty: &Rc<Inode>, target: Vec<u8>) {
+    if empty.origin.is_some() {
+        return;
+    }
+    let link = Rc::new(Inode::new(&empty.volume, empty.number, empty.mode.get(), Body::Link(target)));
+    link.stored.set(Some(link.number));
+    link.owner.set(empty.owner.get());
+    link.times.set(empty.times.get());
+    kernel.io.shared_volumes.add(link.number, &link);
+    empty.parent().attach(&empty.place.borrow().1, &link);
+}
+
+/// Lets a file of a layer have bytes of its own. The other node reports all of them.
+fn leave_origin(kernel: &mut Kernel, inode: &Inode) {
+    if let Some(input) = inode.input() {
+        kernel.io.linker_names.note_change_of(inode);
+        input.copy.get_or_init(|| RefCell::new(Content::new(&inode.volume.usage)));
+    }
+}
+
+fn change_bytes(
+    kernel: &mut Kernel,
+    file: u64,
+    is_new: bool,
+    change: impl FnOnce(&mut Content) -> Result<()>,
+) -> Result<()> {
+    let Some(inode) = known(kernel, file) else { return Ok(()) };
+    leave_origin(kernel, &inode);
+    change(&mut inode.content()?.borrow_mut())?;
+    futex::wake_all_in(kernel, inode.id());
+    if is_new {
+        notify_here(kernel, &inode, libc::IN_MODIFY);
+    }
+    Ok(())
+}

@@ -1,0 +1,30 @@
+//! Takes the calls with which a program says how a command of the operator has ended.
+
+use super::calls::mistake;
+use super::{Stop, World};
+use crate::interface::host::{Call, HostId};
+use crate::interface::replica::Replica;
+
+impl<R: Replica> World<'_, R> {
+    pub(super) fn on_result_of_operator(&mut self, host: HostId, call: Call) -> Result<(), Stop> {
+        match call {
+            Call::Operated { command, done } if self.declaration.operator_commands().contains(&command) => {
+                self.counts.operator_commands.get_or_default(command).count(done);
+            }
+            Call::Operated { .. } => {
+                return Err(mistake(host, "`operated` must name a declared command".into()));
+            }
+            Call::MembersChanged { id, done } if host == HostId::OPERATOR => {
+                self.on_attempt_result(id, done)?
+            }
+            Call::AfterFaultsDone { node } if host == HostId::OPERATOR => {
+                self.on_command_after_faults_done(node)
+            }
+            Call::MembersChanged { .. } => {
+                return Err(mistake(host, "only the operator changes the members".into()));
+            }
+            _ => return Err(mistake(host, "only the operator has the command `after_faults`".into())),
+        }
+        Ok(())
+    }
+}
