@@ -22,8 +22,14 @@ use syscalls::Sysno;
 ///
 /// `lacks(ERROR)` stands for a call without which programs are known to work. `succeeds()` stands for a call that has no
 /// effect on a host, and `fails(ERROR)` for one that Linux refuses to an ordinary user, and to root in a container.
+///
+/// `#[partly(FEATURE, WHAT_HAPPENS)]` says that a call is only partly supported. The list in `README.md` is made from these.
 macro_rules! table {
-    ($($name:ident($($argument:ident),*) => $($function:ident)::+ $(($($error:ident)?))?,)*) => {
+    ($($(#[partly($feature:literal, $effect:literal)])* $name:ident($($argument:ident),*) => $($function:ident)::+ $(($($error:ident)?))?,)*) => {
+        /// A call, one of its features, and what happens with that on a host.
+        #[cfg(test)]
+        const PARTLY_SUPPORTED: &[[&str; 3]] = &[$($([stringify!($name), $feature, $effect],)*)*];
+
         fn argument_names(call: Sysno) -> &'static [&'static str] {
             match call {
                 $(Sysno::$name => &[$(stringify!($argument)),*],)*
@@ -62,6 +68,7 @@ macro_rules! entry {
 table! {
     // Descriptors
     open(path, flags, mode) => older::open,
+    #[partly("`O_TMPFILE` on the disk, pseudo-terminals", "The call fails, as on a Linux without it.")]
     openat(at, path, flags, mode) => opening::openat,
     creat(path, mode) => older::creat,
     memfd_create(name, flags) => opening::memfd_create,
@@ -72,7 +79,10 @@ table! {
     dup(fd) => opening::dup,
     dup2(fd, new_fd) => opening::dup2,
     dup3(fd, new_fd, flags) => opening::dup3,
+    #[partly("leases, `F_NOTIFY`", "The run ends undecided.")]
+    #[partly("seals", "The call fails, as on a Linux without it.")]
     fcntl(fd, command, argument) => control::fcntl,
+    #[partly("`SIOCOUTQ`", "It counts only the bytes beyond the 128 KiB that a peer buffers. `SO_LINGER` waits for the same bytes.")]
     ioctl(fd, command, argument) => control::ioctl,
     flock(fd, operation) => locking::flock,
     openat2() => lacks(NOSYS),
@@ -102,6 +112,7 @@ table! {
     // Sizes and syncs
     truncate(path, size) => space::truncate,
     ftruncate(fd, size) => space::ftruncate,
+    #[partly("collapsing or inserting a range", "The call fails, as on a Linux without it.")]
     fallocate(fd, mode, offset, length) => space::fallocate,
     fsync(fd) => space::fsync,
     fdatasync(fd) => space::fdatasync,
@@ -126,6 +137,7 @@ table! {
     unlinkat(at, path, flags) => names::unlinkat,
     rename(path, new_path) => older::rename,
     renameat(at, path, new_at, new_path) => older::renameat,
+    #[partly("`RENAME_EXCHANGE`", "The call fails, as on a Linux without it.")]
     renameat2(at, path, new_at, new_path, flags) => names::renameat2,
     readlink(path, buffer, count) => older::readlink,
     readlinkat(at, path, buffer, count) => names::readlinkat,
@@ -163,6 +175,7 @@ table! {
     listxattr(path) => extended_attributes::list,
     llistxattr(path) => extended_attributes::list_of_link,
     flistxattr(fd) => extended_attributes::list_of_open,
+    #[partly("extended attributes, access control lists", "The call fails, as on a Linux without it.")]
     setxattr(path, name) => extended_attributes::set,
     lsetxattr(path, name) => extended_attributes::set,
     fsetxattr(fd, name) => extended_attributes::set,
@@ -204,8 +217,14 @@ table! {
     shutdown(fd, how) => setup_calls::shutdown,
     getsockname(fd, address, length) => setup_calls::getsockname,
     getpeername(fd, address, length) => setup_calls::getpeername,
+    #[partly("`TCP_CORK`, `TCP_DEFER_ACCEPT`, `TCP_NOTSENT_LOWAT`", "They hold nothing back.")]
+    #[partly("`SO_RCVLOWAT`", "It is at most 64 KiB.")]
+    #[partly("multicast", "The run ends undecided.")]
     setsockopt(fd, level, name, value, length) => option_calls::setsockopt,
+    #[partly("`TCP_INFO`", "It has the state, the size of a segment and a congestion window of 10. Times and counters are 0.")]
     getsockopt(fd, level, name, value, length) => option_calls::getsockopt,
+    #[partly("multicast, broadcast, urgent data", "The run ends undecided.")]
+    #[partly("TCP Fast Open", "The call fails, as on a Linux without it.")]
     sendto(fd, buffer, count, flags, address, length) => message_calls::sendto,
     sendmsg(fd, message, flags) => message_calls::sendmsg,
     sendmmsg(fd, messages, count, flags) => message_calls::sendmmsg,
@@ -215,6 +234,7 @@ table! {
 
     // Memory
     brk(address) => mapping_calls::brk,
+    #[partly("an allocation beyond the machine's 4 GiB", "It succeeds.")]
     mmap(address, length, protection, flags, fd, offset) => mapping_calls::mmap,
     munmap(address, length) => mapping_calls::munmap,
     mprotect(address, length, protection) => mapping_calls::mprotect,
@@ -267,6 +287,7 @@ table! {
     setsid() => attributes::setsid,
     getrlimit(resource, old) => attributes::getrlimit,
     setrlimit(resource, new) => attributes::setrlimit,
+    #[partly("`RLIMIT_CPU`, `RLIMIT_DATA`, `RLIMIT_MEMLOCK`, `RLIMIT_SIGPENDING`", "They are not enforced.")]
     prlimit64(pid, resource, new, old) => attributes::prlimit,
     // The C library tries this and `clone3` in each program, and needs neither. A mark would say nothing.
     rseq() => fails(NOSYS),
@@ -326,6 +347,7 @@ table! {
     alarm(seconds) => timers::alarm,
     getitimer(kind, old) => timers::getitimer,
     setitimer(kind, new, old) => timers::setitimer,
+    #[partly("a timer of CPU time", "It counts system calls, readings of the clock and spin loops, but no computing. Each reading counts as 1 ms.")]
     timer_create(clock, event, id) => timers::timer_create,
     timer_settime(id, flags, new, old) => timers::timer_settime,
     timer_gettime(id, old) => timers::timer_gettime,
@@ -423,4 +445,24 @@ pub(crate) fn encode(error: Errno) -> u64 {
 /// The name of the error, if a result is one.
 pub(crate) fn error_name(result: u64) -> Option<&'static str> {
     syscalls::Errno::from_ret(result as usize).err()?.name()
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn the_readme_lists_the_partly_supported_calls() {
+        let row = |[call, feature, effect]: &[&str; 3]| format!("| `{call}` | {feature} | {effect} |\n");
+        let (path, head) = (
+            concat!(env!("CARGO_MANIFEST_DIR"), "/README.md"),
+            "| call | feature | on a host |\n|---|---|---|\n",
+        );
+        let page = std::fs::read_to_string(path).unwrap();
+        let before = page.split_once(head).unwrap().0;
+        let expected =
+            format!("{before}{head}{}", String::from_iter(super::PARTLY_SUPPORTED.iter().map(row)));
+        if std::env::var_os("INSTA_UPDATE").is_some_and(|value| value == "always") {
+            return std::fs::write(path, expected).unwrap();
+        }
+        assert!(page == expected, "linux/README.md is not up to date; INSTA_UPDATE=always updates it");
+    }
 }
