@@ -33,6 +33,14 @@ pub(super) fn of_role(name: &str, service: &Service, remarks: &mut Remarks) -> B
         // It writes only caches, such as compiled code, and runtimes do not sync those.
         faults.insert("lost_writes");
     }
+    if service.is_postgresql() && !faults.contains("kill") {
+        // Every sweep would find this weakness of the database before the bugs of the application.
+        remarks.note(
+            name,
+            "no kill is aimed at its files, since PostgreSQL does not start with an empty lock file",
+        );
+        faults.extend(["kill_at", "interrupt_start"]);
+    }
     for (table, entries) in [("labels", &service.labels), ("annotations", &service.annotations)] {
         for (key, value) in entries {
             if !EXEMPTIONS.contains(&key.as_str()) {

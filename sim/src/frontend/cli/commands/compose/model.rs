@@ -174,6 +174,12 @@ impl Service {
         Self { restart: None, scale: None, deploy: Deploy::default(), ..self.clone() }
     }
 
+    /// Whether it has the official image of PostgreSQL.
+    pub(super) fn is_postgresql(&self) -> bool {
+        self.image.as_ref().and_then(|image| image.rsplit('/').next()?.split([':', '@']).next())
+            == Some("postgres")
+    }
+
     pub(super) fn count(&self) -> u32 {
         self.scale.or(self.deploy.replicas).unwrap_or(1)
     }

@@ -209,10 +209,8 @@ fn ready_timeout(name: &str, service: &Service, remarks: &mut Remarks) -> Option
 
 /// Whether it runs the official image, which has no check of its own, as a server at the usual port.
 fn is_plain_postgresql(service: &Service) -> bool {
-    let repository =
-        service.image.as_ref().and_then(|image| image.rsplit('/').next()?.split([':', '@']).next());
     let words = service.command.as_deref().unwrap_or_default();
-    repository == Some("postgres")
+    service.is_postgresql()
         && service.entrypoint.is_none()
         && words.first().is_none_or(|first| first == "postgres" || first.starts_with('-'))
         && !words
