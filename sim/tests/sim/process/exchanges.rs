@@ -51,6 +51,27 @@ fn shop(ignores_repetitions: bool, attempts: u32) -> Suite {
     )
 }
 
+fn write_scenario(shop: &Suite, timeline: &[(u32, &str)]) {
+    shop.scenario(timeline);
+    let path = shop.0.path("x.json");
+    let text = std::fs::read_to_string(&path).unwrap();
+    std::fs::write(&path, text.replace("\"nodes\": 2", "\"nodes\": 3")).unwrap();
+}
+
+#[test]
+fn a_pause_names_the_request_that_it_has_met() {
+    let shop = shop(true, 1);
+    let timeline = [
+        (4, r#"{"pause": 1}"#),
+        (5, "serial_driver_order"),
+        (6, r#"{"pause": 2}"#),
+        (7, r#"{"kill": [2]}"#),
+        (29, "finally_balanced"),
+    ];
+    write_scenario(&shop, &timeline);
+    shop.expect("sweep x.json --seeds 1", 1, &["api was paused. api was handling tester → api \"ORDER"]);
+}
+
 #[test]
 fn each_exchange_is_tried_and_the_report_names_the_interrupted_request() {
     let list = "11 runs interrupt these exchanges: serial_driver_order: tester → api: ORDER serial_driver_order: api → ledger: DEBIT";
@@ -81,13 +102,7 @@ fn only_a_lost_reply_makes_a_retry_do_its_work_twice() {
         let action = format!(
             r#"{{"interrupt_exchange": {{"callers": [2], "callees": [1], "fault": "{fault}", "request": "{request}", "nth": 1, "for": "9s"}}}}"#
         );
-        shop.scenario(&[(5, &action), (5, "serial_driver_order"), (29, "finally_balanced")]);
-        let path = shop.0.path("x.json");
-        std::fs::write(
-            &path,
-            std::fs::read_to_string(&path).unwrap().replace("\"nodes\": 2", "\"nodes\": 3"),
-        )
-        .unwrap();
+        write_scenario(&shop, &[(5, &action), (5, "serial_driver_order"), (29, "finally_balanced")]);
         shop.expect("sweep x.json --seeds 1", code, &[part]);
     }
 }
