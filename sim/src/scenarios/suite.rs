@@ -2,7 +2,7 @@
 //! that a program will say `ready`.
 
 use super::main_process::periods_of_work;
-use super::model::{Action, Setup, TimelineEvent};
+use super::model::{Action, Distribution, Setup, TimelineEvent};
 use super::scalar::Target;
 use super::survey_event::{SurveyEvent, SurveyEventKind};
 use super::{Scenario, SystemDescription};
@@ -83,6 +83,12 @@ impl SystemDescription {
             ..self.calm_scenario(3)
         }
     }
+}
+
+/// Makes links and disks about as fast as where a team runs its tests. Their timeouts often allow for no more.
+pub(crate) fn as_on_one_machine(scenario: &mut Scenario) {
+    scenario.network.latency = Distribution::Uniform { min: Span::micros(20), max: Span::micros(200) };
+    scenario.disk.sync = Distribution::Uniform { min: Span::micros(100), max: Span::millis(1) };
 }
 
 pub(crate) fn shows_suite(event: &SurveyEvent) -> bool {

@@ -120,3 +120,12 @@ fn reports_and_pages_speak_of_services() {
     assert!(fault[0] == 12_000_000_000_u64 && fault[4].as_str().unwrap().starts_with("store "), "{fault}");
     assert_eq!(data["packets"][0][1], format!("{request}end"));
 }
+
+#[test]
+fn without_faults_a_suite_has_the_links_of_one_machine() {
+    let suite = with_suite(
+        "before=${EPOCHREALTIME/./}; exec 3<>/dev/tcp/10.0.0.1/7000; ((${EPOCHREALTIME/./} - before < 600))",
+    );
+    suite.expect("process check", 0, &["ok suite"]);
+    suite.expect("sweep windows --seeds 2 --jobs 1", 0, &["in 2 of 2 runs"]);
+}

@@ -8,7 +8,9 @@ use crate::base::time::Span;
 use crate::base::workloads::{Kind, WorkloadExt};
 use crate::scenarios::model::Distribution;
 use crate::scenarios::scalar::Ppm;
+use crate::scenarios::suite::as_on_one_machine;
 use crate::search::generators::language::draw::whole_micros;
+use seaworthy_protocol::test_commands::TestKind;
 
 /// The timeouts of a server that declares none. Real servers are much slower than the default cluster.
 const USUAL_TIMEOUTS: Timeouts =
@@ -23,6 +25,9 @@ pub(crate) fn choose_cluster(run: &mut ServerRun<'_>) {
 /// A cluster with the timeouts of the server, in one data center.
 pub(super) fn choose_cluster_of(run: &mut ServerRun<'_>, nodes: u64) {
     let (system, scenario) = (&run.system.declaration, &mut run.scenario);
+    let suite = (system.has_services() && !system.has_clients).then(|| run.system.suite()).flatten();
+    let has_ordinary_suite =
+        suite.is_some_and(|it| !it.select("", |kind| kind == TestKind::Suite).is_empty());
     let Timeouts { heartbeat, election_min, election_max } = system.design.timeouts.unwrap_or(USUAL_TIMEOUTS);
     let cluster = &mut scenario.cluster;
     (cluster.nodes, cluster.heartbeat_interval) = (nodes, heartbeat);
@@ -41,6 +46,9 @@ pub(super) fn choose_cluster_of(run: &mut ServerRun<'_>, nodes: u64) {
     }
     // With slow syncs, more crashes happen while a write is not durable.
     scenario.disk.sync = up_to(run.draw.any_of(&[2, 20]));
+    if has_ordinary_suite {
+        as_on_one_machine(scenario);
+    }
     scenario.disk.files = system.server.is_some() || system.capabilities.has(Feature::Files);
     if let Some(server) = &system.server {
         scenario.settings = draw_settings(&server.settings, run.seed);

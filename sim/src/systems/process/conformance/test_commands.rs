@@ -7,7 +7,7 @@ use crate::base::time::Span;
 use crate::engine::report::{Reached, ReachedExt};
 use crate::engine::world::Options;
 use crate::scenarios::model::SharedStart;
-use crate::scenarios::suite::{Suite, TestCommand};
+use crate::scenarios::suite::{Suite, TestCommand, as_on_one_machine};
 use crate::scenarios::{Scenario, SystemDescription};
 use crate::simulator::Simulator;
 use seaworthy_protocol::test_commands::{TestKind, template_of};
@@ -77,10 +77,12 @@ fn trial(system: &SystemDescription, suite: &Suite, command: &TestCommand) -> Op
     let driver = *workers.iter().min_by_key(|it| !it.kind.is_driver()).or(firsts.first())?;
     let before = (command.kind == TestKind::Anytime || command.kind.is_last()).then_some(driver);
     let until = Span((suite.ready.0 + 1).next_multiple_of(Span::millis(1).0));
-    Some(Scenario {
+    let mut scenario = Scenario {
         shared_start: Some(SharedStart { seed: 0, until }),
         duration: Span(until.0 + DRIVING_TIME.0),
         timeline: before.into_iter().chain([command]).map(|it| it.start(until, None)).collect(),
         ..system.scenario_for_tests(suite.setup)
-    })
+    };
+    as_on_one_machine(&mut scenario);
+    Some(scenario)
 }
