@@ -29,7 +29,13 @@ pub(super) fn needed_interruption(
         let calmer = without_faults_from(interruption.at, scenario, &recording.internal().exchanges);
         catch_panic(|| simulator.simulate(&calmer, failed.seed)).is_ok_and(|report| has_passed(&report))
     });
-    let needed = &all[passing.checked_sub(1)?];
+    // The faults of a nemesis cannot be left out.
+    let Some(needed) = all[..passing].last() else {
+        return Some(format!(
+            "No control run tells which interruption matters. This is the last: {}",
+            all.last()?.note
+        ));
+    };
     let time = needed.time_text();
     Some(format!("Without the faults from {time} on, this seed does not fail. {}", needed.note))
 }

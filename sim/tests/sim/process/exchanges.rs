@@ -73,6 +73,20 @@ fn a_pause_names_the_request_that_it_has_met() {
 }
 
 #[test]
+fn no_interruption_is_blamed_for_a_failure_that_needs_none() {
+    let order = "(exec 3<>/dev/tcp/10.0.0.2/7000; echo ORDER 1 >&3; read <&3) || true";
+    let shop = Suite::new(
+        &SHOP.replace("COUNTED", "1"),
+        &[("serial_driver_order", order), ("finally_fails", "false")],
+    );
+    shop.expect(
+        "sweep windows/exchanges --seeds 1",
+        1,
+        &["which interruption matters. This is the last: Interrupted at"],
+    );
+}
+
+#[test]
 fn each_exchange_is_tried_and_the_report_names_the_interrupted_request() {
     let list = "11 runs interrupt these exchanges: serial_driver_order: tester → api: ORDER serial_driver_order: api → ledger: DEBIT";
     shop(true, 99).expect("sweep --exchanges --jobs 1", 0, &[list, "finally_balanced 11 of 11"]);
