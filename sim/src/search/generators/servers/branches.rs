@@ -1,0 +1,68 @@
+//! A **branch** repeats a short run up to a moment, and goes on with another walk.
+
+use super::drivers::add_test_commands;
+use super::parts::ServerRun;
+use super::survey::suites::time_of_first_fault;
+use super::walk;
+use crate::base::time::Span;
+use crate::scenarios::scalar::Target;
+use crate::search::generators::language::draw::Draw;
+use std::fmt;
+use std::str::FromStr;
+
+/// Where a branch leaves its parent. Its text is like `17,n2,2345678us`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct BranchPoint {
+    /// It is the seed of the new moves. Those of one moment have consecutive ones.
+    pub(crate) number: u64,
+    /// The node at which these mostly aim.
+    pub(crate) node: u64,
+    /// The time of the run, in microseconds. All that happens until then is the same as in the parent.
+    pub(crate) micros: u64,
+}
+
+/// Replaces all that `run` has after the `point`. One outside of its faults stands for their start or their end.
+pub(super) fn branch(run: &mut ServerRun<'_>, point: BranchPoint) {
+    let at = Span(point.micros.saturating_mul(1_000)) - run.survey.start.delay;
+    let at = at.min(run.scenario.duration - Span::millis(1)).max(time_of_first_fault(run));
+    run.draw = Draw::seeded(run.seed.rotate_left(32) ^ point.number);
+    run.draw.take_turn(point.number);
+    (run.is_idle, run.starts_own_drivers, run.window) = (false, false, None);
+
+    run.schedule.cut_at(at);
+    run.scenario.fault_points.retain(|rule| rule.after.is_none_or(|after| after <= at));
+    let (beginning, old_rules) = (run.schedule.clone(), run.scenario.fault_points.len());
+    let outages = run.reopen_outages();
+    run.wait(Span::micros(1));
+    walk::go_on(run, Target::Node(point.node.clamp(1, run.scenario.cluster.nodes)), outages);
+    let last_stall = run.scenario.fault_points.iter().filter_map(|rule| rule.after).max();
+    run.end_at(run.last_time().max(last_stall.unwrap_or_default()) + run.updates(4));
+    run.write_outages();
+    add_test_commands(run);
+
+    // The outages that were in force have been written again from their start, and drivers begin before the faults that they meet.
+    run.schedule.begin_with(beginning);
+    let mut new_rules = run.scenario.fault_points.split_off(old_rules);
+    new_rules.retain(|rule| Some(at) < rule.after);
+    run.scenario.fault_points.extend(new_rules);
+    for before in run.scenario.fault_points.iter_mut().flat_map(|rule| &mut rule.before) {
+        *before = run.scenario.duration.min(*before);
+    }
+}
+
+impl fmt::Display for BranchPoint {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "{},n{},{}us", self.number, self.node, self.micros)
+    }
+}
+
+impl FromStr for BranchPoint {
+    type Err = ();
+
+    fn from_str(text: &str) -> Result<Self, ()> {
+        let (number, rest) = text.split_once(",n").ok_or(())?;
+        let (node, micros) = rest.strip_suffix("us").and_then(|rest| rest.split_once(',')).ok_or(())?;
+        let [number, node, micros] = [number, node, micros].map(|part| part.parse().map_err(drop));
+        Ok(Self { number: number?, node: node?, micros: micros? })
+    }
+}
