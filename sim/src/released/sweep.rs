@@ -144,6 +144,10 @@ impl Source {
                 Self::Fixed { argument, file, scenario, diagnostics }
             }
             current::Source::Generated(RandomSelection { argument, origin, system, .. }) => {
+                let argument = match argument {
+                    std::borrow::Cow::Borrowed(name) => name,
+                    std::borrow::Cow::Owned(text) => text.leak(),
+                };
                 let generate = match origin {
                     Origin::Generator(generator) => match generator.added_field() {
                         Some(field) => return Err(inexpressible(argument, field).into()),
@@ -176,10 +180,11 @@ impl Source {
                 };
                 let injected = names.map(str::to_owned).collect();
                 current::Source::Generated(RandomSelection {
-                    argument,
+                    argument: (*argument).into(),
                     origin,
                     system: system.clone(),
                     injected,
+                    branch_points: Vec::new(),
                 })
             }
         }

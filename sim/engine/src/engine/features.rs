@@ -16,10 +16,22 @@ pub struct RunFeatures {
     pub templates: BTreeMap<Template, (Appearance, NewLine)>,
     /// Empty unless the sweep observes blocks. It may lack those of which the sweep knows enough.
     pub blocks: BTreeMap<ProgramId, BTreeMap<Block, Appearance>>,
+    /// The first step after a fault that has shown each. A process shows a line or a block only once.
+    pub after_fault: BTreeMap<Feature, (Time, NodeId)>,
     /// What the servers have run, each with its name.
     pub programs: BTreeSet<(String, ProgramKind)>,
-    /// Those of the lines that were read. Most lines come from each node and each start.
-    shapes: BTreeSet<Shape>,
+    /// Those of the lines that were read. Most lines come from each node and each start. The flag is `is_after_fault`.
+    shapes: BTreeSet<(Shape, bool)>,
+}
+
+/// A feature of any kind.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Feature {
+    /// The text of a template.
+    Line(String),
+    /// A block, by its offset.
+    Block(ProgramId, u32),
+    Mark(String),
 }
 
 /// The step in which a run has first shown a feature.
@@ -53,21 +65,36 @@ impl RunFeatures {
             match report {
                 BlockReport::Started(name, kind) => drop(self.programs.insert((name, kind))),
                 BlockReport::Reached(program, blocks) => {
+                    blocks.iter().for_each(|block| self.note(Feature::Block(program, block.0), appearance));
                     let known = self.blocks.entry(program).or_default();
                     blocks.into_iter().for_each(|block| _ = known.entry(block).or_insert(appearance));
                 }
             }
         }
         let texts = Vec::from_iter(lines.iter().map(|line| line.text.as_str()));
-        let is_new = |text: &str| self.shapes.insert(Shape::of(text.as_bytes()));
+        let is_new = |text: &str| self.shapes.insert((Shape::of(text.as_bytes()), appearance.is_after_fault));
         for (position, text, weight) in messages(&texts, is_new) {
             let severity = match weight {
                 Weight::Error => Severity::Error,
                 Weight::Warning => Severity::Warning,
                 Weight::Unknown | Weight::Routine => Severity::Info,
             };
+            self.note(Feature::Line(text.clone()), appearance);
             let first = || (appearance, lines[position].clone());
             self.templates.entry(Template { severity, text }).or_insert_with(first);
         }
+    }
+
+    pub(crate) fn note(&mut self, feature: Feature, Appearance { at, node, is_after_fault }: Appearance) {
+        if is_after_fault {
+            self.after_fault.entry(feature).or_insert((at, node));
+        }
+    }
+
+    /// Keeps those that have first appeared after `time`.
+    pub fn keep_after(&mut self, time: Time) {
+        self.templates.retain(|_, (appearance, _)| time < appearance.at);
+        self.blocks.values_mut().for_each(|blocks| blocks.retain(|_, appearance| time < appearance.at));
+        self.after_fault.retain(|_, (at, _)| time < *at);
     }
 }

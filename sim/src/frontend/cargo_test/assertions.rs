@@ -51,7 +51,7 @@ fn first_run<'a>(
             if !wanted(report) {
                 are_all_undecided &= report.verdict == Verdict::Cutoff;
                 if are_all_undecided {
-                    undecided.count_run(batch, seed, &outcome);
+                    undecided.count_run(batch, (batches[batch].source.argument(), seed), &outcome);
                 }
                 let stops = are_all_undecided && undecided.stop_if_undecided();
                 return if stops { ControlFlow::Break(()) } else { ControlFlow::Continue(()) };
@@ -103,7 +103,7 @@ pub(super) fn check(
     summary.add_known(known);
     let fails = |report: &RunReport| report.verdict != Verdict::Ok && !known.covers(report);
     let first = first_run(simulator, batches, fails, |position, report| match known.covers(report) {
-        true => summary.count_known_run(position, report),
+        true => summary.count_known_run(position, &batches[position].source, report),
         false => summary.count_reached(position, report),
     })?;
     let test = Some(test_name()).filter(|name| !name.is_empty()).map_or_else(String::new, |name| name + ": ");

@@ -34,6 +34,7 @@ use language::draw::Draw;
 use language::script::Script;
 use language::timed_runs;
 use seaworthy_core::kv::Store;
+pub(crate) use servers::branches::BranchPoint;
 pub(crate) use servers::each_exchange;
 pub(crate) use servers::starts::has_fault_in_first_start;
 use servers::windows::Window;
@@ -373,16 +374,29 @@ impl Generator {
 
     /// The scenario of `seed`, which is valid for the system. It is named after the generator and the seed.
     pub(crate) fn scenario(&self, seed: u64, system: &SystemDescription) -> Scenario {
-        self.script(seed, system).finish(self.name.rsplit_once('/').map_or(self.name, |(_, name)| name))
+        self.branch(seed, system, &[])
+    }
+
+    /// Whether it writes the short runs of a server.
+    pub(crate) fn can_branch(&self) -> bool {
+        self.window.is_some() || [WALK.name, WINDOWS.name].contains(&self.name)
+    }
+
+    /// The same up to the first of the `points`, from where another walk goes on, and so on for each. See [`Self::can_branch`].
+    pub(crate) fn branch(&self, seed: u64, system: &SystemDescription, points: &[BranchPoint]) -> Scenario {
+        let name = self.name.rsplit_once('/').map_or(self.name, |(_, name)| name);
+        let mut scenario = self.script(seed, system, points).finish(name);
+        scenario.name.extend(points.last().map(|point| format!("-branch-{}", point.number)));
+        scenario
     }
 
     /// The name of the window in the scenario of `seed`, if it has one.
     pub(crate) fn window_of(&self, seed: u64, system: &SystemDescription) -> Option<&'static str> {
-        self.is_for_servers().then(|| self.script(seed, system).window).flatten()
+        self.is_for_servers().then(|| self.script(seed, system, &[]).window).flatten()
     }
 
-    fn script<'a>(&self, seed: u64, system: &'a SystemDescription) -> Script<'a> {
-        let mut script = Script::new(seed, system);
+    fn script<'a>(&self, seed: u64, system: &'a SystemDescription, points: &'a [BranchPoint]) -> Script<'a> {
+        let mut script = Script { branch_points: points, ..Script::new(seed, system) };
         // The swarm draws all these dimensions itself, and a class of the crash test must keep to its faults.
         if 0 < self.shares.raft && self.name != SWARM.name {
             script.variations = Some(Draw::seeded(!seed));

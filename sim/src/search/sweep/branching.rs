@@ -1,89 +1,110 @@
 //! Decides for each run of `sweep --branch` whether it is a fresh one or a branch.
 //!
-//! The plan of a run depends only on the runs that are at least [`RUNS_AHEAD`] before it, so the threads change nothing.
+//! The plan of a run depends only on those that are at least [`RUNS_AHEAD`] before it, so the threads change nothing.
 
 use super::features::{Moment, RareFeatures};
-use super::{Outcome, Source};
+use super::{Outcome, RunsInTurns, Source};
 use crate::engine::features::RunFeatures;
 use crate::engine::report::Verdict;
 use crate::search::generators::BranchPoint;
+use std::borrow::Cow;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 /// So many runs are planned before the first of them is counted. It is also the most that run at once.
 pub(crate) const RUNS_AHEAD: u64 = 12;
 
-pub(crate) fn knob(name: &str, default: u64) -> u64 {
-    std::env::var(name).map_or(default, |it| it.parse().unwrap())
-}
+/// The fresh runs at the beginning, which tell the rare features from the common ones.
+const FIRST_FRESH_RUNS: usize = 20;
 
-pub(crate) enum PlannedRun {
-    /// The run with this number in a sweep without branches.
-    Fresh(u64),
-    Branch(Parent),
-}
+/// They come in a row, so that they share the checkpoints of their moment.
+const BRANCHES_PER_TURN: usize = 4;
 
-/// A run from which branches can begin.
+const FRESH_RUNS_PER_TURN: usize = 2;
+
 #[derive(Clone)]
-pub(crate) struct Parent {
-    /// That of its batch.
+pub(crate) struct PlannedRun<'a> {
+    /// That of its batch. A branch belongs to the batch of its parent.
     pub(crate) position: usize,
-    pub(crate) source: Arc<Source>,
+    pub(crate) source: Cow<'a, Source>,
     pub(crate) seed: u64,
 }
 
-pub(crate) struct Branching {
-    pub(crate) rare: RareFeatures<Parent>,
+pub(crate) struct Branching<'a> {
+    pub(crate) rare: RareFeatures<Arc<PlannedRun<'a>>>,
     /// By their numbers, until they start.
-    planned: BTreeMap<u64, PlannedRun>,
+    planned: BTreeMap<u64, Choice<'a>>,
     /// The runs after those. `None` stands for a fresh one.
-    upcoming: VecDeque<Option<Parent>>,
-    fresh: u64,
+    upcoming: VecDeque<Option<PlannedRun<'a>>>,
+    fresh_runs: u64,
     branches: u64,
 }
 
-impl Branching {
+enum Choice<'a> {
+    /// The run that has this number in a sweep without branches.
+    Fresh(u64),
+    Branch(PlannedRun<'a>),
+}
+
+impl<'a> RunsInTurns<'a> {
+    pub(crate) fn planned_run(&self, number: u64) -> PlannedRun<'a> {
+        let (position, seed) = self.locate(number);
+        PlannedRun { position, source: Cow::Borrowed(&self.batches[position].source), seed }
+    }
+}
+
+impl<'a> Branching<'a> {
     pub(crate) fn new() -> Self {
         let mut branching = Self {
-            rare: RareFeatures::default(),
+            rare: RareFeatures::new(),
             planned: BTreeMap::new(),
-            upcoming: (0..knob("FIRST", 20)).map(|_| None).collect(),
-            fresh: 0,
+            upcoming: VecDeque::from(vec![None; FIRST_FRESH_RUNS]),
+            fresh_runs: 0,
             branches: 0,
         };
         (0..RUNS_AHEAD).for_each(|_| branching.plan_next());
         branching
     }
 
-    /// `None` if a run before it has had no verdict, which happens only when the sweep ends.
-    pub(crate) fn take(&mut self, number: u64) -> Option<PlannedRun> {
-        self.planned.remove(&number)
+    /// `None` if an earlier run has had no verdict, which happens only when the sweep ends.
+    pub(crate) fn take(&mut self, number: u64, fresh: &RunsInTurns<'a>) -> Option<PlannedRun<'a>> {
+        Some(match self.planned.remove(&number)? {
+            Choice::Fresh(number) => fresh.planned_run(number),
+            Choice::Branch(run) => run,
+        })
     }
 
     /// Learns from the next run in order, and plans one more.
-    pub(crate) fn add_run(&mut self, run: Parent, outcome: &Outcome, features: &RunFeatures) {
+    pub(crate) fn add_run(&mut self, run: &PlannedRun<'a>, outcome: &Outcome, features: &RunFeatures) {
         // The branches of a run that has failed would find the same failure.
-        let has_passed = matches!(outcome, Outcome::Finished(report) if report.verdict == Verdict::Ok);
-        let end = (has_passed && run.source.can_branch()).then(|| run.source.scenario(run.seed).duration);
-        self.rare.add_run(features, end.map(|end| (run, end)));
+        let is_parent = matches!(outcome, Outcome::Finished(report) if report.verdict == Verdict::Ok)
+            && run.source.can_branch();
+        let parent = is_parent.then(|| (Arc::new(run.clone()), run.source.scenario(run.seed).duration));
+        self.rare.add_run(features, parent);
         self.plan_next();
     }
 
     fn plan_next(&mut self) {
         if self.upcoming.is_empty() {
-            if let Some(Moment { run, at, node }) = self.rare.choose() {
-                // They come in a row, so that they share the checkpoints of that moment.
-                for number in (self.branches..).take(knob("EACH", 4) as usize) {
-                    let point = BranchPoint { number, node: node.get(), micros: at.0.div_ceil(1_000) };
-                    let source = Arc::new(Source::clone(&run.source).with_branch(point));
-                    self.upcoming.push_back(Some(Parent { source, ..run.clone() }));
-                }
-            }
-            self.upcoming.extend((0..knob("FRESH", 2)).map(|_| None));
+            self.begin_turn();
         }
-        let number = self.fresh + self.branches;
-        let run = self.upcoming.pop_front().flatten().map_or(PlannedRun::Fresh(self.fresh), PlannedRun::Branch);
-        *if matches!(run, PlannedRun::Fresh(_)) { &mut self.fresh } else { &mut self.branches } += 1;
-        self.planned.insert(number, run);
+        let number = self.fresh_runs + self.branches;
+        let (choice, count) = match self.upcoming.pop_front().flatten() {
+            Some(branch) => (Choice::Branch(branch), &mut self.branches),
+            None => (Choice::Fresh(self.fresh_runs), &mut self.fresh_runs),
+        };
+        *count += 1;
+        self.planned.insert(number, choice);
+    }
+
+    fn begin_turn(&mut self) {
+        if let Some(Moment { run, at, node }) = self.rare.choose() {
+            for number in (self.branches..).take(BRANCHES_PER_TURN) {
+                let point = BranchPoint::after(at, node, number);
+                let source = Cow::Owned(Source::clone(&run.source).with_branch(point));
+                self.upcoming.push_back(Some(PlannedRun { source, ..*run }));
+            }
+        }
+        self.upcoming.extend(vec![None; FRESH_RUNS_PER_TURN]);
     }
 }

@@ -19,13 +19,14 @@ use crate::output::explanation::explanation_text;
 use crate::scenarios::journal;
 use crate::search::generators::has_fault_in_first_start;
 use crate::simulator::Simulator;
+use std::borrow::Cow;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
 /// The outcome of a run, with what its repetition has added.
 pub(crate) struct ExaminedRun<'a> {
     pub(crate) simulator: &'a Simulator,
-    pub(crate) source: &'a Source,
+    pub(crate) source: Cow<'a, Source>,
     pub(crate) seed: u64,
     /// If the repetition differed or panicked, that is the outcome, unless `has_differed` is set.
     pub(crate) outcome: Outcome,
@@ -61,7 +62,7 @@ impl<'a> ExaminedRun<'a> {
         outcome: Outcome,
         record: Option<RecordingLimit>,
     ) -> Self {
-        let mut run = Self::unrecorded(simulator, (source, seed), outcome);
+        let mut run = Self::unrecorded(simulator, (Cow::Borrowed(source), seed), outcome);
         if run.failure.is_some() || record.is_some() && !run.outcome.is_interrupted() {
             run.record(ProcessUse::NewToRecord, record.unwrap_or(WHOLE_HISTORY));
         }
@@ -71,10 +72,10 @@ impl<'a> ExaminedRun<'a> {
     /// A run that has not been repeated.
     pub(crate) fn unrecorded(
         simulator: &'a Simulator,
-        (source, seed): (&'a Source, u64),
+        (source, seed): (Cow<'a, Source>, u64),
         outcome: Outcome,
     ) -> Self {
-        let failure = Failure::of_run(source, seed, &outcome);
+        let failure = Failure::of_run(&source, seed, &outcome);
         Self {
             simulator,
             source,
@@ -177,7 +178,7 @@ impl<'a> ExaminedRun<'a> {
     }
 
     fn replace_outcome(&mut self, outcome: Outcome) {
-        *self = Self::unrecorded(self.simulator, (self.source, self.seed), outcome);
+        *self = Self::unrecorded(self.simulator, (self.source.clone(), self.seed), outcome);
     }
 
     /// How the run failed; `None` if it did not.
@@ -202,7 +203,7 @@ impl<'a> ExaminedRun<'a> {
 
     /// The window of a generated run that has failed, if it has one.
     pub(crate) fn window(&self) -> Option<&'static str> {
-        match (self.source, &self.outcome) {
+        match (&*self.source, &self.outcome) {
             (Source::Generated(random), Outcome::Finished(report)) if report.fails() => {
                 random.window_of(self.seed)
             }
@@ -217,7 +218,7 @@ impl<'a> ExaminedRun<'a> {
 
     /// The commands with which to examine the failure. If the run panicked or was not deterministic, that comes first.
     pub(crate) fn advice(&self) -> Vec<String> {
-        let Self { simulator, source, .. } = self;
+        let (simulator, source) = (self.simulator, &*self.source);
         let mut lines = match (&self.outcome, self.folder()) {
             (Outcome::Finished(report), Some(folder)) => {
                 let commands = next_commands(folder, report).into_iter();
@@ -244,6 +245,9 @@ impl<'a> ExaminedRun<'a> {
                 0,
                 format!("This is a run of `{window}`. To make only such runs, give that name to `sweep`."),
             );
+        }
+        if let Some(point) = source.branch_point() {
+            lines.insert(0, format!("This run is a branch: it repeats another run until {}.", point.at));
         }
         if self.has_differed {
             lines.insert(0, format!("This run does not repeat, so a replay may differ. {SHARED_STATE}"));

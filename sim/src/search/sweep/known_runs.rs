@@ -4,7 +4,7 @@
 use super::cause_id::is_wordless;
 use super::checks::violated_names;
 use super::known_cause::{Form, KnownCause, KnownRun};
-use super::{Failure, KnownFile, Outcome, Summary, Tally};
+use super::{Failure, KnownFile, Outcome, Source, Summary, Tally};
 use crate::base::property::Evidence;
 use crate::base::short_text::listed;
 use crate::engine::report::{RunReport, RunReportExt, WithEvidence};
@@ -100,10 +100,11 @@ impl Summary {
     }
 
     /// Counts a run of the batch at `position` that the added file [covers](KnownFile::covers).
-    pub(crate) fn count_known_run(&mut self, position: usize, report: &RunReport) {
-        let failure = self
-            .count(position, report.seed, &Outcome::Finished(report.clone()))
-            .expect("the run has failed");
+    pub(crate) fn count_known_run(&mut self, position: usize, source: &Source, report: &RunReport) {
+        let outcome = Outcome::Finished(report.clone());
+        self.count_run(position, (source.argument(), report.seed), &outcome);
+        let failure =
+            Failure::of(source.name(), source.argument(), report.seed, &outcome).expect("the run has failed");
         assert!(self.move_to_known(position, &failure), "its cause is listed");
         self.scenarios[position].failed_runs.pop();
         self.evidence.remove(&failure.run_key());

@@ -33,6 +33,8 @@ mod tested_files;
 #[cfg(feature = "system-cli")]
 mod check_results;
 mod features;
+#[cfg(feature = "system-cli")]
+mod branching;
 mod undecided;
 mod failure_record;
 mod summary_record;
@@ -55,6 +57,8 @@ mod merge_shards;
 pub use crate::base::catch_panic::{Panic, catch_panic};
 #[cfg(feature = "system-cli")]
 pub(crate) use crate::base::counted_faults::{CountedAs, injected_faults};
+#[cfg(feature = "system-cli")]
+pub(crate) use branching::{Branching, PlannedRun, RUNS_AHEAD};
 #[cfg(feature = "system-cli")]
 pub(crate) use causes::CauseGroup;
 #[cfg(feature = "system-cli")]
@@ -91,6 +95,8 @@ pub use plan::{Plan, PlannedBatch};
 pub(crate) use planned_runs::PlannedRuns;
 pub use run_difference::difference;
 pub use scenario_names::built_in_names;
+#[cfg(feature = "system-cli")]
+pub(crate) use scenario_source::BRANCH;
 pub(crate) use scenario_source::{INJECT, Source};
 pub use scenario_source::{MESSAGE_ORDERS, SWARM};
 pub use seeds_and_shards::{Seeds, Shard, ShardError};
@@ -218,19 +224,17 @@ impl<'a> RunsInTurns<'a> {
         runner: Runner<'_>,
         consume: &mut dyn FnMut(usize, u64, Outcome) -> ControlFlow<()>,
     ) {
-        sweep_by(&|index| self.run(index, options.second_run, runner), runs(self.batches), options, consume);
+        let run = |index| {
+            let (batch, seed) = self.locate(index);
+            (batch, seed, run_seed(&self.batches[batch].source, seed, options.second_run, runner))
+        };
+        sweep_by(&run, runs(self.batches), options, consume);
     }
 
-    /// Makes run number `index`. Returns the position of its batch, its seed and its outcome.
-    pub(crate) fn run(
-        &self,
-        index: u64,
-        second_run: Option<Runner<'_>>,
-        runner: Runner<'_>,
-    ) -> (usize, u64, Outcome) {
+    /// The position of the batch and the seed of run number `index`.
+    fn locate(&self, index: u64) -> (usize, u64) {
         let (batch, number) = self.turns.locate(index);
-        let seed = self.batches[batch].seeds.at(number);
-        (batch, seed, run_seed(&self.batches[batch].source, seed, second_run, runner))
+        (batch, self.batches[batch].seeds.at(number))
     }
 }
 

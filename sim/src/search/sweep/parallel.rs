@@ -34,18 +34,25 @@ pub fn run_parallel_ordered<T: Send>(
     work: &(dyn Fn(u64) -> T + Sync),
     consume: &mut dyn FnMut(u64, T) -> ControlFlow<()>,
 ) {
-    run_parallel_while(total, (jobs, Duration::ZERO), &|_| !interrupt.load(Ordering::Relaxed), work, consume);
+    run_parallel_while(
+        total,
+        (jobs, Duration::ZERO, AHEAD_MAX),
+        &|_| !interrupt.load(Ordering::Relaxed),
+        work,
+        consume,
+    );
 }
 
-/// The same until `may_start` refuses a number. All threads but the first begin after `delay`.
+/// The same until `may_start` refuses a number. All threads but the first begin after `delay`. A number starts only when
+/// the one that is `ahead_max` lower has been consumed.
 pub(super) fn run_parallel_while<T: Send>(
     total: u64,
-    (jobs, delay): (NonZeroUsize, Duration),
+    (jobs, delay, ahead_max): (NonZeroUsize, Duration, u64),
     may_start: &(dyn Fn(u64) -> bool + Sync),
     work: &(dyn Fn(u64) -> T + Sync),
     consume: &mut dyn FnMut(u64, T) -> ControlFlow<()>,
 ) {
-    let queue = Queue::new(total);
+    let queue = Queue::new(total, ahead_max);
     let pause = COLLECTING_TIME / u32::try_from(jobs.get()).unwrap_or(u32::MAX);
     let jobs = u64::try_from(jobs.get()).unwrap_or(u64::MAX).min(total);
     // The channel only wakes the consumer, so that it is not compiled again for each type of result.
@@ -70,8 +77,9 @@ pub(super) fn run_parallel_while<T: Send>(
         drop(sender);
         in_order(&receiver, pause, &mut |index| {
             let result = results.lock().expect(NEVER_POISONED).remove(&index)?;
+            let flow = consume(index, result);
             queue.consumed(index + 1);
-            Some(consume(index, result))
+            Some(flow)
         });
     });
 }
@@ -107,11 +115,12 @@ fn in_order(
     }
 }
 
-/// Distributes the numbers to the threads, at most [`AHEAD_MAX`] ahead of the consumer.
+/// Distributes the numbers to the threads, at most `ahead_max` ahead of the consumer.
 struct Queue {
     state: Mutex<QueueState>,
     moved: Condvar,
     total: u64,
+    ahead_max: u64,
 }
 
 struct QueueState {
@@ -129,16 +138,16 @@ impl Drop for CloseOnDrop<'_> {
 }
 
 impl Queue {
-    fn new(total: u64) -> Self {
+    fn new(total: u64, ahead_max: u64) -> Self {
         let state = QueueState { next: 0, consumed: 0, closed: false };
-        Self { state: Mutex::new(state), moved: Condvar::new(), total }
+        Self { state: Mutex::new(state), moved: Condvar::new(), total, ahead_max }
     }
 
     /// The next number; `None` if there are no more. Only an idle thread waits for it.
     fn take(&self, need: Need, may_start: &dyn Fn(u64) -> bool) -> Option<u64> {
-        let too_far = |state: &mut QueueState| !state.closed && state.next >= state.consumed + AHEAD_MAX;
+        let too_far = |state: &mut QueueState| !state.closed && state.next >= state.consumed + self.ahead_max;
         let state = self.state.lock().expect(NEVER_POISONED);
-        let ahead_max = AHEAD_MAX.min(INTERLEAVED_AHEAD_MIN + 2 * state.consumed);
+        let ahead_max = self.ahead_max.min(INTERLEAVED_AHEAD_MIN + 2 * state.consumed);
         if need == Need::Additional && state.next >= state.consumed + ahead_max {
             return None;
         }
@@ -158,7 +167,7 @@ impl Queue {
 
     fn consumed(&self, count: u64) {
         let mut state = self.state.lock().expect(NEVER_POISONED);
-        if std::mem::replace(&mut state.consumed, count) + AHEAD_MAX <= state.next {
+        if std::mem::replace(&mut state.consumed, count) + self.ahead_max <= state.next {
             self.moved.notify_all();
         }
     }

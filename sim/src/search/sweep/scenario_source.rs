@@ -3,7 +3,7 @@
 use super::selection::{Origin, RandomSelection, inject};
 use crate::scenarios::model::Expectation;
 use crate::scenarios::{Diagnostics, Scenario, SystemDescription, line_of_expectation};
-use crate::search::generators::{self, Generator};
+use crate::search::generators::{self, BranchPoint, Generator};
 use crate::search::moved_times::with_varied_times;
 use std::borrow::Cow;
 
@@ -18,6 +18,9 @@ pub(super) const WITHOUT_BUGS: &str = "#without-bugs";
 
 /// After the name of any scenario, and before that of a bug, this selects the scenario with the bug injected.
 pub(crate) const INJECT: &str = "#inject=";
+
+/// After the name of a generator of short runs, and before a [`BranchPoint`], this selects the branch of each run.
+pub(crate) const BRANCH: &str = "#branch=";
 
 /// The scenario for each seed.
 #[derive(Clone, Debug)]
@@ -39,10 +42,11 @@ pub(crate) enum Source {
 impl Source {
     pub(crate) fn of_generator(generator: &'static Generator, system: &SystemDescription) -> Self {
         Self::Generated(RandomSelection {
-            argument: generator.name,
+            argument: generator.name.into(),
             origin: Origin::Generator(generator),
             system: Some(Box::new(system.clone())),
             injected: Vec::new(),
+            branch_points: Vec::new(),
         })
     }
 
@@ -91,11 +95,32 @@ impl Source {
                 inject(scenario, bug);
             }
             Self::Generated(random) => {
-                random.argument = format!("{}{INJECT}{bug}", random.argument).leak();
+                random.argument = format!("{}{INJECT}{bug}", random.argument).into();
                 random.injected.push(bug.to_owned());
             }
         }
         self
+    }
+
+    /// Whether its scenarios are the short runs of a server.
+    pub(crate) fn can_branch(&self) -> bool {
+        matches!(self, Self::Generated(RandomSelection { origin: Origin::Generator(it), .. }) if it.can_branch())
+    }
+
+    /// The same scenarios up to this point, if it [can branch](Self::can_branch).
+    #[must_use]
+    pub(crate) fn with_branch(mut self, point: BranchPoint) -> Self {
+        if let Self::Generated(random) = &mut self {
+            random.argument = format!("{}{BRANCH}{point}", random.argument).into();
+            random.branch_points.push(point);
+        }
+        self
+    }
+
+    /// Where its runs leave their parents; `None` unless they are branches.
+    pub(crate) fn branch_point(&self) -> Option<BranchPoint> {
+        let Self::Generated(random) = self else { return None };
+        random.branch_points.last().copied()
     }
 
     /// Whether the scenario has injected bugs, or is the control of one that has.
@@ -113,7 +138,7 @@ impl Source {
     pub(crate) fn name(&self) -> &str {
         match self {
             Self::Fixed { scenario, .. } => &scenario.name,
-            Self::Generated(random) => random.argument,
+            Self::Generated(random) => &random.argument,
         }
     }
 
@@ -121,7 +146,7 @@ impl Source {
     pub(crate) fn argument(&self) -> &str {
         match self {
             Self::Fixed { argument, .. } => argument,
-            Self::Generated(random) => random.argument,
+            Self::Generated(random) => &random.argument,
         }
     }
 

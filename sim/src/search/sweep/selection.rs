@@ -4,7 +4,8 @@ use crate::scenarios::model::frozen;
 use crate::scenarios::model::frozen::ScenarioExt;
 use crate::scenarios::{Scenario, SystemDescription};
 use crate::search::generators::language::claim::claim;
-use crate::search::generators::{FULL_RAFT, Generator};
+use crate::search::generators::{BranchPoint, FULL_RAFT, Generator};
+use std::borrow::Cow;
 
 /// How many scenarios of a user's function are tried for one seed.
 const ATTEMPTS: u64 = 1_000;
@@ -13,11 +14,13 @@ const ATTEMPTS: u64 = 1_000;
 #[derive(Clone, Debug)]
 pub(crate) struct RandomSelection {
     /// The argument that selects it again, with the injected bugs. It is only printed.
-    pub(crate) argument: &'static str,
+    pub(crate) argument: Cow<'static, str>,
     pub(crate) origin: Origin,
     /// `None` for a Raft with all features.
     pub(crate) system: Option<Box<SystemDescription>>,
     pub(crate) injected: Vec<String>,
+    /// Empty unless its scenarios are branches.
+    pub(crate) branch_points: Vec<BranchPoint>,
 }
 
 /// What draws random scenarios.
@@ -65,12 +68,17 @@ impl RandomSelection {
 
     /// The name of the window in the scenario of `seed`, if it has one.
     pub(super) fn window_of(&self, seed: u64) -> Option<&'static str> {
-        self.origin.generator()?.window_of(seed, self.system.as_deref()?)
+        self.origin
+            .generator()
+            .filter(|_| self.branch_points.is_empty())?
+            .window_of(seed, self.system.as_deref()?)
     }
 
     fn draw(&self, seed: u64) -> Scenario {
         match (self.origin, self.system.as_deref()) {
-            (Origin::Generator(generator), system) => generator.scenario(seed, system.unwrap_or(&FULL_RAFT)),
+            (Origin::Generator(generator), system) => {
+                generator.branch(seed, system.unwrap_or(&FULL_RAFT), &self.branch_points)
+            }
             (Origin::Function { generate, .. }, None) => generate(seed).current(),
             (Origin::Function { generate, namesake: Some(generator) }, Some(system))
                 if generate(seed) == (generator.for_full_raft)(seed) =>

@@ -83,6 +83,9 @@ pub struct Summary {
     /// `None` unless the command line sweeps a system file.
     #[serde(skip)]
     pub(crate) features: Option<SweepFeatures>,
+    /// The number of runs that were branches; `None` without `--branch`.
+    #[serde(skip)]
+    pub(crate) branches: Option<u64>,
     #[serde(skip)]
     fingerprints: BTreeSet<u64>,
     #[serde(skip)]
@@ -241,6 +244,7 @@ impl Summary {
             steps_of_missed_expectations: BTreeMap::new(),
             checks: None,
             features: None,
+            branches: None,
             fingerprints: BTreeSet::new(),
             running,
         }
@@ -249,12 +253,13 @@ impl Summary {
     /// Counts one outcome of the batch at `position`. Returns the failure, if it is one: the caller saves the run, and
     /// then adds the failure to [`Summary::failures`].
     pub fn count(&mut self, position: usize, seed: u64, outcome: &Outcome) -> Option<Failure> {
-        self.count_run(position, seed, outcome);
-        let figures = &self.scenarios[position];
-        Failure::of(&figures.scenario, &figures.argument, seed, outcome)
+        let argument = self.scenarios[position].argument.clone();
+        self.count_run(position, (&argument, seed), outcome);
+        Failure::of(&self.scenarios[position].scenario, &argument, seed, outcome)
     }
 
-    pub(crate) fn count_run(&mut self, position: usize, seed: u64, outcome: &Outcome) {
+    /// `argument` is that of the batch, unless the run is a branch.
+    pub(crate) fn count_run(&mut self, position: usize, (argument, seed): (&str, u64), outcome: &Outcome) {
         let figures = &mut self.scenarios[position];
         let tally = Tally::of(outcome);
         figures.failed_runs.extend((0 < tally.failed()).then_some(self.tally.runs));
@@ -262,7 +267,7 @@ impl Summary {
         self.tally.add(&tally);
         let report = if let Outcome::Finished(report) = outcome { Some(report) } else { None };
         if let Some(cutoff) = report.and_then(|report| report.cutoff) {
-            let (scenario, argument) = (figures.scenario.clone(), figures.argument.clone());
+            let (scenario, argument) = (figures.scenario.clone(), argument.to_owned());
             // The list is in the order of the batches, also if they take turns.
             let so_far: u64 = self.scenarios[..=position].iter().map(|figures| figures.tally.cutoffs).sum();
             let place = self.undecided.len().min(so_far as usize - 1);
@@ -277,8 +282,7 @@ impl Summary {
             self.steps_of_missed_expectations.insert(report.fingerprint, report.steps);
         }
         if report.is_none_or(RunReport::fails) {
-            self.evidence
-                .insert((self.scenarios[position].argument.clone(), seed), outcome.evidence().into_owned());
+            self.evidence.insert((argument.to_owned(), seed), outcome.evidence().into_owned());
         }
         let fingerprint = report.map(|report| Fingerprint(report.fingerprint));
         self.scenarios[position].fingerprints.push(fingerprint);

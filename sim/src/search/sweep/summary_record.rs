@@ -30,6 +30,8 @@ struct SummaryRecord<'a> {
     lines_under_faults: Option<Vec<LineUnderFaults<'a>>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     code: Option<CodeReport<'a>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    branches: Option<u64>,
     scenarios: &'a [ScenarioFigures],
     failures: Vec<FailureRecord>,
     undecided: &'a [UndecidedRun],
@@ -59,6 +61,7 @@ impl Serialize for Summary {
             coverage: &self.coverage,
             lines_under_faults: self.features.as_ref().map(|features| features.lines.under_faults()),
             code: self.features.as_ref().and_then(|features| Some(features.code.as_ref()?.report())),
+            branches: self.branches,
             scenarios: &self.scenarios,
             failures: self
                 .failures

@@ -20,12 +20,13 @@ fn batch(name: &str, seeds: Range<u64>) -> Batch {
 fn batches() -> Vec<Batch> {
     let generated = Source::Generated(RandomSelection {
         system: None,
-        argument: "generated",
+        argument: "generated".into(),
         origin: Origin::Function {
             generate: |seed| scenario(&format!("generated-{seed}")).frozen(),
             namesake: None,
         },
         injected: Vec::new(),
+        branch_points: Vec::new(),
     });
     vec![batch("calm", 0..40), batch("storm", 5..60), Batch { source: generated, seeds: (100..150).into() }]
 }

@@ -3,6 +3,7 @@
 #![cfg(unix)]
 
 mod batches;
+mod branches;
 mod code_coverage;
 mod container_dns;
 mod declarations;

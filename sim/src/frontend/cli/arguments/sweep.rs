@@ -79,6 +79,9 @@ pub(crate) struct SweepArguments {
     /// List the exchanges between services that the drivers cause, and interrupt each in every way, one per run
     #[arg(long, conflicts_with_all = ["scenarios", "seeds", "swarm_seeds", "crash_points"], help_heading = SELECTION)]
     pub(crate) exchanges: bool,
+    /// Return to the moments at which a server has done something rare, and go on with other faults
+    #[arg(long, conflicts_with_all = ["shard", "no_swarm", "crash_points", "exchanges"], help_heading = SELECTION)]
+    pub(crate) branch: bool,
     /// Run part K of N, to split the sweep among N machines
     #[arg(long, value_name = "K/N", value_parser = shard, allow_hyphen_values = true)]
     #[arg(help_heading = SELECTION)]

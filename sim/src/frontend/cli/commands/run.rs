@@ -18,6 +18,7 @@ use crate::output::viewer;
 use crate::scenarios::Scenario;
 use crate::search::sweep::{Batch, ExaminedRun, Outcome, Seeds, Source, Summary, run_seed};
 use crate::simulator::Simulator;
+use std::borrow::Cow;
 use std::path::Path;
 use std::sync::atomic::Ordering;
 use std::time::Instant;
@@ -111,13 +112,13 @@ fn run_one(
         announce_controls(simulator, &source.scenario(seed), report);
     }
     save_first(
-        &mut ExaminedRun::unrecorded(simulator, (source, seed), outcome.clone()),
+        &mut ExaminedRun::unrecorded(simulator, (Cow::Borrowed(source), seed), outcome.clone()),
         &arguments.outcome.out,
     );
     let mut run = ExaminedRun::without_controls(simulator, (source, seed), outcome.clone(), record);
     // SIGTERM may have ended the process of the repetition too.
     if run.recording.is_none() && interrupt::is_terminated() {
-        run = ExaminedRun::unrecorded(simulator, (source, seed), outcome);
+        run = ExaminedRun::unrecorded(simulator, (Cow::Borrowed(source), seed), outcome);
     }
     let whole = (is_shown && limit.has_whole_values && run.recording.is_some())
         .then(|| sparing_runs(|| simulator.run_recorded_within(limit, &source.scenario(seed), seed).1));

@@ -113,6 +113,16 @@ pub(crate) fn untested_faults(output: &mut Output, summary: &Summary) -> io::Res
     if items.is_empty() { Ok(()) } else { list(output, UNSURE, "untested faults:", &items) }
 }
 
+/// Prints how many runs `--branch` has made into branches.
+pub(crate) fn branches(output: &mut Output, summary: &Summary) -> io::Result<()> {
+    let text = match summary.branches.filter(|_| !is_quiet()) {
+        None => return Ok(()),
+        Some(0) => "none; they need more runs, or a rare line, mark or block".to_owned(),
+        Some(count) => format!("{} of the runs, in the rows of their parents", grouped(count)),
+    };
+    output.line(format_args!("{FAINT}branches:{FAINT:#} {text}"))
+}
+
 /// Prints the runs that exceeded a limit, so that their verdict is unknown.
 pub(crate) fn undecided(output: &mut Output, summary: &Summary) -> io::Result<()> {
     for run in &summary.undecided {

@@ -48,7 +48,7 @@ impl Reporter for Human {
         let ExaminedRun { simulator, source, .. } = run;
         let has_failed = run.failure().is_some();
         if let Outcome::Finished(report) = &run.outcome {
-            if matches!(source, Source::Generated { .. }) && !is_quiet() {
+            if matches!(**source, Source::Generated { .. }) && !is_quiet() {
                 human_output::swarm_features(output, simulator.system(), &source.scenario(run.seed))?;
             }
             let is_explained = (has_failed || report.violation.is_some()) && !how.is_traced;
@@ -73,7 +73,7 @@ impl Reporter for Human {
             if let Some(recording) = &run.recording
                 && let Some(explained) = run.explained()
             {
-                print_explanation(output, Some(run.source), explained, recording)?;
+                print_explanation(output, Some(&run.source), explained, recording)?;
             }
         }
         advise(output, run)?;
@@ -113,6 +113,7 @@ impl Reporter for Human {
             code_output::print(output, &code.report(), self.all_rows)?;
         }
         log_lines_output::print(output, summary, self.all_rows)?;
+        human_output::branches(output, summary)?;
         marks_output::print_sweep(output, &summary.reached, self.all_rows)?;
         test_commands_output::print(output, &summary.reached, "")?;
         excused_ends_output::print(output, &summary.reached, "", (!self.all_rows).then_some("--all-rows"))?;

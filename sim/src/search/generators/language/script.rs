@@ -7,6 +7,7 @@ use crate::base::time::Span;
 use crate::scenarios::model::{Action, Fault, Nemesis, Verdict, Workload};
 use crate::scenarios::scalar::Target;
 use crate::scenarios::{MAX_NODES, Scenario, SystemDescription};
+use crate::search::generators::BranchPoint;
 
 /// The longest time that a message takes.
 pub(crate) const LATENCY: Span = Span::millis(5);
@@ -37,6 +38,8 @@ pub(crate) struct Script<'a> {
     pub(crate) delay: Span,
     /// The name of the window, for a short run of a server.
     pub(crate) window: Option<&'static str>,
+    /// Where such a run leaves the one of its seed.
+    pub(crate) branch_points: &'a [BranchPoint],
 }
 
 /// The choices that only some systems support, as they were drawn. The scenario has those that its system supports.
@@ -80,6 +83,7 @@ impl<'a> Script<'a> {
             wanted: Wanted::default(),
             delay: Span::ZERO,
             window: None,
+            branch_points: &[],
         }
     }
 

@@ -17,13 +17,25 @@ pub(crate) struct BranchPoint {
     pub(crate) number: u64,
     /// The node at which these mostly aim.
     pub(crate) node: u64,
-    /// The time of the run, in microseconds. All that happens until then is the same as in the parent.
-    pub(crate) micros: u64,
+    /// Whole microseconds since the start of the run. All that happens until then is the same as in the parent.
+    pub(crate) at: Span,
+}
+
+impl BranchPoint {
+    /// Right after a step that `node` has made at this time.
+    #[cfg(feature = "system-cli")]
+    pub(crate) fn after(
+        step: crate::base::time::Time,
+        node: seaworthy_core::types::NodeId,
+        number: u64,
+    ) -> Self {
+        Self { number, node: node.get(), at: Span::micros(step.0.div_ceil(1_000)) }
+    }
 }
 
 /// Replaces all that `run` has after the `point`. One outside of its faults stands for their start or their end.
 pub(super) fn branch(run: &mut ServerRun<'_>, point: BranchPoint) {
-    let at = Span(point.micros.saturating_mul(1_000)) - run.survey.start.delay;
+    let at = point.at - run.survey.start.delay;
     let at = at.min(run.scenario.duration - Span::millis(1)).max(time_of_first_fault(run));
     run.draw = Draw::seeded(run.seed.rotate_left(32) ^ point.number);
     run.draw.take_turn(point.number);
@@ -52,7 +64,7 @@ pub(super) fn branch(run: &mut ServerRun<'_>, point: BranchPoint) {
 
 impl fmt::Display for BranchPoint {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(formatter, "{},n{},{}us", self.number, self.node, self.micros)
+        write!(formatter, "{},n{},{}us", self.number, self.node, self.at.0 / 1_000)
     }
 }
 
@@ -62,7 +74,7 @@ impl FromStr for BranchPoint {
     fn from_str(text: &str) -> Result<Self, ()> {
         let (number, rest) = text.split_once(",n").ok_or(())?;
         let (node, micros) = rest.strip_suffix("us").and_then(|rest| rest.split_once(',')).ok_or(())?;
-        let [number, node, micros] = [number, node, micros].map(|part| part.parse().map_err(drop));
-        Ok(Self { number: number?, node: node?, micros: micros? })
+        let [number, node, micros] = [number, node, micros].map(|part| part.parse::<u64>().map_err(drop));
+        Ok(Self { number: number?, node: node?, at: Span(micros?.checked_mul(1_000).ok_or(())?) })
     }
 }

@@ -2,6 +2,7 @@
 //!
 //! The runs of one seed of the mix are a round. A round has one calibration and a few starts, which walks and windows share.
 
+use super::branches::branch;
 use super::clients::{
     add_background_clients, await_start_and_recovery, choose_final_checks, choose_operations,
     has_holding_clients, leave_only_a_quorum,
@@ -80,6 +81,7 @@ fn window_in_turn(run: &ServerRun<'_>) -> (&'static Window, u64) {
 }
 
 fn write(script: &mut Script<'_>, faults: impl FnOnce(&mut ServerRun<'_>)) {
+    let points = script.branch_points;
     ServerRun::continuing(script, |run| {
         let (first_start, place) = (run.seed / RUNS_PER_ROUND * STARTS_PER_ROUND, run.seed % RUNS_PER_ROUND);
         let calibrated = start_of_short_runs(run.system, first_start);
@@ -92,6 +94,7 @@ fn write(script: &mut Script<'_>, faults: impl FnOnce(&mut ServerRun<'_>)) {
                 .max(time_in_transit(&start));
         }
         after_start(run, &start, place != OWN_START, |run| short_run(run, faults));
+        points.iter().for_each(|point| branch(run, *point));
     });
 }
 

@@ -1,3 +1,4 @@
+mod branches;
 mod short_runs;
 
 use crate::amount::plain_or_gate;

@@ -70,6 +70,10 @@ static UNSYNCED: [&Outage; 2] = [&HUNG_SYNC, &FAILED_SYNC];
 static MINORITIES: [&Outage; 10] =
     [&PARTITION, &PARTITION, &PARTITION, &PARTITION, &PARTITION, &BRIDGE, &BRIDGE, &KILL, &KILL, &PAUSE];
 
+/// The branches of one moment begin with one of each of these in turn. If there is none, they begin with any move.
+static INTERRUPTIONS: [&[&Outage]; 4] =
+    [&[&KILL, &KILL, &STOP], &[&POWER_LOSS], &[&MUTE, &DEAF, &ISOLATION, &LATE_PACKETS, &PAUSE], &[]];
+
 /// The updates of a run go through one of these in turn.
 const UPDATES: [&[Request]; 5] =
     [&[Write], &[Write], &[Write, WriteNewKey], &[WriteNewKey], &[WriteNewKey, WriteNewKey, Delete]];
@@ -154,22 +158,7 @@ fn long_outage_of_idle_system(run: &mut ServerRun<'_>) {
 
 /// Draws the kinds of moves, and makes so many steps of them. All their outages end.
 pub(super) fn make_steps(run: &mut ServerRun<'_>, steps: u64) {
-    let has_clients = run.system.declaration.has_clients;
-    // A restart can also hide a bug, such as a node that is stuck. That of a slow server costs as much as a whole run.
-    let restarts = !run.draw.one_in(if run.survey.calibration.starts_slowly() { 2 } else { 5 });
-    let has_minority = 2 < run.replicas().len() && run.draw.one_in(4) != has_clients;
-    let mut walk = Walk {
-        kinds: choose_kinds(run),
-        endings: (0..if restarts { 2 } else { 0 }).filter_map(|_| run.any_allowed(&ENDINGS)).collect(),
-        absence: run.any_allowed(&MINORITIES).filter(|_| has_minority),
-        updates: run.draw.any_of(&UPDATES),
-        updates_made: 0,
-        focus: run.leader,
-        quorum: run.all_nodes(),
-        minority: None,
-        steps_left: steps,
-        awaits_long_outage: run.draw.one_in(if has_clients { 12 } else { 4 }),
-    };
+    let mut walk = Walk::new(run, steps);
     run.load(Load::of(walk.updates, 3).over(run.updates(3)));
     walk.change_quorum(run);
     let mut conditions = Vec::new();
@@ -187,6 +176,43 @@ pub(super) fn make_steps(run: &mut ServerRun<'_>, steps: u64) {
         walk.steps_left -= 1;
     }
     periods.into_iter().chain(walk.minority).for_each(|period| run.end(period));
+}
+
+/// The moves of a branch. The first one comes at once, and mostly aims at `node`. The `outages` of its parent end after that.
+pub(super) fn go_on(run: &mut ServerRun<'_>, node: Target, outages: Vec<PeriodId>) {
+    // Further faults bring out what a node has lost. But they also free one that is stuck.
+    let (interruptions, has_further_faults) =
+        (run.draw.in_turn(&INTERRUPTIONS), run.draw.in_turn(&[false, true]));
+    let steps = if has_further_faults { run.draw.of(&[(0, 1), (1, 3), (2, 2), (3, 1)]) } else { 0 };
+    let mut walk = Walk { awaits_long_outage: false, ..Walk::new(run, steps) };
+    let present = run.nodes_but(&run.nodes_with(&MINORITIES));
+    walk.quorum = if present.is_empty() { run.all_nodes() } else { present };
+    walk.focus = if run.draw.one_in(5) { run.draw.any_of(&walk.quorum) } else { node };
+    if run.draw.one_in(2) {
+        let gap = moment(run) / 2;
+        run.wait(gap);
+    }
+    match run.any_allowed(interruptions) {
+        Some(outage) => walk.take_nodes_out(run, outage),
+        None if walk.kinds.is_empty() => {}
+        None => {
+            let kind = run.draw.of(&walk.kinds);
+            walk.make_at_once(run, kind);
+        }
+    }
+    outages.into_iter().for_each(|period| run.end(period));
+    if 0 < steps {
+        walk.change_quorum(run);
+    }
+    let length = failover(run) + run.survey.calibration.restart;
+    walk.update(run, &walk.quorum.clone(), 1, length);
+    Walk::read(run, &walk.quorum, 2);
+    (0..steps).for_each(|_| walk.step(run));
+    walk.minority.into_iter().for_each(|period| run.end(period));
+    let can_audit = run.system.declaration.has_clients && !run.has_changed_members();
+    if can_audit && has_further_faults && run.draw.one_in(steps + 1) {
+        audit_quorums(run, usize::MAX);
+    }
 }
 
 fn choose_kinds(run: &mut ServerRun<'_>) -> Vec<(Move, u32)> {
@@ -207,11 +233,33 @@ fn allows(run: &ServerRun<'_>, kind: Move) -> bool {
         Command => system.supports(FaultKind::Operate),
         Backlog => system.has_clients,
         WallClock => system.supports(FaultKind::WallClockBack),
-        LostDisk => system.server.is_some() && system.supports(FaultKind::Wipe) && run.tolerates_disk_loss(),
+        LostDisk => {
+            let is_supported = system.server.is_some() && system.supports(FaultKind::Wipe);
+            is_supported && run.tolerates_disk_loss() && !run.has_changed_members()
+        }
     }
 }
 
 impl Walk {
+    fn new(run: &mut ServerRun<'_>, steps: u64) -> Self {
+        let has_clients = run.system.declaration.has_clients;
+        // A restart can also hide a bug, such as a node that is stuck. That of a slow server costs as much as a whole run.
+        let restarts = !run.draw.one_in(if run.survey.calibration.starts_slowly() { 2 } else { 5 });
+        let has_minority = 2 < run.replicas().len() && run.draw.one_in(4) != has_clients;
+        Self {
+            kinds: choose_kinds(run),
+            endings: (0..if restarts { 2 } else { 0 }).filter_map(|_| run.any_allowed(&ENDINGS)).collect(),
+            absence: run.any_allowed(&MINORITIES).filter(|_| has_minority),
+            updates: run.draw.any_of(&UPDATES),
+            updates_made: 0,
+            focus: run.leader,
+            quorum: run.all_nodes(),
+            minority: None,
+            steps_left: steps,
+            awaits_long_outage: run.draw.one_in(if has_clients { 12 } else { 4 }),
+        }
+    }
+
     /// Up to two moves, often a restart, often another quorum, and then reads.
     fn step(&mut self, run: &mut ServerRun<'_>) {
         if !run.draw.one_in(3) {
@@ -257,6 +305,10 @@ impl Walk {
         let nodes = run.draw.of(&[(&[self.focus][..], 2), (&self.quorum, 1), (&[], 2)]).to_vec();
         self.update(run, &nodes, count, moment / 4);
         run.wait(moment);
+        self.make_at_once(run, kind);
+    }
+
+    fn make_at_once(&mut self, run: &mut ServerRun<'_>, kind: Move) {
         let has_restarts = !self.endings.is_empty() && run.allows(&POWER_LOSS);
         match kind {
             Out(outage) if has_restarts && UNSYNCED.contains(&outage) && !run.draw.one_in(3) => {

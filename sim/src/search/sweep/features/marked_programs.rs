@@ -2,10 +2,10 @@
 
 use super::reached_code::ReachedCode;
 use crate::base::catch_panic::catch_panic;
-use crate::engine::features::RunFeatures;
+use crate::engine::features::{Feature, RunFeatures};
 use crate::engine::report::RunReportExt;
 use crate::simulator::{CodeObserver, Simulator};
-use seaworthy_protocol::blocks::{Block, DescribeCode, ProgramId, marked_copy};
+use seaworthy_protocol::blocks::{Block, DescribeCode, ProgramCode, ProgramId, marked_copy};
 use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{self, Seek, SeekFrom, Write};
@@ -41,12 +41,18 @@ impl<'a> MarkedPrograms<'a> {
         Ok(marked)
     }
 
-    /// Removes the breakpoints that are needless since `code` has counted this run.
-    pub(crate) fn after_run(&mut self, code: &ReachedCode, features: &RunFeatures) {
+    /// Removes the breakpoints that are needless since `code` has counted this run, except those that `stays` names.
+    pub(crate) fn after_run(
+        &mut self,
+        code: &ReachedCode,
+        features: &RunFeatures,
+        stays: &dyn Fn(&Feature) -> bool,
+    ) {
         for (id, blocks) in &features.blocks {
             for is_after_fault in [false, true] {
                 let needless = blocks.keys().filter(|Block(offset, _)| {
                     !code.programs[id].blocks[offset].needs_breakpoint(is_after_fault)
+                        && !stays(&Feature::Block(*id, *offset))
                         && self.unmarked.insert((*id, is_after_fault, *offset))
                 });
                 let path = marked_copy(self.folder.path(), *id, is_after_fault);
@@ -56,11 +62,20 @@ impl<'a> MarkedPrograms<'a> {
         }
     }
 
+    /// The offsets of the blocks of a program's own code.
+    pub(crate) fn own_blocks(&self, program: ProgramId, real_path: &str) -> BTreeSet<u32> {
+        self.code_of(program, real_path).unwrap_or_default().blocks.iter().map(|block| block.0).collect()
+    }
+
+    fn code_of(&self, program: ProgramId, real_path: &str) -> Result<ProgramCode, String> {
+        let (path, result) = (real_path.into(), self.folder.path().join("description"));
+        self.observer.describe(&DescribeCode { path, program, result })
+    }
+
     /// Gives each program of a server its functions and lines.
     pub(crate) fn describe(&self, code: &mut ReachedCode) {
         for (id, program) in code.programs.iter_mut().filter(|(_, program)| !program.names.is_empty()) {
-            let (path, result) = (program.real_path.clone().into(), self.folder.path().join("description"));
-            match self.observer.describe(&DescribeCode { path, program: *id, result }) {
+            match self.code_of(*id, &program.real_path) {
                 Ok(described) => program.code = described,
                 Err(why) => {
                     code.unseen.extend(

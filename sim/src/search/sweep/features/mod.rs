@@ -8,6 +8,8 @@ mod log_lines;
 mod reached_code;
 mod code_report;
 #[cfg(feature = "system-cli")]
+mod rare_features;
+#[cfg(feature = "system-cli")]
 mod marked_programs;
 #[cfg(feature = "system-cli")]
 mod calm_runs;
@@ -20,6 +22,8 @@ pub(crate) use code_report::{FunctionReport, ProgramReport};
 pub(crate) use log_lines::LineUnderFaults;
 #[cfg(feature = "system-cli")]
 pub(crate) use marked_programs::MarkedPrograms;
+#[cfg(feature = "system-cli")]
+pub(crate) use rare_features::{Moment, RareFeatures};
 
 use crate::engine::features::RunFeatures;
 use log_lines::LogLines;

@@ -1,15 +1,14 @@
-//! The features that have appeared only under faults, each with its first moments, and which of them has the next turn.
+//! Knows the first moments at which runs have shown each feature after a fault, and chooses the one that has the next turn.
 
 use super::reached_code::RUNS_MAX;
 use crate::base::time::{Span, Time};
 use crate::engine::features::{Feature, RunFeatures};
 use crate::search::generators::language::draw::Draw;
-use crate::search::sweep::branching::knob;
 use seaworthy_core::types::NodeId;
 use seaworthy_protocol::blocks::ProgramId;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The words of a line that only reports a fault of ours.
+/// A line with one of these only reports a fault that was injected.
 const ECHOES: [&str; 9] = [
     "connection refused",
     "connection reset",
@@ -22,6 +21,15 @@ const ECHOES: [&str; 9] = [
     "input/output error",
 ];
 
+/// The most lines and marks. Later ones are not counted.
+const TEXTS_MAX: usize = 10_000;
+
+/// That of a feature which one run has shown, and which has had no turn.
+const FULL_WEIGHT: u64 = 1 << 14;
+
+/// The weight of choosing no moment. So fresh runs take over when each rare feature has had its turns.
+const WEIGHT_OF_NONE: u64 = FULL_WEIGHT / 4;
+
 /// The step in which a run has first shown a feature after a fault.
 #[derive(Clone)]
 pub(crate) struct Moment<R> {
@@ -31,39 +39,47 @@ pub(crate) struct Moment<R> {
 }
 
 pub(crate) struct RareFeatures<R> {
-    /// The offsets of each program's own blocks. The others are noise.
+    /// The offsets of each program's own blocks. Those of its runtime and its libraries are noise.
     pub(crate) own_blocks: BTreeMap<ProgramId, BTreeSet<u32>>,
     runs: u64,
     features: BTreeMap<Feature, Rarity<R>>,
+    /// The number of those that are lines or marks.
+    texts: usize,
     draw: Draw,
 }
 
 struct Rarity<R> {
-    /// The runs that have shown it. Beyond [`RUNS_MAX`], a block has no breakpoint.
+    /// The runs that have shown it, up to [`RUNS_MAX`]. From then on, a block needs no breakpoint.
     runs: u8,
-    /// The number of all runs when that limit was reached.
+    /// The number of the run that has reached that limit.
     limit_at: Option<u64>,
     /// Each with the number of its run.
     moments: Vec<(u64, Moment<R>)>,
     turns: u64,
 }
 
-impl<R> Default for RareFeatures<R> {
-    fn default() -> Self {
-        Self { own_blocks: BTreeMap::new(), runs: 0, features: BTreeMap::new(), draw: Draw::seeded(0) }
-    }
-}
-
 impl<R: Clone> RareFeatures<R> {
+    pub(crate) fn new() -> Self {
+        Self {
+            own_blocks: BTreeMap::new(),
+            runs: 0,
+            features: BTreeMap::new(),
+            texts: 0,
+            draw: Draw::seeded(0),
+        }
+    }
+
     /// `parent` is the run with the end of its faults, if it can have branches.
     pub(crate) fn add_run(&mut self, shown: &RunFeatures, parent: Option<(R, Span)>) {
         self.runs += 1;
         for (feature, &(at, node)) in &shown.after_fault {
-            if !self.is_counted(feature) {
+            if !self.counts(feature) {
                 continue;
             }
-            let new = || Rarity { runs: 0, limit_at: None, moments: Vec::new(), turns: 0 };
-            let rarity = self.features.entry(feature.clone()).or_insert_with(new);
+            let rarity = self.features.entry(feature.clone()).or_insert_with(|| {
+                self.texts += usize::from(!matches!(feature, Feature::Block(..)));
+                Rarity { runs: 0, limit_at: None, moments: Vec::new(), turns: 0 }
+            });
             rarity.runs += 1;
             rarity.limit_at = (rarity.runs == RUNS_MAX).then_some(self.runs);
             if let Some((run, _)) = parent.as_ref().filter(|(_, end)| at - Time::ZERO < *end) {
@@ -72,45 +88,94 @@ impl<R: Clone> RareFeatures<R> {
         }
     }
 
-    pub(crate) fn needs_block(&self, id: ProgramId, offset: u32) -> bool {
-        self.is_counted(&Feature::Block(id, offset))
-    }
-
-    fn is_counted(&self, feature: &Feature) -> bool {
-        let signals = knob("SIGNALS", 3);
-        let is_signal = match feature {
-            Feature::Line(text) => signals & 1 != 0 && !ECHOES.iter().any(|echo| text.to_lowercase().contains(echo)),
-            Feature::Block(id, offset) => self.own_blocks.get(id).is_some_and(|own| own.contains(offset)),
-            Feature::Mark(_) => true,
-        };
-        is_signal && self.features.get(feature).is_none_or(|rarity| rarity.limit_at.is_none())
-    }
-
-    /// A feature is the likelier, the fewer runs have shown it and the fewer turns it has had. All features of the moment have had one then.
-    pub(crate) fn choose(&mut self) -> Option<Moment<R>> {
-        let weighted = self.features.values().filter_map(|rarity| Some((Some(rarity), rarity.weight(self.runs)?)));
-        let weighted = Vec::from_iter(weighted.chain([(None, (1 << 14) / 4)]));
-        let chosen = self.draw.of(&weighted)?;
-        let (number, moment) = chosen.moments[chosen.turns as usize % chosen.moments.len()].clone();
-        let count = weighted.len();
-        let info = (chosen.runs, chosen.limit_at, chosen.turns);
-        let mut shared = Vec::new();
-        for (feature, rarity) in &mut self.features {
-            let has = rarity.moments.iter().any(|(run, it)| (*run, it.at) == (number, moment.at));
-            rarity.turns += u64::from(has);
-            shared.extend(has.then_some(feature.clone()));
+    /// Whether it would count a further run with this feature. Once that is false, it stays so.
+    pub(crate) fn counts(&self, feature: &Feature) -> bool {
+        match (self.features.get(feature), feature) {
+            (Some(rarity), _) => rarity.limit_at.is_none(),
+            (None, Feature::Block(id, offset)) => {
+                self.own_blocks.get(id).is_some_and(|own| own.contains(offset))
+            }
+            (None, Feature::Line(text)) if ECHOES.iter().any(|echo| text.to_lowercase().contains(echo)) => {
+                false
+            }
+            (None, _) => self.texts < TEXTS_MAX,
         }
-        if knob("SHOW", 0) == 1 {
-            eprintln!("PICK {} of {count} {info:?} run {number} {:?} {:x?}", self.runs, moment.at, shared);
+    }
+
+    /// Draws a feature by its weight, and takes one of its moments. That is a turn for all features of this moment.
+    pub(crate) fn choose(&mut self) -> Option<Moment<R>> {
+        let rare =
+            self.features.values().filter_map(|rarity| Some((Some(rarity), rarity.weight(self.runs)?)));
+        let weighted = rare.chain([(None, WEIGHT_OF_NONE)]).map(|(rarity, weight)| (rarity, weight as u32));
+        let chosen = self.draw.of(&Vec::from_iter(weighted))?;
+        let (number, moment) = chosen.moments[chosen.turns as usize % chosen.moments.len()].clone();
+        for rarity in self.features.values_mut() {
+            rarity.turns +=
+                u64::from(rarity.moments.iter().any(|(run, it)| (*run, it.at) == (number, moment.at)));
         }
         Some(moment)
     }
 }
 
 impl<R> Rarity<R> {
-    /// `None` if it has no moment, or if more than a third of the runs show it.
-    fn weight(&self, all_runs: u64) -> Option<u32> {
+    /// It falls with the runs that show the feature, and much faster with its turns. `None` if it has no moment, or if more than a
+    /// third of all runs show it. Beyond the limit, their number is estimated from how soon that was reached.
+    fn weight(&self, all_runs: u64) -> Option<u64> {
         let runs = u64::from(self.runs) * all_runs / self.limit_at.unwrap_or(all_runs);
-        (!self.moments.is_empty() && 3 * runs <= all_runs).then(|| ((1 << 14) / runs / (1 + self.turns).pow(3)).max(1) as u32)
+        let weight = FULL_WEIGHT / runs / (1 + self.turns).saturating_pow(3);
+        (!self.moments.is_empty() && 3 * runs <= all_runs).then_some(weight.max(1))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The turns that each run gets among 400, if it shows these features in its first second.
+    fn turns_by_run(features_of: impl Fn(u64) -> Vec<Feature>, faults_end: Span) -> BTreeMap<u64, u64> {
+        let mut rare = RareFeatures::new();
+        rare.own_blocks.insert(1, BTreeSet::from([7]));
+        for run in 0..30 {
+            let mut shown = RunFeatures::default();
+            let moment = (Time::ZERO + Span::seconds(1), NodeId::new(2));
+            shown.after_fault.extend(features_of(run).into_iter().map(|feature| (feature, moment)));
+            rare.add_run(&shown, Some((run, faults_end)));
+        }
+        let mut turns = BTreeMap::new();
+        (0..400).filter_map(|_| rare.choose()).for_each(|moment| *turns.entry(moment.run).or_default() += 1);
+        turns
+    }
+
+    #[test]
+    fn rare_features_take_turns_and_noise_gets_none() {
+        let line = |text: &str| Feature::Line(text.into());
+        let features_of = |run| {
+            let own = match run {
+                3 => Feature::Block(1, 7),
+                4 => line("sends a snapshot"),
+                5 => Feature::Mark("repairs".into()),
+                6 => Feature::Block(1, 8),
+                7 => Feature::Block(2, 7),
+                8 => line("dial #: Connection refused"),
+                _ => line("recovers"),
+            };
+            vec![own, line("starts")]
+        };
+        let turns = turns_by_run(features_of, Span::seconds(2));
+        assert_eq!(Vec::from_iter(turns.keys().copied()), [3, 4, 5]);
+        assert!(turns.values().all(|turns| (4..16).contains(turns)), "{turns:?}");
+        assert_eq!(turns_by_run(features_of, Span::seconds(1)), BTreeMap::new());
+    }
+
+    #[test]
+    fn a_flood_of_lines_takes_bounded_memory() {
+        let mut rare = RareFeatures::new();
+        for run in 0..3 {
+            let mut shown = RunFeatures::default();
+            let lines = (0..TEXTS_MAX / 2).map(|number| Feature::Line(format!("{run} {number}")));
+            shown.after_fault.extend(lines.map(|line| (line, (Time::ZERO, NodeId::new(1)))));
+            rare.add_run(&shown, Some((run, Span::seconds(1))));
+        }
+        assert_eq!(rare.features.len(), TEXTS_MAX);
     }
 }

@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 const CALM_RUNS_MAX: u8 = 2;
 
 /// That of any other block.
-const RUNS_MAX: u8 = 4;
+pub(super) const RUNS_MAX: u8 = 4;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct ReachedCode {

@@ -2,8 +2,8 @@
 
 use super::World;
 use crate::base::counted_faults::CountedAs;
-use crate::engine::features::{Appearance, RunFeatures};
-use crate::interface::replica::Replica;
+use crate::engine::features::{Appearance, Feature, RunFeatures};
+use crate::interface::replica::{MarkOrFiring, Replica};
 use seaworthy_core::types::NodeId;
 
 impl<R: Replica> World<'_, R> {
@@ -18,6 +18,21 @@ impl<R: Replica> World<'_, R> {
         let appearance = Appearance { at: self.now, node, is_after_fault: self.is_after_fault() };
         if let Some(features) = &mut self.servers().features {
             features.add(*shown, appearance);
+        }
+    }
+
+    /// Takes the marks of the last step, unless a client has made it.
+    pub(super) fn note_marks(&mut self, node: NodeId) {
+        let appearance = Appearance { at: self.now, node, is_after_fault: self.is_after_fault() };
+        let Some(features) = self.servers.as_mut().and_then(|servers| servers.features.as_mut()) else {
+            return;
+        };
+        for event in
+            self.effects.marks_and_firings.iter().filter(|_| self.hosts.iter().any(|host| host.id == node))
+        {
+            if let MarkOrFiring::Mark(position) = event {
+                features.note(Feature::Mark(self.effects.marks.name(*position).to_owned()), appearance);
+            }
         }
     }
 

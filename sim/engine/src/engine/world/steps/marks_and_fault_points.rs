@@ -61,6 +61,9 @@ impl<R: Replica> World<'_, R> {
     #[inline(never)]
     fn trace_marks_and_firings(&mut self) {
         let node = self.effects.fault_points.node;
+        if Self::MAY_BE_SERVER && self.servers.is_some() {
+            self.note_marks(node);
+        }
         if Self::MAY_BE_SERVER && self.has_just_marked(READY) {
             self.reach(node, Milestone::Ready);
         }

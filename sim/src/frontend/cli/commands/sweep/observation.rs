@@ -4,8 +4,9 @@ use crate::engine::features::RunFeatures;
 use crate::frontend::cli::arguments::SweepArguments;
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::note;
-use crate::search::sweep::{Batch, CalmRuns, MarkedPrograms, SweepFeatures};
+use crate::search::sweep::{Batch, Branching, CalmRuns, MarkedPrograms, Outcome, PlannedRun, SweepFeatures};
 use crate::simulator::Simulator;
+use seaworthy_protocol::blocks::ProgramKind;
 
 pub(super) struct Observation<'a> {
     calm_runs: CalmRuns<'a>,
@@ -19,7 +20,8 @@ impl<'a> Observation<'a> {
     pub(super) fn begin(simulator: &'a Simulator, arguments: &SweepArguments, batches: &'a [Batch]) -> Self {
         let is_file = simulator.system().is_file();
         let is_requested = arguments.coverage || arguments.lcov.is_some();
-        let is_wanted = is_requested || arguments.html.is_some() && simulator.code_observer.is_some();
+        let is_wanted = is_requested
+            || (arguments.html.is_some() || arguments.branch) && simulator.code_observer.is_some();
         // A signal without a handler would leave the folder of the marked copies behind.
         interrupt::watch_and_end_long_runs();
         let marked = (is_file && is_wanted).then(|| MarkedPrograms::begin(simulator)).and_then(|marked| {
@@ -29,11 +31,25 @@ impl<'a> Observation<'a> {
         Self { calm_runs: CalmRuns { simulator, batches }, marked, features }
     }
 
-    pub(super) fn add_run(&mut self, argument: &str, seed: u64, shown: &RunFeatures) {
+    /// `branching` learns from the run too, and keeps the breakpoints that it needs.
+    pub(super) fn add_run<'s>(
+        &mut self,
+        (run, outcome, shown): (&PlannedRun<'s>, &Outcome, &RunFeatures),
+        mut branching: Option<&mut Branching<'s>>,
+    ) {
         let Some(features) = &mut self.features else { return };
-        features.add_run(argument, seed, shown);
+        features.add_run(run.source.argument(), run.seed, shown);
+        if let Some(branching) = &mut branching {
+            for (_, kind) in &shown.programs {
+                if let (ProgramKind::Native(id, path), Some(marked)) = (kind, &self.marked) {
+                    branching.rare.own_blocks.entry(*id).or_insert_with(|| marked.own_blocks(*id, path));
+                }
+            }
+            branching.add_run(run, outcome, shown);
+        }
         if let Some((marked, code)) = self.marked.as_mut().zip(features.code.as_ref()) {
-            marked.after_run(code, shown);
+            marked
+                .after_run(code, shown, &|block| branching.as_ref().is_some_and(|it| it.rare.counts(block)));
         }
     }
 

@@ -4,6 +4,7 @@ use super::further_processes::FurtherProcesses;
 use super::live_output::LiveOutput;
 use super::observation::Observation;
 use crate::base::interruption::end_started_runs;
+use crate::base::time::Time;
 use crate::engine::features::RunFeatures;
 use crate::engine::report::{Reached, ReachedExt, RunReport};
 use crate::engine::run::ProcessUse;
@@ -20,8 +21,8 @@ use crate::scenarios::Scenario;
 use crate::search::protocol_coverage::Coverage;
 use crate::search::sweep::skipped_scenarios::skipped_scenarios;
 use crate::search::sweep::{
-    Batch, ExaminedRun, Failure, FailuresByCause, KnownFile, Limits, NumberedRuns, Outcome, Runner,
-    RunsInTurns, Summary, behind_assertion, has_slow_runs, runs,
+    Batch, Branching, ExaminedRun, Failure, FailuresByCause, KnownFile, Limits, NumberedRuns, Outcome,
+    PlannedRun, RUNS_AHEAD, Runner, RunsInTurns, Summary, behind_assertion, has_slow_runs, run_seed, runs,
 };
 use crate::simulator::Simulator;
 use std::io;
@@ -49,15 +50,19 @@ pub(super) fn run_batches<'a>(
         interrupt: interrupt::watch_and_end_long_runs(),
         end_started_runs: &end_started_runs,
         one_job_for: further.delay,
+        runs_ahead: arguments.branch.then_some(RUNS_AHEAD),
     };
     let mut summary = Summary::of(batches);
     summary.shard = arguments.shard;
     summary.coverage = arguments.coverage.then(Coverage::default);
+    summary.branches = arguments.branch.then_some(0);
     summary.declare(simulator.system());
     summary.add_known(known);
     summary.skipped_scenarios = skipped_scenarios(simulator.system(), &arguments.scenarios, batches);
     let live = Mutex::new(LiveOutput::new(arguments, total, simulator.system().declaration.server.is_some()));
-    let sweep = RunningSweep { simulator, arguments, batches, known, turns: RunsInTurns::new(batches), live };
+    let branching = arguments.branch.then(|| Mutex::new(Branching::new()));
+    let sweep =
+        RunningSweep { simulator, arguments, known, turns: RunsInTurns::new(batches), branching, live };
     let (mut failures, mut written) = (FailuresByCause::default(), Ok(()));
     // A signal may end the further process too.
     let check =
@@ -68,8 +73,8 @@ pub(super) fn run_batches<'a>(
             if is_interrupted() { Ok(()) } else { checked }
         };
     limits.sweep(&sweep, total, threads(arguments.jobs), &mut |run| {
-        observation.add_run(batches[run.position].source.argument(), run.seed, &run.features);
-        let can_use_checkpoints = further.note_run(&batches[run.position].source, run.seed, &run.outcome);
+        observation.add_run((&run.planned, &run.outcome, &run.features), sweep.branching().as_deref_mut());
+        let can_use_checkpoints = further.note_run(&run.planned.source, run.planned.seed, &run.outcome);
         let recording = if can_use_checkpoints { ProcessUse::Any } else { ProcessUse::NewToRecord };
         written = (sweep.count(run, recording, &mut summary, &mut failures, output).map_err(Error::from))
             .and_then(|()| check(further, &summary, &failures, false));
@@ -103,17 +108,15 @@ pub(super) fn run_batches<'a>(
 struct RunningSweep<'a> {
     simulator: &'a Simulator,
     arguments: &'a SweepArguments,
-    batches: &'a [Batch],
     known: &'a KnownFile,
     turns: RunsInTurns<'a>,
+    branching: Option<Mutex<Branching<'a>>>,
     live: Mutex<LiveOutput>,
 }
 
 /// A run that has a verdict, and is not counted yet.
-struct EndedRun {
-    /// That of its batch.
-    position: usize,
-    seed: u64,
+struct EndedRun<'a> {
+    planned: PlannedRun<'a>,
     outcome: Outcome,
     /// `None` also if its cause is known.
     failure: Option<Failure>,
@@ -123,10 +126,14 @@ struct EndedRun {
     behind: Option<Reached>,
 }
 
-impl NumberedRuns for RunningSweep<'_> {
-    type Run = EndedRun;
+impl<'a> NumberedRuns for RunningSweep<'a> {
+    type Run = EndedRun<'a>;
 
-    fn run(&self, number: u64) -> Option<EndedRun> {
+    fn run(&self, number: u64) -> Option<EndedRun<'a>> {
+        let planned = match self.branching() {
+            Some(mut branching) => branching.take(number, &self.turns)?,
+            None => self.turns.planned_run(number),
+        };
         let covered = OnceLock::new();
         let run = |scenario: &Scenario, seed| {
             let (report, coverage, features) = self.observed_run(scenario, seed);
@@ -135,8 +142,8 @@ impl NumberedRuns for RunningSweep<'_> {
         };
         let run_again: Runner<'_> = &|scenario, seed| self.simulator.simulate_again(scenario, seed);
         let second_run = self.arguments.outcome.verify_determinism.then_some(run_again);
-        let (position, seed, outcome) = self.turns.run(number, second_run, &run);
-        let source = &self.batches[position].source;
+        let (source, seed) = (&*planned.source, planned.seed);
+        let outcome = run_seed(source, seed, second_run, &run);
         let failure = Failure::of(source.name(), source.argument(), seed, &outcome);
         // A scheduler may send SIGTERM to the process of `--system` too. Its end is no failure of the system.
         if outcome.is_interrupted() || failure.is_some() && interrupt::is_terminated() {
@@ -146,15 +153,17 @@ impl NumberedRuns for RunningSweep<'_> {
             failure.filter(|_| !matches!(&outcome, Outcome::Finished(report) if self.known.covers(report)));
         let behind =
             behind_assertion(self.simulator, source, &outcome).filter(|_| !interrupt::is_terminated());
-        let (coverage, features) = covered.into_inner().unwrap_or_default();
-        Some(EndedRun { position, seed, outcome, failure, behind, coverage, features })
+        let (coverage, mut features) = covered.into_inner().unwrap_or_default();
+        // Those of the parent are counted already.
+        source.branch_point().into_iter().for_each(|point| features.keep_after(Time::ZERO + point.at));
+        Some(EndedRun { planned, outcome, failure, behind, coverage, features })
     }
 
-    fn has_failed(run: &EndedRun) -> bool {
+    fn has_failed(run: &EndedRun<'a>) -> bool {
         run.failure.is_some()
     }
 
-    fn show(&self, run: &EndedRun, failed: u64, will_count: bool) {
+    fn show(&self, run: &EndedRun<'a>, failed: u64, will_count: bool) {
         let mut live = self.live();
         match &run.failure {
             Some(failure) if will_count => live.announce(failure, &run.outcome),
@@ -183,14 +192,16 @@ impl<'a> RunningSweep<'a> {
     /// Counts a run. A failure that is not known is recorded and saved, and `recording` says how if its cause is new.
     fn count(
         &self,
-        EndedRun { position, seed, outcome, coverage, behind, .. }: EndedRun,
+        EndedRun { planned: PlannedRun { position, source, seed }, outcome, coverage, behind, .. }: EndedRun<
+            'a,
+        >,
         recording: ProcessUse,
         summary: &mut Summary,
         failures: &mut FailuresByCause<'a>,
         output: &mut Output,
     ) -> io::Result<()> {
-        let mut run =
-            ExaminedRun::unrecorded(self.simulator, (&self.batches[position].source, seed), outcome);
+        summary.branches.iter_mut().for_each(|count| *count += u64::from(source.branch_point().is_some()));
+        let mut run = ExaminedRun::unrecorded(self.simulator, (source, seed), outcome);
         if let Some(behind) = &behind {
             summary.reached.add(behind);
         }
@@ -200,7 +211,7 @@ impl<'a> RunningSweep<'a> {
         if let Outcome::Finished(report) = &run.outcome
             && self.known.covers(report)
         {
-            summary.count_known_run(position, report);
+            summary.count_known_run(position, &run.source, report);
             return self.arguments.outcome.format.reporter().known_run(output, &run);
         }
         save_first(&mut run, &self.arguments.outcome.out);
@@ -223,7 +234,7 @@ impl<'a> RunningSweep<'a> {
         }
         save(&mut run, &self.arguments.outcome.out);
         self.arguments.outcome.format.reporter().swept_run(output, &run)?;
-        summary.count_run(position, seed, &run.outcome);
+        summary.count_run(position, (run.source.argument(), seed), &run.outcome);
         let goes_on = summary.tally.failed() < self.arguments.max_failures.get()
             && summary.tally.runs < summary.planned;
         if goes_on && failures.has_new_cause(&run) && has_slow_runs(self.simulator) {
@@ -231,6 +242,10 @@ impl<'a> RunningSweep<'a> {
         }
         failures.add(position, run);
         Ok(())
+    }
+
+    fn branching(&self) -> Option<MutexGuard<'_, Branching<'a>>> {
+        self.branching.as_ref().map(|branching| branching.lock().expect(NEVER_POISONED))
     }
 
     fn live(&self) -> MutexGuard<'_, LiveOutput> {
@@ -256,7 +271,8 @@ fn record_smallest<'a>(run: &ExaminedRun<'a>, arguments: &SweepArguments) -> Opt
 }
 
 fn repeated<'a>(run: &ExaminedRun<'a>, process_use: ProcessUse) -> ExaminedRun<'a> {
-    let mut again = ExaminedRun::unrecorded(run.simulator, (run.source, run.seed), run.outcome.clone());
+    let mut again =
+        ExaminedRun::unrecorded(run.simulator, (run.source.clone(), run.seed), run.outcome.clone());
     again.record(process_use, WHOLE_HISTORY);
     if !again.awaits_slow_controls() {
         again.add_controls();

@@ -43,6 +43,8 @@ pub(crate) struct ServerRun<'a> {
     /// The name of the window, if the run has one.
     pub(crate) window: Option<&'static str>,
     periods: Vec<periods::Period>,
+    /// Those that have become actions.
+    written_periods: Vec<periods::Period>,
     /// The requests so far to the node of each number, and to roles.
     requests: BTreeMap<Option<u64>, u32>,
 }
@@ -65,6 +67,7 @@ impl<'a> ServerRun<'a> {
             starts_own_drivers: false,
             window: None,
             periods,
+            written_periods: Vec::new(),
             requests: BTreeMap::new(),
         }
     }

@@ -69,6 +69,12 @@ impl ServerRun<'_> {
             && !has_lost_disk
     }
 
+    pub(crate) fn has_changed_members(&self) -> bool {
+        self.schedule
+            .faults_and_repairs()
+            .any(|event| matches!(event.action, Action::ChangeMembership { .. }))
+    }
+
     /// A few changes, often of the same node. The cluster has at most one node more than the largest size that the server declares.
     pub(crate) fn change_members(&mut self) {
         let system = &self.system.declaration;

@@ -18,7 +18,7 @@ use crate::search::generators::servers::windows::Window;
 use crate::search::generators::{Generator, SINGLE_WINDOWS, WALK, WINDOWS};
 use std::collections::BTreeSet;
 
-fn system_file(sizes: &[u64]) -> SystemDescription {
+pub(super) fn system_file(sizes: &[u64]) -> SystemDescription {
     let declared = DeclaredServer { has_checkpoints: true, revision: 4, ..Default::default() };
     let server = declared
         .builder()
