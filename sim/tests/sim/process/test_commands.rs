@@ -124,7 +124,7 @@ fn a_sweep_finds_a_bug_and_its_shrunk_run_passes_without_it() {
         &["test commands that ended with 0:", "first_prepare 5 of 5"],
     );
     suite.expect("sweep servers --seeds 1 --jobs 1", 0, &[]);
-    let parts = ["serial_driver_count", "the test command exits with 1", "1 after"];
+    let parts = ["serial_driver_count", "the test command exits with 1", "1 after", "make it a `suite`"];
     suite.expect("sweep windows/service-outage --seeds 3 --jobs 1 --inject forgets", 1, &parts);
     suite.expect("keep -o kept.json --jobs 1", 0, &[]);
     let kept = fs::read_to_string(suite.0.path("kept.json")).unwrap();

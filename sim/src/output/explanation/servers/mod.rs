@@ -44,6 +44,7 @@ use lines::{file_call, is_lossy_crash, is_of_files, losses, nodes_in};
 use operations::{Operation, operations};
 use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
+use seaworthy_protocol::test_commands::TestKind;
 use stalls::{is_stall, is_yield, remove_ended_stalls};
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -130,6 +131,7 @@ pub(super) fn explain(
     story.add_operations(&operations);
     story.add_disagreement(recording);
     story.add_test_commands();
+    notes.extend(advice_on_driver(trace));
     let first = operations.iter().map(|operation| operation.began).min().unwrap_or(0);
     if !lead.tells_loss {
         lead.sentences.extend(stalls::cut_short(&trace[first..], &story.nodes));
@@ -179,6 +181,16 @@ pub(super) fn explain(
         states: trace.iter().filter_map(state).collect(),
         operations: subjects.operations.clone(),
     }
+}
+
+/// A newcomer may have given an ordinary test the name of a driver.
+fn advice_on_driver(trace: &[EventLine<'_>]) -> Option<String> {
+    let last = trace.iter().rposition(|line| matches!(line.event, Some(TraceEvent::Test(_))))?;
+    let Some(TraceEvent::Test(TestEvent::Ended { command, code: Some(1..), .. })) = trace[last].event else {
+        return None;
+    };
+    let advice = "If this driver expects an answer even during a fault, make it a `suite` (docs/suites.md).";
+    (TestKind::of(command)?.is_driver() && trace[..last].iter().any(is_fault)).then(|| advice.to_owned())
 }
 
 impl Story<'_> {
