@@ -17,7 +17,7 @@ pub struct RunFeatures {
     /// Empty unless the sweep observes blocks. It may lack those of which the sweep knows enough.
     pub blocks: BTreeMap<ProgramId, BTreeMap<Block, Appearance>>,
     /// The first step after a fault that has shown each. A process shows a line or a block only once.
-    pub after_fault: BTreeMap<Feature, (Time, NodeId)>,
+    pub after_fault: BTreeMap<RunFeature, (Time, NodeId)>,
     /// What the servers have run, each with its name.
     pub programs: BTreeSet<(String, ProgramKind)>,
     /// Those of the lines that were read. Most lines come from each node and each start. The flag is `is_after_fault`.
@@ -26,7 +26,7 @@ pub struct RunFeatures {
 
 /// A feature of any kind.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Feature {
+pub enum RunFeature {
     /// The text of a template.
     Line(String),
     /// A block, by its offset.
@@ -65,7 +65,9 @@ impl RunFeatures {
             match report {
                 BlockReport::Started(name, kind) => drop(self.programs.insert((name, kind))),
                 BlockReport::Reached(program, blocks) => {
-                    blocks.iter().for_each(|block| self.note(Feature::Block(program, block.0), appearance));
+                    blocks
+                        .iter()
+                        .for_each(|block| self.note(RunFeature::Block(program, block.0), appearance));
                     let known = self.blocks.entry(program).or_default();
                     blocks.into_iter().for_each(|block| _ = known.entry(block).or_insert(appearance));
                 }
@@ -79,13 +81,13 @@ impl RunFeatures {
                 Weight::Warning => Severity::Warning,
                 Weight::Unknown | Weight::Routine => Severity::Info,
             };
-            self.note(Feature::Line(text.clone()), appearance);
+            self.note(RunFeature::Line(text.clone()), appearance);
             let first = || (appearance, lines[position].clone());
             self.templates.entry(Template { severity, text }).or_insert_with(first);
         }
     }
 
-    pub(crate) fn note(&mut self, feature: Feature, Appearance { at, node, is_after_fault }: Appearance) {
+    pub(crate) fn note(&mut self, feature: RunFeature, Appearance { at, node, is_after_fault }: Appearance) {
         if is_after_fault {
             self.after_fault.entry(feature).or_insert((at, node));
         }

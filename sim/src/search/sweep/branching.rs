@@ -6,7 +6,8 @@ use super::features::{Moment, RareFeatures};
 use super::{Outcome, RunsInTurns, Source};
 use crate::engine::features::RunFeatures;
 use crate::engine::report::Verdict;
-use crate::search::generators::BranchPoint;
+use crate::scenarios::SystemDescription;
+use crate::search::generators::{BranchPoint, has_fault_in_first_start};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -31,6 +32,7 @@ pub(crate) struct PlannedRun<'a> {
 }
 
 pub(crate) struct Branching<'a> {
+    system: &'a SystemDescription,
     pub(crate) rare: RareFeatures<Arc<PlannedRun<'a>>>,
     /// By their numbers, until they start.
     planned: BTreeMap<u64, Choice<'a>>,
@@ -54,8 +56,9 @@ impl<'a> RunsInTurns<'a> {
 }
 
 impl<'a> Branching<'a> {
-    pub(crate) fn new() -> Self {
+    pub(crate) fn new(system: &'a SystemDescription) -> Self {
         let mut branching = Self {
+            system,
             rare: RareFeatures::new(),
             planned: BTreeMap::new(),
             upcoming: VecDeque::from(vec![None; FIRST_FRESH_RUNS]),
@@ -77,9 +80,11 @@ impl<'a> Branching<'a> {
     /// Learns from the next run in order, and plans one more.
     pub(crate) fn add_run(&mut self, run: &PlannedRun<'a>, outcome: &Outcome, features: &RunFeatures) {
         // The branches of a run that has failed would find the same failure.
-        let is_parent = matches!(outcome, Outcome::Finished(report) if report.verdict == Verdict::Ok)
-            && run.source.can_branch();
-        let parent = is_parent.then(|| (Arc::new(run.clone()), run.source.scenario(run.seed).duration));
+        let has_passed = matches!(outcome, Outcome::Finished(report) if report.verdict == Verdict::Ok);
+        let scenario = (has_passed && run.source.can_branch()).then(|| run.source.scenario(run.seed));
+        // No branch can begin before the cluster is ready.
+        let scenario = scenario.filter(|scenario| !has_fault_in_first_start(self.system, scenario));
+        let parent = scenario.map(|scenario| (Arc::new(run.clone()), scenario.duration));
         self.rare.add_run(features, parent);
         self.plan_next();
     }

@@ -178,7 +178,7 @@ pub(super) fn make_steps(run: &mut ServerRun<'_>, steps: u64) {
     periods.into_iter().chain(walk.minority).for_each(|period| run.end(period));
 }
 
-/// The moves of a branch. The first one comes at once, and mostly aims at `node`. The `outages` of its parent end after that.
+/// The moves of a branch. The first one comes soon, and mostly aims at `node` alone. The `outages` of its parent end after that.
 pub(super) fn go_on(run: &mut ServerRun<'_>, node: Target, outages: Vec<PeriodId>) {
     // Further faults bring out what a node has lost. But they also free one that is stuck.
     let (interruptions, has_further_faults) =
@@ -188,12 +188,16 @@ pub(super) fn go_on(run: &mut ServerRun<'_>, node: Target, outages: Vec<PeriodId
     let present = run.nodes_but(&run.nodes_with(&MINORITIES));
     walk.quorum = if present.is_empty() { run.all_nodes() } else { present };
     walk.focus = if run.draw.one_in(5) { run.draw.any_of(&walk.quorum) } else { node };
-    if run.draw.one_in(2) {
-        let gap = moment(run) / 2;
+    // A feature is mostly the beginning of some work that takes several steps.
+    if !run.draw.one_in(3) {
+        let gap = moment(run);
         run.wait(gap);
     }
     match run.any_allowed(interruptions) {
-        Some(outage) => walk.take_nodes_out(run, outage),
+        Some(outage) => {
+            let node = walk.node_for(run, outage);
+            walk.take_out(run, outage, &[node]);
+        }
         None if walk.kinds.is_empty() => {}
         None => {
             let kind = run.draw.of(&walk.kinds);
@@ -314,7 +318,10 @@ impl Walk {
             Out(outage) if has_restarts && UNSYNCED.contains(&outage) && !run.draw.one_in(3) => {
                 self.lose_unsynced_updates(run, outage)
             }
-            Out(outage) => self.take_nodes_out(run, outage),
+            Out(outage) => {
+                let nodes = self.nodes_for(run, outage);
+                self.take_out(run, outage, &nodes);
+            }
             Command => {
                 let running = run.nodes_but(&run.nodes_with(&ENDINGS));
                 let one = [if running.contains(&self.focus) { self.focus } else { Target::Any }];
@@ -348,8 +355,8 @@ impl Walk {
         run.during(&POWER_LOSS, &node, |run| run.wait(update));
     }
 
-    fn take_nodes_out(&mut self, run: &mut ServerRun<'_>, outage: &'static Outage) {
-        let (nodes, has_clients) = (self.nodes_for(run, outage), run.system.declaration.has_clients);
+    fn take_out(&mut self, run: &mut ServerRun<'_>, outage: &'static Outage, nodes: &[Target]) {
+        let has_clients = run.system.declaration.has_clients;
         let is_long = self.awaits_long_outage && outage != &RESET && run.draw.one_in(self.steps_left);
         // With clients, most outages are brief. A test has more to do than one operation, so it gets longer ones.
         let odds = if outage.process == Process::Ends { 6 } else { 3 };
@@ -364,14 +371,14 @@ impl Walk {
             moment(run)
         };
         self.awaits_long_outage &= !is_long;
-        run.begin_for(outage, &nodes, length);
+        run.begin_for(outage, nodes, length);
         let overlaps = nodes.len() == 1 && outage.process != Process::MayEnd && run.draw.one_in(3);
         if is_long || !overlaps {
             let count = if length < update_time(run) * 3 { 0 } else { run.draw.between(1, 3) };
             self.update(run, &self.quorum.clone(), count, length / 2);
             run.wait(length / 2);
             if run.time_to_elect() <= length {
-                run.read_on_return(&nodes);
+                run.read_on_return(nodes);
             }
         }
     }

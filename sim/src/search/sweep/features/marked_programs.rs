@@ -2,7 +2,7 @@
 
 use super::reached_code::ReachedCode;
 use crate::base::catch_panic::catch_panic;
-use crate::engine::features::{Feature, RunFeatures};
+use crate::engine::features::{RunFeature, RunFeatures};
 use crate::engine::report::RunReportExt;
 use crate::simulator::{CodeObserver, Simulator};
 use seaworthy_protocol::blocks::{Block, DescribeCode, ProgramCode, ProgramId, marked_copy};
@@ -46,13 +46,13 @@ impl<'a> MarkedPrograms<'a> {
         &mut self,
         code: &ReachedCode,
         features: &RunFeatures,
-        stays: &dyn Fn(&Feature) -> bool,
+        stays: &dyn Fn(&RunFeature) -> bool,
     ) {
         for (id, blocks) in &features.blocks {
             for is_after_fault in [false, true] {
                 let needless = blocks.keys().filter(|Block(offset, _)| {
                     !code.programs[id].blocks[offset].needs_breakpoint(is_after_fault)
-                        && !stays(&Feature::Block(*id, *offset))
+                        && !stays(&RunFeature::Block(*id, *offset))
                         && self.unmarked.insert((*id, is_after_fault, *offset))
                 });
                 let path = marked_copy(self.folder.path(), *id, is_after_fault);

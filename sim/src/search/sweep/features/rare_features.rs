@@ -2,7 +2,7 @@
 
 use super::reached_code::RUNS_MAX;
 use crate::base::time::{Span, Time};
-use crate::engine::features::{Feature, RunFeatures};
+use crate::engine::features::{RunFeature, RunFeatures};
 use crate::search::generators::language::draw::Draw;
 use seaworthy_core::types::NodeId;
 use seaworthy_protocol::blocks::ProgramId;
@@ -42,7 +42,7 @@ pub(crate) struct RareFeatures<R> {
     /// The offsets of each program's own blocks. Those of its runtime and its libraries are noise.
     pub(crate) own_blocks: BTreeMap<ProgramId, BTreeSet<u32>>,
     runs: u64,
-    features: BTreeMap<Feature, Rarity<R>>,
+    features: BTreeMap<RunFeature, Rarity<R>>,
     /// The number of those that are lines or marks.
     texts: usize,
     draw: Draw,
@@ -77,7 +77,7 @@ impl<R: Clone> RareFeatures<R> {
                 continue;
             }
             let rarity = self.features.entry(feature.clone()).or_insert_with(|| {
-                self.texts += usize::from(!matches!(feature, Feature::Block(..)));
+                self.texts += usize::from(!matches!(feature, RunFeature::Block(..)));
                 Rarity { runs: 0, limit_at: None, moments: Vec::new(), turns: 0 }
             });
             rarity.runs += 1;
@@ -89,13 +89,15 @@ impl<R: Clone> RareFeatures<R> {
     }
 
     /// Whether it would count a further run with this feature. Once that is false, it stays so.
-    pub(crate) fn counts(&self, feature: &Feature) -> bool {
+    pub(crate) fn counts(&self, feature: &RunFeature) -> bool {
         match (self.features.get(feature), feature) {
             (Some(rarity), _) => rarity.limit_at.is_none(),
-            (None, Feature::Block(id, offset)) => {
+            (None, RunFeature::Block(id, offset)) => {
                 self.own_blocks.get(id).is_some_and(|own| own.contains(offset))
             }
-            (None, Feature::Line(text)) if ECHOES.iter().any(|echo| text.to_lowercase().contains(echo)) => {
+            (None, RunFeature::Line(text))
+                if ECHOES.iter().any(|echo| text.to_lowercase().contains(echo)) =>
+            {
                 false
             }
             (None, _) => self.texts < TEXTS_MAX,
@@ -132,7 +134,7 @@ mod tests {
     use super::*;
 
     /// The turns that each run gets among 400, if it shows these features in its first second.
-    fn turns_by_run(features_of: impl Fn(u64) -> Vec<Feature>, faults_end: Span) -> BTreeMap<u64, u64> {
+    fn turns_by_run(features_of: impl Fn(u64) -> Vec<RunFeature>, faults_end: Span) -> BTreeMap<u64, u64> {
         let mut rare = RareFeatures::new();
         rare.own_blocks.insert(1, BTreeSet::from([7]));
         for run in 0..30 {
@@ -148,14 +150,14 @@ mod tests {
 
     #[test]
     fn rare_features_take_turns_and_noise_gets_none() {
-        let line = |text: &str| Feature::Line(text.into());
+        let line = |text: &str| RunFeature::Line(text.into());
         let features_of = |run| {
             let own = match run {
-                3 => Feature::Block(1, 7),
+                3 => RunFeature::Block(1, 7),
                 4 => line("sends a snapshot"),
-                5 => Feature::Mark("repairs".into()),
-                6 => Feature::Block(1, 8),
-                7 => Feature::Block(2, 7),
+                5 => RunFeature::Mark("repairs".into()),
+                6 => RunFeature::Block(1, 8),
+                7 => RunFeature::Block(2, 7),
                 8 => line("dial #: Connection refused"),
                 _ => line("recovers"),
             };
@@ -172,7 +174,7 @@ mod tests {
         let mut rare = RareFeatures::new();
         for run in 0..3 {
             let mut shown = RunFeatures::default();
-            let lines = (0..TEXTS_MAX / 2).map(|number| Feature::Line(format!("{run} {number}")));
+            let lines = (0..TEXTS_MAX / 2).map(|number| RunFeature::Line(format!("{run} {number}")));
             shown.after_fault.extend(lines.map(|line| (line, (Time::ZERO, NodeId::new(1)))));
             rare.add_run(&shown, Some((run, Span::seconds(1))));
         }

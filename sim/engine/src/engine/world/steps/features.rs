@@ -2,7 +2,7 @@
 
 use super::World;
 use crate::base::counted_faults::CountedAs;
-use crate::engine::features::{Appearance, Feature, RunFeatures};
+use crate::engine::features::{Appearance, RunFeature, RunFeatures};
 use crate::interface::replica::{MarkOrFiring, Replica};
 use seaworthy_core::types::NodeId;
 
@@ -31,7 +31,7 @@ impl<R: Replica> World<'_, R> {
             self.effects.marks_and_firings.iter().filter(|_| self.hosts.iter().any(|host| host.id == node))
         {
             if let MarkOrFiring::Mark(position) = event {
-                features.note(Feature::Mark(self.effects.marks.name(*position).to_owned()), appearance);
+                features.note(RunFeature::Mark(self.effects.marks.name(*position).to_owned()), appearance);
             }
         }
     }

@@ -60,7 +60,7 @@ pub(super) fn run_batches<'a>(
     summary.add_known(known);
     summary.skipped_scenarios = skipped_scenarios(simulator.system(), &arguments.scenarios, batches);
     let live = Mutex::new(LiveOutput::new(arguments, total, simulator.system().declaration.server.is_some()));
-    let branching = arguments.branch.then(|| Mutex::new(Branching::new()));
+    let branching = arguments.branch.then(|| Mutex::new(Branching::new(simulator.system())));
     let sweep =
         RunningSweep { simulator, arguments, known, turns: RunsInTurns::new(batches), branching, live };
     let (mut failures, mut written) = (FailuresByCause::default(), Ok(()));

@@ -55,7 +55,7 @@ fn many_branches_end_the_node_of_their_point_at_once() {
             .iter()
             .any(|event| event.at == point.at + Span::micros(1) && endings.contains(&event.action))
     });
-    assert!(all.len() < 10 * strikes.count());
+    assert!(all.len() < 15 * strikes.count());
 }
 
 #[test]
