@@ -5,8 +5,11 @@ use super::parts::ServerRun;
 use super::survey::suites::time_of_first_fault;
 use super::walk;
 use crate::base::time::Span;
+use crate::scenarios::model::Action;
 use crate::scenarios::scalar::Target;
 use crate::search::generators::language::draw::Draw;
+use crate::search::generators::language::schedule::FIRST_CLIENT;
+use std::collections::BTreeSet;
 use std::fmt;
 use std::str::FromStr;
 
@@ -47,6 +50,7 @@ pub(super) fn branch(run: &mut ServerRun<'_>, point: BranchPoint) {
     let outages = run.reopen_outages();
     run.wait(Span::micros(1));
     walk::go_on(run, Target::Node(point.node.clamp(1, run.scenario.cluster.nodes)), outages);
+    use_cut_clients(run);
     let last_stall = run.scenario.fault_points.iter().filter_map(|rule| rule.after).max();
     run.end_at(run.last_time().max(last_stall.unwrap_or_default()) + run.updates(4));
     run.write_outages();
@@ -59,6 +63,17 @@ pub(super) fn branch(run: &mut ServerRun<'_>, point: BranchPoint) {
     run.scenario.fault_points.extend(new_rules);
     for before in run.scenario.fault_points.iter_mut().flat_map(|rule| &mut rule.before) {
         *before = run.scenario.duration.min(*before);
+    }
+}
+
+/// A cut may only name a client that has an operation. In the parent, all of these may have come after the point.
+fn use_cut_clients(run: &mut ServerRun<'_>) {
+    let cut = BTreeSet::from_iter(run.schedule.faults_and_repairs().filter_map(|event| match event.action {
+        Action::CutClient { client, .. } => Some(client),
+        _ => None,
+    }));
+    for client in (&cut - &run.schedule.clients()).range(FIRST_CLIENT..) {
+        run.schedule.read_as(client - FIRST_CLIENT, Target::Any);
     }
 }
 
