@@ -16,7 +16,7 @@ mod drivers;
 pub(super) mod starts;
 mod audit;
 mod walk;
-pub(super) mod branches;
+mod branches;
 pub(super) mod windows;
 pub(super) mod short_runs;
 pub(super) mod long_runs;

@@ -56,12 +56,6 @@ pub(crate) fn sweep(
     let reporter = arguments.outcome.format.reporter_of_sweep(arguments.all_rows);
     let known = arguments.known.read().map_err(Error::Input)?;
     let requested = requested(simulator, arguments)?;
-    if arguments.branch && !(simulator.system().is_file() && requested.iter().any(|(it, _)| it.can_branch()))
-    {
-        return Err(Error::Input(
-            "--branch needs a system file, and runs of the generator `walk` or `windows`".into(),
-        ));
-    }
     let is_endless = arguments.runs.is_none() && requested.iter().any(|(_, seeds)| *seeds == ALL_SEEDS);
     let planned_runs = planned_runs(arguments, requested);
     let batches = planned_runs.batches(arguments.shard);
@@ -176,6 +170,11 @@ fn requested(simulator: &Simulator, arguments: &SweepArguments) -> Result<Vec<(S
     all.retain(|(source, seeds)| !seeds.is_empty() || !source.listed_seeds().is_empty());
     let inject = |(source, seeds)| Ok((arguments.inject.apply(simulator, source)?, seeds));
     let all: Vec<_> = all.into_iter().map(inject).collect::<Result<_, Error>>()?;
+    if arguments.branch && !(simulator.system().is_file() && all.iter().any(|(it, _)| it.can_branch())) {
+        return Err(Error::Input(
+            "--branch needs a system file, and runs of the generator `walk` or `windows`".into(),
+        ));
+    }
     if arguments.crash_points { with_crash_points(simulator, all) } else { Ok(all) }
 }
 

@@ -6,6 +6,7 @@
 
 pub(crate) mod draw;
 pub(crate) mod schedule;
+pub(crate) mod branch_point;
 pub(crate) mod script;
 pub(crate) mod settings;
 mod initial_logs;

@@ -1,5 +1,6 @@
 //! A scenario while it is being drawn: its settings, its schedule, and the roles that its nodes are meant to have.
 
+use super::branch_point::BranchPoint;
 use super::claim::claim;
 use super::draw::Draw;
 use super::schedule::{SYNC, Schedule, rule_for_all};
@@ -7,7 +8,6 @@ use crate::base::time::Span;
 use crate::scenarios::model::{Action, Fault, Nemesis, Verdict, Workload};
 use crate::scenarios::scalar::Target;
 use crate::scenarios::{MAX_NODES, Scenario, SystemDescription};
-use crate::search::generators::BranchPoint;
 
 /// The longest time that a message takes.
 pub(crate) const LATENCY: Span = Span::millis(5);
