@@ -66,6 +66,7 @@ impl Violation {
     }
 
     /// Notes that its text quotes the input of a process.
+    #[cfg_attr(not(feature = "process"), allow(dead_code))]
     pub(crate) fn quoting_input(mut self) -> Self {
         self.evidence.quotes_input = true;
         self
