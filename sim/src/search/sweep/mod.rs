@@ -95,8 +95,6 @@ pub use plan::{Plan, PlannedBatch};
 pub(crate) use planned_runs::PlannedRuns;
 pub use run_difference::difference;
 pub use scenario_names::built_in_names;
-#[cfg(feature = "system-cli")]
-pub(crate) use scenario_source::BRANCH;
 pub(crate) use scenario_source::{INJECT, Source};
 pub use scenario_source::{MESSAGE_ORDERS, SWARM};
 pub use seeds_and_shards::{Seeds, Shard, ShardError};

@@ -20,7 +20,7 @@ pub(super) const WITHOUT_BUGS: &str = "#without-bugs";
 pub(crate) const INJECT: &str = "#inject=";
 
 /// After the name of a generator of short runs, and before a [`BranchPoint`], this selects the branch of each run.
-pub(crate) const BRANCH: &str = "#branch=";
+pub(super) const BRANCH: &str = "#branch=";
 
 /// The scenario for each seed.
 #[derive(Clone, Debug)]

@@ -8,7 +8,7 @@ use super::human_output;
 use crate::base::serialized_name::serialized_name;
 use crate::engine::report::{NotJudged, ReachedExt, WithEvidence};
 use crate::frontend::cli::Output;
-use crate::search::sweep::{BRANCH, Failure, FailureCause, ScenarioFigures, Summary, UndecidedRun};
+use crate::search::sweep::{Failure, FailureCause, ScenarioFigures, Summary, UndecidedRun};
 use seaworthy_history::safe_text::with_escapes;
 use std::fmt::{self, Write};
 use std::io;
@@ -41,16 +41,11 @@ struct Suite {
 pub(crate) fn write(output: &mut Output, summary: &Summary) -> io::Result<()> {
     let mut all = Suite::default();
     let mut suites = String::new();
-    // The failures are in the order of the scenarios.
-    let mut failures = summary.failures.iter();
+    // Both lists are in the order of the scenarios.
+    let (mut failures, mut undecided) = (summary.failures.iter(), summary.undecided.iter());
     for figures in summary.scenarios.iter().filter(|figures| figures.tally.runs > 0) {
         let own = failures.by_ref().take(usize::try_from(figures.tally.failed()).unwrap_or(usize::MAX));
-        let is_own = |run: &&UndecidedRun| {
-            run.argument
-                .strip_prefix(&figures.argument)
-                .is_some_and(|rest| rest.is_empty() || rest.starts_with(BRANCH))
-        };
-        let undecided = summary.undecided.iter().filter(is_own);
+        let undecided = undecided.by_ref().take(usize::try_from(figures.tally.cutoffs).unwrap_or(usize::MAX));
         suites += &all.enclose(&figures.argument, of_scenario(figures, summary, own, undecided));
     }
     if !summary.known_causes.is_empty() {
