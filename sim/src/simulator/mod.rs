@@ -14,6 +14,8 @@ use crate::base::property::{Property, broken_rules::BrokenRules};
 use crate::base::randomness::Randomness;
 use crate::checking::Visibility;
 use crate::engine::call_watcher::CallWatcher;
+#[cfg(feature = "system-cli")]
+use crate::engine::features::CollectedFeatures;
 use crate::engine::report::RunReport;
 use crate::engine::run::{ProcessUse, Settings};
 use crate::engine::trace::{Recording, RecordingLimit};
@@ -137,11 +139,12 @@ impl Simulator {
         &self,
         scenario: &Scenario,
         seed: u64,
+        features: CollectedFeatures,
         keeps_records: bool,
     ) -> (RunReport, Recording) {
         let settings = Settings {
             process_use: ProcessUse::KeepOutputs { seed },
-            collects_features: true,
+            features: Some(features),
             keeps_records,
             ..self.settings(Options::default())
         };

@@ -16,12 +16,23 @@ pub struct RunFeatures {
     pub templates: BTreeMap<Template, (Appearance, NewLine)>,
     /// Empty unless the sweep observes blocks. It may lack those of which the sweep knows enough.
     pub blocks: BTreeMap<ProgramId, BTreeMap<Block, Appearance>>,
-    /// The first step after a fault that has shown each. A process shows a line or a block only once.
+    /// The first step after a fault that has shown each. A process shows a line or a block only once. Empty unless
+    /// [`CollectedFeatures::AlsoAfterFault`] was requested.
     pub after_fault: BTreeMap<RunFeature, (Time, NodeId)>,
     /// What the servers have run, each with its name.
     pub programs: BTreeSet<(String, ProgramKind)>,
-    /// Those of the lines that were read. Most lines come from each node and each start. The flag is `is_after_fault`.
+    /// Those of the lines that were read. Most lines come from each node and each start. The flag is [`Self::notes`].
     shapes: BTreeSet<(Shape, bool)>,
+    fills_after_fault: bool,
+}
+
+/// Which features a run collects.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum CollectedFeatures {
+    /// The first appearance of each template and block.
+    First,
+    /// These, and [`RunFeatures::after_fault`].
+    AlsoAfterFault,
 }
 
 /// A feature of any kind.
@@ -60,6 +71,10 @@ pub enum Severity {
 }
 
 impl RunFeatures {
+    pub(crate) fn new(collected: CollectedFeatures) -> Self {
+        Self { fills_after_fault: collected == CollectedFeatures::AlsoAfterFault, ..Self::default() }
+    }
+
     pub(crate) fn add(&mut self, StepFeatures { lines, blocks }: StepFeatures, appearance: Appearance) {
         for report in blocks {
             match report {
@@ -74,7 +89,8 @@ impl RunFeatures {
             }
         }
         let texts = Vec::from_iter(lines.iter().map(|line| line.text.as_str()));
-        let is_new = |text: &str| self.shapes.insert((Shape::of(text.as_bytes()), appearance.is_after_fault));
+        let is_noted = self.notes(appearance);
+        let is_new = |text: &str| self.shapes.insert((Shape::of(text.as_bytes()), is_noted));
         for (position, text, weight) in messages(&texts, is_new) {
             let severity = match weight {
                 Weight::Error => Severity::Error,
@@ -87,9 +103,14 @@ impl RunFeatures {
         }
     }
 
-    pub(crate) fn note(&mut self, feature: RunFeature, Appearance { at, node, is_after_fault }: Appearance) {
-        if is_after_fault {
-            self.after_fault.entry(feature).or_insert((at, node));
+    /// Whether such an appearance belongs in `after_fault`.
+    fn notes(&self, appearance: Appearance) -> bool {
+        self.fills_after_fault && appearance.is_after_fault
+    }
+
+    pub(crate) fn note(&mut self, feature: RunFeature, appearance: Appearance) {
+        if self.notes(appearance) {
+            self.after_fault.entry(feature).or_insert((appearance.at, appearance.node));
         }
     }
 

@@ -5,6 +5,7 @@ use crate::base::randomness::Randomness;
 use crate::checking::Visibility;
 use crate::engine::call_watcher::CallWatcher;
 use crate::engine::erased::Erased;
+use crate::engine::features::CollectedFeatures;
 use crate::engine::report::RunReport;
 use crate::engine::specification::{Specification, TestedApplication};
 use crate::engine::trace::{Recording, RecordingLimit};
@@ -27,8 +28,7 @@ pub struct Settings<'a> {
     pub visibility: Visibility,
     pub declaration: &'a Declaration,
     pub keeps_records: bool,
-    /// See [`features`](crate::engine::features).
-    pub collects_features: bool,
+    pub features: Option<CollectedFeatures>,
     pub watcher: Option<&'a dyn CallWatcher>,
     pub limit: Option<RecordingLimit>,
     pub process_use: ProcessUse,
@@ -58,7 +58,7 @@ impl<'a> Settings<'a> {
             visibility: Visibility::All,
             declaration,
             keeps_records: false,
-            collects_features: false,
+            features: None,
             watcher: None,
             limit: None,
             process_use: ProcessUse::NewToRecord,
@@ -160,8 +160,8 @@ pub fn run_world<R: Replica>(
     if keeps_records {
         world.keep_records();
     }
-    if settings.collects_features {
-        world.collect_features();
+    if let Some(collected) = settings.features {
+        world.collect_features(collected);
     }
     if hides_refusals {
         world.hide_refusals();

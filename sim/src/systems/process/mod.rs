@@ -182,7 +182,7 @@ impl ProcessSystem {
             let cached = if is_new { None } else { system.run_with_checkpoints(scenario, random, settings) };
             cached.unwrap_or_else(|| {
                 let mut connection = system.connect(scenario, placement);
-                connection.marked_copies = system.marked_copies().filter(|_| settings.collects_features);
+                connection.marked_copies = system.marked_copies().filter(|_| settings.features.is_some());
                 system.run(connection, scenario, random, settings)
             })
         });

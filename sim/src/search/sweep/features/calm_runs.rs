@@ -5,6 +5,7 @@
 
 use super::SweepFeatures;
 use crate::base::catch_panic::catch_panic;
+use crate::engine::features::CollectedFeatures;
 use crate::engine::trace::RecordingExt;
 use crate::scenarios::Scenario;
 use crate::scenarios::model::Action;
@@ -30,7 +31,8 @@ impl CalmRuns<'_> {
             if !features.has_any_under_faults() {
                 return;
             }
-            if let Ok((_, recording)) = catch_panic(|| self.simulator.run_for_sweep(&scenario, seed, false)) {
+            let run = || self.simulator.run_for_sweep(&scenario, seed, CollectedFeatures::First, false);
+            if let Ok((_, recording)) = catch_panic(run) {
                 features.add_calm_run(&recording.internal().features);
             }
         }

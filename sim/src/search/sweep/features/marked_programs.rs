@@ -2,7 +2,7 @@
 
 use super::reached_code::ReachedCode;
 use crate::base::catch_panic::catch_panic;
-use crate::engine::features::{RunFeature, RunFeatures};
+use crate::engine::features::{CollectedFeatures, RunFeature, RunFeatures};
 use crate::engine::report::RunReportExt;
 use crate::simulator::{CodeObserver, Simulator};
 use seaworthy_protocol::blocks::{Block, DescribeCode, ProgramCode, ProgramId, marked_copy};
@@ -27,7 +27,8 @@ impl<'a> MarkedPrograms<'a> {
             tempfile::tempdir().map_err(|error| format!("cannot make a temporary folder: {error}"))?;
         let scenario = simulator.system().calm_scenario(1);
         let fingerprint = || {
-            let (report, _) = catch_panic(|| simulator.run_for_sweep(&scenario, 0, false)).ok()?;
+            let run = || simulator.run_for_sweep(&scenario, 0, CollectedFeatures::First, false);
+            let (report, _) = catch_panic(run).ok()?;
             (!report.is_interrupted()).then_some(report.fingerprint)
         };
         let plain = fingerprint();

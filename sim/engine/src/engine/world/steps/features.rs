@@ -2,20 +2,22 @@
 
 use super::World;
 use crate::base::counted_faults::CountedAs;
-use crate::engine::features::{Appearance, RunFeature, RunFeatures};
+use crate::engine::features::{Appearance, CollectedFeatures, RunFeature, RunFeatures};
 use crate::interface::replica::{MarkOrFiring, Replica};
 use seaworthy_core::types::NodeId;
 
 impl<R: Replica> World<'_, R> {
     /// Does nothing unless the system is a server.
-    pub(crate) fn collect_features(&mut self) {
-        self.servers.as_mut().into_iter().for_each(|servers| servers.features = Some(RunFeatures::default()));
+    pub(crate) fn collect_features(&mut self, collected: CollectedFeatures) {
+        if let Some(servers) = self.servers.as_mut() {
+            servers.features = Some(RunFeatures::new(collected));
+        }
     }
 
     /// Takes those of the step that `node` has just made.
     pub(super) fn note_features(&mut self, node: NodeId) {
         let Some(shown) = self.effects.features.take() else { return };
-        let appearance = Appearance { at: self.now, node, is_after_fault: self.is_after_fault() };
+        let appearance = self.appearance_on(node);
         if let Some(features) = &mut self.servers().features {
             features.add(*shown, appearance);
         }
@@ -23,17 +25,22 @@ impl<R: Replica> World<'_, R> {
 
     /// Takes the marks of the last step, unless a client has made it.
     pub(super) fn note_marks(&mut self, node: NodeId) {
-        let appearance = Appearance { at: self.now, node, is_after_fault: self.is_after_fault() };
+        if !self.hosts.iter().any(|host| host.id == node) {
+            return;
+        }
+        let appearance = self.appearance_on(node);
         let Some(features) = self.servers.as_mut().and_then(|servers| servers.features.as_mut()) else {
             return;
         };
-        for event in
-            self.effects.marks_and_firings.iter().filter(|_| self.hosts.iter().any(|host| host.id == node))
-        {
+        for event in &self.effects.marks_and_firings {
             if let MarkOrFiring::Mark(position) = event {
                 features.note(RunFeature::Mark(self.effects.marks.name(*position).to_owned()), appearance);
             }
         }
+    }
+
+    fn appearance_on(&self, node: NodeId) -> Appearance {
+        Appearance { at: self.now, node, is_after_fault: self.is_after_fault() }
     }
 
     /// A fault point that has fired counts too.

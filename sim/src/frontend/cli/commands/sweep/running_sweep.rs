@@ -5,7 +5,7 @@ use super::live_output::LiveOutput;
 use super::observation::Observation;
 use crate::base::interruption::end_started_runs;
 use crate::base::time::Time;
-use crate::engine::features::RunFeatures;
+use crate::engine::features::{CollectedFeatures, RunFeatures};
 use crate::engine::report::{Reached, ReachedExt, RunReport};
 use crate::engine::run::ProcessUse;
 use crate::engine::trace::{InternalRecording, RecordingExt};
@@ -182,7 +182,9 @@ impl<'a> RunningSweep<'a> {
             let (report, coverage) = Coverage::of_new_run(self.simulator, scenario, seed);
             return (report, Some(coverage), RunFeatures::default());
         }
-        let (report, mut recording) = self.simulator.run_for_sweep(scenario, seed, is_covered);
+        let collected =
+            if self.arguments.branch { CollectedFeatures::AlsoAfterFault } else { CollectedFeatures::First };
+        let (report, mut recording) = self.simulator.run_for_sweep(scenario, seed, collected, is_covered);
         let InternalRecording { records, features, .. } = recording.internal_mut();
         let records = &mut records.iter().map(|(_, record)| record);
         let coverage = is_covered.then(|| Coverage::of_records(&report, records));
