@@ -3,10 +3,11 @@
 //! The plan of a run depends only on those that are at least [`RUNS_AHEAD`] before it, so the threads change nothing.
 
 use super::features::{Moment, RareFeatures};
-use super::{Outcome, RunsInTurns, Source};
+use super::{RunsInTurns, Source};
+use crate::base::time::Span;
 use crate::engine::features::RunFeatures;
-use crate::engine::report::Verdict;
-use crate::scenarios::SystemDescription;
+use crate::engine::report::{RunReport, Verdict};
+use crate::scenarios::{Scenario, SystemDescription};
 use crate::search::generators::{BranchPoint, has_fault_in_first_start};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, VecDeque};
@@ -77,15 +78,28 @@ impl<'a> Branching<'a> {
         })
     }
 
+    /// The time before which a branch of this run may begin; `None` if the run can have no branch.
+    pub(crate) fn branches_until(
+        &self,
+        source: &Source,
+        scenario: &Scenario,
+        report: &RunReport,
+    ) -> Option<Span> {
+        // The branches of a failed run would find the same failure. No branch can begin before the cluster is ready.
+        let can_branch = report.verdict == Verdict::Ok
+            && source.can_branch()
+            && !has_fault_in_first_start(self.system, scenario);
+        can_branch.then_some(scenario.duration)
+    }
+
     /// Learns from the next run in order, and plans one more.
-    pub(crate) fn add_run(&mut self, run: &PlannedRun<'a>, outcome: &Outcome, features: &RunFeatures) {
-        // The branches of a run that has failed would find the same failure.
-        let has_passed = matches!(outcome, Outcome::Finished(report) if report.verdict == Verdict::Ok);
-        let scenario = (has_passed && run.source.can_branch()).then(|| run.source.scenario(run.seed));
-        // No branch can begin before the cluster is ready.
-        let scenario = scenario.filter(|scenario| !has_fault_in_first_start(self.system, scenario));
-        let parent = scenario.map(|scenario| (Arc::new(run.clone()), scenario.duration));
-        self.rare.add_run(features, parent);
+    pub(crate) fn add_run(
+        &mut self,
+        run: &PlannedRun<'a>,
+        branches_until: Option<Span>,
+        features: &RunFeatures,
+    ) {
+        self.rare.add_run(features, branches_until.map(|end| (Arc::new(run.clone()), end)));
         self.plan_next();
     }
 

@@ -6,7 +6,7 @@ use crate::engine::features::{CollectedFeatures, RunFeature, RunFeatures};
 use crate::engine::report::RunReportExt;
 use crate::simulator::{CodeObserver, Simulator};
 use seaworthy_protocol::blocks::{Block, DescribeCode, ProgramCode, ProgramId, marked_copy};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::io::{self, Seek, SeekFrom, Write};
 use tempfile::TempDir;
@@ -16,6 +16,8 @@ pub(crate) struct MarkedPrograms<'a> {
     folder: TempDir,
     /// The blocks that have lost their breakpoints, each with the `is_after_fault` of that copy.
     unmarked: BTreeSet<(ProgramId, bool, u32)>,
+    /// The descriptions that were needed during the runs. Making one reads all debug information of the program.
+    described: BTreeMap<ProgramId, Result<ProgramCode, String>>,
 }
 
 impl<'a> MarkedPrograms<'a> {
@@ -33,7 +35,7 @@ impl<'a> MarkedPrograms<'a> {
         };
         let plain = fingerprint();
         observer.use_copies_in(Some(folder.path()));
-        let marked = Self { observer, folder, unmarked: BTreeSet::new() };
+        let marked = Self { observer, folder, unmarked: BTreeSet::new(), described: BTreeMap::new() };
         if plain.zip(fingerprint()).is_some_and(|(plain, marked)| plain != marked) {
             return Err("breakpoints have changed a run; if the program reads its own code, write \
                         `code_coverage = false` in the system file"
@@ -64,19 +66,24 @@ impl<'a> MarkedPrograms<'a> {
     }
 
     /// The offsets of the blocks of a program's own code.
-    pub(crate) fn own_blocks(&self, program: ProgramId, real_path: &str) -> BTreeSet<u32> {
-        self.code_of(program, real_path).unwrap_or_default().blocks.iter().map(|block| block.0).collect()
+    pub(crate) fn own_blocks(&mut self, program: ProgramId, real_path: &str) -> BTreeSet<u32> {
+        let code = self.take_code(program, real_path);
+        let offsets = code.iter().flat_map(|code| &code.blocks).map(|block| block.0).collect();
+        self.described.insert(program, code);
+        offsets
     }
 
-    fn code_of(&self, program: ProgramId, real_path: &str) -> Result<ProgramCode, String> {
-        let (path, result) = (real_path.into(), self.folder.path().join("description"));
-        self.observer.describe(&DescribeCode { path, program, result })
+    fn take_code(&mut self, program: ProgramId, real_path: &str) -> Result<ProgramCode, String> {
+        self.described.remove(&program).unwrap_or_else(|| {
+            let (path, result) = (real_path.into(), self.folder.path().join("description"));
+            self.observer.describe(&DescribeCode { path, program, result })
+        })
     }
 
     /// Gives each program of a server its functions and lines.
-    pub(crate) fn describe(&self, code: &mut ReachedCode) {
+    pub(crate) fn describe(&mut self, code: &mut ReachedCode) {
         for (id, program) in code.programs.iter_mut().filter(|(_, program)| !program.names.is_empty()) {
-            match self.code_of(*id, &program.real_path) {
+            match self.take_code(*id, &program.real_path) {
                 Ok(described) => program.code = described,
                 Err(why) => {
                     code.unseen.extend(

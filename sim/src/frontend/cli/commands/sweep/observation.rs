@@ -1,10 +1,11 @@
 //! What a sweep of a system file observes besides its verdicts: the lines of the logs, and on request the blocks of the programs.
 
+use crate::base::time::Span;
 use crate::engine::features::RunFeatures;
 use crate::frontend::cli::arguments::SweepArguments;
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::note;
-use crate::search::sweep::{Batch, Branching, CalmRuns, MarkedPrograms, Outcome, PlannedRun, SweepFeatures};
+use crate::search::sweep::{Batch, Branching, CalmRuns, MarkedPrograms, PlannedRun, SweepFeatures};
 use crate::simulator::Simulator;
 use seaworthy_protocol::blocks::ProgramKind;
 
@@ -34,18 +35,18 @@ impl<'a> Observation<'a> {
     /// `branching` learns from the run too, and keeps the breakpoints that it needs.
     pub(super) fn add_run<'s>(
         &mut self,
-        (run, outcome, shown): (&PlannedRun<'s>, &Outcome, &RunFeatures),
+        (run, branches_until, shown): (&PlannedRun<'s>, Option<Span>, &RunFeatures),
         mut branching: Option<&mut Branching<'s>>,
     ) {
         let Some(features) = &mut self.features else { return };
         features.add_run(run.source.argument(), run.seed, shown);
         if let Some(branching) = &mut branching {
             for (_, kind) in &shown.programs {
-                if let (ProgramKind::Native(id, path), Some(marked)) = (kind, &self.marked) {
+                if let (ProgramKind::Native(id, path), Some(marked)) = (kind, &mut self.marked) {
                     branching.rare.own_blocks.entry(*id).or_insert_with(|| marked.own_blocks(*id, path));
                 }
             }
-            branching.add_run(run, outcome, shown);
+            branching.add_run(run, branches_until, shown);
         }
         if let Some((marked, code)) = self.marked.as_mut().zip(features.code.as_ref()) {
             marked
@@ -59,9 +60,9 @@ impl<'a> Observation<'a> {
     }
 
     /// Later runs have no breakpoints, and cannot use the checkpoints of those that had.
-    pub(super) fn finish(self) -> Option<SweepFeatures> {
+    pub(super) fn finish(mut self) -> Option<SweepFeatures> {
         let mut features = self.features?;
-        if let Some((marked, code)) = self.marked.as_ref().zip(features.code.as_mut()) {
+        if let Some((marked, code)) = self.marked.as_mut().zip(features.code.as_mut()) {
             marked.describe(code);
         }
         Some(features)

@@ -4,7 +4,7 @@ use super::further_processes::FurtherProcesses;
 use super::live_output::LiveOutput;
 use super::observation::Observation;
 use crate::base::interruption::end_started_runs;
-use crate::base::time::Time;
+use crate::base::time::{Span, Time};
 use crate::engine::features::{CollectedFeatures, RunFeatures};
 use crate::engine::report::{Reached, ReachedExt, RunReport};
 use crate::engine::run::ProcessUse;
@@ -73,7 +73,8 @@ pub(super) fn run_batches<'a>(
             if is_interrupted() { Ok(()) } else { checked }
         };
     limits.sweep(&sweep, total, threads(arguments.jobs), &mut |run| {
-        observation.add_run((&run.planned, &run.outcome, &run.features), sweep.branching().as_deref_mut());
+        observation
+            .add_run((&run.planned, run.branches_until, &run.features), sweep.branching().as_deref_mut());
         let can_use_checkpoints = further.note_run(&run.planned.source, run.planned.seed, &run.outcome);
         let recording = if can_use_checkpoints { ProcessUse::Any } else { ProcessUse::NewToRecord };
         written = (sweep.count(run, recording, &mut summary, &mut failures, output).map_err(Error::from))
@@ -122,6 +123,8 @@ struct EndedRun<'a> {
     failure: Option<Failure>,
     coverage: Option<Coverage>,
     features: RunFeatures,
+    /// See [`Branching::branches_until`].
+    branches_until: Option<Span>,
     /// See [`behind_assertion`].
     behind: Option<Reached>,
 }
@@ -137,7 +140,8 @@ impl<'a> NumberedRuns for RunningSweep<'a> {
         let covered = OnceLock::new();
         let run = |scenario: &Scenario, seed| {
             let (report, coverage, features) = self.observed_run(scenario, seed);
-            covered.get_or_init(|| (coverage, features));
+            let until = self.branching().and_then(|it| it.branches_until(&planned.source, scenario, &report));
+            covered.get_or_init(|| (coverage, features, until));
             report
         };
         let run_again: Runner<'_> = &|scenario, seed| self.simulator.simulate_again(scenario, seed);
@@ -153,10 +157,12 @@ impl<'a> NumberedRuns for RunningSweep<'a> {
             failure.filter(|_| !matches!(&outcome, Outcome::Finished(report) if self.known.covers(report)));
         let behind =
             behind_assertion(self.simulator, source, &outcome).filter(|_| !interrupt::is_terminated());
-        let (coverage, mut features) = covered.into_inner().unwrap_or_default();
+        let (coverage, mut features, until) = covered.into_inner().unwrap_or_default();
+        // A second run may have differed from the first.
+        let branches_until = until.filter(|_| matches!(outcome, Outcome::Finished(_)));
         // Those of the parent are counted already.
         source.branch_point().into_iter().for_each(|point| features.keep_after(Time::ZERO + point.at));
-        Some(EndedRun { planned, outcome, failure, behind, coverage, features })
+        Some(EndedRun { planned, outcome, failure, behind, coverage, features, branches_until })
     }
 
     fn has_failed(run: &EndedRun<'a>) -> bool {
