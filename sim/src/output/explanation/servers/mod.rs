@@ -130,8 +130,8 @@ pub(super) fn explain(
     story.add(lead.lines.iter().copied().chain(data_path::data_path(trace, &lead.trails, &operations).1));
     story.add_operations(&operations);
     story.add_disagreement(recording);
-    story.add_test_commands();
-    notes.extend(advice_on_driver(trace));
+    let failed_command = story.add_test_commands();
+    notes.extend(failed_command.and_then(|(command, end)| advice_on_driver(command, &trace[..end])));
     let first = operations.iter().map(|operation| operation.began).min().unwrap_or(0);
     if !lead.tells_loss {
         lead.sentences.extend(stalls::cut_short(&trace[first..], &story.nodes));
@@ -184,16 +184,12 @@ pub(super) fn explain(
 }
 
 /// A newcomer may have given an ordinary test the name of a driver.
-fn advice_on_driver(trace: &[EventLine<'_>]) -> Option<String> {
-    let last = trace.iter().rposition(|line| matches!(line.event, Some(TraceEvent::Test(_))))?;
-    let Some(TraceEvent::Test(TestEvent::Ended { command, code: Some(1..), .. })) = trace[last].event else {
-        return None;
-    };
+fn advice_on_driver(command: &str, before_end: &[EventLine<'_>]) -> Option<String> {
     let advice = "If this driver expects an answer even during a fault, make it a `suite` (docs/suites.md).";
-    (TestKind::of(command)?.is_driver() && trace[..last].iter().any(is_fault)).then(|| advice.to_owned())
+    (TestKind::of(command)?.is_driver() && before_end.iter().any(is_fault)).then(|| advice.to_owned())
 }
 
-impl Story<'_> {
+impl<'a> Story<'a> {
     /// Chooses the last `count` lines before `end` that are `wanted`, and returns them, the latest first.
     fn last(&mut self, end: usize, count: usize, wanted: &dyn Fn(&EventLine) -> bool) -> Vec<usize> {
         let is_wanted = |line: &usize| wanted(&self.trace[*line]) && !self.is_repetition(*line);
@@ -223,20 +219,18 @@ impl Story<'_> {
         }
     }
 
-    /// The last starts and ends. Those of a command that has just failed are the facts.
-    fn add_test_commands(&mut self) {
+    /// The last starts and ends. Those of a command that has just failed are the facts. Returns that command and the line of its end.
+    fn add_test_commands(&mut self) -> Option<(&'a str, usize)> {
         let trace = self.trace;
         let lines =
             self.last(trace.len(), TEST_LINES_MAX, &|line| matches!(line.event, Some(TraceEvent::Test(_))));
-        if let Some(&end) = lines.first()
-            && let Some(TraceEvent::Test(TestEvent::Ended { id, command, code: Some(1..) })) =
-                trace[end].event
-        {
-            let began = TraceEvent::Test(TestEvent::Began { id: *id, command: command.clone() });
-            self.add_facts(
-                trace.iter().rposition(|line| line.event == Some(&began)).into_iter().chain([end]),
-            );
-        }
+        let end = *lines.first()?;
+        let TraceEvent::Test(TestEvent::Ended { id, command, code: Some(1..) }) = trace[end].event? else {
+            return None;
+        };
+        let began = TraceEvent::Test(TestEvent::Began { id: *id, command: command.clone() });
+        self.add_facts(trace.iter().rposition(|line| line.event == Some(&began)).into_iter().chain([end]));
+        Some((command, end))
     }
 
     fn add_disagreement(&mut self, recording: &Recording) {
