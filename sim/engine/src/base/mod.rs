@@ -28,6 +28,7 @@ pub mod node_role;
 pub mod deployment;
 pub mod invalid_field;
 pub mod declaration;
+pub mod system_kind;
 pub mod missing_checks;
 pub mod design;
 pub mod workloads;

@@ -42,6 +42,7 @@ use crate::base::history::OperationId;
 use crate::base::property::Property;
 use crate::base::property::rule::OF_APPLICATIONS;
 use crate::base::sorted_map::SortedMap;
+use crate::base::system_kind::SystemKind;
 use crate::base::time::Time;
 use crate::engine::report::{RunReport, RunReportExt};
 use crate::engine::trace::{Recording, RecordingExt};
@@ -50,6 +51,7 @@ use selection::Rank;
 pub(crate) use servers::{TOLD_INTERRUPTIONS_MAX, interruptions};
 use std::time::Duration;
 use steps::Steps;
+use subjects::Subjects;
 pub(super) use subjects::subjects_of;
 
 /// The most lines that the steps of an explanation take, unless the facts alone need more.
@@ -129,23 +131,35 @@ impl Explanation {
         let subjects = subjects_of(report, recording);
         let names = &recording.internal().services;
         notes.extend(versions::notes(report, recording).iter().map(|note| with_names(note, names)));
-        if recording.is_of_server() {
-            return servers::explain(statement, notes, report, recording, &subjects);
-        }
+        let explain = match recording.internal().system_kind {
+            SystemKind::Raft | SystemKind::Protocol => Self::of_state_machine,
+            SystemKind::Server => servers::explain,
+        };
+        explain(statement, notes, report, recording, &subjects)
+    }
+
+    /// The explanation by steps. It has the `statement` and the `notes` that any system gets.
+    fn of_state_machine(
+        statement: Option<String>,
+        mut notes: Vec<String>,
+        report: &RunReport,
+        recording: &Recording,
+        subjects: &Subjects,
+    ) -> Self {
         let run = Steps::new(recording, Time::ZERO + report.virtual_time);
-        let mut selection = evidence::select(report, &run, &subjects);
-        notes.extend(summary::notes(&run, &subjects));
+        let mut selection = evidence::select(report, &run, subjects);
+        notes.extend(summary::notes(&run, subjects));
         let is_wrong_answer = matches!(
             report.violated(),
             Some(Property::Linearizability | Property::StaleReads | Property::ExactlyOnce)
         );
         if is_wrong_answer {
-            for write in failed_writes::failed_writes(&run, &recording.history, &subjects) {
+            for write in failed_writes::failed_writes(&run, &recording.history, subjects) {
                 selection.add(Rank::Fact, write.steps);
                 notes.push(write.note);
             }
         }
-        notes.extend(summary::damage(&run, &subjects));
+        notes.extend(summary::damage(&run, subjects));
         notes.extend(omission(recording));
         let mut shown = SortedMap::new();
         let mut lines = 0;

@@ -155,7 +155,7 @@ fn the_story_of_a_server_has_yields_only_after_shrinking() {
         });
         recording.internal_mut().events.push(Some(Box::new(event)));
     }
-    recording.internal_mut().has_sockets_and_files = true;
+    recording.internal_mut().system_kind = crate::base::system_kind::SystemKind::Server;
     for is_shrunk in [false, true] {
         recording.internal_mut().is_shrunk = is_shrunk;
         let text = explain(&report, &recording).join("\n");

@@ -27,6 +27,7 @@ use crate::base::capabilities::{Capabilities, CapabilitiesExt, Feature};
 use crate::base::declaration::Declaration;
 use crate::base::design::Design;
 use crate::base::fault::FaultKind;
+use crate::base::system_kind::SystemKind;
 use crate::engine::specification::TestedApplication;
 use crate::scenarios::model::frozen;
 use crate::scenarios::{Scenario, SystemDescription};
@@ -364,7 +365,7 @@ impl Generator {
     pub(crate) fn suits(&self, system: &SystemDescription) -> bool {
         let declaration = &system.declaration;
         (self.applies_to)(&declaration.capabilities)
-            && (declaration.server.is_some() || !self.is_for_servers())
+            && (SystemKind::of(declaration) == SystemKind::Server || !self.is_for_servers())
             && (declaration.design.cluster_sizes.iter().max() != Some(&1)
                 || self.is_for_servers()
                 || self.name == UPGRADES.name)
@@ -414,11 +415,11 @@ impl Shares {
     const NONE: Self = Self { raft: 0, other: 0, server: 0, surveyed: 0 };
 
     fn of(self, system: &SystemDescription) -> u64 {
-        match system.declaration.server {
-            Some(_) if system.surveyor.is_some() => self.surveyed,
-            Some(_) => self.server,
-            None if system.shows_raft_state() => self.raft,
-            None => self.other,
+        match SystemKind::of(&system.declaration) {
+            SystemKind::Raft => self.raft,
+            SystemKind::Protocol => self.other,
+            SystemKind::Server if system.is_file() => self.surveyed,
+            SystemKind::Server => self.server,
         }
     }
 }

@@ -57,6 +57,7 @@ mod servers;
 mod tests;
 
 use crate::base::property::Property;
+use crate::base::system_kind::SystemKind;
 use crate::engine::report::property_name;
 use crate::scenarios::model::{Expectation, Liveness, Predicate};
 use crate::scenarios::{Scenario, json_text};
@@ -241,8 +242,8 @@ pub(crate) fn shrink_with_premise(
         .system()
         .validate_scenario(scenario)
         .map_err(|problems| ShrinkError::Invalid(problems[0].message.clone()))?;
-    let is_server = options.simulator.system().declaration.server.is_some();
-    let mut search = Search::begin(scenario, seed, options, premise, is_server)?;
+    let shrinker = Shrinker::of(SystemKind::of(&options.simulator.system().declaration));
+    let mut search = Search::begin(scenario, seed, options, premise, shrinker.has_slow_runs)?;
     if let Failure::Misses(_) = search.failure() {
         search.effort.set_optional(true);
         simplify_scenario::drop_features(&mut search);
@@ -250,12 +251,27 @@ pub(crate) fn shrink_with_premise(
         explicit_timeline::write_out(&mut search);
         simplify_rules::drop_counted_events(&mut search);
     } else {
-        wait::with_short_wait(&mut search, if is_server { servers::reduce } else { reduce });
+        wait::with_short_wait(&mut search, shrinker.reduce);
     }
     Ok(search.finish())
 }
 
-/// Makes all attempts to shrink a violation.
+/// How the violations of one kind of system are shrunk.
+struct Shrinker {
+    reduce: fn(&mut Search<'_>),
+    has_slow_runs: bool,
+}
+
+impl Shrinker {
+    fn of(kind: SystemKind) -> Self {
+        match kind {
+            SystemKind::Raft | SystemKind::Protocol => Self { reduce, has_slow_runs: false },
+            SystemKind::Server => Self { reduce: servers::reduce, has_slow_runs: true },
+        }
+    }
+}
+
+/// Makes all attempts to shrink a violation of a state machine.
 fn reduce(search: &mut Search<'_>) {
     let given = search.best_candidate();
     search.is_last_attempt = false;

@@ -2,6 +2,7 @@
 
 use super::{DataFlow, Detail, EventLine, PlacedDetail, Record, TraceEvent, TraceLine};
 use crate::base::history::RecordedEvent;
+use crate::base::system_kind::SystemKind;
 use crate::base::time::Time;
 use crate::base::version::Version;
 use crate::engine::features::RunFeatures;
@@ -49,7 +50,7 @@ pub struct InternalRecording {
     pub details: Vec<PlacedDetail>,
     /// Whether the system does not show the state of a Raft.
     pub has_system_text: bool,
-    pub has_sockets_and_files: bool,
+    pub system_kind: SystemKind,
     /// The name of each node, if the system is a file with roles.
     pub services: Vec<String>,
     /// When the setup of an application and its first commands were over.
@@ -103,7 +104,7 @@ pub impl Recording {
 
     #[inline]
     fn is_of_server(&self) -> bool {
-        self.internal.has_sockets_and_files
+        self.internal.system_kind == SystemKind::Server
     }
 
     /// The line at this position of the trace.

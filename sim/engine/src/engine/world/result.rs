@@ -6,6 +6,7 @@ use crate::base::internal_error;
 use crate::base::interruption::RunDeadline;
 use crate::base::property::{DiskFault, Evidence, Property, Violation};
 use crate::base::shared_sort::tree_of;
+use crate::base::system_kind::SystemKind;
 use crate::base::time::Time;
 use crate::base::workloads::{Kind, KindExt};
 use crate::engine::judging::until_panic;
@@ -199,7 +200,7 @@ impl<R: Replica> World<'_, R> {
             file_operations: self.counts.file_operations,
             has_system_text: self.observers.trace.has_system_text(),
             is_shrunk: self.options.record && self.scenario.is_shrunk(),
-            has_sockets_and_files: self.servers.is_some(),
+            system_kind: SystemKind::of(&self.declaration),
             services: self.declaration.names_of_services(self.hosts.len() as u64),
             end_of_setup: self.servers.as_ref().and_then(|servers| servers.tests.end_of_setup),
             exchanges: self.servers.as_mut().map(|servers| servers.exchanges.take_all()).unwrap_or_default(),
