@@ -6,8 +6,7 @@ use crate::base::design::DeclaredDesign;
 use crate::base::excuse::Excuse;
 use crate::base::fault::{FAULT_KINDS, FaultKind};
 use crate::base::host_fault::{HostFault, MACHINE_REVISION};
-use crate::base::node_role::{FIXED_NODES_MAX, NodeRoles};
-use crate::base::node_sets::position;
+use crate::base::node_role::{FIXED_NODES_MAX, NodeRoles, name_of_node};
 use crate::base::property::{Need, Property, PropertyExt, Unchecked};
 use crate::base::server_design::DeclaredServer;
 use crate::base::service::{CalmEnds, CalmServices};
@@ -245,10 +244,7 @@ impl Declaration {
 
     /// What a report calls a node in a cluster of this size: the name of its service, or else `n1`.
     pub(crate) fn name_of(&self, node: NodeId, nodes: usize) -> String {
-        self.names_of_services(nodes as u64)
-            .into_iter()
-            .nth(position(node))
-            .unwrap_or_else(|| node.to_string())
+        name_of_node(node, &self.names_of_services(nodes as u64))
     }
 
     /// Whether it is a server that claims to notice damage to its files.

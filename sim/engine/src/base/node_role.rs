@@ -1,6 +1,7 @@
 //! The parts that the nodes of a system play, such as proxy and storage.
 
 use super::deployment::Deployment;
+use super::node_sets::position;
 use super::quorums::MAX_NODES;
 use seaworthy_core::types::NodeId;
 use seaworthy_protocol::commands::services::name_in_role;
@@ -18,6 +19,11 @@ pub const NAME_MAX: usize = 40;
 /// Whether a role can have this name.
 pub fn is_name(name: &str) -> bool {
     is_well_formed(name) && !RESERVED.contains(&name)
+}
+
+/// The name of a node among those of [`NodeRoles::names_of_nodes`], or `n1` if there are none.
+pub fn name_of_node(node: NodeId, names: &[String]) -> String {
+    names.get(position(node)).cloned().unwrap_or_else(|| node.to_string())
 }
 
 /// Whether the name of a role can have this character.

@@ -222,6 +222,16 @@ fn a_report_and_its_tools_use_the_names_of_services() {
         .expect(1, "  api prints: bye");
     directory.shell("seaworthy replay --at 0.5s --on db --exec 'echo on $ROLE'").expect(0, "on db");
     directory.run("replay --on web --shell").expect(2, "or one of db, api");
+    directory.run("replay --at 0.5s --on db --process absent --gdb").expect(2, "db has no process");
+}
+
+#[test]
+fn the_check_of_a_file_uses_the_names_of_services() {
+    let keys =
+        "workloads = ['register']\n[operations]\nread.redis = 'GET $KEY'\nwrite.redis = 'SET $KEY $VALUE'";
+    services(keys, &[("db", "start = 'echo idle; exec sleep 1000'")])
+        .run("process check")
+        .expect(1, "of db, where nothing listens. db listens on no port");
 }
 
 #[test]

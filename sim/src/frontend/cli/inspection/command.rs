@@ -24,6 +24,7 @@ const BROKEN_PIPE: u8 = 141;
 pub(super) struct UserCommand {
     script: String,
     node: NodeId,
+    node_name: String,
     /// Zero unless the moment is a time, which may lie between two events.
     at: Time,
     has_begun: Cell<bool>,
@@ -32,16 +33,17 @@ pub(super) struct UserCommand {
 }
 
 impl UserCommand {
-    pub(super) fn new(arguments: &InspectionArguments, node: NodeId) -> Self {
+    pub(super) fn new(arguments: &InspectionArguments, node: NodeId, node_name: String) -> Self {
         // A host has no terminal, and so no job control.
         let shell = if io::stdin().is_terminal() {
-            format!("PS1='{node}$ ' exec /bin/sh -i +m")
+            format!("PS1='{node_name}$ ' exec /bin/sh -i +m")
         } else {
             "exec /bin/sh".into()
         };
         Self {
             script: arguments.exec.clone().unwrap_or(shell),
             node,
+            node_name,
             at: if let Some(Moment::Time(time)) = arguments.at { Time::ZERO + time } else { Time::ZERO },
             has_begun: Cell::new(false),
             need: Cell::default(),
@@ -50,12 +52,12 @@ impl UserCommand {
     }
 
     fn run(&self, cluster: &mut dyn Cluster) -> Result<Exit, Error> {
-        let node = self.node;
+        let (node, name) = (self.node, &self.node_name);
         if !give_order(cluster, node, &Order::Command(self.script.clone())) {
-            note(format_args!("{node} is down: the command sees its disk, and no server runs there"));
+            note(format_args!("{name} is down: the command sees its disk, and no server runs there"));
             cluster.replace_host(node);
         } else if cluster.wake(node) {
-            note(format_args!("{node} is paused: it goes on, so that the command can run"));
+            note(format_args!("{name} is paused: it goes on, so that the command can run"));
         }
         loop {
             if let Some(result) = self.result.take() {

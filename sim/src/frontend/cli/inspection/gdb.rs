@@ -103,9 +103,10 @@ impl Tool for Gdb {
     }
 
     fn between_events(&self, cluster: &mut dyn Cluster, event: u64, is_end: bool) {
-        let Target { node, start, .. } = self.halt[0].0;
+        let Target { node, ref node_name, start, .. } = self.halt[0].0;
         if start < event && (is_end || !cluster.is_running(node)) && !self.is_over.replace(true) {
-            let what = if is_end { "The run has ended".to_owned() } else { format!("{node} has gone down") };
+            let what =
+                if is_end { "The run has ended".to_owned() } else { format!("{node_name} has gone down") };
             let text = format!("{what} at {} (step {}).", cluster.time().since_start(), cluster.last_step());
             give_last_host_order(cluster, node, &Order::EndDebugging(text));
         }

@@ -57,7 +57,7 @@ pub(super) fn inspect(
     run: &dyn Fn() -> Run,
 ) -> Result<ControlFlow<Exit, Run>, Error> {
     let named = arguments.on.as_deref().map(|name| node_named(name, roles, nodes)).transpose()?;
-    let (outline, report) = Outline::of(arguments.at, run);
+    let (outline, report) = Outline::of(arguments.at, &roles.names_of_nodes(nodes), run);
     if is_interrupted() {
         return Ok(ControlFlow::Break(Exit::Interrupted));
     }
@@ -75,7 +75,7 @@ pub(super) fn inspect(
             targets::for_gdb(&outline, &report, (event, node), arguments)?,
         )?)
     } else {
-        Rc::new(command::UserCommand::new(arguments, node))
+        Rc::new(command::UserCommand::new(arguments, node, outline.name_of(node)))
     };
     let again = repeat(&outline, event, Rc::clone(&tool), run);
     if let Some(exit) = tool.finish(&again.1)? {

@@ -1,6 +1,7 @@
 //! What the first of the two runs finds out. Events are numbered from 1, and the end of the run counts as the last one.
 
 use super::Run;
+use crate::base::node_role::name_of_node;
 use crate::base::time::Time;
 use crate::engine::inspection::{Cluster, Inspector, inspect};
 use crate::engine::report::RunReport;
@@ -23,6 +24,8 @@ pub(super) struct Outline {
     /// The first node that takes a step from the step of the moment on.
     next_node: Option<NodeId>,
     nodes: Vec<NodeId>,
+    /// The name of each node; empty without roles.
+    names: Vec<String>,
     now: Point,
     /// The event of the last start of each node.
     starts: BTreeMap<NodeId, u64>,
@@ -42,6 +45,7 @@ pub(super) struct Point {
 /// A process for as long as it has one program.
 pub(super) struct Process {
     pub(super) node: NodeId,
+    pub(super) node_name: String,
     /// The event in which its host has started.
     pub(super) start: u64,
     pub(super) pid: i32,
@@ -59,9 +63,10 @@ pub(super) struct Process {
 struct Observer(RefCell<Outline>);
 
 impl Outline {
-    pub(super) fn of(moment: Option<Moment>, run: &dyn Fn() -> Run) -> (Self, RunReport) {
+    pub(super) fn of(moment: Option<Moment>, names: &[String], run: &dyn Fn() -> Run) -> (Self, RunReport) {
         let once = || {
-            let observer = Rc::new(Observer(RefCell::new(Self { moment, ..Self::default() })));
+            let outline = Self { moment, names: names.to_vec(), ..Self::default() };
+            let observer = Rc::new(Observer(RefCell::new(outline)));
             let (report, _) = inspect(observer.clone(), run);
             (observer.0.take(), report)
         };
@@ -87,6 +92,11 @@ impl Outline {
         self.nodes.contains(&node).then_some(node).ok_or_else(unknown)
     }
 
+    /// What a report calls a node: the name of its service, or else `n1`.
+    pub(super) fn name_of(&self, node: NodeId) -> String {
+        name_of_node(node, &self.names)
+    }
+
     fn end_where(&mut self, has_ended: impl Fn(NodeId) -> bool) {
         for (_, position) in self.living.extract_if(.., |(node, _), _| has_ended(*node)) {
             self.processes[position].end = Some(self.now);
@@ -101,6 +111,7 @@ impl Outline {
             let (start, steps) = (self.starts[&node], Vec::new());
             self.processes.push(Process {
                 node,
+                node_name: self.name_of(node),
                 start,
                 pid,
                 program,
@@ -121,7 +132,8 @@ impl Outline {
 
 impl Inspector for Observer {
     fn begin_run(&self) -> bool {
-        self.0.replace_with(|old| Outline { runs: old.runs + 1, moment: old.moment, ..Outline::default() });
+        let Outline { runs, moment, names, .. } = self.0.take();
+        self.0.replace(Outline { runs: runs + 1, moment, names, ..Outline::default() });
         true
     }
 

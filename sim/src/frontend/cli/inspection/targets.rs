@@ -20,6 +20,7 @@ const LISTED_MAX: usize = 12;
 /// A process, and when it halts.
 pub(super) struct Target {
     pub(super) node: NodeId,
+    pub(super) node_name: String,
     /// The event in which its host starts.
     pub(super) start: u64,
     /// The host gets its order before this event, or at its start if that is not earlier.
@@ -40,8 +41,9 @@ impl Target {
 
     fn new(process: &Process, (event, step): (u64, u64), trigger: Trigger, when: &str) -> Self {
         let Process { node, start, pid, .. } = *process;
-        let text = format!("Stopped {when}. gdb gets process {} of {node}.", label(process));
-        Self { node, start, event, step, pid, program: process.program.clone(), trigger, text }
+        let node_name = process.node_name.clone();
+        let text = format!("Stopped {when}. gdb gets process {} of {node_name}.", label(process));
+        Self { node, node_name, start, event, step, pid, program: process.program.clone(), trigger, text }
     }
 
     fn at_end(process: &Process) -> Option<Self> {
@@ -56,7 +58,7 @@ impl Target {
     fn at_event(process: &Process, event: u64) -> Self {
         match process.steps.iter().find(|(point, _)| event <= point.event) {
             Some((next, thread)) => {
-                let when = format!("before step {}, which {} takes", next.step, process.node);
+                let when = format!("before step {}, which {} takes", next.step, process.node_name);
                 Self::new(process, (event, next.step), Trigger::Now(*thread), &when)
             }
             None => Self::new(
@@ -101,6 +103,7 @@ pub(super) fn for_gdb(
     };
     let Some(chosen) = remaining.clone().filter(is_named).min_by_key(rank) else {
         return at_end(outline.processes.iter().filter(is_named).rfind(|it| it.has_crashed)).ok_or_else(|| {
+            let node = outline.name_of(node);
             Error::Input(match (named, list(remaining)) {
                 (Some(word), Some(all)) => format!("{node} has no process {word:?} from that moment on, but it has {all}"),
                 _ => format!("the run has not stopped, because no process of {node} runs from that moment on: choose an earlier one with --at"),

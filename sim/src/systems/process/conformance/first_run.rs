@@ -266,8 +266,9 @@ impl FirstRun<'_> {
                 steps.iter().filter_map(|step| Some((step.host, step.output["why_not_leader"].as_str()?)));
             let mut last_reasons = BTreeMap::new();
             last_reasons.extend(reasons);
-            let lines =
-                String::from_iter(last_reasons.iter().map(|(host, why)| quote(&host.to_string(), why)));
+            let lines = String::from_iter(
+                last_reasons.iter().map(|(host, why)| quote(&self.run.name_of(*host), why)),
+            );
             CheckResult::Warning(format!("`leads` has succeeded on no node{lines}"))
         }
     }

@@ -1,5 +1,6 @@
 //! A run of a system file with the lines that its hosts have got and given, in which a check looks for the cause of a mistake.
 
+use crate::base::node_role::name_of_node;
 use crate::base::property::Property;
 use crate::base::short_text::{printable, without_colors};
 use crate::base::time::Span;
@@ -23,6 +24,8 @@ const LINES_SHOWN: usize = 8;
 pub(super) struct Run {
     pub(super) report: RunReport,
     pub(super) steps: Vec<Step>,
+    /// The name of each node; empty without roles.
+    names: Vec<String>,
 }
 
 pub(super) struct Step {
@@ -49,7 +52,13 @@ impl Run {
             input: json(&lines.input),
             output: json(&lines.output.unwrap_or_default()),
         });
-        Self { report, steps: steps.collect() }
+        let names = system.description.declaration.names_of_services(scenario.cluster.servers());
+        Self { report, steps: steps.collect(), names }
+    }
+
+    /// What a report calls a host.
+    pub(super) fn name_of(&self, host: HostId) -> String {
+        host.node().map_or_else(|| host.to_string(), |node| name_of_node(node, &self.names))
     }
 
     /// The first entries of the real `/tmp` that programs have looked for and that are hidden; `None` if there are none.
@@ -85,7 +94,11 @@ impl Run {
             line("first", one) + &line("second", other)
         });
         let time = Span::micros(first.input["now"].as_u64().unwrap_or(0));
-        Some(format!("two runs of one seed differ on {} at {time}{}", first.host, String::from_iter(lines)))
+        Some(format!(
+            "two runs of one seed differ on {} at {time}{}",
+            self.name_of(first.host),
+            String::from_iter(lines)
+        ))
     }
 
     /// Each answer, after its command.
@@ -144,6 +157,7 @@ impl Run {
                     true => "no port that other hosts can reach: let it listen on $IP or 0.0.0.0, not on localhost".into(),
                     false => Vec::from_iter(ports.iter().map(u64::to_string)).join(", "),
                 };
+                let (host, to) = (self.name_of(host), self.name_of(to));
                 let text = format!("{host} connects to port {port} of {to}, where nothing listens. {to} listens on {instead}");
                 (!ports.contains(&port)).then_some(text)
             },
@@ -156,7 +170,7 @@ impl Run {
         // A client repeats the same few lines for each attempt.
         let mut seen = BTreeSet::new();
         lines = lines.into_iter().rev().filter(|line| seen.insert(*line)).take(LINES_SHOWN).collect();
-        lines.iter().rev().map(|line| quote(&host.to_string(), &without_colors(line))).collect()
+        lines.iter().rev().map(|line| quote(&self.name_of(host), &without_colors(line))).collect()
     }
 }
 
