@@ -36,7 +36,7 @@ mod tests {
     #[test]
     #[allow(clippy::disallowed_methods)]
     fn the_stored_schema_matches_the_types() {
-        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/src/scenarios/model/types.schema.json");
+        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../src/scenarios/model/types.schema.json");
         // With short lines, two changes of the types can be merged.
         let expected =
             String::from_iter(format!("{:#}", super::value()).lines().flat_map(|line| [line.trim(), "\n"]));
@@ -46,7 +46,7 @@ mod tests {
         assert!(
             std::fs::read_to_string(path).unwrap() == expected,
             "types.schema.json is not up to date; this command updates it:\n\
-             INSTA_UPDATE=always cargo test -p seaworthy-engine --lib stored_schema"
+             INSTA_UPDATE=always cargo test -p seaworthy-engine-tests stored_schema"
         );
     }
 }
