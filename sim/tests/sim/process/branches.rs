@@ -3,6 +3,7 @@
 #![cfg(all(target_os = "linux", target_arch = "x86_64"))]
 
 use super::system_files::system;
+use crate::amount::plain_or_gate;
 use crate::test_directory::{TestDirectory, json};
 use serde_json::Value;
 use std::fs;
@@ -33,7 +34,7 @@ fn failed_branch(summary: &Value) -> &Value {
 
 #[test]
 fn a_rare_line_or_mark_leads_to_the_bug_and_nothing_else_does() {
-    for sign in ["line", "mark"] {
+    for sign in ["line", "mark"].into_iter().take(plain_or_gate(1, 2)) {
         let summary = sweep(&server(sign, false), "--runs 200 --jobs 1 --max-failures 1");
         assert_eq!(failed_branch(&summary)["property"]["custom"], "keeps_index");
     }

@@ -1,6 +1,7 @@
 //! The memory of the checkers does not grow with the length of a run.
 
 use super::scripted_cluster::ScriptedCluster;
+use crate::base::amount::plain_or_gate;
 
 /// Runs three nodes for some rounds. In each round the leader changes, a node restarts, and, if `compacts`, all nodes
 /// take a snapshot. Returns the highest memory of the checkers at the end of a round, in items.
@@ -39,7 +40,8 @@ fn highest_memory(rounds: u64, compacts: bool) -> usize {
 
 #[test]
 fn memory_is_bounded_by_what_the_logs_hold() {
-    let (short, long) = (highest_memory(60, true), highest_memory(600, true));
-    assert!(long <= short + short / 2, "{short} after 60 rounds, {long} after 600");
+    let rounds = plain_or_gate(180, 600);
+    let (short, long) = (highest_memory(60, true), highest_memory(rounds, true));
+    assert!(long <= short + short / 2, "{short} after 60 rounds, {long} after {rounds}");
     assert!(long < highest_memory(100, false), "logs that are not compacted need more");
 }

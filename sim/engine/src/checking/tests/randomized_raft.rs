@@ -2,6 +2,7 @@
 //! cause no violation. Each bug must be found whatever the variant, and in the plain Raft only by the checkers listed for it.
 
 use super::scripted_cluster::{ScriptedCluster, Snapshot, Write};
+use crate::base::amount::plain_or_gate;
 use crate::base::design::DeclaredDesign;
 use crate::base::observation::{EntryFact, Promise};
 use crate::base::property::{Property, Violation};
@@ -494,7 +495,7 @@ impl RandomizedRaft {
 fn a_correct_raft_commits_entries_without_violations() {
     let alone = VARIANTS.chunks(1).map(|variant| (variant, 50));
     for (variants, seeds) in alone.chain([(&[][..], 500), (VARIANTS, 200)]) {
-        let mut committed = 0;
+        let (mut committed, seeds) = (0, plain_or_gate(seeds / 5, seeds));
         for seed in 0..seeds {
             let (found, commit) = run(seed, variants, None);
             assert_eq!(found, None, "{variants:?}, seed {seed}");
@@ -546,6 +547,7 @@ fn each_bug_is_found_by_the_checkers_listed_for_it() {
         assert!(is_found_in_variants, "{bug:?} was not found with all variants");
         let findings: Vec<_> = (0..100)
             .filter_map(|seed| run(seed, &[], Some(*bug)).0.map(|violation| (seed, violation)))
+            .take(plain_or_gate(5, 100))
             .collect();
         assert!(!findings.is_empty(), "{bug:?} was not found");
         for (seed, found) in findings {

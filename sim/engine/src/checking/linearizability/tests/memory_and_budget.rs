@@ -3,6 +3,7 @@
 use super::super::key_specification::State;
 use super::random_history::HistoryGenerator;
 use super::{Ending, Event, observe_event};
+use crate::base::amount::plain_or_gate;
 use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
 use crate::base::time::Time;
 use crate::checking::linearizability::{Checker, Verdict, check};
@@ -110,7 +111,7 @@ fn memory_does_not_grow_with_the_length_of_the_history() {
     let mut workload = Workload::new(u64::MAX, 1_000_000);
     let mut checker = Checker::default();
     let mut most = 0;
-    while workload.invoked < 200_000 {
+    while workload.invoked < plain_or_gate(50_000, 200_000) {
         checker.observe(&workload.next()).expect("the store is correct");
         most = most.max(checker.checker.operations());
     }
@@ -130,7 +131,7 @@ fn memory_is_bounded_despite_unknown_outcomes_if_keys_are_retired() {
     let mut workload = Workload::new(50, OPERATIONS_PER_KEY);
     let mut checker = Checker::default();
     let (mut keys, mut operations) = (0, 0);
-    while workload.invoked < 200_000 {
+    while workload.invoked < plain_or_gate(20_000, 200_000) {
         checker.observe(&workload.next()).expect("the store is correct");
         while let Some(key) = workload.retire() {
             checker.retire(&key);
@@ -139,7 +140,7 @@ fn memory_is_bounded_despite_unknown_outcomes_if_keys_are_retired() {
         operations = operations.max(checker.checker.operations());
     }
     assert!(!checker.is_undecided());
-    assert!(3_000 < workload.states.len(), "{} keys were used", workload.states.len());
+    assert!(plain_or_gate(300, 3_000) < workload.states.len(), "{} keys were used", workload.states.len());
     assert!(keys <= 20, "{keys} keys at once");
     assert!(operations <= 500, "{operations} operations at once");
 }
