@@ -9,14 +9,14 @@ use crate::outcome::{Errno, Outcome, Result, Stop, Wait};
 
 /// Whether a call waits for a description, and for how long.
 #[derive(Clone, Copy)]
-pub(super) enum Patience {
+pub(super) enum WaitLimit {
     None,
     /// Nanoseconds.
     Limited(u64),
     Unlimited,
 }
 
-impl Patience {
+impl WaitLimit {
     /// `timeout` is that of a socket.
     pub(super) fn of(description: &Description, timeout: Option<u64>) -> Self {
         match timeout {
@@ -45,7 +45,7 @@ impl Patience {
 /// One read or write.
 pub(super) struct Transfer<'a> {
     pub(super) description: &'a Description,
-    pub(super) patience: Patience,
+    pub(super) wait_limit: WaitLimit,
     /// Whether a call that may wait goes on until the buffers are used up.
     pub(super) wants_all: bool,
 }
@@ -59,7 +59,7 @@ impl Transfer<'_> {
         mut step: impl FnMut(&mut Kernel, &mut Buffers) -> Result<()>,
     ) -> Outcome {
         buffers.advance(kernel.attempt().progress as usize);
-        let goes_on = self.wants_all && !matches!(self.patience, Patience::None);
+        let goes_on = self.wants_all && !matches!(self.wait_limit, WaitLimit::None);
         loop {
             let before = buffers.done();
             let result = step(kernel, buffers);
@@ -67,7 +67,7 @@ impl Transfer<'_> {
             let stop = match result {
                 Ok(()) if goes_on && before < buffers.done() && buffers.left() > 0 => continue,
                 Ok(()) => return Ok(done),
-                Err(_) if is_error(&result, Errno::AGAIN) => self.patience.wait(kernel, self.description),
+                Err(_) if is_error(&result, Errno::AGAIN) => self.wait_limit.wait(kernel, self.description),
                 Err(stop) => stop,
             };
             kernel.attempt_mut().progress = done;

@@ -73,7 +73,7 @@ pub(crate) enum Trap {
     Fault(Fault),
     /// Some real CPU time has passed. The run must not depend on where this happens.
     Tick,
-    /// The simulator has lost patience, and asks where the program is.
+    /// The step has reached its time limit, and the simulator asks where the program is.
     Asked,
 }
 

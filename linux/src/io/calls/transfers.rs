@@ -1,6 +1,6 @@
 //! The calls that read, write and seek.
 
-use crate::io::blocking::{Patience, Transfer};
+use crate::io::blocking::{Transfer, WaitLimit};
 use crate::io::buffers::Buffers;
 use crate::io::description::{Description, ListedName, View};
 use crate::io::descriptors::{description, with_description};
@@ -107,9 +107,9 @@ fn transfer(
     let endpoint = description.endpoint.as_ref().ok_or(Errno::INVAL)?;
     let socket = description.endpoint_as::<Socket>();
     let timeout = socket.as_ref().and_then(|socket| socket.timeout(side));
-    let patience = if may_wait { Patience::of(description, timeout) } else { Patience::None };
+    let wait_limit = if may_wait { WaitLimit::of(description, timeout) } else { WaitLimit::None };
     let writes = matches!(side, Side::Sending);
-    let transfer = Transfer { description, patience, wants_all: writes };
+    let transfer = Transfer { description, wait_limit, wants_all: writes };
     if let Some(socket) = socket.filter(|_| !writes) {
         socket.await_low_water(kernel, &transfer, buffers)?;
     }

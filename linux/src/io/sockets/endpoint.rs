@@ -77,7 +77,7 @@ impl Socket {
         if is_short
             && !transfer.wants_all
             && !kernel.is_interrupted()
-            && let wait @ Stop::Wait(_) = transfer.patience.wait(kernel, transfer.description)
+            && let wait @ Stop::Wait(_) = transfer.wait_limit.wait(kernel, transfer.description)
         {
             return Err(wait);
         }

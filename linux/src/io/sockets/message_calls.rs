@@ -5,7 +5,7 @@ use super::endpoint::{Sending, socket_of};
 use super::inbox::{Envelope, Receipt};
 use super::options::{PASSES_CREDENTIALS, Side, WANTS_DESTINATION, WANTS_IPV6_DESTINATION};
 use super::socket::{Kind, Socket};
-use crate::io::blocking::{Patience, Transfer};
+use crate::io::blocking::{Transfer, WaitLimit};
 use crate::io::buffers::Buffers;
 use crate::io::description::Description;
 use crate::io::descriptors::{any_description, install, with_description};
@@ -50,11 +50,11 @@ struct ControlHeader {
 
 const CONTROL_HEADER_SIZE: usize = size_of::<ControlHeader>();
 
-fn patience(description: &Description, socket: &Socket, side: Side, flags: i32) -> Patience {
+fn wait_limit(description: &Description, socket: &Socket, side: Side, flags: i32) -> WaitLimit {
     if flags & libc::MSG_DONTWAIT != 0 {
-        Patience::None
+        WaitLimit::None
     } else {
-        Patience::of(description, socket.timeout(side))
+        WaitLimit::of(description, socket.timeout(side))
     }
 }
 
@@ -126,7 +126,7 @@ fn send(
     }
     let transfer = Transfer {
         description,
-        patience: patience(description, &socket, Side::Sending, flags),
+        wait_limit: wait_limit(description, &socket, Side::Sending, flags),
         wants_all: true,
     };
     transfer.run(kernel, &mut buffers, |kernel, buffers| socket.send(kernel, buffers, &mut sending))
@@ -252,7 +252,7 @@ fn receive(
     require(flags & libc::MSG_OOB == 0, Errno::INVAL)?;
     require(flags & libc::MSG_ERRQUEUE == 0, Errno::AGAIN)?;
     let (peeks, is_stream) = (flags & libc::MSG_PEEK != 0, socket.kind == Kind::Stream);
-    let patience = patience(description, socket, Side::Receiving, flags);
+    let wait_limit = wait_limit(description, socket, Side::Receiving, flags);
     let wants_all = is_stream && flags & libc::MSG_WAITALL != 0;
     if socket.is_tcp() && peeks && wants_all {
         return Err(unsupported("MSG_PEEK with MSG_WAITALL on a TCP socket"));
@@ -260,7 +260,7 @@ fn receive(
         buffers.discard_all();
     }
     let mut receipt = Receipt::default();
-    let transfer = Transfer { description, patience, wants_all: wants_all && !peeks };
+    let transfer = Transfer { description, wait_limit, wants_all: wants_all && !peeks };
     socket.await_low_water(kernel, &transfer, buffers)?;
     let count = transfer.run(kernel, buffers, |kernel, buffers| {
         // Descriptions end a read. An error after some bytes is left to the next call.

@@ -5,7 +5,7 @@ use super::connections::join;
 use super::endpoint::socket_of;
 use super::options::Side;
 use super::socket::{Kind, Socket, State};
-use crate::io::blocking::Patience;
+use crate::io::blocking::WaitLimit;
 use crate::io::description::Description;
 use crate::io::descriptors::{description, free_number, install, install_pair, with_description};
 use crate::io::errors::{only_flags, require};
@@ -112,7 +112,7 @@ pub(crate) fn accept4(
         let Some(socket) = listener.backlog.borrow_mut().pop_front() else {
             require(!listener.receives_no_more.get(), Errno::INVAL)?;
             return Err(
-                Patience::of(description, listener.timeout(Side::Receiving)).wait(kernel, description)
+                WaitLimit::of(description, listener.timeout(Side::Receiving)).wait(kernel, description)
             );
         };
         let peer = socket.remote.borrow().as_ref().map_or_else(Vec::new, |peer| socket.family.encode(peer));
@@ -148,15 +148,15 @@ fn connect_tcp(
     socket: &Socket,
     to: std::net::SocketAddr,
 ) -> Result<()> {
-    let patience = Patience::of(description, socket.timeout(Side::Sending));
+    let wait_limit = WaitLimit::of(description, socket.timeout(Side::Sending));
     if !socket.owes_connect_result.get() {
         require(socket.state.get() == State::Unconnected, Errno::ISCONN)?;
         socket.begin_connecting(kernel, to)?;
         // Also on loopback, where the result is known already.
-        require(!matches!(patience, Patience::None), Errno::INPROGRESS)?;
+        require(!matches!(wait_limit, WaitLimit::None), Errno::INPROGRESS)?;
     }
     match socket.state.get() {
-        State::Connecting => Err(match patience.wait(kernel, description) {
+        State::Connecting => Err(match wait_limit.wait(kernel, description) {
             Stop::Error(_) if kernel.attempt().is_first => Errno::ALREADY.into(),
             Stop::Error(_) => Errno::INPROGRESS.into(),
             wait => wait,
