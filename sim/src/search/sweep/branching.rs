@@ -33,7 +33,6 @@ pub(crate) struct PlannedRun<'a> {
 }
 
 pub(crate) struct Branching<'a> {
-    system: &'a SystemDescription,
     pub(crate) rare: RareFeatures<Arc<PlannedRun<'a>>>,
     /// By their numbers, until they start.
     planned: BTreeMap<u64, Choice<'a>>,
@@ -56,10 +55,22 @@ impl<'a> RunsInTurns<'a> {
     }
 }
 
+/// The time before which a branch of this run may begin; `None` if the run can have no branch.
+pub(crate) fn branches_until(
+    system: &SystemDescription,
+    source: &Source,
+    scenario: &Scenario,
+    report: &RunReport,
+) -> Option<Span> {
+    // The branches of a failed run would find the same failure. No branch can begin before the cluster is ready.
+    let can_branch =
+        report.verdict == Verdict::Ok && source.can_branch() && !has_fault_in_first_start(system, scenario);
+    can_branch.then_some(scenario.duration)
+}
+
 impl<'a> Branching<'a> {
-    pub(crate) fn new(system: &'a SystemDescription) -> Self {
+    pub(crate) fn new() -> Self {
         let mut branching = Self {
-            system,
             rare: RareFeatures::new(),
             planned: BTreeMap::new(),
             upcoming: VecDeque::from(vec![None; FIRST_FRESH_RUNS]),
@@ -76,20 +87,6 @@ impl<'a> Branching<'a> {
             Choice::Fresh(number) => fresh.planned_run(number),
             Choice::Branch(run) => run,
         })
-    }
-
-    /// The time before which a branch of this run may begin; `None` if the run can have no branch.
-    pub(crate) fn branches_until(
-        &self,
-        source: &Source,
-        scenario: &Scenario,
-        report: &RunReport,
-    ) -> Option<Span> {
-        // The branches of a failed run would find the same failure. No branch can begin before the cluster is ready.
-        let can_branch = report.verdict == Verdict::Ok
-            && source.can_branch()
-            && !has_fault_in_first_start(self.system, scenario);
-        can_branch.then_some(scenario.duration)
     }
 
     /// Learns from the next run in order, and plans one more.

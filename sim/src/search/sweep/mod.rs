@@ -58,7 +58,7 @@ pub use crate::base::catch_panic::{Panic, catch_panic};
 #[cfg(feature = "system-cli")]
 pub(crate) use crate::base::counted_faults::{CountedAs, injected_faults};
 #[cfg(feature = "system-cli")]
-pub(crate) use branching::{Branching, PlannedRun, RUNS_AHEAD};
+pub(crate) use branching::{Branching, PlannedRun, RUNS_AHEAD, branches_until};
 #[cfg(feature = "system-cli")]
 pub(crate) use causes::CauseGroup;
 #[cfg(feature = "system-cli")]

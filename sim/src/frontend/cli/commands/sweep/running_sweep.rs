@@ -22,7 +22,8 @@ use crate::search::protocol_coverage::Coverage;
 use crate::search::sweep::skipped_scenarios::skipped_scenarios;
 use crate::search::sweep::{
     Batch, Branching, ExaminedRun, Failure, FailuresByCause, KnownFile, Limits, NumberedRuns, Outcome,
-    PlannedRun, RUNS_AHEAD, Runner, RunsInTurns, Summary, behind_assertion, has_slow_runs, run_seed, runs,
+    PlannedRun, RUNS_AHEAD, Runner, RunsInTurns, Summary, behind_assertion, branches_until, has_slow_runs,
+    run_seed, runs,
 };
 use crate::simulator::Simulator;
 use std::io;
@@ -60,7 +61,7 @@ pub(super) fn run_batches<'a>(
     summary.add_known(known);
     summary.skipped_scenarios = skipped_scenarios(simulator.system(), &arguments.scenarios, batches);
     let live = Mutex::new(LiveOutput::new(arguments, total, simulator.system().declaration.server.is_some()));
-    let branching = arguments.branch.then(|| Mutex::new(Branching::new(simulator.system())));
+    let branching = arguments.branch.then(|| Mutex::new(Branching::new()));
     let sweep =
         RunningSweep { simulator, arguments, known, turns: RunsInTurns::new(batches), branching, live };
     let (mut failures, mut written) = (FailuresByCause::default(), Ok(()));
@@ -123,7 +124,7 @@ struct EndedRun<'a> {
     failure: Option<Failure>,
     coverage: Option<Coverage>,
     features: RunFeatures,
-    /// See [`Branching::branches_until`].
+    /// See [`branches_until`].
     branches_until: Option<Span>,
     /// See [`behind_assertion`].
     behind: Option<Reached>,
@@ -140,7 +141,10 @@ impl<'a> NumberedRuns for RunningSweep<'a> {
         let covered = OnceLock::new();
         let run = |scenario: &Scenario, seed| {
             let (report, coverage, features) = self.observed_run(scenario, seed);
-            let until = self.branching().and_then(|it| it.branches_until(&planned.source, scenario, &report));
+            let until = self
+                .branching
+                .as_ref()
+                .and_then(|_| branches_until(self.simulator.system(), &planned.source, scenario, &report));
             covered.get_or_init(|| (coverage, features, until));
             report
         };
