@@ -82,7 +82,7 @@ impl RunFeatures {
                 BlockReport::Reached(program, blocks) => {
                     blocks
                         .iter()
-                        .for_each(|block| self.note(RunFeature::Block(program, block.0), appearance));
+                        .for_each(|block| self.note(|| RunFeature::Block(program, block.0), appearance));
                     let known = self.blocks.entry(program).or_default();
                     blocks.into_iter().for_each(|block| _ = known.entry(block).or_insert(appearance));
                 }
@@ -97,7 +97,7 @@ impl RunFeatures {
                 Weight::Warning => Severity::Warning,
                 Weight::Unknown | Weight::Routine => Severity::Info,
             };
-            self.note(RunFeature::Line(text.clone()), appearance);
+            self.note(|| RunFeature::Line(text.clone()), appearance);
             let first = || (appearance, lines[position].clone());
             self.templates.entry(Template { severity, text }).or_insert_with(first);
         }
@@ -108,9 +108,9 @@ impl RunFeatures {
         self.fills_after_fault && appearance.is_after_fault
     }
 
-    pub(crate) fn note(&mut self, feature: RunFeature, appearance: Appearance) {
+    pub(crate) fn note(&mut self, feature: impl FnOnce() -> RunFeature, appearance: Appearance) {
         if self.notes(appearance) {
-            self.after_fault.entry(feature).or_insert((appearance.at, appearance.node));
+            self.after_fault.entry(feature()).or_insert((appearance.at, appearance.node));
         }
     }
 

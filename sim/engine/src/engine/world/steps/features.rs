@@ -34,7 +34,7 @@ impl<R: Replica> World<'_, R> {
         };
         for event in &self.effects.marks_and_firings {
             if let MarkOrFiring::Mark(position) = event {
-                features.note(RunFeature::Mark(self.effects.marks.name(*position).to_owned()), appearance);
+                features.note(|| RunFeature::Mark(self.effects.marks.name(*position).to_owned()), appearance);
             }
         }
     }
