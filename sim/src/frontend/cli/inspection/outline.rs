@@ -45,7 +45,6 @@ pub(super) struct Point {
 /// A process for as long as it has one program.
 pub(super) struct Process {
     pub(super) node: NodeId,
-    pub(super) node_name: String,
     /// The event in which its host has started.
     pub(super) start: u64,
     pub(super) pid: i32,
@@ -111,7 +110,6 @@ impl Outline {
             let (start, steps) = (self.starts[&node], Vec::new());
             self.processes.push(Process {
                 node,
-                node_name: self.name_of(node),
                 start,
                 pid,
                 program,

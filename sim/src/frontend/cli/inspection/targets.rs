@@ -39,29 +39,37 @@ impl Target {
         Halt { pid: self.pid, program: self.program.clone(), trigger: self.trigger, purpose }
     }
 
-    fn new(process: &Process, (event, step): (u64, u64), trigger: Trigger, when: &str) -> Self {
+    fn new(
+        outline: &Outline,
+        process: &Process,
+        (event, step): (u64, u64),
+        trigger: Trigger,
+        when: &str,
+    ) -> Self {
         let Process { node, start, pid, .. } = *process;
-        let node_name = process.node_name.clone();
+        let node_name = outline.name_of(node);
         let text = format!("Stopped {when}. gdb gets process {} of {node_name}.", label(process));
         Self { node, node_name, start, event, step, pid, program: process.program.clone(), trigger, text }
     }
 
-    fn at_end(process: &Process) -> Option<Self> {
+    fn at_end(outline: &Outline, process: &Process) -> Option<Self> {
         let end = process.end?;
         let first =
             process.steps.iter().map(|(point, _)| *point).find(|point| end.at <= point.at + DYING_TIME);
         let trigger = if process.has_crashed { Trigger::End } else { Trigger::Panic };
         let when = format!("right before the process ends, in step {} at {}", end.step, end.at.since_start());
-        Some(Self::new(process, (first.unwrap_or(end).event, end.step), trigger, &when))
+        Some(Self::new(outline, process, (first.unwrap_or(end).event, end.step), trigger, &when))
     }
 
-    fn at_event(process: &Process, event: u64) -> Self {
+    fn at_event(outline: &Outline, process: &Process, event: u64) -> Self {
         match process.steps.iter().find(|(point, _)| event <= point.event) {
             Some((next, thread)) => {
-                let when = format!("before step {}, which {} takes", next.step, process.node_name);
-                Self::new(process, (event, next.step), Trigger::Now(*thread), &when)
+                let when =
+                    format!("before step {}, which {} takes", next.step, outline.name_of(process.node));
+                Self::new(outline, process, (event, next.step), Trigger::Now(*thread), &when)
             }
             None => Self::new(
+                outline,
                 process,
                 (event, 0),
                 Trigger::Now(process.pid),
@@ -75,7 +83,9 @@ impl Target {
 pub(super) fn crashes(outline: &Outline, report: &RunReport, event: u64) -> Vec<Target> {
     let failed = failed_process(outline, report).filter(|it| !it.has_crashed && !is_shell(it));
     let all = outline.processes.iter().filter(|it| it.has_crashed).chain(failed);
-    all.filter(|it| it.end.is_some_and(|end| end.event < event)).filter_map(Target::at_end).collect()
+    all.filter(|it| it.end.is_some_and(|end| end.event < event))
+        .filter_map(|it| Target::at_end(outline, it))
+        .collect()
 }
 
 pub(super) fn for_gdb(
@@ -89,7 +99,7 @@ pub(super) fn for_gdb(
         it.node == node && named.is_none_or(|word| word == name(it) || word == it.pid.to_string())
     };
     let at_end =
-        |process: Option<&Process>| process.filter(|_| arguments.at.is_none()).and_then(Target::at_end);
+        |process: Option<&Process>| Target::at_end(outline, process.filter(|_| arguments.at.is_none())?);
     if let Some(target) = at_end(failed_process(outline, report).filter(is_named)) {
         return Ok(target);
     }
@@ -110,7 +120,7 @@ pub(super) fn for_gdb(
             })
         });
     };
-    let mut target = Target::at_event(chosen, event);
+    let mut target = Target::at_event(outline, chosen, event);
     if let Some(others) =
         list(remaining.filter(|it| it.start == chosen.start && it.pid != chosen.pid && !is_shell(it)))
     {
