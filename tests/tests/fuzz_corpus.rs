@@ -50,7 +50,7 @@ fn a_corpus_fails_if_an_input_does_or_if_it_tests_nothing() {
 /// The schedules must also cover enough: a corpus whose runs have no leader would test only elections.
 #[test]
 fn every_committed_schedule_passes_and_most_elect_a_leader() {
-    let schedules = corpus("schedule");
+    let schedules = Vec::from_iter(corpus("schedule").into_iter().step_by(plain_or_gate(4, 1)));
     let mut elected = 0;
     let mut answered = 0;
     let mut faulty = 0;

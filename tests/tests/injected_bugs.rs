@@ -69,6 +69,7 @@ fn finds(bug: &'static InjectedBug, property: Property) -> bool {
 /// Each group of the catalogue is a test of its own, so that they run in parallel. The few seeds of the short form must find
 /// half of the bugs.
 fn assert_found_at_random(bugs: &'static [InjectedBug]) {
+    let bugs = Vec::from_iter(bugs.iter().step_by(plain_or_gate(3, 1)));
     let (seeds, missed_max) = short_or_full((2, bugs.len() / 2), (SEEDS, 0));
     let searched = bugs.iter().filter(|bug| bug.directed.is_none() && !bug.caught_by.is_empty());
     let missed = searched.filter(|bug| search(bug, 0..seeds).property().is_none());
@@ -240,7 +241,7 @@ fn recent_bugs_are_found_by_their_properties() {
     let rows: Vec<&str> = text.lines().filter(|line| !line.is_empty() && !line.starts_with('#')).collect();
     assert!(20 <= rows.len(), "the table has its bugs");
     let mut late = Vec::new();
-    for row in rows {
+    for row in rows.into_iter().step_by(plain_or_gate(3, 1)) {
         let cells: Vec<&str> = row.split(" | ").collect();
         let [_, bug, expected, ignored, scenario] = cells[..] else { panic!("not five cells: {row}") };
         let visibility =

@@ -65,7 +65,7 @@ fn assert_none(mut wrong: Vec<String>) {
 }
 
 fn seeds() -> std::ops::Range<u64> {
-    0..short_or_full(plain_or_gate(6, 40), 300)
+    0..short_or_full(plain_or_gate(3, 40), 300)
 }
 
 #[test]
@@ -143,7 +143,7 @@ fn a_flag_that_confirms_a_guess_keeps_the_verdict() {
     assert_none(wrong);
     println!("{confirmed} guesses have a flag that confirms them, and {unconfirmed} have none");
     assert!(
-        plain_or_gate(15, 100) < confirmed && 10 * unconfirmed < confirmed,
+        plain_or_gate(7, 100) < confirmed && 10 * unconfirmed < confirmed,
         "too few guesses can be confirmed"
     );
 }

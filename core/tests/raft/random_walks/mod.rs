@@ -89,7 +89,7 @@ fn random_walks_find_injected_bugs() {
         Bug::ChunkOffsetIgnored,
         Bug::WipedNodeAccepted,
     ];
-    for bug in bugs {
+    for bug in bugs.into_iter().step_by(crate::amount::plain_or_gate(3, 1)) {
         let found = (0..WALKS).find(|number| walk(*number, InjectedBugs::new([bug])).is_none());
         assert!(found.is_some(), "none of {WALKS} walks finds {bug:?}");
     }

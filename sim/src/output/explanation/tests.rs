@@ -1,6 +1,7 @@
 use super::causal_past::CausalPast;
 use super::steps::{Effect, Fate};
 use super::*;
+use crate::amount::plain_or_gate;
 use crate::base::history::{Completion, HistoryEvent};
 use crate::base::property::{Quoted, Subjects};
 use crate::base::work_counter::work_of;
@@ -81,7 +82,9 @@ fn a_deposed_leader_is_explained_by_the_heartbeats_that_a_follower_missed() {
 
 #[test]
 fn every_injected_bug_has_a_short_explanation_in_the_notation() {
-    for entry in bundled().iter().filter(|entry| entry.path.starts_with("injected/")) {
+    for entry in
+        bundled().iter().filter(|entry| entry.path.starts_with("injected/")).step_by(plain_or_gate(3, 1))
+    {
         let (report, recording) = recorded(entry.path);
         let explanation = Explanation::new(&report, &recording);
         let (steps, text) = (&explanation.steps, explanation.text_lines().join("\n"));

@@ -1,5 +1,6 @@
 //! The rules that only a whole run can break. The file of this name in the engine has all others.
 
+use crate::amount::plain_or_gate;
 use crate::base::property::rule::RULES;
 use crate::engine::report::RunReport;
 use crate::scenarios::Scenario;
@@ -13,7 +14,7 @@ fn broken_in(report: &RunReport) -> Option<&'static str> {
 
 #[test]
 fn runs_break_their_rule() {
-    for (name, scenarios, bug) in testing::RULES_OF_RUNS {
+    for (name, scenarios, bug) in testing::RULES_OF_RUNS.iter().step_by(plain_or_gate(3, 1)) {
         let others =
             RULES.iter().filter(|rule| rule.name != *name && rule.risk.is_some() && !rule.is_essential);
         let simulator = others.copied().fold(Simulator::default(), Simulator::without_rule);
@@ -30,7 +31,7 @@ fn runs_break_their_rule() {
 #[cfg(all(unix, feature = "process"))]
 #[test]
 fn outputs_of_a_process_break_their_rule() {
-    for (name, fields) in testing::RULES_OF_OUTPUTS {
+    for (name, fields) in testing::RULES_OF_OUTPUTS.iter().step_by(plain_or_gate(3, 1)) {
         let output = format!(r#"{{"role":"follower","term":0,"commit":0,{fields}}}"#);
         let command = format!(
             r#"read line; echo '{{"protocol":1,"name":"sh"}}'

@@ -26,7 +26,7 @@ fn our_raft_has_the_same_report_and_recording_in_both_worlds() {
     // A bug that no property finds makes two runs differ.
     let bugs = Vec::from_iter(system.bugs.iter().filter(|bug| !bug.caught_by.is_empty()));
     let (mut failed, mut with_files) = (0, 0);
-    for seed in 0..plain_or_gate(60, 300) {
+    for seed in 0..plain_or_gate(20, 300) {
         let mut scenario = [SWARM, STAGED, MEMBERSHIP][seed as usize % 3].scenario(seed, &system);
         if seed % 2 == 1 {
             scenario.injected.push(bugs[seed as usize / 2 % bugs.len()].name.to_owned());

@@ -2,6 +2,7 @@
 
 #![cfg(unix)]
 
+use crate::amount::plain_or_gate;
 use crate::test_directory::TestDirectory;
 use seaworthy_sim::scenario::{load, parse_with_warnings};
 use std::collections::BTreeSet;
@@ -39,7 +40,7 @@ fn each_wrong_example_gets_its_code_and_each_right_one_no_message() {
     let directory = TestDirectory::new();
     let has_python = directory.shell("python3 -c 'import sys; assert sys.version_info >= (3, 10)'").code == 0;
     // Only a bug of the program leads to E0111.
-    for code in explained_codes().into_iter().filter(|code| code != "E0111") {
+    for code in explained_codes().into_iter().filter(|code| code != "E0111").step_by(plain_or_gate(3, 1)) {
         let text = directory.run(&format!("explain {code}")).stdout;
         assert!(text.lines().all(|line| line.chars().count() <= 80), "{text}");
         if text.contains("python3") && !has_python {

@@ -44,12 +44,12 @@ fn a_rare_line_or_mark_leads_to_the_bug_and_nothing_else_does() {
 #[test]
 fn branches_at_a_rare_block_are_the_same_with_any_number_of_jobs_and_can_be_replayed() {
     let directory = server("nothing", true);
-    let (alone, together) =
-        (sweep(&directory, "--runs 80 --jobs 1"), sweep(&directory, "--runs 80 --jobs 4"));
+    let runs = plain_or_gate(50, 80);
+    let [alone, together] = [1, 4].map(|jobs| sweep(&directory, &format!("--runs {runs} --jobs {jobs}")));
     for key in ["fingerprint", "branches", "failures"] {
         assert_eq!(alone[key], together[key]);
     }
-    assert_eq!(alone["runs"], 80);
+    assert_eq!(alone["runs"], runs);
     let failure = failed_branch(&alone);
     let [argument, fingerprint, folder] =
         ["argument", "fingerprint", "artifact"].map(|key| failure[key].as_str().unwrap());

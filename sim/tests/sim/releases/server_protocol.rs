@@ -14,7 +14,7 @@
 #![cfg(unix)]
 
 use super::json_subset::lost_value;
-use crate::amount::short_or_full;
+use crate::amount::{plain_or_gate, short_or_full};
 use crate::test_directory::{TestDirectory, json};
 use serde_json::Value;
 use std::collections::BTreeSet;
@@ -129,7 +129,7 @@ fn fields(transcripts: &[Transcript], word: &str) -> BTreeSet<String> {
 
 #[test]
 fn every_transcript_is_repeated_and_a_renamed_field_of_an_input_is_noticed() {
-    for transcript in &transcripts() {
+    for transcript in transcripts().iter().step_by(plain_or_gate(3, 1)) {
         let run = transcript.run();
         if let Some(lost) = transcript.lost_in(&run) {
             let inputs = String::from_iter(run.inputs.iter().map(|input| format!("> {input}\n")));

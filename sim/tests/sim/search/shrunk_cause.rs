@@ -1,6 +1,6 @@
 //! Shrinking keeps the cause of a failure.
 
-use crate::amount::short_or_full;
+use crate::amount::{plain_or_gate, short_or_full};
 use proptest::prelude::*;
 use seaworthy_sim::report::Verdict;
 use seaworthy_sim::run::{Simulator, run};
@@ -58,7 +58,7 @@ fn measures(scenario: &Scenario) -> [u64; 8] {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: short_or_full(3, 8), max_shrink_iters: 0, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: short_or_full(plain_or_gate(1, 3), 8), max_shrink_iters: 0, ..ProptestConfig::default() })]
 
     #[test]
     fn the_result_has_no_worse_environment_and_needs_the_same_bugs(original in scenarios(), seed in 0..1000_u64) {
