@@ -69,7 +69,6 @@ fn finds(bug: &'static InjectedBug, property: Property) -> bool {
 /// Each group of the catalogue is a test of its own, so that they run in parallel. The few seeds of the short form must find
 /// half of the bugs.
 fn assert_found_at_random(bugs: &'static [InjectedBug]) {
-    let bugs = Vec::from_iter(bugs.iter().step_by(plain_or_gate(3, 1)));
     let (seeds, missed_max) = short_or_full((2, bugs.len() / 2), (SEEDS, 0));
     let searched = bugs.iter().filter(|bug| bug.directed.is_none() && !bug.caught_by.is_empty());
     let missed = searched.filter(|bug| search(bug, 0..seeds).property().is_none());
