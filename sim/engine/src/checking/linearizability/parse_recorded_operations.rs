@@ -11,6 +11,11 @@ impl Recorded for Store {
             Mistake::new(event.places.value, message, "write it as at the prompt, such as `SET a 1`")
         };
         match (event.function, &event.value) {
+            (Function::Command, Some(Data::Text(command))) if command.starts_with('{') => Err(Mistake::new(
+                event.places.value,
+                "this is no command of our store, but an operation of a server",
+                "name its workload, as in `--workload register`, or judge its saved failure with `replay`",
+            )),
             (Function::Command, Some(Data::Text(command))) => match Command::parse(command) {
                 Ok(Command::Keys { .. }) => Err(Mistake::new(
                     event.places.value,
