@@ -135,6 +135,13 @@ impl Simulator {
                 #[cfg(feature = "process")]
                 arguments.system.complete(&arguments.command, self.system().program.is_none());
                 #[cfg(feature = "process")]
+                if arguments.system.system.is_none()
+                    && self.system().program.is_some()
+                    && let Some(advice) = advice::for_unused_system(&typed, &matches)
+                {
+                    output::note(format_args!("without --system, this tests the built-in Raft. {advice}"));
+                }
+                #[cfg(feature = "process")]
                 let name = variable("SEAWORTHY_SYSTEM_COMMAND")
                     .unwrap_or_else(|| name.clone() + &arguments.system.as_options())
                     + &arguments.system.upgrade_option();
@@ -157,18 +164,24 @@ impl Simulator {
 fn report_result(result: Result<Exit, Error>, typed: &TypedCommand<'_>, matches: &ArgMatches) -> Exit {
     let is_about_scenario = matches!(result, Err(Error::Source(_) | Error::Artifact(_)));
     // A file of another kind has no mistake, so its diagnostics as a scenario would mislead.
-    if is_about_scenario && let Some(advice) = advice::for_argument(typed, matches) {
+    let for_argument = || advice::for_argument(typed, matches).map(|advice| advice.to_string());
+    if is_about_scenario && let Some(advice) = advice::for_other_file(matches).or_else(for_argument) {
         return report_error(&Error::Input(advice));
     }
-    let exit = result.unwrap_or_else(|error| report_error(&error));
+    let exit = result.as_ref().map_or_else(report_error, |exit| *exit);
     let has_refused =
         exit == Exit::BadInput || exit == Exit::Failed && matches.subcommand_name() == Some("process");
-    if has_refused
-        && !is_about_scenario
-        && let Some(advice) =
-            advice::for_system(typed, matches).or_else(|| advice::for_argument(typed, matches))
-    {
-        stderr_line!("{}tip:{:#} {advice}", output::GOOD, output::GOOD);
+    let tip = match &result {
+        Err(Error::Artifact(ArtifactError::OtherProgram { path, .. })) => {
+            advice::for_other_program(typed, path)
+        }
+        _ if has_refused && !is_about_scenario => {
+            advice::for_any(typed, matches).map(|advice| advice.to_string())
+        }
+        _ => None,
+    };
+    if let Some(tip) = tip {
+        stderr_line!("{}tip:{:#} {tip}", output::GOOD, output::GOOD);
     }
     exit
 }

@@ -29,9 +29,8 @@ pub(crate) use fuzz_input::FuzzInput;
 pub(crate) use inputs::hash as hash_of_input;
 pub use json_lines_reader::JsonLines;
 pub use read::find_artifact;
-#[cfg(feature = "system-cli")]
-pub(crate) use read::system_of;
 pub(crate) use read::{Artifact, read};
+pub(crate) use read::{program_of, system_of};
 pub use record::{HistoryKind, HistoryRecord, ResultRecord, TraceRecord};
 pub(crate) use replay_comparison::compare;
 pub use replay_comparison::{Comparison, Difference, ReplayOutcome, compare_traces};

@@ -73,10 +73,19 @@ pub(crate) fn read(dir: &Path, system: &SystemDescription) -> Result<Artifact, A
 }
 
 /// The name of the system whose run is saved in `dir`; `None` if its result is damaged.
-#[cfg(feature = "system-cli")]
 pub(crate) fn system_of(dir: &Path) -> Option<String> {
+    text_in_result(dir, "system")
+}
+
+/// What the commands begin with that repeat the run in `dir`; `None` if a test has made it, or its result is damaged.
+pub(crate) fn program_of(dir: &Path) -> Option<String> {
+    let program = text_in_result(dir, "program").filter(|program| !program.is_empty())?;
+    Some(printable(&program, usize::MAX))
+}
+
+fn text_in_result(dir: &Path, key: &str) -> Option<String> {
     let result: serde_json::Value = serde_json::from_slice(&bounded(&dir.join(RESULT)).ok()?).ok()?;
-    result["system"].as_str().map(str::to_owned)
+    result[key].as_str().map(str::to_owned)
 }
 
 /// Refuses a run that this program cannot repeat, or cannot judge.

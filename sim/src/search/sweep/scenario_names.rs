@@ -3,7 +3,7 @@
 use super::scenario_folder::ScenarioFolder;
 use crate::base::program::program;
 use crate::base::safe_text::path_argument;
-use crate::output::artifact::RESULT;
+use crate::output::artifact::{RESULT, program_of, system_of};
 use crate::scenarios::{Bundled, Diagnostics, Scenario, SystemDescription, bundled};
 use crate::search::generators::{GENERATORS, Generator};
 use std::path::Path;
@@ -54,7 +54,9 @@ pub(super) fn folder(argument: &str, system: &SystemDescription) -> Option<Strin
     let path = Path::new(argument);
     if path.join(RESULT).is_file() {
         let argument = argument.trim_end_matches('/');
-        return Some(format!("it holds a saved failure: {} replay {}", program(), path_argument(argument)));
+        let is_own = system_of(path).is_none_or(|name| name == system.name);
+        let program = program_of(path).filter(|_| !is_own).unwrap_or_else(|| program().to_string());
+        return Some(format!("it holds a saved failure: {program} replay {}", path_argument(argument)));
     }
     if path.is_dir() {
         let name = |entry: std::io::Result<std::fs::DirEntry>| entry.ok()?.file_name().into_string().ok();

@@ -14,7 +14,13 @@ fn directory() -> TestDirectory {
         ("compose.yaml", "name: shop\nservices:\n  db:\n    image: redis\n"),
         ("history.csv", "3,invoke,write,7,1250\n3,ok,write,7,1251\n"),
         ("raft.py", "import sys\n"),
+        ("Cargo.toml", "[package]\nname = 'mine'\n"),
+        ("Dockerfile", "FROM redis\n"),
+        ("project/a.toml", "start = 'true'\n"),
+        ("project/seaworthy.toml", "name = 'project'\n  start = 'true'\n"),
+        ("shop/docker-compose.yml", "services:\n  db:\n    image: redis\n"),
     ] {
+        fs::create_dir_all(directory.path(name).parent().unwrap()).unwrap();
         fs::write(directory.path(name), text).unwrap();
     }
     directory
@@ -59,6 +65,81 @@ fn a_file_in_the_wrong_place_gets_the_command_that_takes_it() {
 }
 
 #[test]
+fn a_folder_or_a_misspelt_name_gets_the_file_that_was_meant() {
+    assert_suggested(&[
+        ("sweep project --runs 5", "--system project/seaworthy.toml sweep --runs 5"),
+        ("--system project sweep", "--system project/seaworthy.toml sweep"),
+        ("sweep shop", "new --compose shop/docker-compose.yml"),
+        ("new --compose shop", "new --compose shop/docker-compose.yml"),
+        ("sweep redis", "--system redis.toml sweep"),
+        ("sweep rediss.toml", "--system redis.toml sweep"),
+        ("--system redis sweep", "--system redis.toml sweep"),
+        ("--system redis.tml sweep", "--system redis.toml sweep"),
+        ("--system project/seawrothy.toml sweep", "--system project/seaworthy.toml sweep"),
+    ]);
+    let directory = directory();
+    directory.run("process check project").expect(1, "try: seaworthy process check project/seaworthy.toml\n");
+    fs::write(directory.path("project/wrong.json"), "{}").unwrap();
+    assert!(!directory.run("sweep project").expect(2, "wrong.json").stderr.contains("try:"));
+}
+
+#[test]
+fn a_command_with_two_mistakes_gets_both_corrected() {
+    assert_suggested(&[
+        ("test redis.toml", "--system redis.toml sweep"),
+        ("sweep -f redis.toml", "--system redis.toml sweep"),
+        ("sweep redis.toml --system redis.toml", "--system redis.toml sweep"),
+        ("validate redis.toml", "process check redis.toml"),
+        ("validate calm.json", "run calm.json"),
+        ("--system history.csv check", "check history.csv"),
+    ]);
+}
+
+#[test]
+fn a_file_of_another_tool_is_named() {
+    let directory = directory();
+    directory.run("sweep Cargo.toml").expect(2, "try: cargo run -- sweep");
+    directory.run("sweep Dockerfile").expect(2, "a system file runs the saved image");
+}
+
+#[test]
+fn a_command_that_may_not_do_what_was_meant_says_so() {
+    let directory = directory();
+    let note = "this tests the built-in Raft";
+    fs::remove_file(directory.path("my store.TOML")).unwrap();
+    directory
+        .run("sweep --runs 1")
+        .expect(0, note)
+        .expect(0, "try: seaworthy --system redis.toml sweep --runs 1");
+    assert!(!directory.run("sweep calm.json --runs 1").expect(0, "ok").stderr.contains(note));
+    fs::remove_file(directory.path("redis.toml")).unwrap();
+    directory.run("sweep --runs 1").expect(0, "try: seaworthy new --compose compose.yaml");
+    fs::remove_file(directory.path("compose.yaml")).unwrap();
+    assert!(!directory.run("sweep --runs 1").expect(0, "ok").stderr.contains(note));
+    directory.run("shrink --out small.json").expect(2, "the file to write with -o");
+}
+
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#[test]
+fn the_failure_of_a_server_leads_to_the_command_with_its_system() {
+    let directory = directory();
+    let system = "name = 'db'\nstart = 'sleep 99'\ncluster_sizes = [1]\nworkloads = ['register']
+        operations = { read = ': $KEY; echo 7', write = ': $KEY $VALUE' }";
+    fs::write(directory.path("db.toml"), system).unwrap();
+    let scenario = r#"{"name": "x", "claim": "It reads.", "duration": "1s", "workload": {"clients": 1}}"#;
+    fs::write(directory.path("x.json"), scenario).unwrap();
+    let run = json(&directory.run("--system db.toml run x.json --format json").expect(1, "").stdout);
+    let (failure, program) =
+        (run["artifact"].as_str().unwrap(), "seaworthy --system db.toml --system-timeout 120s");
+    directory.run("replay --trace").expect(2, &format!("try: {program} replay --trace\n"));
+    directory.run(&format!("run {failure}")).expect(2, &format!("{program} replay {failure}"));
+    directory.run(&format!("explain {failure}")).expect(2, &format!("try: seaworthy replay {failure}"));
+    directory.run(&format!("check {failure}/history.jsonl")).expect(2, "--workload register");
+    directory.run(&format!("check {failure}/history.jsonl --workload register")).expect(1, "VIOLATION");
+    directory.run("--system db.toml schema").expect(0, "`schema --system` prints");
+}
+
+#[test]
 fn a_scenario_is_not_taken_for_another_kind_of_file() {
     let directory = directory();
     fs::copy(directory.path("calm.json"), directory.path("calm.toml")).unwrap();
@@ -90,10 +171,19 @@ fn the_words_of_other_tools_and_a_wrong_order_get_the_right_command() {
         ("sweep calm.json --seed 7", "run calm.json --seed 7"),
         ("sweep --seed 7", "sweep --seeds 7..8 --swarm-seeds 7..8"),
         ("run calm.json --seeds 7", "sweep calm.json --seeds 7"),
+        ("compose up", "new --compose compose.yaml"),
+        ("new --template raft mine", "new --kind raft mine"),
+        ("new --python mine", "new --language python mine"),
+        ("schema redis.toml", "schema --system"),
+        ("check --format edn history.csv", "check --input edn history.csv"),
+        ("check history.csv --workload set", "check history.csv --model set"),
     ]);
     let directory = directory();
     directory.run("sweep --trace").expect(2, "--trace is an option of `replay`, `run`");
     directory.run("sweep --time 10").expect(2, "`sweep` has the option --for");
+    directory.run("sweep --nodes 5").expect(2, "`cluster_sizes`");
+    assert!(!directory.run("sweep --zzz").expect(2, "unexpected").stderr.contains("-- --zzz"));
+    directory.run("init").expect(2, "the command for that is `new`");
     directory.run("new").expect(2, "seaworthy new --program my-server");
     fs::rename(directory.path("redis.toml"), directory.path("seaworthy.toml")).unwrap();
     directory.run("check").expect(2, "try: seaworthy process check\n");

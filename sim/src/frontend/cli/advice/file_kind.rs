@@ -1,6 +1,6 @@
 //! Recognizes the kinds of files that the commands take.
 
-use crate::output::artifact::shell_quoted;
+use crate::output::artifact::{RESULT, shell_quoted};
 use crate::scenarios::SystemDescription;
 use std::fs::File;
 use std::io::Read;
@@ -9,6 +9,9 @@ use std::path::Path;
 /// So much of a file is read to recognize it.
 const BYTES_MAX: u64 = 1 << 20;
 
+/// A system file has a line that begins with one of these. A scenario in TOML and the settings of other tools have none.
+const SYSTEM_KEYS: [&str; 5] = ["start", "image", "[[roles]]", "cluster_sizes", "workloads"];
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum FileKind {
     SystemFile,
@@ -16,26 +19,31 @@ pub(super) enum FileKind {
     Scenario,
     History,
     Pack,
+    /// The only kind that is a folder.
+    SavedFailure,
     /// A program, with the shell command that starts it.
     Program(String),
 }
 
 impl FileKind {
-    /// `None` if `argument` names no regular file, or one of an unknown kind.
+    /// `None` if `argument` names nothing of a known kind.
     pub(super) fn of(argument: &str, system: &SystemDescription) -> Option<Self> {
+        if Path::new(argument).join(RESULT).is_file() {
+            return Some(Self::SavedFailure);
+        }
         let path = Some(Path::new(argument)).filter(|path| path.is_file())?;
         let mut bytes = Vec::new();
         File::open(path).ok()?.take(BYTES_MAX).read_to_end(&mut bytes).ok()?;
         let text = String::from_utf8_lossy(&bytes);
-        let has_line =
-            |start| text.lines().any(|line| line.trim_start_matches('\u{feff}').starts_with(start));
+        let has_line = |start| {
+            text.lines().any(|line| line.trim_start_matches(['\u{feff}', ' ', '\t']).starts_with(start))
+        };
         let run_by = |interpreter| Some(Self::Program(format!("{interpreter} {}", shell_quoted(argument))));
         let starts_itself =
             text.starts_with("#!") || bytes.starts_with(b"\x7fELF") || argument.ends_with(".sh");
         let is_executable = starts_itself && is_executable(path);
         match path.extension().unwrap_or_default().to_ascii_lowercase().to_str()? {
-            // A scenario in JSON may have any name, and one in TOML gets the advice to convert it.
-            "toml" => (!has_line("{") && !has_line("claim")).then_some(Self::SystemFile),
+            "toml" => SYSTEM_KEYS.into_iter().any(has_line).then_some(Self::SystemFile),
             "yaml" | "yml" => has_line("services:").then_some(Self::ComposeFile),
             "json" => system.load_scenario(path).is_ok().then_some(Self::Scenario),
             "csv" | "tsv" | "edn" | "jsonl" | "ndjson" => Some(Self::History),
@@ -57,6 +65,7 @@ impl FileKind {
             Self::Scenario => "a scenario",
             Self::History => "a history",
             Self::Pack => "a pack",
+            Self::SavedFailure => "a saved failure",
             Self::Program(_) => "a program",
         }
     }
@@ -68,7 +77,7 @@ impl FileKind {
             Self::ComposeFile => vec!["new", "--compose", file],
             Self::Scenario => vec!["run", file],
             Self::History => vec!["check", file],
-            Self::Pack => vec!["replay", file],
+            Self::Pack | Self::SavedFailure => vec!["replay", file],
             Self::Program(command) => vec!["--system", command],
         }
     }

@@ -1,32 +1,98 @@
 //! Advice for a command that has refused an argument which belongs elsewhere, such as a system file in place of a scenario.
 
+use super::edits::made_valid;
 use super::file_kind::FileKind;
+use super::meant_file::{meant_by, systems_in};
 use super::typed_command::TypedCommand;
-use super::usage_errors::made_valid;
 use crate::base::safe_text::path_argument;
 use crate::frontend::cli::arguments::definition::{definition, systems};
 use crate::frontend::cli::commands::list;
+use crate::output::artifact::program_of;
+use crate::search::sweep::{Source, SourceError};
 use clap::ArgMatches;
+use std::fmt;
 use std::path::Path;
 
-/// Says what a positional argument is, and which command takes it; `None` if each is in its place.
-pub(crate) fn for_argument(typed: &TypedCommand<'_>, matches: &ArgMatches) -> Option<String> {
+/// Files of other tools that no command takes, with what leads on.
+const OTHER_FILES: [(&[&str], &str); 2] = [
+    (&["Cargo.toml"], "is the manifest of a crate; in the folder of a starter, try: cargo run -- sweep"),
+    (
+        &["Dockerfile", "Containerfile"],
+        "builds an image; a system file runs the saved image, as docs/images.md shows",
+    ),
+];
+
+/// What an argument is, and the command that takes it.
+pub(crate) struct Advice<'a> {
+    argument: String,
+    kind: &'static str,
+    right: TypedCommand<'a>,
+}
+
+impl fmt::Display for Advice<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} is {}; try: {}", path_argument(&self.argument), self.kind, self.right)
+    }
+}
+
+fn advice<'a>(argument: &str, kind: &'static str, right: TypedCommand<'a>) -> Option<Advice<'a>> {
+    Some(Advice { argument: argument.to_owned(), kind, right: made_valid(right)? })
+}
+
+/// A valid command, with its arguments in their places.
+pub(super) fn corrected(typed: TypedCommand<'_>) -> TypedCommand<'_> {
+    let advice = typed.matches().and_then(|matches| for_any(&typed, &matches));
+    advice.map_or(typed, |advice| advice.right)
+}
+
+/// The advice for the first value that is in the wrong place; `None` if there is none.
+pub(crate) fn for_any<'a>(typed: &TypedCommand<'a>, matches: &ArgMatches) -> Option<Advice<'a>> {
+    for_system(typed, matches)
+        .or_else(|| for_compose(typed, matches))
+        .or_else(|| for_argument(typed, matches))
+}
+
+/// The command, and the values of its positional argument.
+fn arguments(matches: &ArgMatches) -> Option<(&str, Vec<&str>)> {
     let (command, own_matches) = matches.subcommand().filter(|(command, _)| *command != "go")?;
     let root = definition();
     let positional = root.find_subcommand(command)?.get_positionals().next()?;
-    own_matches.get_raw(positional.get_id().as_str())?.find_map(|argument| {
-        let argument = argument.to_str()?;
-        let at = typed.words.iter().rposition(|word| word == argument)?;
-        match FileKind::of(argument, typed.system) {
-            Some(kind) => advice(argument, kind.name(), for_file(typed, command, at, &kind)?),
+    let values = own_matches.get_raw(positional.get_id().as_str()).into_iter().flatten();
+    Some((command, values.filter_map(|value| value.to_str()).collect()))
+}
+
+/// The advice for a positional argument.
+pub(crate) fn for_argument<'a>(typed: &TypedCommand<'a>, matches: &ArgMatches) -> Option<Advice<'a>> {
+    let (command, arguments) = arguments(matches)?;
+    arguments.into_iter().find_map(|argument| {
+        let names_nothing = || {
+            let found = Source::find_all(argument, typed.system);
+            matches!(found, Err(SourceError::Folder { .. } | SourceError::Unknown { .. }))
+        };
+        // A folder of scenarios may have a system file too, and a new file may have a name like that of one.
+        let is_meant =
+            |file: &str| file == argument || !["new", "explain"].contains(&command) && names_nothing();
+        match meant_by(argument, typed.system).filter(|(file, _)| is_meant(file)) {
+            Some((file, kind)) => {
+                advice(&file, kind.name(), for_file(typed, command, argument, (&file, &kind))?)
+            }
             None if Path::new(argument).exists() => None,
-            None => for_word(typed, command, at),
+            None => for_word(typed, command, typed.last_position(argument)?),
         }
     })
 }
 
-/// The same for the value of `--system`, or the argument of `process check`.
-pub(crate) fn for_system(typed: &TypedCommand<'_>, matches: &ArgMatches) -> Option<String> {
+/// What a positional argument is, if it is a well-known file of another tool.
+pub(crate) fn for_other_file(matches: &ArgMatches) -> Option<String> {
+    arguments(matches)?.1.into_iter().find_map(|argument| {
+        let is_named = |name: &&str| Path::new(argument).ends_with(name);
+        let (_, text) = OTHER_FILES.iter().find(|(names, _)| names.iter().any(is_named))?;
+        Some(format!("{} {text}", path_argument(argument)))
+    })
+}
+
+/// The advice for the value of `--system`, or the argument of `process check`.
+fn for_system<'a>(typed: &TypedCommand<'a>, matches: &ArgMatches) -> Option<Advice<'a>> {
     let typed = &typed.with_separate_value("--system");
     let checked = || {
         let (_, own_matches) = matches.subcommand().filter(|(command, _)| *command == "process")?;
@@ -35,7 +101,7 @@ pub(crate) fn for_system(typed: &TypedCommand<'_>, matches: &ArgMatches) -> Opti
     let value = systems(matches).next().or_else(checked)?;
     let is_value = |pair: &[String]| ["--system", "check"].contains(&&*pair[0]) && pair[1] == *value;
     let at = typed.words.windows(2).position(is_value)? + 1;
-    let Some(kind) = FileKind::of(value, typed.system) else {
+    let Some((file, kind)) = meant_by(value, typed.system) else {
         // The shell command lacks its quotes, so that its script has become a scenario.
         let script = typed.words.get(at + 1).filter(|_| typed.words[at - 1] == "--system")?;
         let kind = FileKind::of(script, typed.system).filter(|kind| matches!(kind, FileKind::Program(_)))?;
@@ -46,43 +112,68 @@ pub(crate) fn for_system(typed: &TypedCommand<'_>, matches: &ArgMatches) -> Opti
         );
     };
     let right = match &kind {
+        FileKind::SystemFile if file != *value => typed.replace(at, &[&file]),
         FileKind::SystemFile | FileKind::Pack => return None,
         FileKind::Program(command) if *command == path_argument(value) => return None,
         FileKind::Program(command) => typed.replace(at, &[command]),
-        FileKind::ComposeFile | FileKind::Scenario | FileKind::History => typed.other(&kind.words(value)),
+        _ => typed.other(&kind.words(&file)),
     };
-    advice(value, kind.name(), right)
+    advice(&file, kind.name(), right)
 }
 
-fn advice(argument: &str, kind: &str, right: TypedCommand<'_>) -> Option<String> {
-    Some(format!("{} is {kind}; try: {}", path_argument(argument), made_valid(right)?))
+/// The advice for a value of `--compose` that is a folder, or nothing at all.
+fn for_compose<'a>(typed: &TypedCommand<'a>, matches: &ArgMatches) -> Option<Advice<'a>> {
+    matches.subcommand_matches("new")?;
+    let typed = &typed.with_separate_value("--compose");
+    let at = typed.position("--compose")? + 1;
+    let value = Some(Path::new(typed.words.get(at)?)).filter(|path| path.is_dir() || !path.exists())?;
+    let files = systems_in(if value.is_dir() { value } else { value.parent()? }, typed.system);
+    let (file, kind) = files.iter().find(|(_, kind)| *kind == FileKind::ComposeFile)?;
+    advice(file, kind.name(), typed.replace(at, &[file])).filter(|_| value != "-")
 }
 
-/// The command for the file at this position; `None` if `command` takes it.
+/// For a sweep of the built-in system: the command that would test the system in the current folder.
+pub(crate) fn for_unused_system<'a>(typed: &TypedCommand<'a>, matches: &ArgMatches) -> Option<Advice<'a>> {
+    matches.subcommand_matches("sweep")?;
+    arguments(matches).filter(|(_, scenarios)| scenarios.is_empty())?;
+    let (file, kind) = systems_in(Path::new(""), typed.system).into_iter().next()?;
+    let words = kind.words(&file);
+    let right = if kind == FileKind::SystemFile { typed.insert(0, &words) } else { typed.other(&words) };
+    advice(&file, kind.name(), right)
+}
+
+/// The typed command, for the program that has saved this failure; `None` if a test has saved it.
+pub(crate) fn for_other_program(typed: &TypedCommand<'_>, failure: &Path) -> Option<String> {
+    let (program, typed) = (program_of(failure)?, typed.without_system());
+    let (at, _) = typed.command()?;
+    Some(format!("try: {}", TypedCommand { program: &program, ..typed.splice(0..at, &[]) }))
+}
+
+/// The command for the file that `argument` stands for; `None` if `command` takes it.
 fn for_file<'a>(
     typed: &TypedCommand<'a>,
     command: &str,
-    at: usize,
-    kind: &FileKind,
+    argument: &str,
+    (file, kind): (&str, &FileKind),
 ) -> Option<TypedCommand<'a>> {
-    let file = &typed.words[at];
     match (kind, command) {
-        (FileKind::ComposeFile, _) | (FileKind::Scenario, "check" | "merge") => {
-            Some(typed.other(&kind.words(file)))
-        }
-        (_, "new") | (FileKind::Scenario, _) | (FileKind::History, "check" | "merge") => None,
-        (FileKind::Pack, "replay") => None,
+        (FileKind::ComposeFile, _)
+        | (FileKind::Scenario, "check" | "merge")
+        | (FileKind::SavedFailure, "explain") => Some(typed.other(&kind.words(file))),
+        (_, "new") | (FileKind::Scenario | FileKind::SavedFailure, _) => None,
+        (FileKind::History, "check" | "merge") | (FileKind::Pack, "replay") => None,
         (FileKind::SystemFile, "check") => Some(typed.other(&["process", "check", file])),
         (FileKind::Program(program), "check") => Some(typed.other(&["process", "check", program])),
         (FileKind::SystemFile | FileKind::Program(_), _) => {
-            Some(typed.replace(at, &[]).insert(0, &kind.words(file)))
+            let typed = typed.without_system();
+            Some(typed.replace(typed.last_position(argument)?, &[]).insert(0, &kind.words(file)))
         }
         (FileKind::History | FileKind::Pack, _) => Some(typed.other(&kind.words(file))),
     }
 }
 
 /// The advice for the word at this position, which names no file.
-fn for_word(typed: &TypedCommand<'_>, command: &str, at: usize) -> Option<String> {
+fn for_word<'a>(typed: &TypedCommand<'a>, command: &str, at: usize) -> Option<Advice<'a>> {
     let word = typed.words[at].as_str();
     let (kind, right) = match (command, word) {
         (_, "help") => ("no argument", typed.other(&[command, "--help"])),

@@ -3,6 +3,7 @@
 use crate::frontend::cli::arguments::definition::{definition, parse};
 use crate::output::artifact::shell_quoted;
 use crate::scenarios::SystemDescription;
+use clap::ArgMatches;
 use std::ffi::OsString;
 use std::fmt;
 use std::ops::Range;
@@ -21,8 +22,29 @@ pub(crate) struct TypedCommand<'a> {
 impl TypedCommand<'_> {
     /// Why clap refuses it; `None` if it is valid, or asks for the help.
     pub(super) fn usage_error(&self) -> Option<clap::Error> {
+        self.parsed().err().filter(clap::Error::use_stderr)
+    }
+
+    pub(super) fn matches(&self) -> Option<ArgMatches> {
+        self.parsed().ok()
+    }
+
+    fn parsed(&self) -> Result<ArgMatches, clap::Error> {
         let words = [self.program].into_iter().chain(self.words.iter().map(String::as_str));
-        parse(definition(), words.map(OsString::from)).err().filter(clap::Error::use_stderr)
+        Ok(parse(definition(), words.map(OsString::from))?.1)
+    }
+
+    pub(super) fn last_position(&self, word: &str) -> Option<usize> {
+        self.words.iter().rposition(|typed| typed == word)
+    }
+
+    /// The same command without `--system` and its value.
+    pub(super) fn without_system(&self) -> Self {
+        let typed = self.with_separate_value("--system");
+        match typed.position("--system").filter(|at| at + 1 < typed.words.len()) {
+            Some(at) => typed.splice(at..at + 2, &[]),
+            None => typed,
+        }
     }
 
     pub(super) fn position(&self, word: &str) -> Option<usize> {

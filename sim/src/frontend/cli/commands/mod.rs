@@ -91,7 +91,15 @@ pub(super) fn dispatch(simulator: &Simulator, mut arguments: Arguments) -> Resul
         Command::Go { .. } => go::go(),
         Command::List(arguments) => list::list(simulator.system(), &arguments, &mut output),
         Command::Explain { name } => explain::explain(simulator.system(), name.as_deref(), &mut output),
-        Command::Schema { system } => file_generators::schema(system, &mut output),
+        Command::Schema { system } => {
+            #[cfg(feature = "process")]
+            if !system && arguments.system.files().is_some() {
+                output::note(
+                    "this is the schema of scenarios; `schema --system` prints that of system files",
+                );
+            }
+            file_generators::schema(system, &mut output)
+        }
         Command::New(arguments) if arguments.is_project() => starter::create(&arguments, &mut output),
         Command::New(arguments) if !arguments.compose.is_empty() => compose::convert(&arguments, &mut output),
         Command::New(arguments) => file_generators::new(simulator, &arguments, &mut output),

@@ -12,6 +12,9 @@ use std::path::{Path, PathBuf};
 /// The path of the saved failure that the arguments abbreviate. Any other target is returned as it is.
 pub(crate) fn full_target(system: &SystemDescription, arguments: &FailureArguments) -> Result<String, Error> {
     let FailureArguments { target, seed, out, .. } = arguments;
+    if out.extension().is_some_and(|extension| extension == "json") && !out.is_dir() {
+        note("--out is the folder of the saved failures; `shrink` and `keep` take the file to write with -o");
+    }
     let Some(target) = target else {
         return last(system, out).ok_or_else(|| {
             Error::Input(format!(

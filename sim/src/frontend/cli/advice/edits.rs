@@ -1,0 +1,184 @@
+//! Corrects a command line that clap refuses. Each correction is parsed again, so only a valid command is suggested.
+
+use super::file_kind::FileKind;
+use super::typed_command::TypedCommand;
+use crate::frontend::cli::arguments::DEFAULT_FILE;
+use crate::frontend::cli::arguments::definition::definition;
+use crate::frontend::cli::arguments::values::seed;
+use crate::frontend::cli::commands::{explain, list};
+use clap::error::{ContextKind, ErrorKind};
+use std::path::Path;
+
+/// A command that needs more edits is unlikely to be the one that was meant.
+const EDITS_MAX: u32 = 3;
+
+/// Names that other tools have, and our words for them.
+type Synonyms = &'static [(&'static [&'static str], &'static [&'static str])];
+
+pub(super) const COMMANDS: Synonyms = &[
+    (&["test", "fuzz", "search", "simulate", "explore", "start"], &["sweep"]),
+    (&["init", "create", "generate"], &["new"]),
+    (&["compose", "convert", "import"], &["new", "--compose"]),
+    (&["repro", "reproduce", "rerun", "debug", "show"], &["replay"]),
+    (&["trace"], &["replay", "--trace"]),
+    (&["minimize", "minimise", "reduce"], &["shrink"]),
+    (&["doctor"], &["process", "check"]),
+    (&["validate", "verify", "lint"], &["check"]),
+    (&["ls"], &["list"]),
+    (&["version"], &["--version"]),
+];
+
+/// An option may have several rows. The first that gives a valid command counts.
+pub(super) const OPTIONS: Synonyms = &[
+    (&["--time", "--timeout", "--time-limit", "--max-time", "--duration", "-t"], &["--for"]),
+    (&["--iterations", "--count", "--cases", "--max-runs", "--limit", "-n"], &["--runs"]),
+    (&["--threads", "--workers", "--parallel"], &["--jobs"]),
+    (&["--fail-fast", "-x"], &["--max-failures", "1"]),
+    (&["--json"], &["--format", "json"]),
+    (&["--junit"], &["--format", "junit"]),
+    (&["--config", "--system-file", "-c"], &["--system"]),
+    (&["--output", "--out-dir", "--output-dir", "-o"], &["--out"]),
+    (&["--skip", "--ignore", "--disable"], &["--without"]),
+    (&["--bug"], &["--inject"]),
+    (&["--verbose", "--debug", "-v"], &["--trace"]),
+    (&["--runs"], &["--candidates"]),
+    (&["--template", "--type"], &["--kind"]),
+    (&["--rust"], &["--language", "rust"]),
+    (&["--python"], &["--language", "python"]),
+    (&["--typescript"], &["--language", "typescript"]),
+    (&["--go"], &["--language", "go"]),
+    (&["--java"], &["--language", "java"]),
+    (&["--generator", "--scenario", "--file", "-f"], &[]),
+];
+
+/// The command itself if it is valid, or a valid one that is a few edits away.
+pub(super) fn made_valid(typed: TypedCommand<'_>) -> Option<TypedCommand<'_>> {
+    valid_within(typed, EDITS_MAX)
+}
+
+/// A valid command that is a few edits away from one with this error.
+pub(super) fn without_error<'a>(typed: &TypedCommand<'a>, error: &clap::Error) -> Option<TypedCommand<'a>> {
+    after_edits(typed, error, EDITS_MAX)
+}
+
+fn valid_within(typed: TypedCommand<'_>, edits: u32) -> Option<TypedCommand<'_>> {
+    match typed.usage_error() {
+        Some(error) => after_edits(&typed, &error, edits),
+        None => Some(typed),
+    }
+}
+
+fn after_edits<'a>(typed: &TypedCommand<'a>, error: &clap::Error, edits: u32) -> Option<TypedCommand<'a>> {
+    let edits_left = edits.checked_sub(1)?;
+    let candidates = match error.kind() {
+        ErrorKind::InvalidSubcommand => {
+            for_command(typed, &error.get(ContextKind::InvalidSubcommand)?.to_string())
+        }
+        ErrorKind::UnknownArgument => for_option(typed, &error.get(ContextKind::InvalidArg)?.to_string()),
+        ErrorKind::InvalidValue => for_value(typed, error),
+        ErrorKind::MissingSubcommand | ErrorKind::MissingRequiredArgument => for_system_alone(typed),
+        _ => None,
+    };
+    candidates?.into_iter().find_map(|candidate| valid_within(candidate, edits_left))
+}
+
+pub(super) fn synonyms(table: Synonyms, word: &str) -> impl Iterator<Item = &'static [&'static str]> {
+    table.iter().filter(move |(names, _)| names.contains(&word)).map(|(_, ours)| *ours)
+}
+
+/// The edits for a word in the place of the command.
+fn for_command<'a>(typed: &TypedCommand<'a>, word: &str) -> Option<Vec<TypedCommand<'a>>> {
+    let at = typed.position(word)?;
+    let before = |distance| at.checked_sub(distance).map(|at| typed.words[at].as_str());
+    let is_list = list::titles().any(|title| title == word);
+    let mut edits = Vec::from_iter(synonyms(COMMANDS, word).map(|ours| typed.replace(at, ours)));
+    match (before(2), before(1), typed.command()) {
+        (_, Some("help"), _) if is_list => edits.push(typed.replace(at - 1, &["list"])),
+        (_, Some("help"), _) if explain::knows(typed.system, word) => {
+            edits.push(typed.replace(at - 1, &["explain"]));
+        }
+        (_, Some("process"), _) if FileKind::of(word, typed.system).is_some() || word.contains(' ') => {
+            edits.push(typed.insert(at, &["check"]));
+        }
+        // The shell command lacks its quotes.
+        (Some("--system"), _, Some((end, _)))
+            if at < end && FileKind::of(&typed.words[at - 1], typed.system) != Some(FileKind::SystemFile) =>
+        {
+            edits.push(typed.splice(at - 1..end, &[&typed.words[at - 1..end].join(" ")]));
+        }
+        _ if is_list => edits.push(typed.insert(at, &["list"])),
+        _ => edits.extend(FileKind::of(word, typed.system).map(|kind| typed.replace(at, &kind.words(word)))),
+    }
+    Some(edits)
+}
+
+/// The edits for an option that the command does not have.
+fn for_option<'a>(typed: &TypedCommand<'a>, option: &str) -> Option<Vec<TypedCommand<'a>>> {
+    let typed = &typed.with_separate_value(option);
+    let at = typed.position(option)?;
+    if !option.starts_with('-') {
+        let is_about_system = typed.command()?.1 == "schema"
+            && FileKind::of(option, typed.system) == Some(FileKind::SystemFile);
+        return is_about_system.then(|| vec![typed.replace(at, &["--system"])]);
+    }
+    let Some((command_at, command)) = typed.command() else {
+        return Some(vec![if option == "-v" {
+            typed.other(&["--version"])
+        } else {
+            typed.insert(at, &["sweep"])
+        }]);
+    };
+    if at < command_at {
+        return Some(vec![typed.replace(command_at, &[]).insert(at, &[command])]);
+    }
+    let mut edits = Vec::from_iter(synonyms(OPTIONS, option).map(|ours| typed.replace(at, ours)));
+    match (command, option) {
+        (_, "--version" | "-V") => edits.push(typed.other(&["--version"])),
+        ("run", "--seeds" | "--runs" | "--for" | "--budget") => {
+            edits.push(typed.replace(command_at, &["sweep"]));
+        }
+        ("sweep", "--seed") => {
+            let first = seed(typed.words.get(at + 1)?).ok()?;
+            edits.push(typed.replace(command_at, &["run"]));
+            let range = format!("{first}..{}", first.checked_add(1)?);
+            edits.push(typed.splice(at..at + 2, &["--seeds", &range, "--swarm-seeds", &range]));
+        }
+        _ => {}
+    }
+    Some(edits)
+}
+
+/// The edits for a value that belongs to another option of the command.
+fn for_value<'a>(typed: &TypedCommand<'a>, error: &clap::Error) -> Option<Vec<TypedCommand<'a>>> {
+    let (root, (_, command)) = (definition(), typed.command()?);
+    let value = error.get(ContextKind::InvalidValue)?.to_string();
+    let at = typed.position(&value)?.checked_sub(1).filter(|at| typed.words[*at].starts_with("--"))?;
+    let takes_it =
+        |option: &&clap::Arg| option.get_possible_values().iter().any(|own| own.matches(&value, false));
+    let options =
+        root.find_subcommand(command)?.get_arguments().filter(takes_it).filter_map(clap::Arg::get_long);
+    Some(options.map(|long| typed.replace(at, &[&format!("--{long}")])).collect())
+}
+
+/// The edits for a command line that has a system, and lacks a command or its argument.
+fn for_system_alone<'a>(typed: &TypedCommand<'a>) -> Option<Vec<TypedCommand<'a>>> {
+    let typed = &typed.with_separate_value("--system");
+    let system = match typed.position("--system") {
+        Some(at) => typed.words.get(at + 1)?,
+        None if typed.system.program.is_some() && Path::new(DEFAULT_FILE).is_file() => DEFAULT_FILE,
+        None => return None,
+    };
+    let is_bare = |at: usize| typed.words[at + 1..].iter().all(|word| word == "--system" || word == system);
+    Some(match typed.command() {
+        None => vec![typed.append(&["sweep"])],
+        Some((at, "check")) if is_bare(at) => vec![typed.insert(at, &["process"])],
+        Some((_, "process")) => vec![typed.append(&["check"])],
+        Some((at, "run")) => {
+            let is_server = FileKind::of(system, typed.system) == Some(FileKind::SystemFile);
+            let one_run = typed.insert(at + 1, &[if is_server { "servers" } else { "swarm" }]);
+            let has_seed = typed.with_separate_value("--seed").position("--seed").is_some();
+            if has_seed { vec![one_run] } else { vec![typed.replace(at, &["sweep"]), one_run] }
+        }
+        Some(_) => Vec::new(),
+    })
+}

@@ -1,0 +1,48 @@
+//! Finds the file that a user means by a folder, by a misspelt name, or by naming no system at all.
+
+use super::file_kind::FileKind;
+use crate::base::nearest_name::nearest;
+use crate::base::shared_sort::SharedSort;
+use crate::frontend::cli::arguments::DEFAULT_FILE;
+use crate::scenarios::SystemDescription;
+use std::path::{Path, PathBuf};
+
+/// A file with its kind.
+pub(super) type MeantFile = (String, FileKind);
+
+/// The file that `argument` names, the system in that folder, or a system file with a similar name.
+pub(super) fn meant_by(argument: &str, system: &SystemDescription) -> Option<MeantFile> {
+    let path = Path::new(argument);
+    if let Some(kind) = FileKind::of(argument, system) {
+        return Some((argument.to_owned(), kind));
+    }
+    if path.exists() {
+        return systems_in(path, system).into_iter().next();
+    }
+    let files = systems_in(path.parent().filter(|_| argument != "-")?, system);
+    let near = nearest(stem(argument), files.iter().map(|(file, _)| stem(file)))?;
+    files.iter().find(|(file, _)| stem(file) == near).cloned()
+}
+
+/// The system files and compose files of a folder, in this order, and `seaworthy.toml` first. The empty path is the current folder.
+pub(super) fn systems_in(folder: &Path, system: &SystemDescription) -> Vec<MeantFile> {
+    let entries = Path::new(".").join(folder).read_dir().into_iter().flatten().flatten();
+    let mut paths = Vec::from_iter(
+        entries.map(|entry| folder.join(entry.file_name())).filter(|path| may_be_system(path)),
+    );
+    paths.sort_shared_by_key(|path| (!path.ends_with(DEFAULT_FILE), extension(path) != "toml", path.clone()));
+    let with_kind = |path: &PathBuf| Some((path.to_str()?.to_owned(), FileKind::of(path.to_str()?, system)?));
+    paths.iter().filter_map(with_kind).collect()
+}
+
+fn may_be_system(path: &Path) -> bool {
+    path.is_file() && ["toml", "yaml", "yml"].contains(&extension(path).as_str())
+}
+
+fn extension(path: &Path) -> String {
+    path.extension().unwrap_or_default().to_string_lossy().to_ascii_lowercase()
+}
+
+fn stem(file: &str) -> &str {
+    Path::new(file).file_stem().and_then(|stem| stem.to_str()).unwrap_or_default()
+}
