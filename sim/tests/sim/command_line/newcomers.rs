@@ -71,6 +71,7 @@ fn a_folder_or_a_misspelt_name_gets_the_file_that_was_meant() {
         ("--system project sweep", "--system project/seaworthy.toml sweep"),
         ("sweep shop", "new --compose shop/docker-compose.yml"),
         ("new --compose shop", "new --compose shop/docker-compose.yml"),
+        ("run calm --seed 2", "run calm.json --seed 2"),
         ("sweep redis", "--system redis.toml sweep"),
         ("sweep rediss.toml", "--system redis.toml sweep"),
         ("--system redis sweep", "--system redis.toml sweep"),
@@ -79,6 +80,7 @@ fn a_folder_or_a_misspelt_name_gets_the_file_that_was_meant() {
     ]);
     let directory = directory();
     directory.run("process check project").expect(1, "try: seaworthy process check project/seaworthy.toml\n");
+    directory.run("check project").expect(4, "0 histories; 2 other files skipped");
     fs::write(directory.path("project/wrong.json"), "{}").unwrap();
     assert!(!directory.run("sweep project").expect(2, "wrong.json").stderr.contains("try:"));
 }

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 /// A file with its kind.
 pub(super) type MeantFile = (String, FileKind);
 
-/// The file that `argument` names, the system in that folder, or a system file with a similar name.
+/// The file that `argument` names, the system in that folder, a scenario without its extension, or a system file with a similar name.
 pub(super) fn meant_by(argument: &str, system: &SystemDescription) -> Option<MeantFile> {
     let path = Path::new(argument);
     if let Some(kind) = FileKind::of(argument, system) {
@@ -18,6 +18,10 @@ pub(super) fn meant_by(argument: &str, system: &SystemDescription) -> Option<Mea
     }
     if path.exists() {
         return systems_in(path, system).into_iter().next();
+    }
+    let with_extension = format!("{argument}.json");
+    if let Some(kind) = FileKind::of(&with_extension, system) {
+        return Some((with_extension, kind));
     }
     let files = systems_in(path.parent().filter(|_| argument != "-")?, system);
     let near = nearest(stem(argument), files.iter().map(|(file, _)| stem(file)))?;

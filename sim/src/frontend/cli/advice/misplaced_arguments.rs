@@ -112,6 +112,8 @@ fn for_system<'a>(typed: &TypedCommand<'a>, matches: &ArgMatches) -> Option<Advi
         );
     };
     let right = match &kind {
+        // The command may have failed for another reason.
+        FileKind::Scenario if file != *value => return None,
         FileKind::SystemFile if file != *value => typed.replace(at, &[&file]),
         FileKind::SystemFile | FileKind::Pack => return None,
         FileKind::Program(command) if *command == path_argument(value) => return None,
@@ -160,6 +162,9 @@ fn for_file<'a>(
         (FileKind::ComposeFile, _)
         | (FileKind::Scenario, "check" | "merge")
         | (FileKind::SavedFailure, "explain") => Some(typed.other(&kind.words(file))),
+        (FileKind::Scenario, _) if file != argument => {
+            Some(typed.replace(typed.last_position(argument)?, &[file]))
+        }
         (_, "new") | (FileKind::Scenario | FileKind::SavedFailure, _) => None,
         (FileKind::History, "check" | "merge") | (FileKind::Pack, "replay") => None,
         (FileKind::SystemFile, "check") => Some(typed.other(&["process", "check", file])),

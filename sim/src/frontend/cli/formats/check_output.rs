@@ -292,7 +292,8 @@ pub(crate) fn summary(output: &mut Output, tally: &Tally, has_rules: bool) -> io
         .collect();
     let others =
         if others == 0 { String::new() } else { format!("; {} skipped", counted(others, "other file")) };
-    output.line(format_args!("{style}{word}{style:#}: {histories}: {}{others}", counts.join(", ")))
+    let counts = if counts.is_empty() { String::new() } else { format!(": {}", counts.join(", ")) };
+    output.line(format_args!("{style}{word}{style:#}: {histories}{counts}{others}"))
 }
 
 /// A history as one JSON object.
