@@ -54,7 +54,12 @@ pub(crate) trait CodeObserver: Send + Sync {
 
 /// For a system that can be checked more strictly than by repeating a run.
 pub(crate) trait DeterminismCheck: Send + Sync {
-    fn run_again(&self, scenario: &Scenario, seed: u64, settings: Settings<'_>) -> RunReport;
+    fn run_again(
+        &self,
+        scenario: &Scenario,
+        random: &mut Randomness,
+        settings: Settings<'_>,
+    ) -> (RunReport, Recording);
     fn first_difference(&self, scenario: &Scenario, seed: u64, settings: Settings<'_>) -> Option<String>;
 }
 
@@ -154,13 +159,13 @@ impl Simulator {
 
     /// The same run, to verify determinism. A system in another process gets one process per node this time.
     pub(crate) fn simulate_again(&self, scenario: &Scenario, seed: u64) -> RunReport {
-        match &self.determinism_check {
-            Some(check) => {
-                let report = check.run_again(scenario, seed, self.settings(Options::default()));
-                RunReport { seed, system: self.system.name.clone(), ..report }
-            }
-            None => self.simulate(scenario, seed),
-        }
+        let Some(check) = self.determinism_check.clone() else { return self.simulate(scenario, seed) };
+        // Only the processes differ. This run must skip the same starts as the first, and make the same assumptions.
+        let run: Arc<Run> =
+            Arc::new(move |scenario, random, settings| check.run_again(scenario, random, settings));
+        Self { run, ..self.clone() }
+            .simulate_with(scenario, Randomness::seeded(seed), seed, Options::default())
+            .0
     }
 
     /// For a system in another process, the first output that differs when the inputs of this run are sent again, with the

@@ -13,6 +13,7 @@ use crate::base::time::Span;
 use crate::base::version::Version;
 use crate::engine::report::RunReport;
 use crate::engine::run::Settings;
+use crate::engine::trace::Recording;
 use crate::scenarios::Scenario;
 use crate::scenarios::model::{Action, TimelineEvent, Workload};
 use crate::scenarios::scalar::Target;
@@ -54,9 +55,13 @@ impl DeterminismFailure {
 type Difference = Option<(usize, String)>;
 
 impl DeterminismCheck for ProcessSystem {
-    fn run_again(&self, scenario: &Scenario, seed: u64, settings: Settings<'_>) -> RunReport {
-        let connection = self.connect(scenario, Placement::ProcessPerNode);
-        self.run(connection, scenario, &mut Randomness::seeded(seed), settings).0
+    fn run_again(
+        &self,
+        scenario: &Scenario,
+        random: &mut Randomness,
+        settings: Settings<'_>,
+    ) -> (RunReport, Recording) {
+        self.run(self.connect(scenario, Placement::ProcessPerNode), scenario, random, settings)
     }
 
     fn first_difference(&self, scenario: &Scenario, seed: u64, settings: Settings<'_>) -> Option<String> {

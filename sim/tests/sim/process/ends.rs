@@ -270,7 +270,7 @@ fn a_supervisor_skips_only_starts_that_would_have_failed() {
             "name = 'test'\ncluster_sizes = [1]\nsupervised = true\nstart = '{script}'\n{operations}"
         );
         fs::write(directory.path("seaworthy.toml"), keys).unwrap();
-        let result = directory.run("run x.json --format json").expect(code, "");
+        let result = directory.run("run x.json --format json --verify-determinism").expect(code, "");
         json(&result.stdout)
     };
     let never =
