@@ -134,11 +134,7 @@ impl Simulator {
                 output::set_quiet(arguments.quiet);
                 #[cfg(feature = "process")]
                 arguments.system.complete(&arguments.command, self.system().program.is_none());
-                #[cfg(feature = "process")]
-                if arguments.system.system.is_none()
-                    && self.system().program.is_some()
-                    && let Some(advice) = advice::for_unused_system(&typed, &matches)
-                {
+                if let Some(advice) = advice::for_unused_system(&typed, &matches) {
                     output::note(format_args!("without --system, this tests the built-in Raft. {advice}"));
                 }
                 #[cfg(feature = "process")]

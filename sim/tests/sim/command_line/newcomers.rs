@@ -114,7 +114,11 @@ fn a_command_that_may_not_do_what_was_meant_says_so() {
         .expect(0, note)
         .expect(0, "try: seaworthy --system redis.toml sweep --runs 1");
     assert!(!directory.run("sweep calm.json --runs 1").expect(0, "ok").stderr.contains(note));
-    fs::remove_file(directory.path("redis.toml")).unwrap();
+    fs::write(directory.path("seaworthy.toml"), "start = 1").unwrap();
+    for sweep in ["sweep", "--system missing.toml sweep"] {
+        assert!(!directory.run(sweep).expect(2, ".toml").stderr.contains(note));
+    }
+    ["seaworthy.toml", "redis.toml"].iter().for_each(|file| fs::remove_file(directory.path(file)).unwrap());
     directory.run("sweep --runs 1").expect(0, "try: seaworthy new --compose compose.yaml");
     fs::remove_file(directory.path("compose.yaml")).unwrap();
     assert!(!directory.run("sweep --runs 1").expect(0, "ok").stderr.contains(note));

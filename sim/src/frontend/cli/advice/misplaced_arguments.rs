@@ -5,6 +5,7 @@ use super::file_kind::FileKind;
 use super::meant_file::{meant_by, systems_in};
 use super::typed_command::TypedCommand;
 use crate::base::safe_text::path_argument;
+use crate::frontend::cli::arguments::DEFAULT_FILE;
 use crate::frontend::cli::arguments::definition::{definition, systems};
 use crate::frontend::cli::commands::list;
 use crate::output::artifact::program_of;
@@ -136,8 +137,12 @@ fn for_compose<'a>(typed: &TypedCommand<'a>, matches: &ArgMatches) -> Option<Adv
 
 /// For a sweep of the built-in system: the command that would test the system in the current folder.
 pub(crate) fn for_unused_system<'a>(typed: &TypedCommand<'a>, matches: &ArgMatches) -> Option<Advice<'a>> {
-    matches.subcommand_matches("sweep")?;
-    arguments(matches).filter(|(_, scenarios)| scenarios.is_empty())?;
+    let has_system = typed.system.program.is_none()
+        || systems(matches).next().is_some()
+        || Path::new(DEFAULT_FILE).is_file();
+    if has_system || matches.subcommand_name() != Some("sweep") || !arguments(matches)?.1.is_empty() {
+        return None;
+    }
     let (file, kind) = systems_in(Path::new(""), typed.system).into_iter().next()?;
     let words = kind.words(&file);
     let right = if kind == FileKind::SystemFile { typed.insert(0, &words) } else { typed.other(&words) };
