@@ -22,7 +22,7 @@ spec:
       automountServiceAccountToken: false
       containers:
         - name: sweep
-          image: registry.example.com/seaworthy:0.1.6 # Your build of the Containerfile.
+          image: registry.example.com/seaworthy:0.1.7 # Your build of the Containerfile.
           # The log mixes both outputs, so --quiet keeps progress out of the result.
           args: [sweep, --seeds=0..0, --swarm-seeds=10000, --shard=auto/16, --jobs=4, --format=json, --quiet]
           resources:

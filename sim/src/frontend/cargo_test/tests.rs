@@ -38,7 +38,7 @@ fn a_failure_names_the_property_the_seed_and_the_command() {
     let shown = failure.replace(&*out.path().canonicalize().unwrap().to_string_lossy(), "OUT");
     insta::assert_snapshot!(shown, @r#"
         VIOLATION election_safety at 3.39s (step 12): n1@3 and n2@3 both lead
-        seed 5 · scenario sample · fingerprint 00c0ffee00000005 · seaworthy 0.1.6
+        seed 5 · scenario sample · fingerprint 00c0ffee00000005 · seaworthy 0.1.7
 
         Shrunk to 1 node, 0 faults, 0 operations, 0 events:
         election_safety at 3.39s (step 12): n1@3 and n2@3 both lead

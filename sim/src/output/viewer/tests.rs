@@ -325,7 +325,7 @@ fn the_data_has_the_documented_fields() {
           "schema_version": 0,
           "seed": "7",
           "verdict": "ok",
-          "version": "0.1.6",
+          "version": "0.1.7",
           "why": null,
           "wrong": null
         }

@@ -54,7 +54,7 @@ impl fmt::Display for WithEvidence<FoundViolation> {
     }
 }
 
-/// The line that identifies a run: `seed 7 · scenario x · fingerprint 00c0ffee00c0ffee · seaworthy 0.1.6`.
+/// The line that identifies a run: `seed 7 · scenario x · fingerprint 00c0ffee00c0ffee · seaworthy 0.1.7`.
 pub fn run_identity(report: &RunReport) -> String {
     format!(
         "seed {} · scenario {} · fingerprint {} · seaworthy {VERSION}",
