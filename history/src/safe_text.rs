@@ -2,8 +2,8 @@
 //!
 //! The simulator and the server use it, too. It is no part of the stable interface.
 
+use crate::shell::Shell;
 use std::borrow::Cow;
-use std::fmt::Write;
 
 /// After these, `[` begins a command of GitHub Actions, Azure Pipelines or TeamCity, anywhere in a line.
 const COMMAND_STARTS: [&str; 3] = ["##", "##vso", "##teamcity"];
@@ -50,26 +50,7 @@ pub fn shortened(text: &str, length: usize) -> String {
     format!("{start}…{end}")
 }
 
-/// Quotes `text`, if necessary, so that a shell reads it as one word.
+/// Quotes `text`, if necessary, so that this system's shell reads it as one word.
 pub fn shell_quoted(text: &str) -> String {
-    let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_./@:+=,".contains(c);
-    if !text.is_empty() && text.chars().all(is_plain) {
-        return text.to_owned();
-    }
-    let quoted = format!("'{}'", text.replace('\'', r"'\''"));
-    if !text.contains(is_unprintable) && safe_text(&quoted) == quoted {
-        return quoted;
-    }
-    // Not every shell has `$'…'`. The output of a command loses the line breaks at its end.
-    let (start, line_breaks) = text.split_at(text.trim_end_matches('\n').len());
-    let mut format = String::new();
-    for byte in start.bytes() {
-        match char::from(byte) {
-            '-' if format.is_empty() => format.push_str(r"\055"),
-            character if is_plain(character) => format.push(character),
-            _ => write!(format, "\\{byte:03o}").expect("a string takes any text"),
-        }
-    }
-    let end = if line_breaks.is_empty() { String::new() } else { format!("'{line_breaks}'") };
-    format!("\"$(printf '{format}')\"{end}")
+    Shell::NATIVE.word(text)
 }

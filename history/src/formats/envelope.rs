@@ -164,8 +164,9 @@ impl Envelope {
         match self.first.replace(name.to_owned()) {
             Some(first) if first != name || self.shared().next().is_none() => {
                 let help = format!(
-                    "choose one, such as --column operations={}, or take all as one history with --column operations='*'",
-                    shell_quoted(&first)
+                    "choose one, such as --column operations={}, or take all as one history with --column operations={}",
+                    shell_quoted(&first),
+                    shell_quoted("*")
                 );
                 Err(Mistake::new(at, format!("{name:?} is a second list of operations"), help))
             }

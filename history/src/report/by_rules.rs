@@ -4,6 +4,7 @@ use super::rules::Rules;
 use super::{Counterexample, Report, ReportedVerdict, SHOWN_MAX, ShownOperation};
 use crate::formats::History;
 use crate::models::ListAccess;
+use crate::safe_text::shell_quoted;
 use crate::workloads::{Anomaly, Answer, Checker, Command, Rule, Workload};
 use crate::{Budget, CycleStep, Operation, Outcome};
 use std::collections::BTreeSet;
@@ -92,7 +93,10 @@ impl<C, A> Recording<'_, C, A> {
             } else if passes && !checker.was_tested(workload) {
                 Some(format!("no answer has tested the workload `{name}`, so any system would pass"))
             } else if passes && workload == Workload::Lock && self.times.is_none() {
-                Some("without times that have a unit, as with `--unit '*=ms'`, a grant during a lease goes unnoticed".to_owned())
+                Some(format!(
+                    "without times that have a unit, as with `--unit {}`, a grant during a lease goes unnoticed",
+                    shell_quoted("*=ms")
+                ))
             } else if passes && workload == Workload::Log && self.receives_without_subscribe() {
                 Some("a process has a `receive` but no `subscribe`, so its gaps and repetitions go unnoticed".to_owned())
             } else {

@@ -127,8 +127,10 @@ impl RecordReader {
         let stated = date.map(|_| Unit::NANOSECOND).or(stated);
         clock.has_unit_field |= unit_beside.is_some();
         if let Some(beside) = beside.filter(|_| clock.has_unit_field && stated.is_none() && span.is_none()) {
-            let help =
-                "write s, ms, us or ns, or name the unit of all times that state none, such as --unit '*=ms'";
+            let help = format!(
+                "write s, ms, us or ns, or name the unit of all times that state none, such as --unit {}",
+                shell_quoted("*=ms")
+            );
             let message = format!("unknown unit in the field {:?}", self.names.name(beside.field));
             return Err(Mistake::new(beside.at, message, help));
         }

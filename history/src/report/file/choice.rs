@@ -4,6 +4,7 @@ use super::{Convention, FileOptions};
 use crate::Value;
 use crate::formats::{EventKind, Role, Unit, ValueMeaning};
 use crate::safe_text::shell_quoted;
+use crate::shell::Shell;
 use std::fmt;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -69,7 +70,7 @@ impl fmt::Display for Choice {
                     ValueMeaning::named().find(|(named, _)| named == meaning).map_or("", |(_, name)| name);
                 write!(f, "--value {name}={}", shell_quoted(word))
             }
-            Self::Unit(name, unit) => write!(f, "--unit {}={}", shell_quoted(name), unit.name()),
+            Self::Unit(name, unit) => write!(f, "--unit {}", Shell::NATIVE.pair(name, unit.name())),
             Self::Initial(Value::Text(text)) => write!(f, "--initial {}", shell_quoted(text)),
             Self::Initial(value) => write!(f, "--initial {value}"),
             Self::UnknownInitial => write!(f, "--unknown-initial"),

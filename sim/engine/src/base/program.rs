@@ -1,5 +1,6 @@
 //! The name of the program that runs, for the commands that reports suggest.
 
+use super::safe_text::Shell;
 use std::sync::OnceLock;
 
 static COMMAND: OnceLock<String> = OnceLock::new();
@@ -26,5 +27,6 @@ pub fn test_name() -> String {
 
 /// The command that runs a seed of a test.
 pub fn command_of_test(test: &str, seed: u64) -> String {
-    format!("SEAWORTHY_SEED={seed} cargo test {test}").trim_end().to_owned()
+    let command = format!("cargo test {test}");
+    Shell::NATIVE.with_variable("SEAWORTHY_SEED", &seed.to_string(), command.trim_end())
 }

@@ -2,12 +2,17 @@
 
 pub use seaworthy_history::safe_text::shell_quoted;
 pub use seaworthy_history::safe_text::{is_unprintable, safe_text};
+pub use seaworthy_history::shell::Shell;
 use std::path::Path;
 
 /// [`shell_quoted`] for the path in a suggested command, which must not look like an option.
 pub fn path_argument(path: impl AsRef<Path>) -> String {
-    let path = path.as_ref().to_string_lossy();
-    shell_quoted(&if path.starts_with('-') && path != "-" { format!("./{path}").into() } else { path })
+    Shell::NATIVE.path(&path.as_ref().to_string_lossy())
+}
+
+/// A path with forward slashes, so that a report or a saved file reads the same on every system.
+pub fn portable_path(path: impl AsRef<Path>) -> String {
+    Shell::NATIVE.portable_path(&path.as_ref().to_string_lossy())
 }
 
 /// A value as a part of one line, so that it cannot pass for a line of the report.

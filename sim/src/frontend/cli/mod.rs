@@ -24,11 +24,12 @@ mod advice;
 
 use crate::base::catch_panic::catch_panic;
 use crate::base::program::{program, set_program};
+use crate::base::safe_text::Shell;
 use crate::base::safe_text::{path_argument, safe_text};
 use crate::frontend::cli::terminal::output::stderr_line;
 use crate::frontend::system::{Simulated, System};
 use crate::interface::replica::InjectedBug;
-use crate::output::artifact::{ArtifactError, shell_quoted};
+use crate::output::artifact::ArtifactError;
 use crate::search::shrink::ShrinkError;
 use crate::search::sweep::{Source, SourceError, skipped_paths};
 use crate::simulator::Simulator;
@@ -113,7 +114,8 @@ impl Simulator {
     /// code before this call runs in both processes, unless `SEAWORTHY_SINGLE_PROCESS` is set.
     pub fn main(&self) -> ExitCode {
         // The program of a user is rarely installed, so that suggested commands need its path.
-        let path = || shell_quoted(&std::env::args_os().next().unwrap_or_default().to_string_lossy());
+        let path =
+            || Shell::NATIVE.program(&std::env::args_os().next().unwrap_or_default().to_string_lossy());
         let variable = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
         let name = variable("SEAWORTHY_COMMAND")
             .unwrap_or_else(|| self.system().program.map_or_else(path, str::to_owned));

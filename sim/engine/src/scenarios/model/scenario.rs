@@ -7,7 +7,7 @@ use super::{
 use crate::base::capabilities::Feature;
 use crate::base::host_fault::HostFault;
 use crate::base::property::Property;
-use crate::base::safe_text::shell_quoted;
+use crate::base::safe_text::Shell;
 use crate::base::service::CalmCluster;
 use crate::base::short_text::printable;
 use crate::base::time::Span;
@@ -168,10 +168,11 @@ impl Scenario {
         })
     }
 
-    /// Each as `NAME=value`, as a shell would take it.
+    /// Each as `NAME=value`, as the server's shell would take it.
     pub fn named_settings(&self) -> Vec<String> {
-        let named =
-            |(name, value): (&String, &String)| printable(&format!("{name}={}", shell_quoted(value)), 200);
+        let named = |(name, value): (&String, &String)| {
+            printable(&format!("{name}={}", Shell::Posix.word(value)), 200)
+        };
         self.settings.iter().map(named).collect()
     }
 

@@ -23,7 +23,7 @@ use super::ProcessSystem;
 use super::code_observer::HostObserver;
 use super::hello::Hello;
 use crate::base::invalid_field::InvalidField;
-use crate::base::safe_text::shell_quoted;
+use crate::base::safe_text::Shell;
 use crate::scenarios::{Diagnostics, Problem};
 use document::Document;
 use seaworthy_protocol::commands::{COMMANDS_VARIABLE, Commands, HELLO_VARIABLE, TRACE_VARIABLE};
@@ -123,9 +123,10 @@ impl SystemFile {
         let variables = [hello, (name, commands)]
             .into_iter()
             .chain(self.traces_calls.then(|| (TRACE_VARIABLE, "1".into())));
-        let variables =
-            String::from_iter(variables.map(|(name, value)| format!("{name}={} ", shell_quoted(&value))));
-        let [program, path] = [&*program.to_string_lossy(), &self.path].map(shell_quoted);
+        let variables = String::from_iter(
+            variables.map(|(name, value)| format!("{name}={} ", Shell::Posix.word(&value))),
+        );
+        let [program, path] = [&*program.to_string_lossy(), &self.path].map(|word| Shell::Posix.word(word));
         let command = format!("{variables}exec {program} {HOST_ARGUMENT} {path}");
         let mut system = ProcessSystem::start_named(&self.path, &command, self.timeout).map_err(|error| {
             let remedy =
@@ -145,7 +146,7 @@ impl SystemFile {
 fn passable(commands: String) -> io::Result<String> {
     // Linux limits an argument of a program to 128 KiB, and `hello` is in the same one.
     #[cfg(unix)]
-    if 64 << 10 < shell_quoted(&commands).len() {
+    if 64 << 10 < Shell::Posix.word(&commands).len() {
         use std::io::Write;
         use std::os::fd::IntoRawFd;
         let mut file = tempfile::tempfile()?;

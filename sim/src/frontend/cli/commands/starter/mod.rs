@@ -3,7 +3,7 @@
 mod rust_crate;
 
 use super::sdk_files::{self, SdkFiles};
-use crate::base::safe_text::path_argument;
+use crate::base::safe_text::{Shell, path_argument};
 use crate::frontend::cli::arguments::new::{Kind, Language, NewArguments};
 use crate::frontend::cli::{Error, Exit, Output};
 use std::fs;
@@ -53,24 +53,28 @@ pub(crate) fn create(arguments: &NewArguments, output: &mut Output) -> Result<Ex
         .and_then(|()| fs::create_dir(folder))
         .and_then(|()| sdk_files::write(folder, &files))
         .map_err(|error| Error::Input(format!("cannot create {shown}: {error}")))?;
+    let enter = Shell::NATIVE.change_folder(&folder.to_string_lossy());
+    let in_folder = |commands: &[&str]| Shell::NATIVE.sequence(&[&[&*enter], commands].concat());
     let of_program =
-        arguments.program.then_some("seaworthy process check && seaworthy sweep --max-failures 1");
-    if let Some(test_command) = of_program.or(starter.map(|starter| starter.test_command)) {
+        arguments.program.then_some(&["seaworthy process check", "seaworthy sweep --max-failures 1"][..]);
+    if let Some(test_commands) = of_program.or(starter.map(|starter| starter.test_commands)) {
         let (node, _) =
             files.iter().find(|(_, text)| text.contains("The bug:")).expect("a starter has a bug");
         output.line(format_args!("wrote {shown}; its protocol in {node} has a bug. To find it:"))?;
-        output.line(format_args!("cd {shown} && {test_command}"))?;
+        output.line(in_folder(test_commands))?;
     } else {
         let node = match kind {
             _ if arguments.server => "src/store.rs",
             Kind::Raft => "src/raft.rs",
             Kind::Linearizable | Kind::Convergent => "src/lib.rs",
         };
-        output.line(format_args!(
-            "wrote {shown}; its protocol in {node} has a bug. To find it, by a sweep or by the fuzzer:"
-        ))?;
-        output.line(format_args!("cd {shown} && cargo run -- sweep --max-failures 1"))?;
-        output.line(format_args!("cd {shown} && cargo fuzz run --sanitizer none message_orders"))?;
+        let means = if cfg!(unix) { ", by a sweep or by the fuzzer" } else { "" };
+        output.line(format_args!("wrote {shown}; its protocol in {node} has a bug. To find it{means}:"))?;
+        output.line(in_folder(&["cargo run -- sweep --max-failures 1"]))?;
+        // libFuzzer has not been tried on Windows, where it probably does not link without a sanitizer.
+        if cfg!(unix) {
+            output.line(in_folder(&["cargo fuzz run --sanitizer none message_orders"]))?;
+        }
     }
     output.flush()?;
     Ok(Exit::Ok)
@@ -82,20 +86,20 @@ struct SdkStarter {
     sdk: SdkFiles,
     /// Where the project has its copy of the SDK.
     sdk_folder: &'static str,
-    test_command: &'static str,
+    test_commands: &'static [&'static str],
 }
 
 impl SdkStarter {
     fn of(language: Language) -> Option<Self> {
-        let (sdk, sdk_folder, test_command) = match language {
+        let (sdk, sdk_folder, test_commands): (_, _, &[_]) = match language {
             Language::Rust => return None,
             // Python imports a package that lies beside the script.
-            Language::Python => (sdk_files::PYTHON, "", "pip install pytest && pytest"),
-            Language::Typescript => (sdk_files::TYPESCRIPT, "seaworthy-sdk/", "npm install && npm test"),
-            Language::Go => (sdk_files::GO, "seaworthy-sdk/", "go test ./..."),
-            Language::Java => (sdk_files::JAVA, "seaworthy-sdk/", "mvn -q test"),
+            Language::Python => (sdk_files::PYTHON, "", &["pip install pytest", "pytest"]),
+            Language::Typescript => (sdk_files::TYPESCRIPT, "seaworthy-sdk/", &["npm install", "npm test"]),
+            Language::Go => (sdk_files::GO, "seaworthy-sdk/", &["go test ./..."]),
+            Language::Java => (sdk_files::JAVA, "seaworthy-sdk/", &["mvn -q test"]),
         };
-        Some(Self { sdk, sdk_folder, test_command })
+        Some(Self { sdk, sdk_folder, test_commands })
     }
 
     /// The path and the text of each file of the project `name`. `of_kind` is the folder below `starter`.
