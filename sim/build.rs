@@ -1,8 +1,9 @@
 //! Writes the lists of the bundled scenarios and of the SDKs' files, whose texts are compiled into the library, and finds out
 //! where cargo got these sources, for `seaworthy new --system`.
 //!
-//! A package holds only the files below its crate. So `included/` has a symbolic link to each file from elsewhere that is
-//! compiled in, and `cargo package` replaces the links by copies.
+//! A package holds only the files below its crate. So each file from elsewhere that is compiled in needs a symbolic link in
+//! `included/`, under its path in the repository, and `cargo package` replaces the links with copies. A clone reads the
+//! originals instead, because Git for Windows does not create links by default.
 
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
@@ -10,21 +11,18 @@ use std::{env, fs, io};
 
 fn main() -> io::Result<()> {
     let manifest = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR").expect("cargo sets it"));
-    let root = manifest.join("included/scenarios");
+    let included = included_root(&manifest);
+    let root = included.join("scenarios");
     println!("cargo::rerun-if-changed=build.rs");
     println!("cargo::rustc-env=SEAWORTHY_ORIGIN={}", origin(&manifest));
+    println!("cargo::rustc-env=SEAWORTHY_INCLUDED={}", included.display());
     let mut files = Vec::new();
     if root.is_dir() {
         // A folder's own time changes when a file comes or goes; cargo looks at all that lies below.
         println!("cargo::rerun-if-changed={}", root.display());
         find(&root, "", &mut files)?;
     }
-    assert!(
-        !files.is_empty(),
-        "there are no scenarios in {}. In a clone it is a symbolic link to scenarios/, which needs \
-         `git clone -c core.symlinks=true` on Windows",
-        root.display()
-    );
+    assert!(!files.is_empty(), "there are no scenarios in {}", root.display());
     files.sort();
 
     let mut list = String::from("&[\n");
@@ -38,10 +36,17 @@ fn main() -> io::Result<()> {
     fs::write(out.join("bundled.rs"), list)?;
 
     for list in ["python/files", "typescript/files", "java/files", "go/files", "go/tool-files"] {
-        let code = sdk_files(&manifest.join(format!("included/sdk/{list}.txt")))?;
+        let code = sdk_files(&included.join(format!("sdk/{list}.txt")))?;
         fs::write(out.join(format!("{}.rs", list.replace('/', "-"))), code)?;
     }
     Ok(())
+}
+
+/// The folder that holds the files from outside this crate: `included/` in a package, and the repository's root in a clone.
+fn included_root(manifest: &Path) -> PathBuf {
+    let included = manifest.join("included");
+    let has_copies = included.join("scenarios").symlink_metadata().is_ok_and(|entry| entry.is_dir());
+    if has_copies { included } else { manifest.parent().expect("the crate is in a clone").to_owned() }
 }
 
 /// A slice with the path and the text of each file that `list` names. The folder itself is not watched, because each

@@ -1,4 +1,5 @@
-//! How much work a long test does. The tests of other packages have a link to this file.
+//! How much work a long test does. The original is `tests/amount.rs`. Published packages contain a copy, which
+//! `INSTA_UPDATE=always cargo test --test source_rules copies` updates.
 
 #![allow(clippy::disallowed_methods, reason = "it chooses the runs, and no run sees it")]
 #![allow(dead_code, reason = "not every test program needs all of it")]

@@ -1,4 +1,5 @@
-//! What a test does if the machine lacks something that it needs. `tests/skip/mod.rs` of each crate is a link to this file.
+//! What a test does if the machine lacks something that it needs. The original is `tests/skip.rs`. Published packages
+//! contain a copy, which `INSTA_UPDATE=always cargo test --test source_rules copies` updates.
 
 #![allow(dead_code, reason = "each test program uses a part of this module")]
 

@@ -1,6 +1,7 @@
 //! The command line: what users type, and what the program prints.
 
 #[cfg(feature = "simulator")]
+#[path = "../../tests/script_interface.rs"]
 mod script_interface;
 mod server_process;
 

@@ -1,6 +1,6 @@
 //! Tells the engine whether it is optimized enough to run the replicas of other crates.
 
-fn main() {
+pub(crate) fn main() {
     println!("cargo::rerun-if-changed=build.rs");
     println!("cargo::rustc-check-cfg=cfg(shared_world)");
     // At a lower level, a world here would be up to twice as slow as one in an optimized crate of the user.

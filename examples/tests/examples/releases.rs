@@ -1,7 +1,7 @@
 //! What the examples of a release stored, in `tests/released`, opens whole, and scripts for them keep working.
 
 #[cfg(unix)]
-#[path = "../script_interface/mod.rs"]
+#[path = "../../../tests/script_interface.rs"]
 mod script_interface;
 
 use crate::command_line::run;

@@ -2,6 +2,7 @@
 //!
 //! `HISTORIES=1000000 cargo test --release -p seaworthy-history --test random_histories` checks that many per model.
 
+#[path = "../layouts/amount.rs"]
 mod amount;
 mod erased;
 mod explanation;

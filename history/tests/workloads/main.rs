@@ -1,5 +1,6 @@
 //! The checkers of workloads: each rule, each weaker promise, and random histories beside other judges.
 
+#[path = "../layouts/amount.rs"]
 mod amount;
 #[path = "../random_histories/random.rs"]
 mod random;

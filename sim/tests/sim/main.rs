@@ -1,11 +1,12 @@
 //! Tests of the library and of the program `seaworthy` from outside. They are one program, because each would compile
 //! the generic code and link again.
 
+#[path = "../../../tests/amount.rs"]
 mod amount;
 mod generated_files;
 mod program;
 mod test_directory;
-#[path = "../skip/mod.rs"]
+#[path = "../../../tests/skip.rs"]
 mod skip;
 
 mod scenarios;

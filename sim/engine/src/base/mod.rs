@@ -41,4 +41,5 @@ pub mod excuse;
 pub(crate) mod health;
 
 #[cfg(test)]
+#[path = "../../../../tests/amount.rs"]
 pub(crate) mod amount;

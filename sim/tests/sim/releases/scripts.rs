@@ -2,7 +2,7 @@
 
 #![cfg(unix)]
 
-#[path = "../../script_interface/mod.rs"]
+#[path = "../../../../tests/script_interface.rs"]
 mod script_interface;
 
 use crate::program::{CommandResult, PROGRAM, shell};

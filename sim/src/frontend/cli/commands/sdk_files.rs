@@ -12,6 +12,14 @@ macro_rules! listed_in {
     };
 }
 
+/// The text of a file outside this crate, by its path in the repository. It needs a link in `included/`; `build.rs` says why.
+macro_rules! included {
+    ($path:literal) => {
+        include_str!(concat!(env!("SEAWORTHY_INCLUDED"), "/", $path))
+    };
+}
+pub(super) use included;
+
 pub(super) static PYTHON: SdkFiles = listed_in!("python-files");
 pub(super) static TYPESCRIPT: SdkFiles = listed_in!("typescript-files");
 pub(super) static JAVA: SdkFiles = listed_in!("java-files");
@@ -20,13 +28,13 @@ pub(super) static GO: SdkFiles = listed_in!("go-files");
 #[cfg(all(unix, feature = "cli"))]
 pub(super) static GO_TOOL: SdkFiles = listed_in!("go-tool-files");
 
-pub(super) const SYSTEM_SCHEMA: &str = include_str!("../../../../included/system.schema.json");
+pub(super) const SYSTEM_SCHEMA: &str = included!("linux/system.schema.json");
 
 /// The starter with a system file.
 pub(super) static PROGRAM_STARTER: SdkFiles = &[
-    ("seaworthy.toml", include_str!("../../../../included/program_starter/seaworthy.toml")),
-    ("server.py", include_str!("../../../../included/program_starter/server.py")),
-    ("client.py", include_str!("../../../../included/program_starter/client.py")),
+    ("seaworthy.toml", included!("linux/starter/seaworthy.toml")),
+    ("server.py", included!("linux/starter/server.py")),
+    ("client.py", included!("linux/starter/client.py")),
     ("system.schema.json", SYSTEM_SCHEMA),
     (".gitignore", "/seaworthy.out\n"),
 ];

@@ -151,7 +151,7 @@ mod tests {
 
     /// The parts of the specification for a Raft, and for other systems.
     fn parts() -> (&'static str, &'static str) {
-        include_str!("../../../../included/process-protocol.md")
+        include_str!(concat!(env!("SEAWORTHY_INCLUDED"), "/docs/process-protocol.md"))
             .split_once("\n## Systems other than Raft")
             .unwrap()
     }

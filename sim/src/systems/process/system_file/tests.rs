@@ -29,7 +29,7 @@ fn mistakes(text: &str) -> Vec<String> {
 
 #[test]
 fn the_stored_schema_matches_the_keys() {
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/included/system.schema.json");
+    let path = concat!(env!("SEAWORTHY_INCLUDED"), "/linux/system.schema.json");
     let expected = format!("{:#}\n", *schema::SCHEMA);
     if std::env::var_os("INSTA_UPDATE").is_some_and(|value| value == "always") {
         std::fs::write(path, &expected).unwrap();

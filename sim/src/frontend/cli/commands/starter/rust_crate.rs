@@ -2,12 +2,13 @@
 
 use crate::frontend::cli::Error;
 use crate::frontend::cli::arguments::new::Kind;
+use crate::frontend::cli::commands::sdk_files::included;
 use crate::frontend::cli::terminal::output;
 use std::path::Path;
 
-macro_rules! included {
+macro_rules! template {
     ($path:literal) => {
-        include_str!(concat!("../../../../../included/", $path))
+        include_str!(concat!("../../../../../included/template/", $path))
     };
 }
 
@@ -38,22 +39,25 @@ pub(super) fn files(name: &str, kind: Kind, is_server: bool) -> Result<Vec<(Stri
     let of_server =
         format!("\nseaworthy-tokio = {{ {tokio}, features = [\"axum\", \"hyper\"] }}{SERVER_LIBRARIES}");
     let (system, protocol, test, dependencies) = match kind {
-        _ if is_server => (
-            "\"axum-store\"",
-            included!("tokio_starter/lib.rs"),
-            included!("template/server.rs"),
-            &*of_server,
+        _ if is_server => {
+            ("\"axum-store\"", included!("tokio/starter/lib.rs"), template!("server.rs"), &*of_server)
+        }
+        Kind::Linearizable => (
+            "\"primary-backup\"",
+            included!("examples/src/primary_backup.rs"),
+            template!("simulation.rs"),
+            "",
         ),
-        Kind::Linearizable => {
-            ("\"primary-backup\"", included!("primary_backup.rs"), included!("template/simulation.rs"), "")
-        }
-        Kind::Raft => {
-            ("\"small-raft\"", included!("raft_starter/mod.rs"), included!("template/raft/simulation.rs"), "")
-        }
+        Kind::Raft => (
+            "\"small-raft\"",
+            included!("examples/src/raft_starter/mod.rs"),
+            template!("raft/simulation.rs"),
+            "",
+        ),
         Kind::Convergent => (
             "\"gossip-counter\"",
-            included!("gossip_counter.rs"),
-            included!("template/convergence.rs"),
+            included!("examples/src/gossip_counter.rs"),
+            template!("convergence.rs"),
             DERIVES,
         ),
     };
@@ -66,13 +70,13 @@ pub(super) fn files(name: &str, kind: Kind, is_server: bool) -> Result<Vec<(Stri
         )));
     }
     let files = [
-        ("Cargo.toml", included!("template/manifest.toml")),
-        (".cargo/config.toml", included!("template/config.toml")),
+        ("Cargo.toml", template!("manifest.toml")),
+        (".cargo/config.toml", template!("config.toml")),
         ("src/lib.rs", protocol),
-        ("src/main.rs", included!("template/main.rs")),
+        ("src/main.rs", template!("main.rs")),
         ("tests/simulation.rs", test),
-        ("fuzz/Cargo.toml", included!("template/fuzz/manifest.toml")),
-        ("fuzz/fuzz_targets/message_orders.rs", included!("template/fuzz/message_orders.rs")),
+        ("fuzz/Cargo.toml", template!("fuzz/manifest.toml")),
+        ("fuzz/fuzz_targets/message_orders.rs", template!("fuzz/message_orders.rs")),
         (".gitignore", "/target\n/seaworthy.out\n/fuzz/target\n/fuzz/artifacts\n/fuzz/coverage\n"),
     ];
     let values = [
@@ -83,10 +87,10 @@ pub(super) fn files(name: &str, kind: Kind, is_server: bool) -> Result<Vec<(Stri
         (system, &format!("{name:?}")),
     ];
     let further: &[_] = match kind {
-        _ if is_server => &[("src/store.rs", included!("tokio_starter/store.rs"))],
+        _ if is_server => &[("src/store.rs", included!("tokio/starter/store.rs"))],
         Kind::Raft => &[
-            ("src/raft.rs", included!("raft_starter/raft.rs")),
-            ("scenarios/longer-log.json", included!("template/raft/longer-log.json")),
+            ("src/raft.rs", included!("examples/src/raft_starter/raft.rs")),
+            ("scenarios/longer-log.json", template!("raft/longer-log.json")),
         ],
         Kind::Linearizable | Kind::Convergent => &[],
     };

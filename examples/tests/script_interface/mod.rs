@@ -1,1 +1,0 @@
-../../../tests/script_interface.rs

@@ -1,0 +1,1 @@
+../../../../examples/src/gossip_counter.rs

@@ -1,0 +1,1 @@
+../../../../examples/src/primary_backup.rs

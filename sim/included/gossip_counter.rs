@@ -1,1 +1,0 @@
-../../examples/src/gossip_counter.rs

@@ -1,1 +1,0 @@
-../../examples/src/primary_backup.rs
