@@ -107,6 +107,7 @@ jobs:
           - { release: d74d3336, program: seaworthy-server }
           - { release: 280ac651, program: seaworthy-server }
           - { release: 22c8f7f2, program: seaworthy-server }
+          - { release: 6dab60a3, program: seaworthy-server }
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     permissions:

@@ -12,7 +12,7 @@ import (
 	"seaworthy/go/lab/settings"
 )
 
-// These tests have the commands, flags and defaults of 0.1.2 to 0.1.5, on which scripts rely. Add cases, and change none.
+// These tests have the commands, flags and defaults of 0.1.2 to 0.1.6, on which scripts rely. Add cases, and change none.
 
 func TestTheHelpHasTheReleasedFlags(t *testing.T) {
 	for command, patterns := range map[string][]string{
