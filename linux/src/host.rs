@@ -2,6 +2,7 @@
 
 use crate::blocks::describe_code;
 use crate::driver::{Driver, Launch};
+use crate::emulator;
 use crate::io;
 use crate::kernel::Kernel;
 use crate::outcome::Stop;
@@ -18,7 +19,7 @@ use std::process::ExitCode;
 /// Call it first in `main`: programs replace the memory at low addresses, where a static may have put its blocks.
 pub fn main() -> ExitCode {
     if let Err(error) = heap::share() {
-        return fail(&error);
+        return reject_machine(error);
     }
     confinement::leave_addresses_of_programs();
     let launch = match Launch::of(std::env::args_os().skip(1).collect()) {
@@ -27,7 +28,7 @@ pub fn main() -> ExitCode {
     };
     // Before `hello`, so that a machine which cannot run programs fails at once and not in each run.
     if let Err(error) = confinement::confine() {
-        return fail(&error);
+        return reject_machine(error);
     }
     let clock = match vdso::install() {
         Ok(clock) => clock,
@@ -80,6 +81,11 @@ pub fn main() -> ExitCode {
     }
     drop(start);
     turns::take_turns(kernel, Kernel::run)
+}
+
+/// Under an emulator, whichever check fails first is only a symptom, so the user is told about the emulator instead.
+fn reject_machine(error: String) -> ExitCode {
+    fail(&emulator::explanation().unwrap_or(error))
 }
 
 fn fail(error: &str) -> ExitCode {

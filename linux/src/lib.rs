@@ -9,6 +9,7 @@
 cfg_if::cfg_if! {
     if #[cfg(all(target_os = "linux", target_arch = "x86_64"))] {
         mod host;
+        mod emulator;
         mod driver;
         mod hooks;
         mod simulator;

@@ -54,7 +54,12 @@ impl ImageError {
             Self::NoImage | Self::Damaged(_) => "save it again, as with `docker save -o images.tar NAME`",
             Self::TooLarge | Self::TooDeep => "leave out what the test does not need",
             Self::Ambiguous(_) | Self::UnknownName(_) => "name one of them in `image`",
-            Self::Platform(_) => "pull or build it with `--platform linux/amd64`, and save it again",
+            Self::Platform(_) if cfg!(all(target_os = "linux", target_arch = "x86_64")) => {
+                "pull or build the image on an x86-64 machine, and save it again"
+            }
+            Self::Platform(_) => {
+                "servers need Linux on x86-64, without an emulator: pull or build the image on such a machine, and test it there"
+            }
             Self::Unreadable(_) => "check its permissions",
             Self::Cache(_) => {
                 "set XDG_CACHE_HOME to the absolute path of a writable folder with enough space"

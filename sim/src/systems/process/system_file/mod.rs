@@ -15,6 +15,7 @@ mod rules;
 mod requests;
 mod shell_text;
 mod warnings;
+mod platform;
 
 #[cfg(test)]
 mod tests;
@@ -113,6 +114,9 @@ impl SystemFile {
 
     pub(crate) fn start(&self) -> Result<ProcessSystem, FileError> {
         let content = Content::read(&self.path, self.packed.as_ref())?;
+        if let Some(detail) = platform::rejection_without_unix() {
+            return Err(FileError::NoHost { path: self.path.clone(), detail });
+        }
         let named = || std::env::var_os("SEAWORTHY").filter(|name| !name.is_empty()).map(PathBuf::from);
         let program = OWN_PROGRAM.get().cloned().or_else(named).unwrap_or_else(|| "seaworthy".into());
         let [hello, (name, commands)] = content.variables();
@@ -129,10 +133,15 @@ impl SystemFile {
         let [program, path] = [&*program.to_string_lossy(), &self.path].map(|word| Shell::Posix.word(word));
         let command = format!("{variables}exec {program} {HOST_ARGUMENT} {path}");
         let mut system = ProcessSystem::start_named(&self.path, &command, self.timeout).map_err(|error| {
+            let install =
+                "The host is the program `seaworthy`. Install it, or name it in the variable SEAWORTHY";
             let remedy =
-                "\nThe host is the program `seaworthy`. Install it, or name it in the variable SEAWORTHY";
-            let remedy = if OWN_PROGRAM.get().is_none() { remedy } else { "" };
-            FileError::NoHost { path: self.path.clone(), detail: error.detail + remedy }
+                platform::alternatives(&error.detail).or(OWN_PROGRAM.get().is_none().then_some(install));
+            let detail = match remedy {
+                Some(remedy) => format!("{}\n{remedy}", error.detail),
+                None => error.detail,
+            };
+            FileError::NoHost { path: self.path.clone(), detail }
         })?;
         system.description.images = containers::used_images(&content.commands);
         let warnings = content.warnings.into_iter().map(|warning| warning.with_code(WARNING_CODE));
