@@ -7,6 +7,7 @@ mod several_files;
 mod units;
 mod unknown_words;
 mod value_words;
+mod shells;
 mod weak_histories;
 
 use seaworthy_history::formats::Role;

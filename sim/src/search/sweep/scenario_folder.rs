@@ -1,5 +1,6 @@
 //! The scenario files in a folder, and the entries that are left out.
 
+use crate::base::safe_text::portable_path;
 use crate::base::shared_sort::SharedSort;
 use crate::base::short_text::printable;
 use crate::output::artifact::{RESULT, SCENARIO};
@@ -71,6 +72,6 @@ impl ScenarioFolder {
 
 impl fmt::Display for SkippedPath {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "skipped {}: {}", printable(&self.path.to_string_lossy(), usize::MAX), self.reason)
+        write!(f, "skipped {}: {}", printable(&portable_path(&self.path), usize::MAX), self.reason)
     }
 }

@@ -6,6 +6,7 @@ use super::scenario_names::{
     bare, folder, name_in_path, names_in_topic, names_where, nearest, parse_if_it_holds, stem, topic_of,
 };
 use super::scenario_source::{BRANCH, INJECT, Source, WITHOUT_BUGS};
+use crate::base::safe_text::portable_path;
 use crate::scenarios::model::Expectation;
 use crate::scenarios::{Bundled, Diagnostics, Scenario, SystemDescription, bundled};
 use crate::search::generators::{GENERATORS, Generator, SINGLE_WINDOWS, UPGRADES};
@@ -74,6 +75,8 @@ impl Source {
     /// `#without-bugs` after it leaves out its injected bugs, `#inject=NAME` adds one, `#crash=N` adds a crash, and
     /// `#branch=POINT` selects a branch. `-` is the standard input.
     pub(crate) fn find(argument: &str, system: &SystemDescription) -> Result<Self, SourceError> {
+        // The argument ends up in results and saved failures, which are also read on other systems.
+        let argument = &*portable_path(argument);
         if let Some(argument) = argument.strip_suffix(WITHOUT_BUGS) {
             let control = Self::find(argument, system)?.without_bugs();
             return control.ok_or_else(|| SourceError::NoBugs { argument: argument.to_owned() });

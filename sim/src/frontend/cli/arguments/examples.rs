@@ -1,5 +1,6 @@
 //! The examples of the help. They have the name of the program, and scenarios and bugs of its system.
 
+use crate::base::safe_text::shell_quoted;
 use crate::scenarios::SystemDescription;
 
 /// The lines for a command; those for the whole program if `command` is empty.
@@ -12,7 +13,14 @@ pub(crate) fn examples(command: &str, program: &str, system: &SystemDescription)
         .chain(of_others.iter().chain(of_any_system(command)).copied());
     let with_notes = rows.clone().filter(|(_, note)| !note.is_empty());
     let width = with_notes.map(|(words, _)| words.len()).max().unwrap_or(0);
-    rows.map(|(words, note)| format!("{program} {words:width$}  {note}").trim_end().to_owned()).collect()
+    let line = |(words, note)| format!("{program} {:width$}  {note}", with_native_quotes(words));
+    rows.map(|row| line(row).trim_end().to_owned()).collect()
+}
+
+/// The examples are written with single quotes, which cmd would pass on to the program.
+fn with_native_quotes(words: &str) -> String {
+    let parts = words.split('\'').enumerate();
+    parts.map(|(index, part)| if index % 2 == 1 { shell_quoted(part) } else { part.to_owned() }).collect()
 }
 
 /// The arguments, and a note that may be empty.

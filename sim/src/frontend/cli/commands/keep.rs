@@ -2,7 +2,7 @@
 
 use super::shrink::shrink_failure;
 use crate::base::program::program;
-use crate::base::safe_text::path_argument;
+use crate::base::safe_text::{path_argument, portable_path};
 use crate::base::time::Span;
 use crate::engine::report::Verdict;
 use crate::frontend::cli::arguments::{KeepArguments, ShrinkLimits};
@@ -56,7 +56,7 @@ pub(crate) fn keep(
     output.line(format_args!("Run:     {} sweep {file}", program()))?;
     if let Some(system) = &simulator.system().type_in_tests {
         let with = if simulator.system().properties.is_empty() { "" } else { ".system(your_system())" };
-        let path = path.to_string_lossy();
+        let path = portable_path(&path);
         output.line(format_args!("Test:    Sweep::<{system}>::file({path:?}){with}.assert_holds()"))?;
     }
     output.flush()?;

@@ -4,6 +4,7 @@
 use super::check_output::{CheckedHistory, HistoryRecord};
 use super::shrink_output::ShownSize;
 use crate::base::missing_checks::MissingChecks;
+use crate::base::safe_text::portable_path;
 use crate::engine::report::{
     FoundViolation, Reached, ReachedExt, RunRecord, RunReport, RunReportExt, SCHEMA_VERSION, WithEvidence,
 };
@@ -92,7 +93,7 @@ pub(crate) struct RunObject<'a> {
 
 impl<'a> RunObject<'a> {
     pub(crate) fn new(report: &'a RunReport, explanation: Option<String>, folder: Option<&Path>) -> Self {
-        let artifact = folder.map(|folder| folder.display().to_string());
+        let artifact = folder.map(portable_path);
         Self {
             record: report.record_with_evidence(),
             injected_faults: injected_faults(&report.faults),

@@ -1,6 +1,7 @@
 //! Finds the files that `check` and `merge` read, and decompresses them.
 #![cfg_attr(not(feature = "cli"), allow(dead_code, reason = "only `check` needs all of it"))]
 
+use crate::base::safe_text::portable_path;
 use crate::base::shared_sort::SharedSort;
 use crate::base::shared_sort::tree_of;
 use crate::base::short_text::printable_character;
@@ -102,7 +103,7 @@ impl InputFile {
     /// The path as it is shown, without characters that could end a line or control a terminal.
     pub(crate) fn name(&self) -> String {
         let Some(path) = &self.path else { return "standard input".to_owned() };
-        path.to_string_lossy().chars().map(printable_character).collect()
+        portable_path(path).chars().map(printable_character).collect()
     }
 
     /// The same for all names of one file; `None` for the standard input.

@@ -1,5 +1,6 @@
 //! Finds a saved failure without its full path: the last one, or by the beginning of its fingerprint.
 
+use crate::base::safe_text::portable_path;
 use crate::base::shared_sort::SharedSort;
 use crate::engine::report::Fingerprint;
 use crate::frontend::cli::Error;
@@ -27,7 +28,7 @@ pub(crate) fn full_target(system: &SystemDescription, arguments: &FailureArgumen
     let found = match seed {
         Some(_) => None,
         None if path.exists() => last(system, path),
-        None if out.join(path).join(RESULT).exists() => Some(out.join(path).display().to_string()),
+        None if out.join(path).join(RESULT).exists() => Some(portable_path(out.join(path))),
         None => by_beginning(path, out)?,
     };
     Ok(found.unwrap_or_else(|| target.clone()))
@@ -40,13 +41,17 @@ fn last(system: &SystemDescription, folder: &Path) -> Option<String> {
     let newest = saved.first()?;
     let other_system = |path: &Path| system_of(path).filter(|name| name != system.name());
     let Some(own) = saved.iter().find(|path| other_system(path).is_none()) else {
-        return Some(newest.display().to_string());
+        return Some(portable_path(newest));
     };
     if let Some(name) = other_system(newest) {
-        note(format_args!("the newest failure, {}, is a run of {}", newest.display(), name.escape_debug()));
+        note(format_args!(
+            "the newest failure, {}, is a run of {}",
+            portable_path(newest),
+            name.escape_debug()
+        ));
     }
-    note(format_args!("the last failure of {} is {}", system.name(), own.display()));
-    Some(own.display().to_string())
+    note(format_args!("the last failure of {} is {}", system.name(), portable_path(own)));
+    Some(portable_path(own))
 }
 
 /// The failure for `9c1f`, which is in `out`, or for `folder/9c1f`; `None` if `path` does not have this form.
@@ -60,7 +65,7 @@ fn by_beginning(path: &Path, out: &Path) -> Result<Option<String>, Error> {
     let found: Vec<&str> =
         saved.iter().map(|path| name(path)).filter(|name| name.starts_with(&digits)).collect();
     match found[..] {
-        [only] => Ok(Some(folder.join(only).display().to_string())),
+        [only] => Ok(Some(portable_path(folder.join(only)))),
         [] => Err(Error::Input(format!("no saved failure in {} begins with {digits}", folder.display()))),
         _ => Err(Error::Input(format!("{digits} is ambiguous: write one of {}", found.join(", ")))),
     }

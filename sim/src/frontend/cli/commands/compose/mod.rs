@@ -12,7 +12,7 @@ mod roles;
 use super::file_generators::create_file;
 use crate::base::program::program;
 use crate::base::quorums::MAX_NODES;
-use crate::base::safe_text::{path_argument, shell_quoted};
+use crate::base::safe_text::{Shell, path_argument, shell_quoted};
 use crate::frontend::cli::arguments::new::NewArguments;
 use crate::frontend::cli::terminal::output::stderr_line;
 use crate::frontend::cli::{Error, Exit, Output};
@@ -129,6 +129,13 @@ fn next_steps(project: &Project, arguments: &NewArguments) -> Vec<String> {
                 .into()
         }
     });
-    lines.push(format!("  {0}{system} process check && {0}{system} sweep --max-failures 1", program()));
+    let [check, sweep] =
+        ["process check", "sweep --max-failures 1"].map(|command| format!("{}{system} {command}", program()));
+    lines.extend(Shell::NATIVE.sequence(&[&check, &sweep]).lines().map(|line| format!("  {line}")));
+    if cfg!(not(all(target_os = "linux", target_arch = "x86_64"))) {
+        lines.push(
+            "Servers need Linux on x86-64, without an emulator, so run these steps on such a machine.".into(),
+        );
+    }
     lines
 }
