@@ -27,10 +27,9 @@ impl Replica for Crashing {
             // Rust's handler for stack overflows takes the first signal.
             6 => loop {
                 let signal = std::env::var("SIGNAL").unwrap_or_else(|_| "SEGV".to_owned());
-                Command::new("kill")
-                    .args(["-s", &signal, &process::id().to_string()])
-                    .status()
-                    .expect("there is `kill`");
+                // Slim images have no program `kill`, only the shell's own.
+                let kill = format!("kill -s {signal} {}", process::id());
+                Command::new("sh").args(["-c", &kill]).status().expect("there is a shell");
             },
             _ => {}
         }

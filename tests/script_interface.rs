@@ -1,5 +1,4 @@
 //! Compares what a script sees of a program with what it saw of a release. Additions pass; removals and changes fail.
-//! `tests/script_interface/mod.rs` of each crate is a link to this file.
 //!
 //! A folder has `commands.txt`, the files that the commands read, and `results.tar.gz`, which
 //! `.ci/compatibility/run-commands` wrote with the programs of the release. Its commands begin with those of the release

@@ -1,5 +1,7 @@
 //! A system that ends its process loses neither that run nor the failures before it.
-#![cfg(unix)]
+
+#[path = "../skip.rs"]
+mod skip;
 
 use std::process::Command;
 use tempfile::TempDir;
@@ -16,6 +18,15 @@ fn folder() -> TempDir {
     folder
 }
 
+/// Reports the test as skipped if this shell is missing, as it is on Windows.
+fn lacks(shell: &str) -> bool {
+    let is_present = cfg!(unix) && Command::new(shell).args(["-c", "true"]).status().is_ok();
+    if !is_present {
+        skip::needs(&format!("Unix and {shell}"));
+    }
+    !is_present
+}
+
 /// The exit code and the standard output of a line of the shell, in which `"$0"` is the program.
 fn shell(folder: &TempDir, line: &str) -> (Option<i32>, String) {
     let mut shell = Command::new("sh");
@@ -26,6 +37,9 @@ fn shell(folder: &TempDir, line: &str) -> (Option<i32>, String) {
 
 #[test]
 fn a_sweep_names_the_run_that_crashed_and_the_failure_before_it() {
+    if lacks("sh") {
+        return;
+    }
     let folder = folder();
     for (name, end) in
         [("abort", "SIGABRT"), ("overflow", "SIGABRT"), ("exit", "exit status: 0"), ("segfault", "SIGSEGV")]
@@ -44,6 +58,9 @@ fn a_sweep_names_the_run_that_crashed_and_the_failure_before_it() {
 
 #[test]
 fn with_several_jobs_only_runs_that_crash_are_named() {
+    if lacks("sh") {
+        return;
+    }
     let (code, text) =
         shell(&folder(), r#""$0" sweep calm.json abort.json --seeds 50 --jobs 8 --format json"#);
     assert!(code == Some(1) && !text.is_empty());
@@ -54,6 +71,9 @@ fn with_several_jobs_only_runs_that_crash_are_named() {
 
 #[test]
 fn a_scenario_that_no_argument_selects_is_saved() {
+    if lacks("sh") {
+        return;
+    }
     for command in ["run - <abort.json", "shrink abort.json", "keep abort.json"] {
         let folder = folder();
         let (_, text) = shell(&folder, &format!(r#""$0" {command} --seed 3 2>&1"#));
@@ -65,6 +85,9 @@ fn a_scenario_that_no_argument_selects_is_saved() {
 
 #[test]
 fn without_a_crash_the_second_process_changes_nothing() {
+    if lacks("sh") {
+        return;
+    }
     let folder = folder();
     for name in ["calm", "panic", "missing"] {
         let run = |prefix| shell(&folder, &format!(r#"{prefix} "$0" run {name}.json 2>&1"#));
@@ -74,6 +97,9 @@ fn without_a_crash_the_second_process_changes_nothing() {
 
 #[test]
 fn a_signal_of_a_limit_or_a_scheduler_blames_no_run() {
+    if lacks("sh") {
+        return;
+    }
     let folder = folder();
     for signal in ["XCPU", "XFSZ", "USR1", "ALRM"] {
         let (code, text) = shell(&folder, &format!(r#"env SIGNAL={signal} "$0" run segfault.json"#));
@@ -86,6 +112,9 @@ fn a_signal_of_a_limit_or_a_scheduler_blames_no_run() {
 
 #[test]
 fn an_ignored_sigchld_changes_nothing() {
+    if lacks("bash") {
+        return;
+    }
     let folder = folder();
     for name in ["calm", "abort"] {
         // Other shells do not pass it on.
@@ -96,6 +125,9 @@ fn an_ignored_sigchld_changes_nothing() {
 
 #[test]
 fn a_test_names_the_run_that_crashed() {
+    if lacks("sh") {
+        return;
+    }
     let folder = folder();
     let (_, text) = shell(&folder, r#""$0" test overflow.json 2>&1"#);
     assert!(

@@ -3,6 +3,8 @@
 
 #[path = "../../../tests/amount.rs"]
 mod amount;
+#[macro_use]
+mod requirements;
 mod generated_files;
 mod program;
 mod test_directory;
@@ -14,7 +16,15 @@ mod command_line;
 mod search;
 mod without_clients;
 mod workloads;
+#[cfg(unix)]
 mod process;
 mod releases;
 mod documentation;
 mod references;
+
+/// Stands in for the module of this name, so that its tests are not left out silently.
+#[cfg(not(unix))]
+#[test]
+fn process() {
+    skip::needs("Unix");
+}

@@ -2,7 +2,7 @@
 
 use std::env;
 use std::path::Path;
-use std::process::Command;
+use std::process::{Child, Command};
 
 pub(crate) const PROGRAM: &str = env!("CARGO_BIN_EXE_seaworthy");
 
@@ -11,8 +11,7 @@ pub(crate) fn seaworthy(folder: impl AsRef<Path>) -> Command {
     isolated(PROGRAM, folder.as_ref())
 }
 
-/// A line of bash in which `seaworthy` is the program, to be run in `folder`.
-#[cfg(unix)]
+/// A line of bash in which `seaworthy` is the program, to be run in `folder`. Its test needs `require!(bash)`.
 pub(crate) fn shell(folder: impl AsRef<Path>, line: &str) -> Command {
     let programs = Path::new(PROGRAM).parent().unwrap();
     let mut bash = isolated("bash", folder.as_ref());
@@ -22,14 +21,40 @@ pub(crate) fn shell(folder: impl AsRef<Path>, line: &str) -> Command {
 }
 
 fn isolated(program: &str, folder: &Path) -> Command {
-    const INHERITED: [&str; 6] =
-        ["PATH", "HOME", "TMPDIR", "LD_LIBRARY_PATH", "LLVM_PROFILE_FILE", "SYSTEMROOT"];
+    const INHERITED: [&str; 8] =
+        ["PATH", "HOME", "TMPDIR", "TMP", "TEMP", "LD_LIBRARY_PATH", "LLVM_PROFILE_FILE", "SYSTEMROOT"];
     let mut command = Command::new(program);
     command.current_dir(folder).env_clear();
     command.envs(INHERITED.into_iter().filter_map(|name| Some((name, env::var_os(name)?))));
     // On a busy machine, a system in another process must not count as hanging.
     command.env("SEAWORTHY_SYSTEM_TIMEOUT", "120s").env("COLUMNS", "80");
     command
+}
+
+/// What a terminal or a scheduler sends to the program.
+#[derive(Clone, Copy)]
+pub(crate) enum Signal {
+    Hangup,
+    Interrupt,
+    Terminate,
+}
+
+impl Signal {
+    #[cfg(unix)]
+    pub(crate) fn send(self, child: &Child) {
+        use rustix::process::{Pid, Signal, kill_process};
+        let signal = match self {
+            Self::Hangup => Signal::HUP,
+            Self::Interrupt => Signal::INT,
+            Self::Terminate => Signal::TERM,
+        };
+        kill_process(Pid::from_child(child), signal).unwrap();
+    }
+
+    #[cfg(not(unix))]
+    pub(crate) fn send(self, _: &Child) {
+        panic!("a test that sends a signal needs `require!(unix)`");
+    }
 }
 
 /// Exit code and output of a command.

@@ -3,7 +3,7 @@
 use crate::program::{self, CommandResult};
 use serde_json::Value;
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::Command;
 
 /// A temporary folder with two scenarios: `calm.json` holds, `failing.json` misses its expectation.
@@ -48,8 +48,7 @@ impl TestDirectory {
         CommandResult::of(&mut self.command(arguments))
     }
 
-    /// Runs a line of bash, in which `seaworthy` is the program.
-    #[cfg(unix)]
+    /// Runs a line of bash, in which `seaworthy` is the program. The test needs `require!(bash)`.
     pub(crate) fn shell(&self, line: &str) -> CommandResult {
         CommandResult::of(&mut program::shell(&self.dir, line))
     }
@@ -59,12 +58,17 @@ impl TestDirectory {
         let mut entries = fs::read_dir(self.path("seaworthy.out")).unwrap();
         let entry = entries.next().expect("a failing run was saved").unwrap();
         assert!(entries.next().is_none(), "only one failing run was saved");
-        Path::new("seaworthy.out").join(entry.file_name())
+        format!("seaworthy.out/{}", entry.file_name().display()).into()
     }
 
     /// Replaces a text in one file of the artifact.
     pub(crate) fn edit_artifact(&self, file: &str, from: &str, to: &str) {
-        let path = self.dir.path().join(self.artifact()).join(file);
+        self.replace(&format!("{}/{file}", self.artifact().display()), from, to);
+    }
+
+    /// Replaces a text in a file, which must contain it.
+    pub(crate) fn replace(&self, file: &str, from: &str, to: &str) {
+        let path = self.path(file);
         let text = fs::read_to_string(&path).unwrap();
         assert!(text.contains(from), "{file} has no {from}:\n{text}");
         fs::write(&path, text.replace(from, to)).unwrap();

@@ -1,14 +1,11 @@
 //! Sweeps with a time limit, and on several machines.
 
-#![cfg(unix)]
-
-use crate::program::{CommandResult, shell};
+use crate::program::{CommandResult, Signal, shell};
 use crate::test_directory::{TestDirectory, json};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::fs;
 use std::io::{BufRead, BufReader};
-use std::process::Command;
 use std::process::Stdio;
 
 /// The last line of JSON, without the fields that depend on real time.
@@ -46,6 +43,7 @@ fn with_a_time_limit_scenarios_take_turns_and_the_summary_is_the_same() {
 
 #[test]
 fn the_shard_is_taken_from_the_index_of_a_scheduler() {
+    require!(bash);
     let directory = TestDirectory::new();
     for (environment, code, part) in [
         ("SLURM_ARRAY_TASK_ID=2 SLURM_ARRAY_TASK_MIN=0", 0, "shard 3/3"),
@@ -76,6 +74,7 @@ fn run_shards(directory: &TestDirectory, sweep: &str, of: u32) {
 /// With seeds that a scenario lists, a scenario that is named twice, and for 11 shards an empty one.
 #[test]
 fn merged_shards_equal_the_whole_sweep() {
+    require!(bash);
     let directory = TestDirectory::new();
     let bug = r#"{"name": "bug", "claim": "It fails.", "injected": ["vote_not_persisted"], "seeds": [901, 4, 900]}"#;
     fs::write(directory.path("bug.json"), bug).unwrap();
@@ -152,9 +151,9 @@ fn shards_divide_a_number_of_runs() {
     }
 }
 
-#[cfg(all(target_os = "linux", target_arch = "x86_64", feature = "process"))]
 #[test]
 fn shards_divide_crash_points() {
+    require!(linux_host);
     let directory = TestDirectory::new();
     let system = "name = 'test'\nstart = 'for name in a b c; do echo 1 >/data/$name; done'";
     fs::write(directory.path("seaworthy.toml"), system).unwrap();
@@ -163,9 +162,9 @@ fn shards_divide_crash_points() {
     assert!(3 < runs_of_even_shards(&directory, "sweep x.json --crash-points --format json"));
 }
 
-#[cfg(all(target_os = "linux", target_arch = "x86_64", feature = "process"))]
 #[test]
 fn a_long_sweep_of_a_server_names_the_budgets_before_its_first_run() {
+    require!(linux_host);
     let directory = TestDirectory::new();
     fs::write(directory.path("seaworthy.toml"), "name = 'test'\nstart = 'sleep 0.1; exit 1'").unwrap();
     let notes = |options: &str| {
@@ -209,6 +208,7 @@ fn a_cause_is_announced_and_explained_once_by_its_smallest_run() {
 /// The warning that the run cannot be saved comes after the verdict, because saving computes the explanation.
 #[test]
 fn the_verdict_is_printed_before_the_run_is_saved() {
+    require!(bash);
     let directory = TestDirectory::new();
     for (command, word) in
         [("run", "expected"), ("run --format json", "expected"), ("sweep --seeds 1", "fails")]
@@ -230,15 +230,13 @@ fn merge_reports_shards_that_stopped_early() {
 }
 
 /// Starts `sweep` under `nohup`, and sends it these signals once it has printed its first run.
-fn signalled(directory: &TestDirectory, sweep: &str, signals: &[&str]) -> CommandResult {
+fn signalled(directory: &TestDirectory, sweep: &str, signals: &[Signal]) -> CommandResult {
     let mut command = shell(&directory.dir, &format!("exec nohup seaworthy {sweep}"));
     let mut child = command.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
     let (mut reader, mut stdout) = (BufReader::new(child.stdout.take().unwrap()), String::new());
     reader.read_line(&mut stdout).unwrap();
     for signal in signals {
-        assert!(
-            Command::new("kill").args([signal, child.id().to_string().as_str()]).status().unwrap().success()
-        );
+        signal.send(&child);
     }
     std::io::Read::read_to_string(&mut reader, &mut stdout).unwrap();
     CommandResult { code: child.wait().unwrap().code().unwrap(), stdout, stderr: String::new() }
@@ -246,20 +244,23 @@ fn signalled(directory: &TestDirectory, sweep: &str, signals: &[&str]) -> Comman
 
 #[test]
 fn the_first_ctrl_c_ends_a_long_run_which_then_has_no_verdict() {
+    require!(bash);
     let directory = TestDirectory::new();
     let long = r#"{"name": "long", "claim": "It holds.", "duration": "24h", "workload": {"clients": 3}}"#;
     fs::write(directory.path("long.json"), long).unwrap();
-    let ended = signalled(&directory, "run calm.json long.json --format jsonl", &["-INT"]);
+    let ended = signalled(&directory, "run calm.json long.json --format jsonl", &[Signal::Interrupt]);
     assert_eq!((ended.code, ended.stdout.lines().count()), (130, 1), "{}", ended.stdout);
-    let ended = signalled(&directory, "sweep calm.json long.json --seeds 1 --format jsonl", &["-INT"]);
+    let ended =
+        signalled(&directory, "sweep calm.json long.json --seeds 1 --format jsonl", &[Signal::Interrupt]);
     assert_eq!((ended.code, &summary(&ended)["runs"]), (130, &Value::from(1)));
 }
 
 #[test]
 fn sigterm_ends_a_shard_with_a_partial_result_which_merge_does_not_take_for_a_whole_one() {
+    require!(bash);
     let directory = TestDirectory::new();
     let sweep = "sweep calm.json --for 100h --shard 1/1 --jobs 1 --format jsonl";
-    let ended = signalled(&directory, sweep, &["-TERM", "-TERM"]);
+    let ended = signalled(&directory, sweep, &[Signal::Terminate, Signal::Terminate]);
     let part = summary(&ended);
     assert_eq!((ended.code, &part["interrupted"]), (143, &Value::from(true)));
     assert_eq!(part["ok"], ended.stdout.lines().count() - 1);
@@ -272,6 +273,7 @@ fn sigterm_ends_a_shard_with_a_partial_result_which_merge_does_not_take_for_a_wh
 
 #[test]
 fn a_shard_that_was_run_again_replaces_its_partial_result() {
+    require!(bash);
     let directory = TestDirectory::new();
     run_shards(&directory, "sweep calm.json --seeds 2 --format json", 2);
     directory.shell(r#"sed 's/"interrupted":false/"interrupted":true/' results/2.json > part.json"#);
@@ -283,13 +285,18 @@ fn a_shard_that_was_run_again_replaces_its_partial_result() {
 
 #[test]
 fn a_sweep_under_nohup_ignores_sighup() {
-    let ended =
-        signalled(&TestDirectory::new(), "sweep calm.json --seeds 9 --jobs 1 --format jsonl", &["-HUP"]);
+    require!(bash);
+    let ended = signalled(
+        &TestDirectory::new(),
+        "sweep calm.json --seeds 9 --jobs 1 --format jsonl",
+        &[Signal::Hangup],
+    );
     assert_eq!((ended.code, &summary(&ended)["ok"]), (0, &Value::from(9)));
 }
 
 #[test]
 fn merge_refuses_anything_but_each_shard_once() {
+    require!(bash);
     let directory = TestDirectory::new();
     run_shards(&directory, "sweep calm.json --seeds 3 --format json", 3);
     directory.run("merge results/2.json").expect(2, "the shards 1,3 of 3 are missing");

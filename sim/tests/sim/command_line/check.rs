@@ -248,9 +248,9 @@ fn the_options_for_simulated_runs_are_accepted_but_not_listed_and_have_no_effect
     }
 }
 
-#[cfg(unix)]
 #[test]
 fn no_name_begins_a_workflow_command_or_controls_the_terminal() {
+    require!(unix);
     let folder = tempfile::tempdir().unwrap();
     let process = "\"p\n::error::a\u{1b}[2J\u{9b}\"";
     let history = format!("process,type,f,value\n{process},invoke,read,\n{process},ok,read,{process}\n");
@@ -265,13 +265,14 @@ fn no_name_begins_a_workflow_command_or_controls_the_terminal() {
     );
 }
 
-#[cfg(unix)]
 #[test]
 fn a_folder_with_links_to_itself_is_read_once() {
+    require!(bash);
     let folder = tempfile::tempdir().unwrap();
     fs::write(folder.path().join("history.csv"), "1,invoke,read\n1,ok,read,\n").unwrap();
     for name in ["a", "b"] {
-        std::os::unix::fs::symlink(".", folder.path().join(name)).unwrap();
+        let link = crate::program::shell(&folder, &format!("ln -s . {name}")).status();
+        assert!(link.unwrap().success());
     }
     let text = as_text(&seaworthy(folder.path()).args(["check", "--quiet", "."]).output().unwrap());
     assert_eq!(text, "exit 0\nok ./history.csv: 1 operation (register)\n");

@@ -1,7 +1,5 @@
 //! `new --compose`, with the JSON that Compose prints.
 
-#![cfg(unix)]
-
 use crate::program::CommandResult;
 use crate::test_directory::TestDirectory;
 use serde_json::{Value, json};
@@ -66,6 +64,7 @@ fn the_json_may_have_a_byte_order_mark_or_utf_16() {
 
 #[test]
 fn all_that_cannot_work_is_refused_by_its_name() {
+    require!(bash);
     let directory = TestDirectory::new();
     let services = json!({
         "a": {"image": "a", "privileged": true, "cap_add": ["NET_ADMIN"], "network_mode": "host"},
@@ -95,6 +94,7 @@ fn all_that_cannot_work_is_refused_by_its_name() {
 
 #[test]
 fn a_service_or_a_copy_of_one_can_be_the_suite() {
+    require!(bash);
     let directory = TestDirectory::new();
     let web = json!({
         "image": "shop", "command": ["serve"], "restart": "always", "scale": 2, "hostname": "shop", "environment": {"A": "b"},
@@ -127,8 +127,8 @@ fn the_timeout_of_a_health_check_is_kept() {
 }
 
 #[test]
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 fn a_secret_or_a_config_can_come_from_the_environment_or_the_file_itself() {
+    require!(linux_host);
     let directory = TestDirectory::new();
     let script =
         "echo = $(cat /run/secrets/key) $(stat -c %a:%u:%g:%s /run/secrets/key /run/secrets/empty) $(/hello)";
@@ -148,7 +148,7 @@ fn a_secret_or_a_config_can_come_from_the_environment_or_the_file_itself() {
     directory.shell("EMPTY= KEY='$$ID' seaworthy new --compose c.json").expect(0, "");
     fs::write(directory.path("x.json"), r#"{"name": "x", "claim": "It runs.", "duration": "1s"}"#).unwrap();
     let run =
-        directory.shell("sed -i '/^root =/d; /^image =/d' seaworthy.toml; seaworthy run x.json --trace");
+        directory.shell("sed -i.old '/^root =/d; /^image =/d' seaworthy.toml; seaworthy run x.json --trace");
     assert!(run.stdout.contains("= $$ID 400:5:6:4 444:0:0:0 /hello\n"), "{}", run.stdout);
 }
 
@@ -174,8 +174,8 @@ fn a_file_that_would_not_load_is_not_written() {
 }
 
 #[test]
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 fn unusual_names_addresses_sizes_and_volumes_run() {
+    require!(linux_host);
     let directory = TestDirectory::new();
     let variables = serde_json::Map::from_iter((0..300).map(|n| (format!("V{n}"), "v".repeat(100).into())));
     let service =
@@ -192,12 +192,14 @@ fn unusual_names_addresses_sizes_and_volumes_run() {
     services["leader"]["volumes"] = json!([{"type": "volume", "target": "/own"}]);
     convert(&directory, services).expect(0, "");
     fs::write(directory.path("x.json"), r#"{"name": "x", "claim": "It runs.", "duration": "2s"}"#).unwrap();
-    directory.shell("sed -i '/^root =/d; /^image =/d' seaworthy.toml; seaworthy run x.json").expect(0, "");
+    directory
+        .shell("sed -i.old '/^root =/d; /^image =/d' seaworthy.toml; seaworthy run x.json")
+        .expect(0, "");
 }
 
 #[test]
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 fn arguments_and_variables_reach_the_program_as_they_are() {
+    require!(linux_host);
     for text in ["$HOME ${IP} $$ $(id) \"a\" \\n", "'''\n[[roles]]\t\u{1b}[0m\u{7f}é # \"\"\"\\"] {
         let (directory, escaped) = (TestDirectory::new(), text.replace('$', "$$"));
         fs::write(directory.path("expected"), text.repeat(2)).unwrap();
@@ -209,7 +211,7 @@ fn arguments_and_variables_reach_the_program_as_they_are() {
         .expect(0, "");
         // Without an image, the role has the programs of this machine.
         directory
-            .shell("sed -i '/^root =/d; /^image =/d' seaworthy.toml; seaworthy process check")
+            .shell("sed -i.old '/^root =/d; /^image =/d' seaworthy.toml; seaworthy process check")
             .expect(0, "");
     }
 }

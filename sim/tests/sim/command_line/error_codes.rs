@@ -1,12 +1,12 @@
 //! `seaworthy explain` knows every code, and its examples do what they claim.
 
-#![cfg(unix)]
-
 use crate::amount::plain_or_gate;
+use crate::requirements;
 use crate::test_directory::TestDirectory;
 use seaworthy_sim::scenario::{load, parse_with_warnings};
 use std::collections::BTreeSet;
 use std::path::Path;
+use std::process::Command;
 
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
 
@@ -28,23 +28,46 @@ fn messages(example: &str) -> String {
     }
 }
 
+/// The string literals such as `"E0005"` in a file, or in all files below a folder.
+fn quoted_codes(path: &Path) -> Vec<String> {
+    if let Ok(entries) = path.read_dir() {
+        return entries.flat_map(|entry| quoted_codes(&entry.unwrap().path())).collect();
+    }
+    let is_code = |part: &&str| {
+        let digits = part.strip_prefix(['E', 'W']);
+        digits.is_some_and(|digits| digits.len() == 4 && digits.bytes().all(|byte| byte.is_ascii_digit()))
+    };
+    String::from_utf8_lossy(&std::fs::read(path).unwrap())
+        .split('"')
+        .filter(is_code)
+        .map(str::to_owned)
+        .collect()
+}
+
 #[test]
 fn every_code_in_the_source_is_explained() {
-    let found =
-        TestDirectory::new().shell(&format!(r#"grep -rhoE '"[EW][0-9]{{4}}"' '{ROOT}'/sim/{{,engine/}}src"#));
-    assert_eq!(explained_codes(), found.stdout.lines().map(|code| code.replace('"', "")).collect());
+    let found = ["sim/src", "sim/engine/src"].map(|folder| quoted_codes(&Path::new(ROOT).join(folder)));
+    assert_eq!(explained_codes(), BTreeSet::from_iter(found.concat()));
 }
 
 #[test]
 fn each_wrong_example_gets_its_code_and_each_right_one_no_message() {
     let directory = TestDirectory::new();
-    let has_python = directory.shell("python3 -c 'import sys; assert sys.version_info >= (3, 10)'").code == 0;
+    let python =
+        Command::new("python3").args(["-c", "import sys; assert sys.version_info >= (3, 10)"]).output();
+    let has_python = python.is_ok_and(|python| python.status.success());
     // Only a bug of the program leads to E0111.
     for code in explained_codes().into_iter().filter(|code| code != "E0111").step_by(plain_or_gate(3, 1)) {
         let text = directory.run(&format!("explain {code}")).stdout;
         assert!(text.lines().all(|line| line.chars().count() <= 80), "{text}");
         if text.contains("python3") && !has_python {
             crate::skip::needs(&format!("Python 3.10 for the examples of {code}"));
+            continue;
+        }
+        if text.contains(".toml") && !requirements::linux_host() {
+            continue;
+        }
+        if text.contains("    $ ") && !requirements::bash() {
             continue;
         }
         let (wrong, right) = text.split_once("Wrong:").unwrap().1.split_once("Right:").unwrap();

@@ -1,7 +1,5 @@
 //! What people expect of any command line.
 
-#![cfg(unix)]
-
 use crate::skip;
 use crate::test_directory::{TestDirectory, json};
 use std::fs;
@@ -9,6 +7,7 @@ use std::path::Path;
 
 #[test]
 fn a_terminal_without_a_width_counts_as_80_columns() {
+    require!(bash);
     let directory = TestDirectory::new();
     directory.shell("COLUMNS=0 seaworthy run --help").expect(0, "Run each scenario once");
     if !directory.shell("script --version").stdout.contains("util-linux") {
@@ -32,6 +31,7 @@ fn a_folder_or_a_topic_stands_for_its_scenarios() {
 
 #[test]
 fn a_dash_is_standard_input_or_output() {
+    require!(bash);
     let directory = TestDirectory::new();
     assert_eq!(directory.shell("seaworthy run - < calm.json").stdout, directory.run("run calm.json").stdout);
     directory.shell("seaworthy new - | seaworthy sweep - --seeds 2").expect(0, "ok: 2 runs");
@@ -46,6 +46,7 @@ fn a_dash_is_standard_input_or_output() {
 
 #[test]
 fn a_failure_is_found_as_the_last_one_or_by_the_beginning_of_its_fingerprint() {
+    require!(bash);
     let directory = TestDirectory::new();
     for command in ["replay", "shrink", "keep"] {
         directory.run(command).expect(2, "there is no saved failure in seaworthy.out");
@@ -74,6 +75,7 @@ fn a_failure_is_found_as_the_last_one_or_by_the_beginning_of_its_fingerprint() {
 
 #[test]
 fn the_last_failure_is_not_passed_over_if_only_its_test_has_its_property() {
+    require!(bash);
     let directory = TestDirectory::new();
     directory
         .shell("seaworthy run failing.json; touch -t 200101010000 seaworthy.out/*/result.json")
@@ -120,6 +122,7 @@ fn list_shows_names_with_their_descriptions() {
 
 #[test]
 fn bash_completes_names_and_files() {
+    require!(bash);
     let directory = TestDirectory::new();
     let complete = |words: &str| {
         let line = format!(
@@ -140,6 +143,7 @@ fn bash_completes_names_and_files() {
 /// Blocks of the language `shell` have pipes and redirections, which `documentation.rs` cannot run.
 #[test]
 fn shell_sessions_print_what_the_documents_show() {
+    require!(bash);
     for document in ["command-line.md", "ci.md"] {
         let directory = TestDirectory::new();
         let text = fs::read_to_string(Path::new("../docs").join(document)).unwrap();

@@ -89,9 +89,9 @@ fn a_harmless_rule_gets_the_number_of_runs_and_no_verdict() {
         .expect(3, "Try a larger --budget");
 }
 
-#[cfg(unix)]
 #[test]
 fn the_report_of_a_broken_rule_suggests_commands_that_work() {
+    require!(bash);
     let directory = TestDirectory::new();
     let command = |text: &str, label: &str| {
         let line = text.lines().find_map(|line| line.strip_prefix(label));

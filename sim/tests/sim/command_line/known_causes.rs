@@ -112,9 +112,9 @@ fn a_mistake_in_the_file_is_refused_with_its_line() {
     }
 }
 
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 #[test]
 fn crashes_differ_by_their_stacks_and_keep_their_ids_after_an_edit_in_another_folder() {
+    require!(linux_host);
     const SOURCE: &str = "#include <sys/random.h>
         static volatile int *volatile nowhere;
         static void parse(void) { *nowhere = 1; }

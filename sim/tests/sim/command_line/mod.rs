@@ -10,11 +10,10 @@ mod harm;
 mod habits;
 mod newcomers;
 mod paths;
+mod windows;
 mod starters;
 mod compose;
-#[cfg(unix)]
 mod output_files;
-#[cfg(unix)]
 mod sweep_pages;
 mod campaigns;
 mod known_causes;

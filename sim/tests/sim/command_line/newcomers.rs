@@ -1,7 +1,5 @@
 //! The command line accepts what a newcomer types, or prints the right command.
 
-#![cfg(unix)]
-
 use crate::test_directory::{TestDirectory, json};
 use std::fs;
 
@@ -38,6 +36,7 @@ fn assert_suggested(cases: &[(&str, &str)]) {
 
 #[test]
 fn a_file_in_the_wrong_place_gets_the_command_that_takes_it() {
+    require!(bash);
     assert_suggested(&[
         ("sweep redis.toml --runs 5", "--system redis.toml sweep --runs 5"),
         ("sweep calm.json 'my store.TOML'", "--system 'my store.TOML' sweep calm.json"),
@@ -66,6 +65,7 @@ fn a_file_in_the_wrong_place_gets_the_command_that_takes_it() {
 
 #[test]
 fn a_folder_or_a_misspelt_name_gets_the_file_that_was_meant() {
+    require!(bash);
     assert_suggested(&[
         ("sweep project --runs 5", "--system project/seaworthy.toml sweep --runs 5"),
         ("--system project sweep", "--system project/seaworthy.toml sweep"),
@@ -87,6 +87,7 @@ fn a_folder_or_a_misspelt_name_gets_the_file_that_was_meant() {
 
 #[test]
 fn a_command_with_two_mistakes_gets_both_corrected() {
+    require!(bash);
     assert_suggested(&[
         ("test redis.toml", "--system redis.toml sweep"),
         ("sweep -f redis.toml", "--system redis.toml sweep"),
@@ -125,9 +126,9 @@ fn a_command_that_may_not_do_what_was_meant_says_so() {
     directory.run("shrink --out small.json").expect(2, "the file to write with -o");
 }
 
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 #[test]
 fn the_failure_of_a_server_leads_to_the_command_with_its_system() {
+    require!(linux_host);
     let directory = directory();
     let system = "name = 'db'\nstart = 'sleep 99'\ncluster_sizes = [1]\nworkloads = ['register']
         operations = { read = ': $KEY; echo 7', write = ': $KEY $VALUE' }";
@@ -159,6 +160,7 @@ fn a_scenario_is_not_taken_for_another_kind_of_file() {
 
 #[test]
 fn the_words_of_other_tools_and_a_wrong_order_get_the_right_command() {
+    require!(bash);
     assert_suggested(&[
         ("test --time=10s --threads 2", "sweep --for 10s --jobs 2"),
         ("init mine", "new mine"),
@@ -198,9 +200,9 @@ fn the_words_of_other_tools_and_a_wrong_order_get_the_right_command() {
     );
 }
 
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 #[test]
 fn the_options_of_the_system_may_follow_the_command() {
+    require!(linux_host);
     let directory = directory();
     let before = directory.run("--system redis.toml --system-timeout 99s list faults").expect(0, "zero_tail");
     assert_eq!(directory.run("list faults --system redis.toml --system-timeout 99s").stdout, before.stdout);

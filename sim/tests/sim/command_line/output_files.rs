@@ -36,6 +36,7 @@ fn an_older_output_is_replaced_unless_it_is_the_input() {
             .run(&format!("shrink {scenario} --seed 0 --candidates 3 -o small.json"))
             .expect(0, "shrunk");
     }
+    require!(bash);
     directory.shell("ln small.json hard && ln -s small.json soft").expect(0, "");
     for input in ["./small.json", "hard", "soft", "small.json#inject=votes_twice", "- <small.json"] {
         directory.shell(&format!("seaworthy shrink --seed 0 -o small.json {input}")).expect(2, "is an input");

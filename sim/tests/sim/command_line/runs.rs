@@ -1,5 +1,6 @@
 //! `seaworthy run`: its verdict, its trace, and the scenarios that it takes.
 
+use crate::program::CommandResult;
 use crate::test_directory::{TestDirectory, json, keys};
 use serde_json::Value;
 use std::fs;
@@ -46,7 +47,8 @@ fn a_missed_expectation_is_named_with_its_file_line_and_instant() {
     let stdout = directory.run("run x.json").stdout;
     let place = "  x.json:3:\n  The expectation {\"term_at_least\":7} does not hold at 200ms (step ";
     assert!(stdout.contains(place), "{stdout}");
-    let stdout = directory.shell("seaworthy run - < x.json").stdout;
+    let input = fs::File::open(directory.path("x.json")).unwrap();
+    let stdout = CommandResult::of(directory.command("run -").stdin(input)).stdout;
     assert!(stdout.contains("  standard input:3:\n"), "{stdout}");
 }
 

@@ -28,6 +28,7 @@ fn the_pages_do_not_depend_on_the_jobs_and_replace_those_of_an_earlier_sweep() {
 
     directory.run("sweep calm.json --seeds 1 --html seaworthy.out/sweep.html").expect(0, "wrote ");
     assert!(!directory.path("seaworthy.out/sweep-causes").exists());
+    require!(bash);
     let piped = directory.shell(&format!("seaworthy {SWEEP} --quiet --html /dev/stdout | cat")).stdout;
     assert!(piped.contains("id=\"cause-1\"") && !piped.contains("Open its"), "{piped}");
 }
@@ -36,9 +37,10 @@ fn the_pages_do_not_depend_on_the_jobs_and_replace_those_of_an_earlier_sweep() {
 fn merge_has_the_tables_of_the_whole_sweep_and_repeats_the_runs_that_it_can() {
     let directory = TestDirectory::new();
     directory.run(&format!("{SWEEP} --html whole.html")).expect(1, "wrote ");
-    directory.shell(&format!(
-        "for k in 1 2; do seaworthy {SWEEP} --shard $k/2 --format json; done >shards; rm -r seaworthy.out"
-    ));
+    let shards =
+        [1, 2].map(|shard| directory.run(&format!("{SWEEP} --shard {shard}/2 --format json")).stdout);
+    fs::write(directory.path("shards"), shards.concat()).unwrap();
+    fs::remove_dir_all(directory.path("seaworthy.out")).unwrap();
     let merged = || {
         directory.run("merge shards --html merged.html").expect(1, "wrote merged.html");
         (read(&directory, "merged.html"), read(&directory, "merged-causes/1.html"))
@@ -51,17 +53,22 @@ fn merge_has_the_tables_of_the_whole_sweep_and_repeats_the_runs_that_it_can() {
             && page.contains("shrink failing.json --seed ")
     );
 
-    directory.shell("sed -i s/400ms/300ms/ failing.json");
+    directory.replace("failing.json", "400ms", "300ms");
     let (page, cause) = merged();
     assert!(page.contains("Open its report") && cause.contains("The run was not repeated here"), "{cause}");
-    directory.shell(r#"sed -i 's/"failed_runs":\[[0-9]*/"failed_runs":[99/' shards"#);
+    directory.replace("shards", r#""failed_runs":["#, r#""failed_runs":[99"#);
     directory.run("merge shards --html merged.html").expect(2, "its counts do not add up");
 }
 
 #[test]
 fn a_bad_path_is_refused_before_the_first_run() {
     let directory = TestDirectory::new();
-    directory.shell("mkdir folder mine-causes && echo mine | tee mine-causes/7.html file-causes");
+    for folder in ["folder", "mine-causes"] {
+        fs::create_dir(directory.path(folder)).unwrap();
+    }
+    for file in ["mine-causes/7.html", "file-causes"] {
+        fs::write(directory.path(file), "mine\n").unwrap();
+    }
     for (path, reason) in [
         ("calm.json", "is no page"),
         ("failing.json", "is an input"),

@@ -1,11 +1,12 @@
 //! `seaworthy sweep`: which runs it makes, and its summary.
 
 use crate::amount::{plain_or_gate, short_or_full};
+use crate::program::Signal;
 use crate::test_directory::{TestDirectory, json};
 use serde_json::Value;
 use std::fs;
 use std::io::{BufRead, BufReader};
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 
 /// Only the fields with real time differ.
 #[test]
@@ -190,9 +191,9 @@ fn a_sweep_of_a_folder_runs_all_scenarios_in_it() {
     assert!(arguments("clients").iter().any(|(name, _)| name == "clients/contention-on-one-key"));
 }
 
-#[cfg(unix)]
 #[test]
 fn an_interrupted_sweep_prints_its_partial_summary_and_exits_with_130() {
+    require!(unix);
     let directory = TestDirectory::new();
     let mut command =
         directory.command("sweep failing.json --seeds 0..100000000 --max-failures 100000000 --format json");
@@ -201,8 +202,7 @@ fn an_interrupted_sweep_prints_its_partial_summary_and_exits_with_130() {
     let mut first = String::new();
     stderr.read_line(&mut first).unwrap();
     assert!(first.starts_with("failing.json seed ") && first.contains(": EXPECTATION missed: "), "{first}");
-    let kill = Command::new("kill").args(["-INT", &child.id().to_string()]).status().unwrap();
-    assert!(kill.success());
+    Signal::Interrupt.send(&child);
     child.stderr = Some(stderr.into_inner());
     let output = child.wait_with_output().unwrap();
     assert_eq!(output.status.code(), Some(130));

@@ -1,7 +1,5 @@
 //! The faults that aim at one sync, write, connection or system call of a Linux program, and damage that it claims to detect.
 
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
-
 use super::machine::{results, script};
 use super::system_files::{run, system, write_scenario};
 use crate::test_directory::TestDirectory;
@@ -30,6 +28,7 @@ fn interruption(fault: &str, nth: u32) -> String {
 
 #[test]
 fn a_hung_sync_returns_after_its_time_and_holds_up_others() {
+    require!(linux_host);
     let directory = script(
         "timed() { t=$(date +%s%3N); sync /data && echo = $(( ($(date +%s%3N) - t + 50) / 100 )); }
         sleep 0.2; timed & sleep 0.4; timed; wait; timed",
@@ -41,6 +40,7 @@ fn a_hung_sync_returns_after_its_time_and_holds_up_others() {
 
 #[test]
 fn a_small_record_is_torn_at_its_sector_with_every_seed() {
+    require!(linux_host);
     let directory = script(
         "if [ -e /data/log ]; then echo = $(tr -d '\\0' </data/log | wc -c); exit; fi
         for i in $(seq 20); do printf %100d $i >>/data/log; done",
@@ -54,6 +54,7 @@ fn a_small_record_is_torn_at_its_sector_with_every_seed() {
 /// The header of the file has its size, which grows in the twentieth update only.
 #[test]
 fn a_power_loss_after_growth_can_keep_the_header_without_the_size() {
+    require!(linux_host);
     let directory = script(
         "cd /data; if [ -e db ]; then echo = $(head -c 4 db) $(stat -c %s db); exit; fi
         update() { truncate -s $1 db; printf $1 1<>db; sync db; }
@@ -70,6 +71,7 @@ fn a_power_loss_after_growth_can_keep_the_header_without_the_size() {
 
 #[test]
 fn a_slow_transfer_arrives_whole_unless_a_fault_breaks_it_off() {
+    require!(linux_host);
     let directory = with_program(script("exec ./peer $ID"));
     let received = |events: &[(u64, &str)]| {
         results(run(&directory, &format!(r#""cluster": {{"nodes": 3}}, {}"#, timeline(events)), ""))
@@ -89,6 +91,7 @@ fn a_slow_transfer_arrives_whole_unless_a_fault_breaks_it_off() {
 
 #[test]
 fn a_fault_lands_in_a_start_that_only_reads() {
+    require!(linux_host);
     let directory = script(
         "echo always true it starts >/proc/seaworthy
         trap 'echo = term; exit' TERM; for i in a b c; do echo = $i; [ -e /data/$i ] || :; done",
@@ -109,6 +112,7 @@ fn a_fault_lands_in_a_start_that_only_reads() {
 
 #[test]
 fn each_is_ruled_out_by_its_name_and_by_that_of_its_relative() {
+    require!(linux_host);
     for (action, names) in [
         (HANG, ["hang_sync", "slow_disk"]),
         (TEAR, ["tear_write", "crash"]),
@@ -126,6 +130,7 @@ fn each_is_ruled_out_by_its_name_and_by_that_of_its_relative() {
 
 #[test]
 fn a_server_that_detects_damage_may_refuse_or_forget_but_not_invent() {
+    require!(linux_host);
     let directory = with_program(TestDirectory::new());
     let fields = r#""duration": "500ms", "read_back": true, "liveness": {"within": "2s"}, "timeline": [
         {"at": "100ms", "do": {"invoke": {"client": 1, "command": {"type": "write", "key": "a", "value": 7}}}},

@@ -82,6 +82,7 @@ fn a_process_that_ends_in_the_check_of_determinism_is_reported_as_that() {
 /// Seed 1 lasts until stderr tells of the failure of seed 2, and then fails too.
 #[test]
 fn a_failure_beyond_the_limit_is_not_named() {
+    require!(bash);
     let Some(seaworthy) = Seaworthy::with_python() else { return };
     let [slow, fast] = [1, 2].map(|seed| {
         let inputs = seaworthy.expect(

@@ -1,7 +1,5 @@
 //! `sweep --branch`, with a bug that needs a fault right after a rare moment.
 
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
-
 use super::system_files::system;
 use crate::amount::plain_or_gate;
 use crate::test_directory::{TestDirectory, json};
@@ -34,6 +32,7 @@ fn failed_branch(summary: &Value) -> &Value {
 
 #[test]
 fn a_rare_line_or_mark_leads_to_the_bug_and_nothing_else_does() {
+    require!(linux_host);
     for sign in ["line", "mark"].into_iter().take(plain_or_gate(1, 2)) {
         let summary = sweep(&server(sign, false), "--runs 200 --jobs 1 --max-failures 1");
         assert_eq!(failed_branch(&summary)["property"]["custom"], "keeps_index");
@@ -43,6 +42,7 @@ fn a_rare_line_or_mark_leads_to_the_bug_and_nothing_else_does() {
 
 #[test]
 fn branches_at_a_rare_block_are_the_same_with_any_number_of_jobs_and_can_be_replayed() {
+    require!(linux_host);
     let directory = server("nothing", true);
     let runs = plain_or_gate(50, 80);
     let [alone, together] = [1, 4].map(|jobs| sweep(&directory, &format!("--runs {runs} --jobs {jobs}")));
@@ -59,6 +59,7 @@ fn branches_at_a_rare_block_are_the_same_with_any_number_of_jobs_and_can_be_repl
 
 #[test]
 fn a_sweep_that_cannot_branch_is_refused() {
+    require!(linux_host);
     let directory = server("line", false);
     directory
         .run("sweep servers --branch")

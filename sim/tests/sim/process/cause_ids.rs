@@ -1,7 +1,5 @@
 //! What a Linux program prints tells its bugs apart, and a listed id hides no other bug.
 
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
-
 use super::folders::checkout;
 use crate::test_directory::{TestDirectory, json};
 use std::collections::BTreeSet;
@@ -89,12 +87,14 @@ impl Program {
 
 #[test]
 fn the_error_before_a_generic_last_line_is_the_cause_whatever_its_key() {
+    require!(linux_host);
     let forms = ["ERROR no index entry for #", "ERROR bad checksum of #"];
     Program::exiting(TWO_BUGS).has_two_causes(OF_LAST_LINE, forms);
 }
 
 #[test]
 fn what_a_test_command_has_printed_is_its_cause() {
+    require!(linux_host);
     let script = r#"[ $coin = 0 ] && echo "the stock is -$n" || echo "order $n was never shipped"
         for i in $(seq 30); do echo "INFO closing connection $i of the pool"; done; echo 1 failed; exit 1"#;
     let program = Program::new("cluster_sizes = [1]\ntests = 'tests'\nstart = 'sleep 1000'", script);
@@ -108,6 +108,7 @@ fn what_a_test_command_has_printed_is_its_cause() {
 
 #[test]
 fn a_test_command_has_another_cause_after_a_power_loss_and_the_same_id_of_0_1_5() {
+    require!(linux_host);
     let keys = "cluster_sizes = [2]
         [[roles]]\nname = 'store'\ncount = 1\nstart = 'for i in 1 2 3 4 5 6 7 8; do seq 999 >/data/$i; done; sleep 1000'
         [[roles]]\nname = 'tester'\ntests = 'tests'\nstart = 'sleep 1000'";
@@ -124,6 +125,7 @@ fn a_test_command_has_another_cause_after_a_power_loss_and_the_same_id_of_0_1_5(
 
 #[test]
 fn what_stuck_nodes_keep_logging_is_their_cause() {
+    require!(linux_host);
     let keys = "start = 'exec ./script'\ncluster_sizes = [1]\nworkloads = ['register']\noperations = { read = 'sleep 99; echo $KEY', write = 'sleep 99; echo $KEY $VALUE' }";
     let script = r#"[ $coin = 0 ] && what="snapshot $n is stale" || what="$key is locked"
         while sleep 1; do echo "INFO tick"; echo "WARN $what"; done"#;
@@ -134,6 +136,7 @@ fn what_stuck_nodes_keep_logging_is_their_cause() {
 
 #[test]
 fn an_id_without_words_matches_nothing_and_a_warning_names_the_new_one() {
+    require!(linux_host);
     let program = Program::exiting(r#"echo '{"level": "fatal", "msg": "too many open sessions"}'; exit 1"#);
     let new = program.ids().remove(0);
     let text = program.sweep(&[WORDLESS], "", 1);
@@ -147,6 +150,7 @@ fn an_id_without_words_matches_nothing_and_a_warning_names_the_new_one() {
 
 #[test]
 fn the_forms_of_a_listed_assertion_are_shown_also_after_a_merge() {
+    require!(linux_host);
     let keys = "start = 'exec ./script'\nforbidden_lines = { no_error = 'ERROR' }";
     let program = Program::new(keys, &TWO_BUGS.replace("exit 1", "sleep 9"));
     let id = program.ids().remove(0);
@@ -165,6 +169,7 @@ fn the_forms_of_a_listed_assertion_are_shown_also_after_a_merge() {
 
 #[test]
 fn a_replay_finds_its_bug_with_another_key_and_shows_other_failures() {
+    require!(linux_host);
     let program = Program::exiting(r#"[ $coin = 0 ] || { echo "no index entry for $key"; exit 1; }"#);
     program.sweep(&[], "--max-failures 1", 1);
     let replay =

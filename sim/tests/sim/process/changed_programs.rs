@@ -1,7 +1,5 @@
 //! A program that has only changed does not count as fixed.
 
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
-
 use super::folders::{RUN, checkout};
 use crate::test_directory::json;
 use std::fs;
@@ -23,6 +21,7 @@ int main() { pthread_t other; pthread_create(&other, 0, work, 0); work(0); pthre
 
 #[test]
 fn a_replay_that_passes_by_chance_finds_the_failure_in_a_similar_run() {
+    require!(linux_host);
     let directory = checkout(
         "/tmp",
         "echo 0 >bad",
@@ -48,6 +47,7 @@ fn a_replay_that_passes_by_chance_finds_the_failure_in_a_similar_run() {
 
 #[test]
 fn a_kept_stall_follows_its_function_and_says_when_that_is_gone() {
+    require!(linux_host);
     let directory = checkout("/tmp", "true", "start = 'exec ./race'");
     if directory.shell("command -v cc").code != 0 {
         return crate::skip::needs("cc");
@@ -86,6 +86,7 @@ fn a_kept_stall_follows_its_function_and_says_when_that_is_gone() {
 
 #[test]
 fn a_kept_fault_finds_a_window_that_has_moved() {
+    require!(linux_host);
     let start = "start = 'read delay <delay; [ ! -e /data/lock ]; sleep $delay; : >/data/lock; sleep 2; rm /data/lock'";
     let directory = checkout("/tmp", "echo 0 >delay", start);
     let run = |arguments| directory.run(&format!("{SYSTEM} {arguments}"));
@@ -103,6 +104,7 @@ fn a_kept_fault_finds_a_window_that_has_moved() {
 
 #[test]
 fn an_unrelated_exit_is_not_the_saved_failure() {
+    require!(linux_host);
     let directory = checkout("/tmp", "echo 'echo lock 17 exists; exit 1' >script", "start = '. ./script'");
     directory.run(RUN).expect(1, "VIOLATION");
     for (script, summary) in [
@@ -118,6 +120,7 @@ fn an_unrelated_exit_is_not_the_saved_failure() {
 
 #[test]
 fn a_program_that_prints_the_name_of_a_rule_has_not_broken_it() {
+    require!(linux_host);
     let directory = checkout("/tmp", "true", "start = 'echo \"see [no_panic.child]\"; exit 1'");
     let object =
         |command: &str| json(&directory.run(&format!("{command} --format json")).expect(1, "").stdout);

@@ -1,7 +1,5 @@
 //! The code of a native program that a sweep has reached. `linux/tests/coverage` compares it with other tools, also for Go.
 
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
-
 use super::system_files::{system, write_scenario};
 use crate::test_directory::{TestDirectory, json};
 use serde_json::Value;
@@ -30,6 +28,7 @@ fn names(functions: &Value) -> Vec<&str> {
 
 #[test]
 fn the_report_has_the_code_that_never_ran_and_the_code_that_needs_a_fault() {
+    require!(linux_host);
     let directory = server("start = 'exec ./server'");
     let result = sweep(&directory, "--seeds 2 --jobs 1 --html page.html --lcov lines.info");
     let program = &result["code"]["programs"][0];
@@ -51,6 +50,7 @@ fn the_report_has_the_code_that_never_ran_and_the_code_that_needs_a_fault() {
 
 #[test]
 fn observing_changes_no_run_and_merged_shards_equal_the_whole_sweep() {
+    require!(linux_host);
     let directory = server("start = 'exec ./server'");
     let stalls = r#""fault_points": [{"name": "short_stall", "probability": 0.5, "after": "200ms"}]"#;
     write_scenario(
@@ -68,6 +68,7 @@ fn observing_changes_no_run_and_merged_shards_equal_the_whole_sweep() {
 
 #[test]
 fn a_stripped_program_gets_its_names_from_a_separate_debug_file() {
+    require!(linux_host);
     let directory = server("start = 'exec ./server'");
     let split = "objcopy --only-keep-debug --compress-debug-sections=zlib server kept && \
                  cp kept server.debug && objcopy --strip-all --add-gnu-debuglink=server.debug server && rm server.debug";
@@ -80,6 +81,7 @@ fn a_stripped_program_gets_its_names_from_a_separate_debug_file() {
 
 #[test]
 fn a_sweep_says_of_which_programs_it_sees_only_the_logs() {
+    require!(linux_host);
     let directory = server("start = 'exec ./server checks'");
     let command = "sweep x.json --seeds 1 --coverage";
     directory.run(command).expect(0, "breakpoints have changed a run");

@@ -1,7 +1,5 @@
 //! The host fault `container_dns`: the names of a service resolve only while it runs.
 
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
-
 use super::machine::results;
 use super::services::{services, timeline};
 use super::system_files::{run, system};
@@ -22,6 +20,7 @@ fn looks_up(names: &str, seconds: u32) -> String {
 
 #[test]
 fn a_name_resolves_while_its_node_runs_even_if_that_is_paused_or_cut_off() {
+    require!(linux_host);
     let (db, tests) = ("aliases = ['pg']\nready = 'false'", looks_up("pg 10.0.0.1 n1", 8));
     let directory = services("", &[("db", db), ("tests", &tests)]);
     let actions = [
@@ -43,6 +42,7 @@ fn a_name_resolves_while_its_node_runs_even_if_that_is_paused_or_cut_off() {
 
 #[test]
 fn a_shared_name_has_the_replicas_that_run_also_for_a_node_that_was_paused() {
+    require!(linux_host);
     let roles = "[[roles]]\nname = 'web'\ncount = 2\n[[roles]]\nname = 'tests'\ncount = 1";
     let directory = system(&format!("start = 'exec sleep 99'\n{roles}\n{}", looks_up("web test-web-1", 3)));
     let actions = [(1, r#""pause": 3"#), (1, r#""kill": [1]"#), (2, r#""resume": 3"#), (3, r#""kill": [2]"#)];
@@ -54,6 +54,7 @@ fn a_shared_name_has_the_replicas_that_run_also_for_a_node_that_was_paused() {
 
 #[test]
 fn a_name_is_unknown_before_the_first_start_and_after_the_end() {
+    require!(linux_host);
     let job = "job = true\nstart = 'sleep 1'";
     let once = "restart = 'no'\nafter = { job = 'finished' }\nstart = 'sleep 1'";
     let directory = services("", &[("job", job), ("once", once), ("tests", &looks_up("job once", 3))]);
@@ -65,6 +66,7 @@ fn a_name_is_unknown_before_the_first_start_and_after_the_end() {
 
 #[test]
 fn nodes_that_start_at_one_instant_find_each_other() {
+    require!(linux_host);
     let needs =
         |name: &str| format!("start = 'getent hosts {name}; echo always 1 found >/proc/seaworthy; sleep 99'");
     let later = |name: &str| format!("after = {{ a = 'ready' }}\n{}", needs(name));
@@ -77,6 +79,7 @@ fn nodes_that_start_at_one_instant_find_each_other() {
 
 #[test]
 fn a_client_gets_the_same_answers() {
+    require!(linux_host);
     let ask =
         "operations.ask = 'echo = $(getent hosts db || echo none) >&2; echo always 1 asked >/proc/seaworthy'";
     let directory = services(ask, &[("db", "clients = false"), ("api", "")]);
@@ -89,6 +92,7 @@ fn a_client_gets_the_same_answers() {
 
 #[test]
 fn a_failed_lookup_excuses_an_exception_only_if_a_service_has_that_name() {
+    require!(linux_host);
     for (name, code) in [("late", 0), ("misspelled", 1)] {
         let start =
             format!("getent hosts {name} || kill -ABRT $$; echo always 1 up >/proc/seaworthy; sleep 99");
@@ -104,6 +108,7 @@ fn a_failed_lookup_excuses_an_exception_only_if_a_service_has_that_name() {
 
 #[test]
 fn only_an_application_gets_the_fault_and_can_rule_it_out() {
+    require!(linux_host);
     let proxy = "start = 'getent hosts api; sleep 99'";
     let roles =
         [("job", "job = true\nstart = 'sleep 1'"), ("api", "after = { job = 'finished' }"), ("proxy", proxy)];

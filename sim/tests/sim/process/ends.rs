@@ -1,7 +1,5 @@
 //! Each excuse for the end of a process has a correct server that needs it, and a broken one that it does not hide.
 
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
-
 use crate::program::CommandResult;
 use crate::test_directory::{TestDirectory, json};
 use serde_json::json;
@@ -72,6 +70,7 @@ fn write_scenario(directory: &TestDirectory, timeline: &str) {
 
 #[test]
 fn a_fault_excuses_an_exit_and_a_panic_but_no_crash() {
+    require!(linux_host);
     let Some(server) = Server::new() else { return };
     let on_damage = |end: &str| {
         let script = format!("[ -e /data/file ] || {{ seq 999 >/data/file; sync; exit 0; }}; {end}");
@@ -99,6 +98,7 @@ fn a_fault_excuses_an_exit_and_a_panic_but_no_crash() {
 
 #[test]
 fn no_handler_or_parent_hides_a_crash() {
+    require!(linux_host);
     let Some(server) = Server::new() else { return };
     let after_fault =
         |end: &str, options| server.run(&format!("{MEET_FULL_DISK}; {end}"), FULL_DISK, options);
@@ -119,6 +119,7 @@ fn no_handler_or_parent_hides_a_crash() {
 
 #[test]
 fn a_fault_of_the_disk_excuses_only_an_end_that_follows_from_it() {
+    require!(linux_host);
     let Some(server) = Server::new() else { return };
     let late = format!("{MEET_FULL_DISK}; sleep 20; exit 1");
     server.run(&late, FULL_DISK, "").expect(1, "more than 10s after the fault of its disk");
@@ -139,6 +140,7 @@ fn a_fault_of_the_disk_excuses_only_an_end_that_follows_from_it() {
 
 #[test]
 fn a_supervisor_excuses_an_exit_but_no_panic_and_no_loop() {
+    require!(linux_host);
     let Some(server) = Server::new() else { return };
     let panics = format!("({PANIC}; exit 101)");
     server.run_supervised("echo no peer; exit 1", "").expect(0, "1 under a supervisor: exit code #: no peer");
@@ -154,6 +156,7 @@ fn a_supervisor_excuses_an_exit_but_no_panic_and_no_loop() {
 
 #[test]
 fn a_child_may_be_killed_and_may_fail_but_must_not_crash() {
+    require!(linux_host);
     let Some(server) = Server::new() else { return };
     let run =
         |child: &str, timeline, options| server.run(&format!("{child} || true; sleep 1"), timeline, options);
@@ -171,6 +174,7 @@ fn a_child_may_be_killed_and_may_fail_but_must_not_crash() {
 
 #[test]
 fn a_deadlock_is_a_violation_with_its_stacks_but_an_idle_program_is_none() {
+    require!(linux_host);
     let Some(server) = Server::new() else { return };
     let result = server.run("./ends deadlock; true", "", "").expect(1, "[no_panic.deadlock]");
     result.expect(1, "at take_lock (ends.c:").expect(1, "at main (ends.c:").expect(1, "waits in `wait4`");
@@ -186,6 +190,7 @@ fn a_deadlock_is_a_violation_with_its_stacks_but_an_idle_program_is_none() {
 
 #[test]
 fn a_run_counts_as_finished_once() {
+    require!(linux_host);
     let directory = TestDirectory::new();
     fs::write(directory.path("seaworthy.toml"), "name = 'test'\nstart = 'true'").unwrap();
     let restart = r#"{"at": "1s", "do": {"kill": [1]}}, {"at": "2s", "do": {"restart": [1]}}"#;
@@ -195,6 +200,7 @@ fn a_run_counts_as_finished_once() {
 /// The kernels for Go and asyncio report the end of a process in these fields.
 #[test]
 fn sigterm_excuses_no_crash_that_an_sdk_reports() {
+    require!(linux_host);
     let directory = TestDirectory::new();
     for (field, code) in [
         (r#""error":"panic: context canceled""#, 0),
@@ -220,6 +226,7 @@ fn sigterm_excuses_no_crash_that_an_sdk_reports() {
 
 #[test]
 fn the_steps_of_a_report_have_the_log_but_no_frame_of_a_stack() {
+    require!(linux_host);
     let Some(server) = Server::new() else { return };
     for (end, frame) in [("exec ./ends fault", "at main"), (NIL_POINTER, "main.f()"), (EXCEPTION, "a.py")] {
         let result = server.run(&format!("echo at work; {end}; exit 2"), "", "");
@@ -230,6 +237,7 @@ fn the_steps_of_a_report_have_the_log_but_no_frame_of_a_stack() {
 
 #[test]
 fn only_a_node_that_is_down_for_good_excuses_the_exit_loop_of_another() {
+    require!(linux_host);
     let directory = TestDirectory::new();
     // Node 1 refuses a damaged disk. Node 2 gives up again and again.
     let run = |fault: &str, end: &str| {
@@ -253,6 +261,7 @@ fn only_a_node_that_is_down_for_good_excuses_the_exit_loop_of_another() {
 
 #[test]
 fn only_a_process_that_has_met_a_full_disk_is_restarted() {
+    require!(linux_host);
     let server = Server(TestDirectory::new());
     // Only a restart ends the wait.
     server.run(&format!("{MEET_FULL_DISK}; sleep 999"), FULL_DISK, "").expect(0, "the program has finished");
@@ -261,6 +270,7 @@ fn only_a_process_that_has_met_a_full_disk_is_restarted() {
 
 #[test]
 fn a_supervisor_skips_only_starts_that_would_have_failed() {
+    require!(linux_host);
     let directory = TestDirectory::new();
     let scenario = r#"{"name": "x", "claim": "It works.", "duration": "1s", "cluster": {"nodes": 1},
         "liveness": {"within": "60s"}, "workload": {"clients": 1}}"#;

@@ -1,7 +1,5 @@
 //! Faults between the steps of a request.
 
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
-
 use super::test_commands::Suite;
 
 /// For each order, the API writes two lines into the ledger, and tries again after an error. The ledger ignores a repetition.
@@ -60,6 +58,7 @@ fn write_scenario(shop: &Suite, timeline: &[(u32, &str)]) {
 
 #[test]
 fn a_pause_names_the_request_that_it_has_met() {
+    require!(linux_host);
     let shop = shop(true, 1);
     let timeline = [
         (4, r#"{"pause": 1}"#),
@@ -74,6 +73,7 @@ fn a_pause_names_the_request_that_it_has_met() {
 
 #[test]
 fn no_interruption_is_blamed_for_a_failure_that_needs_none() {
+    require!(linux_host);
     let order = "(exec 3<>/dev/tcp/10.0.0.2/7000; echo ORDER 1 >&3; read <&3) || true";
     let shop = Suite::new(
         &SHOP.replace("COUNTED", "1"),
@@ -88,6 +88,7 @@ fn no_interruption_is_blamed_for_a_failure_that_needs_none() {
 
 #[test]
 fn each_exchange_is_tried_and_the_report_names_the_interrupted_request() {
+    require!(linux_host);
     let list = "11 runs interrupt these exchanges: serial_driver_order: tester → api: ORDER serial_driver_order: api → ledger: DEBIT";
     shop(true, 99).expect("sweep --exchanges --jobs 1", 0, &[list, "finally_balanced 11 of 11"]);
     let parts = [
@@ -106,6 +107,7 @@ fn each_exchange_is_tried_and_the_report_names_the_interrupted_request() {
 
 #[test]
 fn only_a_lost_reply_makes_a_retry_do_its_work_twice() {
+    require!(linux_host);
     let shop = shop(false, 1);
     for (fault, request, code, part) in [
         ("lose_reply", "CREDIT", 1, "Before: api → ledger \"DEBIT"),

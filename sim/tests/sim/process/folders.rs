@@ -1,7 +1,5 @@
 //! What the programs of a system file see of its folder, and of the real `/tmp`.
 
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
-
 use crate::test_directory::{TestDirectory, json};
 use std::fs;
 
@@ -19,6 +17,7 @@ pub(super) const RUN: &str = "--system checkout/test/s.toml run x.json";
 
 #[test]
 fn a_run_is_the_same_in_each_folder_and_its_report_has_the_real_paths() {
+    require!(linux_host);
     let start = "start = 'ls -lai; d=$PWD; while [ $d ]; do [ ! -e $d/absent ]; d=${d%/*}; done; cd ..; cat $PWD/a $PWD/b'";
     let fingerprints =
         [("/tmp", "x"), ("/var/tmp", "a/much/deeper/f\"older"), ("/dev/shm", "y")].map(|(parent, name)| {
@@ -38,6 +37,7 @@ fn a_run_is_the_same_in_each_folder_and_its_report_has_the_real_paths() {
 
 #[test]
 fn absolute_paths_and_paths_through_the_root_lead_to_the_same_files() {
+    require!(linux_host);
     for parent in ["/tmp", "/dev/shm"] {
         let start = "start = 'cat REAL/checkout/test/a ../test/a ../../../../../../etc/hostname | xargs'";
         checkout(parent, "echo 1 >a", start).run(&format!("{RUN} --trace")).expect(0, "1 1 n1");
@@ -46,6 +46,7 @@ fn absolute_paths_and_paths_through_the_root_lead_to_the_same_files() {
 
 #[test]
 fn an_image_moves_with_its_folder() {
+    require!(linux_host);
     let prepare = "mkdir image; cp --parents /bin/sh $(ldd /bin/sh | grep -o '/[^ ]*') image; echo 1 >a";
     let [one, other] = ["/tmp", "/var/tmp"].map(|parent| {
         let directory = checkout(parent, prepare, "root = 'image'\nstart = 'echo /* /tmp/*; read x <a'");
@@ -59,6 +60,7 @@ fn an_image_moves_with_its_folder() {
 
 #[test]
 fn programs_in_the_real_tmp_show_and_leftovers_do_not() {
+    require!(linux_host);
     let program = "mkdir $T/bin; cp /bin/true $T/bin/mine";
     for (prepare, start, code, text) in [
         ("echo 7 >$T/pid", "[ ! -e $T ]; mkdir $T; echo 8 >$T/pid", 0, "is hidden"),
@@ -83,6 +85,7 @@ fn programs_in_the_real_tmp_show_and_leftovers_do_not() {
 
 #[test]
 fn an_assertion_names_the_real_path_and_keeps_its_fingerprint() {
+    require!(linux_host);
     let [one, other] = ["/tmp", "/var/tmp"].map(|parent| {
         let directory =
             checkout(parent, "true", "start = 'echo always false it reads: $PWD/a >/proc/seaworthy'");

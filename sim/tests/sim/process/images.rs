@@ -1,7 +1,5 @@
 //! Saved images as roots, with their users and mounts.
 
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
-
 use super::machine::results;
 use super::system_files::write_scenario;
 use crate::program::CommandResult;
@@ -35,6 +33,7 @@ fn run(directory: &TestDirectory, keys: &str, actions: &[&str]) -> CommandResult
 
 #[test]
 fn an_image_gives_the_defaults_and_its_layers_apply_in_order() {
+    require!(linux_host);
     let directory = with_image();
     for (keys, printed) in [
         ("", "cmd /srv $x /home/app 999 7"),
@@ -53,6 +52,7 @@ fn an_image_gives_the_defaults_and_its_layers_apply_in_order() {
 
 #[test]
 fn the_page_of_a_sweep_has_the_image_of_each_service() {
+    require!(linux_host);
     let directory = with_image();
     run(&directory, "[[roles]]\nname = 'db'\ncount = 1", &[]).expect(0, "");
     seaworthy(&directory, "--system s.toml sweep x.json --seeds 1 --jobs 1 --html s.html").expect(0, "");
@@ -65,6 +65,7 @@ fn the_page_of_a_sweep_has_the_image_of_each_service() {
 
 #[test]
 fn the_variables_of_an_image_are_over_ours_and_a_role_can_remove_any() {
+    require!(linux_host);
     let role = "[[roles]]\nname = 'db'\ncount = 1\nstart = ['sh', '-c', 'echo = $ROLE ${ID-none} ${WORD-none} $HOME']";
     let directory = with_image();
     assert_eq!(results(run(&directory, role, &[])), ["own 1 $x /home/app"]);
@@ -74,6 +75,7 @@ fn the_variables_of_an_image_are_over_ours_and_a_role_can_remove_any() {
 
 #[test]
 fn the_volumes_of_an_image_exist_and_keep_their_files_inside_another_mount() {
+    require!(linux_host);
     let directory = TestDirectory::new();
     let volumes = r#"{"/a/missing": {}, "/opaque/inner": {}, "/sys/fs/cgroup": {}}"#;
     directory.shell(&format!("VOLUMES='{volumes}'\n{}", include_str!("make_image.sh"))).expect(0, "");
@@ -84,6 +86,7 @@ fn the_volumes_of_an_image_exist_and_keep_their_files_inside_another_mount() {
 
 #[test]
 fn changes_of_the_root_and_of_mounts_are_on_the_disk() {
+    require!(linux_host);
     let directory = with_image();
     let keys = r#"user = 'root'
 working_dir = '/'
@@ -105,6 +108,7 @@ fi'''"#;
 
 #[test]
 fn a_power_loss_can_undo_a_change_but_keeps_what_the_image_has() {
+    require!(linux_host);
     let directory = with_image();
     let keys = "user = '0'\nstart = 'echo = $(cat kept twin); echo more >>kept; rm -f twin'";
     run(&directory, keys, &["crash", "restart"]).expect(0, "/srv/kept");
@@ -118,12 +122,14 @@ fn a_power_loss_can_undo_a_change_but_keeps_what_the_image_has() {
 
 #[test]
 fn a_program_is_linked_again_after_a_change_of_its_library() {
+    require!(linux_host);
     let keys = "user = '0'\nstart = 'for n in 1 2 3; do id; done; rm /lib*/*/libc.so.6; id || echo = $?'";
     assert_eq!(results(run(&with_image(), keys, &[])), ["127"]);
 }
 
 #[test]
 fn a_role_has_its_own_root_and_the_health_check_of_its_image() {
+    require!(linux_host);
     let directory = with_image();
     let check = r#""Healthcheck": {"Test": ["CMD-SHELL", "test -e kept"]}, "#;
     directory
@@ -143,6 +149,7 @@ fn a_role_has_its_own_root_and_the_health_check_of_its_image() {
 
 #[test]
 fn the_timeout_of_an_images_health_check_counts_unless_a_key_replaces_it() {
+    require!(linux_host);
     let with_timeout = |nanoseconds: i64| {
         let (directory, test) = (with_image(), r#""Test": ["CMD", "sleep", "0.8"]"#);
         let check = format!(r#""Healthcheck": {{{test}, "Timeout": {nanoseconds}}}, "#);
@@ -170,6 +177,7 @@ fn the_timeout_of_an_images_health_check_counts_unless_a_key_replaces_it() {
 
 #[test]
 fn the_first_process_has_pid_1_at_each_start_unless_it_has_an_init() {
+    require!(linux_host);
     let directory = with_image();
     let script =
         "echo = $(($$ == 1)) $PPID $(cat /proc/1/comm); echo always 1 up >/proc/seaworthy; sleep 99; :";
@@ -182,6 +190,7 @@ fn the_first_process_has_pid_1_at_each_start_unless_it_has_an_init() {
 
 #[test]
 fn pid_1_adopts_orphans_and_gets_only_the_signals_that_it_handles() {
+    require!(linux_host);
     let directory = with_image();
     let run =
         |script: &str, actions| run(&directory, &format!("start = ['sh', '-c', '''{script}''']"), actions);
@@ -198,6 +207,7 @@ fn pid_1_adopts_orphans_and_gets_only_the_signals_that_it_handles() {
 
 #[test]
 fn a_node_stops_by_the_signal_of_its_image() {
+    require!(linux_host);
     let keys = r#"start = ['sh', '-c', 'trap "echo = asked; exit" USR1; sleep 100 & wait']"#;
     // The run checks nothing else.
     run(&with_image(), keys, &["stop"]).expect(4, "n1 prints: = asked");
@@ -205,6 +215,7 @@ fn a_node_stops_by_the_signal_of_its_image() {
 
 #[test]
 fn a_failure_repeats_with_another_cache_and_its_pack_without_the_image() {
+    require!(linux_host);
     let directory = with_image();
     run(&directory, "entrypoint = ['cat', 'kept', 'absent']", &[]).expect(1, "VIOLATION");
     seaworthy(&directory, "--system s.toml pack -o x.pack").expect(0, "packed");
@@ -218,6 +229,7 @@ fn a_failure_repeats_with_another_cache_and_its_pack_without_the_image() {
 
 #[test]
 fn an_index_may_list_other_things_and_two_images_with_one_short_name() {
+    require!(linux_host);
     let directory = with_image();
     let script = r#"set -e; mkdir -p blobs/sha256; echo '<a/>' >blobs/sha256/1; sed s/cmd/other/ config.json >other.json
         echo '{"manifests": [{"mediaType": "application/xml", "digest": "sha256:1"}]}' >index.json
@@ -235,6 +247,7 @@ fn an_index_may_list_other_things_and_two_images_with_one_short_name() {
 
 #[test]
 fn a_small_archive_with_very_many_folders_is_refused() {
+    require!(linux_host);
     let directory = with_image();
     let script = r#"set -e; deep=$(printf 'a/%.0s' $(seq 2000)); mkdir 3; cd 3; touch $(seq 40)
         tar cf ../1.tar --transform="s,\$,/${deep}b," *; cd ..; tar cf image.tar manifest.json config.json 1.tar 2.tar.gz"#;
@@ -244,6 +257,7 @@ fn a_small_archive_with_very_many_folders_is_refused() {
 
 #[test]
 fn a_wrong_key_or_archive_is_refused() {
+    require!(linux_host);
     let directory = with_image();
     for (keys, message) in [
         ("image = 'other'", "has no image of this name, but: small:1"),

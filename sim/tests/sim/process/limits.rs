@@ -40,9 +40,9 @@ fn exceeds(variable: &str, step: &str, cause: &str) {
         .expect(3, "replay calm.json --seed 1");
 }
 
-#[cfg(target_os = "linux")]
 #[test]
 fn a_server_that_loops_or_waits_is_undecided_with_its_place() {
+    require!(linux);
     let handler = "trap 'echo seaworthy: at main.sh:3 >&2; exit' WINCH";
     for (step, cause) in [
         ("while :; do :; done", "of CPU time, at main.sh:3"),
@@ -71,9 +71,9 @@ fn a_step_that_is_too_slow_only_once_is_no_difference_between_runs() {
     seaworthy.expect(&raft("sleep 600"), run, 1, &["VIOLATION process_protocol", "it hangs"]);
 }
 
-#[cfg(target_os = "linux")]
 #[test]
 fn memory_and_output_have_limits() {
+    require!(linux);
     let holds_memory = "trap exit WINCH; text=$(seq 500000); sleep 600 & wait";
     exceeds("SEAWORTHY_MAX_MEMORY_MIB", holds_memory, "of memory");
     let folder = Seaworthy::new();

@@ -1,7 +1,5 @@
 //! A server that passes may hardly have been tested. `process check` and the summary say so, and name the cause.
 
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
-
 use crate::program::CommandResult;
 use crate::test_directory::{TestDirectory, json};
 use std::fs;
@@ -36,6 +34,7 @@ fn has(text: &str, parts: &[&str]) {
 
 #[test]
 fn the_first_check_names_silent_nodes_hidden_errors_and_broken_commands() {
+    require!(linux_host);
     let file = OWN_VALUES.replace("[1]", "[3]").replace("= '", "= '[ $ID = 1 ] || exit 111; ")
         + "operator_commands = { compact = 'echo unknown option; exit 2', trim = '[ $ID = 3 ]' }";
     has(
@@ -51,6 +50,7 @@ fn the_first_check_names_silent_nodes_hidden_errors_and_broken_commands() {
 
 #[test]
 fn the_first_check_quotes_a_read_that_prints_more_than_the_value() {
+    require!(linux_host);
     let file = OWN_VALUES.replace("2>/dev/null || true", "2>/dev/null || echo \"(nil)\"");
     has(
         &output(&file, ONE_CLIENT, "process check", 1),
@@ -60,6 +60,7 @@ fn the_first_check_quotes_a_read_that_prints_more_than_the_value() {
 
 #[test]
 fn the_first_check_shows_the_first_exit_under_a_supervisor() {
+    require!(linux_host);
     let file = OWN_VALUES.replace(
         "exec sleep 1000",
         "[ -e /data/ran ] && exec sleep 1000; : >/data/ran; echo no peer; exit 1",
@@ -70,6 +71,7 @@ fn the_first_check_shows_the_first_exit_under_a_supervisor() {
 
 #[test]
 fn an_operation_or_a_command_that_never_succeeds_gets_a_warning() {
+    require!(linux_host);
     let file = format!(
         "{OWN_VALUES}operations.cas = 'exit 111'\noperator_commands = {{ compact = 'exit 2', trim = 'true' }}"
     );
@@ -90,6 +92,7 @@ fn an_operation_or_a_command_that_never_succeeds_gets_a_warning() {
 
 #[test]
 fn a_node_that_answers_few_requests_gets_a_warning() {
+    require!(linux_host);
     let file = OWN_VALUES
         .replace("= '", "= 'echo >>/run/count; [ $(($(wc -l </run/count) % 15)) = 0 ] || exit 111; ");
     let fields =
@@ -100,6 +103,7 @@ fn a_node_that_answers_few_requests_gets_a_warning() {
 
 #[test]
 fn faults_that_come_before_the_first_answer_or_the_first_assertion_get_a_warning() {
+    require!(linux_host);
     let pause = |at| format!(r#""timeline": [{{"at": "{at}", "do": {{"pause": 1}}}}]"#);
     let late = r#""duration": "2s", "faults_after_first_answer": true, "workload": {"clients": 1, "start": "1999ms", "think_time": "1s"}"#;
     has(
@@ -115,6 +119,7 @@ fn faults_that_come_before_the_first_answer_or_the_first_assertion_get_a_warning
 
 #[test]
 fn a_fault_that_no_generator_has_chosen_is_untested() {
+    require!(linux_host);
     let sweep = |keys: &str, options: &str| {
         output(
             &format!("name = 'test'\nstart = 'true'\n{keys}"),
@@ -136,6 +141,7 @@ fn a_fault_that_no_generator_has_chosen_is_untested() {
 
 #[test]
 fn a_standstill_names_its_operation_and_the_updates_that_were_last_seen_missing() {
+    require!(linux_host);
     let file = OWN_VALUES
         .replace("without =", "stale_reads = true\nworkloads.register.without =")
         .replace("cat /run/$KEY 2>/dev/null || true", "[ $CLIENT = 2 ]");
@@ -166,6 +172,7 @@ fn a_standstill_names_its_operation_and_the_updates_that_were_last_seen_missing(
 /// The first run of a process does not know yet whether n2 is a standby, and its repetition does.
 #[test]
 fn a_run_is_the_same_before_and_after_a_run_without_faults_has_shown_the_standbys() {
+    require!(linux_host);
     let write =
         r#"{"invoke": {"client": 2, "node": 1, "command": {"type": "write", "key": "z", "value": 7}}}"#;
     let fields =
@@ -184,6 +191,7 @@ fn a_run_is_the_same_before_and_after_a_run_without_faults_has_shown_the_standby
 
 #[test]
 fn the_read_back_waits_as_long_as_a_queue_may_take_to_redeliver() {
+    require!(linux_host);
     let file = |options: &str| {
         format!(
             r#"name = "test"

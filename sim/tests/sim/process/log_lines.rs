@@ -1,7 +1,5 @@
 //! The lines that a sweep lists as logged only under faults.
 
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
-
 use super::system_files::{system, write_scenario};
 use crate::test_directory::{TestDirectory, json};
 use std::fs;
@@ -31,6 +29,7 @@ fn restarted_server() -> TestDirectory {
 
 #[test]
 fn a_sweep_that_passes_lists_them_with_errors_first_and_with_their_commands() {
+    require!(linux_host);
     let directory = restarted_server();
     let text =
         directory.run("sweep x.json --seeds 2 --jobs 1 --html page.html").expect(0, "ok: 2 runs").stdout;
@@ -54,6 +53,7 @@ fn a_sweep_that_passes_lists_them_with_errors_first_and_with_their_commands() {
 
 #[test]
 fn merged_shards_have_those_of_the_whole_sweep_with_any_number_of_jobs() {
+    require!(linux_host);
     let directory = restarted_server();
     let sweep = "seaworthy sweep x.json --seeds 3 --format json";
     let lines =

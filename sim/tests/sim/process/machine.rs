@@ -1,7 +1,5 @@
 //! The machine around the calls of a Linux program: what a restart keeps, how nodes differ, its date and its limits.
 
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
-
 use super::system_files::{run, system, write_scenario};
 use crate::program::CommandResult;
 use crate::test_directory::TestDirectory;
@@ -58,6 +56,7 @@ fn numbers(texts: &[String]) -> Vec<u64> {
 
 #[test]
 fn process_ids_go_on_after_a_kill_and_only_a_power_loss_is_a_boot() {
+    require!(linux_host);
     let directory = script("/bin/true; echo = $$");
     assert_eq!(of_four_starts(&directory, &[]), ["100"; 4]);
     let ids = numbers(&of_four_starts(&directory, &["real_machine"]));
@@ -68,6 +67,7 @@ fn process_ids_go_on_after_a_kill_and_only_a_power_loss_is_a_boot() {
 
 #[test]
 fn a_report_names_the_setting_that_decides_a_failure() {
+    require!(linux_host);
     let pid_file = script("if kill -0 $(cat /data/pid); then exit 1; fi; echo $$ >/data/pid");
     report(&pid_file, &restarts(&[])).expect(1, "With `real_machine` among");
     let all = restarts(&["real_machine", "leftovers", "distinct_hosts", "coarse_file_times"]);
@@ -78,6 +78,7 @@ fn a_report_names_the_setting_that_decides_a_failure() {
 
 #[test]
 fn a_kept_test_still_fails_if_the_program_needs_longer_to_get_to_its_bug() {
+    require!(linux_host);
     let directory = script("[ ! -e /run/lock ] || { sleep $(cat delay); exit 1; }; : >/run/lock");
     std::fs::write(directory.path("delay"), "0").unwrap();
     report(&directory, &restarts(&["real_machine", "leftovers"])).expect(1, "no_panic");
@@ -88,6 +89,7 @@ fn a_kept_test_still_fails_if_the_program_needs_longer_to_get_to_its_bug() {
 
 #[test]
 fn files_in_memory_outlast_a_kill_but_no_power_loss() {
+    require!(linux_host);
     for folder in ["/run", "/tmp", "/var/tmp", "/dev/shm"] {
         let directory = script(&format!(
             r#"cd {folder}; odd=$(printf '\377'); echo = $(cat d/link) $(ls d) $(stat -c %a%h $odd).
@@ -104,6 +106,7 @@ fn files_in_memory_outlast_a_kill_but_no_power_loss() {
 
 #[test]
 fn shared_memory_outlasts_a_kill_but_no_power_loss() {
+    require!(linux_host);
     let directory = with_program("./machine shared_memory", "");
     let counts = |counts: [u8; 4]| counts.map(|count| format!("{count} {count}, attached 1"));
     assert_eq!(of_four_starts(&directory, &["real_machine", "leftovers"]), counts([1, 2, 3, 1]));
@@ -112,6 +115,7 @@ fn shared_memory_outlasts_a_kill_but_no_power_loss() {
 
 #[test]
 fn a_kill_within_a_step_leaves_only_what_came_before_it() {
+    require!(linux_host);
     let directory = script("echo = $(ls /run).; sleep 0.5; : >/run/before; : >/data/file; : >/run/after");
     let fields = r#""host_faults": ["leftovers"], "timeline": [
         {"at": "100ms", "do": {"kill_at": {"node": 1, "point": "after_create"}}}, {"at": "1s", "do": {"restart": [1]}}]"#;
@@ -120,6 +124,7 @@ fn a_kill_within_a_step_leaves_only_what_came_before_it() {
 
 #[test]
 fn files_keep_their_times_and_numbers() {
+    require!(linux_host);
     let directory = system(
         r#"install = "cd /data; : >gone; : >installed; rm gone"
         start = """cd /data; [ -e d ] || { mkdir d; sleep 0.1; echo a >d/written; touch -d @5 set; sync; }
@@ -132,6 +137,7 @@ fn files_keep_their_times_and_numbers() {
 
 #[test]
 fn the_uptime_starts_again_only_after_a_power_loss() {
+    require!(linux_host);
     let directory = script("timeout 0.1 sleep 9 || echo = $(cut -d. -f1 /proc/uptime)");
     assert_eq!(numbers(&of_four_starts(&directory, &[])), [1_000, 1_002, 1_004, 1_006]);
     let seconds = numbers(&of_four_starts(&directory, &["uptime_reset"]));
@@ -140,12 +146,14 @@ fn the_uptime_starts_again_only_after_a_power_loss() {
 
 #[test]
 fn a_process_knows_the_uptime_of_its_start() {
+    require!(linux_host);
     let directory = script("sleep 1; echo = $(cut -d' ' -f22 /proc/$$/stat /proc/self/stat)");
     assert_eq!(results(run(&directory, "", "")), ["100000 100100"]);
 }
 
 #[test]
 fn distinct_hosts_differ_from_each_other_and_keep_their_order_of_listings() {
+    require!(linux_host);
     let listing = "cd /data; touch a b c d e f g h; echo = $(ls -U)";
     let directory = script(&format!("{listing}; echo = $$; echo = $(cut -d. -f1 /proc/uptime)"));
     assert_eq!(BTreeSet::from_iter(of_three_nodes(&directory, &[])).len(), 3);
@@ -155,6 +163,7 @@ fn distinct_hosts_differ_from_each_other_and_keep_their_order_of_listings() {
 
 #[test]
 fn two_files_can_have_one_time_and_one_after_the_other_one_number() {
+    require!(linux_host);
     let directory = script(
         "cd /data; : >a; : >b; [ b -nt a ] || echo = same time; old=$(stat -c %i a); exec 3<a; rm a
         : >c; [ $(stat -c %i c) != $old ]; exec 3<&-; : >d; [ $(stat -c %i d) != $old ] || echo = same number",
@@ -168,6 +177,7 @@ fn two_files_can_have_one_time_and_one_after_the_other_one_number() {
 
 #[test]
 fn a_connection_buffers_as_much_as_on_linux_unless_a_fault_shrinks_it() {
+    require!(linux_host);
     let directory = with_program("[ $ID = 3 ] || ./machine buffers", "");
     assert_eq!(of_three_nodes(&directory, &[]), ["256 KiB"]);
     assert_eq!(of_three_nodes(&directory, &["real_machine"]), ["3840 KiB"]);
@@ -176,6 +186,7 @@ fn a_connection_buffers_as_much_as_on_linux_unless_a_fault_shrinks_it() {
 
 #[test]
 fn each_open_description_hears_of_a_failed_sync_once_and_may_then_give_up() {
+    require!(linux_host);
     let directory = with_program("[ -e /data/file ] || ./machine failed_sync", "");
     let fields = r#""duration": "20s", "timeline": [{"at": "500ms", "do": {"fail_sync": 1}}]"#;
     assert_eq!(
@@ -186,6 +197,7 @@ fn each_open_description_hears_of_a_failed_sync_once_and_may_then_give_up() {
 
 #[test]
 fn the_date_and_the_limit_of_descriptors_have_keys() {
+    require!(linux_host);
     let with = |key: &str| {
         run(&system(&format!("{key}\nstart = 'echo = $(date +%F) $(ulimit -Sn) $(ulimit -Hn)'")), "", "")
     };
@@ -202,6 +214,7 @@ fn the_date_and_the_limit_of_descriptors_have_keys() {
 
 #[test]
 fn the_limit_of_descriptors_and_a_hidden_input_get_a_hint() {
+    require!(linux_host);
     let opens = format!("paste{}", " /dev/null".repeat(20));
     let limited = system(&format!("max_descriptors = 16\nstart = '{opens}'"));
     report(&limited, "").expect(1, "Unless the program leaks them");
@@ -221,6 +234,7 @@ fn the_limit_of_descriptors_and_a_hidden_input_get_a_hint() {
 
 #[test]
 fn a_certificate_that_has_expired_gets_a_hint() {
+    require!(linux_host);
     for complaint in [
         "'x509: certificate has expired' >&2",
         "CertificateExpiredException >/data/server.log",
@@ -239,6 +253,7 @@ fn a_certificate_that_has_expired_gets_a_hint() {
 
 #[test]
 fn the_limit_of_memory_counts_each_page_once_and_also_those_of_files() {
+    require!(linux_host);
     for (case, timeout, cause) in
         [("workers", "500ms", "too slow"), ("unmapped", "60s", "more than 150 MiB of memory")]
     {
@@ -254,6 +269,7 @@ fn the_limit_of_memory_counts_each_page_once_and_also_those_of_files() {
 
 #[test]
 fn a_finding_of_address_sanitizer_is_a_crash_with_its_stack() {
+    require!(linux_host);
     let directory = with_program(
         "./machine shared_memory; ASAN_OPTIONS=abort_on_error=1 ./machine overflow || sleep 1",
         "-fsanitize=address",
@@ -268,11 +284,13 @@ fn a_finding_of_address_sanitizer_is_a_crash_with_its_stack() {
 
 #[test]
 fn thread_sanitizer_is_named_as_a_limit() {
+    require!(linux_host);
     run(&with_program("./machine none", "-fsanitize=thread"), "", "").expect(3, "ThreadSanitizer, which");
 }
 
 #[test]
 fn ss_lists_sockets_without_a_complaint() {
+    require!(linux_host);
     let directory = script("echo = $(ss -Htuxan 2>&1)end");
     if directory.shell("command -v ss").code != 0 {
         return crate::skip::needs("ss");

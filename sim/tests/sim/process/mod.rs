@@ -1,7 +1,5 @@
 //! A Raft in another process gets the whole command line, and a verdict for whatever it does wrong.
 
-#![cfg(unix)]
-
 mod batches;
 mod branches;
 mod code_coverage;
@@ -15,6 +13,7 @@ mod folders;
 mod images;
 mod changed_programs;
 mod packs;
+mod platforms;
 mod post_start;
 mod promises;
 mod harm;
@@ -411,6 +410,7 @@ fn a_process_gets_no_input_that_it_has_not_declared() {
 
 #[test]
 fn a_process_ends_when_the_simulator_is_killed() {
+    require!(bash);
     // The pipe that is read to its end stays open, as file 3, for as long as the process lives.
     let script = "exec seaworthy --system 'kill -s KILL $PPID; sleep 100; echo alive >&3' sweep 3>&1";
     let folder = tempfile::tempdir().unwrap();

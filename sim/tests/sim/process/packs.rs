@@ -1,7 +1,5 @@
 //! `seaworthy pack`, and the replay of its file.
 
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
-
 use super::folders::{RUN, checkout};
 use crate::test_directory::{TestDirectory, json};
 use std::fs;
@@ -21,6 +19,7 @@ fn failure() -> TestDirectory {
 
 #[test]
 fn a_pack_repeats_the_run_without_its_inputs() {
+    require!(linux_host);
     let directory = failure();
     let packed = directory.run(PACK).expect(0, "packed as x.pack");
     for line in [
@@ -46,6 +45,7 @@ fn a_pack_repeats_the_run_without_its_inputs() {
 
 #[test]
 fn a_pack_has_both_versions_and_the_switches_of_its_run() {
+    require!(linux_host);
     let old = "echo \"name = 'test'\nstart = '. ./a'\" >../s.toml; echo 'echo always false first >/proc/seaworthy; sleep 0.1; exit 7' >../a; touch a";
     let directory = checkout("/tmp", old, "start = '. ./a'");
     fs::write(directory.path("x.json"), r#"{"name": "x", "claim": "It works.", "old_nodes": [1]}"#).unwrap();
@@ -57,6 +57,7 @@ fn a_pack_has_both_versions_and_the_switches_of_its_run() {
 
 #[test]
 fn a_replay_names_the_inputs_that_have_changed_in_a_moved_checkout() {
+    require!(linux_host);
     let directory = failure();
     let replay = "seaworthy --system moved/test/s.toml replay --similar 2";
     let same = directory
@@ -95,6 +96,7 @@ fn edit_index(entries: &mut Entries, pointer: &str, value: serde_json::Value) {
 
 #[test]
 fn a_wrong_pack_is_refused_and_leaves_no_file() {
+    require!(linux_host);
     let directory = failure();
     directory.run(PACK).expect(0, "");
     fs::create_dir(directory.path("tmp")).unwrap();

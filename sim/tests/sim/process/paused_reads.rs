@@ -1,13 +1,12 @@
 //! After a pause, a Linux program finds what has arrived meanwhile.
 
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
-
 use crate::test_directory::TestDirectory;
 use serde_json::json;
 use std::fs;
 
 #[test]
 fn a_read_times_out_after_a_pause_only_if_its_answer_has_not_arrived() {
+    require!(linux_host);
     let directory = TestDirectory::new();
     if directory.shell("command -v cc").code != 0 {
         return crate::skip::needs("cc");

@@ -1,7 +1,5 @@
 //! The commands of `post_start`.
 
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
-
 use super::machine::results;
 use super::services::{services, timeline};
 use super::system_files::run;
@@ -10,6 +8,7 @@ const SERVER: &str = "start = 'echo = server; sleep 999'";
 
 #[test]
 fn they_run_in_order_before_the_health_check_and_the_nodes_that_wait() {
+    require!(linux_host);
     let hooks = "post_start = [
         { command = 'sleep 3; echo = $(id -u) $HOME $PWD $A', user = 'root', working_dir = '/etc', variables.A = '$ID' },
         { command = ['sh', '-c', 'echo = $(id -u) $PWD $A'] }]";
@@ -31,6 +30,7 @@ fn they_run_in_order_before_the_health_check_and_the_nodes_that_wait() {
 
 #[test]
 fn a_restart_repeats_them_only_if_they_have_never_succeeded_or_the_disk_is_blank() {
+    require!(linux_host);
     let keys = format!(
         "{SERVER}\npost_start = [{{ command = 'echo = begun; sleep 2; echo = done; echo always 1 ran >/proc/seaworthy' }}]"
     );
@@ -45,6 +45,7 @@ fn a_restart_repeats_them_only_if_they_have_never_succeeded_or_the_disk_is_blank
 
 #[test]
 fn one_that_fails_or_hangs_is_reported() {
+    require!(linux_host);
     for (hook, code, text) in [
         ("command = 'echo no bucket; exit 3'", 1, "no bucket (in `post_start`)"),
         ("command = 'sleep 9999'", 1, "db has not finished its `post_start`"),

@@ -1,7 +1,5 @@
 //! Locks, consumers, a prefix after a power loss, and a limit of nodes that are down: each with mistakes and with a correct server.
 
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
-
 use super::system_files::{run, system, write_scenario};
 use crate::test_directory::TestDirectory;
 use serde_json::{Value, json};
@@ -68,6 +66,7 @@ fn invoke(client: u32, node: u32, command: Value) -> Value {
 
 #[test]
 fn the_clients_of_a_lock_find_each_mistake_and_a_correct_lock_passes() {
+    require!(linux_host);
     let Some(directory) = store(LOCK) else { return };
     let restart = timeline(&[(6000, json!({"kill": [1]})), (6100, json!({"restart": [1]}))]);
     let fields = format!(r#"{BUSY}, {restart}, "duration": "20s""#);
@@ -84,6 +83,7 @@ fn the_clients_of_a_lock_find_each_mistake_and_a_correct_lock_passes() {
 
 #[test]
 fn the_default_sweep_finds_that_a_lock_without_tokens_fails_when_its_holder_is_paused() {
+    require!(linux_host);
     let Some(directory) = store(LOCK) else { return };
     directory.run("sweep --runs 20 --jobs 1 --max-failures 1 --inject no_tokens").expect(1, "lock.unfenced");
 }
@@ -91,6 +91,7 @@ fn the_default_sweep_finds_that_a_lock_without_tokens_fails_when_its_holder_is_p
 /// The server grants every lock, after three seconds or at once.
 #[test]
 fn a_lease_that_a_client_states_is_judged_if_it_comes_within_the_client_timeout() {
+    require!(linux_host);
     let acquire = |client| invoke(client, 1, json!({"type": "acquire", "key": "a", "lease_ms": 100}));
     let fields = timeline(&[(100, acquire(1)), (600, acquire(2))]);
     let fields = format!(r#""duration": "6s", "liveness": {{"check": false}}, {fields}"#);
@@ -116,6 +117,7 @@ fn a_lease_that_a_client_states_is_judged_if_it_comes_within_the_client_timeout(
 
 #[test]
 fn a_wrong_clock_excuses_a_short_lease_by_as_much_as_it_is_wrong() {
+    require!(linux_host);
     let Some(directory) = store(LOCK) else { return };
     let after_jump = |by: &str, options| {
         let events = [
@@ -132,6 +134,7 @@ fn a_wrong_clock_excuses_a_short_lease_by_as_much_as_it_is_wrong() {
 
 #[test]
 fn a_power_loss_may_take_the_last_updates_but_no_earlier_ones_and_a_kill_takes_none() {
+    require!(linux_host);
     let Some(directory) = store(LAZY) else { return };
     let with = |first: &str, second: &str, options: &str| {
         let restart = || json!({"restart": [1]});
@@ -152,6 +155,7 @@ fn a_power_loss_may_take_the_last_updates_but_no_earlier_ones_and_a_kill_takes_n
 
 #[test]
 fn only_consumers_that_confirm_late_or_elsewhere_find_the_mistakes_of_receipts() {
+    require!(linux_host);
     let Some(plain) = store(QUEUE) else { return };
     let fields = format!(r#"{BUSY}, "duration": "4s", "cluster": {{"nodes": 2}}"#);
     for (option, bug) in
@@ -167,6 +171,7 @@ fn only_consumers_that_confirm_late_or_elsewhere_find_the_mistakes_of_receipts()
 
 #[test]
 fn a_scenario_names_the_message_and_the_node_of_a_confirm() {
+    require!(linux_host);
     let Some(directory) = store(QUEUE) else { return };
     let (put, take) = (
         |value: Value| invoke(1, 1, json!({"type": "put", "value": value})),
@@ -191,6 +196,7 @@ fn a_scenario_names_the_message_and_the_node_of_a_confirm() {
 
 #[test]
 fn a_node_counts_as_down_from_a_prepared_fault_until_it_has_recovered() {
+    require!(linux_host);
     let keys = "cluster_sizes = [2]\nstart = 'exec ./node'\nbugs = ['drops_its_copy']\nmax_nodes_down = 1\nrecovery_time = '2s'";
     let Some(directory) = compiled(include_str!("in_memory.c"), keys) else { return };
     let [kill, restart] =

@@ -1,7 +1,5 @@
 //! An application must recover: its services run, their health checks pass, and none keeps failing.
 
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
-
 use super::services::{services, timeline};
 use super::system_files::{run, system};
 
@@ -16,6 +14,7 @@ fn restart() -> String {
 
 #[test]
 fn a_health_check_must_pass_again_after_the_faults() {
+    require!(linux_host);
     let api = |delay: u64| {
         let start =
             format!("[ ! -e /data/ran ] || sleep {delay}; : >/data/ran; : >/run/up; exec sleep 100000");
@@ -35,12 +34,14 @@ fn a_health_check_must_pass_again_after_the_faults() {
 
 #[test]
 fn a_health_check_also_runs_again_on_a_node_that_has_had_no_fault() {
+    require!(linux_host);
     let api = "start = ': >/run/up; sleep 5; rm /run/up; exec sleep 100000'\nready = 'test -e /run/up'";
     run(&services("", &[ASSERTS, ("api", api)]), &restart(), "").expect(1, "has not succeeded on api");
 }
 
 #[test]
 fn a_slow_health_check_passes_or_its_time_limit_is_named() {
+    require!(linux_host);
     let check = |seconds: u64| {
         services("", &[("api", &format!("ready = 'sleep {seconds}'")), ASSERTS]).run("process check")
     };
@@ -50,6 +51,7 @@ fn a_slow_health_check_passes_or_its_time_limit_is_named() {
 
 #[test]
 fn a_role_can_state_the_time_limit_of_its_health_check() {
+    require!(linux_host);
     let api = |keys| run(&services("", &[("api", keys), ASSERTS]), &restart(), "");
     api("ready = 'sleep 80'\nready_timeout = '90s'").expect(0, "");
     api("ready = 'sleep 2'\nready_timeout = '1s'").expect(1, "is killed at its time limit of 1s");
@@ -57,6 +59,7 @@ fn a_role_can_state_the_time_limit_of_its_health_check() {
 
 #[test]
 fn a_server_whose_ready_never_succeeds_is_told_so() {
+    require!(linux_host);
     let file = "start = 'exec sleep 1000'\ncluster_sizes = [1]\nready = 'echo no such page; exit 3'\noperations.ask = 'true'";
     system(file)
         .run("process check")
@@ -66,6 +69,7 @@ fn a_server_whose_ready_never_succeeds_is_told_so() {
 
 #[test]
 fn a_service_that_keeps_failing_is_a_violation_however_slowly() {
+    require!(linux_host);
     let worker = |script: &str| {
         services("", &[("worker", &format!("supervised = true\nstart = '{script}'")), ASSERTS])
     };
@@ -84,6 +88,7 @@ fn a_service_that_keeps_failing_is_a_violation_however_slowly() {
 
 #[test]
 fn a_service_may_end_with_0_only_if_it_does_so_without_faults() {
+    require!(linux_host);
     let worker = |keys: &str, script: &str| {
         services("", &[("worker", &format!("{keys}\nstart = '{script}'")), ASSERTS])
     };

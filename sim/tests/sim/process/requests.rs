@@ -1,11 +1,10 @@
 //! The mistakes in the requests of a system file. The tests of the host show what valid ones do.
 
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
-
 use super::system_files::system;
 
 #[test]
 fn a_mistake_in_a_request_is_named_at_its_line() {
+    require!(linux_host);
     for (line, text) in [
         ("operations.write.htp = 'PUT /'", "write `http`"),
         ("operations.write = { http = 'PUT /', redis = 'SET' }", "exactly one of"),
@@ -34,11 +33,13 @@ fn a_mistake_in_a_request_is_named_at_its_line() {
 
 #[test]
 fn an_assertion_may_have_the_name_of_a_key_that_takes_no_text() {
+    require!(linux_host);
     system("start = 'true'\nforbidden_lines.connection = 'lost'").run("list properties").expect(0, "");
 }
 
 #[test]
 fn the_check_suspects_a_read_that_never_finds_a_value() {
+    require!(linux_host);
     let keys = "cluster_sizes = [1]\nworkloads = ['register']\nstart = 'sleep 1000'\noperations = { read = 'true', write = 'true' }";
     let printed = system(keys).run("process check").text();
     assert!(printed.contains("No read has found any value"), "{printed}");
@@ -46,6 +47,7 @@ fn the_check_suspects_a_read_that_never_finds_a_value() {
 
 #[test]
 fn the_check_shows_why_leads_has_never_succeeded() {
+    require!(linux_host);
     let keys = "cluster_sizes = [1]\nstart = 'echo unrelated; sleep 1000'\nleads = 'echo replica; exit 3'";
     let printed = system(keys).run("process check").text();
     let (_, reasons) = printed.split_once("`leads` has succeeded on no node").expect(&printed);

@@ -1,7 +1,5 @@
 //! What the end of a service means.
 
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
-
 use super::machine::results;
 use super::services::{services, timeline};
 use super::system_files::run;
@@ -18,6 +16,7 @@ fn ends_thrice(keys: &str, end: &str) -> String {
 
 #[test]
 fn a_policy_restarts_after_the_same_ends_as_a_container_engine() {
+    require!(linux_host);
     for (keys, end, starts, code) in [
         ("restart = 'always'", "exit 0", 4, 0),
         ("restart = 'unless-stopped'", "exit 3", 4, 0),
@@ -38,6 +37,7 @@ fn a_policy_restarts_after_the_same_ends_as_a_container_engine() {
 
 #[test]
 fn the_start_by_an_operator_renews_the_restarts_of_a_node() {
+    require!(linux_host);
     let app = "restart = 'on-failure:1'\nstart = 'sleep 2; echo >>/data/n; [ $(wc -l </data/n) = 3 ] && sleep 1000; exit 3'";
     let directory = services("", &[("app", app), WITNESS]);
     run(&directory, &timeline(2, &[]), "").expect(1, "app has used up the restarts of `on-failure:1`");
@@ -46,6 +46,7 @@ fn the_start_by_an_operator_renews_the_restarts_of_a_node() {
 
 #[test]
 fn a_service_that_has_ended_with_0_gets_no_fault_and_is_not_ready() {
+    require!(linux_host);
     let once = "restart = 'on-failure'\nstart = 'echo = once'";
     let faults = [(1, r#""crash": [1]"#), (2, r#""restart": [1]"#)];
     assert_eq!(results(run(&services("", &[("app", once), WITNESS]), &timeline(2, &faults), "")), ["once"]);
@@ -55,6 +56,7 @@ fn a_service_that_has_ended_with_0_gets_no_fault_and_is_not_ready() {
 
 #[test]
 fn a_worker_may_exit_with_0_again_and_again_but_not_fail() {
+    require!(linux_host);
     for (exit, code) in [(0, 0), (1, 1)] {
         let worker = format!("restart = 'always'\nstart = 'sleep 1; exit {exit}'");
         run(&services("", &[("worker", &worker), WITNESS]), &timeline(2, &[]), "").expect(code, "");
@@ -63,6 +65,7 @@ fn a_worker_may_exit_with_0_again_and_again_but_not_fail() {
 
 #[test]
 fn the_end_of_one_service_is_no_verdict_on_the_others() {
+    require!(linux_host);
     let ends = "start = 'true'";
     for (first, second, code) in [
         ("", ends, 4),

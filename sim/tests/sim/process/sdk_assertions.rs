@@ -1,7 +1,5 @@
 //! What a sweep makes of the five kinds of assertions of Antithesis's SDKs.
 
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
-
 use super::system_files::{system, write_scenario};
 use crate::test_directory::{TestDirectory, json};
 use serde_json::json;
@@ -22,6 +20,7 @@ fn suite(script: &str) -> TestDirectory {
 
 #[test]
 fn a_sweep_lists_what_is_declared_and_never_reached() {
+    require!(linux_host);
     let directory = suite(
         "say always true false false held; say always true true true held; say always true false false missed
         say always false false false optional; say reachability false false false unreachable
@@ -37,6 +36,7 @@ fn a_sweep_lists_what_is_declared_and_never_reached() {
 
 #[test]
 fn the_number_of_marks_has_no_limit() {
+    require!(linux_host);
     let directory = suite("for n in 1 $(seq 1100) 1; do say sometimes true true true $n; done");
     let marks = &json(&directory.run("sweep x.json --seeds 1 --format json").expect(0, "").stdout)["marks"];
     assert_eq!([&marks["1"], &marks["1100"]], [&json!(3), &json!(1)]);
@@ -44,6 +44,7 @@ fn the_number_of_marks_has_no_limit() {
 
 #[test]
 fn an_assertion_that_always_fails_hides_no_other() {
+    require!(linux_host);
     let directory = suite(
         "say always true true false liveness; sleep 0.1; say always false true false 'it: costs $1'
         say reachability false true false third; say reachability true true true behind",

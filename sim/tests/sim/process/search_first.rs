@@ -1,7 +1,5 @@
 //! What a sweep of a server does besides its search, and when.
 
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
-
 use super::system_files::{system, write_scenario};
 use crate::program::PROGRAM;
 use crate::test_directory::{TestDirectory, json};
@@ -19,6 +17,7 @@ fn with_hook(directory: &TestDirectory, command: &str) -> &'static str {
 
 #[test]
 fn only_the_first_recording_repeats_the_shared_start() {
+    require!(linux_host);
     let directory = system("start = 'echo early; sleep 1; od -N8 /dev/urandom; echo late; exit 3'");
     // Without this fault, a control run would try it.
     write_scenario(&directory, &format!(r#"{SHARED}, "host_faults": ["real_machine"]"#));
@@ -37,6 +36,7 @@ fn only_the_first_recording_repeats_the_shared_start() {
 
 #[test]
 fn the_check_of_determinism_needs_one_further_start_and_can_fail() {
+    require!(linux_host);
     let directory = system("unsupported_faults = ['crash', 'kill']\nstart = 'cp input /data; sleep 1'");
     write_scenario(&directory, SHARED);
     let sweep = |hook| directory.shell(&format!("{} sweep x.json --seeds 2", with_hook(&directory, hook)));
@@ -47,6 +47,7 @@ fn the_check_of_determinism_needs_one_further_start_and_can_fail() {
 
 #[test]
 fn a_failure_is_reported_before_its_controls_and_outlasts_them() {
+    require!(linux_host);
     let directory = system("start = 'mkdir /run/lock; sleep 9'");
     let timeline = r#"[{"at": "500ms", "do": {"kill": [1]}}, {"at": "600ms", "do": {"restart": [1]}}]"#;
     write_scenario(&directory, &format!(r#""host_faults": ["leftovers"], "timeline": {timeline}"#));
@@ -63,6 +64,7 @@ fn a_failure_is_reported_before_its_controls_and_outlasts_them() {
 
 #[test]
 fn the_summary_has_time_only_for_the_parts_that_a_sweep_has() {
+    require!(linux_host);
     let parts = |keys: &str, fields: &str| {
         let directory = system(&format!("start = 'sleep 1'\n{keys}"));
         write_scenario(&directory, fields);

@@ -1,7 +1,5 @@
 //! Roles as the services of an application, with shell commands as the programs.
 
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
-
 use super::machine::results;
 use super::system_files::{run, system, write_scenario};
 use crate::test_directory::TestDirectory;
@@ -23,6 +21,7 @@ pub(super) fn timeline(nodes: u64, actions: &[(u64, &str)]) -> String {
 
 #[test]
 fn fifteen_roles_fit_and_sixteen_do_not() {
+    require!(linux_host);
     let names = Vec::from_iter((1..=16).map(|number| format!("s{number}")));
     let roles = Vec::from_iter(names.iter().map(|name| (name.as_str(), "start = 'echo = $ROLE'")));
     assert_eq!(results(run(&services("", &roles[..15]), &timeline(15, &[]), "")), names[..15]);
@@ -31,6 +30,7 @@ fn fifteen_roles_fit_and_sixteen_do_not() {
 
 #[test]
 fn the_variables_of_a_role_are_over_those_of_the_file() {
+    require!(linux_host);
     let start = "start = 'echo = $A $B'";
     let own = format!("{start}\nvariables = {{ A = 'own:$A', B = '$$ID-$ID' }}");
     let directory = services("variables = { A = 'file', B = '$$' }", &[("a", &own), ("b", start)]);
@@ -39,6 +39,7 @@ fn the_variables_of_a_role_are_over_those_of_the_file() {
 
 #[test]
 fn only_the_first_start_waits_and_a_finished_job_never_starts_again() {
+    require!(linux_host);
     let directory = services(
         "",
         &[
@@ -62,6 +63,7 @@ fn only_the_first_start_waits_and_a_finished_job_never_starts_again() {
 
 #[test]
 fn a_service_that_never_starts_or_a_job_that_fails_is_a_violation() {
+    require!(linux_host);
     let stuck = services("", &[("db", "ready = 'sleep 1000'"), ("app", "after = { db = 'ready' }")]);
     stuck
         .run("process check")
@@ -73,6 +75,7 @@ fn a_service_that_never_starts_or_a_job_that_fails_is_a_violation() {
 
 #[test]
 fn a_role_gets_no_fault_that_it_rules_out() {
+    require!(linux_host);
     let start = "start = 'echo = $ROLE'";
     let directory = services("", &[("a", &format!("{start}\nunsupported_faults = ['kill']")), ("b", start)]);
     let actions = [
@@ -88,6 +91,7 @@ fn a_role_gets_no_fault_that_it_rules_out() {
 
 #[test]
 fn a_role_without_faults_of_the_network_reaches_all_others() {
+    require!(linux_host);
     // A connection that arrives is refused, with the exit code 1. Any other runs into the timeout.
     let probe = "start = 'sleep 2; timeout 1 bash -c \": </dev/tcp/db/1\" || echo = $ROLE $?'";
     let spared = format!("{probe}\nunsupported_faults = ['network']");
@@ -111,6 +115,7 @@ fn a_role_without_faults_of_the_network_reaches_all_others() {
 
 #[test]
 fn only_a_supervised_role_may_panic_and_only_during_a_fault() {
+    require!(linux_host);
     let dies_of = |signal| {
         let again = "echo always true again >/proc/seaworthy; sleep 1000";
         format!("start = '[ -e /data/ran ] || {{ : >/data/ran; sleep 3; kill -{signal} $$; }}; {again}'")
@@ -135,6 +140,7 @@ fn only_a_supervised_role_may_panic_and_only_during_a_fault() {
 
 #[test]
 fn names_resolve_through_the_c_library_and_through_dns() {
+    require!(linux_host);
     let directory = system(
         r#"start = "true"
         [[roles]]
@@ -158,6 +164,7 @@ fn names_resolve_through_the_c_library_and_through_dns() {
 
 #[test]
 fn each_lookup_of_a_service_shuffles_its_replicas() {
+    require!(linux_host);
     let directory = system(
         r#"start = "true"
         [[roles]]
@@ -174,6 +181,7 @@ fn each_lookup_of_a_service_shuffles_its_replicas() {
 
 #[test]
 fn a_role_can_take_the_usual_address_of_another_node_or_of_a_client() {
+    require!(linux_host);
     let ask = r#"operations.ask = 'bash -c ": </dev/tcp/$IP/1" 2>&1 | grep -q refused; echo always 1 asked >/proc/seaworthy'"#;
     let roles = [
         ("a", "address = '10.0.0.3'"),
@@ -187,6 +195,7 @@ fn a_role_can_take_the_usual_address_of_another_node_or_of_a_client() {
 
 #[test]
 fn a_power_loss_keeps_all_files_of_a_role_that_rules_out_lost_writes() {
+    require!(linux_host);
     let start = "start = 'if [ -e /data/ran ]; then cmp /bin/sh /data/cache; else : >/data/ran; sync; cp /bin/sh /data/cache; fi'";
     let sweep = |keys: &str| {
         let directory = services("", &[("app", &format!("{start}\n{keys}"))]);
@@ -199,6 +208,7 @@ fn a_power_loss_keeps_all_files_of_a_role_that_rules_out_lost_writes() {
 
 #[test]
 fn the_notes_and_the_warnings_of_a_sweep_use_the_names_of_services() {
+    require!(linux_host);
     let db = "start = '[ ! -e /data/ran ] || echo ERROR recovers; : >/data/ran; exec sleep 1000'";
     let directory = services("", &[("api", "ready = 'false'"), ("db", db)]);
     write_scenario(&directory, &timeline(2, &[(1, r#""kill": [2]"#), (2, r#""restart": 2"#)]));
@@ -210,6 +220,7 @@ fn the_notes_and_the_warnings_of_a_sweep_use_the_names_of_services() {
 
 #[test]
 fn a_report_and_its_tools_use_the_names_of_services() {
+    require!(linux_host);
     let directory = services(
         "",
         &[("db", ""), ("api", "start = 'echo bye; sleep 1; echo always false sound >/proc/seaworthy'")],
@@ -227,6 +238,7 @@ fn a_report_and_its_tools_use_the_names_of_services() {
 
 #[test]
 fn the_check_of_a_file_uses_the_names_of_services() {
+    require!(linux_host);
     let keys =
         "workloads = ['register']\n[operations]\nread.redis = 'GET $KEY'\nwrite.redis = 'SET $KEY $VALUE'";
     services(keys, &[("db", "start = 'echo idle; exec sleep 1000'")])
@@ -236,12 +248,14 @@ fn the_check_of_a_file_uses_the_names_of_services() {
 
 #[test]
 fn without_operations_no_role_needs_clients() {
+    require!(linux_host);
     let idle = "clients = false\nstart = 'echo = $ROLE'";
     assert_eq!(results(run(&services("", &[("a", idle), ("b", idle)]), &timeline(2, &[]), "")), ["a", "b"]);
 }
 
 #[test]
 fn an_operation_may_have_any_name() {
+    require!(linux_host);
     let operation = "operations.submit = 'echo always $((ID == 2)) no job is asked >/proc/seaworthy'";
     let directory =
         services(operation, &[("init", "job = true\nstart = 'sleep 5'"), ("api", "after.init = 'finished'")]);
@@ -254,6 +268,7 @@ fn an_operation_may_have_any_name() {
 
 #[test]
 fn a_service_that_cannot_work_is_refused() {
+    require!(linux_host);
     for (keys, mistake) in [
         ("after.bd = 'started'", "write `db`"),
         ("after.db = 'ready'", "nothing tells when"),

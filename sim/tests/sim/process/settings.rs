@@ -1,7 +1,5 @@
 //! The `settings` of a system file, which vary between runs.
 
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
-
 use super::system_files::{run, system};
 use crate::test_directory::json;
 use std::fs;
@@ -16,6 +14,7 @@ MODE = ["a b", true]
 
 #[test]
 fn a_scenario_sets_them_and_else_they_have_their_first_values() {
+    require!(linux_host);
     let directory = system(SERVER);
     run(&directory, "", "").expect(0, "has 100 and --mode=a b");
     run(&directory, r#""settings": {"LIMIT": "7", "MODE": "true"}"#, "").expect(0, "has 7 and --mode=true");
@@ -24,6 +23,7 @@ fn a_scenario_sets_them_and_else_they_have_their_first_values() {
 
 #[test]
 fn a_sweep_varies_them_its_report_names_them_and_shrinking_keeps_those_that_matter() {
+    require!(linux_host);
     let directory = system(SERVER);
     directory
         .run("sweep --runs 40 --max-failures 1 --jobs 1")
@@ -36,6 +36,7 @@ fn a_sweep_varies_them_its_report_names_them_and_shrinking_keeps_those_that_matt
 
 #[test]
 fn each_mistake_in_them_is_named() {
+    require!(linux_host);
     for (keys, message) in [
         ("settings.A = []", "`settings.A` is empty"),
         ("settings.A = 1", "where it needs a list"),

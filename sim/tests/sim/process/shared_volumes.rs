@@ -1,7 +1,5 @@
 //! A volume that several services mount.
 
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
-
 use super::machine::results;
 use super::services::{services, timeline};
 use super::system_files::{run, system};
@@ -18,6 +16,7 @@ fn in_volume(target: &str, script: &str, keys: &str) -> String {
 
 #[test]
 fn a_prepared_volume_is_handed_on_and_outlasts_a_power_loss() {
+    require!(linux_host);
     let first =
         in_volume("/out", "mkdir d; echo one >d/a; chmod 640 d/a; ln d/a b; ln -s d/a c", "job = true");
     let second = in_volume("/keys", "echo two >>b", "job = true\nafter.first = 'finished'");
@@ -36,6 +35,7 @@ fn a_prepared_volume_is_handed_on_and_outlasts_a_power_loss() {
 /// `linux/tests/engine/test` gets these lines from podman too.
 #[test]
 fn two_services_see_each_others_files_locks_and_mappings_as_on_linux() {
+    require!(linux_host);
     let role = |side: &str| {
         format!(
             "mounts = [{{ target = '/{side}', volume = 'v', source = 'real' }}]\nstart = './share {side} /{side}'"
@@ -69,6 +69,7 @@ fn two_services_see_each_others_files_locks_and_mappings_as_on_linux() {
 
 #[test]
 fn the_default_sweep_finds_a_missing_lock() {
+    require!(linux_host);
     let counter = |lock: &str| {
         system(&format!(
             "unsupported_faults = ['crash', 'kill', 'stop']\n[[roles]]\nname = 'counter'\ncount = 2
@@ -85,6 +86,7 @@ fn the_default_sweep_finds_a_missing_lock() {
 
 #[test]
 fn a_lock_ends_with_its_service_and_a_new_start_finds_those_of_the_others() {
+    require!(linux_host);
     let script = &format!("exec 3>>lock; flock 3; echo = $ROLE; {CHECK}; exec sleep 1000");
     let [a, b] = ["", "after.a = 'ready'"].map(|keys| in_volume("/v", script, keys));
     let directory = services("ready = 'test -e /v/lock'", &[("a", &a), ("b", &b)]);
@@ -100,6 +102,7 @@ fn a_lock_ends_with_its_service_and_a_new_start_finds_those_of_the_others() {
 
 #[test]
 fn a_volume_loses_unsynced_files_only_when_all_its_services_lose_power() {
+    require!(linux_host);
     let script = "if test -e synced; then echo = $(cat *synced); else
         echo kept >synced; sync synced .; echo cached >unsynced; fi; exec sleep 1000";
     let writer = in_volume("/v", &script.replace('\n', " "), "");
@@ -118,6 +121,7 @@ fn a_volume_loses_unsynced_files_only_when_all_its_services_lose_power() {
 
 #[test]
 fn a_reader_follows_a_growing_file_through_a_read_only_mount_and_a_pause() {
+    require!(linux_host);
     let writer = in_volume(
         "/v",
         &format!("for n in 1 2 3; do echo = $n >>log; sleep 2; done; {CHECK}"),
@@ -132,6 +136,7 @@ fn a_reader_follows_a_growing_file_through_a_read_only_mount_and_a_pause() {
 
 #[test]
 fn a_pipe_between_two_services_ends_the_run_undecided() {
+    require!(linux_host);
     let writer = in_volume("/v", "mkfifo own pipe; echo 1 >own | cat own; echo 1 >pipe", "");
     let with_reader = |script: &str| {
         let directory = services("", &[("writer", &writer), ("reader", &in_volume("/r", script, ""))]);
@@ -143,6 +148,7 @@ fn a_pipe_between_two_services_ends_the_run_undecided() {
 
 #[test]
 fn all_mounts_of_a_volume_need_the_same_source() {
+    require!(linux_host);
     let with_source = "mounts = [{ target = '/v', volume = 'keys', source = '.' }]";
     services("", &[("a", with_source), ("b", &in_volume("/v", "true", ""))])
         .run("process check")

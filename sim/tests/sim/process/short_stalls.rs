@@ -1,7 +1,5 @@
 //! The fault point `short_stall`.
 
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
-
 use super::system_files::{run, system};
 use crate::test_directory::TestDirectory;
 use std::collections::BTreeSet;
@@ -18,6 +16,7 @@ fn race(argument: &str) -> TestDirectory {
 
 #[test]
 fn they_show_a_race_in_generated_code_and_the_run_repeats() {
+    require!(linux_host);
     for between in ["atomic", "call"] {
         let directory = race(between);
         run(&directory, "", "--seed 0").expect(0, "");
@@ -28,6 +27,7 @@ fn they_show_a_race_in_generated_code_and_the_run_repeats() {
 
 #[test]
 fn they_are_many_and_short_and_spread_over_the_places() {
+    require!(linux_host);
     let trace = run(&race("nothing"), RULE, "--seed 0").expect(0, "the program has finished").stdout;
     let stalls =
         trace.lines().filter_map(|line| line.split_once("a thread stalls for ")?.1.split_once(" at "));
@@ -43,6 +43,7 @@ fn they_are_many_and_short_and_spread_over_the_places() {
 
 #[test]
 fn they_are_ruled_out_by_either_name() {
+    require!(linux_host);
     for name in ["stall", "short_stall"] {
         let directory = system(&format!("start = 'true'\nunsupported_faults = ['{name}']"));
         run(&directory, RULE, "").expect(2, "there is no fault point `short_stall`");

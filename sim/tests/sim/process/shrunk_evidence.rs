@@ -1,7 +1,5 @@
 //! `shrink` begins with the evidence of a wrong answer, and `keep` ends at its budget.
 
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
-
 use crate::test_directory::{TestDirectory, json};
 use serde_json::json;
 use std::fs;
@@ -30,6 +28,7 @@ fn with_failure() -> TestDirectory {
 
 #[test]
 fn the_first_candidate_has_only_the_contradiction_and_one_fault_with_its_repair() {
+    require!(linux_host);
     let result = with_failure().run("shrink x.json --seed 0 --candidates 1 --format json").expect(0, "");
     let size = &json(&result.stdout)["size"];
     assert_eq!([&size["operations"], &size["faults"]], [2, 2], "{size}");
@@ -37,6 +36,7 @@ fn the_first_candidate_has_only_the_contradiction_and_one_fault_with_its_repair(
 
 #[test]
 fn without_time_a_kept_test_lists_only_its_own_seed() {
+    require!(linux_host);
     let result = with_failure()
         .run("keep x.json --seed 7 --budget 0s -o -")
         .expect(0, "--budget has ended the search");

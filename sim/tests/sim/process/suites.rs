@@ -1,7 +1,5 @@
 //! The key `suite`: ordinary tests, which must pass before and after the faults.
 
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
-
 use super::test_commands::{STORE, Suite};
 
 const ASK: &str = "read -t 1 now </dev/tcp/10.0.0.1/7000";
@@ -24,6 +22,7 @@ fn with_suite(script: &str) -> Suite {
 
 #[test]
 fn a_suite_is_load_during_the_faults_and_a_verdict_after_them() {
+    require!(linux_host);
     let suite =
         with_suite(&format!("{ASK} || {{ echo 'FAILED test_store.py::test_count - no answer'; exit 3; }}"));
     suite.scenario(&OUTAGE).expect(
@@ -40,6 +39,7 @@ fn a_suite_is_load_during_the_faults_and_a_verdict_after_them() {
 
 #[test]
 fn a_suite_that_fails_without_faults_is_no_finding() {
+    require!(linux_host);
     for (script, reason) in [
         (
             "echo no such table; exit 2",
@@ -56,6 +56,7 @@ fn a_suite_that_fails_without_faults_is_no_finding() {
 
 #[test]
 fn a_suite_gets_further_attempts_and_must_end() {
+    require!(linux_host);
     let after_four =
         |then: &str| format!("echo >>/data/runs; runs=$(wc -l </data/runs); [ $runs -le 4 ] || {then}");
     with_suite(&after_four("[ $runs = 9 ]")).scenario(&OUTAGE).expect(
@@ -72,6 +73,7 @@ fn a_suite_gets_further_attempts_and_must_end() {
 
 #[test]
 fn a_suite_joins_the_commands_of_any_template() {
+    require!(linux_host);
     let commands = [("t/first_a", "touch /data/a"), ("t/eventually_b", "true")];
     let suite = application("suite = ['tests/helper_suite']\ntests = 'tests'", "[ -e /data/a ]", &commands);
     suite.expect("sweep windows --seeds 2 --jobs 1", 0, &["in 2 of 2 runs", "t/eventually_b 2 of 2"]);
@@ -79,6 +81,7 @@ fn a_suite_joins_the_commands_of_any_template() {
 
 #[test]
 fn the_command_of_a_role_can_be_its_suite() {
+    require!(linux_host);
     let (store, _) = STORE.split_once("tests = ").unwrap();
     let with = |keys: &str| Suite::new(&format!("{store}{keys}"), &[("helper_suite", ASK)]);
     let role = "count = 1\nsuite = true\nstart = 'tests/helper_suite'\n";
@@ -96,6 +99,7 @@ fn the_command_of_a_role_can_be_its_suite() {
 
 #[test]
 fn reports_and_pages_speak_of_services() {
+    require!(linux_host);
     let request = "a-long-request-".repeat(30);
     let suite = with_suite(&format!("echo {request}end >/dev/tcp/10.0.0.1/7000; {ASK}"));
     let parts = ["exits with 142 on tester", "store crashed", "tester test: #", "store is n1, tester is n2"];
@@ -123,6 +127,7 @@ fn reports_and_pages_speak_of_services() {
 
 #[test]
 fn without_faults_a_suite_has_the_links_of_one_machine() {
+    require!(linux_host);
     let suite = with_suite(
         "before=${EPOCHREALTIME/./}; exec 3<>/dev/tcp/10.0.0.1/7000; ((${EPOCHREALTIME/./} - before < 600))",
     );

@@ -1,7 +1,5 @@
 //! Generated faults wait until the cluster is ready, and fit what the server does.
 
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
-
 use super::system_files::system;
 use crate::amount::plain_or_gate;
 use crate::test_directory::{TestDirectory, json};
@@ -44,6 +42,7 @@ fn ready_time(scenario: &Value) -> u64 {
 
 #[test]
 fn faults_wait_for_the_last_node_that_answers_and_for_no_standby() {
+    require!(linux_host);
     let cases =
         [(1, "1", 4..5), (2, "ID == 1 || now > 8", 9..20), (1, "now > 40", 40..70), (2, "ID == 1", 4..5)];
     for (nodes, condition, expected) in cases.into_iter().take(plain_or_gate(2, usize::MAX)) {
@@ -57,6 +56,7 @@ fn faults_wait_for_the_last_node_that_answers_and_for_no_standby() {
 
 #[test]
 fn the_command_ready_decides_if_there_is_one() {
+    require!(linux_host);
     let directory = answering_if(
         2,
         "1",
@@ -68,6 +68,7 @@ fn the_command_ready_decides_if_there_is_one() {
 
 #[test]
 fn a_server_without_files_gets_no_fault_of_its_disk() {
+    require!(linux_host);
     let result = answering_if(1, "1", "unchecked = ['register']")
         .run(&format!("sweep walk windows --seeds {} --format json", plain_or_gate(3, 8)));
     let faults = json(&result.expect(0, "").stdout).to_string();
@@ -79,6 +80,7 @@ fn a_server_without_files_gets_no_fault_of_its_disk() {
 
 #[test]
 fn the_report_of_a_fault_in_the_first_start_says_so() {
+    require!(linux_host);
     // Its reads find no value, so each run fails.
     let directory = answering_if(1, "1", "");
     for (seed, is_early) in [(24, true), (23, false)].into_iter().take(plain_or_gate(1, 2)) {

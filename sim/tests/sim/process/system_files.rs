@@ -1,7 +1,5 @@
 //! The programs of a system file, with shell commands and the starter as the systems.
 
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
-
 use crate::program::{CommandResult, PROGRAM};
 use crate::test_directory::{TestDirectory, json};
 use std::fs;
@@ -69,6 +67,7 @@ const READ: &str = r#"{"type": "read", "key": "a"}"#;
 
 #[test]
 fn a_mistake_in_the_file_has_a_caret_and_a_remedy() {
+    require!(linux_host);
     system("strat = 'true'")
         .run("sweep")
         .expect(2, "2 | strat = 'true'\n  | ^^^^^\n")
@@ -81,6 +80,7 @@ fn a_mistake_in_the_file_has_a_caret_and_a_remedy() {
 
 #[test]
 fn power_loss_rules_out_the_fault_crash() {
+    require!(linux_host);
     let faults = |keys: &str| {
         system(&format!("start = 'true'\n{keys}")).run("list faults -q").expect(0, "kill\n").stdout
     };
@@ -94,6 +94,7 @@ fn power_loss_rules_out_the_fault_crash() {
 
 #[test]
 fn a_probable_mistake_is_a_warning_and_the_file_runs() {
+    require!(linux_host);
     let result = run(&system("start = 'echo at $IPP.'"), "", "");
     result.expect(0, "warning[W0401]: nothing sets `$IPP`").expect(0, "prints: at .");
     let result = run(&system("start = 'echo $ANTITHESIS_OUTPUT_DIR $ANTITHESIS_SDK_LOCAL_OUTPUT'"), "", "");
@@ -102,6 +103,7 @@ fn a_probable_mistake_is_a_warning_and_the_file_runs() {
 
 #[test]
 fn a_script_with_crlf_is_named_as_the_cause_and_a_system_file_with_it_runs() {
+    require!(linux_host);
     for (start, first_line) in
         [("./script", "#!/bin/sh"), ("./script", "#!/usr/bin/env python3"), ("sh -e script", "")]
     {
@@ -117,6 +119,7 @@ fn a_script_with_crlf_is_named_as_the_cause_and_a_system_file_with_it_runs() {
 
 #[test]
 fn a_scenario_without_a_size_gets_the_nearest_one_of_the_system() {
+    require!(linux_host);
     for (sizes, cluster, last) in [("[1]", "", 1), ("[1, 4]", r#", "cluster": {}"#, 4), ("[1, 3]", "", 3)] {
         let directory = system(&format!("cluster_sizes = {sizes}\nstart = 'echo $IDS.'"));
         let scenario = format!(r#"{{"name": "x", "claim": "It works.", "duration": "100ms"{cluster}}}"#);
@@ -129,6 +132,7 @@ fn a_scenario_without_a_size_gets_the_nearest_one_of_the_system() {
 /// After a restart, the server listens only once it has been told to on a second port.
 #[test]
 fn the_operator_does_what_the_file_says_once_the_faults_have_ended() {
+    require!(linux_host);
     const SERVER: &str = "import os, socket, time
 if os.path.exists('/data/started'):
     time.sleep(0.5)
@@ -161,6 +165,7 @@ while True:
 
 #[test]
 fn the_exit_code_of_a_program_without_operations_is_its_result() {
+    require!(linux_host);
     run(&system("start = 'sleep 1'"), "", "").expect(0, "using the system file seaworthy.toml");
     run(&system("start = 'sleep 1; echo wrong sum; exit 3'"), "", "").expect(1, "exit code 3: wrong sum");
     run(&system("start = 'sleep 100'"), "", "").expect(4, "no fact or property of its own was checked");
@@ -171,6 +176,7 @@ fn the_exit_code_of_a_program_without_operations_is_its_result() {
 
 #[test]
 fn the_trace_has_the_system_calls_on_request() {
+    require!(linux_host);
     let directory = system("start = 'mkdir /data/x'");
     assert!(!run(&directory, "", "").stdout.contains("mkdir("));
     run(&directory, "", "--calls").expect(0, "mkdir(path=\"/data/x\"");
@@ -178,6 +184,7 @@ fn the_trace_has_the_system_calls_on_request() {
 
 #[test]
 fn a_file_that_grows_in_many_steps_takes_one_line_of_the_trace() {
+    require!(linux_host);
     let directory = system("start = 'echo x >/data/x; dd if=/dev/zero of=/data/x bs=4096 count=50'");
     let trace = run(&directory, "", "").stdout;
     let sizes = trace.lines().filter_map(|line| Some(line.split_once("sets the size of /data/x to ")?.1));
@@ -186,6 +193,7 @@ fn a_file_that_grows_in_many_steps_takes_one_line_of_the_trace() {
 
 #[test]
 fn an_install_happens_once_and_as_a_whole() {
+    require!(linux_host);
     let directory = system(
         "install = 'sleep 0.3; echo a >>/data/a; sleep 0.3; echo b >>/data/b'\nstart = 'test \"$(cat /data/*|xargs)\" = \"a b\"; echo started'",
     );
@@ -206,6 +214,7 @@ fn an_install_happens_once_and_as_a_whole() {
 
 #[test]
 fn each_role_has_its_commands_and_variables() {
+    require!(linux_host);
     let directory = system(
         r#"cluster_sizes = [3]
         start = 'echo $ROLE $ID $PLACE of $IPS'
@@ -218,6 +227,7 @@ fn each_role_has_its_commands_and_variables() {
 
 #[test]
 fn a_daemon_lives_until_its_last_process_ends_and_gets_sigterm() {
+    require!(linux_host);
     let daemon = |script: &str| {
         system(&OWN_VALUES.replace("\"sleep 1000\"", &format!("'''setsid sh -c '{script}' &'''")))
     };
@@ -229,6 +239,7 @@ fn a_daemon_lives_until_its_last_process_ends_and_gets_sigterm() {
 
 #[test]
 fn a_value_reaches_a_command_as_data() {
+    require!(linux_host);
     for value in [r#""$(exit 3); `false` 'a'  \"b\"""#, r#""/*""#, r#""two\nlines""#, "-7"] {
         let write = WRITE.replace('7', value);
         let result = run(&system(OWN_VALUES), &invocations(&[&write, READ]), "--format json").expect(0, "");
@@ -239,6 +250,7 @@ fn a_value_reaches_a_command_as_data() {
 /// The write has an effect in each case, so a refusal is a violation, and an unknown outcome is none.
 #[test]
 fn a_failed_command_is_refused_only_if_it_says_so_or_has_sent_nothing() {
+    require!(linux_host);
     const SEND: &str = "bash -c \"echo >/dev/udp/$IP/1\";";
     for (end, code) in
         [(&*format!("{SEND} exit 1"), 0), (&format!("{SEND} exit 111"), 1), ("exit 1", 1), ("sleep 9", 0)]
@@ -254,6 +266,7 @@ fn a_failed_command_is_refused_only_if_it_says_so_or_has_sent_nothing() {
 /// Each operation takes eight seconds, which is longer than any timeout of a scenario or a short run.
 #[test]
 fn a_late_answer_is_judged_and_waiting_for_it_is_no_standstill() {
+    require!(linux_host);
     let slow = |value: &str| {
         let operations = format!("read = 'sleep 8; : $KEY; echo {value}', write = 'sleep 8; : $KEY $VALUE'");
         system(&format!(
@@ -268,6 +281,7 @@ fn a_late_answer_is_judged_and_waiting_for_it_is_no_standstill() {
 
 #[test]
 fn a_client_is_started_again_after_an_exit_and_after_its_timeout() {
+    require!(linux_host);
     for end in ["exit 1", "sleep 100"] {
         let client = format!(r#"echo a banner; read line; echo '{{"answer":null}}'; read line; {end}"#);
         let directory = system(&format!(
@@ -280,6 +294,7 @@ fn a_client_is_started_again_after_an_exit_and_after_its_timeout() {
 
 #[test]
 fn a_client_states_facts_and_is_told_of_a_wrong_line() {
+    require!(linux_host);
     let client = |line: &str| {
         let script = format!(r#"n=0; while read line; do n=$((n+1)); echo '{line}'; done"#);
         system(&format!("cluster_sizes = [1]\nstart = 'sleep 100'\nclient = '''{script}'''"))
@@ -292,6 +307,7 @@ fn a_client_states_facts_and_is_told_of_a_wrong_line() {
 
 #[test]
 fn faults_hit_the_node_that_leads_and_the_operator_gets_its_address() {
+    require!(linux_host);
     let keys = "cluster_sizes = [3]\nstart = 'true'\nleads = '[ $ID = 2 ]'\noperator_commands.greet = 'echo hello $IP'";
     let fields = r#""cluster": {"nodes": 3}, "timeline": [{"at": "1s", "do": {"operate": {"node": "leader", "command": "greet"}}}]"#;
     run(&system(keys), fields, "").expect(0, "hello 10.0.0.2");
@@ -299,6 +315,7 @@ fn faults_hit_the_node_that_leads_and_the_operator_gets_its_address() {
 
 #[test]
 fn values_must_converge_and_properties_must_hold() {
+    require!(linux_host);
     let three = r#""cluster": {"nodes": 3}"#;
     let with_value = |value| {
         system(&format!(
@@ -318,6 +335,7 @@ fn values_must_converge_and_properties_must_hold() {
 
 #[test]
 fn a_check_that_gives_no_result_is_not_judged() {
+    require!(linux_host);
     let directory = system(
         "start = 'sleep 1000'\nproperties = [{ name = 'broken', holds = 'always', check = 'exit 2' },
         { name = 'sound', holds = 'always', check = 'true' }]",
@@ -327,6 +345,7 @@ fn a_check_that_gives_no_result_is_not_judged() {
 
 #[test]
 fn the_new_version_of_an_upgrade_starts_on_the_old_disk() {
+    require!(linux_host);
     let directory = system("cluster_sizes = [3]\nstart = 'echo new reads $(cat /data/file)'");
     fs::write(
         directory.path("old.toml"),
@@ -340,6 +359,7 @@ fn the_new_version_of_an_upgrade_starts_on_the_old_disk() {
 
 #[test]
 fn a_root_hides_the_other_files_of_the_machine() {
+    require!(linux_host);
     let directory = system(
         "root = 'image'\nstart = 'read text </etc/image; read own <own; echo $text $own; ! test -e /bin/cat'",
     );
@@ -350,6 +370,7 @@ fn a_root_hides_the_other_files_of_the_machine() {
 
 #[test]
 fn replay_names_the_files_that_have_changed() {
+    require!(linux_host);
     let directory = system("start = 'cat input; exit 1'");
     fs::write(directory.path("input"), "one").unwrap();
     run(&directory, "", "").expect(1, "exit code 1: one");
@@ -364,6 +385,7 @@ fn replay_names_the_files_that_have_changed() {
 
 #[test]
 fn the_first_check_names_a_mistake_in_the_terms_of_the_user() {
+    require!(linux_host);
     for (file, from, to, text) in [
         ("server.py", "import json", "import jsno", "No module named 'jsno'"),
         (
@@ -383,6 +405,7 @@ fn the_first_check_names_a_mistake_in_the_terms_of_the_user() {
 /// The host does not search generated code for `rdrand`.
 #[test]
 fn the_first_check_names_the_first_call_at_which_two_runs_differ() {
+    require!(linux_host);
     const CHANCE: &str = "import ctypes, mmap, os
 code = mmap.mmap(-1, 4096, prot=7)
 code.write(bytes.fromhex('0fc7f0c3'))
@@ -396,6 +419,7 @@ import json";
 /// The variable cannot be set in a process with threads, so the test runs itself again.
 #[test]
 fn a_sweep_in_a_test_runs_a_system_file() {
+    require!(linux_host);
     if std::env::var_os("SEAWORTHY").is_none() {
         let name = std::thread::current().name().unwrap().to_owned();
         let mut again = std::process::Command::new(std::env::current_exe().unwrap());
@@ -412,6 +436,7 @@ fn a_sweep_in_a_test_runs_a_system_file() {
 
 #[test]
 fn a_standstill_quotes_the_error_of_a_client_that_always_fails() {
+    require!(linux_host);
     let directory =
         system(&OWN_VALUES.replace("cat /run/value 2>/dev/null || true", "echo no such flag >&2; exit 2"));
     let scenario = r#"{"name": "x", "claim": "It works.", "duration": "100ms", "cluster": {"nodes": 1}, "workload": {"clients": 1},
@@ -426,6 +451,7 @@ fn a_standstill_quotes_the_error_of_a_client_that_always_fails() {
 
 #[test]
 fn a_waiting_update_does_not_hide_a_loss_from_the_final_reads() {
+    require!(linux_host);
     let directory = system(
         "cluster_sizes = [1]\nworkloads = ['register']\nstart = 'sleep 1000'\noperations = { read = 'echo 5', write = 'sleep 0.2' }",
     );

@@ -1,7 +1,5 @@
 //! The user's own tests: the rules of the kinds, the verdicts, and the search with them.
 
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
-
 use crate::amount::plain_or_gate;
 use crate::test_directory::TestDirectory;
 use std::fs;
@@ -90,6 +88,7 @@ impl Suite {
 
 #[test]
 fn no_scenario_breaks_the_rules_of_the_kinds() {
+    require!(linux_host);
     let names = [
         "first_1",
         "first_2",
@@ -118,6 +117,7 @@ fn no_scenario_breaks_the_rules_of_the_kinds() {
 
 #[test]
 fn a_sweep_finds_a_bug_and_its_shrunk_run_passes_without_it() {
+    require!(linux_host);
     let suite = Suite::new(STORE, &COUNTING);
     suite.expect(
         "sweep windows --seeds 5 --jobs 1",
@@ -137,6 +137,7 @@ fn a_sweep_finds_a_bug_and_its_shrunk_run_passes_without_it() {
 
 #[test]
 fn faults_spare_the_setup_the_first_command_and_the_host_of_the_tests() {
+    require!(linux_host);
     let once = "read now </dev/tcp/10.0.0.1/7000";
     let suite = Suite::new(STORE, &[("first_a", "sleep 2"), ("serial_driver_a", once)]);
     let (kill, driver) = (r#"{"kill": ["all"]}"#, "serial_driver_a");
@@ -151,6 +152,7 @@ fn faults_spare_the_setup_the_first_command_and_the_host_of_the_tests() {
 
 #[test]
 fn a_command_can_stop_the_faults_for_a_while() {
+    require!(linux_host);
     let ask = "read -t 1 now </dev/tcp/10.0.0.1/7000";
     let script =
         format!("$ANTITHESIS_STOP_FAULTS 5; $ANTITHESIS_STOP_FAULTS 0.5; sleep 4; {ask}; sleep 4; ! {ask}");
@@ -162,6 +164,7 @@ fn a_command_can_stop_the_faults_for_a_while() {
 
 #[test]
 fn commands_that_never_end_are_no_success() {
+    require!(linux_host);
     let suite = Suite::new(STORE, &[("parallel_driver_a", "sleep 9999")]);
     suite.expect(
         "sweep windows --seeds 2",
@@ -178,6 +181,7 @@ fn commands_that_never_end_are_no_success() {
 
 #[test]
 fn a_last_command_that_never_begins_leaves_the_sweep_unchecked() {
+    require!(linux_host);
     let commands = [("parallel_driver_a", "true"), ("anytime_a", "sleep 9999"), ("finally_a", "exit 1")];
     let suite = Suite::new(STORE, &commands);
     suite.scenario(&[(10, "parallel_driver_a"), (10, "anytime_a"), (29, "finally_a")]);
@@ -188,6 +192,7 @@ fn a_last_command_that_never_begins_leaves_the_sweep_unchecked() {
 
 #[test]
 fn a_driver_must_end_again_after_the_faults() {
+    require!(linux_host);
     // After a restart, the store accepts connections and says nothing.
     let hangs =
         STORE.replace("while (1)", r#"sleep 9999 if -s F and $ENV{BUGS}; while (1)"#).replace("rm -f", ":");
@@ -206,6 +211,7 @@ fn a_driver_must_end_again_after_the_faults() {
 
 #[test]
 fn a_driver_may_hang_on_a_lost_answer_or_wait_for_another() {
+    require!(linux_host);
     let takes_three = "for n in 1 2 3; do until rm /data/job 2>/dev/null; do sleep 1; done; done";
     let commands = [
         ("parallel_driver_put", "touch /data/job"),
@@ -227,6 +233,7 @@ fn a_driver_may_hang_on_a_lost_answer_or_wait_for_another() {
 
 #[test]
 fn a_driver_may_wait_for_one_that_has_not_run() {
+    require!(linux_host);
     let put = ("parallel_driver_put", "until mkdir /data/job 2>/dev/null; do sleep 1; done");
     let commands = [put, ("parallel_driver_take", "rmdir /data/job"), ("serial_driver_rest", "true")];
     Suite::new(STORE, &commands).scenario(&[(10, "serial_driver_rest"), (11, put.0)]).expect(
@@ -238,6 +245,7 @@ fn a_driver_may_wait_for_one_that_has_not_run() {
 
 #[test]
 fn a_sweep_says_that_a_process_of_a_command_has_crashed() {
+    require!(linux_host);
     let crash = "perl -e 'unpack \"p\", pack \"Q\", 8' || exit $CODE";
     for (code, exit) in [("0", 0), ("7", 1)] {
         let suite = Suite::new(STORE, &[("serial_driver_a", &crash.replace("$CODE", code))]);
@@ -251,6 +259,7 @@ fn a_sweep_says_that_a_process_of_a_command_has_crashed() {
 
 #[test]
 fn the_first_check_tries_each_command_of_each_template() {
+    require!(linux_host);
     let commands = [
         ("a/first_x", "touch /data/a"),
         ("a/singleton_driver_x", "[ -e /data/a ]"),
@@ -283,6 +292,7 @@ fn with_main_process(before: &str) -> String {
 
 #[test]
 fn faults_wait_for_a_main_process_that_begins_late() {
+    require!(linux_host);
     let starts =
         ["sleep 70; echo ready >/proc/seaworthy;", "echo ready >/proc/seaworthy; sleep 70;", "sleep 70;"];
     for before in starts.into_iter().take(plain_or_gate(1, 3)) {
@@ -298,6 +308,7 @@ fn faults_wait_for_a_main_process_that_begins_late() {
 
 #[test]
 fn a_first_command_may_release_a_main_process_that_drives() {
+    require!(linux_host);
     let file = with_main_process("echo ready >/proc/seaworthy; until [ -e /data/go ]; do sleep 1; done;");
     let suite = |first| {
         Suite::new(&format!("{file}tests = 'tests'"), &[("helper_count", COUNT), ("first_go", first)])

@@ -1,13 +1,12 @@
 //! `TCP_USER_TIMEOUT` between two hosts. The tests of `linux` compare it with real Linux on loopback.
 
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
-
 use crate::test_directory::TestDirectory;
 use serde_json::json;
 use std::fs;
 
 #[test]
 fn a_sender_gives_up_a_paused_peer_but_not_after_its_own_pause() {
+    require!(linux_host);
     let directory = TestDirectory::new();
     if directory.shell("command -v cc").code != 0 {
         return crate::skip::needs("cc");

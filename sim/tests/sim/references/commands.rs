@@ -29,9 +29,9 @@ fn each_command_is_listed_with_its_help() {
 }
 
 /// With `--help` at its end, an example is only parsed.
-#[cfg(unix)]
 #[test]
 fn each_example_has_valid_options() {
+    require!(bash);
     let (directory, page) = (TestDirectory::new(), crate::generated_files::read("docs/commands.md"));
     let examples = Vec::from_iter(page.lines().filter_map(|line| line.strip_prefix("  seaworthy ")));
     assert!(40 < examples.len());

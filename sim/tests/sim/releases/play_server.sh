@@ -10,27 +10,30 @@ set_key() {
     [[ $1 != *'"token":'* ]] || moment=token
     key=
     for pattern in '"type":"(hello|reset|start|timeout|events|request)"' '"node":([0-9]+)' "\"$moment\":([0-9]+)"; do
-        if [[ $1 =~ $pattern ]]; then key+=${BASH_REMATCH[1]},; fi
+        if [[ $1 =~ $pattern ]]; then key+=${BASH_REMATCH[1]}_; fi
     done
 }
 
-declare -A outputs=([reset,]='{}')
+# Each output is in a variable named after its key, because bash 3.2 on macOS has no associative arrays.
+printf -v output_reset_ %s '{}'
 while read -r mark line; do
     case $mark in
     '>') set_key "$line" ;;
-    '<') outputs[$key]=$line ;;
+    '<') printf -v "output_$key" %s "$line" ;;
     esac
 done <transcript.txt
 
 is_new=true
 while read -r line; do
     set_key "$line"
-    if [[ $key == start,* ]]; then
+    if [[ $key == start_* ]]; then
         # Any version may draw other random numbers.
-        line=${line/\"seed\":${SEAWORTHY_START_SEED-},/\"seed\":\"SEAWORTHY_START_SEED\",}
-        line="${line%\}},\"process\":{\"is_new\":$is_new,\"arguments\":\"$*\"}}"
+        seed="\"seed\":${SEAWORTHY_START_SEED-}," placeholder='"seed":"SEAWORTHY_START_SEED",'
+        line=${line/$seed/$placeholder}
+        line="${line%\}},\"process\":{\"is_new\":$is_new,\"arguments\":\"${*-}\"}}"
     fi
     is_new=false
     printf '%s\n' "$line" >>heard.jsonl
-    printf '%s\n' "${outputs[${key:-unknown}]:-"{\"deadline\":null}"}"
+    output=output_${key:-unknown} idle='{"deadline":null}'
+    printf '%s\n' "${!output:-$idle}"
 done

@@ -1,7 +1,5 @@
 //! Scripts that were written for a release keep working.
 
-#![cfg(unix)]
-
 #[path = "../../../../tests/script_interface.rs"]
 mod script_interface;
 
@@ -46,12 +44,13 @@ const CORRECTED: &[&str] = &[
 
 #[test]
 fn flags_exit_codes_file_names_json_keys_and_runs_per_seed_are_those_of_the_release() {
+    require!(bash);
     assert_kept(&FOLDERS, PROGRAM, CORRECTED);
 }
 
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 #[test]
 fn the_keys_defaults_and_variables_of_system_files_and_the_lines_of_proc_seaworthy_keep_their_effects() {
+    require!(linux_host);
     assert_kept(&SYSTEM_FILES, PROGRAM, &[]);
 }
 
@@ -66,6 +65,7 @@ fn lost_by<'a>(folder: &str, edits: impl IntoIterator<Item = &'a str>) -> Vec<St
 
 #[test]
 fn each_kind_of_change_is_noticed() {
+    require!(bash);
     let changes = [
         ("sed -i.old s/4/0/ */exit", "exit code 4"),
         ("sed -i.old 's/^83$/84/' */stdout", "stdout has the line 83"),
@@ -96,6 +96,7 @@ fn each_kind_of_change_is_noticed() {
 
 #[test]
 fn each_kind_of_change_to_system_files_is_noticed() {
+    require!(bash);
     let changes = [
         ("sed -i.old '/promote.*NODE_IP/d' */stdout", "<<promote at 1 has NODE_IP=10.0.0.2>>"),
         ("sed -i.old s/JOINS=true/JOINS=1/ */stdout", "<<start at 2 has JOINS=true>>"),
@@ -116,6 +117,7 @@ fn each_kind_of_change_to_system_files_is_noticed() {
 
 #[test]
 fn a_known_cause_that_stops_matching_and_a_change_to_services_are_noticed() {
+    require!(bash);
     let unknown = (r#"sed -i.old 's/^"known":1/"known":0/' */stdout"#, r#"stdout has the line "known":1"#);
     let evidence = ("sed -i.old s/evidence/proof/ */files/*/*/result.json", ".evidence.rule exists");
     assert_noticed(FOLDERS[4], &[unknown, evidence]);
@@ -138,6 +140,7 @@ fn assert_noticed(folder: &str, changes: &[(&str, &str)]) {
 
 #[test]
 fn additions_pass() {
+    require!(bash);
     let lost = lost_by(
         FOLDERS[3],
         [

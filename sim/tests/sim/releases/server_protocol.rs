@@ -11,8 +11,6 @@
 //! | `>` | an input, which may get more fields |
 //! | `<` | the output with which `play_server.sh` answers it |
 
-#![cfg(unix)]
-
 use super::json_subset::lost_value;
 use crate::amount::{plain_or_gate, short_or_full};
 use crate::test_directory::{TestDirectory, json};
@@ -129,6 +127,7 @@ fn fields(transcripts: &[Transcript], word: &str) -> BTreeSet<String> {
 
 #[test]
 fn every_transcript_is_repeated_and_a_renamed_field_of_an_input_is_noticed() {
+    require!(bash);
     for transcript in transcripts().iter().step_by(plain_or_gate(3, 1)) {
         let run = transcript.run();
         if let Some(lost) = transcript.lost_in(&run) {
@@ -144,6 +143,7 @@ fn every_transcript_is_repeated_and_a_renamed_field_of_an_input_is_noticed() {
 /// A field with another name is one that the program does not know, as if the program had lost it.
 #[test]
 fn a_renamed_field_of_an_output_is_noticed() {
+    require!(bash);
     let transcripts = transcripts();
     let unnoticed = fields(&transcripts, OUTPUT).into_iter().step_by(short_or_full(16, 1)).filter(|field| {
         transcripts.iter().all(|transcript| {

@@ -3,7 +3,9 @@
 use super::causes;
 use super::json_subset::assert_contains;
 use crate::amount::short_or_full;
+use crate::requirements;
 use crate::test_directory::{TestDirectory, json};
+use flate2::read::GzDecoder;
 use seaworthy_sim::artifact::{self, HistoryRecord, TraceRecord};
 use seaworthy_sim::link::Link;
 use seaworthy_sim::report::{SCHEMA_VERSION, VERSION};
@@ -11,7 +13,6 @@ use serde_json::Value;
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 pub(super) const FIRST: &str = "6d33db6";
 const SECOND: &str = "2111e44";
@@ -20,9 +21,6 @@ const FOURTH: &str = "373902bf";
 const FIFTH: &str = "d74d3336";
 const SIXTH: &str = "280ac651";
 const SEVENTH: &str = "22c8f7f2";
-
-/// A pack has a Linux program.
-const RUNS_PACKS: bool = cfg!(all(target_os = "linux", target_arch = "x86_64"));
 
 /// Its bug shows only if a snapshot is half sent at a fixed time, and snapshots are sent faster than it assumes.
 const OUTDATED: &str = "scenarios/planted/snapshots-mixed.json";
@@ -56,9 +54,8 @@ impl TestDirectory {
     fn of_archive(release: &str, name: &str) -> Self {
         let directory = Self { dir: tempfile::tempdir().unwrap() };
         let archive = releases().join(release).join(format!("{name}.tar.gz"));
-        let mut tar = Command::new("tar");
-        let status = tar.arg("--no-same-owner").arg("-xzf").arg(archive).current_dir(&directory.dir).status();
-        assert!(status.unwrap().success(), "{release} {name}");
+        let mut archive = tar::Archive::new(GzDecoder::new(fs::File::open(archive).unwrap()));
+        archive.unpack(&directory.dir).unwrap_or_else(|error| panic!("{release} {name}: {error}"));
         directory
     }
 
@@ -122,7 +119,7 @@ fn assert_stored_exit_codes(release: &str) {
     assert!(least <= archives.len());
     for archive in &archives {
         let name = archive.strip_prefix("sim-").and_then(|name| name.strip_suffix(".tar.gz")).unwrap();
-        if name == "process" && cfg!(not(unix)) || name == "pack" && !RUNS_PACKS {
+        if name == "process" && !requirements::bash() || name == "pack" && !requirements::linux_host() {
             continue;
         }
         assert_stored_results(&TestDirectory::unpacked(release, name), release, name);
@@ -136,9 +133,9 @@ fn assert_stored_results(directory: &TestDirectory, release: &str, name: &str) {
 }
 
 /// Their fingerprints depend on the compiler, the machine's libraries and our version.
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 #[test]
 fn linux_programs_give_their_stored_exit_codes_and_causes() {
+    require!(linux_host);
     for (release, name) in [(SIXTH, "program"), (SEVENTH, "services")] {
         let directory = TestDirectory::of_archive(release, &format!("sdk-{name}"));
         // Rust links with `cc`, so the machine has it.
@@ -408,9 +405,9 @@ fn a_saved_history_shows_its_stale_read() {
 }
 
 /// The script gives the recorded outputs of `examples/python/raft.py`. The scenario has no random times.
-#[cfg(unix)]
 #[test]
 fn a_process_of_protocol_1_gets_all_inputs_that_it_got_from_the_release() {
+    require!(unix);
     let directory = TestDirectory::unpacked(SECOND, "process");
     directory.run("--system ./player.sh run scenario.json").expect(0, "operations ok 2");
     let inputs = |file: &str| {

@@ -139,12 +139,14 @@ fn a_file_that_cannot_be_read_is_refused_with_a_reason() {
     let mut answers = String::new();
     for (code, path) in cases {
         if !path.exists() && code != "E0001" {
+            crate::skip::needs(&path.to_string_lossy());
             continue;
         }
         let problems = load(&path).expect_err("this cannot be read");
         assert_eq!(problems.problems[0].code, code);
         if path.starts_with(folder.path()) {
             answers += &format!("{problems}\n\n").replace(&folder.path().display().to_string(), "FOLDER");
+            answers = answers.replace("FOLDER\\", "FOLDER/");
         }
     }
     insta::assert_snapshot!(answers);

@@ -1,7 +1,5 @@
 //! `replay` opens any moment of a run of Linux programs. `linux/tests/inspection` has the tests with Rust, Go, Redis and tshark.
 
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
-
 use crate::program::CommandResult;
 use crate::test_directory::{TestDirectory, json};
 use serde_json::json;
@@ -60,6 +58,7 @@ fn expect_all(mut result: CommandResult, code: i32, parts: &[&str]) {
 
 #[test]
 fn gdb_sees_threads_and_libraries_and_steps_without_changing_the_run() {
+    require!(linux_host);
     let Some(directory) = with_ticker("mkdir /data/a; ./ticker 6; true") else { return };
     let commands = "thread apply all bt; print ticks; tbreak tick; continue; step; finish; next; print twice; print own; \
                     watch ticks if ticks == 5; continue; delete; next; next; next; thread 1; print own; continue";
@@ -88,6 +87,7 @@ fn gdb_sees_threads_and_libraries_and_steps_without_changing_the_run() {
 
 #[test]
 fn a_break_waits_for_the_gdb_that_it_advises_or_for_enter() {
+    require!(linux_host);
     let Some(directory) = with_ticker("exec ./ticker 2") else { return };
     let attach = r#"while read -r line; do echo "$line"; [[ $line != Attach* ]] || ${line#*: } -nx -batch -ex 'b tick' -ex c; done"#;
     let result = directory.shell(&format!("mkfifo input; {REPLAY} --break 2 <>input 2>&1 | {attach}"));
@@ -97,6 +97,7 @@ fn a_break_waits_for_the_gdb_that_it_advises_or_for_enter() {
 
 #[test]
 fn a_crash_opens_in_gdb_and_leaves_a_core() {
+    require!(linux_host);
     let Some(directory) = with_ticker("if [ $ID = 2 ]; then ./ticker 3 crash; fi; sleep 1") else { return };
     directory.run("run x.json").expect(1, " --gdb\n");
     let parts = ["doubled (number=-1) at library.c:4", "ticker.c:21", "in main (", "$1 = 3"];
@@ -111,6 +112,7 @@ fn a_crash_opens_in_gdb_and_leaves_a_core() {
 
 #[test]
 fn a_command_has_the_streams_and_the_exit_code_of_the_replay() {
+    require!(linux_host);
     let directory = system(COUNTING, r#"{"at": "300ms", "do": {"kill": 2}}"#);
     let script = "cat /data/count; false; cat; sleep 9; cat /data/count; echo warned >&2; exit 7";
     let result = directory.shell(&format!("echo typed | {REPLAY} --at 250ms --on 2 --exec '{script}'"));
@@ -121,6 +123,7 @@ fn a_command_has_the_streams_and_the_exit_code_of_the_replay() {
 
 #[test]
 fn a_command_cannot_control_a_terminal() {
+    require!(linux_host);
     let directory = system(r"printf 'a\033[2Jb' >/data/text", "");
     if directory.shell("command -v script").code != 0 {
         return crate::skip::needs("script");
@@ -132,6 +135,7 @@ fn a_command_cannot_control_a_terminal() {
 
 #[test]
 fn a_shell_works_on_a_node_that_is_down_or_paused() {
+    require!(linux_host);
     let directory =
         system(COUNTING, r#"{"at": "150ms", "do": {"kill": 1}}, {"at": "150ms", "do": {"pause": 2}}"#);
     let shell = |node| {
@@ -143,6 +147,7 @@ fn a_shell_works_on_a_node_that_is_down_or_paused() {
 
 #[test]
 fn an_export_has_whole_logs_and_files_and_no_way_out() {
+    require!(linux_host);
     let start = "cd /data; seq -s, 9000; printf half >a.log; sleep 0.25; echo ' whole' >>a.log; echo late >>a.log; mkdir d
         ln a.log d/hard; ln -s /data/a.log d/inside; ln -s .. d/up; ln -s d/up/../.. chain; ln -s /etc out; ln -s ../../x d/out
         echo x >own; chmod 4755 own; truncate -s 9M sparse";
@@ -163,6 +168,7 @@ fn an_export_has_whole_logs_and_files_and_no_way_out() {
 
 #[test]
 fn a_wrong_moment_node_process_or_system_is_refused() {
+    require!(linux_host);
     let directory = system("sleep 0.1", "");
     for (options, error) in [
         ("--shell --at 99999", "choose an earlier step or time"),

@@ -1,0 +1,46 @@
+//! On a machine that cannot run servers, the error says why, and what works instead.
+
+use crate::program::CommandResult;
+use crate::skip;
+use crate::test_directory::TestDirectory;
+use std::fs;
+
+/// Sweeps a system file, and runs `host` in place of the real host. The simulator starts its host through `sh`.
+fn sweep_with_host(host: &str) -> CommandResult {
+    let directory = TestDirectory::new();
+    let shell = format!("#!/bin/sh\ncase $2 in *' linux-host '*) {host};; esac\nexec /bin/sh \"$@\"\n");
+    fs::write(directory.path("shell"), shell).unwrap();
+    fs::write(directory.path("idle.toml"), "name = 'idle'\nstart = 'exec sleep 1000'").unwrap();
+    // A program that this process wrote could still be open in the child of another test, and would not start.
+    directory
+        .shell("cp shell sh && chmod +x sh && PATH=$PWD:$PATH seaworthy --system idle.toml sweep --runs 1")
+}
+
+#[test]
+fn an_emulator_is_named() {
+    require!(linux_host);
+    if TestDirectory::new().shell("command -v qemu-x86_64").code != 0 {
+        return skip::needs("qemu-x86_64");
+    }
+    let result = sweep_with_host("exec qemu-x86_64 \"$(command -v seaworthy)\" linux-host idle.toml")
+        .expect(2, "needs Linux on x86-64, and this is the emulator qemu-x86_64")
+        .expect(2, "You can still test a protocol here");
+    assert!(!result.stderr.contains("without threads"), "{}", result.stderr);
+}
+
+#[test]
+fn only_a_rejected_machine_leads_to_the_alternatives() {
+    require!(bash);
+    let failing =
+        |error: &str| sweep_with_host(&format!("echo 'error: {error}' >&2; exit 2")).expect(2, error);
+    for error in [
+        "a system file needs Linux on x86-64, and this is macos on aarch64",
+        "the host needs Linux 5.9 or later",
+        "this machine forbids the seccomp filter",
+    ] {
+        failing(error)
+            .expect(2, "An amd64 container on Apple Silicon")
+            .expect(2, "You can still test a protocol");
+    }
+    assert!(!failing("the host cannot map its clock").stderr.contains("You can still"));
+}
