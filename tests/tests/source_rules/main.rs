@@ -5,11 +5,12 @@ mod import_cycles;
 mod layers;
 mod exports;
 mod floors;
+mod portability;
 
 use import_cycles::shortest_circle;
 use imports::Modules;
 use seaworthy_tests::{files, root};
-use std::path::{Path, PathBuf};
+use std::path::{MAIN_SEPARATOR, Path, PathBuf};
 
 /// The code whose files and functions must be short.
 const SHIPPED: [&str; 8] = [
@@ -42,7 +43,11 @@ fn read(path: &Path) -> Option<String> {
 }
 
 fn relative(path: &Path) -> String {
-    path.strip_prefix(root()).expect("sources lie in the checkout").display().to_string()
+    path.strip_prefix(root())
+        .expect("sources lie in the checkout")
+        .display()
+        .to_string()
+        .replace(MAIN_SEPARATOR, "/")
 }
 
 #[test]
