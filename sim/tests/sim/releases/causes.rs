@@ -38,7 +38,7 @@ pub(super) fn of(release: &str, archive: &str) -> &'static [Cause] {
         ("22c8f7f2", "saved-failures") => {
             &[("failure", "VIOLATION *[vote_once.granted]"), ("kept.json", "VIOLATION *[vote_once.granted]")]
         }
-        ("22c8f7f2", "pack") => &[
+        ("22c8f7f2" | "6dab60a3", "pack") => &[
             ("tiny.pack", "VIOLATION no_panic *killed by SIGSEGV"),
             ("tiny.pack", "same violation"),
             ("lock.jsonl", "VIOLATION *: lock.two_holders"),
@@ -55,6 +55,24 @@ pub(super) fn of(release: &str, archive: &str) -> &'static [Cause] {
             ("kept-test.json", "VIOLATION \"eventually_answers\""),
             ("known-loss.txt kept-register.json", "known cause register.lost-6678e521 in "),
             ("shard-2.json", "known cause no_panic-479be706 in 5 runs"),
+        ],
+        ("6dab60a3", "saved-failures") => &[
+            ("failure", "VIOLATION *[persist_before_send.vote]"),
+            ("kept.json", "VIOLATION *[persist_before_send.vote]"),
+        ],
+        ("6dab60a3", "settings-and-suites") => &[
+            ("varied.toml process check", "ok * operations"),
+            ("failure-settings", "VIOLATION register *[register.lost]"),
+            ("failure-settings", "same violation"),
+            ("failure-suite", "VIOLATION \"suite\" *test_api.py::test_next"),
+            ("failure-suite", "same violation"),
+            ("failure-exchange", "VIOLATION \"serial_driver_count\" *counted twice"),
+            ("failure-exchange", "same violation"),
+            ("kept-settings.json", "VIOLATION register *[register.lost]"),
+            ("kept-exchange.json", "VIOLATION \"serial_driver_count\" *counted twice"),
+            ("failure-exit/scenario.json", "known cause no_panic-1ae74b8f in 3 runs"),
+            ("failure-suite/scenario.json", "known cause suite-2a43b8b3 in 2 runs"),
+            ("shard-2.json", "code of srv: *66 of 86 lines"),
         ],
         _ => &[],
     }

@@ -5,7 +5,7 @@ use crate::program::seaworthy;
 use std::path::Path;
 
 /// Written by `.ci/compatibility/record-verdicts`.
-const RELEASED: &str = include_str!("../../released/22c8f7f2/check-verdicts.txt");
+const RELEASED: &str = include_str!("../../released/6dab60a3/check-verdicts.txt");
 
 /// The files in their order, each with the exit code of the release and the right one. Each needs a line in the changelog.
 const CORRECTED: &[(&str, i32, i32)] = &[];

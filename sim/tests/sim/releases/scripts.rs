@@ -6,17 +6,21 @@ mod script_interface;
 use crate::program::{CommandResult, PROGRAM, shell};
 use script_interface::{assert_kept, lost_facts, released_results};
 
-const FOLDERS: [&str; 5] = [
+const FOLDERS: [&str; 6] = [
     "tests/released/681aaf6e/scripts",
     "tests/released/373902bf/scripts",
     "tests/released/d74d3336/scripts",
     "tests/released/280ac651/scripts",
     "tests/released/22c8f7f2/scripts",
+    "tests/released/6dab60a3/scripts",
 ];
 
 /// The same for the commands that run system files.
-const SYSTEM_FILES: [&str; 2] =
-    ["tests/released/280ac651/system-files", "tests/released/22c8f7f2/system-files"];
+const SYSTEM_FILES: [&str; 3] = [
+    "tests/released/280ac651/system-files",
+    "tests/released/22c8f7f2/system-files",
+    "tests/released/6dab60a3/system-files",
+];
 
 /// The ends of the lines with which the test reports a result that was corrected. Each needs a line in the changelog.
 const CORRECTED: &[&str] = &[
@@ -128,6 +132,19 @@ fn a_known_cause_that_stops_matching_and_a_change_to_services_are_noticed() {
         ("rm */files/*/*.pack", "./seaworthy.out/HASH.pack exists"),
     ];
     assert_noticed(SYSTEM_FILES[1], &changes);
+}
+
+#[test]
+fn a_change_to_settings_volumes_exchanges_or_coverage_is_noticed() {
+    require!(bash);
+    let changes = [
+        ("sed -i.old s/MODE=fast/MODE=safe/ */stdout", "MODE=fast KEPT=file DROPPED=>>"),
+        ("sed -i.old '/lock taken/d' */stdout", "<<worker finds the lock taken>>"),
+        ("sed -i.old '/^.window/d' */stdout", r#""window":"windows/exchanges""#),
+        ("sed -i.old s/unreached/missed/g */stdout", "sweep.code.programs[].unreached exists"),
+        ("sed -i.old s/severity/level/g */stdout", "sweep.lines_under_faults[].severity exists"),
+    ];
+    assert_noticed(SYSTEM_FILES[2], &changes);
 }
 
 /// Each change is a command that edits the results, and the end of a fact that is then lost.

@@ -20,7 +20,7 @@ use std::fs;
 use std::path::Path;
 
 /// Each with the number of its transcripts.
-const RELEASES: [(&str, usize); 3] = [("d74d3336", 13), ("280ac651", 15), ("22c8f7f2", 13)];
+const RELEASES: [(&str, usize); 4] = [("d74d3336", 13), ("280ac651", 15), ("22c8f7f2", 13), ("6dab60a3", 1)];
 
 const INPUT: &str = ">";
 const OUTPUT: &str = "<";

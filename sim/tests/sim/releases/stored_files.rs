@@ -21,6 +21,7 @@ const FOURTH: &str = "373902bf";
 const FIFTH: &str = "d74d3336";
 const SIXTH: &str = "280ac651";
 const SEVENTH: &str = "22c8f7f2";
+const EIGHTH: &str = "6dab60a3";
 
 /// Its bug shows only if a snapshot is half sent at a fixed time, and snapshots are sent faster than it assumes.
 const OUTDATED: &str = "scenarios/planted/snapshots-mixed.json";
@@ -112,7 +113,7 @@ fn assert_stored_exit_codes(release: &str) {
     // The tests of the SDKs run the archives that need their tools.
     archives.retain(|name| name.ends_with(".tar.gz") && !name.starts_with("sdk-"));
     let least = match release {
-        SEVENTH => 2,
+        SEVENTH | EIGHTH => 2,
         SIXTH => 3,
         _ => 4,
     };
@@ -136,7 +137,7 @@ fn assert_stored_results(directory: &TestDirectory, release: &str, name: &str) {
 #[test]
 fn linux_programs_give_their_stored_exit_codes_and_causes() {
     require!(linux_host);
-    for (release, name) in [(SIXTH, "program"), (SEVENTH, "services")] {
+    for (release, name) in [(SIXTH, "program"), (SEVENTH, "services"), (EIGHTH, "settings-and-suites")] {
         let directory = TestDirectory::of_archive(release, &format!("sdk-{name}"));
         // Rust links with `cc`, so the machine has it.
         directory.shell("./build").expect(0, "");
@@ -178,7 +179,7 @@ fn every_file_of_a_later_release_gives_its_stored_exit_code() {
     let mut later = names_in(&releases());
     later.retain(|name| name != FIRST && name != "README.md");
     assert!(
-        [SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH]
+        [SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH, EIGHTH]
             .iter()
             .all(|release| later.iter().any(|name| name == release))
     );
@@ -197,6 +198,7 @@ fn every_record_of_a_saved_failure_is_read() {
         (FIFTH, "harm"),
         (SIXTH, "saved-failures"),
         (SEVENTH, "saved-failures"),
+        (EIGHTH, "saved-failures"),
     ] {
         let directory = TestDirectory::unpacked(release, name);
         let mut replays = directory.stored_commands();
@@ -224,6 +226,7 @@ fn every_record_of_a_saved_failure_is_read() {
             let same =
                 if result["verdict"] == "violation" { "same violation" } else { "same missed expectation" };
             let version = match release {
+                EIGHTH => "0.1.6",
                 SEVENTH => "0.1.5",
                 SIXTH => "0.1.4",
                 FIFTH => "0.1.3",
@@ -264,6 +267,7 @@ fn a_saved_trace_has_all_its_lines() {
         (FIFTH, &fifth),
         (SIXTH, &sixth),
         (SEVENTH, &[("failure", 48)]),
+        (EIGHTH, &[("failure", 23)]),
     ] {
         let directory = TestDirectory::unpacked(release, "saved-failures");
         for &(folder, lines) in traces {
@@ -335,6 +339,21 @@ fn merged_shards_keep_their_causes() {
     let stored = &causes(&directory.read("shard-1.json")) | &causes(&directory.read("shard-2.json"));
     assert_eq!(stored.len(), 4);
     assert_eq!(causes(&directory.run("merge shard-1.json shard-2.json --format json").stdout), stored);
+}
+
+/// Merging needs neither the program nor the Linux host.
+#[test]
+fn merged_shards_keep_their_coverage() {
+    let directory = TestDirectory::of_archive(EIGHTH, "sdk-settings-and-suites");
+    let merged =
+        json(&directory.run("merge shard-1.json shard-2.json --lcov lines.info --format json").stdout);
+    let program = &merged["code"]["programs"][0];
+    // These are the figures that 0.1.6 printed for the same command.
+    for (unit, reached, all) in [("functions", 9, 10), ("lines", 66, 86), ("blocks", 83, 184)] {
+        assert_eq!(program[unit], serde_json::json!({"reached": reached, "all": all}), "{unit}");
+    }
+    let lcov = directory.read("lines.info");
+    assert_eq!(lcov.lines().filter(|line| line.starts_with("DA:") && line.ends_with(",1")).count(), 66);
 }
 
 #[test]
