@@ -1,19 +1,16 @@
 //! Today's server and client with the scripts, clients and servers of the release 6d33db6.
 
-#[expect(dead_code, reason = "these tests need only single servers")]
-mod server_process;
-
 mod proto {
     #![allow(dead_code, missing_docs, unreachable_pub, clippy::all)]
     tonic::include_proto!("seaworthy.v1");
 }
 
+use crate::server_process::ServerProcess;
 use proto::answer::Answer;
 use seaworthy_core::kv::{self, Command};
 use seaworthy_core::types::Bytes;
 use seaworthy_server::client::{Client, Settings};
 use seaworthy_server::grpc::Endpoints;
-use server_process::ServerProcess;
 use std::time::Duration;
 
 type Result<T = ()> = std::result::Result<T, Box<dyn std::error::Error>>;

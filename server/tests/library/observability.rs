@@ -1,7 +1,6 @@
 //! What operators can observe of a server: its health, its protocol and its metrics.
 
-mod start_single_server;
-
+use crate::start_single_server::{ONE, listener, server_of, server_with_peers};
 use seaworthy_core::journal::Identity;
 use seaworthy_core::kv::{Command, Limits};
 use seaworthy_core::raft::Instruction;
@@ -10,7 +9,6 @@ use seaworthy_server::client::{Client, Settings};
 use seaworthy_server::driver::Server;
 use seaworthy_server::grpc::{Endpoints, Founder};
 use seaworthy_server::{ApplicationName, metrics};
-use start_single_server::{ONE, listener, server_of, server_with_peers};
 use std::num::NonZeroU32;
 use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};

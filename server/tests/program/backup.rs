@@ -1,8 +1,7 @@
 //! Backups of running clusters, and new clusters that start from them.
 
-mod server_process;
-mod start_single_server;
-
+use crate::server_process::{ServerProcess, free_addresses, program};
+use crate::start_single_server::{ONE, server_of};
 use seaworthy_core::config::Config;
 use seaworthy_core::kv::state_machine::{Operation, Outcome, Request, StateMachine};
 use seaworthy_core::kv::{Answer, Command};
@@ -14,8 +13,6 @@ use seaworthy_server::driver::{Server, ServerHandle};
 use seaworthy_server::grpc::Endpoints;
 use seaworthy_server::in_process_network::InProcessNetwork;
 use seaworthy_server::storage::MemoryStorage;
-use server_process::{ServerProcess, free_addresses, program};
-use start_single_server::{ONE, server_of};
 use std::ffi::OsStr;
 use std::fmt::Debug;
 use std::process::{Output, Stdio};
@@ -222,7 +219,7 @@ fn status_fails_if_a_server_has_started_from_an_old_copy_of_its_directory() {
     let start = |node| {
         // Only the leader that has received the acknowledgements can know, so no other server may take its place.
         let timeout = if node == 1 { "2000" } else { "60000" };
-        let mut command = server_process::member(root.path(), node, &addresses);
+        let mut command = crate::server_process::member(root.path(), node, &addresses);
         command.args(["--election-timeout", timeout]).stdout(Stdio::null()).stderr(Stdio::null());
         ServerProcess {
             child: command.spawn().expect("the program starts"),

@@ -1,8 +1,6 @@
-//! The data that earlier releases stored opens, whole. `releases/README.md` says what wrote each file.
+//! The data that earlier releases stored opens, whole. `../releases/README.md` says what wrote each file.
 
-#[expect(dead_code, reason = "the stored clusters have other ids than those that it starts")]
-mod server_process;
-
+use crate::server_process::{ServerProcess, free_addresses, program};
 use seaworthy_core::Application;
 use seaworthy_core::config::Config;
 use seaworthy_core::kv::{Answer, Command, Store};
@@ -14,7 +12,6 @@ use seaworthy_server::driver::Server;
 use seaworthy_server::grpc::{Endpoints, Peers, Service, serve};
 use seaworthy_server::storage::{FileStorage, NewDirectory, claim_directory, founders};
 use serde::{Deserialize, Serialize};
-use server_process::{ServerProcess, free_addresses, program};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::{ExitCode, Stdio};
@@ -43,7 +40,7 @@ fn unpack(archive: &str) -> Result<TempDir> {
 /// Each command of `store.expected.txt` gets the answer beside it, and the cluster takes a write.
 async fn assert_has_the_stored_answers(addresses: &[String], name: &str) -> Result {
     let mut client = Client::new(Endpoints::new(addresses.to_vec(), None), SETTINGS);
-    for line in include_str!("releases/store.expected.txt").lines() {
+    for line in include_str!("../releases/store.expected.txt").lines() {
         let (command, expected) = line.split_once('\t').expect("a line has a command and its answer");
         assert_eq!(
             client.execute(Command::parse(command)?).await?.to_string(),

@@ -1,9 +1,7 @@
 //! Clients that share a connection also share its streams, and their retries give no wrong answer.
 
-mod lossy_proxy;
-mod start_single_server;
-
-use lossy_proxy::{Fault, Proxy};
+use crate::lossy_proxy::{Fault, Proxy};
+use crate::start_single_server::server_of;
 use seaworthy_core::kv::{Answer, Command};
 use seaworthy_core::membership::Change;
 use seaworthy_core::types::{Bytes, NodeId};
@@ -11,7 +9,6 @@ use seaworthy_history::models::{Register, RegisterAnswer, RegisterCommand};
 use seaworthy_history::{Budget, Outcome, Recorder, Value, Verdict, check};
 use seaworthy_server::client::{Client, ClientError, Failure, Settings};
 use seaworthy_server::grpc::Endpoints;
-use start_single_server::server_of;
 use std::time::Duration;
 use tokio::task::{JoinSet, yield_now};
 use tonic::Code;
