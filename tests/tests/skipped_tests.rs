@@ -1,5 +1,7 @@
 //! A skipped test says so, and fails where nothing may be skipped.
 
+#[path = "../amount.rs"]
+mod amount;
 #[path = "../skip.rs"]
 mod skip;
 
@@ -57,4 +59,31 @@ fn shared_data_that_cannot_be_used_fails() {
         assert!(std::panic::catch_unwind(|| skip::folder_in(&data, name)).is_err(), "{name}");
     }
     assert_eq!(skip::folder_in(&data, "."), Some(data.join(".")));
+}
+
+#[test]
+fn a_slow_test_and_a_whole_table_run_in_the_gate_or_by_name() {
+    if std::env::var_os(CHILD).is_some() {
+        let amounts = (amount::is_left_to_gate(), amount::plain_or_gate(1, 2), amount::part_or_whole(1, 2));
+        return println!("amounts: {amounts:?}");
+    }
+    let output_of = |arguments: &[&str], variables: &[&str]| {
+        let mut command = Command::new(std::env::current_exe().unwrap());
+        command
+            .args(arguments)
+            .arg("--nocapture")
+            .env_remove("GATE_TESTS")
+            .env_remove("FULL_TESTS")
+            .env(CHILD, "1");
+        let output = command.envs(variables.iter().map(|name| (name, "1"))).output().unwrap();
+        String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
+    };
+    // The value of an option names no test.
+    let unnamed = ["--skip", "missing", "--skip", "shared_data", "--skip=variable", "--test-threads", "2"];
+    let plain = output_of(&unnamed, &[]);
+    assert!(plain.contains("amounts: (true, 1, 1)"), "{plain}");
+    assert!(plain.contains("SKIPPED a_slow_test") && plain.contains("only some of their cases"), "{plain}");
+    assert!(output_of(&unnamed, &["GATE_TESTS"]).contains("amounts: (false, 2, 1)"));
+    assert!(output_of(&unnamed, &["FULL_TESTS"]).contains("amounts: (false, 2, 2)"));
+    assert!(output_of(&["a_slow_test"], &[]).contains("amounts: (false, 2, 2)"));
 }

@@ -1,7 +1,7 @@
 //! `process check` accepts each legal design, and names each broken rule with the lines that show it.
 
 use super::{PYTHON, Seaworthy, broken};
-use crate::amount::short_or_full;
+use crate::amount::part_or_whole;
 
 fn design(hello: &str, classes: &str) -> String {
     let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/sim/process/raft_designs.py");
@@ -120,7 +120,7 @@ fn a_broken_rule_is_named() {
             &["FAILED   heartbeat", "cancels the timer", "FAILED   deadline"],
         ),
     ];
-    for (statement, lines) in mistakes.into_iter().step_by(short_or_full(4, 1)) {
+    for (statement, lines) in mistakes.into_iter().step_by(part_or_whole(4, 1)) {
         check(&broken(statement), 1, lines);
     }
 }

@@ -1,7 +1,7 @@
 //! The text of users stays text, from every field to every output.
 
 use super::{PYTHON, Seaworthy};
-use crate::amount::short_or_full;
+use crate::amount::part_or_whole;
 use crate::program::{CommandResult, shell};
 use proptest::prelude::*;
 use proptest::strategy::ValueTree;
@@ -50,7 +50,7 @@ fn the_text_of_a_system_stays_text() {
     // These are names, which may be refused.
     let names = ["name", "mark", "point", "kind"];
     let values = ["key", "note", "state", "stderr", "exit", "error", "answer", "fact", "write", "message"];
-    for field in names.into_iter().chain(values).step_by(short_or_full(2, 1)) {
+    for field in names.into_iter().chain(values).step_by(part_or_whole(2, 1)) {
         let Some(folder) = Seaworthy::with_python() else { return };
         let text = odd_text(&mut runner);
         for (command, code) in [

@@ -1,7 +1,7 @@
 //! Two programs in one cluster.
 
 use super::{PYTHON, Seaworthy, broken};
-use crate::amount::{plain_or_gate, short_or_full};
+use crate::amount::{part_or_whole, plain_or_gate, short_or_full};
 use crate::program::{CommandResult, seaworthy, shell};
 
 const ROLLING: &str = r#"{ "name": "rolling", "claim": "It holds.", "duration": "1500ms", "workload": { "clients": 1 },
@@ -37,7 +37,7 @@ fn the_default_sweep_finds_each_mistake_and_says_that_it_needs_both_versions() {
         ("message", "failed as the old version, on a message that n1 had sent as the new version"),
         ("meaning", "VIOLATION linearizability"),
     ];
-    for (mistake, finding) in &mistakes[..short_or_full(1, 3)] {
+    for (mistake, finding) in &mistakes[..part_or_whole(1, 3)] {
         let alone = ["old", "new"].map(|it| {
             format!("With the {it} version alone and the same restarts, this seed and 4 others do not fail.")
         });

@@ -1,6 +1,6 @@
 //! The study of what checkers gain from seeing inside a cluster.
 
-use crate::amount::short_or_full;
+use crate::amount::{part_or_whole, short_or_full};
 use seaworthy_sim::bug_catalogue::find;
 use seaworthy_sim::check::VISIBILITIES;
 use seaworthy_sim::injected_bug_search::BugSearch;
@@ -22,7 +22,7 @@ fn each_visibility_finds_in_the_same_run_what_it_finds_alone() {
     for (bug, seeds) in bugs
         .into_iter()
         .flat_map(|bug| [0..count, 40..40 + count].map(|seeds| (bug, seeds)))
-        .step_by(short_or_full(2, 1))
+        .step_by(part_or_whole(2, 1))
     {
         let search = swarm(bug);
         let together = search_by_visibility(&search, &seeds, &never, &|| Duration::ZERO);

@@ -1,6 +1,6 @@
 //! Shrinking.
 
-use crate::amount::short_or_full;
+use crate::amount::{part_or_whole, short_or_full};
 use seaworthy_sim::report::Verdict;
 use seaworthy_sim::run::{Simulator, run};
 use seaworthy_sim::scenario::model::{Action, Liveness, TimelineEvent};
@@ -51,7 +51,7 @@ fn a_shrunk_scenario_is_small_and_fails_at_every_seed() {
         // If the snapshot interval did not shrink, the failure would take two hundred operations.
         ("first_append_taken_again", 28, 4),
     ];
-    for (name, first, most) in bounds.into_iter().take(short_or_full(1, bounds.len())) {
+    for (name, first, most) in bounds.into_iter().take(part_or_whole(1, bounds.len())) {
         let (scenario, seed, property) = first_failure(name, first);
         let shrunk = shrunk(&scenario, seed, 2, 2_500);
         let Size { faults, operations, .. } = shrunk.size;

@@ -1,7 +1,7 @@
 //! A reason is true: the records of a run show what each of its excuses names.
 
 use super::{excuse, scenario_for};
-use crate::amount::short_or_full;
+use crate::amount::{part_or_whole, short_or_full};
 use crate::base::excuse::Excuse::{self, *};
 use crate::base::time::Time;
 use crate::engine::duration_sampler::Sampler;
@@ -187,7 +187,7 @@ fn a_fault_is_blamed_if_it_lasts_and_not_if_it_is_short() {
 fn a_check_that_a_run_passes_to_reach_its_expected_violation_is_not_called_switched_off() {
     let simulator = Simulator::default();
     let sources = crate::search::sweep::Source::find_all("injected", simulator.system()).unwrap();
-    for source in sources.iter().step_by(short_or_full(5, 1)) {
+    for source in sources.iter().step_by(part_or_whole(5, 1)) {
         let report = simulator.simulate(&source.scenario(0), 0);
         let mut excuses = report.reached.internal().not_judged.excuses.values();
         assert!(!excuses.any(|counts| counts.contains_key(&SwitchedOff)), "{}", report.scenario);

@@ -5,7 +5,7 @@ mod entries;
 mod standstills;
 
 use super::scenario_for;
-use crate::amount::short_or_full;
+use crate::amount::{part_or_whole, short_or_full};
 use crate::base::property::rule::{OF_PROCESSES, RULES};
 use crate::base::property::{PropertyRule, TABLE};
 use crate::base::time::{Span, Time};
@@ -154,7 +154,7 @@ fn assert_real(
 ) {
     let by_harms = Simulator::default().harms_only();
     let (mut kinds, mut unreal) = (BTreeSet::new(), Vec::new());
-    for bug in bug_catalogue::all().filter(|bug| short_or_full(QUICK_BUGS.contains(&bug.name), true)) {
+    for bug in bug_catalogue::all().filter(|bug| part_or_whole(QUICK_BUGS.contains(&bug.name), true)) {
         for (scenario, seed, found) in search(bug) {
             kinds.insert(found.rule());
             if !is_real(&by_harms, &scenario, seed, &found) {
