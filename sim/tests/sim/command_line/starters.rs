@@ -32,6 +32,55 @@ fn the_server_in_rust_depends_on_the_crate_for_tokio() {
     assert!(read("src/lib.rs").contains("\"my-store\""));
 }
 
+/// A folder that `new` takes for a clone of Seaworthy. `.ci/raft-starter` builds a crate in a real one.
+fn directory_with_clone() -> TestDirectory {
+    let directory = TestDirectory::new();
+    fs::create_dir_all(directory.path("clone/sim/shared-build")).unwrap();
+    fs::create_dir(directory.path("clone/mine")).unwrap();
+    fs::write(directory.path("clone/sim/shared-build/Cargo.toml"), "").unwrap();
+    directory
+}
+
+#[test]
+fn a_crate_joins_the_workspace_of_a_clone_only_in_its_folder_mine() {
+    let directory = directory_with_clone();
+    for (path, is_member, has_hint) in [
+        ("clone/mine/first", true, false),
+        ("clone/sim/../mine/second", true, false),
+        ("clone/mine/first/nested", false, true),
+        ("clone/beside", false, true),
+        ("mine/outside", false, false),
+    ] {
+        let result = directory.run(&format!("new --system {path} --kind raft"));
+        assert_eq!(
+            result.expect(0, "has a bug").text().contains("reuse the clone's build"),
+            has_hint,
+            "{path}"
+        );
+        let read = |file| fs::read_to_string(directory.path(path).join(file)).unwrap();
+        assert_eq!(read("Cargo.toml").contains("seaworthy-shared-build"), is_member, "{path}");
+        assert_eq!(read("Cargo.toml").contains("\n[workspace]"), !is_member, "{path}");
+        assert_eq!(read(".cargo/config.toml").contains("\n[profile.dev.package]"), !is_member, "{path}");
+        assert!(read(".cargo/config.toml").contains("\n[profile.release.package]"), "{path}");
+        assert_eq!(read("fuzz/Cargo.toml").contains(r#"{ path = "../../../sim","#), is_member, "{path}");
+    }
+}
+
+#[test]
+fn a_project_that_would_break_the_workspace_of_a_clone_is_refused() {
+    let directory = directory_with_clone();
+    for (arguments, message) in [
+        ("clone/mine/a --language python", "Choose a place outside mine/"),
+        ("clone/mine/a --program", "Choose a place outside mine/"),
+        ("clone/mine/a/b --kind raft", "Choose a place outside mine/"),
+        ("clone/mine/seaworthy --kind raft", "a reserved name"),
+        ("clone/mine/seaworthy-core --kind raft", "a reserved name"),
+    ] {
+        directory.run(&format!("new {arguments}")).expect(2, message);
+    }
+    assert_eq!(fs::read_dir(directory.path("clone/mine")).unwrap().count(), 0);
+}
+
 #[test]
 fn wrong_usage_writes_nothing() {
     let directory = TestDirectory::new();

@@ -1,11 +1,14 @@
 //! `seaworthy new --system`: creates a project with a small protocol that has a bug, its tests and its build file.
 
+mod place;
 mod rust_crate;
 
 use super::sdk_files::{self, SdkFiles};
 use crate::base::safe_text::{Shell, path_argument};
 use crate::frontend::cli::arguments::new::{Kind, Language, NewArguments};
+use crate::frontend::cli::terminal::output;
 use crate::frontend::cli::{Error, Exit, Output};
+use place::Place;
 use std::fs;
 
 /// Creates the project in a new folder, whose name it gets.
@@ -40,13 +43,21 @@ pub(crate) fn create(arguments: &NewArguments, output: &mut Output) -> Result<Ex
     if folder.symlink_metadata().is_ok() {
         return Err(Error::Input(format!("{shown} already exists, and was not changed")));
     }
+    let is_crate = starter.is_none() && !arguments.program;
+    let place = Place::of(folder);
+    if place == Place::InNewFolderOfMine || place == Place::Member && !is_crate {
+        return Err(Error::Input(format!(
+            "cannot create {shown}: Cargo expects every folder directly inside the clone's mine/ to be a Rust crate. \
+             Choose a place outside mine/"
+        )));
+    }
     let files = match &starter {
         Some(starter) => starter.files(name, of_kind)?,
         None if arguments.program => {
             let file = |(path, text): &(&str, &str)| ((*path).to_owned(), text.replace("my-protocol", name));
             sdk_files::PROGRAM_STARTER.iter().map(file).collect()
         }
-        None => rust_crate::files(name, kind, arguments.server)?,
+        None => rust_crate::files(name, kind, arguments.server, place)?,
     };
     // `create_dir` fails if a path such as new/../old leads to a folder that exists.
     (folder.parent().map_or(Ok(()), fs::create_dir_all))
@@ -77,6 +88,12 @@ pub(crate) fn create(arguments: &NewArguments, output: &mut Output) -> Result<Ex
         }
     }
     output.flush()?;
+    if is_crate && place == Place::ElsewhereInClone {
+        output::note(format_args!(
+            "This crate compiles its own copy of the simulator, which takes minutes. \
+             To reuse the clone's build instead, create it as mine/{name} in the clone."
+        ));
+    }
     Ok(Exit::Ok)
 }
 

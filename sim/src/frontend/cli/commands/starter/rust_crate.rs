@@ -1,5 +1,6 @@
 //! The starter in Rust: a crate with a protocol, its tests and its fuzz target.
 
+use super::place::Place;
 use crate::frontend::cli::Error;
 use crate::frontend::cli::arguments::new::Kind;
 use crate::frontend::cli::commands::sdk_files::included;
@@ -31,8 +32,13 @@ rand = "0.9"
 tokio = "1""#;
 
 /// The path and the text of each file of the crate `name`.
-pub(super) fn files(name: &str, kind: Kind, is_server: bool) -> Result<Vec<(String, String)>, Error> {
-    let origin = origin();
+pub(super) fn files(
+    name: &str,
+    kind: Kind,
+    is_server: bool,
+    place: Place,
+) -> Result<Vec<(String, String)>, Error> {
+    let Layout { manifest, config, origin, fuzzer_origin } = Layout::at(place);
     // In a clone, the two crates are in neighboring folders.
     let beside = origin.strip_suffix("sim\"").filter(|_| origin.starts_with("path"));
     let tokio = beside.map_or(origin.to_owned(), |start| format!("{start}tokio\""));
@@ -64,14 +70,15 @@ pub(super) fn files(name: &str, kind: Kind, is_server: bool) -> Result<Vec<(Stri
     let module = name.replace('-', "_");
     if RESERVED.split(' ').any(|reserved| reserved == module)
         || dependencies.replace('-', "_").contains(&format!("\n{module} ="))
+        || place == Place::Member && module.to_lowercase().split('_').next() == Some("seaworthy")
     {
         return Err(Error::Input(format!(
             "{name} is a reserved name in Rust or in this crate: choose another, as in my-protocol"
         )));
     }
     let files = [
-        ("Cargo.toml", template!("manifest.toml")),
-        (".cargo/config.toml", template!("config.toml")),
+        ("Cargo.toml", manifest),
+        (".cargo/config.toml", config),
         ("src/lib.rs", protocol),
         ("src/main.rs", template!("main.rs")),
         ("tests/simulation.rs", test),
@@ -82,7 +89,9 @@ pub(super) fn files(name: &str, kind: Kind, is_server: bool) -> Result<Vec<(Stri
     let values = [
         ("CRATE", name),
         ("MODULE", &module),
+        ("FUZZER_ORIGIN", fuzzer_origin),
         ("ORIGIN", origin),
+        ("RELEASE_SETTINGS", template!("release-settings.toml")),
         ("\nDEPENDENCIES", dependencies),
         (system, &format!("{name:?}")),
     ];
@@ -95,6 +104,36 @@ pub(super) fn files(name: &str, kind: Kind, is_server: bool) -> Result<Vec<(Stri
         Kind::Linearizable | Kind::Convergent => &[],
     };
     Ok(files.iter().chain(further).map(|(path, text)| ((*path).to_owned(), fill_in(text, &values))).collect())
+}
+
+/// The parts of a crate that depend on whether it belongs to the workspace of a clone.
+struct Layout {
+    manifest: &'static str,
+    config: &'static str,
+    /// Where the crate finds `seaworthy-sim`, in the TOML of a dependency.
+    origin: &'static str,
+    /// The same for the fuzz target, which is one folder deeper.
+    fuzzer_origin: &'static str,
+}
+
+impl Layout {
+    fn at(place: Place) -> Self {
+        if place == Place::Member {
+            return Self {
+                manifest: template!("in-clone/manifest.toml"),
+                config: template!("in-clone/config.toml"),
+                origin: r#"path = "../../sim""#,
+                fuzzer_origin: r#"path = "../../../sim""#,
+            };
+        }
+        let origin = origin();
+        Self {
+            manifest: template!("manifest.toml"),
+            config: template!("config.toml"),
+            origin,
+            fuzzer_origin: origin,
+        }
+    }
 }
 
 /// The sources from which this program was built, which are the ones that fit its template.
