@@ -1,10 +1,11 @@
 # shellcheck shell=bash
-# Installs the tools that .ci/run lacks. It sources this file, which may change PATH. Scripts that need a tool of their own,
-# such as those of the adapters, install it themselves.
+# shellcheck disable=SC2154
+# Installs the tools that the steps in `named` need. .ci/run sources this file, which may change PATH. Scripts that need a tool
+# of their own, such as the adapters' scripts, install it themselves.
 
 # The Debian package of each program.
 declare -A package_of=(
-    [git]=git [jq]=jq [python3]=python3 [c++]=g++ [make]=make [strings]=binutils [valgrind]=valgrind
+    [git]=git [jq]=jq [python3]=python3 [c++]=g++ [make]=make [strings]=binutils
     # For the tests of the command line.
     [redis-server]=redis-server [script]=bsdutils [kill]=procps [gdb]=gdb
     # For images, and programs with musl.
@@ -12,15 +13,20 @@ declare -A package_of=(
     # For the disks and networks of real servers.
     [mkfs.ext4]=e2fsprogs [xfs_io]=xfsprogs [mount]=mount [unshare]=util-linux [ip]=iproute2
 )
-# It is large, and only a nightly step uses it.
-if ${needs_tshark:-false}; then package_of[tshark]=tshark; fi
-if ${needs_image_tools:-false}; then package_of+=([umoci]=umoci [skopeo]=skopeo [zstd]=zstd [busybox]=busybox-static); fi
-if ${needs_podman:-false}; then package_of+=([podman]=podman [runc]=runc); fi
+# Only nightly steps use these, and some of them are large.
+for step in "${named[@]}"; do
+    case $step in
+    inspection) package_of+=([tshark]=tshark) ;;
+    images) package_of+=([umoci]=umoci [skopeo]=skopeo [zstd]=zstd) ;;
+    engine | in_container) package_of+=([podman]=podman [runc]=runc) ;;
+    injected_bugs) package_of+=([valgrind]=valgrind) ;;
+    browser | crash_test) command -v google-chrome >/dev/null || package_of+=([chromium]=chromium) ;;
+    esac
+done
 missing=()
 for program in "${!package_of[@]}"; do
     type -P "$program" >/dev/null || missing+=("${package_of[$program]}")
 done
-command -v google-chrome >/dev/null || command -v chromium >/dev/null || missing+=(chromium)
 { /usr/bin/python3 -c 'import redis' || python3 -c 'import redis'; } 2>/dev/null || missing+=(python3-redis)
 # A host of Linux programs has only the folders of the system on its path.
 [[ -x /usr/bin/python3 ]] || missing+=(python3)

@@ -101,7 +101,7 @@ end_step() {
     if (($2 == 0)); then state_of[$1]=ok; else state_of[$1]=FAILED; fi
     times_of[$1]=$(printf '%7s' "$(clock "${start_of[$1]}")" "$(clock $((SECONDS - start_of[$1])))" "$(clock "$3")")
     total_cpu_seconds=$((total_cpu_seconds + $3))
-    heading "$1: ${state_of[$1]}"
+    heading "$1: ${state_of[$1]} in $(clock $((SECONDS - start_of[$1]))), with $(clock "$3") of CPU time"
     print_log "$1"
 }
 
