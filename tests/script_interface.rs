@@ -14,7 +14,7 @@
 //! | `exit` | nothing |
 
 use serde_json::Value;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -26,20 +26,54 @@ const TAGS: [&str; 5] = ["type", "schema_version", "verdict", "cause", "property
 /// Statements such as `exit code 1` or `stdout run.seed is a number`.
 type Facts = BTreeSet<String>;
 
+/// The result of each command, by the command's number.
+type Results = BTreeMap<String, CommandFacts>;
+
+struct CommandFacts {
+    command: String,
+    facts: Facts,
+}
+
 /// Runs the commands of the last folder with `program` and those beside it, and compares them with the results in each
 /// folder. The folders are relative to the crate. `corrected` has the ends of the lines for facts that were wrong.
 pub(crate) fn assert_kept(folders: &[&str], program: &str, corrected: &[&str]) {
-    let (current, last) = (tempfile::tempdir().unwrap(), folders.last().unwrap());
-    let mut runner = Command::new(in_crate("../.ci/compatibility/run-commands"));
-    runner.arg(Path::new(program).parent().unwrap()).arg(in_crate(last)).arg(current.path());
-    assert!(runner.status().unwrap().success());
-    let lost_from = |folder: &&str| lost_facts(released_results(folder).path(), current.path());
-    let mut lost = BTreeSet::from_iter(folders.iter().flat_map(lost_from));
+    let current = run_commands(folders.last().unwrap(), program, &[]);
+    let lost_from = |folder: &&str| compare(&results_in(released_results(folder).path()), &current);
+    let lost = BTreeSet::from_iter(folders.iter().flat_map(lost_from));
     for end in corrected {
-        assert!(lost.extract_if(.., |line| line.ends_with(end)).count() != 0, "this is still true: {end}");
+        assert!(lost.iter().any(|line| line.ends_with(end)), "this is still true: {end}");
     }
-    let lost = Vec::from_iter(lost).join("\n");
+    assert_all_corrected(lost, corrected);
+}
+
+/// A quicker [`assert_kept`] for a single folder. It leaves out the commands that contain one of the `slow` texts.
+#[allow(dead_code, reason = "only the simulator has slow commands")]
+pub(crate) fn assert_quick_commands_kept(folder: &str, program: &str, corrected: &[&str], slow: &[&str]) {
+    let results = released_results(folder);
+    for result in entries(results.path()) {
+        let command = read(&result.join("command"));
+        if slow.iter().any(|text| command.contains(text)) {
+            fs::remove_dir_all(result).unwrap();
+        }
+    }
+    let released = results_in(results.path());
+    let current = run_commands(folder, program, &Vec::from_iter(released.keys()));
+    assert_all_corrected(compare(&released, &current), corrected);
+}
+
+fn assert_all_corrected(lost: impl IntoIterator<Item = String>, corrected: &[&str]) {
+    let uncorrected = lost.into_iter().filter(|line| !corrected.iter().any(|end| line.ends_with(end)));
+    let lost = Vec::from_iter(uncorrected).join("\n");
     assert!(lost.is_empty(), "scripts rely on this, and it is no longer true:\n{lost}");
+}
+
+/// Runs the commands with these numbers, or all commands if there are no numbers.
+fn run_commands(folder: &str, program: &str, numbers: &[&String]) -> Results {
+    let results = tempfile::tempdir().unwrap();
+    let mut runner = Command::new(in_crate("../.ci/compatibility/run-commands"));
+    runner.arg(Path::new(program).parent().unwrap()).arg(in_crate(folder)).arg(results.path()).args(numbers);
+    assert!(runner.status().unwrap().success());
+    results_in(results.path())
 }
 
 /// A folder per command, with its `command`, `exit`, `stdout` and `files`.
@@ -52,20 +86,32 @@ pub(crate) fn released_results(folder: &str) -> TempDir {
 }
 
 /// The facts that only the first results have, each after its command.
+#[allow(dead_code, reason = "only the simulator's tests check the comparison itself")]
 pub(crate) fn lost_facts(released: &Path, current: &Path) -> Vec<String> {
-    let (released, current) = (entries(released), entries(current));
-    let command = |result: &PathBuf| read(&result.join("command"));
+    compare(&results_in(released), &results_in(current))
+}
+
+fn compare(released: &Results, current: &Results) -> Vec<String> {
     assert!(!released.is_empty());
-    let first_commands = current.iter().take(released.len()).map(command);
-    assert!(released.iter().map(command).eq(first_commands), "the release ran other commands");
     let mut lost = Vec::new();
-    for (released, current) in released.iter().zip(&current) {
-        let (line, pinned) = (command(released), facts(released));
-        let pins_output = pinned.iter().any(|fact| fact.starts_with("stdout"));
-        assert!(pins_output || line.starts_with("exit "), "nothing is read from the output of: {line}");
-        lost.extend(pinned.difference(&facts(current)).map(|fact| format!("{}: {fact}", line.trim_end())));
+    for (number, CommandFacts { command, facts }) in released {
+        let now = current.get(number).filter(|now| now.command == *command);
+        let now =
+            now.unwrap_or_else(|| panic!("the release ran another command as number {number}: {command}"));
+        let pins_output = facts.iter().any(|fact| fact.starts_with("stdout"));
+        assert!(pins_output || command.starts_with("exit "), "nothing is read from the output of: {command}");
+        lost.extend(facts.difference(&now.facts).map(|fact| format!("{command}: {fact}")));
     }
     lost
+}
+
+fn results_in(folder: &Path) -> Results {
+    let results = entries(folder).into_iter().map(|result| {
+        let number = result.file_name().unwrap().to_str().unwrap().to_owned();
+        let command = read(&result.join("command")).trim_end().to_owned();
+        (number, CommandFacts { command, facts: facts(&result) })
+    });
+    results.collect()
 }
 
 fn facts(result: &Path) -> Facts {

@@ -3,8 +3,9 @@
 #[path = "../../../../tests/script_interface.rs"]
 mod script_interface;
 
+use crate::amount::plain_or_gate;
 use crate::program::{CommandResult, PROGRAM, shell};
-use script_interface::{assert_kept, lost_facts, released_results};
+use script_interface::{assert_kept, assert_quick_commands_kept, lost_facts, released_results};
 
 const FOLDERS: [&str; 6] = [
     "tests/released/681aaf6e/scripts",
@@ -46,16 +47,38 @@ const CORRECTED: &[&str] = &[
     "seaworthy new --help: stdout --transitions is written --transitions VALUE",
 ];
 
+/// Commands that contain one of these texts search, compile a server, or simulate other processes.
+const SLOW: &[&str] = &[
+    " --budget ",
+    " bugs vote",
+    "planned.sh",
+    "with-server.sh",
+    "printed.sh",
+    "program.sh",
+    "role.sh",
+    "--system ../in/",
+];
+
+/// A plain `cargo test` runs only the quick commands, and compares them only with the newest release.
+fn check(folders: &[&str], corrected: &[&str]) {
+    let is_complete = plain_or_gate(false, true);
+    if is_complete {
+        assert_kept(folders, PROGRAM, corrected);
+    } else {
+        assert_quick_commands_kept(folders.last().unwrap(), PROGRAM, corrected, SLOW);
+    }
+}
+
 #[test]
 fn flags_exit_codes_file_names_json_keys_and_runs_per_seed_are_those_of_the_release() {
     require!(bash);
-    assert_kept(&FOLDERS, PROGRAM, CORRECTED);
+    check(&FOLDERS, CORRECTED);
 }
 
 #[test]
 fn the_keys_defaults_and_variables_of_system_files_and_the_lines_of_proc_seaworthy_keep_their_effects() {
     require!(linux_host);
-    assert_kept(&SYSTEM_FILES, PROGRAM, &[]);
+    check(&SYSTEM_FILES, &[]);
 }
 
 /// The facts that are lost if these commands edit the results in a folder.
