@@ -46,8 +46,6 @@ pub mod report;
 pub mod workloads;
 #[doc(hidden)]
 pub mod safe_text;
-#[doc(hidden)]
-pub mod shell;
 
 pub use check::linearization::{InvalidOrder, Linearization};
 pub use check::split_by_key::InvalidHistory;

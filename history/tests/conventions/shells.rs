@@ -1,6 +1,6 @@
 //! Suggested commands for each kind of shell. `.ci/portability/commands` also runs some of them in cmd and PowerShell.
 
-use seaworthy_history::shell::Shell::{Posix, Windows};
+use seaworthy_history::safe_text::Shell::{Posix, Windows};
 
 #[test]
 fn a_word_is_quoted_only_if_its_shell_needs_that() {

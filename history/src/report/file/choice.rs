@@ -3,8 +3,7 @@
 use super::{Convention, FileOptions};
 use crate::Value;
 use crate::formats::{EventKind, Role, Unit, ValueMeaning};
-use crate::safe_text::shell_quoted;
-use crate::shell::Shell;
+use crate::safe_text::{Shell, shell_quoted};
 use std::fmt;
 
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,8 +1,7 @@
 //! Text that stays text: in a terminal, in the log of a CI service, and as a word of a shell command.
 
 pub use seaworthy_history::safe_text::shell_quoted;
-pub use seaworthy_history::safe_text::{is_unprintable, safe_text};
-pub use seaworthy_history::shell::Shell;
+pub use seaworthy_history::safe_text::{Shell, is_unprintable, safe_text};
 use std::path::Path;
 
 /// [`shell_quoted`] for the path in a suggested command, which must not look like an option.

@@ -1,8 +1,6 @@
 //! The syntax of the commands that reports suggest, which depends on the user's shell.
-//!
-//! The simulator uses this module too. It is not part of the stable interface.
 
-use crate::safe_text::{is_unprintable, safe_text};
+use super::{is_unprintable, safe_text};
 use std::fmt::Write;
 
 /// The kind of shell that will read a command.

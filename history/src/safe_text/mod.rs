@@ -2,7 +2,9 @@
 //!
 //! The simulator and the server use it, too. It is no part of the stable interface.
 
-use crate::shell::Shell;
+mod shell;
+
+pub use shell::Shell;
 use std::borrow::Cow;
 
 /// After these, `[` begins a command of GitHub Actions, Azure Pipelines or TeamCity, anywhere in a line.
