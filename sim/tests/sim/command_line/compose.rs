@@ -16,6 +16,7 @@ fn convert(directory: &TestDirectory, services: Value) -> CommandResult {
 
 #[test]
 fn each_service_becomes_a_role_and_no_file_is_overwritten() {
+    require!(unix);
     let directory = TestDirectory::new();
     let services = json!({
         "db": {
@@ -42,6 +43,9 @@ fn each_service_becomes_a_role_and_no_file_is_overwritten() {
         },
     });
     let printed = convert(&directory, services).expect(0, "").stdout;
+    let remark = "Servers need Linux on x86-64, without an emulator, so run these steps on such a machine.\n";
+    assert_eq!(printed.contains(remark), cfg!(not(all(target_os = "linux", target_arch = "x86_64"))));
+    let printed = printed.replace(remark, "");
     convert(&directory, json!({"a": {"image": "a"}})).expect(2, "already exists, and was not changed");
     insta::assert_snapshot!(format!(
         "{printed}\n{}",
@@ -51,6 +55,7 @@ fn each_service_becomes_a_role_and_no_file_is_overwritten() {
 
 #[test]
 fn the_json_may_have_a_byte_order_mark_or_utf_16() {
+    require!(unix);
     let directory = TestDirectory::new();
     let converted = |bytes: &[u8]| {
         fs::write(directory.path("c.json"), bytes).unwrap();
@@ -118,6 +123,7 @@ fn a_service_or_a_copy_of_one_can_be_the_suite() {
 
 #[test]
 fn the_timeout_of_a_health_check_is_kept() {
+    require!(unix);
     for (timeout, line) in [("1m30s", "ready_timeout = \"90s\""), ("1.5s", "ready_timeout = \"1500ms\"")] {
         let directory = TestDirectory::new();
         let check = json!({"test": ["CMD", "true"], "timeout": timeout});
@@ -154,6 +160,7 @@ fn a_secret_or_a_config_can_come_from_the_environment_or_the_file_itself() {
 
 #[test]
 fn a_file_that_would_not_load_is_not_written() {
+    require!(unix);
     let directory = TestDirectory::new();
     let waits = json!({"image": "a", "depends_on": {"a": {"condition": "service_healthy"}}});
     for (service, mistake) in [

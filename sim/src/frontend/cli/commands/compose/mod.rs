@@ -12,7 +12,7 @@ mod roles;
 use super::file_generators::create_file;
 use crate::base::program::program;
 use crate::base::quorums::MAX_NODES;
-use crate::base::safe_text::{Shell, path_argument, shell_quoted};
+use crate::base::safe_text::{path_argument, shell_quoted};
 use crate::frontend::cli::arguments::new::NewArguments;
 use crate::frontend::cli::terminal::output::stderr_line;
 use crate::frontend::cli::{Error, Exit, Output};
@@ -28,6 +28,12 @@ const IMAGES: &str = "images.tar";
 
 /// Creates the system file. An existing file is not changed.
 pub(crate) fn convert(arguments: &NewArguments, output: &mut Output) -> Result<Exit, Error> {
+    // The paths of Windows would end up in a file that only Linux can run.
+    if cfg!(not(unix)) {
+        return Err(Error::Input(
+            "an application needs Linux on x86-64; on Windows, run this command in WSL 2".into(),
+        ));
+    }
     let path = &arguments.file;
     let mut project = reading::read(&arguments.compose).map_err(Error::Input)?;
     let suite = arguments.suite.as_ref().map(|argument| suite::add(&mut project, argument));
@@ -129,9 +135,7 @@ fn next_steps(project: &Project, arguments: &NewArguments) -> Vec<String> {
                 .into()
         }
     });
-    let [check, sweep] =
-        ["process check", "sweep --max-failures 1"].map(|command| format!("{}{system} {command}", program()));
-    lines.extend(Shell::NATIVE.sequence(&[&check, &sweep]).lines().map(|line| format!("  {line}")));
+    lines.push(format!("  {0}{system} process check && {0}{system} sweep --max-failures 1", program()));
     if cfg!(not(all(target_os = "linux", target_arch = "x86_64"))) {
         lines.push(
             "Servers need Linux on x86-64, without an emulator, so run these steps on such a machine.".into(),

@@ -3,7 +3,6 @@
 use super::model::{FileUse, Project, Service, Volume};
 use super::remarks::Remarks;
 use super::toml_text::quoted;
-use crate::base::safe_text::portable_path;
 use serde_json::Value;
 use std::path::{Path, PathBuf};
 use xxhash_rust::xxh3::xxh3_64;
@@ -159,8 +158,8 @@ fn real_source(path: &str, folder: &Path) -> String {
 fn relative(path: &str, folder: &Path) -> String {
     let mut ancestors = folder.ancestors().filter(|ancestor| ancestor.parent().is_some()).enumerate();
     match ancestors.find_map(|(up, ancestor)| Some((up, Path::new(path).strip_prefix(ancestor).ok()?))) {
-        Some((0, rest)) => portable_path(Path::new(".").join(rest)),
-        Some((up, rest)) => portable_path(PathBuf::from_iter(vec![".."; up]).join(rest)),
+        Some((0, rest)) => Path::new(".").join(rest).display().to_string(),
+        Some((up, rest)) => PathBuf::from_iter(vec![".."; up]).join(rest).display().to_string(),
         None => path.to_owned(),
     }
 }
