@@ -11,7 +11,11 @@ fn whole_modules(text: &str, read: ReadSource) -> Vec<String> {
         let names = path.iter().map(String::as_str).filter(|name| !["seaworthy_engine", "*"].contains(name));
         let module = Vec::from_iter(names).join("/");
         let has = |root: &str, module: &str| {
-            [".rs", "/mod.rs"].iter().any(|end| read(format!("{root}/{module}{end}").as_ref()).is_some())
+            // On macOS and Windows, the type `Effects` would otherwise pass for the file `effects.rs`.
+            !module.contains(char::is_uppercase)
+                && [".rs", "/mod.rs"]
+                    .iter()
+                    .any(|end| read(format!("{root}/{module}{end}").as_ref()).is_some())
         };
         // The engine's `interface` has the modules of the protocol too.
         let is_of_engine = has("sim/engine/src", &module)

@@ -1,7 +1,7 @@
 //! Reads from the source of a crate which modules name which.
 
 use std::collections::BTreeMap;
-use std::path::Path;
+use std::path::{MAIN_SEPARATOR, Path};
 
 /// For each module the others that it names, each with the first line that does so.
 pub(crate) type Imports = BTreeMap<String, BTreeMap<String, String>>;
@@ -57,9 +57,11 @@ impl Modules {
         let has_own_folder = module.is_empty() || file.ends_with("mod.rs");
         let folder = if has_own_folder { file.with_file_name("") } else { file.with_extension("") };
         for child in children {
-            let single = folder.join(child).with_extension("rs");
-            let file = if read(&single).is_some() { single } else { folder.join(child).join("mod.rs") };
-            self.add(&file, &[module, &[child.to_owned()]].concat(), read);
+            // With forward slashes on every system, because the tests compare these paths as text.
+            let stem = folder.join(child).display().to_string().replace(MAIN_SEPARATOR, "/");
+            let single = format!("{stem}.rs");
+            let file = if read(single.as_ref()).is_some() { single } else { format!("{stem}/mod.rs") };
+            self.add(file.as_ref(), &[module, &[child.to_owned()]].concat(), read);
         }
     }
 

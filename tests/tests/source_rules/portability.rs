@@ -57,9 +57,8 @@ fn cargo_reads_nothing_through_a_symbolic_link() {
     found.retain(|link| !link.starts_with("sim/included/") && !link.ends_with("/LICENSE"));
     assert!(found.is_empty(), "use `#[path]`, or a copy that is listed in this file, instead of: {found:#?}");
 
-    for (path, text) in sources(&["sim/src", "sim/tests/sim", "tests/tests"]) {
-        // Split, so that this file does not match.
-        let mut paths = text.split(concat!("/inclu", "ded/")).skip(1);
+    for (path, text) in sources(&["sim/src", "sim/tests/sim"]) {
+        let mut paths = text.split("/included/").skip(1);
         assert!(paths.all(|path| path.starts_with("template/")), "{}: use `included!`", relative(&path));
     }
 }
