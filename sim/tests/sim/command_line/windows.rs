@@ -31,7 +31,7 @@ fn saved_results_with_crlf_are_read() {
     let summary = directory.run(sweep).expect(1, "vote_once").stdout;
     let id = json(&summary)["causes"][0]["id"].as_str().unwrap().to_owned();
     fs::write(directory.path("shard.json"), summary).unwrap();
-    fs::write(directory.path("known.txt"), format!("# Known.\n{id}\n")).unwrap();
+    fs::write(directory.path("known.txt"), format!("# Known.\n{id} It is injected.\n")).unwrap();
     let saved = directory.artifact().display().to_string();
     for file in
         ["shard.json", "known.txt", &format!("{saved}/scenario.json"), &format!("{saved}/result.json")]

@@ -22,7 +22,8 @@ fn an_emulator_is_named() {
     if TestDirectory::new().shell("command -v qemu-x86_64").code != 0 {
         return skip::needs("qemu-x86_64");
     }
-    let result = sweep_with_host("exec qemu-x86_64 \"$(command -v seaworthy)\" linux-host idle.toml")
+    // The command is `VARIABLES exec PROGRAM linux-host FILE`.
+    let result = sweep_with_host(r#"eval "${2%exec *} exec qemu-x86_64 ${2##*exec }""#)
         .expect(2, "needs Linux on x86-64, and this is the emulator qemu-x86_64")
         .expect(2, "You can still test a protocol here");
     assert!(!result.stderr.contains("without threads"), "{}", result.stderr);
