@@ -64,7 +64,13 @@ pub(super) fn cause_line(run: &ExaminedRun<'_>) -> Option<String> {
 
 /// A test may run in another folder than its reader.
 pub(super) fn absolute_folder(run: &ExaminedRun<'_>) -> Option<PathBuf> {
-    run.folder().map(|folder| folder.canonicalize().unwrap_or_else(|_| folder.to_owned()))
+    run.folder().map(absolute)
+}
+
+/// On Windows, `canonicalize` would add the prefix `\\?\`, which cmd and browsers do not understand.
+pub(super) fn absolute(folder: &Path) -> PathBuf {
+    let absolute = if cfg!(windows) { std::path::absolute(folder) } else { folder.canonicalize() };
+    absolute.unwrap_or_else(|_| folder.to_owned())
 }
 
 /// The command that follows a broken rule to its harm, with the checks of this test.

@@ -38,8 +38,8 @@ pub use replay_comparison::{Comparison, Difference, ReplayOutcome, compare_trace
 use crate::base::program::{program, test_command};
 use crate::base::property::Evidence;
 use crate::base::property::Property;
-use crate::base::safe_text::path_argument;
 pub use crate::base::safe_text::shell_quoted;
+use crate::base::safe_text::{path_argument, portable_path};
 use crate::engine::report::{
     Fingerprint, RunRecord, RunReport, RunReportExt, VERSION, WithEvidence, headline, run_identity,
 };
@@ -228,6 +228,8 @@ fn folder_for(input: Option<&Path>, out: &Path, scenario: &Scenario, report: &Ru
     };
     names
         .map(|name| out.join(name))
+        // The path ends up in JSON results, which are also read on other systems.
+        .map(|folder| if cfg!(windows) { portable_path(folder).into() } else { folder })
         .find(|folder| {
             !folder.exists() || holds_same_failure(folder) && !is_edited_input(&folder.join(SCENARIO))
         })

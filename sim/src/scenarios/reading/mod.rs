@@ -73,12 +73,13 @@ impl SystemDescription {
     pub(crate) fn load_scenario(&self, path: &Path) -> Result<(Scenario, Diagnostics), Diagnostics> {
         let name = path.display().to_string();
         let unread = |error| unreadable(&name, &error);
-        let file = File::open(path).map_err(unread)?;
-        let metadata = file.metadata().map_err(unread)?;
-        if metadata.is_dir() {
+        // Windows refuses to open a directory, with an error about permissions.
+        if path.is_dir() {
             let help = "name a file in it";
             return Err(Diagnostics::unread(&name, "E0002", "this is a directory".into(), help));
         }
+        let file = File::open(path).map_err(unread)?;
+        let metadata = file.metadata().map_err(unread)?;
         if metadata.len() > json_syntax::MAX_BYTES {
             return Err(json_syntax::too_large(&name, metadata.len()));
         }
