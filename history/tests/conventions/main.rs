@@ -18,7 +18,7 @@ use std::io::Cursor;
 fn result_with(file: &[u8], options: &FileOptions) -> String {
     let result = match check_file(&mut || Ok(Box::new(Cursor::new(file.to_vec()))), true, options) {
         Ok(result) => result,
-        Err(error) => return format!("error: {error}"),
+        Err(error) => return with_unix_quotes(format!("error: {error}")),
     };
     let verdict = match result.report.verdict {
         _ if result.answered == 0 => "empty",
@@ -27,7 +27,23 @@ fn result_with(file: &[u8], options: &FileOptions) -> String {
         _ => "undecided",
     };
     let flags: String = result.dependences.iter().map(|dependence| format!(" {}", dependence.flag)).collect();
-    format!("{verdict} {}{flags}", result.workload.expect("a standard model").name())
+    with_unix_quotes(format!("{verdict} {}{flags}", result.workload.expect("a standard model").name()))
+}
+
+/// Rewrites a flag such as `--outcome fail="*"`, so that the tests need not expect another form on Windows.
+fn with_unix_quotes(text: String) -> String {
+    if cfg!(unix) {
+        return text;
+    }
+    let mut rest = &*text;
+    let mut rewritten = String::new();
+    while let Some((before, (value, after))) =
+        rest.split_once("=\"").and_then(|(before, quoted)| Some((before, quoted.split_once('"')?)))
+    {
+        rewritten += &format!("{before}='{value}'");
+        rest = after;
+    }
+    rewritten + rest
 }
 
 fn result(file: impl AsRef<[u8]>) -> String {

@@ -3,6 +3,7 @@
 use super::{assert_error, assert_in_each_format, in_each_format, result, result_with, warnings};
 use seaworthy_history::formats::{EventKind, Function, Role};
 use seaworthy_history::report::{FileOptions, check_file};
+use seaworthy_history::safe_text::shell_quoted;
 use std::io::Cursor;
 
 /// Operations in a row with these columns, as a table and as maps, each whole and as two events. A map lacks empty cells.
@@ -185,11 +186,10 @@ fn a_history_without_the_answer_of_a_read_constrains_nothing() {
 
 #[test]
 fn a_suggested_flag_is_safe_to_paste() {
-    assert_eq!(
-        result("1,invoke,read,\n1,ok,read,\"a\n'\"\n"),
-        r#"violation register --initial "$(printf 'a\012\047')""#
-    );
-    assert_eq!(result("1,invoke,read,\n1,ok,read,$(a)'`b`\n"), r"violation register --initial '$(a)'\''`b`'");
+    for (cell, value) in [("\"a\n'\"", "a\n'"), ("$(a)'`b`", "$(a)'`b`")] {
+        let expected = format!("violation register --initial {}", shell_quoted(value));
+        assert_eq!(result(format!("1,invoke,read,\n1,ok,read,{cell}\n")), expected);
+    }
     assert_error(
         "--column key='$k!y'",
         "client,op,$k!y,value,start,end\n1,w,x,1,1,2\n1,w,y,2,3,4\n1,r,x,1,5,6\n",

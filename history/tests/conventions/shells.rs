@@ -19,6 +19,7 @@ fn a_word_is_quoted_only_if_its_shell_needs_that() {
         ("-a.b", "-a.b", r#""-a.b""#),
         ("a$b", "'a$b'", r#"a"$"b"#),
         ("a %PATH%", "'a %PATH%'", r#"a" %"PATH"%""#),
+        ("$(a)'`b`", r"'$(a)'\''`b`'", r#""$(a)'`b`""#),
         ("a\nb", r#""$(printf 'a\012b')""#, r"a\nb"),
     ] {
         assert_eq!([Posix.word(text), Windows.word(text)], [posix, windows]);

@@ -3,7 +3,7 @@
 use super::{assert_in_each_format, in_each_format, result, result_with, warnings};
 use seaworthy_history::formats::ValueMeaning;
 use seaworthy_history::report::FileOptions;
-use seaworthy_history::safe_text::shell_quoted;
+use seaworthy_history::safe_text::{Shell, shell_quoted};
 
 const WRITE: [&str; 3] = ["write", "1", "1"];
 const DELETE: [&str; 3] = ["delete", "nil", "nil"];
@@ -12,7 +12,7 @@ const DELETE: [&str; 3] = ["delete", "nil", "nil"];
 fn a_usual_word_for_no_value_is_nil() {
     for word in [r#""(null)""#, r#""<null>""#, r#""undefined""#, r#""NOT_FOUND""#, r#""none""#] {
         let read = ["read", "nil", word];
-        let ok = |model| format!("ok {model} --value text={}", shell_quoted(word.trim_matches('"')));
+        let ok = |model| format!("ok {model} --value text={}", Shell::Posix.word(word.trim_matches('"')));
         assert_in_each_format(&ok("register"), &[read, WRITE, DELETE, read]);
         assert_in_each_format("violation register", &[WRITE, read]);
         assert_in_each_format(&ok("queue"), &[["dequeue", "nil", word]]);
@@ -25,7 +25,7 @@ fn a_usual_word_for_no_value_is_nil() {
     }
     assert_eq!(
         result("op,value,start,end,error\nget,\\N,1,2,\\N\nput,a,3,\\N,\\N\n"),
-        r"ok register --value text='\N'"
+        format!("ok register --value text={}", shell_quoted(r"\N"))
     );
 }
 

@@ -80,6 +80,8 @@ fn commands_print_what_the_documents_show() {
 /// The commands in `console` blocks take too long to be run. With `--help` at their end, they are only parsed.
 #[test]
 fn commands_without_output_have_valid_options() {
+    // The options that inspect a server exist only on Unix.
+    require!(unix);
     for (document, text) in documents() {
         let blocks = blocks(&text).filter(|(language, _)| *language == "console");
         for command in blocks.flat_map(|(_, block)| block.lines()).filter_map(after_prompt) {

@@ -1,5 +1,6 @@
 use super::failure_message::failure_message;
 use super::*;
+use crate::base::safe_text::portable_path;
 use crate::engine::report::{ReachedExt, Verdict, evidence_in_old_text};
 use crate::engine::trace::Recording;
 use crate::scenarios::{Scenario, parse};
@@ -31,11 +32,21 @@ fn stub(verdict: Verdict) -> Simulator {
     })
 }
 
+/// Replaces the folder `out` with `OUT`, and the commands for Windows with those for Unix.
+fn as_on_unix(text: &str, out: &Path) -> String {
+    let text = text.replace(&portable_path(super::failure_message::absolute(out)), "OUT");
+    if cfg!(unix) {
+        return text;
+    }
+    let text = text.replace("cmd /c \"set SEAWORTHY_SEED=5&&", "SEAWORTHY_SEED=5");
+    text.replace("\"no debt\"", "'no debt'").replace('"', "")
+}
+
 #[test]
 fn a_failure_names_the_property_the_seed_and_the_command() {
     let out = tempfile::tempdir().unwrap();
     let failure = check(&stub(Verdict::Violation), &[batch(5..9)], out.path()).unwrap_err();
-    let shown = failure.replace(&*out.path().canonicalize().unwrap().to_string_lossy(), "OUT");
+    let shown = as_on_unix(&failure, out.path());
     insta::assert_snapshot!(shown, @r#"
         VIOLATION election_safety at 3.39s (step 12): n1@3 and n2@3 both lead
         seed 5 · scenario sample · fingerprint 00c0ffee00000005 · seaworthy 0.1.7
@@ -73,7 +84,7 @@ fn a_broken_rule_names_the_command_that_follows_it_with_the_checks_of_the_test()
             scope.spawn(|| check(&simulator, &[batch(5..6)], out.path()).unwrap_err()).join().unwrap()
         });
         let line = failure.lines().find(|line| line.starts_with("Harm:")).expect(&failure);
-        line.replace(&*out.path().canonicalize().unwrap().to_string_lossy(), "OUT")
+        as_on_unix(line, out.path())
     };
     let arguments = "--without 'no debt' --without monotonicity.vote harm OUT/00c0ffee00000005";
     assert_eq!(harm_line(Some("seaworthy")), format!("Harm:    seaworthy {arguments}"));
@@ -104,7 +115,7 @@ fn the_verdict_is_announced_even_if_recording_the_run_fails() {
 fn without_an_artifact_the_command_names_the_seed() {
     let file = tempfile::NamedTempFile::new().unwrap();
     let failure = check(&stub(Verdict::Violation), &[batch(5..9)], file.path()).unwrap_err();
-    let last = failure.lines().last().unwrap();
+    let last = as_on_unix(failure.lines().last().unwrap(), file.path());
     assert!(
         last.starts_with(
             "Replay:  SEAWORTHY_SEED=5 cargo test frontend::cargo_test::tests::without_an_artifact"

@@ -246,8 +246,8 @@ fn a_decompression_bomb_is_refused() {
 #[test]
 fn a_text_that_a_shell_would_split_is_quoted() {
     assert_eq!(shell_quoted("seaworthy.out/00c0ffee00000007"), "seaworthy.out/00c0ffee00000007");
-    assert_eq!(shell_quoted("my runs/it's"), r"'my runs/it'\''s'");
-    assert_eq!(shell_quoted(""), "''");
+    let expected = if cfg!(windows) { [r#""my runs/it's""#, r#""""#] } else { [r"'my runs/it'\''s'", "''"] };
+    assert_eq!(["my runs/it's", ""].map(shell_quoted), expected);
 }
 
 #[test]

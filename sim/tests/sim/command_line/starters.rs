@@ -87,7 +87,11 @@ fn wrong_usage_writes_nothing() {
     fs::create_dir(directory.path("mine")).unwrap();
     for (arguments, message) in [
         ("--system mine --language go", "already exists"),
-        ("--system other/../mine --language go", "cannot create"),
+        // Windows resolves `..` without looking at the folder before it.
+        (
+            "--system other/../mine --language go",
+            if cfg!(windows) { "already exists" } else { "cannot create" },
+        ),
         ("--system mine/a --language cobol", "rust, python, typescript, go, java"),
         ("--system mine/a --kind paxos", "linearizable, convergent, raft"),
         ("--system mine/a --kind raft --language go", "needs --language rust"),

@@ -75,7 +75,7 @@ fn a_bad_path_is_refused_before_the_first_run() {
         ("folder", "is a directory"),
         ("missing/", "is a directory"),
         ("missing/sweep.html", "cannot write"),
-        ("mine.html", "mine-causes/7.html is no page"),
+        ("mine.html", "7.html is no page"),
         ("file.html", "cannot write file-causes"),
     ] {
         for command in ["sweep", "merge"] {

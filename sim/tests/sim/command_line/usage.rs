@@ -31,6 +31,11 @@ fn help(arguments: &[&str]) -> String {
     text
 }
 
+/// Replaces the quotes that a word gets on Windows, so that one expected text serves all systems.
+fn with_unix_quotes(text: &str, word: &str) -> String {
+    if cfg!(windows) { text.replace(&format!("\"{word}\""), &format!("'{word}'")) } else { text.to_owned() }
+}
+
 #[test]
 fn the_short_help_has_the_options_and_nothing_after_them() {
     for command in [&[][..], &["sweep"], &["new"], &["check"], &["process"]] {
@@ -55,6 +60,8 @@ fn jobs_has_a_short_name() {
 
 #[test]
 fn wrong_usage_exits_with_2_and_explains_the_right_one() {
+    // The snapshot includes commands that only Unix has.
+    require!(unix);
     let cases: [&[&str]; 16] = [
         &[],
         &["swep"],
@@ -120,6 +127,7 @@ fn a_folder_instead_of_a_scenario_exits_with_2() {
         let output = seaworthy(dir.path()).args([command, folder, "--seed=0"]).output().unwrap();
         text += &format!("$ seaworthy {command} {folder}\n{}", as_text(&output));
     }
+    let text = with_unix_quotes(&text, "mine/a b.json");
     insta::assert_snapshot!(text, @r#"
         $ seaworthy shrink mine
         exit 2
@@ -179,7 +187,7 @@ fn a_replay_without_a_valid_artifact_exits_with_2() {
     std::fs::create_dir(dir.path().join("empty")).unwrap();
     std::fs::create_dir(dir.path().join("broken")).unwrap();
     std::fs::write(dir.path().join("broken/result.json"), "{\n  \"schema_version\": }").unwrap();
-    for (target, part) in [("empty", "result.json: No such file"), ("broken", "result.json, line 2: ")] {
+    for (target, part) in [("empty", "(os error 2)"), ("broken", "result.json, line 2: ")] {
         let output = seaworthy(dir.path()).args(["replay", target]).output().unwrap();
         assert_eq!(output.status.code(), Some(2));
         let text = String::from_utf8(output.stderr).unwrap();
@@ -215,7 +223,7 @@ fn a_new_scenario_is_valid_and_never_replaces_a_file() {
     let path = dir.path().join("My Storm.json");
     let new = || seaworthy(dir.path()).args(["new", "My Storm.json"]).output().unwrap();
     let expected = "exit 0\n--- stdout\nwrote My Storm.json; to run it: seaworthy run 'My Storm.json'\n";
-    assert_eq!(as_text(&new()), expected);
+    assert_eq!(with_unix_quotes(&as_text(&new()), "My Storm.json"), expected);
     assert_eq!(seaworthy_sim::scenario::load(&path).unwrap().name, "my-storm");
 
     std::fs::write(&path, "precious").unwrap();

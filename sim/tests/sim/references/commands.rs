@@ -20,6 +20,8 @@ fn helps(directory: &TestDirectory, command: &str) -> Vec<(String, String)> {
 
 #[test]
 fn each_command_is_listed_with_its_help() {
+    // The page includes commands and options that only Unix has.
+    require!(unix);
     let section = |(command, help): (String, String)| match command.as_str() {
         "" => format!("{NOTICE}\n```text\n{help}```\n"),
         _ => format!("\n## {command}\n```text\n{help}```\n"),

@@ -146,9 +146,12 @@ fn a_file_that_cannot_be_read_is_refused_with_a_reason() {
         assert_eq!(problems.problems[0].code, code);
         if path.starts_with(folder.path()) {
             answers += &format!("{problems}\n\n").replace(&folder.path().display().to_string(), "FOLDER");
-            answers = answers.replace("FOLDER\\", "FOLDER/");
         }
     }
+    // Windows has another separator, and other words for this error.
+    let missing = std::io::Error::from_raw_os_error(2).to_string();
+    let answers =
+        answers.replace("FOLDER\\", "FOLDER/").replace(&missing, "No such file or directory (os error 2)");
     insta::assert_snapshot!(answers);
 }
 

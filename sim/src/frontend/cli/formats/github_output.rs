@@ -68,6 +68,7 @@ mod tests {
             error(output, Source::bundled("first-election", &Default::default()).unwrap().file(), &failure)?;
             verdict(output, &summary)
         });
+        let text = if cfg!(windows) { text.replace('"', "'") } else { text };
         insta::assert_snapshot!(text, @r#"
             ::error title=x seed 7%3A panic::panic: 100%25 wrong%0Areally (a.rs:1:2)%0Aseaworthy replay 'a, b.json' --seed 7
             ::error file=scenarios/elections/first-election.json,title=x seed 7%3A panic::panic: 100%25 wrong%0Areally (a.rs:1:2)%0Aseaworthy replay 'a, b.json' --seed 7
