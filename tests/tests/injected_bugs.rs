@@ -7,7 +7,7 @@ mod amount;
 mod small_systems;
 
 use Property as P;
-use amount::{plain_or_gate, short_or_full};
+use amount::{is_left_to_gate, plain_or_gate, short_or_full};
 use seaworthy_core::injected_bug::InjectedBugs;
 use seaworthy_core::kv::Store;
 use seaworthy_sim::bug_catalogue::{self, InjectedBug};
@@ -83,21 +83,33 @@ fn random_scenarios_find_bugs_in_elections() {
 
 #[test]
 fn random_scenarios_find_bugs_in_replication() {
+    if is_left_to_gate() {
+        return;
+    }
     assert_found_at_random(bug_catalogue::replication::BUGS);
 }
 
 #[test]
 fn random_scenarios_find_bugs_in_reads_and_sessions() {
+    if is_left_to_gate() {
+        return;
+    }
     assert_found_at_random(bug_catalogue::reads_and_sessions::BUGS);
 }
 
 #[test]
 fn random_scenarios_find_bugs_in_membership() {
+    if is_left_to_gate() {
+        return;
+    }
     assert_found_at_random(bug_catalogue::membership_and_transfers::BUGS);
 }
 
 #[test]
 fn random_scenarios_find_bugs_in_snapshots() {
+    if is_left_to_gate() {
+        return;
+    }
     assert_found_at_random(bug_catalogue::snapshots::BUGS);
 }
 
@@ -230,6 +242,9 @@ fn rare_schedules_find_the_bugs_that_they_are_made_for() {
 /// search cannot judge. `--nocapture` shows the medians.
 #[test]
 fn recent_bugs_are_found_by_their_properties() {
+    if is_left_to_gate() {
+        return;
+    }
     let searches: u64 = std::env::var("SEARCHES").map_or(1, |number| number.parse().expect("a number"));
     let most_seeds = if searches == 1 { 200 } else { 20 };
     let property = |name: &str| {

@@ -3,7 +3,7 @@
 #[path = "../amount.rs"]
 mod amount;
 
-use amount::{plain_or_gate, short_or_full};
+use amount::{is_left_to_gate, plain_or_gate, short_or_full};
 use seaworthy_sim::prelude::*;
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -185,6 +185,9 @@ fn each_mistake_of_the_new_version_is_found_and_needs_both_versions() {
 
 #[test]
 fn a_bug_of_both_versions_is_reported_as_such() {
+    if is_left_to_gate() {
+        return;
+    }
     let report = report_of(Sweep::generator("upgrades").seeds(0..200).inject("in_both_versions"));
     let alone =
         ["also violates linearizability", "the old version fails alone"].map(|it| report.matches(it).count());

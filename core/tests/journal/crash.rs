@@ -1,7 +1,7 @@
 //! After any crash recovery succeeds. The recovered state is that after some prefix of the records, which contains all
 //! durable ones.
 
-use super::amount::plain_or_gate;
+use super::amount::{is_left_to_gate, plain_or_gate};
 use super::journal_run::{IDENTITY, JOURNAL_CONFIG, JournalRun, Step, formatted, founding, recover};
 use super::simulated_disk::{Choices, Disk};
 use proptest::prelude::*;
@@ -189,6 +189,9 @@ fn kill_and_crash_everywhere<F: Bugs + Default>(bugs: F, steps: &[Step]) -> Resu
 
 #[test]
 fn a_crash_during_the_start_after_a_kill_loses_no_durable_record() {
+    if is_left_to_gate() {
+        return;
+    }
     kill_and_crash_everywhere(NoBugs, &LONG).expect("the invariant holds");
 }
 

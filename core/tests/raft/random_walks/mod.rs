@@ -54,6 +54,9 @@ fn random_walks_break_no_property_of_figure_3() {
 /// The walks find injected bugs. Bugs that need longer runs are left to the scripts and to the simulator.
 #[test]
 fn random_walks_find_injected_bugs() {
+    if crate::amount::is_left_to_gate() {
+        return;
+    }
     let bugs = [
         Bug::VoteNotPersisted,
         Bug::VoteReplyNotGated,

@@ -1,5 +1,5 @@
 use super::*;
-use crate::amount::{plain_or_gate, short_or_full};
+use crate::amount::{is_left_to_gate, plain_or_gate, short_or_full};
 use crate::base::capabilities::Shows;
 use crate::base::design::{DeclaredDesign, Design};
 use crate::base::fault::frozen::{FAULT_KINDS, FaultKind};
@@ -83,6 +83,9 @@ pub(crate) fn any_design(seed: u64, quorums: bool) -> Design {
 
 #[test]
 fn each_scenario_keeps_to_the_design_of_its_system() {
+    if is_left_to_gate() {
+        return;
+    }
     for (number, mut system) in (0..).zip(systems()) {
         system.declaration.capabilities.min_voters = 1;
         system.declaration = system.declaration.with_design(any_design(number, true)).unwrap();

@@ -1,6 +1,7 @@
 //! The generators of servers and the shrinker, on a server.
 
 use super::toy_server::ToyServer;
+use crate::amount::is_left_to_gate;
 use crate::base::fault::FaultKind;
 use crate::engine::report::{RunReportExt, Verdict, headline};
 use crate::engine::run::run_replica;
@@ -91,6 +92,9 @@ fn a_backlog_of_some_hundred_writes_is_found() {
 
 #[test]
 fn each_fault_at_a_file_happens_and_a_correct_server_survives_it() {
+    if is_left_to_gate() {
+        return;
+    }
     let simulator = toy_with(&["rewrite"]);
     let mut kinds = BTreeSet::new();
     for seed in 0..80 {

@@ -1,5 +1,6 @@
 //! Sweeps with a time limit, and on several machines.
 
+use crate::amount::is_left_to_gate;
 use crate::program::{CommandResult, Signal, shell};
 use crate::test_directory::{TestDirectory, json};
 use serde_json::Value;
@@ -296,6 +297,9 @@ fn a_sweep_under_nohup_ignores_sighup() {
 
 #[test]
 fn merge_refuses_anything_but_each_shard_once() {
+    if is_left_to_gate() {
+        return;
+    }
     require!(bash);
     let directory = TestDirectory::new();
     run_shards(&directory, "sweep calm.json --seeds 3 --format json", 3);

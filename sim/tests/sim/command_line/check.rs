@@ -1,5 +1,6 @@
 //! `seaworthy check` judges recorded histories.
 
+use crate::amount::is_left_to_gate;
 use crate::program::seaworthy;
 use crate::skip;
 use serde_json::Value;
@@ -198,6 +199,9 @@ const SAVED_FILES: [(&str, i32, &str); 43] = [
 
 #[test]
 fn files_as_people_save_them_have_the_right_result() {
+    if is_left_to_gate() {
+        return;
+    }
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/saved-files");
     for (file, code, part) in SAVED_FILES {
         let text = as_text(&seaworthy(&folder).args(["check", file]).output().unwrap());

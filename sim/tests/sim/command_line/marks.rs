@@ -1,5 +1,6 @@
 //! The marks of our Raft, and scenarios that would pass without testing anything.
 
+use crate::amount::is_left_to_gate;
 use crate::program::CommandResult;
 use crate::test_directory::{TestDirectory, json};
 use std::fs;
@@ -29,6 +30,9 @@ fn places(result: &CommandResult) -> Vec<String> {
 
 #[test]
 fn the_default_mix_reaches_every_mark_of_our_raft() {
+    if is_left_to_gate() {
+        return;
+    }
     let summary =
         TestDirectory::new().run("sweep --seeds 0..0 --swarm-seeds 12").expect(0, "log_truncated (").text();
     assert!(!summary.contains("never reached"), "{summary}");

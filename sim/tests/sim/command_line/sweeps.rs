@@ -1,6 +1,6 @@
 //! `seaworthy sweep`: which runs it makes, and its summary.
 
-use crate::amount::{plain_or_gate, short_or_full};
+use crate::amount::{is_left_to_gate, plain_or_gate, short_or_full};
 use crate::program::Signal;
 use crate::test_directory::{TestDirectory, json};
 use serde_json::Value;
@@ -150,6 +150,9 @@ fn the_default_sweep_runs_every_bundled_scenario_and_random_ones() {
 /// The SDKs rely on these.
 #[test]
 fn the_defaults_of_a_test_give_way_to_options() {
+    if is_left_to_gate() {
+        return;
+    }
     let directory = TestDirectory::new();
     let result = |options: &str| {
         let summary = json(&directory.run(&format!("sweep {options} --format json")).stdout);

@@ -1,7 +1,7 @@
 //! A process that serves several runs at once gives the same results as one that does not.
 
 use super::{PYTHON, Seaworthy};
-use crate::amount::short_or_full;
+use crate::amount::{is_left_to_gate, short_or_full};
 use crate::program::{CommandResult, shell};
 use serde_json::Value;
 
@@ -37,6 +37,9 @@ fn results_depend_neither_on_batches_nor_on_threads() {
 
 #[test]
 fn a_failure_in_a_batch_is_blamed_on_its_own_run() {
+    if is_left_to_gate() {
+        return;
+    }
     let Some(seaworthy) = Seaworthy::with_python() else { return };
     let inputs = seaworthy.expect(&batched("", ""), "process transcript calm.json --seed 5", 0, &[]);
     let start: Value = serde_json::from_str(inputs.lines().nth(2).unwrap()).unwrap();

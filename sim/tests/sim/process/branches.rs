@@ -1,7 +1,7 @@
 //! `sweep --branch`, with a bug that needs a fault right after a rare moment.
 
 use super::system_files::system;
-use crate::amount::plain_or_gate;
+use crate::amount::{is_left_to_gate, plain_or_gate};
 use crate::test_directory::{TestDirectory, json};
 use serde_json::Value;
 use std::fs;
@@ -42,6 +42,9 @@ fn a_rare_line_or_mark_leads_to_the_bug_and_nothing_else_does() {
 
 #[test]
 fn branches_at_a_rare_block_are_the_same_with_any_number_of_jobs_and_can_be_replayed() {
+    if is_left_to_gate() {
+        return;
+    }
     require!(linux_host);
     let directory = server("nothing", true);
     let runs = plain_or_gate(50, 80);

@@ -1,6 +1,7 @@
 //! What a Linux program prints tells its bugs apart, and a listed id hides no other bug.
 
 use super::folders::checkout;
+use crate::amount::is_left_to_gate;
 use crate::test_directory::{TestDirectory, json};
 use std::collections::BTreeSet;
 use std::fs;
@@ -87,6 +88,9 @@ impl Program {
 
 #[test]
 fn the_error_before_a_generic_last_line_is_the_cause_whatever_its_key() {
+    if is_left_to_gate() {
+        return;
+    }
     require!(linux_host);
     let forms = ["ERROR no index entry for #", "ERROR bad checksum of #"];
     Program::exiting(TWO_BUGS).has_two_causes(OF_LAST_LINE, forms);
@@ -94,6 +98,9 @@ fn the_error_before_a_generic_last_line_is_the_cause_whatever_its_key() {
 
 #[test]
 fn what_a_test_command_has_printed_is_its_cause() {
+    if is_left_to_gate() {
+        return;
+    }
     require!(linux_host);
     let script = r#"[ $coin = 0 ] && echo "the stock is -$n" || echo "order $n was never shipped"
         for i in $(seq 30); do echo "INFO closing connection $i of the pool"; done; echo 1 failed; exit 1"#;
@@ -108,6 +115,9 @@ fn what_a_test_command_has_printed_is_its_cause() {
 
 #[test]
 fn a_test_command_has_another_cause_after_a_power_loss_and_the_same_id_of_0_1_5() {
+    if is_left_to_gate() {
+        return;
+    }
     require!(linux_host);
     let keys = "cluster_sizes = [2]
         [[roles]]\nname = 'store'\ncount = 1\nstart = 'for i in 1 2 3 4 5 6 7 8; do seq 999 >/data/$i; done; sleep 1000'
@@ -125,6 +135,9 @@ fn a_test_command_has_another_cause_after_a_power_loss_and_the_same_id_of_0_1_5(
 
 #[test]
 fn what_stuck_nodes_keep_logging_is_their_cause() {
+    if is_left_to_gate() {
+        return;
+    }
     require!(linux_host);
     let keys = "start = 'exec ./script'\ncluster_sizes = [1]\nworkloads = ['register']\noperations = { read = 'sleep 99; echo $KEY', write = 'sleep 99; echo $KEY $VALUE' }";
     let script = r#"[ $coin = 0 ] && what="snapshot $n is stale" || what="$key is locked"
@@ -136,6 +149,9 @@ fn what_stuck_nodes_keep_logging_is_their_cause() {
 
 #[test]
 fn an_id_without_words_matches_nothing_and_a_warning_names_the_new_one() {
+    if is_left_to_gate() {
+        return;
+    }
     require!(linux_host);
     let program = Program::exiting(r#"echo '{"level": "fatal", "msg": "too many open sessions"}'; exit 1"#);
     let new = program.ids().remove(0);
@@ -150,6 +166,9 @@ fn an_id_without_words_matches_nothing_and_a_warning_names_the_new_one() {
 
 #[test]
 fn the_forms_of_a_listed_assertion_are_shown_also_after_a_merge() {
+    if is_left_to_gate() {
+        return;
+    }
     require!(linux_host);
     let keys = "start = 'exec ./script'\nforbidden_lines = { no_error = 'ERROR' }";
     let program = Program::new(keys, &TWO_BUGS.replace("exit 1", "sleep 9"));

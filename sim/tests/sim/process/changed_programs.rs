@@ -1,6 +1,7 @@
 //! A program that has only changed does not count as fixed.
 
 use super::folders::{RUN, checkout};
+use crate::amount::is_left_to_gate;
 use crate::test_directory::json;
 use std::fs;
 
@@ -47,6 +48,9 @@ fn a_replay_that_passes_by_chance_finds_the_failure_in_a_similar_run() {
 
 #[test]
 fn a_kept_stall_follows_its_function_and_says_when_that_is_gone() {
+    if is_left_to_gate() {
+        return;
+    }
     require!(linux_host);
     let directory = checkout("/tmp", "true", "start = 'exec ./race'");
     if directory.shell("command -v cc").code != 0 {

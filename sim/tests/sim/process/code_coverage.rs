@@ -1,6 +1,7 @@
 //! The code of a native program that a sweep has reached. `linux/tests/coverage` compares it with other tools, also for Go.
 
 use super::system_files::{system, write_scenario};
+use crate::amount::is_left_to_gate;
 use crate::test_directory::{TestDirectory, json};
 use serde_json::Value;
 use std::fs;
@@ -50,6 +51,9 @@ fn the_report_has_the_code_that_never_ran_and_the_code_that_needs_a_fault() {
 
 #[test]
 fn observing_changes_no_run_and_merged_shards_equal_the_whole_sweep() {
+    if is_left_to_gate() {
+        return;
+    }
     require!(linux_host);
     let directory = server("start = 'exec ./server'");
     let stalls = r#""fault_points": [{"name": "short_stall", "probability": 0.5, "after": "200ms"}]"#;

@@ -1,7 +1,7 @@
 //! `process check` accepts each legal design, and names each broken rule with the lines that show it.
 
 use super::{PYTHON, Seaworthy, broken};
-use crate::amount::part_or_whole;
+use crate::amount::{is_left_to_gate, part_or_whole};
 
 fn design(hello: &str, classes: &str) -> String {
     let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/sim/process/raft_designs.py");
@@ -25,6 +25,9 @@ const UNUSUAL: &str = "Eager Lingering Slow Flexible Forgetful";
 
 #[test]
 fn a_declared_design_passes_without_a_warning() {
+    if is_left_to_gate() {
+        return;
+    }
     let unusual = r#""campaigns_at_boot":true, "late_proposals":true, "leader_replaces_vote":true,
         "quorums":[{"voters":4, "election":3, "commit":2}],
         "timeouts":{"heartbeat_interval":1000000, "election_timeout_min":4000000, "election_timeout_max":8000000}"#;
@@ -127,6 +130,9 @@ fn a_broken_rule_is_named() {
 
 #[test]
 fn a_declared_feature_must_work() {
+    if is_left_to_gate() {
+        return;
+    }
     let claims_too_much = broken("assert event['type'] != 'persisted'")
         + " reads snapshots transfers step_down membership_changes";
     check(&claims_too_much, 1, &["ok       propose", "5 checks failed"]);
@@ -135,6 +141,9 @@ fn a_declared_feature_must_work() {
 
 #[test]
 fn a_node_that_cannot_return_needs_its_declaration() {
+    if is_left_to_gate() {
+        return;
+    }
     let hello = r#""features":["membership_changes"]"#;
     check(
         &design(hello, "Final"),

@@ -1,5 +1,6 @@
 //! Each excuse for the end of a process has a correct server that needs it, and a broken one that it does not hide.
 
+use crate::amount::is_left_to_gate;
 use crate::program::CommandResult;
 use crate::test_directory::{TestDirectory, json};
 use serde_json::json;
@@ -98,6 +99,9 @@ fn a_fault_excuses_an_exit_and_a_panic_but_no_crash() {
 
 #[test]
 fn no_handler_or_parent_hides_a_crash() {
+    if is_left_to_gate() {
+        return;
+    }
     require!(linux_host);
     let Some(server) = Server::new() else { return };
     let after_fault =
@@ -140,6 +144,9 @@ fn a_fault_of_the_disk_excuses_only_an_end_that_follows_from_it() {
 
 #[test]
 fn a_supervisor_excuses_an_exit_but_no_panic_and_no_loop() {
+    if is_left_to_gate() {
+        return;
+    }
     require!(linux_host);
     let Some(server) = Server::new() else { return };
     let panics = format!("({PANIC}; exit 101)");
@@ -156,6 +163,9 @@ fn a_supervisor_excuses_an_exit_but_no_panic_and_no_loop() {
 
 #[test]
 fn a_child_may_be_killed_and_may_fail_but_must_not_crash() {
+    if is_left_to_gate() {
+        return;
+    }
     require!(linux_host);
     let Some(server) = Server::new() else { return };
     let run =
@@ -237,6 +247,9 @@ fn the_steps_of_a_report_have_the_log_but_no_frame_of_a_stack() {
 
 #[test]
 fn only_a_node_that_is_down_for_good_excuses_the_exit_loop_of_another() {
+    if is_left_to_gate() {
+        return;
+    }
     require!(linux_host);
     let directory = TestDirectory::new();
     // Node 1 refuses a damaged disk. Node 2 gives up again and again.
@@ -270,6 +283,9 @@ fn only_a_process_that_has_met_a_full_disk_is_restarted() {
 
 #[test]
 fn a_supervisor_skips_only_starts_that_would_have_failed() {
+    if is_left_to_gate() {
+        return;
+    }
     require!(linux_host);
     let directory = TestDirectory::new();
     let scenario = r#"{"name": "x", "claim": "It works.", "duration": "1s", "cluster": {"nodes": 1},

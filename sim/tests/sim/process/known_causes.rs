@@ -2,6 +2,7 @@
 
 use super::Seaworthy;
 use super::batches::batched;
+use crate::amount::is_left_to_gate;
 use serde_json::Value;
 
 /// Each run fails at its first proposal, and adds a byte to the file `errors`.
@@ -41,6 +42,9 @@ fn recorded(seaworthy: &Seaworthy, summary: &Value) -> Vec<u64> {
 
 #[test]
 fn a_failure_with_a_known_cause_is_saved_without_another_run_or_process() {
+    if is_left_to_gate() {
+        return;
+    }
     for run_key in ["", "run"] {
         let Some(seaworthy) = Seaworthy::with_python() else { return };
         let system = system(FAIL, run_key);

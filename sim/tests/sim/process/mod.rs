@@ -50,7 +50,7 @@ mod aimed_faults;
 mod short_stalls;
 mod upgrades;
 
-use crate::amount::short_or_full;
+use crate::amount::{is_left_to_gate, short_or_full};
 use crate::program::{CommandResult, seaworthy, shell};
 use crate::skip;
 use std::process::Command;
@@ -327,6 +327,9 @@ fn a_raft_may_answer_a_reset_with_a_deadline() {
 
 #[test]
 fn nodes_that_answer_each_other_endlessly_are_named() {
+    if is_left_to_gate() {
+        return;
+    }
     let Some(seaworthy) = Seaworthy::with_python() else { return };
     // A write that changes nothing is no progress.
     let system = broken(
@@ -358,6 +361,9 @@ fn a_server_that_fails_at_its_start_has_the_same_violation_when_it_is_recorded()
 
 #[test]
 fn each_cause_of_nondeterminism_is_named_with_the_first_line_that_differs() {
+    if is_left_to_gate() {
+        return;
+    }
     let Some(seaworthy) = Seaworthy::with_python() else { return };
     for (statement, difference) in [
         (
@@ -388,6 +394,9 @@ fn each_cause_of_nondeterminism_is_named_with_the_first_line_that_differs() {
 /// Otherwise `replay` would call it fixed. The sample run is too short to show that the state survives.
 #[test]
 fn a_failure_that_needs_the_state_of_earlier_runs_is_not_saved() {
+    if is_left_to_gate() {
+        return;
+    }
     let Some(seaworthy) = Seaworthy::with_python() else { return };
     let system = broken(
         "shared[0] = shared.get(0, 0) + (event['type'] == 'start'); \

@@ -1,7 +1,7 @@
 //! Processes that are no Raft, and the marks, fault points and notes of any process.
 
 use super::{PYTHON, Seaworthy, broken};
-use crate::amount::short_or_full;
+use crate::amount::{is_left_to_gate, short_or_full};
 
 const FOLDER: &str = env!("CARGO_MANIFEST_DIR");
 
@@ -127,6 +127,9 @@ fn a_compare_and_set_must_run_at_most_once() {
 
 #[test]
 fn the_conformance_check_names_what_is_wrong() {
+    if is_left_to_gate() {
+        return;
+    }
     let Some(seaworthy) = Seaworthy::with_python() else { return };
     for (hello, statement, expected) in [
         (r#""guarantee": "causal""#, "", "`linearizability`, `convergence`, `none`"),

@@ -1,6 +1,7 @@
 //! `seaworthy pack`, and the replay of its file.
 
 use super::folders::{RUN, checkout};
+use crate::amount::is_left_to_gate;
 use crate::test_directory::{TestDirectory, json};
 use std::fs;
 use std::io::Read;
@@ -96,6 +97,9 @@ fn edit_index(entries: &mut Entries, pointer: &str, value: serde_json::Value) {
 
 #[test]
 fn a_wrong_pack_is_refused_and_leaves_no_file() {
+    if is_left_to_gate() {
+        return;
+    }
     require!(linux_host);
     let directory = failure();
     directory.run(PACK).expect(0, "");

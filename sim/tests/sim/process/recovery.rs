@@ -2,6 +2,7 @@
 
 use super::services::{services, timeline};
 use super::system_files::{run, system};
+use crate::amount::is_left_to_gate;
 
 /// It gives each run something to check.
 const ASSERTS: (&str, &str) =
@@ -14,6 +15,9 @@ fn restart() -> String {
 
 #[test]
 fn a_health_check_must_pass_again_after_the_faults() {
+    if is_left_to_gate() {
+        return;
+    }
     require!(linux_host);
     let api = |delay: u64| {
         let start =
@@ -34,6 +38,9 @@ fn a_health_check_must_pass_again_after_the_faults() {
 
 #[test]
 fn a_health_check_also_runs_again_on_a_node_that_has_had_no_fault() {
+    if is_left_to_gate() {
+        return;
+    }
     require!(linux_host);
     let api = "start = ': >/run/up; sleep 5; rm /run/up; exec sleep 100000'\nready = 'test -e /run/up'";
     run(&services("", &[ASSERTS, ("api", api)]), &restart(), "").expect(1, "has not succeeded on api");
@@ -51,6 +58,9 @@ fn a_slow_health_check_passes_or_its_time_limit_is_named() {
 
 #[test]
 fn a_role_can_state_the_time_limit_of_its_health_check() {
+    if is_left_to_gate() {
+        return;
+    }
     require!(linux_host);
     let api = |keys| run(&services("", &[("api", keys), ASSERTS]), &restart(), "");
     api("ready = 'sleep 80'\nready_timeout = '90s'").expect(0, "");
@@ -59,6 +69,9 @@ fn a_role_can_state_the_time_limit_of_its_health_check() {
 
 #[test]
 fn a_server_whose_ready_never_succeeds_is_told_so() {
+    if is_left_to_gate() {
+        return;
+    }
     require!(linux_host);
     let file = "start = 'exec sleep 1000'\ncluster_sizes = [1]\nready = 'echo no such page; exit 3'\noperations.ask = 'true'";
     system(file)
@@ -69,6 +82,9 @@ fn a_server_whose_ready_never_succeeds_is_told_so() {
 
 #[test]
 fn a_service_that_keeps_failing_is_a_violation_however_slowly() {
+    if is_left_to_gate() {
+        return;
+    }
     require!(linux_host);
     let worker = |script: &str| {
         services("", &[("worker", &format!("supervised = true\nstart = '{script}'")), ASSERTS])
@@ -88,6 +104,9 @@ fn a_service_that_keeps_failing_is_a_violation_however_slowly() {
 
 #[test]
 fn a_service_may_end_with_0_only_if_it_does_so_without_faults() {
+    if is_left_to_gate() {
+        return;
+    }
     require!(linux_host);
     let worker = |keys: &str, script: &str| {
         services("", &[("worker", &format!("{keys}\nstart = '{script}'")), ASSERTS])

@@ -2,6 +2,7 @@
 
 use super::machine::results;
 use super::system_files::{run, system, write_scenario};
+use crate::amount::is_left_to_gate;
 use crate::test_directory::TestDirectory;
 use std::collections::BTreeSet;
 
@@ -91,6 +92,9 @@ fn a_role_gets_no_fault_that_it_rules_out() {
 
 #[test]
 fn a_role_without_faults_of_the_network_reaches_all_others() {
+    if is_left_to_gate() {
+        return;
+    }
     require!(linux_host);
     // A connection that arrives is refused, with the exit code 1. Any other runs into the timeout.
     let probe = "start = 'sleep 2; timeout 1 bash -c \": </dev/tcp/db/1\" || echo = $ROLE $?'";
@@ -115,6 +119,9 @@ fn a_role_without_faults_of_the_network_reaches_all_others() {
 
 #[test]
 fn only_a_supervised_role_may_panic_and_only_during_a_fault() {
+    if is_left_to_gate() {
+        return;
+    }
     require!(linux_host);
     let dies_of = |signal| {
         let again = "echo always true again >/proc/seaworthy; sleep 1000";
@@ -255,6 +262,9 @@ fn without_operations_no_role_needs_clients() {
 
 #[test]
 fn an_operation_may_have_any_name() {
+    if is_left_to_gate() {
+        return;
+    }
     require!(linux_host);
     let operation = "operations.submit = 'echo always $((ID == 2)) no job is asked >/proc/seaworthy'";
     let directory =

@@ -1,6 +1,7 @@
 //! The key `suite`: ordinary tests, which must pass before and after the faults.
 
 use super::test_commands::{STORE, Suite};
+use crate::amount::is_left_to_gate;
 
 const ASK: &str = "read -t 1 now </dev/tcp/10.0.0.1/7000";
 
@@ -39,6 +40,9 @@ fn a_suite_is_load_during_the_faults_and_a_verdict_after_them() {
 
 #[test]
 fn a_suite_that_fails_without_faults_is_no_finding() {
+    if is_left_to_gate() {
+        return;
+    }
     require!(linux_host);
     for (script, reason) in [
         (

@@ -1,7 +1,7 @@
 //! Generated faults wait until the cluster is ready, and fit what the server does.
 
 use super::system_files::system;
-use crate::amount::plain_or_gate;
+use crate::amount::{is_left_to_gate, plain_or_gate};
 use crate::test_directory::{TestDirectory, json};
 use seaworthy_sim::time::Span;
 use serde_json::Value;
@@ -42,6 +42,9 @@ fn ready_time(scenario: &Value) -> u64 {
 
 #[test]
 fn faults_wait_for_the_last_node_that_answers_and_for_no_standby() {
+    if is_left_to_gate() {
+        return;
+    }
     require!(linux_host);
     let cases =
         [(1, "1", 4..5), (2, "ID == 1 || now > 8", 9..20), (1, "now > 40", 40..70), (2, "ID == 1", 4..5)];
@@ -68,6 +71,9 @@ fn the_command_ready_decides_if_there_is_one() {
 
 #[test]
 fn a_server_without_files_gets_no_fault_of_its_disk() {
+    if is_left_to_gate() {
+        return;
+    }
     require!(linux_host);
     let result = answering_if(1, "1", "unchecked = ['register']")
         .run(&format!("sweep walk windows --seeds {} --format json", plain_or_gate(3, 8)));
@@ -80,6 +86,9 @@ fn a_server_without_files_gets_no_fault_of_its_disk() {
 
 #[test]
 fn the_report_of_a_fault_in_the_first_start_says_so() {
+    if is_left_to_gate() {
+        return;
+    }
     require!(linux_host);
     // Its reads find no value, so each run fails.
     let directory = answering_if(1, "1", "");

@@ -1,6 +1,6 @@
 //! The study of what checkers gain from seeing inside a cluster.
 
-use crate::amount::{part_or_whole, short_or_full};
+use crate::amount::{is_left_to_gate, part_or_whole, short_or_full};
 use seaworthy_sim::bug_catalogue::find;
 use seaworthy_sim::check::VISIBILITIES;
 use seaworthy_sim::injected_bug_search::BugSearch;
@@ -15,6 +15,9 @@ fn swarm(bug: &str) -> BugSearch {
 /// Searches that share their clean runs find what each would find alone.
 #[test]
 fn each_visibility_finds_in_the_same_run_what_it_finds_alone() {
+    if is_left_to_gate() {
+        return;
+    }
     let never = AtomicBool::new(false);
     let mut later = [0; VISIBILITIES.len()];
     let bugs = ["votes_twice", "vote_not_persisted", "commit_regresses", "no_noop"];

@@ -1,6 +1,6 @@
 //! Shrinking.
 
-use crate::amount::{part_or_whole, short_or_full};
+use crate::amount::{is_left_to_gate, part_or_whole, short_or_full};
 use seaworthy_sim::report::Verdict;
 use seaworthy_sim::run::{Simulator, run};
 use seaworthy_sim::scenario::model::{Action, Liveness, TimelineEvent};
@@ -235,6 +235,9 @@ fn a_missed_expectation_keeps_what_it_needs_to_hold() {
 
 #[test]
 fn events_that_only_keep_the_count_of_a_rule_right_are_removed() {
+    if is_left_to_gate() {
+        return;
+    }
     let write = |number| {
         format!(
             r#"{{"at": "{number}00ms", "do": {{"invoke": {{"client": 1, "command": "SET a v", "node": 1}}}}}}"#

@@ -2,7 +2,7 @@
 
 mod detector;
 
-use crate::amount::plain_or_gate;
+use crate::amount::{is_left_to_gate, plain_or_gate};
 use detector::{Detector, all_are_alive, system};
 use seaworthy_sim::explanation::Explanation;
 use seaworthy_sim::prelude::*;
@@ -31,6 +31,9 @@ fn run(system: System<Detector>, fields: &str) -> RunReport {
 
 #[test]
 fn the_correct_system_passes_the_mix() {
+    if is_left_to_gate() {
+        return;
+    }
     Sweep::random().system(system()).seeds(0..plain_or_gate(1, 3)).assert_holds();
     Sweep::swarm().system(system()).seeds(0..plain_or_gate(4, 20)).assert_holds();
 }

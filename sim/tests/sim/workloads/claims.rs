@@ -5,7 +5,7 @@ use super::puppet::SCRIPT;
 use super::records::{Answered, Records, fields, has};
 use super::sentences::{SCRIPTS, SEEDS, run_recorded, stage, what_happened};
 use super::server::DESIGN;
-use crate::amount::{plain_or_gate, short_or_full};
+use crate::amount::{is_left_to_gate, plain_or_gate, short_or_full};
 use seaworthy_sim::ServerDesign;
 use seaworthy_sim::explanation::Explanation;
 use seaworthy_sim::workloads::Workload;
@@ -356,6 +356,9 @@ fn stormy(behaviour: &str, letter_keys: bool) -> Value {
 
 #[test]
 fn each_claim_of_a_report_is_true() {
+    if is_left_to_gate() {
+        return;
+    }
     let (mut matched, mut false_claims) = (BTreeSet::new(), Vec::new());
     for (name, script) in SCRIPTS {
         let scenario = stage(script);

@@ -12,7 +12,7 @@ mod sentences;
 mod records;
 mod claims;
 
-use crate::amount::{plain_or_gate, short_or_full};
+use crate::amount::{is_left_to_gate, plain_or_gate, short_or_full};
 use crate::test_directory::TestDirectory;
 use seaworthy_history::workloads::Rule;
 use seaworthy_sim::ServerDesign;
@@ -89,6 +89,9 @@ fn mistakes() -> Vec<(&'static str, Workload, &'static str)> {
 
 #[test]
 fn the_default_sweep_finds_each_mistake_by_its_own_rule() {
+    if is_left_to_gate() {
+        return;
+    }
     let properties =
         [Property::REGISTER, Property::COUNTER, Property::TRANSACTIONS, Property::LOG, Property::QUEUE];
     let mut wrong = Vec::new();

@@ -1,5 +1,6 @@
 //! `replay` opens any moment of a run of Linux programs. `linux/tests/inspection` has the tests with Rust, Go, Redis and tshark.
 
+use crate::amount::is_left_to_gate;
 use crate::program::CommandResult;
 use crate::test_directory::{TestDirectory, json};
 use serde_json::json;
@@ -97,6 +98,9 @@ fn a_break_waits_for_the_gdb_that_it_advises_or_for_enter() {
 
 #[test]
 fn a_crash_opens_in_gdb_and_leaves_a_core() {
+    if is_left_to_gate() {
+        return;
+    }
     require!(linux_host);
     let Some(directory) = with_ticker("if [ $ID = 2 ]; then ./ticker 3 crash; fi; sleep 1") else { return };
     directory.run("run x.json").expect(1, " --gdb\n");

@@ -3,7 +3,7 @@
 use super::super::key_specification::State;
 use super::random_history::HistoryGenerator;
 use super::{Ending, Event, observe_event};
-use crate::base::amount::plain_or_gate;
+use crate::base::amount::{is_left_to_gate, plain_or_gate};
 use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
 use crate::base::time::Time;
 use crate::checking::linearizability::{Checker, Verdict, check};
@@ -108,6 +108,9 @@ impl Workload {
 
 #[test]
 fn memory_does_not_grow_with_the_length_of_the_history() {
+    if is_left_to_gate() {
+        return;
+    }
     let mut workload = Workload::new(u64::MAX, 1_000_000);
     let mut checker = Checker::default();
     let mut most = 0;

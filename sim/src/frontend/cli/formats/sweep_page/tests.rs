@@ -1,4 +1,5 @@
 use super::*;
+use crate::amount::is_left_to_gate;
 use crate::base::excuse::Excuse;
 use crate::base::property::Property;
 use crate::engine::report::{NotJudged, ReachedExt, RunReport, Verdict, evidence_in_old_text};
@@ -113,6 +114,9 @@ fn the_outlook_follows_from_when_and_how_often_the_causes_came() {
 /// Every text is as long as it is shown, and grows the most when it is escaped.
 #[test]
 fn the_page_of_a_million_runs_with_many_failures_stays_under_5_mb() {
+    if is_left_to_gate() {
+        return;
+    }
     let (name, long) = ("&".repeat(NAME_MAX), "&".repeat(LINE_MAX));
     let lean =
         RunReport { faults: Default::default(), enabled_faults: Default::default(), ..run(Verdict::Ok, &[]) };
