@@ -72,7 +72,7 @@ impl<S: Simulated> Sweep<S> {
         Self::of(Scenarios::Mix)
     }
 
-    /// A sweep of one generator of random scenarios, such as `"staged"`: each seed is one run. `seaworthy list scenarios` shows
+    /// A sweep of one generator of random scenarios, such as `"staged"`: each seed is one run. `seaworthy list generators` shows
     /// the names.
     pub fn generator(name: &str) -> Self {
         Self::of(Scenarios::Generator(name.to_owned()))

@@ -54,7 +54,7 @@ Exit codes:
     1  a property was violated, or an expectation was missed
     2  wrong usage or input
     3  undecided: a run exceeded a limit
-    4  nothing was run
+    4  nothing was run, or the runs checked nothing
     5  two runs of the same seed differed
    70  internal error
   130  interrupted
