@@ -15,7 +15,8 @@ set_key() {
 }
 
 # Each output is in a variable named after its key, because bash 3.2 on macOS has no associative arrays.
-printf -v output_reset_ %s '{}'
+# shellcheck disable=SC2034
+output_reset_='{}'
 while read -r mark line; do
     case $mark in
     '>') set_key "$line" ;;
