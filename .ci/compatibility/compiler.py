@@ -23,21 +23,24 @@ class Compilation:
     passed: bool
     errors: str
     libraries: Libraries
+    # The folders of the packages with errors.
+    broken_packages: set[Path]
 
 
 def cargo_check(folder: Path, *options: str, tool: str = "check") -> Compilation:
     # One target folder, so that the dependencies are those which clippy has checked.
     command = ["cargo", tool, "--quiet", "--message-format=json", f"--target-dir={ROOT / 'target'}", *options]
     result = subprocess.run(command, cwd=folder, capture_output=True, text=True, check=False)
-    errors, libraries = "", {}
+    errors, libraries, broken_packages = "", {}, set()
     for line in map(json.loads, result.stdout.splitlines()):
         if line["reason"] == "compiler-message" and line["message"]["level"] == "error":
             errors += line["message"]["rendered"]
+            broken_packages.add(Path(line["manifest_path"]).parent)
         elif line["reason"] == "compiler-artifact" and line["target"]["kind"] == ["lib"]:
             # A second copy of a library, for a build script or a macro, is an .rlib.
             if (file := Path(line["filenames"][0])).suffix == ".rmeta":
                 libraries[line["target"]["name"]] = file
-    return Compilation(result.returncode == 0, errors + result.stderr, libraries)
+    return Compilation(result.returncode == 0, errors + result.stderr, libraries, broken_packages)
 
 
 def compile_library(name: str, source: str, folder: Path) -> Libraries:
