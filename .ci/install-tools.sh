@@ -7,7 +7,7 @@
 declare -A package_of=(
     [git]=git [jq]=jq [python3]=python3 [c++]=g++ [make]=make [strings]=binutils
     # For the tests of the command line.
-    [redis-server]=redis-server [script]=bsdutils [kill]=procps [gdb]=gdb
+    [redis-server]=redis-server [script]=bsdutils [kill]=procps [gdb]=gdb [qemu-x86_64]=qemu-user
     # For images, and programs with musl.
     [buildah]=buildah [busybox]=busybox-static [patch]=patch [musl-gcc]=musl-tools
     # For the disks and networks of real servers.
