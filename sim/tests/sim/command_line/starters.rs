@@ -118,8 +118,8 @@ fn a_wrapper_names_itself_in_suggested_commands() {
 }
 
 #[test]
-#[cfg(unix)]
 fn go_says_what_is_missing() {
+    require!(unix);
     let directory = TestDirectory::new();
     let mut command = directory.command("go build");
     command.env("PATH", directory.path("empty")).env("XDG_CACHE_HOME", directory.path("cache"));
