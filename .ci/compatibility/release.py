@@ -92,4 +92,10 @@ RELEASES = [
         [*CRATES_WITH_FEATURES, TOKIO],
         further_crates=(LINUX,),
     ),
+    Release(
+        "6dab60a3",
+        "6dab60a36917a28c9220e623f297f6529aaccdfe",
+        [*CRATES_WITH_FEATURES, TOKIO],
+        further_crates=(LINUX,),
+    ),
 ]

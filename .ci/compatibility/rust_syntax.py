@@ -89,7 +89,9 @@ class Syntax:
         return f"({', '.join(map(inner.type, inputs))})" + (f" -> {inner.type(output)}" if output else "")
 
     def path(self, path: Json, *constraints: str) -> str:
-        return self.path_of(path["id"]) + self.arguments(path["args"], *constraints)
+        name = self.path_of(path["id"])
+        # `_` stands for a type without a public path, and takes no arguments.
+        return name if name == "_" else name + self.arguments(path["args"], *constraints)
 
     def arguments(self, arguments: Json | None, *constraints: str) -> str:
         if arguments is None:
