@@ -30,12 +30,13 @@ pub(crate) fn create(arguments: &NewArguments, output: &mut Output) -> Result<Ex
         Kind::Convergent => "convergent/",
     };
     let shown = path_argument(folder);
+    let is_crate = starter.is_none() && !arguments.program;
     let is_name = |name: &&str| {
         name.starts_with(|c: char| c.is_ascii_alphabetic())
             && name.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c))
     };
     let name = folder.file_name().and_then(|name| name.to_str()).filter(is_name).ok_or_else(|| {
-        let project = if starter.is_some() || arguments.program { "project" } else { "crate" };
+        let project = if is_crate { "crate" } else { "project" };
         Error::Input(format!(
             "{shown} is no name for a {project}: use a letter, then letters, digits and dashes, as in my-protocol"
         ))
@@ -43,7 +44,6 @@ pub(crate) fn create(arguments: &NewArguments, output: &mut Output) -> Result<Ex
     if folder.symlink_metadata().is_ok() {
         return Err(Error::Input(format!("{shown} already exists, and was not changed")));
     }
-    let is_crate = starter.is_none() && !arguments.program;
     let place = Place::of(folder);
     if place == Place::InNewFolderOfMine || place == Place::Member && !is_crate {
         return Err(Error::Input(format!(
@@ -64,6 +64,26 @@ pub(crate) fn create(arguments: &NewArguments, output: &mut Output) -> Result<Ex
         .and_then(|()| fs::create_dir(folder))
         .and_then(|()| sdk_files::write(folder, &files))
         .map_err(|error| Error::Input(format!("cannot create {shown}: {error}")))?;
+    print_next_steps(arguments, &files, output)?;
+    output.flush()?;
+    if is_crate && place == Place::ElsewhereInClone {
+        output::note(format_args!(
+            "This crate compiles its own copy of the simulator, which takes minutes. \
+             To reuse the clone's build instead, create it as mine/{name} in the clone."
+        ));
+    }
+    Ok(Exit::Ok)
+}
+
+/// Says where the bug is, and which commands find it.
+fn print_next_steps(
+    arguments: &NewArguments,
+    files: &[(String, String)],
+    output: &mut Output,
+) -> Result<(), Error> {
+    let folder = &arguments.file;
+    let shown = path_argument(folder);
+    let starter = SdkStarter::of(arguments.language.unwrap_or_default());
     let enter = Shell::NATIVE.change_folder(&folder.to_string_lossy());
     let in_folder = |commands: &[&str]| Shell::NATIVE.sequence(&[&[&*enter], commands].concat());
     let of_program =
@@ -74,7 +94,7 @@ pub(crate) fn create(arguments: &NewArguments, output: &mut Output) -> Result<Ex
         output.line(format_args!("wrote {shown}; its protocol in {node} has a bug. To find it:"))?;
         output.line(in_folder(test_commands))?;
     } else {
-        let node = match kind {
+        let node = match arguments.kind.unwrap_or_default() {
             _ if arguments.server => "src/store.rs",
             Kind::Raft => "src/raft.rs",
             Kind::Linearizable | Kind::Convergent => "src/lib.rs",
@@ -87,14 +107,7 @@ pub(crate) fn create(arguments: &NewArguments, output: &mut Output) -> Result<Ex
             output.line(in_folder(&["cargo fuzz run --sanitizer none message_orders"]))?;
         }
     }
-    output.flush()?;
-    if is_crate && place == Place::ElsewhereInClone {
-        output::note(format_args!(
-            "This crate compiles its own copy of the simulator, which takes minutes. \
-             To reuse the clone's build instead, create it as mine/{name} in the clone."
-        ));
-    }
-    Ok(Exit::Ok)
+    Ok(())
 }
 
 /// The starter of a language that has an SDK.
