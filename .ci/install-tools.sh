@@ -36,6 +36,10 @@ if ((${#missing[@]} > 0)); then
     DEBIAN_FRONTEND=noninteractive apt-get -o DPkg::Lock::Timeout=600 install -qy --no-install-recommends "${missing[@]}"
 fi
 
+# The SDK tests start Python hundreds of times, and the shim of a version manager can take longer than Python itself.
+python=$(python3 -c 'import sys; print(sys.executable)')
+[[ $python -ef $(type -P python3) ]] || PATH=${python%/*}:$PATH
+
 # Playwright needs Node.js 20 or later, and Debian 12 has 18.
 if ! command -v npm >/dev/null || ! node -e 'process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)'; then
     prefix=${XDG_CACHE_HOME:-$HOME/.cache}/seaworthy/nodejs-22
