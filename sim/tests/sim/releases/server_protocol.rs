@@ -12,7 +12,7 @@
 //! | `<` | the output with which `play_server.sh` answers it |
 
 use super::json_subset::lost_value;
-use crate::amount::{plain_or_gate, short_or_full};
+use crate::amount::{part_or_whole, plain_or_gate};
 use crate::test_directory::{TestDirectory, json};
 use serde_json::Value;
 use std::collections::BTreeSet;
@@ -145,7 +145,7 @@ fn every_transcript_is_repeated_and_a_renamed_field_of_an_input_is_noticed() {
 fn a_renamed_field_of_an_output_is_noticed() {
     require!(bash);
     let transcripts = transcripts();
-    let unnoticed = fields(&transcripts, OUTPUT).into_iter().step_by(short_or_full(16, 1)).filter(|field| {
+    let unnoticed = fields(&transcripts, OUTPUT).into_iter().step_by(part_or_whole(16, 1)).filter(|field| {
         transcripts.iter().all(|transcript| {
             let renamed = transcript.renamed(OUTPUT, field);
             renamed == *transcript || transcript.lost_in(&renamed.run()).is_none()

@@ -2,7 +2,7 @@
 
 use super::causes;
 use super::json_subset::assert_contains;
-use crate::amount::short_or_full;
+use crate::amount::part_or_whole;
 use crate::requirements;
 use crate::test_directory::{TestDirectory, json};
 use flate2::read::GzDecoder;
@@ -128,7 +128,7 @@ fn assert_stored_exit_codes(release: &str) {
 }
 
 fn assert_stored_results(directory: &TestDirectory, release: &str, name: &str) {
-    let mut changes = changed_results(directory, causes::of(release, name), short_or_full(4, 1));
+    let mut changes = changed_results(directory, causes::of(release, name), part_or_whole(4, 1));
     changes.retain(|change| !CORRECTED.contains(&(release, name, change.as_str())));
     assert!(changes.is_empty(), "{release} {name}: {changes:#?}");
 }
