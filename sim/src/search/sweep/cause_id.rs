@@ -7,6 +7,7 @@
 use super::{Failure, FailureCause};
 use crate::base::property::{Evidence, Property, PropertyExt};
 use crate::base::serialized_name::serialized_name;
+use crate::engine::report::suspect_id;
 use seaworthy_protocol::process_end::Signature;
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
@@ -32,6 +33,9 @@ type Parts = Vec<(&'static str, Option<String>)>;
 impl Failure {
     /// `None` for a run without a verdict: the simulator has panicked, or the run does not repeat.
     pub(crate) fn cause_id(&self, evidence: &Evidence) -> Option<String> {
+        if let Some(rule) = evidence.rule.filter(|rule| rule.property == Property::SUSPECT) {
+            return Some(suspect_id(rule, evidence));
+        }
         let (name, mut parts) = self.name_and_parts(evidence)?;
         if let Some(templates) = &evidence.templates.0 {
             parts.retain(|(key, _)| *key != "words");

@@ -4,7 +4,7 @@ use crate::base::capabilities::{CapabilitiesExt, Shows};
 use crate::base::declaration::Declaration;
 use crate::base::missing_checks::MissingChecks;
 use crate::base::program::program;
-use crate::base::property::{Evidence, PropertyExt, PropertyRule, rule};
+use crate::base::property::{Evidence, Property, PropertyExt, PropertyRule, rule};
 use crate::base::workloads::promises;
 use crate::engine::report::{FoundViolation, ReachedExt, RunReport, RunReportExt, Verdict};
 use crate::scenarios::{SystemDescription, UsedImage};
@@ -43,7 +43,8 @@ pub(crate) struct TestedFile {
 impl Checks {
     pub(super) fn of(system: &SystemDescription) -> Self {
         let mut names = Vec::new();
-        for property in system.checked_properties() {
+        // Suspects have a section of their own, and would be listed as held here.
+        for property in system.checked_properties().filter(|property| *property != Property::SUSPECT) {
             names.push(property.name().to_owned());
             let is_listed =
                 |rule: &&PropertyRule| !rule.is_whole_property() && applies(rule, &system.declaration);

@@ -79,7 +79,7 @@ impl PropertyRule {
 
     /// Those of this table, those of servers, and those of the workloads.
     pub fn all() -> impl Iterator<Item = &'static Self> {
-        let tables = [RULES, OF_PROCESSES, OF_FINAL_NODE_CHECK, OF_APPLICATIONS];
+        let tables = [RULES, OF_PROCESSES, OF_FINAL_NODE_CHECK, OF_APPLICATIONS, OF_SUSPECTS];
         tables.into_iter().flatten().copied().chain(OF_WORKLOADS.iter())
     }
 
@@ -380,6 +380,19 @@ rules! {
         "After the last fault each driver and `anytime_` command that has ended before can end again.";
     CHECKS_END = Liveness, "liveness.checks",
         "A `first_`, `eventually_` or `finally_` command ends within its time.";
+}
+
+rules! {
+    /// The kinds of suspects, in the order in which a sweep ranks them.
+    OF_SUSPECTS:
+    HALF_DONE_REQUEST = Property::SUSPECT, "suspect.half_done_request",
+        "A request that fails makes either all of its usual writes or none.", or("stored data can stay inconsistent");
+    LOGGED_EXCEPTION = Property::SUSPECT, "suspect.logged_exception",
+        "No program logs an exception that points to a mistake in its code, such as `KeyError`.", or("work can be dropped unnoticed");
+    FAILED_STOP = Property::SUSPECT, "suspect.failed_stop",
+        "After SIGTERM, a server soon exits without an error.", or("a routine restart can lose work");
+    TWO_LEADERS_OF_TERM = Property::SUSPECT, "suspect.two_leaders",
+        "A term has one leader, even if the system does not declare that.", or(OTHER_ENTRIES);
 }
 
 #[cfg(test)]

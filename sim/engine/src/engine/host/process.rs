@@ -66,6 +66,7 @@ pub(crate) struct FaultTimes {
     freed_space: Option<Span>,
     paused_since: Option<Time>,
     paused_for: Span,
+    resumed_at: Option<Time>,
 }
 
 impl FaultTimes {
@@ -83,6 +84,12 @@ impl FaultTimes {
 
     pub(crate) fn on_resume(&mut self, now: Time) {
         self.paused_for.0 += (now - self.paused_since.take().unwrap_or(now)).0;
+        self.resumed_at = Some(now);
+    }
+
+    /// Whether the process was paused at any moment in the last `period`.
+    pub(crate) fn was_paused_within(&self, now: Time, period: Span) -> bool {
+        self.paused_since.is_some() || self.resumed_at.is_some_and(|time| now < time + period)
     }
 
     pub(crate) fn since_failed_sync(&self, now: Time) -> Option<Span> {

@@ -102,7 +102,7 @@ impl<R: Replica> Ending<'_, R> {
         match property {
             Property::NoPanic => judge.exits.excuse.map_or(Ok(()), Err),
             Property::ProcessProtocol if run.declaration.is_linked => Err(Excuse::NotApplicable),
-            Property::ProcessProtocol => Ok(()),
+            Property::ProcessProtocol | Property::SUSPECT => Ok(()),
             Property::DeterministicApplication | Property::CompleteEncoding if !judge.checks_application => {
                 Err(Excuse::NotApplicable)
             }

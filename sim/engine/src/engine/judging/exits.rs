@@ -45,7 +45,7 @@ pub(super) struct Exits {
     pub(super) excuse: Option<Excuse>,
     /// What the last exit under a supervisor would have been, by node, unless it was a regular one.
     supervised: SortedMap<NodeId, Violation>,
-    excused: ExcusedEnds,
+    pub(super) excused: ExcusedEnds,
 }
 
 /// What the faults of a node say about the end of one of its processes.
@@ -164,7 +164,7 @@ impl<R: Replica> Judge<R> {
                 return Err(violation_by(run, end, Some(rule::NO_CRASH_AFTER_FAULT), id, &what));
             }
             (Explanation::Fault(EndExcuse::Stop), _) => {
-                (Exit::Stopped, (*kind != EndKind::Exit).then_some(EndExcuse::Stop), None)
+                return self.on_stopped(run, host, end).map(|()| Exit::Stopped);
             }
             (Explanation::Fault(fault), _) => {
                 let exit = match fault {

@@ -13,6 +13,8 @@ mod faults_in_force;
 mod grading;
 mod stuck_nodes;
 mod exits;
+mod suspects;
+mod failed_stops;
 mod first_starts;
 mod slow_loops;
 mod services;
@@ -43,6 +45,7 @@ use crate::base::property::Violation;
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::checking::{Checkers, FactsAgree, Observation, Visibility};
+use crate::engine::report::Suspects;
 use crate::engine::specification::{Specification, TextForm};
 use crate::interface::replica::{Replica, ReplicaType};
 use crate::scenarios::model::Scenario;
@@ -84,6 +87,7 @@ pub(crate) struct Judge<R: Replica> {
     /// Whether a client has begun an operation.
     was_asked: bool,
     exits: Exits,
+    suspects: Suspects,
     failures: SortedMap<NodeId, Failures>,
     /// The services that have ended with 0 after a fault, and were down at the end.
     pub(crate) doubted_ends: Vec<NodeId>,
@@ -131,6 +135,7 @@ impl<R: Replica> Judge<R> {
             last_completions: SortedMap::new(),
             was_asked: false,
             exits: Exits::default(),
+            suspects: Suspects::default(),
             failures: SortedMap::new(),
             doubted_ends: Vec::new(),
             cannot_recover: false,

@@ -12,6 +12,8 @@ use crate::scenarios::model::Scenario;
 /// The state of a run at one moment.
 pub(crate) struct Situation<'a, R: Replica> {
     pub(crate) now: Time,
+    /// The number of checked steps so far.
+    pub(crate) step: u64,
     pub(crate) scenario: &'a Scenario,
     pub(crate) replica_type: &'a ReplicaType<R>,
     pub(crate) declaration: &'a Declaration,

@@ -9,6 +9,7 @@ mod not_judged;
 pub mod excused_ends;
 mod activity;
 mod two_leaders;
+mod suspects;
 mod test_counts;
 mod text;
 
@@ -35,6 +36,7 @@ use seaworthy_core::types::NodeId;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
+pub use suspects::{Suspect, Suspects, suspect_id};
 pub use test_counts::TestCounts;
 pub use text::{headline, property_name, run_identity};
 pub use two_leaders::TwoLeaders;

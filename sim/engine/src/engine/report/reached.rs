@@ -1,7 +1,7 @@
 //! What a run has reached in the code of the system, what it has not used of its scenario, and what it has not judged.
 
 use super::excused_ends::ExcusedEnds;
-use super::{Activity, Cutoff, Gap, NotJudged, SdkUse, TwoLeaders};
+use super::{Activity, Cutoff, Gap, NotJudged, SdkUse, Suspects, TwoLeaders};
 use crate::base::fault::FaultKind;
 use crate::base::property::Evidence;
 use crate::base::service::FinalAnswers;
@@ -49,6 +49,8 @@ pub struct InternalReached {
     pub not_judged: NotJudged,
     #[serde(default, skip_serializing_if = "ExcusedEnds::is_empty")]
     pub excused_ends: ExcusedEnds,
+    #[serde(flatten)]
+    pub suspects: Suspects,
     /// `None` unless a term has had two leaders, and that was not checked.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub two_leaders: Option<TwoLeaders>,
@@ -103,6 +105,7 @@ pub impl Reached {
     fn gaps(&self, runs: u64) -> Vec<Gap> {
         let mut gaps = Vec::from_iter(self.internal.two_leaders.map(|leaders| leaders.gap(runs)));
         gaps.extend(self.internal.not_judged.gaps(runs));
+        gaps.extend(self.internal.suspects.gap());
         gaps.extend(self.internal.sdk.as_ref().and_then(|sdk| sdk.gap()));
         gaps.extend(self.internal.activity.iter().flat_map(|activity| activity.gaps(runs)));
         gaps

@@ -19,6 +19,9 @@ pub fn headline(report: &RunReport) -> (&'static str, String) {
             }
             None => ("ok", String::new()),
         },
+        (Verdict::Violation, Some(found), _) if found.property == Property::SUSPECT => {
+            ("SUSPECT", violation(found))
+        }
         (Verdict::Violation, Some(found), _) => ("VIOLATION", violation(found)),
         (Verdict::Violation, None, _) => ("VIOLATION", "unknown property".to_owned()),
         (Verdict::Expectation, _, missed) => {

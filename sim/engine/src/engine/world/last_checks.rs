@@ -50,7 +50,9 @@ impl<R: Replica> World<'_, R> {
         let may_fail_again = judge.check_slow_loops(&run)?;
         let is_waiting = judge.excuse_of_services(&run).is_none()
             && (self.awaits_health(began_at)? || self.awaits_repeated_tests() || self.awaits_suite());
-        if !may_fail_again && !is_waiting {
+        // The result of a stop that is still under way would be lost.
+        let is_stopping = self.hosts.iter().any(|host| host.process.is_stopping && host.replica.is_some());
+        if !may_fail_again && !is_waiting && !is_stopping {
             return Err(Stop::Ended);
         }
         self.queue.schedule_last(self.now + PERIOD, Event::LivenessDeadline);

@@ -323,6 +323,7 @@ impl<'a, R: Replica> World<'a, R> {
     fn judge(&mut self) -> (&mut Judge<R>, Situation<'_, R>) {
         let run = Situation {
             now: self.now,
+            step: self.observers.steps,
             scenario: &self.scenario,
             replica_type: self.replica_type,
             declaration: &self.declaration,

@@ -239,7 +239,8 @@ impl<R: Replica> World<'_, R> {
         while let Some(position) = self.observers.judge.unchecked_expectation() {
             self.check_expectation(position)?;
         }
-        Ok(())
+        let (judge, run) = self.judge();
+        Ok(judge.suspect_two_leaders(&run)?)
     }
 
     pub(super) fn check_expectation(&mut self, position: usize) -> Result<(), Stop> {

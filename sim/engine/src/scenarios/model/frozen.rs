@@ -47,7 +47,8 @@ pub impl Scenario {
                 last_updates: false,
                 setup: None,
                 limits_nodes_down: false,
-                varied_times: false
+                varied_times: false,
+                fail_on_suspects: Vec::new()
             }
         )
     }
@@ -69,6 +70,7 @@ impl super::Scenario {
             ("setup", self.setup.is_some()),
             ("limits_nodes_down", self.limits_nodes_down),
             ("varied_times", self.varied_times),
+            ("fail_on_suspects", !self.fail_on_suspects.is_empty()),
         ];
         if let Some((field, _)) = added.into_iter().find(|(_, is_set)| *is_set) {
             return Err(field.into());

@@ -153,6 +153,10 @@ scenario! {
     /// Whether the times of events vary at each seed that is not in `seeds`. Such a test still finds its bug after a change of the timing.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     varied_times: bool,
+    /// The suspects that fail the run, each given by its id or by the name of its rule, such as `suspect.failed_stop`. The saved run of
+    /// a suspect lists that suspect here.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    fail_on_suspects: Vec<String>,
 }
 
 fn default_duration() -> Span {
@@ -217,6 +221,7 @@ impl Scenario {
             setup: None,
             limits_nodes_down: false,
             varied_times: false,
+            fail_on_suspects: Vec::new(),
         }
     }
 

@@ -3,7 +3,9 @@
 use super::fault_table::{STALLS, rows};
 use crate::base::excuse::Excuse;
 use crate::base::nearest_name::nearest;
-use crate::base::property::rule::{ELECTED_ONCE, OF_APPLICATIONS, OF_FINAL_NODE_CHECK, OF_PROCESSES};
+use crate::base::property::rule::{
+    ELECTED_ONCE, OF_APPLICATIONS, OF_FINAL_NODE_CHECK, OF_PROCESSES, OF_SUSPECTS, TWO_LEADERS_OF_TERM,
+};
 use crate::base::property::{Property, PropertyExt, PropertyRule, TABLE};
 use crate::base::serialized_name::serialized_name;
 use crate::base::short_text::printable;
@@ -165,6 +167,9 @@ fn rules(system: &SystemDescription) -> Vec<Entry> {
         |rule: &&PropertyRule| OF_PROCESSES.contains(rule) || OF_FINAL_NODE_CHECK.contains(rule);
     let applies = |rule: &&PropertyRule| {
         (system.declaration.server.is_some() || !is_of_servers(rule))
+            && (system.declaration.server.is_some()
+                || !OF_SUSPECTS.contains(rule)
+                || *rule == TWO_LEADERS_OF_TERM)
             && (system.declaration.has_machine() || !OF_APPLICATIONS.contains(rule))
             && (system.shows_raft_state() || *rule != ELECTED_ONCE)
     };

@@ -144,6 +144,8 @@ impl<R: Replica> World<'_, R> {
         if host.replica.is_none() || host.incarnation != incarnation {
             return Ok(());
         }
+        let (judge, run) = self.judge();
+        judge.on_stop_deadline(&run, &run.hosts[node], STOP_TIME)?;
         self.end_process(node, Ending::KilledAfterSigterm(STOP_TIME))
     }
 

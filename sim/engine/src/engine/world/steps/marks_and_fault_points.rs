@@ -107,6 +107,7 @@ impl<R: Replica> World<'_, R> {
         let (unused, nothing_checked) =
             (judge.scenario_use.take_unused(&run), judge.has_checked_nothing(&run));
         let excused_ends = judge.take_excused_ends();
+        let suspects = judge.take_suspects();
         let mut marks = std::mem::take(&mut self.effects.marks).into_counts();
         if let Some(count) = marks.get_mut(FINISHED).filter(|_| self.servers.is_some()) {
             *count = 1.min(*count);
@@ -123,7 +124,7 @@ impl<R: Replica> World<'_, R> {
             ),
             fault_points_fired: tree_of(points.map(|point| (point.name.clone(), point.fired))),
             marks,
-            internal: InternalReached { unused, excused_ends, sdk, ..InternalReached::default() },
+            internal: InternalReached { unused, excused_ends, suspects, sdk, ..InternalReached::default() },
         }
     }
 }
