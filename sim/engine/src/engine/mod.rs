@@ -13,7 +13,7 @@ pub mod workload;
 pub mod nemesis;
 pub mod specification;
 pub mod trace;
-pub mod panic_place;
+pub mod printed;
 pub(crate) mod panic_signature;
 pub(crate) mod printed_cause;
 pub(crate) mod panic_kind;

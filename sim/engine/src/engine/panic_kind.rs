@@ -1,7 +1,7 @@
 //! Reads from the message of a panic, in any language, whether the program has meant it.
 
-use super::panic_place::place_of_panic;
 use super::panic_signature::signature_of_text;
+use super::printed::stack::place_of_panic;
 use super::printed_cause::templates_of_text;
 use crate::base::log_template::template;
 use crate::base::short_text::printable;

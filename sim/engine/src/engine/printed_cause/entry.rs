@@ -1,11 +1,11 @@
 //! Divides a log into **entries**: a line with those that continue it, such as its stack and its causes.
 
 use super::failing_code::{failing_code, has_message};
-use super::vocabulary;
 use crate::base::log_template::{Context, Level, LogLine};
 use crate::base::short_text::without_colors;
-use crate::engine::panic_place::place_in_stack;
 use crate::engine::panic_signature::signature_of;
+use crate::engine::printed::stack::place_in_stack;
+use crate::engine::printed::vocabulary;
 
 /// Of a longer entry, so many lines count at each end.
 const END_LINES: usize = 8;

@@ -2,8 +2,8 @@
 
 use crate::base::log_template::is_among;
 use crate::base::short_text::printable;
-use crate::engine::panic_place::{place_in, place_in_stack};
 use crate::engine::panic_signature::{is_own, signature_of};
+use crate::engine::printed::stack::{place_in, place_in_stack};
 
 /// The most characters of one part.
 const LENGTH_MAX: usize = 200;

@@ -5,7 +5,6 @@
 
 mod entry;
 mod failing_code;
-mod vocabulary;
 mod recent_logs;
 mod failed_tests;
 

@@ -3,8 +3,8 @@
 use crate::base::catch_panic::{Panic, UNKNOWN_LOCATION};
 use crate::base::log_template::template;
 use crate::base::property::{About, Evidence, Property, PropertyRule, Quoted, Subjects, Violation, reported};
-use crate::engine::panic_place::place_of_panic;
 use crate::engine::panic_signature::signature_of;
+use crate::engine::printed::stack::place_of_panic;
 use crate::engine::printed_cause::templates_of_text;
 use std::ops::Deref;
 

@@ -5,7 +5,7 @@ use super::{FoundViolation, WithEvidence, with_evidence};
 use crate::base::property::{DiskFault, Evidence, Property, Quoted, Subjects, Violation, reported};
 use crate::base::workloads::{Kind, KindExt};
 use crate::checking::kind_of_fact;
-use crate::engine::panic_place::place_in_violation;
+use crate::engine::printed::stack::place_in_violation;
 
 const DISK_FAULTS: [(&str, DiskFault); 5] = [
     ("A disk had been damaged.", DiskFault::Damage),

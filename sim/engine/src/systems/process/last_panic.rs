@@ -2,8 +2,8 @@
 
 use super::line::QUOTED_MAX;
 use crate::base::short_text::printable;
-use crate::engine::panic_place::{place_in, place_in_stack};
 use crate::engine::panic_signature::signature_of;
+use crate::engine::printed::stack::{place_in, place_in_stack};
 use crate::engine::printed_cause::{templates_of_exit, templates_of_panic};
 use seaworthy_protocol::process_end::Signature;
 

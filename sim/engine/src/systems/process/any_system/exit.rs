@@ -3,8 +3,8 @@
 use super::fatal_panic::{FatalPanic, fatal_panic};
 use crate::base::short_text::{printable, without_colors};
 use crate::engine::panic_kind::{ProcessEndExt, common_words};
-use crate::engine::panic_place::{EARLIER_LINES, place_of_panic};
 use crate::engine::panic_signature::{innermost, signature_of, signature_of_text};
+use crate::engine::printed::stack::{EARLIER_LINES, place_of_panic};
 use crate::engine::printed_cause::{templates_of_abort, templates_of_exit};
 use crate::interface::host::Call;
 use crate::interface::process_end::{EndKind, Frame, ProcessEnd, ProcessReport, Signature};

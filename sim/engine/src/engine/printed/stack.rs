@@ -66,12 +66,12 @@ fn is_foreign(frame: &str) -> bool {
 }
 
 /// Whether a function with this name panics for its caller.
-pub(super) fn is_assertion(function: &str) -> bool {
+pub(crate) fn is_assertion(function: &str) -> bool {
     ASSERTIONS.split(' ').any(|name| name.eq_ignore_ascii_case(function))
 }
 
 /// The last part of the name of the function in a line of a stack.
-pub(super) fn function_in(frame: &str) -> Option<&str> {
+pub(crate) fn function_in(frame: &str) -> Option<&str> {
     let frame = frame.split(": ").next()?;
     let call = frame.rsplit_once(" in ").map(|(_, call)| call).or_else(|| Some(frame.rsplit_once('(')?.0))?;
     // A sanitizer puts the place after the function.

@@ -31,7 +31,7 @@ const PASSING: &str = "retry retrying reconnect reconnecting ignoring ignored sk
 /// The words of the errors that faults of the network cause in any program.
 const OF_NETWORK: &str = "timeout timed TimeoutError ETIMEDOUT deadline connection connect dial disconnected pipe EPIPE unavailable heartbeat socket upstream";
 
-pub(super) fn reports_trouble(text: &str) -> bool {
+pub(crate) fn reports_trouble(text: &str) -> bool {
     words(text).any(|word| {
         let lower = word.to_ascii_lowercase();
         let is_errno =
@@ -43,11 +43,11 @@ pub(super) fn reports_trouble(text: &str) -> bool {
     })
 }
 
-pub(super) fn reports_end(text: &str) -> bool {
+pub(crate) fn reports_end(text: &str) -> bool {
     words(text).any(is_of_end)
 }
 
-pub(super) fn reports_exit(text: &str) -> bool {
+pub(crate) fn reports_exit(text: &str) -> bool {
     words(text).any(|word| is_among(word, EXITS))
 }
 
@@ -55,16 +55,16 @@ fn is_of_end(word: &str) -> bool {
     is_among(word, EXITS) || is_among(word, ENDS)
 }
 
-pub(super) fn is_passing(text: &str) -> bool {
+pub(crate) fn is_passing(text: &str) -> bool {
     words(text).any(|word| is_among(word, PASSING))
 }
 
-pub(super) fn is_of_network(text: &str) -> bool {
+pub(crate) fn is_of_network(text: &str) -> bool {
     words(text).any(|word| is_among(word, OF_NETWORK))
 }
 
 /// How many words of a template say what has happened. The names of loggers, files, fields and exceptions do not.
-pub(super) fn specific_words(template: &str) -> usize {
+pub(crate) fn specific_words(template: &str) -> usize {
     let said = template.split(' ').filter_map(|part| match part.split_once('=') {
         Some((name, value)) => words(name).any(|it| is_among(it, "err error reason cause")).then_some(value),
         None => Some(part)

@@ -1,0 +1,4 @@
+//! Parses what programs print.
+
+pub(crate) mod stack;
+pub(crate) mod vocabulary;
