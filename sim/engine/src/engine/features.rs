@@ -1,6 +1,7 @@
 //! The **features** of a run: what its programs have shown, each with its first appearance. Collecting them changes no run.
 
-use super::printed_cause::{Weight, messages};
+use super::printed::Weight;
+use super::printed_cause::messages;
 use crate::base::time::Time;
 use crate::interface::replica::StepFeatures;
 use seaworthy_core::types::NodeId;

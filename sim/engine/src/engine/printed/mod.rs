@@ -1,4 +1,24 @@
-//! Parses what programs print.
+//! The one parser for what programs print. Verdicts, ids, headlines and reports all read its results, so they cannot disagree about
+//! what a stack frame or an exception looks like.
+//!
+//! A log is a series of [`Record`]s: a line together with its stack and its causes. A [`Panic`] is a record in the form that a
+//! language runtime prints. Everything that is specific to one language lives in that language's file, next to samples of its real
+//! output.
+//!
+//! Users commit ids that are made from these results, so a change to how existing output is parsed needs an upgrade step.
+#![cfg_attr(not(feature = "process"), allow(dead_code))]
 
+mod record;
+mod panic;
 pub(crate) mod stack;
 pub(crate) mod vocabulary;
+pub(crate) mod python;
+pub(crate) mod go;
+pub(crate) mod rust;
+pub(crate) mod jvm;
+pub(crate) mod javascript;
+pub(crate) mod native;
+
+pub(crate) use panic::{Form, Panic, is_crash, panics};
+pub(crate) use record::{Record, Weight, begins_record, causes_in, grouped};
+pub use record::{is_alarm, without_stacks};

@@ -1,13 +1,11 @@
-//! Reads from the text of a panic, in any language, where in the source it has happened.
+//! Finds the place in the source at which a panic happened, from a stack in any language.
 
+use super::{go, javascript, jvm, python, rust};
 use crate::base::log_template::SOURCE_EXTENSIONS;
 
-/// Parts of the frames of standard libraries. The mistake is in their caller.
-const LIBRARIES: [&str; 7] =
-    ["at java.", "at jdk.", "at sun.", "at kotlin.", "node:", "/lib/python3", "/rustc/"];
-
-/// Packages of Go's standard library that panic for their callers. A folder such as `src/log` may also be a user's.
-const GO_PACKAGES: [&str; 7] = ["runtime", "internal", "log", "sync", "time", "reflect", "sort"];
+/// Parts of the paths of third-party packages.
+const PACKAGE_FOLDERS: [&str; 6] =
+    ["-packages/", "/node_modules/", "/pkg/mod/", "/vendor/", "/registry/src/", "/git/checkouts/"];
 
 /// Functions that panic for their callers, in lower case.
 const ASSERTIONS: &str = "panic panicf panicln fatal fatalf fail assert assertf _assert assert_that asserttrue must check \
@@ -17,7 +15,7 @@ const ASSERTIONS: &str = "panic panicf panicln fatal fatalf fail assert assertf 
 pub(crate) const EARLIER_LINES: &str = "its lines before that:";
 
 /// The place of a panic in the text of a released violation, which has no field for it.
-pub fn place_in_violation(text: &str) -> Option<String> {
+pub(crate) fn place_in_violation(text: &str) -> Option<String> {
     // The log before an exit names places that have nothing to do with it.
     place_of_panic(text.split("\n  input: ").next()?.split(EARLIER_LINES).next()?)
 }
@@ -35,34 +33,52 @@ pub(crate) fn place_of_panic(stack: &str) -> Option<String> {
 pub(crate) fn place_in_stack(lines: &[&str]) -> Option<String> {
     let own_place = |frame: &&str| place_in(frame).filter(|_| !is_foreign(frame));
     // Python begins with the outermost frame.
-    let of_python =
-        lines.iter().rev().filter(|line| line.trim_start().starts_with("File \"")).find_map(own_place);
-    let mut exceptions = lines.rsplit(|line| line.trim_start().to_lowercase().starts_with("caused by"));
+    let of_python = lines.iter().rev().filter(|line| python::is_frame(line)).find_map(own_place);
+    let mut exceptions = lines.rsplit(|line| is_cause(line));
     of_python.or_else(|| {
         exceptions.find_map(|frames| {
             // Go names the function in a line above its place.
             let is_below_foreign = |at: usize| {
                 0 < at
-                    && frames[at].contains(".go:")
+                    && go::names_source(frames[at])
                     && place_in(frames[at - 1]).is_none()
-                    && (is_foreign(frames[at - 1]) || is_of_go_library(frames[at - 1]))
+                    && (is_foreign(frames[at - 1]) || go::is_library_call(frames[at - 1]))
             };
             (0..frames.len()).filter(|at| !is_below_foreign(*at)).find_map(|at| own_place(&frames[at]))
         })
     })
 }
 
-/// Whether a line such as `log.Panicf(…)` or `runtime/debug.Stack()` calls into one of [`GO_PACKAGES`].
-fn is_of_go_library(call: &str) -> bool {
-    let call = call.trim_start().trim_start_matches("created by ");
-    call.split_once('/').or(call.split_once('.')).is_some_and(|(package, _)| GO_PACKAGES.contains(&package))
-}
-
+/// Whether a frame belongs to a standard library or an assertion helper. The mistake is then in its caller.
 fn is_foreign(frame: &str) -> bool {
     // A line of source may follow.
     let frame = frame.split(": ").next().unwrap_or(frame);
-    LIBRARIES.iter().any(|part| frame.contains(part)) && !frame.contains("-packages/")
+    let libraries = [python::STANDARD_LIBRARY, rust::STANDARD_LIBRARY, javascript::STANDARD_LIBRARY];
+    libraries.iter().chain(&jvm::STANDARD_LIBRARIES).any(|part| frame.contains(part))
+        && !frame.contains("-packages/")
         || function_in(frame).is_some_and(is_assertion)
+}
+
+pub(crate) fn is_in_package(frame: &str) -> bool {
+    PACKAGE_FOLDERS.iter().any(|folder| frame.contains(folder))
+}
+
+/// Whether the line is a frame in the form that the JVM, JavaScript and our SDKs use.
+pub(super) fn is_at_frame(line: &str) -> bool {
+    line.trim_start().starts_with("at ")
+}
+
+/// Whether a cause begins on this line, as the JVM, `anyhow` or our SDKs print it.
+pub(super) fn is_cause(line: &str) -> bool {
+    line.trim_start().get(..9).is_some_and(|start| start.eq_ignore_ascii_case("caused by"))
+}
+
+pub(super) fn is_indented(line: &str) -> bool {
+    line.starts_with([' ', '\t'])
+}
+
+pub(super) fn indentation(line: &str) -> usize {
+    line.len() - line.trim_start_matches([' ', '\t']).len()
 }
 
 /// Whether a function with this name panics for its caller.

@@ -31,6 +31,24 @@ const PASSING: &str = "retry retrying reconnect reconnecting ignoring ignored sk
 /// The words of the errors that faults of the network cause in any program.
 const OF_NETWORK: &str = "timeout timed TimeoutError ETIMEDOUT deadline connection connect dial disconnected pipe EPIPE unavailable heartbeat socket upstream";
 
+/// Parts of the names and codes that JavaScript, Python and Java use for a failed connection.
+const CONNECTION_ERRORS: &str = "ECONNREFUSED ECONNRESET ECONNABORTED ETIMEDOUT EPIPE EHOSTUNREACH ENETUNREACH ENOTFOUND EAI_AGAIN \
+    SocketError ConnectionError ConnectionRefusedError ConnectionResetError ConnectionAbortedError BrokenPipeError TimeoutError \
+    ConnectError ConnectTimeout ReadTimeout RemoteDisconnected URLError gaierror ConnectException SocketException TimeoutException \
+    NoRouteToHostException UnknownHostException ClosedChannelException";
+
+/// The beginnings of words that a program uses when it carries on without some data.
+const DISCARDING_STARTS: [&str; 3] = ["warn", "trunc", "ignor"];
+
+/// Whether an exception with this first line says that a connection failed.
+pub(crate) fn is_connection_error(message: &str) -> bool {
+    CONNECTION_ERRORS.split(' ').any(|part| message.contains(part))
+}
+
+pub(super) fn reports_discarding(text: &str) -> bool {
+    words(text).any(|word| DISCARDING_STARTS.iter().any(|start| word.to_ascii_lowercase().starts_with(start)))
+}
+
 pub(crate) fn reports_trouble(text: &str) -> bool {
     words(text).any(|word| {
         let lower = word.to_ascii_lowercase();

@@ -8,10 +8,11 @@ mod failing_code;
 mod recent_logs;
 mod failed_tests;
 
-pub(crate) use entry::{Weight, messages};
+pub(crate) use entry::messages;
 pub(crate) use failed_tests::failed_tests;
 pub(crate) use recent_logs::RecentLogs;
 
+use super::printed::Weight;
 use entry::{Entry, entries};
 
 /// So many entries before the last one are searched.

@@ -1,9 +1,10 @@
 //! The last lines of each node of a server, which tell one standstill from another.
 
 use super::TEMPLATES_MAX;
-use super::entry::{Entry, Weight, grouped};
+use super::entry::Entry;
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
+use crate::engine::printed::{Weight, grouped};
 use seaworthy_core::types::NodeId;
 use std::collections::VecDeque;
 

@@ -3,41 +3,9 @@
 use super::line::QUOTED_MAX;
 use crate::base::short_text::printable;
 use crate::engine::panic_signature::signature_of;
-use crate::engine::printed::stack::{place_in, place_in_stack};
+use crate::engine::printed::{Form, Panic, panics};
 use crate::engine::printed_cause::{templates_of_exit, templates_of_panic};
 use seaworthy_protocol::process_end::Signature;
-
-/// The first line of the stack that Python prints.
-pub(super) const TRACEBACK: &str = "Traceback (most recent call last):";
-
-/// A panic or an exception, as its runtime prints it.
-pub(super) struct PrintedPanic<'a> {
-    pub(super) form: Form,
-    pub(super) message: &'a str,
-    pub(super) place: Option<String>,
-    first: &'a str,
-    /// All lines after its first one.
-    pub(super) rest: &'a [&'a str],
-}
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Form {
-    Python,
-    Rust,
-    /// Of C.
-    Assertion,
-    Go,
-    /// A line of Go's package `log`.
-    GoLog,
-    /// An exception that has ended a thread of Java.
-    JavaThread {
-        is_main: bool,
-    },
-    /// Any other exception of Java or JavaScript.
-    Exception,
-    /// A finding of AddressSanitizer.
-    Sanitizer,
-}
 
 /// `KeyError: 3 (raft.py:12)`, its place and its signature. Each repetition of a run must give the same text, so it has no address, thread or date.
 pub(super) fn last_panic(stderr: &str) -> Option<(String, Option<String>, Signature)> {
@@ -53,12 +21,7 @@ pub(super) fn templates_of_end(stderr: &str) -> Vec<String> {
     panic.map_or_else(|| templates_of_exit(stderr), |panic| panic.templates(&lines))
 }
 
-/// From the last one to the first.
-pub(super) fn panics<'a>(lines: &'a [&'a str]) -> impl Iterator<Item = PrintedPanic<'a>> {
-    (0..lines.len()).rev().filter_map(|start| panic_at(&lines[start..]))
-}
-
-impl PrintedPanic<'_> {
+impl Panic<'_> {
     pub(super) fn signature(&self) -> Signature {
         // Rust has its place in the first line, and prints a stack only on request.
         let stack = if self.form == Form::Rust { std::slice::from_ref(&self.first) } else { self.rest };
@@ -74,66 +37,6 @@ impl PrintedPanic<'_> {
     pub(super) fn text(&self) -> String {
         let message = printable(&without_addresses(self.message), QUOTED_MAX);
         self.place.as_ref().map_or_else(|| message.clone(), |place| format!("{message} ({place})"))
-    }
-}
-
-/// The panic that begins with the first of these lines.
-fn panic_at<'a>(lines: &'a [&'a str]) -> Option<PrintedPanic<'a>> {
-    let (&first, rest) = lines.split_first()?;
-    let found = |form, message, place| Some(PrintedPanic { form, message, place, first, rest });
-    if first == TRACEBACK {
-        return found(Form::Python, *rest.iter().find(|line| !line.starts_with(' '))?, place_in_stack(rest));
-    }
-    if let Some((_, finding)) =
-        first.split_once("==ERROR: ").filter(|(_, rest)| rest.starts_with("AddressSanitizer: "))
-    {
-        return Some(finding_of_sanitizer(finding, rest));
-    }
-    if first.starts_with("thread '") && first.contains(" panicked at ") {
-        return found(Form::Rust, rest.first()?, place_in(first));
-    }
-    if let Some(start) = first.find("Assertion `").or_else(|| first.find("Assertion failed: ")) {
-        return found(Form::Assertion, &first[start..], place_in(first));
-    }
-    // Go's `log.Fatal` prints the date, the time and a message, and `log.Panic` goes on with a panic.
-    if let [date, _, message] = Vec::from_iter(first.splitn(3, ' '))[..]
-        && date.split('/').map(str::len).eq([4, 2, 2])
-        && rest.is_empty()
-    {
-        return found(Form::GoLog, message, None);
-    }
-    let of_thread = first.strip_prefix("Exception in thread \"").and_then(|rest| rest.split_once("\" "));
-    let message = of_thread.map_or(first, |(_, message)| message);
-    let name = message.split([':', ' ']).next()?;
-    let is_exception =
-        ["Error", "Exception"].iter().any(|end| name.ends_with(end)) || first.contains(" [Error]: ");
-    let form = match of_thread {
-        Some((thread, _)) => Form::JavaThread { is_main: thread == "main" },
-        None if ["panic: ", "fatal error: "].iter().any(|start| first.starts_with(start)) => Form::Go,
-        None if is_exception && rest.iter().any(|line| line.trim_start().starts_with("at ")) => {
-            Form::Exception
-        }
-        None => return None,
-    };
-    found(form, message, place_in_stack(rest))
-}
-
-/// Its place is the first frame outside of the sanitizer. A dump of its shadow memory follows its summary.
-fn finding_of_sanitizer<'a>(finding: &'a str, rest: &'a [&'a str]) -> PrintedPanic<'a> {
-    let message =
-        [" on ", " (", ": memory"].iter().fold(finding, |text, end| text.split(end).next().unwrap_or(text));
-    let rest = &rest[..rest.iter().position(|line| line.starts_with("SUMMARY: ")).unwrap_or(rest.len())];
-    let is_own = |frame: &&&str| {
-        ["libsanitizer", "libasan", "compiler-rt", " in __"].iter().any(|part| frame.contains(part))
-    };
-    let frame = rest.iter().filter(|line| line.trim_start().starts_with('#')).find(|frame| !is_own(frame));
-    let place = frame.and_then(|frame| place_in(frame));
-    PrintedPanic {
-        form: Form::Sanitizer,
-        message: message.trim_end_matches(':'),
-        place,
-        first: finding,
-        rest,
     }
 }
 

@@ -5,6 +5,7 @@ use crate::base::log_template::template;
 use crate::base::property::{About, Property, Quoted, Violation};
 use crate::base::short_text::printable;
 use crate::engine::panic_signature::signature_of_text;
+use crate::engine::printed::python;
 use crate::engine::printed::stack::place_of_panic;
 use crate::engine::printed_cause::templates_of_text;
 use memchr::memmem::Finder;
@@ -64,16 +65,10 @@ pub(super) fn message_and_stack(error: &str) -> String {
     let lines = error.lines().map(|line| printable(&line.replace('\t', "  "), QUOTED_MAX));
     let mut stack = Vec::from_iter(lines.filter(|line| !line.is_empty()));
     let indentation = |line: &String| line.len() - line.trim_start_matches(' ').len();
-    let position = match stack.first().map(String::as_str) {
-        None => return String::new(),
-        // Python puts the message after the frames.
-        Some("Traceback (most recent call last):") => {
-            let last_frame = stack.iter().rposition(|line| line.starts_with("  File ")).unwrap_or(0);
-            (last_frame..stack.len()).find(|position| indentation(&stack[*position]) == 0).unwrap_or(0)
-        }
-        Some(_) => 0,
-    };
-    let message = stack.remove(position);
+    if stack.is_empty() {
+        return String::new();
+    }
+    let message = stack.remove(python::message_position(&stack).unwrap_or(0));
     let common = stack.iter().map(indentation).min().unwrap_or(0);
     if 2 * STACK_END_LINES + 1 < stack.len() {
         let middle = STACK_END_LINES..stack.len() - STACK_END_LINES;

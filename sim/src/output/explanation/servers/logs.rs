@@ -3,6 +3,7 @@
 use crate::base::log_template::template;
 use crate::base::shared_sort::SharedSort;
 use crate::base::short_text::printable;
+use crate::engine::printed::is_alarm;
 use crate::engine::trace::{EventLine, TraceEvent, TraceLine};
 use seaworthy_core::types::NodeId;
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,9 +19,6 @@ const REPETITIONS_MAX: usize = 3;
 
 /// The most lines of one step. The last ones say what it has achieved.
 const LINES_PER_STEP: usize = 5;
-
-/// Parts of words that make a line more likely to matter.
-const ALARMS: [&str; 8] = ["warn", "error", "fatal", "panic", "fail", "corrupt", "trunc", "ignor"];
 
 const MONTHS: &str = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec";
 
@@ -60,8 +58,8 @@ pub(super) fn rare_lines(
     let rare = patterns.iter().filter(|(_, pattern)| pattern.count <= REPETITIONS_MAX);
     let mut ranked = Vec::from_iter(rare.map(|((words, node), pattern)| {
         let is_elsewhere = !nodes.is_empty() && !node.is_some_and(|node| nodes.contains(&node));
-        let is_alarm = ALARMS.iter().any(|alarm| words.to_lowercase().contains(alarm));
-        let rank = 2 * in_all[words] + 3 * usize::from(is_elsewhere) + usize::from(!is_alarm);
+        let text = texts[texts.partition_point(|(line, _)| *line < pattern.last)].1;
+        let rank = 2 * in_all[words] + 3 * usize::from(is_elsewhere) + usize::from(!is_alarm(text));
         let rank = rank + 6 * usize::from(pattern.last < conflict);
         (rank, usize::MAX - pattern.last)
     }));
@@ -77,27 +75,6 @@ pub(super) fn rare_lines(
         is_new
     };
     ranked.into_iter().map(|(_, line)| usize::MAX - line).filter(is_new).collect()
-}
-
-/// Leaves out the frames of stacks, of which single ones say nothing. A violation quotes the stack that matters as a whole.
-pub(super) fn without_stacks<'a>(texts: &[(usize, &'a str)]) -> Vec<(usize, &'a str)> {
-    let (mut kept, mut last_frame) = (Vec::<(usize, &str)>::new(), None);
-    for &(line, text) in texts {
-        let words = text.trim_start();
-        let is_of_go =
-            words.split(' ').next().is_some_and(|path| path.contains(".go:") && !path.ends_with(':'));
-        let is_frame = is_of_go
-            || ["at ", "File \"", "#0 ", "0: "].iter().any(|start| words.starts_with(start))
-            || last_frame.is_some_and(|last| last + 1 == line);
-        if is_frame && words.len() < text.len() {
-            // Go names the function in a line above its place.
-            kept.pop_if(|(above, _)| is_of_go && *above + 1 == line);
-            last_frame = Some(line);
-        } else {
-            kept.push((line, text));
-        }
-    }
-    kept
 }
 
 /// The last `count` of these lines that have different templates.

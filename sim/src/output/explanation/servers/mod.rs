@@ -32,6 +32,7 @@ use crate::base::history::{Completion, HistoryEvent};
 use crate::base::shared_sort::SharedSort;
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
+use crate::engine::printed::without_stacks;
 use crate::engine::report::{RunReport, RunReportExt};
 use crate::engine::trace::{
     Detail, EventLine, FileCall, Note, Record, Recording, RecordingExt, TestEvent, TraceEvent, TraceLine,
@@ -339,7 +340,8 @@ impl<'a> Story<'a> {
             };
             (!self.is_repetition(position)).then_some((position, text.as_str()))
         }));
-        let texts = logs::without_stacks(&texts);
+        // Single frames say nothing, and a violation quotes the whole stack that matters.
+        let texts = without_stacks(&texts);
         let first_answer = recording.history.iter().find_map(|event| match event {
             HistoryEvent::Completed { completion: Completion::Ok(_), at, .. } => Some(*at),
             _ => None,

@@ -3,24 +3,16 @@
 //! Servers also print panics and exceptions that they have caught. So one counts only if the process has the exit code of its
 //! runtime's panics, or has printed nothing after it.
 
-use crate::engine::panic_kind::{common_words, is_crash};
+use crate::engine::panic_kind::common_words;
 use crate::engine::panic_signature::signature_of_text;
+use crate::engine::printed::python::TRACEBACK;
+use crate::engine::printed::vocabulary::is_connection_error;
+use crate::engine::printed::{self, Form, go, is_crash, javascript, jvm, native, panics, python, rust};
 use crate::engine::printed_cause::templates_of_text;
 use crate::interface::process_end::{EndKind, Signature};
-use crate::systems::process::last_panic::{Form, PrintedPanic, TRACEBACK, panics};
 
 /// The exit code that stands for SIGABRT.
 const ABORTED: i64 = 134;
-
-/// Parts of the messages with which Rust passes an earlier panic on.
-const CONSEQUENCES: [&str; 5] =
-    ["Any { .. }", "PoisonError", "JoinError::Panic", "a scoped thread panicked", "that cannot unwind"];
-
-/// Parts of the names and codes that JavaScript, Python and Java have for a connection that has failed.
-const CONNECTION_ERRORS: &str = "ECONNREFUSED ECONNRESET ECONNABORTED ETIMEDOUT EPIPE EHOSTUNREACH ENETUNREACH ENOTFOUND EAI_AGAIN \
-    SocketError ConnectionError ConnectionRefusedError ConnectionResetError ConnectionAbortedError BrokenPipeError TimeoutError \
-    ConnectError ConnectTimeout ReadTimeout RemoteDisconnected URLError gaierror ConnectException SocketException TimeoutException \
-    NoRouteToHostException UnknownHostException ClosedChannelException";
 
 /// The panic that has ended a process.
 #[derive(Debug)]
@@ -40,7 +32,9 @@ pub(super) struct FatalPanic {
 pub(super) fn fatal_panic(writes: &[String], code: i64) -> Option<FatalPanic> {
     let printed = writes.concat();
     let lines = Vec::from_iter(printed.lines().filter(|line| !line.trim().is_empty()));
-    if let Some(line) = lines.iter().rev().take(2).find(|line| code == ABORTED && is_abort_at_crash(line)) {
+    if let Some(line) =
+        lines.iter().rev().take(2).find(|line| code == ABORTED && native::announces_abort(line))
+    {
         let (text, place) = ((*line).to_owned(), common_words(line, None));
         return Some(FatalPanic {
             kind: EndKind::Crash,
@@ -56,21 +50,20 @@ pub(super) fn fatal_panic(writes: &[String], code: i64) -> Option<FatalPanic> {
     let mut found = panics(&lines).filter(|panic| panic.form != Form::GoLog);
     let last = found.next()?;
     let is_uncaught = is_uncaught(&last, writes, code);
-    if !is_uncaught && !is_last_output(&last) {
+    if !is_uncaught && !last.is_last_output() {
         return None;
     }
-    let is_consequence = |panic: &PrintedPanic<'_>| {
-        panic.form == Form::Rust && CONSEQUENCES.iter().any(|part| panic.message.contains(part))
-    };
-    let is_cause = |panic: &PrintedPanic<'_>| panic.form == Form::Rust && !is_consequence(panic);
+    let is_consequence =
+        |panic: &printed::Panic<'_>| panic.form == Form::Rust && rust::is_consequence(panic.message);
+    let is_cause = |panic: &printed::Panic<'_>| panic.form == Form::Rust && !is_consequence(panic);
     let panic = if is_consequence(&last) { found.find(is_cause).unwrap_or(last) } else { last };
-    let is_exception = matches!(panic.form, Form::Python | Form::JavaThread { .. } | Form::Exception);
-    let mut causes = panic.rest.iter().filter_map(|line| line.strip_prefix("Caused by: "));
+    let is_exception = panic.is_exception();
+    let mut causes = panic.rest.iter().filter_map(|line| jvm::cause(line));
     let is_of_sanitizer = panic.form == Form::Sanitizer;
     let is_mistake = is_crash(panic.message) || is_exception && causes.any(is_crash);
     // A library may wrap the error of a connection in an exception of any type.
     let is_wrapper =
-        is_exception && root_cause(&panic, &lines).is_some_and(|it| is_connection_error(it) && !is_crash(it));
+        is_exception && panic.root_cause(&lines).is_some_and(|it| is_connection_error(it) && !is_crash(it));
     let kind = if is_of_sanitizer || is_mistake && !is_wrapper {
         EndKind::Crash
     } else if is_uncaught || !is_exception {
@@ -94,71 +87,25 @@ pub(super) fn fatal_panic(writes: &[String], code: i64) -> Option<FatalPanic> {
     })
 }
 
-/// The first line of the innermost exception that the program has named as a cause. An exception that was only being handled is none,
-/// because its handler may have a mistake. `lines` are those in which the panic was found.
-fn root_cause<'a>(panic: &PrintedPanic<'a>, lines: &'a [&'a str]) -> Option<&'a str> {
-    if panic.form == Form::Python {
-        let (link, before) = lines[..lines.len() - panic.rest.len() - 1].split_last()?;
-        let cause =
-            panics(before).next().filter(|_| link.starts_with("The above exception was the direct cause"))?;
-        return root_cause(&cause, before).or(Some(cause.message));
-    }
-    let named = |line: &&'a str| {
-        ["Caused by: ", "[cause]: ", "cause: "].iter().find_map(|it| line.trim_start().strip_prefix(it))
-    };
-    panic.rest.iter().rev().find_map(named)
-}
-
-/// Whether an exception with this first line says that a connection has failed.
-fn is_connection_error(message: &str) -> bool {
-    CONNECTION_ERRORS.split(' ').any(|part| message.contains(part))
-}
-
-/// The libraries of C and C++ print one or two lines without a stack.
-fn is_abort_at_crash(line: &str) -> bool {
-    let starts =
-        ["free()", "malloc()", "realloc()", "munmap_chunk()", "double free", "corrupted", "***", "terminate"];
-    starts.iter().any(|start| line.starts_with(start)) && is_crash(line)
-}
-
 /// Whether the runtime has printed it, and has then ended the process.
-fn is_uncaught(panic: &PrintedPanic<'_>, writes: &[String], code: i64) -> bool {
-    let has_line = |start| panic.rest.iter().any(|line| line.starts_with(start));
+fn is_uncaught(panic: &printed::Panic<'_>, writes: &[String], code: i64) -> bool {
+    let has_line = |is_wanted: fn(&str) -> bool| panic.rest.iter().any(|line| is_wanted(line));
     match panic.form {
         Form::Rust => [101, ABORTED].contains(&code),
-        Form::Go => [2, ABORTED].contains(&code) && has_line("goroutine "),
+        Form::Go => [2, ABORTED].contains(&code) && has_line(go::begins_goroutine),
         Form::Assertion => code == ABORTED,
-        Form::JavaThread { is_main } => is_main && code == 1 || is_last_output(panic),
-        Form::Exception => has_line("Node.js v"),
+        Form::JavaThread { is_main } => is_main && code == 1 || panic.is_last_output(),
+        Form::Exception => has_line(javascript::is_version_line),
         // The stack of a caught exception begins at its handler, and `logging` writes it together with a message.
         Form::Python => {
-            let is_outermost =
-                |frame: &&str| frame.ends_with("in <module>") || frame.ends_with("in _run_module_as_main");
             let last_write = writes.iter().rfind(|write| write.contains(TRACEBACK));
             code == 1
-                && is_last_output(panic)
-                && panic.rest.first().is_some_and(is_outermost)
+                && panic.is_last_output()
+                && panic.rest.first().is_some_and(|frame| python::is_outermost(frame))
                 && last_write.is_some_and(|write| write.starts_with(TRACEBACK))
         }
         Form::Sanitizer => true,
         Form::GoLog => false,
-    }
-}
-
-/// Whether nothing but its own stack follows it.
-fn is_last_output(panic: &PrintedPanic<'_>) -> bool {
-    let others = |own: &[&str]| {
-        let is_own =
-            |line: &str| line.starts_with([' ', '\t']) || own.iter().any(|start| line.starts_with(start));
-        panic.rest.iter().filter(|line| !is_own(line)).count()
-    };
-    match panic.form {
-        // Their message has a line of its own.
-        Form::Python => others(&[]) == 1,
-        Form::Rust => others(&["note: ", "stack backtrace:"]) == 1,
-        Form::Go => panic.rest.last().is_some_and(|line| line.starts_with('\t') && line.contains(".go:")),
-        Form::JavaThread { .. } | Form::Exception => others(&["Caused by: ", "}"]) == 0,
-        Form::Assertion | Form::GoLog | Form::Sanitizer => false,
     }
 }
 

@@ -1,0 +1,44 @@
+//! The exceptions of Java, Kotlin and other JVM languages. The message comes first, then the innermost frame, and the causes last.
+
+use super::panic::{Form, Panic};
+
+/// The exceptions that stand for a mistake.
+pub(super) const MISTAKES: [&str; 9] = [
+    "NullPointerException",
+    "IndexOutOfBoundsException",
+    "ArrayIndexOutOfBoundsException",
+    "StringIndexOutOfBoundsException",
+    "NegativeArraySizeException",
+    "ClassCastException",
+    "ArithmeticException",
+    "ConcurrentModificationException",
+    "StackOverflowError",
+];
+
+/// How the frames of the standard libraries begin.
+pub(super) const STANDARD_LIBRARIES: [&str; 4] = ["at java.", "at jdk.", "at sun.", "at kotlin."];
+
+pub(super) fn uncaught_exception<'a>(first: &'a str, rest: &'a [&'a str]) -> Option<Panic<'a>> {
+    let (thread, message) = first.strip_prefix("Exception in thread \"")?.split_once("\" ")?;
+    Some(Panic::with_stack(Form::JavaThread { is_main: thread == "main" }, message, first, rest))
+}
+
+/// The message of the cause that begins on this line.
+pub(crate) fn cause(line: &str) -> Option<&str> {
+    line.strip_prefix("Caused by: ")
+}
+
+pub(super) fn continues_record(line: &str) -> bool {
+    line.starts_with("Caused by") || line.starts_with("caused by")
+}
+
+/// Whether a line such as `... 3 more` stands for frames that were already printed.
+pub(super) fn is_omission(line: &str) -> bool {
+    line.trim_start().starts_with("... ")
+}
+
+/// The first two parts of a frame's package, such as `org.postgresql`.
+pub(crate) fn organization(frame: &str) -> Option<&str> {
+    let call = frame.trim_start().strip_prefix("at ").filter(|call| call.contains(".java:"))?;
+    Some(&call[..call.match_indices('.').nth(1)?.0])
+}

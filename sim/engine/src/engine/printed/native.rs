@@ -1,0 +1,49 @@
+//! What C and C++ programs print when they fail: failed assertions, the C library's complaints, and sanitizer findings.
+
+use super::panic::{Form, Panic, is_crash};
+use super::stack::place_in;
+
+/// Parts of the messages with which the C and C++ libraries report a mistake.
+pub(super) const CRASHES: [&str; 9] = [
+    "free(): ",
+    "malloc(): ",
+    "realloc(): ",
+    "munmap_chunk(): ",
+    "double free or corruption",
+    "corrupted size vs. prev_size",
+    "corrupted double-linked list",
+    " detected ***",
+    "instance of 'std::out_of_range'",
+];
+
+/// Parts of the frames that belong to the sanitizer itself.
+const SANITIZER_FRAMES: [&str; 4] = ["libsanitizer", "libasan", "compiler-rt", " in __"];
+
+pub(super) fn failed_assertion<'a>(first: &'a str, rest: &'a [&'a str]) -> Option<Panic<'a>> {
+    let start = first.find("Assertion `").or_else(|| first.find("Assertion failed: "))?;
+    Some(Panic { form: Form::Assertion, message: &first[start..], place: place_in(first), first, rest })
+}
+
+/// A finding's place is its first frame outside the sanitizer. It ends at its summary, because only a memory dump follows.
+pub(super) fn sanitizer_finding<'a>(first: &'a str, rest: &'a [&'a str]) -> Option<Panic<'a>> {
+    let (_, finding) =
+        first.split_once("==ERROR: ").filter(|(_, it)| it.starts_with("AddressSanitizer: "))?;
+    let message =
+        [" on ", " (", ": memory"].iter().fold(finding, |text, end| text.split(end).next().unwrap_or(text));
+    let rest = &rest[..rest.iter().position(|line| line.starts_with("SUMMARY: ")).unwrap_or(rest.len())];
+    let mut frames = rest.iter().filter(|line| line.trim_start().starts_with('#'));
+    let frame = frames.find(|frame| !SANITIZER_FRAMES.iter().any(|part| frame.contains(part)));
+    let place = frame.and_then(|frame| place_in(frame));
+    Some(Panic { form: Form::Sanitizer, message: message.trim_end_matches(':'), place, first: finding, rest })
+}
+
+/// Whether the C or C++ library printed this line because it is about to abort after a mistake. It prints no stack.
+pub(crate) fn announces_abort(line: &str) -> bool {
+    let starts =
+        ["free()", "malloc()", "realloc()", "munmap_chunk()", "double free", "corrupted", "***", "terminate"];
+    starts.iter().any(|start| line.starts_with(start)) && is_crash(line)
+}
+
+pub(super) fn is_first_frame(line: &str) -> bool {
+    line.trim_start().starts_with("#0 ")
+}

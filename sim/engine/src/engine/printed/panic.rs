@@ -1,0 +1,134 @@
+//! A panic or an exception, in the form that its runtime prints.
+
+use super::stack::{is_indented, place_in_stack};
+use super::{go, javascript, jvm, native, python, rust};
+
+pub(crate) struct Panic<'a> {
+    pub(crate) form: Form,
+    pub(crate) message: &'a str,
+    /// Such as `raft.py:12`.
+    pub(crate) place: Option<String>,
+    /// The line on which the panic begins.
+    pub(crate) first: &'a str,
+    /// Everything that was printed after that line.
+    pub(crate) rest: &'a [&'a str],
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Form {
+    Python,
+    Rust,
+    /// A failed `assert` in C or C++.
+    Assertion,
+    Go,
+    /// A line from Go's `log` package.
+    GoLog,
+    /// An exception that ended a Java thread.
+    JavaThread {
+        is_main: bool,
+    },
+    /// Any other Java or JavaScript exception.
+    Exception,
+    /// An AddressSanitizer finding.
+    Sanitizer,
+}
+
+/// The panics in these lines, from the last one to the first.
+pub(crate) fn panics<'a>(lines: &'a [&'a str]) -> impl Iterator<Item = Panic<'a>> {
+    (0..lines.len()).rev().filter_map(|start| Panic::at(&lines[start..]))
+}
+
+/// Whether a panic with this first line is a [crash](seaworthy_protocol::process_end::EndKind::Crash).
+pub(crate) fn is_crash(message: &str) -> bool {
+    let mut parts = go::CRASHES.iter().chain(&rust::CRASHES).chain(&native::CRASHES);
+    let name = message.split([':', ' ']).next().and_then(|name| name.rsplit('.').next());
+    let mut names = python::MISTAKES.iter().chain(&jvm::MISTAKES).chain(&javascript::MISTAKES);
+    parts.any(|part| message.contains(part))
+        || names.any(|known| Some(*known) == name) && !javascript::FAILED_FETCHES.contains(&message)
+}
+
+impl<'a> Panic<'a> {
+    /// The panic that begins on the first of these lines.
+    fn at(lines: &'a [&'a str]) -> Option<Self> {
+        let (&first, rest) = lines.split_first()?;
+        python::panic(first, rest)
+            .or_else(|| native::sanitizer_finding(first, rest))
+            .or_else(|| rust::panic(first, rest))
+            .or_else(|| native::failed_assertion(first, rest))
+            .or_else(|| go::last_log_line(first, rest))
+            .or_else(|| jvm::uncaught_exception(first, rest))
+            .or_else(|| go::panic(first, rest))
+            .or_else(|| javascript::exception(first, rest))
+    }
+
+    /// A panic whose place is in the stack below its first line.
+    pub(super) fn with_stack(form: Form, message: &'a str, first: &'a str, rest: &'a [&'a str]) -> Self {
+        Self { form, message, place: place_in_stack(rest), first, rest }
+    }
+
+    pub(crate) fn is_exception(&self) -> bool {
+        matches!(self.form, Form::Python | Form::JavaThread { .. } | Form::Exception)
+    }
+
+    /// Whether nothing but the panic's own stack follows it.
+    pub(crate) fn is_last_output(&self) -> bool {
+        let other_lines = |is_own: fn(&str) -> bool| {
+            self.rest.iter().filter(|line| !is_indented(line) && !is_own(line)).count()
+        };
+        match self.form {
+            // Python and Rust print the message on a line of its own.
+            Form::Python => other_lines(|_| false) == 1,
+            Form::Rust => other_lines(rust::follows_message) == 1,
+            Form::Go => self.rest.last().is_some_and(|line| go::may_end_stack(line)),
+            Form::JavaThread { .. } | Form::Exception => {
+                other_lines(|line| jvm::cause(line).is_some() || line.starts_with('}')) == 0
+            }
+            Form::Assertion | Form::GoLog | Form::Sanitizer => false,
+        }
+    }
+
+    /// The first line of the innermost exception that the program named as a cause. An exception that was merely being handled does
+    /// not count, because the mistake may be in its handler. `lines` are the lines in which the panic was found.
+    pub(crate) fn root_cause(&self, lines: &'a [&'a str]) -> Option<&'a str> {
+        if self.form == Form::Python {
+            let (link, before) = lines[..lines.len() - self.rest.len() - 1].split_last()?;
+            let cause = panics(before).next().filter(|_| python::links_cause(link))?;
+            return cause.root_cause(before).or(Some(cause.message));
+        }
+        self.rest.iter().rev().find_map(|line| jvm::cause(line.trim_start()).or(javascript::cause(line)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_mistake_is_told_from_a_panic_at_an_error() {
+        for message in [
+            "panic: runtime error: invalid memory address or nil pointer dereference",
+            "fatal error: concurrent map writes",
+            "called `Option::unwrap()` on a `None` value",
+            "attempt to subtract with overflow",
+            "AttributeError: 'NoneType' object has no attribute 'write'",
+            "java.lang.NullPointerException",
+            "TypeError: Cannot read properties of undefined (reading 'a')",
+            "free(): double free detected in tcache 2",
+            "*** stack smashing detected ***: terminated",
+        ] {
+            assert!(is_crash(message), "{message}");
+        }
+        for message in [
+            "panic: write /data/wal: no space left on device",
+            "panic: tocommit(5) is out of range [lastIndex(0)]",
+            "called `Result::unwrap()` on an `Err` value: Os { code: 5 }",
+            "OSError: [Errno 28] No space left on device",
+            "ValueError: no TypeError",
+            "TypeError: fetch failed",
+            "java.io.UncheckedIOException: java.io.IOException: Input/output error",
+            "Assertion `written == size' failed.",
+        ] {
+            assert!(!is_crash(message), "{message}");
+        }
+    }
+}

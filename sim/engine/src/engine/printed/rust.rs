@@ -1,0 +1,84 @@
+//! Rust's panics. The place comes first and the message below it. A backtrace follows only if the environment asks for one.
+
+use super::panic::{Form, Panic};
+use super::stack::{is_in_package, place_in};
+
+/// Parts of the messages with which the standard library reports a mistake.
+pub(super) const CRASHES: [&str; 14] = [
+    "called `Option::unwrap()` on a `None` value",
+    "index out of bounds: the len is",
+    "out of range for slice of length",
+    "slice index starts at",
+    "does not match destination slice length",
+    "is not a char boundary",
+    "no entry found for key",
+    " with overflow",
+    "attempt to divide by zero",
+    "with a divisor of zero",
+    "already borrowed",
+    "already mutably borrowed",
+    "null pointer dereference",
+    "misaligned pointer dereference",
+];
+
+/// Parts of the messages of panics that only pass an earlier panic on.
+const CONSEQUENCES: [&str; 5] =
+    ["Any { .. }", "PoisonError", "JoinError::Panic", "a scoped thread panicked", "that cannot unwind"];
+
+/// Part of the path of every file in the standard library.
+pub(super) const STANDARD_LIBRARY: &str = "/rustc/";
+
+const PANICKED_AT: &str = " panicked at ";
+
+pub(super) fn panic<'a>(first: &'a str, rest: &'a [&'a str]) -> Option<Panic<'a>> {
+    let message = rest.first().filter(|_| first.starts_with("thread '") && first.contains(PANICKED_AT))?;
+    Some(Panic { form: Form::Rust, message, place: place_in(first), first, rest })
+}
+
+pub(crate) fn is_consequence(message: &str) -> bool {
+    CONSEQUENCES.iter().any(|part| message.contains(part))
+}
+
+/// Whether the message of a panic is on the next line.
+pub(super) fn announces_message(line: &str) -> bool {
+    line.ends_with(':') && line.contains(PANICKED_AT)
+}
+
+/// Whether this is one of the unindented lines that the runtime prints after a panic's message.
+pub(super) fn follows_message(line: &str) -> bool {
+    line.starts_with("note: ") || line.starts_with("stack backtrace:")
+}
+
+/// `anyhow` writes the title of its backtrace with a capital letter.
+pub(super) fn continues_record(line: &str) -> bool {
+    line.starts_with("stack backtrace:") || line.starts_with("Stack backtrace:") || is_backtrace_hint(line)
+}
+
+pub(super) fn is_backtrace_hint(line: &str) -> bool {
+    line.starts_with("note: run with")
+}
+
+pub(super) fn begins_stack(line: &str) -> bool {
+    line.trim().eq_ignore_ascii_case("stack backtrace:")
+}
+
+pub(super) fn is_first_frame(line: &str) -> bool {
+    line.trim_start().starts_with("0: ")
+}
+
+/// The causes that `anyhow` lists below the first of these lines, if that line is their title.
+pub(super) fn listed_causes<'a>(lines: &[&'a str]) -> impl Iterator<Item = &'a str> {
+    let is_list = lines[0].trim() == "Caused by:";
+    lines[1..].iter().copied().take_while(move |line| is_list && line.starts_with(' '))
+}
+
+/// The functions of a backtrace that are not in a package, innermost first. Without debug information, a backtrace has no places.
+pub(crate) fn functions<'a>(stack: &[&'a str]) -> Option<Vec<&'a str>> {
+    let start = stack.iter().position(|line| begins_stack(line))?;
+    let functions = (start..stack.len()).filter_map(|at| {
+        let (number, function) = stack[at].split_once(": ")?;
+        let is_foreign = stack.get(at + 1).is_some_and(|place| is_in_package(place));
+        (number.trim().parse::<u32>().is_ok() && !is_foreign).then_some(function)
+    });
+    Some(functions.collect())
+}
