@@ -32,7 +32,9 @@ impl Shape {
     pub fn of(line: &[u8]) -> Self {
         let is_in_word = |byte: &u8| byte.is_ascii_alphanumeric() || *byte == b'_' || !byte.is_ascii();
         let (mut shape, mut previous) = (Self { punctuation: 0, words: 0 }, &line[..0]);
-        for piece in line.chunk_by(|one, next| is_in_word(one) == is_in_word(next)) {
+        // A language without spaces puts numbers right between its words.
+        let kind = |byte: &u8| (is_in_word(byte), byte.is_ascii());
+        for piece in line.chunk_by(|one, next| kind(one) == kind(next)) {
             if !is_in_word(&piece[0]) {
                 shape.punctuation = with_bytes(shape.punctuation, piece);
                 continue;

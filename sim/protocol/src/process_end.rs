@@ -36,6 +36,8 @@ pub struct ProcessEnd {
     pub signature: Box<Signature>,
     /// The templates of the lines that say why it has ended. `None` for a crash, which only its stack explains.
     pub templates: Option<Vec<String>>,
+    /// How 0.1.6 described this end, if that gave it another id.
+    pub former: Option<Box<ProcessEnd>>,
 }
 
 /// What tells a panic, a crash or an exit from others, also after an edit or a rebuild. So it has no line, no folder, and no word of

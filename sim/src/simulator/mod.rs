@@ -4,7 +4,7 @@ pub(crate) mod cpu_part;
 mod second_run;
 mod standbys;
 mod one_shots;
-mod standstill_logs;
+mod logs_of_failures;
 #[cfg(feature = "process")]
 mod survey_runs;
 pub(crate) mod skipped_starts;
@@ -128,7 +128,7 @@ impl Simulator {
     /// Runs `scenario`, which must be valid for the system, with the random numbers of `seed`.
     pub(crate) fn simulate(&self, scenario: &Scenario, seed: u64) -> RunReport {
         let (report, _) = self.simulate_with(scenario, Randomness::seeded(seed), seed, Options::default());
-        self.with_logs_of_standstill(scenario, report)
+        self.with_evidence_from_logs(scenario, report)
     }
 
     /// The same with [`Settings::hides_refusals`].
@@ -154,7 +154,7 @@ impl Simulator {
             ..self.settings(Options::default())
         };
         let (report, recording) = self.run_with_settings(scenario, Randomness::seeded(seed), seed, settings);
-        (self.with_logs_of_standstill(scenario, report), recording)
+        (self.with_evidence_from_logs(scenario, report), recording)
     }
 
     /// The same run, to verify determinism. A system in another process gets one process per node this time.

@@ -1,6 +1,7 @@
 //! What the world counts in a run, for its report and its expectations.
 
 use crate::base::fault::FaultKind;
+use crate::base::property::DiskFault;
 use crate::base::service::Tries;
 use crate::base::sorted_map::SortedMap;
 use crate::engine::report::{MessageCounts, OperationCounts, SdkUse};
@@ -31,7 +32,11 @@ impl Counts {
         *self.faults.get_or_default(kind) += 1;
     }
 
-    /// The same for a fault that was aimed at these nodes.
+    pub(crate) fn gravest_disk_fault(&self) -> Option<DiskFault> {
+        DiskFault::gravest(&|kind| self.faults.contains_key(kind))
+    }
+
+    /// Counts a fault that was aimed at these nodes.
     pub(crate) fn fault_at(&mut self, nodes: &[NodeId], kind: FaultKind) {
         self.fault(kind);
         nodes.iter().for_each(|node| *self.faults_of_nodes.get_or_default((*node, kind)) += 1);

@@ -4,7 +4,7 @@ use super::panic_signature::signature_of_text;
 use super::printed::is_crash;
 use super::printed::stack::place_of_panic;
 use super::printed_cause::templates_of_text;
-use crate::base::log_template::template;
+use crate::base::log_template::{DualTemplates, template};
 use crate::base::short_text::printable;
 use crate::interface::process_end::{EndKind, ProcessEnd};
 
@@ -23,8 +23,19 @@ pub(crate) impl ProcessEnd {
     fn of_exit(text: String) -> ProcessEnd {
         let place = common_words(text.lines().next().unwrap_or_default(), None);
         let signature = Box::new(signature_of_text(&text));
-        let (source_line, templates) = (place_of_panic(&text), Some(templates_of_text(&text)));
-        Self { kind: EndKind::Exit, signature, templates, source_line, text, place, code: None }
+        let source_line = place_of_panic(&text);
+        let templates = templates_of_text(&text);
+        Self {
+            kind: EndKind::Exit,
+            signature,
+            templates: None,
+            source_line,
+            text,
+            place,
+            code: None,
+            former: None,
+        }
+        .with_templates(templates)
     }
 
     /// A panic, of which only its message and its stack are known.
@@ -34,15 +45,25 @@ pub(crate) impl ProcessEnd {
             place.as_ref().and_then(|place| line.strip_suffix(&format!(" ({place})"))).unwrap_or(line);
         let kind = if is_crash(message) { EndKind::Crash } else { EndKind::Panic };
         let signature = Box::new(signature_of_text(&text));
+        let templates = templates_of_text(&text);
         Self {
             kind,
             signature,
-            templates: Some(templates_of_text(&text)),
+            templates: None,
             place: common_words(message, place.as_deref()),
             source_line: place,
             text,
             code: None,
+            former: None,
         }
+        .with_templates(templates)
+    }
+
+    /// Adds the templates, and notes how 0.1.6 described this end if it chose other ones.
+    fn with_templates(self, DualTemplates { current, released }: DualTemplates) -> ProcessEnd {
+        let former =
+            (current != released).then(|| Box::new(Self { templates: Some(released), ..self.clone() }));
+        Self { templates: Some(current), former, ..self }
     }
 }
 

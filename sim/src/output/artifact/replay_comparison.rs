@@ -90,7 +90,10 @@ impl Artifact {
             return false;
         };
         let has_same_words = match (saved.templates.0.as_ref().zip(new.templates.0.as_ref()), &new.message) {
-            (Some((before, now)), _) => before == now,
+            (Some((before, now)), _) => {
+                let former = new.former.0.as_ref().and_then(|former| former.evidence.templates.0.as_ref());
+                before == now || Some(before) == former
+            }
             _ if found.property != Property::NoPanic => return false,
             // A release up to 0.1.5 has saved no templates, and one up to 0.1.4 only a text that has the message somewhere.
             (None, Some(message)) => {

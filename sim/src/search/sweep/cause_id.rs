@@ -1,8 +1,8 @@
 //! The id of a cause, such as `no_panic-3fa91c07`. It is made from evidence alone, so it outlasts a rebuild, another folder and other
 //! words in a report. Users commit ids: a new part may only be hashed where it is present.
 //!
-//! A failure with templates has a second, coarser id: the one that 0.1.5 gives it. The two are never equal, so a listed id of a silent
-//! failure does not cover those that print something.
+//! When a release makes an id finer, the failure keeps the ids that earlier releases gave it, and listing any of them covers it. The id of
+//! 0.1.5 never equals that of a failure with templates, so a listed id of a silent failure does not cover those that print something.
 
 use super::{Failure, FailureCause};
 use crate::base::property::{Evidence, Property, PropertyExt};
@@ -30,59 +30,99 @@ const PLAIN_PANICS: [&str; 8] = [
 
 type Parts = Vec<(&'static str, Option<String>)>;
 
+/// What kind of failure an id stands for.
+#[derive(Clone, Copy)]
+enum Subject {
+    Expectation,
+    Violation(Property),
+}
+
 impl Failure {
     /// `None` for a run without a verdict: the simulator has panicked, or the run does not repeat.
     pub(crate) fn cause_id(&self, evidence: &Evidence) -> Option<String> {
         if let Some(rule) = evidence.rule.filter(|rule| rule.property == Property::SUSPECT) {
             return Some(suspect_id(rule, evidence));
         }
-        let (name, mut parts) = self.name_and_parts(evidence)?;
-        if let Some(templates) = &evidence.templates.0 {
-            parts.retain(|(key, _)| *key != "words");
-            parts.extend([("templates", Some(templates.join("\n"))), ("role", evidence.role.clone())]);
-            parts.push(("line", line_of_plain_panic(evidence)));
-        } else if is_wordless(&hashed(name, parts.clone())) {
-            parts.push(("text", Some(evidence.cause_of_panic().to_owned())));
+        let (name, mut parts) = parts_of_id(self.subject()?, evidence);
+        parts.push(("lasting_errors", evidence.lasting_cause()));
+        Some(hashed(name, parts))
+    }
+
+    /// The other ids that earlier releases gave this failure, the newest first.
+    pub(crate) fn older_ids(&self, evidence: &Evidence) -> Vec<String> {
+        let own = self.cause_id(evidence);
+        let (subject, evidence) = match (&evidence.former.0, self.subject()) {
+            (_, None) => return Vec::new(),
+            (Some(former), _) => (Subject::Violation(former.property), &former.evidence),
+            (None, Some(subject)) => (subject, evidence),
+        };
+        let releases = [parts_of_id(subject, evidence), parts_in_0_1_5(subject, evidence)];
+        let mut ids = Vec::from(releases.map(|(name, parts)| hashed(name, parts)));
+        ids.dedup();
+        ids.retain(|id| Some(id) != own.as_ref());
+        ids
+    }
+
+    /// Whether its id says no more than which rule was broken, and perhaps after which disk fault.
+    pub(super) fn has_id_of_rule_alone(&self, evidence: &Evidence) -> bool {
+        matches!(self.subject(), Some(Subject::Violation(property)) if property != Property::NoPanic)
+            && evidence.printed().is_none()
+            && evidence.lasting_cause().is_none()
+            && evidence.kind_of_fact.is_none()
+    }
+
+    fn subject(&self) -> Option<Subject> {
+        match &self.cause {
+            FailureCause::NotDeterministic(_) | FailureCause::Panic(_) => None,
+            FailureCause::Expectation(_) => Some(Subject::Expectation),
+            FailureCause::Violation(found) => Some(Subject::Violation(found.property)),
         }
-        Some(hashed(name, parts))
     }
+}
 
-    /// The id that 0.1.5 gives this failure.
-    pub(crate) fn former_cause_id(&self, evidence: &Evidence) -> Option<String> {
-        let (name, mut parts) = self.name_and_parts(evidence)?;
-        // That release notes no disk fault for a test command.
-        parts.retain(|(key, _)| *key != "disk_fault" || evidence.templates.0.is_none());
-        Some(hashed(name, parts))
+/// Everything but the lasting errors, which 0.1.6 did not know.
+fn parts_of_id(subject: Subject, evidence: &Evidence) -> (&'static str, Parts) {
+    let (name, mut parts) = common_parts(subject, evidence);
+    if let Some(templates) = &evidence.templates.0 {
+        parts.retain(|(key, _)| *key != "words");
+        parts.extend([("templates", Some(templates.join("\n"))), ("role", evidence.role.clone())]);
+        parts.push(("line", line_of_plain_panic(evidence)));
+    } else if is_wordless(&hashed(name, parts.clone())) {
+        parts.push(("text", Some(evidence.cause_of_panic().to_owned())));
     }
+    (name, parts)
+}
 
-    fn name_and_parts(&self, evidence: &Evidence) -> Option<(&'static str, Parts)> {
-        Some(match &self.cause {
-            FailureCause::NotDeterministic(_) | FailureCause::Panic(_) => return None,
-            FailureCause::Expectation(_) => {
-                let condition = evidence.condition.clone().or_else(|| evidence.expected.clone());
-                ("expectation", vec![("condition", condition)])
-            }
-            // Its rules only say why an end had no excuse.
-            FailureCause::Violation(found) if found.property == Property::NoPanic => {
-                let parts = match &evidence.signature {
-                    Some(signature) => parts_of_end(signature, evidence.exit_code),
-                    // The shards of releases up to 0.1.4 have none.
-                    None => vec![("text", Some(evidence.cause_of_panic().to_owned()))],
-                };
-                (found.property.name(), parts)
-            }
-            FailureCause::Violation(found) => {
-                let parts = vec![
-                    ("fact", evidence.kind_of_fact.clone()),
-                    ("never_written", evidence.never_written.then(String::new)),
-                    (
-                        "disk_fault",
-                        evidence.disk_fault.as_ref().map(|fault| serialized_name(fault).to_string()),
-                    ),
-                ];
-                (evidence.rule_name(found.property), parts)
-            }
-        })
+fn parts_in_0_1_5(subject: Subject, evidence: &Evidence) -> (&'static str, Parts) {
+    let (name, mut parts) = common_parts(subject, evidence);
+    // That release notes no disk fault for a test command.
+    parts.retain(|(key, _)| *key != "disk_fault" || evidence.templates.0.is_none());
+    (name, parts)
+}
+
+fn common_parts(subject: Subject, evidence: &Evidence) -> (&'static str, Parts) {
+    match subject {
+        Subject::Expectation => {
+            let condition = evidence.condition.clone().or_else(|| evidence.expected.clone());
+            ("expectation", vec![("condition", condition)])
+        }
+        // Its rules only say why an end had no excuse.
+        Subject::Violation(Property::NoPanic) => {
+            let parts = match &evidence.signature {
+                Some(signature) => parts_of_end(signature, evidence.exit_code),
+                // The shards of releases up to 0.1.4 have none.
+                None => vec![("text", Some(evidence.cause_of_panic().to_owned()))],
+            };
+            (Property::NoPanic.name(), parts)
+        }
+        Subject::Violation(property) => {
+            let parts = vec![
+                ("fact", evidence.kind_of_fact.clone()),
+                ("never_written", evidence.never_written.then(String::new)),
+                ("disk_fault", evidence.disk_fault.as_ref().map(|fault| serialized_name(fault).to_string())),
+            ];
+            (evidence.rule_name(property), parts)
+        }
     }
 }
 

@@ -3,6 +3,7 @@
 use super::{Failure, FailureCause, Outcome, Summary};
 use crate::base::property::{Evidence, Property};
 use crate::base::shared_sort::SharedSort;
+use crate::base::short_text::printable;
 use crate::base::sorted_map::SortedMap;
 use crate::engine::report::{
     FoundViolationExt, RunReportExt, WithEvidence, evidence_of_panic, kind_of_panic,
@@ -10,6 +11,9 @@ use crate::engine::report::{
 use seaworthy_history::workloads::Rule;
 use serde::Serialize;
 use std::borrow::Cow;
+
+/// How many characters of the lasting errors fit into the title of a cause.
+const LASTING_ERROR_MAX: usize = 300;
 
 /// The failures that have the same cause.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -36,6 +40,9 @@ pub(crate) struct CauseGroup {
     /// What tells it from other wrong answers by that rule, such as `after a failed sync`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) after: Option<String>,
+    /// The patterns of the lasting errors that tell it from other failures with the same name.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    lasting_error: Option<String>,
     /// The violated property.
     property: Option<Property>,
     /// The file and the line of a panic.
@@ -81,7 +88,8 @@ impl CauseGroup {
             format!("{}: {printed}", self.rule.map_or_else(|| property.to_string(), str::to_owned))
         });
         let name = name.as_deref().or(self.rule).unwrap_or(&self.name);
-        Vec::from_iter([name].into_iter().chain(self.after.as_deref())).join(" ")
+        let title = Vec::from_iter([name].into_iter().chain(self.after.as_deref())).join(" ");
+        with_lasting_error(title, self.lasting_error.as_deref())
     }
 }
 
@@ -95,7 +103,8 @@ impl Failure {
     pub(crate) fn notice(&self, evidence: &Evidence) -> String {
         let name = evidence.rule.map_or_else(|| self.short_name(), |rule| rule.name.to_owned());
         let after = evidence.circumstances().map_or_else(String::new, |words| format!(" {words}"));
-        format!("{} seed {} fails: {name}{after}", self.argument, self.seed)
+        let notice = format!("{} seed {} fails: {name}{after}", self.argument, self.seed);
+        with_lasting_error(notice, evidence.lasting_cause().as_deref())
     }
 
     /// What failures with the same cause have in common: what shrinking keeps of a violation and the circumstances of a wrong
@@ -106,7 +115,8 @@ impl Failure {
             FailureCause::Violation(found) if evidence.printed().is_some() => found.printed_cause(evidence),
             _ => self.cause_name(evidence),
         };
-        format!("{name}\n{}\n{:?}", evidence.functions().join("\n"), evidence.disk_fault)
+        let lasting = evidence.lasting_cause().unwrap_or_default();
+        format!("{name}\n{}\n{:?}\n{lasting}", evidence.functions().join("\n"), evidence.disk_fault)
     }
 
     fn cause_name(&self, evidence: &Evidence) -> String {
@@ -121,6 +131,14 @@ impl Failure {
                 format!("{}: {}", self.argument, evidence.expected.as_deref().unwrap_or_default())
             }
         }
+    }
+}
+
+/// Appends a failure's [lasting errors](Evidence::lasting_cause) to a line that describes it.
+pub(super) fn with_lasting_error(line: String, error: Option<&str>) -> String {
+    match error {
+        Some(error) => format!("{line}; lasting error: {}", printable(error, LASTING_ERROR_MAX)),
+        None => line,
     }
 }
 
@@ -215,6 +233,7 @@ impl Summary {
                 explanation: self.explanations.get(&smallest.run_key()).cloned(),
                 rule,
                 after,
+                lasting_error: evidence.lasting_cause(),
                 steps: self.steps_of(smallest),
                 failures: runs.iter().map(|(.., position)| *position).collect(),
             }

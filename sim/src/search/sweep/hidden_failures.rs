@@ -37,10 +37,19 @@ pub(crate) fn behind_assertion(simulator: &Simulator, source: &Source, first: &O
         {
             let property = found.property.name().to_owned();
             let headline = failure.headline_from(&outcome.evidence());
-            let former_id = failure.former_cause_id(&outcome.evidence()).filter(|id| *id != cause);
+            let mut older_ids = failure.older_ids(&outcome.evidence());
+            let former_id = older_ids.pop();
             failures.insert(
                 cause,
-                HiddenFailure { property, seed, headline, command: command.clone(), runs: 1, former_id },
+                HiddenFailure {
+                    property,
+                    seed,
+                    headline,
+                    command: command.clone(),
+                    runs: 1,
+                    former_id,
+                    older_ids,
+                },
             );
         }
         let Some(next) = false_assertion(&outcome) else { break };
@@ -62,7 +71,12 @@ impl Summary {
     pub(crate) fn hidden_failures(&self) -> impl Iterator<Item = (&String, &HiddenFailure)> {
         let all = self.reached.internal().sdk.iter().flat_map(|sdk| &sdk.hidden_failures);
         all.filter(|(id, hidden)| {
-            !hidden.former_id.iter().chain([*id]).any(|id| matches(&self.known_causes, id))
+            !hidden
+                .former_id
+                .iter()
+                .chain(&hidden.older_ids)
+                .chain([*id])
+                .any(|id| matches(&self.known_causes, id))
         })
     }
 }

@@ -2,9 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
 
-/// So many forms of a cause are kept, the first in their order.
-const FORMS_MAX: usize = 30;
+/// How many forms of a cause are kept. The first ones by id stay, so that shards keep the same ones as the whole sweep.
+pub(super) const FORMS_MAX: usize = 30;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct KnownCause {
@@ -15,18 +16,24 @@ pub(crate) struct KnownCause {
     /// Those of their panics. An id has no line, so it may cover several.
     pub(crate) places: BTreeSet<String>,
     pub(crate) shortest: Option<KnownRun>,
-    /// Sorted by their ids and texts. Empty for a cause without a message.
+    /// Sorted by their ids and texts. Releases up to 0.1.6 stored none for a cause without a message.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) forms: Vec<Form>,
+    /// Whether there were more than [`FORMS_MAX`] forms.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) has_more_forms: bool,
 }
 
 /// The runs of a listed cause that look alike.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Form {
-    /// It differs from the listed id if that is one of 0.1.5.
+    /// It differs from the listed id if that one comes from an earlier release.
     pub(super) id: String,
-    /// The templates of what these runs have printed.
+    /// The templates of what these runs have printed, or else the rule that they broke.
     pub(super) text: String,
+    /// Whether the id is made from nothing but a rule and a disk fault, so that it fits unrelated bugs too.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) from_rule_alone: bool,
     pub(super) runs: u64,
     pub(super) shortest: KnownRun,
 }
@@ -36,6 +43,9 @@ pub(crate) struct KnownRun {
     pub(super) steps: u64,
     pub(crate) argument: String,
     pub(crate) seed: u64,
+    /// The folder in which the run was saved, if it was.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) artifact: Option<PathBuf>,
 }
 
 impl KnownCause {
@@ -59,7 +69,8 @@ impl KnownCause {
                 }
                 Err(at) => self.forms.insert(at, form.clone()),
             }
-            self.forms.truncate(FORMS_MAX);
         }
+        self.has_more_forms |= other.has_more_forms || FORMS_MAX < self.forms.len();
+        self.forms.truncate(FORMS_MAX);
     }
 }

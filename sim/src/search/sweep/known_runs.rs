@@ -2,6 +2,7 @@
 //! summary stays small however frequent the cause is.
 
 use super::cause_id::is_wordless;
+use super::causes::with_lasting_error;
 use super::checks::violated_names;
 use super::known_cause::{Form, KnownCause, KnownRun};
 use super::{Failure, KnownFile, Outcome, Source, Summary, Tally};
@@ -23,7 +24,7 @@ impl KnownFile {
     /// One for each listed id that matches nothing, with the ids of those `failures` that it has matched in 0.1.5.
     pub(crate) fn warnings(&self, failures: &[WithEvidence<Failure>]) -> Vec<String> {
         let warning = |id: &String| {
-            let matched = failures.iter().filter(|it| it.former_cause_id(&it.evidence).as_ref() == Some(id));
+            let matched = failures.iter().filter(|it| it.older_ids(&it.evidence).contains(id));
             let new = BTreeSet::from_iter(matched.filter_map(|it| it.cause_id(&it.evidence)));
             let advice = match new.len() {
                 0 => "Delete its line".to_owned(),
@@ -39,10 +40,21 @@ impl KnownFile {
 }
 
 impl Failure {
-    /// Its id if that is `listed`, or else its id of 0.1.5 if that is.
+    /// The finest of its current and older ids that is `listed`.
     fn id_in<T>(&self, listed: &BTreeMap<String, T>, evidence: &Evidence) -> Option<String> {
-        let ids = [self.cause_id(evidence), self.former_cause_id(evidence)];
-        ids.into_iter().flatten().find(|id| matches(listed, id))
+        self.cause_id(evidence).into_iter().chain(self.older_ids(evidence)).find(|id| matches(listed, id))
+    }
+
+    /// Describes how the run failed, in words that all runs of one form share.
+    fn form_text(&self, evidence: &Evidence) -> String {
+        let text = evidence.printed().or_else(|| evidence.message.clone());
+        let text = text.or_else(|| evidence.templates.0.as_ref().map(|_| "nothing is printed".to_owned()));
+        let text = text.unwrap_or_else(|| match self.cause.violation() {
+            Some(found) => evidence.rule_name(found.property).to_owned(),
+            None => self.short_name(),
+        });
+        let text = evidence.circumstances().iter().fold(text, |text, after| text + " " + after);
+        with_lasting_error(text, evidence.lasting_cause().as_deref())
     }
 }
 
@@ -54,17 +66,19 @@ pub(super) fn matches<T>(listed: &BTreeMap<String, T>, id: &str) -> bool {
 impl KnownCause {
     fn of_run(failure: &Failure, evidence: &Evidence, steps: u64) -> Self {
         let names = failure.cause.violation().into_iter().flat_map(|found| violated_names(found, evidence));
-        let shortest = KnownRun { steps, argument: failure.argument.clone(), seed: failure.seed };
+        let shortest = KnownRun {
+            steps,
+            argument: failure.argument.clone(),
+            seed: failure.seed,
+            artifact: failure.artifact.clone(),
+        };
         let mut cause = Self { runs: 1, shortest: Some(shortest.clone()), ..Self::default() };
         cause.violated.extend(names.map(|name| (name.to_owned(), 1)));
         cause.places.extend(evidence.place.clone());
-        let text = evidence.printed().or_else(|| evidence.message.clone());
-        let text = text.or_else(|| evidence.templates.0.as_ref().map(|_| "nothing is printed".to_owned()));
-        let text =
-            text.map(|text| evidence.circumstances().iter().fold(text, |text, after| text + " " + after));
-        cause.forms.extend(failure.cause_id(evidence).zip(text).map(|(id, text)| Form {
+        cause.forms.extend(failure.cause_id(evidence).map(|id| Form {
             id,
-            text,
+            text: failure.form_text(evidence),
+            from_rule_alone: failure.has_id_of_rule_alone(evidence),
             runs: 1,
             shortest,
         }));

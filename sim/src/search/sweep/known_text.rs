@@ -1,10 +1,14 @@
 //! A listed cause for people, with each form of the failures that its id covers.
 
 use super::cause_id::is_wordless;
-use super::known_cause::{Form, KnownCause};
+use super::known_cause::{Form, KnownCause, KnownRun};
 use super::replay_command;
+use crate::base::program::program;
+use crate::base::safe_text::path_argument;
 use crate::base::short_text::printable;
 use crate::scenarios::message_wording::count;
+#[cfg(feature = "system-cli")]
+use {super::known_cause::FORMS_MAX, crate::engine::report::Gap};
 
 const REASON_MAX: usize = 300;
 const LINE_MAX: usize = 600;
@@ -24,32 +28,55 @@ impl KnownCause {
         (self.runs == 0).then(|| if is_wordless(id) { "matches nothing" } else { "did not appear" })
     }
 
-    /// Lines with each form and the command for its shortest run. There are none if the runs look alike and `id` is their own.
+    /// Lines that say why `id` may be too coarse to tell bugs apart, followed by each form and the command for its shortest run.
+    /// There are none if the id is specific and all of its runs look alike.
     pub(crate) fn lines_of_forms(&self, id: &str) -> Vec<String> {
-        let is_former = self.forms.iter().any(|form| form.id != id);
-        let title = match self.forms.len() {
-            _ if is_former => {
-                "This id of 0.1.5 may cover several bugs. Replace it with the ids of those that you know:"
+        let is_older = self.forms.iter().any(|form| form.id != id);
+        let title = match self.forms.as_slice() {
+            _ if is_older => {
+                "This id is too coarse: it may cover several bugs. Replace it with the ids of those that you know:"
             }
-            0 | 1 => return Vec::new(),
-            _ => "It covers failures that look different. Check that they are one bug:",
+            [form] if form.from_rule_alone => {
+                return vec!["This id is coarse: it is made from a rule alone, so it also hides other bugs that break that rule.".to_owned()];
+            }
+            [] | [_] => return Vec::new(),
+            _ => {
+                "This id may be too coarse: it covers failures that look different. Check that they are one bug:"
+            }
         };
         let mut lines = vec![title.to_owned()];
-        for Form { id, text, runs, shortest } in &self.forms {
-            let id = if is_former { format!("{id} ") } else { String::new() };
+        for Form { id, text, runs, shortest, .. } in &self.forms {
+            let id = if is_older { format!("{id} ") } else { String::new() };
             lines.push(printable(&format!("{id}in {}: {text}", count(*runs, "run")), LINE_MAX));
-            lines.push(printable(
-                &format!("  {}", replay_command(&shortest.argument, shortest.seed)),
-                LINE_MAX,
-            ));
+            lines.push(printable(&format!("  {}", shortest.replay_command()), LINE_MAX));
         }
         let others = self.forms.iter().fold(self.runs, |rest, form| rest.saturating_sub(form.runs));
-        lines.extend((0 < others).then(|| format!("and {} in other forms", count(others, "run"))));
+        lines.extend((0 < others).then(|| {
+            format!("and {} in other forms, which are neither listed nor saved", count(others, "run"))
+        }));
         lines
+    }
+
+    /// Reports the forms that did not fit into the list.
+    #[cfg(feature = "system-cli")]
+    pub(crate) fn gap(&self, id: &str) -> Option<Gap> {
+        self.has_more_forms.then(|| Gap {
+            what: format!("the known cause {id} has more than {FORMS_MAX} forms, and the rest were neither listed nor saved"),
+            remedy: "Replace it with finer ids, or sweep without it to see every failure.".to_owned(),
+        })
     }
 
     /// Its line, and below it those of its forms.
     pub(crate) fn text(&self, id: &str) -> String {
         self.lines_of_forms(id).iter().fold(self.line(id), |text, line| text + "\n  " + line)
+    }
+}
+
+impl KnownRun {
+    pub(crate) fn replay_command(&self) -> String {
+        match &self.artifact {
+            Some(folder) => format!("{} replay {}", program(), path_argument(folder)),
+            None => replay_command(&self.argument, self.seed),
+        }
     }
 }

@@ -45,6 +45,8 @@ mod known_cause;
 mod known_text;
 mod known_runs;
 #[cfg(feature = "system-cli")]
+mod known_examples;
+#[cfg(feature = "system-cli")]
 mod hidden_failures;
 #[cfg(feature = "system-cli")]
 mod failures_by_cause;
@@ -83,6 +85,8 @@ pub(crate) use features::{
 #[cfg(feature = "system-cli")]
 pub(crate) use hidden_failures::behind_assertion;
 pub(crate) use known_cause::KnownCause;
+#[cfg(feature = "system-cli")]
+pub(crate) use known_examples::KnownExamples;
 pub(crate) use known_file::KnownFile;
 #[cfg(feature = "system-cli")]
 pub(crate) use limits::{Limits, NumberedRuns};

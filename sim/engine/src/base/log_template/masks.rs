@@ -1,8 +1,9 @@
 //! Puts `#` for what varies in a text: times, numbers, addresses, ids, keys and values.
 
 use super::names::{DATA_NAMES, PROGRAM_QUALIFIERS, without_names};
+use super::telling_words::{is_identifier, is_non_latin, with_non_latin_words};
 use super::varying_words::{is_hexadecimal, lasting_part};
-use super::{Context, is_among};
+use super::{Context, Masks, is_among};
 use seaworthy_protocol::log_lines::{CODE_DIGITS_MAX, CODE_NAMES};
 
 /// The extensions by which a word is the name of a source file.
@@ -24,15 +25,19 @@ const AFTER_KEYS: &str =
 /// The most bytes of an item of a list.
 const ITEM_MAX: usize = 80;
 
-pub(super) fn masked(text: &str, context: Context<'_>) -> String {
-    let text = without_folders_and_mail(text);
+pub(super) fn masked(text: &str, context: Context<'_>, masks: Masks) -> String {
+    let text = without_folders_and_mail(text, masks);
     let (mut result, mut rest, mut before) = (String::new(), text.as_str(), ["", ""]);
     while let Some(start) = rest.find(is_in_word) {
         let (gap, from_word) = rest.split_at(start);
         let (text, after) = from_word.split_at(length_of_word(from_word));
         let word = Word { before, gap, text, after, follows_mask: result.ends_with('#') };
         let (lasting, value) = (word.lasting_part(), word.data_after());
-        if lasting.is_empty() {
+        if let Some(kept) =
+            word.telling_part().filter(|_| masks == Masks::Current && lasting.len() < text.len())
+        {
+            result.extend([gap, &kept]);
+        } else if lasting.is_empty() {
             push_mask(&mut result, gap);
         } else {
             result.extend([gap, lasting, if lasting.len() < text.len() { "#" } else { "" }]);
@@ -44,7 +49,7 @@ pub(super) fn masked(text: &str, context: Context<'_>) -> String {
         }
     }
     result.push_str(rest);
-    let result = without_repeated_items(&without_names(&result, context));
+    let result = without_repeated_items(&without_names(&result, context, masks));
     ["[]", "['#']", "[\"#\"]"].iter().fold(result, |text, list| text.replace(list, "[#]"))
 }
 
@@ -71,6 +76,22 @@ impl<'a> Word<'a> {
         } else {
             lasting_part(self.text)
         }
+    }
+
+    /// What must stay of a word that looks as if it varied, or `None` if nothing must.
+    fn telling_part(&self) -> Option<String> {
+        if self.is_named_user() {
+            None
+        } else if self.text.contains(is_non_latin) {
+            Some(with_non_latin_words(self.text))
+        } else {
+            (is_identifier(self.text) && !self.is_part_of_value()).then(|| self.text.to_owned())
+        }
+    }
+
+    /// As in `no cart for user ann`.
+    fn is_named_user(&self) -> bool {
+        self.gap == " " && self.before[0] == "for" && is_among(self.before[1], "key user customer tenant")
     }
 
     fn is_error_code(&self) -> bool {
@@ -103,9 +124,7 @@ impl<'a> Word<'a> {
         let is_joined = self.follows_mask && ["-", ":", "::"].contains(&self.gap)
             || is_hexadecimal(next) && 4 <= next.len() && 4 <= self.text.len();
         self.follows_mask && self.gap == " " && is_among(self.text, UNITS)
-            || self.gap == " "
-                && self.before[0] == "for"
-                && is_among(self.before[1], "key user customer tenant")
+            || self.is_named_user()
             || self.follows_mask && is_random(self.before[1]) && ["-", "_"].contains(&self.gap)
             || is_joined && is_hexadecimal(self.text)
             || self.gap == "_" && self.before.into_iter().all(is_number) && 12 <= self.text.len()
@@ -161,12 +180,18 @@ fn last_part(name: &str) -> &str {
 }
 
 /// Of a path that differs between machines, only the last name stays. Other paths tell bugs apart, as `/data/wal` and `/data/index` do.
-fn without_folders_and_mail(text: &str) -> String {
+fn without_folders_and_mail(text: &str, masks: Masks) -> String {
     let is_end = |c: char| c.is_whitespace() || "\"'`()[]{}<>=,;".contains(c);
     String::from_iter(text.split_inclusive(is_end).flat_map(|piece| {
         let (word, end) = piece.split_at(piece.trim_end_matches(is_end).len());
         let domain = word.split_once('@').map_or("", |(_, domain)| domain);
-        if !word.contains(['/', ':']) && domain.contains('.') && domain.ends_with(char::is_alphabetic) {
+        // In a language without spaces, the words around an address would be masked along with it.
+        let is_sentence = masks == Masks::Current && word.contains(is_non_latin);
+        if !is_sentence
+            && !word.contains(['/', ':'])
+            && domain.contains('.')
+            && domain.ends_with(char::is_alphabetic)
+        {
             return ["#", end];
         }
         let Some(path) = word.trim_start_matches("file://").strip_prefix('/') else { return [word, end] };

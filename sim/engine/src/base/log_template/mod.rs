@@ -1,7 +1,7 @@
 //! Turns a line of a log into its **template**: the line without what varies between two runs of the same code.
 //!
-//! Ids of causes are made from templates, and users commit ids. So a change that gives a line another template needs an upgrade
-//! step. A word stays unless it is known to vary, because a mask too many can merge two bugs.
+//! Ids of causes are made from templates, and users commit ids. So a change that gives a line another template must leave
+//! the [released masks](Masks::Released) as they are. A word stays unless it is known to vary, because a mask too many can merge two bugs.
 
 mod level;
 mod fields;
@@ -9,6 +9,7 @@ mod header;
 mod masks;
 mod names;
 mod varying_words;
+mod telling_words;
 
 pub use level::Level;
 pub(crate) use masks::SOURCE_EXTENSIONS;
@@ -42,6 +43,34 @@ pub enum Context<'a> {
     },
 }
 
+/// Which version of the masks to apply.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Masks {
+    Current,
+    /// The masks of 0.1.6, which also hide some identifiers and non-Latin words. They only serve to match that release's ids.
+    Released,
+}
+
+/// The templates that explain a failure, along with those that 0.1.6 chose for it.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct DualTemplates {
+    pub(crate) current: Vec<String>,
+    pub(crate) released: Vec<String>,
+}
+
+impl DualTemplates {
+    pub(crate) fn of(templates: impl Fn(Masks) -> Vec<String>) -> Self {
+        Self { current: templates(Masks::Current), released: templates(Masks::Released) }
+    }
+
+    /// Puts a fixed line before the templates.
+    pub(crate) fn after(mut self, line: &str) -> Self {
+        self.current.insert(0, line.to_owned());
+        self.released.insert(0, line.to_owned());
+        self
+    }
+}
+
 /// See [`LogLine::template`].
 pub fn template(line: &str) -> String {
     LogLine::read(line).template
@@ -50,11 +79,11 @@ pub fn template(line: &str) -> String {
 impl LogLine {
     /// Reads JSON, logfmt or plain text, which may end with JSON.
     pub fn read(line: &str) -> Self {
-        Self::read_in(Context::None, line)
+        Self::read_in(Context::None, Masks::Current, line)
     }
 
-    pub fn read_in(context: Context<'_>, line: &str) -> Self {
-        let masked = |text: &str| masks::masked(text, context);
+    pub fn read_in(context: Context<'_>, masks: Masks, line: &str) -> Self {
+        let masked = |text: &str| masks::masked(text, context, masks);
         let line = without_colors(&line[..line.floor_char_boundary(READ_BYTES_MAX)]);
         let (text, Fields { level, message, others, inner_lines }) = Fields::at_end_of(line.trim());
         let (level_in_text, words) = header::without_times_and_threads(text);

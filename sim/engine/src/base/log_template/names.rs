@@ -1,6 +1,7 @@
 //! Masks the names of data, such as keys, users and hosts. Their spelling does not show what they are, but their surroundings often do.
 
-use super::{Context, is_among};
+use super::telling_words::is_non_latin;
+use super::{Context, Masks, is_among};
 
 /// What follows one of these in quotes or after `=` is data, as in `user "ann"` and `requestId=qwerty`.
 pub(super) const DATA_NAMES: &str = "id ids uid uuid key keys value val user username email customer account tenant owner sku session token \
@@ -19,7 +20,7 @@ const PROGRAM_NAMES: &str = "unsupported attribute property reading method funct
 const PREPOSITIONS: &str = "from to on by with for at of and";
 
 /// `text` has its other masks.
-pub(super) fn without_names(text: &str, context: Context<'_>) -> String {
+pub(super) fn without_names(text: &str, context: Context<'_>, masks: Masks) -> String {
     let (mut result, mut rest) = (String::new(), text);
     while let Some(first) = rest.chars().next() {
         let name = match first {
@@ -31,7 +32,10 @@ pub(super) fn without_names(text: &str, context: Context<'_>) -> String {
             _ if is_in_name(first) => bare_name(&result, rest, context).map(|length| (0, length)),
             _ => None,
         };
-        match name {
+        // These rules take any text without spaces for one name, but in Chinese or Japanese that can be the whole error.
+        let is_latin =
+            |(marks, length): &(usize, usize)| !rest[*marks..marks + length].contains(is_non_latin);
+        match name.filter(|name| masks == Masks::Released || is_latin(name)) {
             Some((marks, length)) => {
                 let (inner, after) = rest.split_at(length + 2 * marks);
                 result.extend([&inner[..marks], "#", &inner[marks + length..]]);

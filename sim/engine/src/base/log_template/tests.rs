@@ -78,6 +78,10 @@ fn what_varies_between_runs_is_masked() {
         ("cannot put \"{}\"", &["carts/red", "stock:blue", "job-7"]),
         ("key \"a\" has \"{}\"", &["on", "off"]),
         ("still held: {}", &["[]", "['red']", "['red', 'blue']"]),
+        ("第{}条索引已损坏", &["7", "12", "550e8400"]),
+        ("耗时{}后失败", &["12µs", "7ms"]),
+        ("no cart user={}", &["张三", "ann"]),
+        ("{} has no cart", &["TestUser17", "TestUser4"]),
         ("thread '{}' has ended", &["main", "tokio-runtime-worker"]),
     ];
     for (form, values) in groups {
@@ -117,10 +121,43 @@ fn what_tells_bugs_apart_stays() {
         ("cannot open '{}'", "journal.db", "index.db"),
         ("got {}", "ErrNoKey", "ErrNoTx"),
         ("{}: nichts", "空间不足", "文件损坏"),
+        ("FATAL {}", "第7条索引已损坏", "第7条日志已丢失"),
+        ("FATAL {}", "스냅샷7손상", "로그7손상"),
+        ("cannot send to={}", "第-3条索引", "第-3条日志"),
+        ("{}ann@example.org", "无法发送到", "无法找到"),
+        ("replay failed: {}", "ErrBadCRC", "ErrNoWAL"),
+        ("replay failed: {}", "ErrBadCRC32", "ErrBadCRC64"),
+        ("{} has failed", "TestE2ELogin", "TestS3Upload"),
+        ("{} has failed", "getUserByID", "getCartByID"),
+        ("got {}", "S3Error", "EC2Error"),
         (&long, "early", "late"),
     ];
     for (form, one, other) in pairs {
         assert_ne!(template(&form.replacen("{}", one, 1)), template(&form.replacen("{}", other, 1)));
+    }
+}
+
+#[test]
+fn the_released_masks_still_hide_what_0_1_6_hid() {
+    for (line, released, current) in [
+        ("FATAL 第7条索引已损坏", "FATAL #", "FATAL 第#条索引已损坏"),
+        ("replay failed: ErrBadCRC", "replay failed: #", "replay failed: ErrBadCRC"),
+    ] {
+        assert_eq!(LogLine::read_in(Context::None, Masks::Released, line).template, released);
+        assert_eq!(template(line), current);
+    }
+}
+
+#[test]
+fn a_random_id_is_hardly_ever_taken_for_an_identifier() {
+    const ALPHABET: &[u8] = b"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789";
+    for length in [8, 12, 20] {
+        let id = |number: u64| {
+            let hash = |at: u64| xxhash_rust::xxh3::xxh3_64(&(number * 100 + at).to_le_bytes()) as usize;
+            String::from_iter((0..length).map(|at| char::from(ALPHABET[hash(at) % ALPHABET.len()])))
+        };
+        let mistaken = Vec::from_iter((0..10_000).map(id).filter(|id| telling_words::is_identifier(id)));
+        assert!(mistaken.len() <= 100, "{}: {mistaken:?}", mistaken.len());
     }
 }
 

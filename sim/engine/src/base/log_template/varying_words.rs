@@ -85,6 +85,6 @@ fn is_camel_case(word: &str) -> bool {
         && bytes.array_windows().all(|[one, next]| one.is_ascii_lowercase() || next.is_ascii_lowercase())
 }
 
-fn longest_consonants(word: &str) -> usize {
+pub(super) fn longest_consonants(word: &str) -> usize {
     word.split(|c: char| "aeiouyAEIOUY".contains(c)).map(str::len).max().unwrap_or(0)
 }

@@ -46,6 +46,9 @@ pub struct Evidence {
     /// The operations whose answers contradict each other. The first one has the wrong answer.
     #[serde(skip)]
     pub operations: Vec<OperationId>,
+    /// The operations whose answers first showed that something was wrong. Empty if that only became clear with the violation.
+    #[serde(skip)]
+    pub first_signs: Vec<OperationId>,
     /// In the standstill of a server, the last operation that has had no answer.
     #[serde(skip)]
     pub unanswered: Option<OperationId>,
@@ -76,6 +79,50 @@ pub struct Evidence {
     /// The key of two facts that differ, with `#` for what varies: `the leader of term #`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub kind_of_fact: Option<String>,
+    /// Whether the nodes' logs can add to this evidence. Hosts only send their logs in a recorded run.
+    #[serde(skip)]
+    pub depends_on_logs: bool,
+    /// The errors that nodes were still logging when the run failed, sorted by their patterns.
+    #[serde(skip_serializing_if = "Uncompared::is_default")]
+    pub lasting_errors: Uncompared<Vec<LastingError>>,
+    /// How 0.1.6 described this failure, if that differs in more than the lasting errors. Its id keeps matching.
+    #[serde(skip_serializing_if = "Uncompared::is_default")]
+    pub former: Uncompared<Option<Box<FormerFailure>>>,
+}
+
+/// A failure as release 0.1.6 would have reported it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FormerFailure {
+    pub property: Property,
+    pub evidence: Evidence,
+}
+
+/// An error that a node kept logging after the faults had ended, until the run failed.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LastingError {
+    /// The node's role, if the system has roles.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub role: Option<String>,
+    /// The error's template, with the way in which a connection failed masked too.
+    pub pattern: String,
+    /// The template of its last occurrence.
+    pub template: String,
+}
+
+/// Evidence that can depend on the logs. Like [`Templates`], it is ignored when two reports are compared.
+#[derive(Clone, Debug, Default, Eq, Serialize, Deserialize)]
+pub struct Uncompared<T>(pub T);
+
+impl<T: Default + PartialEq> Uncompared<T> {
+    fn is_default(&self) -> bool {
+        self.0 == T::default()
+    }
+}
+
+impl<T> PartialEq for Uncompared<T> {
+    fn eq(&self, _: &Self) -> bool {
+        true
+    }
 }
 
 /// The templates of the printed lines that say why a process has ended, a test command has failed, or a server stands still.
@@ -98,7 +145,7 @@ impl PartialEq for Templates {
 }
 
 /// The gravest comes first.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum DiskFault {
     Damage,
@@ -123,6 +170,7 @@ impl Evidence {
         condition: None,
         expected: None,
         operations: Vec::new(),
+        first_signs: Vec::new(),
         unanswered: None,
         orders: Vec::new(),
         cycle: Vec::new(),
@@ -133,6 +181,9 @@ impl Evidence {
         never_written: false,
         disk_fault: None,
         kind_of_fact: None,
+        depends_on_logs: false,
+        lasting_errors: Uncompared(Vec::new()),
+        former: Uncompared(None),
     };
 
     /// Whether a rule is broken after which a run can go on, so that the command `harm` takes it.
@@ -154,6 +205,18 @@ impl Evidence {
     pub fn printed(&self) -> Option<String> {
         let templates = self.templates.0.as_ref().filter(|templates| !templates.is_empty())?.join(" | ");
         Some(self.role.as_ref().map_or_else(String::new, |role| format!("{role}: ")) + &templates)
+    }
+
+    /// The lasting errors that belong in the id, in one line, or `None` if there are none. The templates of a standstill usually
+    /// contain them already.
+    pub fn lasting_cause(&self) -> Option<String> {
+        let templates = self.templates.0.as_deref().unwrap_or_default();
+        let errors = self.lasting_errors.0.iter().filter(|error| !templates.contains(&error.template));
+        let lines = Vec::from_iter(errors.map(|error| match &error.role {
+            Some(role) => format!("{role}: {}", error.pattern),
+            None => error.pattern.clone(),
+        }));
+        (!lines.is_empty()).then(|| lines.join(" | "))
     }
 
     /// The innermost functions of a panic or a crash, as far as they are known.

@@ -341,7 +341,7 @@ rules! {
 }
 
 rules! {
-    /// The parts of `no_panic` after whose violation a server can go on. Scripts know the violations of the first three by the
+    /// The parts of `no_panic` after whose violation a server can go on. Scripts know the violations of the first two by the
     /// name of the property, so those do not name their rule.
     OF_PROCESSES:
     NODE_KEEPS_RUNNING = NoPanic, "no_panic.exit",

@@ -1,7 +1,8 @@
 //! A violation inside the simulator. It becomes [the public one](super::reported::Violation) when it ends a run.
 
-use super::{DiskFault, Evidence, Property, PropertyRule, Sentence};
+use super::{DiskFault, Evidence, FormerFailure, Property, PropertyRule, Sentence};
 use crate::base::history::OperationId;
+use crate::base::log_template::DualTemplates;
 use seaworthy_core::types::NodeId;
 use seaworthy_protocol::process_end::Signature;
 
@@ -59,6 +60,35 @@ impl Violation {
         self
     }
 
+    /// Adds templates, and keeps the id that the released ones give. Call this once all other evidence is there.
+    pub(crate) fn with_dual_templates(self, DualTemplates { current, released }: DualTemplates) -> Self {
+        if current == released {
+            return self.with_templates(current);
+        }
+        let former = self.clone().with_templates(released);
+        self.with_templates(current).formerly(former)
+    }
+
+    /// Notes that 0.1.6 reported this failure as `former`, so that the id from that release keeps matching. Call this once `former`
+    /// is complete, because later changes to this violation do not reach it.
+    pub(crate) fn formerly(mut self, former: Self) -> Self {
+        self.evidence.former.0 = Some(former.into_former());
+        self
+    }
+
+    /// Describes this violation as 0.1.6 did.
+    pub(crate) fn into_former(mut self) -> Box<FormerFailure> {
+        self.evidence.former.0.take().unwrap_or_else(|| {
+            self.evidence.rule = self.named_rule();
+            Box::new(FormerFailure { property: self.property, evidence: *self.evidence })
+        })
+    }
+
+    /// Its rule, or else the rule that stands for its whole property.
+    pub(crate) fn named_rule(&self) -> Option<&'static PropertyRule> {
+        self.rule.or_else(|| PropertyRule::all_of(self.property).find(|rule| rule.is_whole_property()))
+    }
+
     /// Adds what tells a panic from others after a rebuild.
     pub(crate) fn with_signature(mut self, signature: Signature) -> Self {
         self.evidence.signature = Some(signature);
@@ -104,5 +134,18 @@ impl PropertyRule {
             declaration: self.declaration,
             ..Violation::new(self.property, detail)
         }
+    }
+}
+
+impl FormerFailure {
+    /// Whether the two differ in anything that an id is made from, apart from lasting errors.
+    pub(crate) fn gives_other_id_than(&self, violation: &Violation) -> bool {
+        let [former, current] = [&self.evidence, &*violation.evidence];
+        self.property != violation.property
+            || self.property != Property::NoPanic && former.rule != violation.named_rule()
+            || former.templates.0 != current.templates.0
+            || former.signature != current.signature
+            || former.role != current.role
+            || former.disk_fault != current.disk_fault
     }
 }

@@ -65,6 +65,17 @@ pub(crate) fn checker_without(declaration: &Declaration, off: impl Fn(&PropertyR
     Settings::new(declaration, off).checker()
 }
 
+fn first_signs(anomaly: &Anomaly) -> &[usize] {
+    match anomaly.rule {
+        _ if anomaly.first_miss.is_some() => anomaly.first_miss.as_slice(),
+        // The later read only shows that the update still exists.
+        Rule::RegisterStale | Rule::CounterStale | Rule::TransactionsStale => &anomaly.operations[..1],
+        // No answer is wrong here. The message could have been lost at any time.
+        Rule::QueueLost => &[],
+        _ => &anomaly.operations,
+    }
+}
+
 fn row_of(rule: Rule) -> &'static PropertyRule {
     PropertyRule::named(rule.name()).expect("the table has each rule of a workload")
 }
@@ -110,7 +121,10 @@ impl<A: Application> WorkloadChecker<A> {
                     losses.command(witness),
                     self.name(witness)
                 );
-                return Err(self.violation(&missing, &gap));
+                let mut violation = self.violation(&missing, &gap);
+                // The missing update is only wrong together with the witness.
+                violation.evidence.first_signs.push(OperationId(witness as u64));
+                return Err(violation);
             }
         }
         Ok(())
@@ -121,6 +135,7 @@ impl<A: Application> WorkloadChecker<A> {
         let name = |operation| self.name(operation);
         let evidence = Evidence {
             operations: anomaly.operations.iter().map(|number| OperationId(*number as u64)).collect(),
+            first_signs: first_signs(anomaly).iter().map(|number| OperationId(*number as u64)).collect(),
             cycle: anomaly.cycle(&name),
             anomaly: Some(anomaly.rule),
             value: anomaly.value.as_ref().and_then(|value| match value {

@@ -123,6 +123,8 @@ fn violation_by<R: Replica>(
     let evidence = &mut violation.evidence;
     (evidence.exit_code, evidence.role) = (end.code, role.map(str::to_owned));
     evidence.templates.0.clone_from(&end.templates);
+    evidence.former.0 =
+        end.former.as_ref().map(|former| violation_by(run, former, rule, id, what).into_former());
     Violation { node: id.node(), ..violation }
         .with_message(end.place.clone())
         .at_place(end.source_line.clone())
@@ -300,5 +302,5 @@ impl<R: Replica> Judge<R> {
 /// `last` is what the last exit would have been without a supervisor.
 pub(super) fn exit_loop(last: &Violation) -> Violation {
     let detail = format!("a supervisor keeps starting a node again, and {}", last.detail);
-    Violation { detail, ..last.clone() }
+    Violation { detail, rule: Some(rule::NO_EXIT_LOOP), ..last.clone() }
 }

@@ -28,6 +28,10 @@ pub(super) struct Grading {
     are_links_calm: bool,
     /// The time of the latest fault that has touched a host.
     pub(super) touched_at: Time,
+    /// The same without repairs, which touch every host whether or not it had a fault.
+    disturbed_at: Time,
+    /// Since when all hosts and links have been in good order, or `None` if one of them is not.
+    healthy_since: Option<Time>,
 }
 
 /// A series of messages on one link that were not lost or delayed by chance. A rule may pick just those that matter.
@@ -55,6 +59,8 @@ impl Grading {
             links_due_at: Time::ZERO,
             are_links_calm: false,
             touched_at: Time::ZERO,
+            disturbed_at: Time::ZERO,
+            healthy_since: None,
         }
     }
 
@@ -83,6 +89,7 @@ impl Grading {
             }
         }
         self.grades.unrest = unrest;
+        self.healthy_since = unrest.is_none().then(|| self.healthy_since.unwrap_or(at));
     }
 
     fn grade_links<R: Replica>(&mut self, run: &Situation<'_, R>, at: Time) {
@@ -169,6 +176,17 @@ impl<R: Replica> Judge<R> {
     pub(crate) fn touch(&mut self, hosts: Nodes, now: Time) {
         self.grading.grades.touched |= hosts;
         (self.grading.due_at, self.grading.touched_at) = (Time::ZERO, now);
+        if hosts != Nodes::MAX {
+            self.grading.disturbed_at = now;
+        }
+    }
+
+    /// When the last fault ended and the last node started. This lies in the future if a fault is still in effect.
+    pub(crate) fn undisturbed_since(&self, run: &Situation<'_, R>) -> Time {
+        let end_of_faults = Time::ZERO + run.scenario.duration;
+        let healthy_since =
+            self.grading.healthy_since.map_or(end_of_faults, |since| since.min(end_of_faults));
+        healthy_since.max(self.grading.disturbed_at)
     }
 
     #[inline(never)]

@@ -13,6 +13,7 @@ mod faults_in_force;
 mod grading;
 mod stuck_nodes;
 mod exits;
+mod early_answers;
 mod suspects;
 mod failed_stops;
 mod first_starts;
@@ -28,6 +29,7 @@ mod calm_period;
 mod excuses;
 mod verdict;
 
+use early_answers::EarlyAnswers;
 pub(crate) use excuses::LastRequests;
 pub(crate) use exits::Exit;
 pub(crate) use services::ServiceChecks;
@@ -103,6 +105,7 @@ pub(crate) struct Judge<R: Replica> {
     grading: Grading,
     /// The time of the last disturbance, once a run goes on although its cluster has recovered.
     calm_since: Option<Time>,
+    pub(crate) early_answers: EarlyAnswers,
     /// Whether it looks after each event: for custom properties, or to give broken rules their time.
     always_looks: bool,
 }
@@ -145,6 +148,7 @@ impl<R: Replica> Judge<R> {
             timeouts: vec![RepeatedTimeouts::default(); nodes],
             grading: Grading::new(scenario),
             calm_since: None,
+            early_answers: EarlyAnswers::default(),
             always_looks: !specification.properties.is_empty()
                 || declaration.unchecked.broken_rules.is_some(),
         }
@@ -214,6 +218,9 @@ impl<R: Replica> Judge<R> {
         event: &ClientEvent<R::Application>,
     ) -> Result<(), Stop> {
         self.was_asked = true;
+        if run.declaration.server.is_some() {
+            self.early_answers.on_client(event, run.counts.gravest_disk_fault());
+        }
         if let HistoryEvent::Completed { client, completion, .. } = event {
             self.last_completions.insert(*client, completion.clone());
         }

@@ -90,6 +90,6 @@ impl<R: Replica> Judge<R> {
         let mut violation =
             rule::HEALTH_CHECKS_PASS.violation(host.id, detail.about(&[&host.id, &Quoted(&failure)]));
         violation.evidence.role = Some(run.declaration.roles.of(host.id).name.to_owned());
-        violation.with_templates(templates_of_exit(output))
+        violation.with_dual_templates(templates_of_exit(output))
     }
 }

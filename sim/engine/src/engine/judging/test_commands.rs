@@ -1,11 +1,11 @@
 //! The verdicts of test commands: one that fails is an assertion of its own name, and one that hangs is a standstill.
 
 use super::{Judge, Situation};
-use crate::base::log_template::template;
+use crate::base::log_template::DualTemplates;
 use crate::base::property::{About, Quoted, Violation, rule};
 use crate::base::short_text::{first_items, printable, without_colors};
 use crate::base::time::Span;
-use crate::engine::printed_cause::{failed_tests, templates_of_exit};
+use crate::engine::printed_cause::{failed_tests, templates_of_exit, templates_of_failed_tests};
 use crate::interface::replica::Replica;
 use seaworthy_core::types::NodeId;
 use seaworthy_protocol::test_commands::{SUITE, TestKind};
@@ -16,6 +16,8 @@ const QUOTED_CHARACTERS_MAX: usize = 1_000;
 
 /// Of the name of one test of a suite.
 const NAME_CHARACTERS_MAX: usize = 200;
+/// The room for the names of all failed tests. The evidence lists those that do not fit.
+const NAMES_CHARACTERS_MAX: usize = 10_000;
 
 /// What the test commands of a run have given its rules to judge.
 #[derive(Clone, Copy, Debug, Default)]
@@ -41,7 +43,7 @@ impl<R: Replica> Judge<R> {
             let name = run.name_of(node.into());
             Violation {
                 detail: format!("the test command exits with {code} on {name}{crash}{}", quoted(output)),
-                ..violation.with_templates(templates_of_exit(output))
+                ..with_output_of_command(violation, output)
             }
         })
     }
@@ -60,11 +62,7 @@ impl<R: Replica> Judge<R> {
                 run.name_of(node.into()),
                 failures_of_suite(output)
             );
-            let templates = match failed_tests(output) {
-                tests if tests.is_empty() => templates_of_exit(output),
-                tests => tests.iter().map(|name| template(name)).collect(),
-            };
-            Violation { detail, ..violation.with_templates(templates) }
+            Violation { detail, ..with_output_of_suite(violation, output) }
         })
     }
 
@@ -99,10 +97,28 @@ impl<R: Replica> Judge<R> {
         let detail = format!(
             "the test command `{command}` has not ended within {limit} on {name}{circumstances}{output_text}"
         );
-        let templates = [command.to_owned()].into_iter().chain(templates_of_exit(output));
         rule.violation(node, detail.about(&[&node, &Quoted(&output_text)]))
-            .with_templates(templates.collect())
+            .with_dual_templates(templates_of_exit(output).after(command))
     }
+}
+
+/// Adds a test command's last lines to the evidence. If it ran a test runner, the failed tests that those lines mask or omit count too.
+fn with_output_of_command(violation: Violation, output: &str) -> Violation {
+    let mut templates = templates_of_exit(output);
+    let mut tests = templates_of_failed_tests(output).current;
+    tests.retain(|name| !templates.current.iter().any(|line| line.contains(name)));
+    templates.current.extend(tests);
+    violation.with_dual_templates(templates)
+}
+
+/// Adds a suite's failed tests to the evidence, or its last lines if it names none.
+fn with_output_of_suite(violation: Violation, output: &str) -> Violation {
+    let tests = templates_of_failed_tests(output);
+    let last_lines = templates_of_exit(output);
+    violation.with_dual_templates(DualTemplates {
+        current: if tests.current.is_empty() { last_lines.current } else { tests.current },
+        released: if tests.released.is_empty() { last_lines.released } else { tests.released },
+    })
 }
 
 /// The end of a sentence about a suite that has printed this.
@@ -114,7 +130,7 @@ fn failures_of_suite(output: &str) -> String {
         _ => format!(
             "{}\nThese tests fail: {}",
             quoted(output),
-            first_items(&tests, QUOTED_CHARACTERS_MAX, "")
+            first_items(&tests, NAMES_CHARACTERS_MAX, "result.json")
         ),
     }
 }

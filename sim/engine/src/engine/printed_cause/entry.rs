@@ -1,7 +1,7 @@
 //! Turns each record of a log into an **entry**: its template, and how much it says about a failure.
 
 use super::failing_code::{failing_code, has_message};
-use crate::base::log_template::{Context, Level, LogLine};
+use crate::base::log_template::{Context, Level, LogLine, Masks};
 use crate::engine::panic_signature::signature_of;
 use crate::engine::printed::stack::place_in_stack;
 use crate::engine::printed::{Record, Weight, begins_record, causes_in, grouped, vocabulary};
@@ -32,8 +32,12 @@ pub(crate) fn messages(
     (0..lines.len()).filter(|at| is_wanted(lines[*at])).filter(begins_entry).filter_map(message).collect()
 }
 
-pub(super) fn entries(lines: &[&str]) -> Vec<Entry> {
-    grouped(lines).iter().map(|lines| Entry::of(lines)).filter(|entry| !entry.template.is_empty()).collect()
+pub(super) fn entries(lines: &[&str], masks: Masks) -> Vec<Entry> {
+    grouped(lines)
+        .iter()
+        .map(|lines| Entry::of(lines, masks))
+        .filter(|entry| !entry.template.is_empty())
+        .collect()
 }
 
 /// Only the name of an exception, if the `code` that has raised it has the words of its message.
@@ -42,13 +46,13 @@ fn without_values<'a>(message: &'a str, code: &str) -> &'a str {
 }
 
 impl Entry {
-    pub(super) fn of(lines: &[String]) -> Self {
-        let entry = Self::read_in(Context::None, lines);
+    pub(super) fn of(lines: &[String], masks: Masks) -> Self {
+        let entry = Self::read_in(Context::None, masks, lines);
         let code = failing_code(&Vec::from_iter(lines.iter().map(String::as_str)));
-        if entry.has_stack { Self::read_in(Context::KnownPlace { code: &code }, lines) } else { entry }
+        if entry.has_stack { Self::read_in(Context::KnownPlace { code: &code }, masks, lines) } else { entry }
     }
 
-    fn read_in(context: Context<'_>, lines: &[String]) -> Self {
+    fn read_in(context: Context<'_>, masks: Masks, lines: &[String]) -> Self {
         let Record { mut text, stack } = Record::read(&Vec::from_iter(lines.iter().map(String::as_str)));
         let stack = Vec::from_iter(stack.iter().map(String::as_str));
         let code = failing_code(&stack);
@@ -57,9 +61,9 @@ impl Entry {
         }
         let (start, rest) = text.split_at(text.len().min(END_LINES));
         let end = &rest[rest.len().saturating_sub(END_LINES)..];
-        let read = Vec::from_iter(start.iter().chain(end).map(|line| LogLine::read_in(context, line)));
+        let read = Vec::from_iter(start.iter().chain(end).map(|line| LogLine::read_in(context, masks, line)));
         let inner = Vec::from_iter(read.iter().flat_map(|line| &line.inner_lines).map(String::as_str));
-        let inner = entries(&inner);
+        let inner = entries(&inner, masks);
         let place = place_in_stack(&stack);
         let has_stack = place.is_some() || inner.iter().any(|entry| entry.has_stack);
         let mut parts = Vec::<&str>::new();
@@ -80,14 +84,14 @@ impl Entry {
     }
 
     /// Of the lines after its message, only its causes and its code count: the others may be a dump of any state. Its signature has its place.
-    pub(super) fn of_panic(message: &str, after: &[&str]) -> Self {
+    pub(super) fn of_panic(message: &str, after: &[&str], masks: Masks) -> Self {
         let code = failing_code(after);
         let lines = message.lines().take(1).map(|line| without_values(line, &code)).chain(causes_in(after));
         let lines = Vec::from_iter(lines.map(str::to_owned));
         // Whether Rust prints a stack depends on the environment.
         let place = place_in_stack(after).filter(|place| !place.contains(".rs:"));
         let context = place.map_or(Context::None, |_| Context::KnownPlace { code: &code });
-        let entry = Self::read_in(context, &lines);
+        let entry = Self::read_in(context, masks, &lines);
         Self { template: entry.template + &code, weight: Weight::Error, has_stack: true, ..entry }
     }
 

@@ -1,5 +1,6 @@
 //! Reads the names of the failed tests from the output of the usual test runners.
 
+use crate::base::log_template::{Context, DualTemplates, LogLine, Masks, SOURCE_EXTENSIONS, is_among};
 use crate::base::short_text::without_colors;
 use serde_json::Value;
 use std::collections::BTreeSet;
@@ -50,8 +51,72 @@ const FORMS: [Form; 13] = [
     form("Failed ", "s]", " [", Some(" [")),
 ];
 
+/// Jest's headings that name no test.
+const JEST_NOTICES: [&str; 6] =
+    ["Console", "Validation ", "Deprecation Warning", "Multiple configs", "process.exit", "Cannot log after"];
+
+/// Jest's heading for a file that it cannot load.
+const JEST_BROKEN_FILE: &str = "Test suite failed to run";
+
 /// In the order of the alphabet, since tests that run at once may fail in any order.
 pub(crate) fn failed_tests(output: &str) -> Vec<String> {
+    let mut names = named_on_their_own(output);
+    names.extend(top_level_tests_of_jest(&without_colors(output)));
+    names.into_iter().collect()
+}
+
+/// The names as an id contains them. Only what says where a test is stored is removed, because that changes with an edit or a checkout.
+/// Release 0.1.6 masked them like lines of a log, and missed some of Jest's.
+pub(crate) fn templates_of_failed_tests(output: &str) -> DualTemplates {
+    let masked = |name: &String| LogLine::read_in(Context::None, Masks::Released, name).template;
+    let without_place = |name: String| {
+        if let Some((place, description)) = name.split_once(" # ")
+            && let Some((file, _line)) = place.split_once(".rb:")
+        {
+            format!("{file}.rb:# {description}")
+        } else if let Some((_, file)) = name.rsplit_once('/').filter(|_| is_source_path(&name)) {
+            file.to_owned()
+        } else {
+            name
+        }
+    };
+    DualTemplates {
+        current: failed_tests(output).into_iter().map(without_place).collect(),
+        released: named_on_their_own(output).iter().map(masked).collect(),
+    }
+}
+
+/// `node --test` names a file that fails as a whole by its absolute path.
+fn is_source_path(name: &str) -> bool {
+    name.starts_with('/') && name.rsplit_once('.').is_some_and(|(_, end)| is_among(end, SOURCE_EXTENSIONS))
+}
+
+/// A test outside of any `describe` has only a bullet before its name. Other programs print bullets too, so they only count below
+/// the line with which Jest announces a failed file.
+fn top_level_tests_of_jest(output: &str) -> Vec<String> {
+    let mut names = Vec::new();
+    let mut failed_file = None;
+    for line in output.lines().map(str::trim) {
+        if let Some(rest) = line.strip_prefix("FAIL ") {
+            failed_file = rest.rsplit_once(" (").map_or(rest, |(file, _time)| file).trim().into();
+        } else if line.starts_with("PASS ") || line.starts_with("Test Suites: ") {
+            failed_file = None;
+        } else if let Some((file, heading)) = failed_file.zip(line.strip_prefix("● ")) {
+            let heading = heading.trim_start();
+            if heading == JEST_BROKEN_FILE {
+                names.push(file.to_owned());
+            } else if !heading.contains(" › ")
+                && !JEST_NOTICES.iter().any(|notice| heading.starts_with(notice))
+            {
+                names.push(heading.to_owned());
+            }
+        }
+    }
+    names
+}
+
+/// The failed tests that can be recognized without knowing which runner printed them.
+fn named_on_their_own(output: &str) -> BTreeSet<String> {
     let output = without_colors(output);
     let lines = Vec::from_iter(output.lines());
     let mut names = BTreeSet::new();
@@ -104,7 +169,28 @@ impl Form {
 
 #[cfg(test)]
 mod tests {
-    use super::failed_tests;
+    use super::*;
+
+    #[test]
+    fn jest_names_tests_outside_of_a_group_and_files_that_it_cannot_load() {
+        let output = "● api.service - Shop\nFAIL ./shop.test.js (5.1 s)\n  ● Console\n  ● keeps an order\n  ● cart › is empty\n\
+                      FAIL ./pay.test.js\n  ● Test suite failed to run\nTest Suites: 2 failed\n● done";
+        assert_eq!(failed_tests(output), ["./pay.test.js", "cart › is empty", "keeps an order"]);
+        assert_eq!(templates_of_failed_tests(output).released, ["cart › is empty"]);
+    }
+
+    #[test]
+    fn an_id_has_the_whole_name_of_a_test_but_not_its_line_or_its_checkout() {
+        for (line, name) in [
+            ("--- FAIL: TestS3Upload/try_2 (0.01s)", "TestS3Upload/try_2"),
+            ("FAILED a.py::test_get[/users/404] - assert 0", "a.py::test_get[/users/404]"),
+            ("rspec ./shop_spec.rb:7 # Shop answers 404", "./shop_spec.rb:# Shop answers 404"),
+            ("not ok 1 - /home/ann/shop/v2.test.js", "v2.test.js"),
+            ("not ok 1 - /users/7 answers", "/users/7 answers"),
+        ] {
+            assert_eq!(templates_of_failed_tests(line).current, [name]);
+        }
+    }
 
     #[test]
     fn each_runner_names_its_failed_tests() {

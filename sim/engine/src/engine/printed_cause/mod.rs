@@ -6,13 +6,16 @@
 mod entry;
 mod failing_code;
 mod recent_logs;
+mod lasting_errors;
 mod failed_tests;
 
 pub(crate) use entry::messages;
-pub(crate) use failed_tests::failed_tests;
+pub(crate) use failed_tests::{failed_tests, templates_of_failed_tests};
+pub(crate) use lasting_errors::FinalPeriod;
 pub(crate) use recent_logs::RecentLogs;
 
 use super::printed::Weight;
+use crate::base::log_template::DualTemplates;
 use entry::{Entry, entries};
 
 /// So many entries before the last one are searched.
@@ -24,29 +27,36 @@ const TEMPLATES_MAX: usize = 6;
 const GAP_MAX: usize = 3;
 
 /// For a program that has exited after it has printed `text`.
-pub(crate) fn templates_of_exit(text: &str) -> Vec<String> {
-    let entries = entries(&Vec::from_iter(text.lines()));
-    entries.split_last().map_or_else(Vec::new, |(last, earlier)| with_causes(last, earlier, true))
+pub(crate) fn templates_of_exit(text: &str) -> DualTemplates {
+    DualTemplates::of(|masks| {
+        let entries = entries(&Vec::from_iter(text.lines()), masks);
+        entries.split_last().map_or_else(Vec::new, |(last, earlier)| with_causes(last, earlier, true))
+    })
 }
 
 /// For a program that has aborted after it has printed `text`. Its stack is known, so an ordinary line adds nothing.
 #[cfg_attr(not(feature = "process"), allow(dead_code))]
-pub(crate) fn templates_of_abort(text: &str) -> Vec<String> {
-    let entries = entries(&Vec::from_iter(text.lines()));
-    let last_error = entries.iter().rposition(|entry| entry.weight == Weight::Error);
-    let last_error = last_error.filter(|at| entries.len() <= at + 1 + GAP_MAX);
-    last_error.map_or_else(Vec::new, |at| with_causes(&entries[at], &entries[..at], false))
+pub(crate) fn templates_of_abort(text: &str) -> DualTemplates {
+    DualTemplates::of(|masks| {
+        let entries = entries(&Vec::from_iter(text.lines()), masks);
+        let last_error = entries.iter().rposition(|entry| entry.weight == Weight::Error);
+        let last_error = last_error.filter(|at| entries.len() <= at + 1 + GAP_MAX);
+        last_error.map_or_else(Vec::new, |at| with_causes(&entries[at], &entries[..at], false))
+    })
 }
 
 /// For a panic or an exception, with the lines that were printed `before` and `after` its message.
-pub(crate) fn templates_of_panic(before: &[&str], message: &str, after: &[&str]) -> Vec<String> {
-    with_causes(&Entry::of_panic(message, after), &entries(before), false)
+pub(crate) fn templates_of_panic(before: &[&str], message: &str, after: &[&str]) -> DualTemplates {
+    DualTemplates::of(|masks| {
+        with_causes(&Entry::of_panic(message, after, masks), &entries(before, masks), false)
+    })
 }
 
 /// The same for a message with its stack below it.
-pub(crate) fn templates_of_text(text: &str) -> Vec<String> {
+pub(crate) fn templates_of_text(text: &str) -> DualTemplates {
     let lines = Vec::from_iter(text.lines());
-    lines.split_first().map_or_else(Vec::new, |(message, after)| templates_of_panic(&[], message, after))
+    let of_panic = |(message, after): (&&str, &[&str])| templates_of_panic(&[], message, after);
+    lines.split_first().map(of_panic).unwrap_or_default()
 }
 
 /// The earliest comes first. If `needs_words`, no stack tells this failure from others, so a line that is no error may have to.

@@ -1,4 +1,5 @@
 use super::*;
+use crate::base::log_template::Masks;
 use crate::base::time::Time;
 use seaworthy_core::types::NodeId;
 
@@ -40,7 +41,7 @@ const TWO_BUGS: &[(&str, &str, &str)] = &[
 #[test]
 fn the_error_before_a_generic_last_line_tells_two_bugs_apart() {
     for (log, one, other) in TWO_BUGS {
-        let [one, other] = [one, other].map(|text| templates_of_exit(&log.replacen("{}", text, 1)));
+        let [one, other] = [one, other].map(|text| templates_of_exit(&log.replacen("{}", text, 1)).current);
         assert_ne!(one, other);
     }
 }
@@ -50,7 +51,10 @@ fn the_ordinary_lines_before_an_error_do_not_count() {
     for (log, bug, _) in TWO_BUGS.iter().filter(|(log, ..)| !log.ends_with("FATAL exiting")) {
         let log = log.replacen("{}", bug, 1);
         for noise in ["INFO stored key a", "WARN a slow request took 3s", "listening on port 80"] {
-            assert_eq!(templates_of_exit(&format!("{noise}\n{log}")), templates_of_exit(&log));
+            assert_eq!(
+                templates_of_exit(&format!("{noise}\n{log}")).current,
+                templates_of_exit(&log).current
+            );
         }
     }
 }
@@ -61,7 +65,7 @@ fn an_error_that_explains_itself_needs_no_distant_or_passing_one() {
         ["ERROR the request has no body\nINFO stored key a in the table", "ERROR dial n2: connection refused"]
     {
         let log = format!("{earlier}\nFATAL no index entry for key kcdedicb");
-        assert_eq!(templates_of_exit(&log), ["FATAL no index entry for key #"]);
+        assert_eq!(templates_of_exit(&log).current, ["FATAL no index entry for key #"]);
     }
 }
 
@@ -69,21 +73,26 @@ fn an_error_that_explains_itself_needs_no_distant_or_passing_one() {
 fn a_panic_has_its_causes_and_a_distant_error_only_if_it_says_nothing_itself() {
     let before = ["ERROR bad checksum in block 7", "INFO stored key a in the table"];
     assert_eq!(
-        templates_of_panic(&before, "panic: the journal is too short to replay", &["left: Some(Leader)"]),
+        templates_of_panic(&before, "panic: the journal is too short to replay", &["left: Some(Leader)"])
+            .current,
         ["panic: the journal is too short to replay"]
     );
     assert_eq!(
-        templates_of_panic(&before, "panic: cannot continue", &[]),
+        templates_of_panic(&before, "panic: cannot continue", &[]).current,
         ["ERROR bad checksum in block #", "panic: cannot continue"]
     );
     assert_eq!(
         templates_of_text(
             "kv.Wrapped: no\n\tat a.B.f(B.java:1)\nCaused by: kv.Full: 7 bytes\n\tat a.C.g(C.java:2)"
-        ),
+        )
+        .current,
         ["kv.Wrapped: no | Caused by: kv.Full: # | from f in B.java"]
     );
     let of_zap = [r#"{"level":"panic","msg":"cannot restore the backend","error":"short read"}"#];
-    assert!(templates_of_panic(&of_zap, "panic: cannot restore the backend", &[])[0].contains("short read"));
+    assert!(
+        templates_of_panic(&of_zap, "panic: cannot restore the backend", &[]).current[0]
+            .contains("short read")
+    );
     let first = [
         "Traceback (most recent call last):",
         "  File \"/a/kv.py\", line 3, in load",
@@ -92,7 +101,7 @@ fn a_panic_has_its_causes_and_a_distant_error_only_if_it_says_nothing_itself() {
         "During handling of the above exception, another exception occurred:",
     ];
     assert_eq!(
-        templates_of_panic(&first, "ValueError: the state is unreadable", &[])[0],
+        templates_of_panic(&first, "ValueError: the state is unreadable", &[]).current[0],
         "KeyError: 'term' (at load in kv.py) | term = state['term']"
     );
 }
@@ -110,7 +119,7 @@ fn an_error_with_a_stack_has_neither_its_data_nor_what_is_printed_by_chance() {
         format!("{noise}\n{}\n{noise}", error("blue")),
         format!("{}\n{farewell}", error("green")),
     ] {
-        assert_eq!(templates_of_exit(&log), ["KeyError: '#' (at put in kv.py) | del index[key]"]);
+        assert_eq!(templates_of_exit(&log).current, ["KeyError: '#' (at put in kv.py) | del index[key]"]);
     }
 }
 
@@ -126,15 +135,15 @@ fn a_panic_of_rust_in_a_library_has_the_function_that_has_called_it() {
         "             at ./src/journal.rs:40:21",
     ];
     assert_eq!(
-        templates_of_panic(&[], "out of bounds", &stack),
+        templates_of_panic(&[], "out of bounds", &stack).current,
         ["out of bounds | from kv::journal::decode"]
     );
 }
 
 #[test]
 fn an_abort_has_only_a_recent_error() {
-    assert_eq!(templates_of_abort("stored key a\nthe heap is full"), ["the heap is full"]);
-    assert_eq!(templates_of_abort("no snapshot\none\ntwo\nthree\nfour"), [""; 0]);
+    assert_eq!(templates_of_abort("stored key a\nthe heap is full").current, ["the heap is full"]);
+    assert_eq!(templates_of_abort("no snapshot\none\ntwo\nthree\nfour").current, [""; 0]);
 }
 
 #[test]
@@ -142,7 +151,7 @@ fn a_standstill_has_the_alarms_that_repeat_or_else_the_last_error() {
     let templates = |lines: &[(u64, u64, &str)]| {
         let mut logs = RecentLogs::default();
         lines.iter().for_each(|(node, time, line)| logs.add(NodeId::new(*node), Time(*time), line));
-        logs.templates_of_standstill(Time(10))
+        logs.templates_of_standstill(Time(10), Masks::Current)
     };
     let early = [(1, 1, "ERROR the flush has failed"), (1, 2, "WARN n2 is slow"), (1, 3, "WARN n3 is slow")];
     let ticks = [(1, 11, "INFO tick 1"), (1, 12, "INFO tick 2")];

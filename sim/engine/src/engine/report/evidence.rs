@@ -2,7 +2,7 @@
 
 use crate::base::catch_panic::{Panic, UNKNOWN_LOCATION};
 use crate::base::log_template::template;
-use crate::base::property::{About, Evidence, Property, PropertyRule, Quoted, Subjects, Violation, reported};
+use crate::base::property::{About, Evidence, Property, Quoted, Subjects, Violation, reported};
 use crate::engine::panic_signature::signature_of;
 use crate::engine::printed::stack::place_of_panic;
 use crate::engine::printed_cause::templates_of_text;
@@ -25,8 +25,7 @@ impl<T> Deref for WithEvidence<T> {
 
 pub fn with_evidence(mut violation: Violation) -> (reported::Violation, Box<Evidence>) {
     let (property, mut evidence) = (violation.property, std::mem::take(&mut violation.evidence));
-    evidence.rule =
-        violation.rule.or_else(|| PropertyRule::all_of(property).find(|rule| rule.is_whole_property()));
+    evidence.rule = violation.named_rule();
     evidence.subjects = Subjects::of(&[&violation.node, &evidence.subjects]);
     if property == Property::NoPanic && evidence.place.is_none() {
         evidence.kind_of_panic = Some(kind_of_panic(&violation.detail));
@@ -54,7 +53,7 @@ pub(crate) fn violation_by_panic(panic: &Panic) -> Violation {
     Violation::new(Property::NoPanic, panic.to_string().about(&[&Quoted(message)]))
         .with_signature(signature_of(message, place.as_deref(), &[]))
         .at_place(place)
-        .with_templates(templates_of_text(message))
+        .with_dual_templates(templates_of_text(message))
         .with_message(template(message.lines().next().unwrap_or_default()))
 }
 

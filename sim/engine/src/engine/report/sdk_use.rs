@@ -32,9 +32,12 @@ pub struct HiddenFailure {
     /// It makes the run without the assertions that fail before.
     pub command: String,
     pub runs: u64,
-    /// The id that 0.1.5 gives its cause, if that is another one.
+    /// The oldest id that an earlier release gave its cause, if that is another one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub former_id: Option<String>,
+    /// The ids from the releases in between.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub older_ids: Vec<String>,
 }
 
 impl SdkUse {

@@ -14,6 +14,7 @@ mod activity;
 mod limits;
 mod recording;
 mod result;
+mod circumstances;
 mod expected_violation;
 mod interactive;
 mod inspected;

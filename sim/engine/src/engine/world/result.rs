@@ -4,11 +4,10 @@ use super::{Stop, World, frozen};
 use crate::base::fault::FaultKind;
 use crate::base::internal_error;
 use crate::base::interruption::RunDeadline;
-use crate::base::property::{DiskFault, Evidence, Property, Violation};
+use crate::base::property::Evidence;
 use crate::base::shared_sort::tree_of;
 use crate::base::system_kind::SystemKind;
 use crate::base::time::Time;
-use crate::base::workloads::{Kind, KindExt};
 use crate::engine::judging::until_panic;
 use crate::engine::report::{Cutoff, FoundViolation, InternalReached, RunReport, with_evidence};
 use crate::engine::trace::{InternalRecording, Recording};
@@ -81,19 +80,14 @@ impl<R: Replica> World<'_, R> {
         let (judge, run) = self.judge();
         let not_judged = judge.not_judged(&run, &stop, last_requests);
         let verdict = stop.verdict(&self.scenario);
-        let (mut violation, missed, cutoff) = match stop {
+        let (violation, missed, cutoff) = match stop {
             Stop::Ended => (None, None, None),
             Stop::Violation(violation) => (Some(*violation), None, None),
             Stop::Missed(what) => (None, Some(what), None),
             Stop::Cutoff(cutoff) => (None, None, Some(cutoff)),
         };
         let (at, step) = (self.now, self.observers.steps);
-        if let Some(violation) = violation.as_mut().filter(|it| self.servers.is_some() && is_wrong_answer(it))
-            && let Some(fault) = DiskFault::gravest(&|kind| self.counts.faults.contains_key(kind))
-        {
-            violation.add_disk_fault(fault);
-        }
-        let violation = violation.map(|violation| self.with_logs_of_standstill(violation));
+        let violation = violation.map(|violation| self.with_circumstances(violation));
         let missing_declaration =
             violation.as_ref().and_then(|violation| violation.rule.and(violation.declaration));
         let missing_declaration = missing_declaration.filter(|name| !self.declaration.design.has(name));
@@ -167,21 +161,6 @@ impl<R: Replica> World<'_, R> {
         })
     }
 
-    /// Adds what the nodes of a server have logged in the second half of the time since the last fault. Before that, they may still
-    /// complain of the faults.
-    fn with_logs_of_standstill(&self, violation: Violation) -> Violation {
-        match self.servers.as_ref() {
-            Some(servers)
-                if Self::MAY_BE_SERVER && self.options.record && violation.property == Property::Liveness =>
-            {
-                let since = Time(self.scenario.duration.0.min(self.now.0).midpoint(self.now.0));
-                let own = violation.evidence.templates.0.clone().unwrap_or_default();
-                violation.with_templates([own, servers.logs.templates_of_standstill(since)].concat())
-            }
-            _ => violation,
-        }
-    }
-
     /// Adds the expectation that was missed, as its scenario has it.
     fn with_condition(&mut self, mut evidence: Box<Evidence>) -> Box<Evidence> {
         let missed = self.judge().0.missed_expectation();
@@ -248,10 +227,4 @@ impl<R: Replica> World<'_, R> {
         let (judge, run) = self.judge();
         judge.check_expectation(&run, position)
     }
-}
-
-/// A failed test command counts as one: it is the only property of a user that has templates.
-fn is_wrong_answer(Violation { property, evidence, .. }: &Violation) -> bool {
-    let is_of_test_command = property.custom_name().is_some() && evidence.templates.0.is_some();
-    *property == Property::Linearizability || Kind::of(*property).is_some() || is_of_test_command
 }

@@ -226,8 +226,10 @@ impl Child {
             let mut violation = Violation::new(property, detail).at_place(place).with_signature(signature);
             violation.evidence.quotes_input = !inputs.is_empty();
             violation.evidence.exit_code = exit_code;
-            violation.evidence.templates.0 = stderr.as_deref().map(templates_of_end);
-            violation
+            match &stderr {
+                Some(stderr) => violation.with_dual_templates(templates_of_end(stderr)),
+                None => violation,
+            }
         })
     }
 

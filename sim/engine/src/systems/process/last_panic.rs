@@ -1,6 +1,7 @@
 //! Finds the panic that has ended a process, in what its runtime has printed to stderr.
 
 use super::line::QUOTED_MAX;
+use crate::base::log_template::DualTemplates;
 use crate::base::short_text::printable;
 use crate::engine::panic_signature::signature_of;
 use crate::engine::printed::{Form, Panic, panics};
@@ -15,7 +16,7 @@ pub(super) fn last_panic(stderr: &str) -> Option<(String, Option<String>, Signat
 }
 
 /// The templates of that panic, or else of the last lines.
-pub(super) fn templates_of_end(stderr: &str) -> Vec<String> {
+pub(super) fn templates_of_end(stderr: &str) -> DualTemplates {
     let lines = Vec::from_iter(stderr.lines());
     let panic = panics(&lines).find(|panic| panic.form != Form::GoLog);
     panic.map_or_else(|| templates_of_exit(stderr), |panic| panic.templates(&lines))
@@ -29,7 +30,7 @@ impl Panic<'_> {
     }
 
     /// `lines` are those in which it was found.
-    pub(super) fn templates(&self, lines: &[&str]) -> Vec<String> {
+    pub(super) fn templates(&self, lines: &[&str]) -> DualTemplates {
         let before = &lines[..lines.len().saturating_sub(self.rest.len() + 1)];
         templates_of_panic(if self.form == Form::Sanitizer { &[] } else { before }, self.message, self.rest)
     }

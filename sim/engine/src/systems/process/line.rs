@@ -46,7 +46,7 @@ pub(super) fn error_or_invalid(mistake: &str, input: &str, line: &str) -> Violat
                 .quoting_input()
                 .at_place(place_of_panic(&error))
                 .with_signature(signature_of_text(&error))
-                .with_templates(templates_of_text(&error))
+                .with_dual_templates(templates_of_text(&error))
                 .with_message(template(error.lines().next().unwrap_or_default()))
         }
         None => invalid(mistake, input, line),

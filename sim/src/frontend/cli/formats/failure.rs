@@ -18,6 +18,16 @@ use std::path::Path;
 pub(crate) fn save(run: &mut ExaminedRun<'_>, out: &Path) {
     run.save(out);
     journal::add_failure(|| run.failure().map(FailureRecord::journal_entry));
+    warn_if_unsaved(run);
+}
+
+/// Saves a run with a known cause. It stays out of the journal, which lists new failures.
+pub(crate) fn save_known(run: &mut ExaminedRun<'_>, out: &Path) {
+    run.save(out);
+    warn_if_unsaved(run);
+}
+
+fn warn_if_unsaved(run: &ExaminedRun<'_>) {
     if let Some(Err(error)) = &run.artifact {
         stderr_line!("{BAD}warning:{BAD:#} the failing run could not be saved: {error}");
     }

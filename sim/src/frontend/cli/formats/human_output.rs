@@ -9,7 +9,7 @@ use crate::frontend::cli::terminal::output::{BAD, FAINT, GOOD, Output, Style, UN
 use crate::output::artifact::Difference;
 use crate::scenarios::{Scenario, SystemDescription};
 use crate::search::generators::language::claim::describe_for;
-use crate::search::sweep::{CountedAs, Summary, replay_command};
+use crate::search::sweep::{CountedAs, Summary};
 use std::collections::BTreeMap;
 use std::io;
 use std::time::Duration;
@@ -151,7 +151,7 @@ pub(crate) fn known_causes(output: &mut Output, summary: &Summary) -> io::Result
     for (id, cause) in &summary.known_causes {
         output.line(format_args!("{UNSURE}{}{UNSURE:#}", cause.line(id)))?;
         if let Some(run) = cause.shortest.as_ref().filter(|_| !is_quiet()) {
-            output.line(format_args!("  {}", replay_command(&run.argument, run.seed)))?;
+            output.line(format_args!("  {}", run.replay_command()))?;
         }
         cause.lines_of_forms(id).iter().try_for_each(|line| output.line(format_args!("  {line}")))?;
     }

@@ -13,6 +13,7 @@ mod disk_faults;
 mod lead;
 mod hidden_errors;
 mod exit_loops;
+mod lasting_errors;
 mod failed_start;
 mod data_path;
 mod stalls;
@@ -118,6 +119,7 @@ pub(super) fn explain(
     notes.extend(advised.map(|(.., advice)| (*advice).to_owned()));
     let settings = recording.internal().settings.join(", ");
     notes.extend((!settings.is_empty()).then(|| format!("Settings of this run: {settings}.")));
+    notes.extend(lasting_errors::notes(report.evidence()));
     notes.extend(client_errors::note(report, recording));
     notes.extend(recording.internal().needed_faults.iter().cloned().chain(omission(recording)));
     let (trace, nodes) = (&Vec::from_iter(recording.lines())[..], subjects.nodes.iter().copied().collect());

@@ -40,7 +40,7 @@ pub(crate) struct Tests {
     /// The starts of the timeline that are not in the queue yet.
     requests: Vec<(String, Option<Target>)>,
     queue: Queue,
-    last_start: Time,
+    pub(super) last_start: Time,
     repetition: Repetition,
     suite: SuiteRuns,
     /// A node that asks to stop the faults, and for how long.
@@ -206,6 +206,7 @@ impl<R: Replica> World<'_, R> {
         let has_met_fault = self.has_had_fault();
         self.tests().counts.after_fault += u64::from(has_met_fault);
         let code = (!ended.is_killed).then_some(code);
+        self.note_test_in_logs(kind == TestKind::Suite && code == Some(0) && !has_met_fault, output);
         self.note_host(node, |_| TraceEvent::Test(TestEvent::Ended { id, command: command.clone(), code }));
         if kind == TestKind::Suite {
             self.note_for_survey(node, |_| SurveyEventKind::TestEnded);

@@ -113,10 +113,10 @@ impl ExitJson {
                 source_line: place_of_panic(last),
                 code: Some(self.code),
                 signature: Box::new(signature_of_text(last)),
-                templates: Some(templates_of_exit(
-                    longer.as_ref().filter(|_| !last.is_empty()).unwrap_or(&text),
-                )),
+                templates: None,
+                former: None,
             }
+            .with_templates(templates_of_exit(longer.as_ref().filter(|_| !last.is_empty()).unwrap_or(&text)))
         })
     }
 }
@@ -135,12 +135,11 @@ impl FailureJson {
             self.kind
         };
         let (source_line, signature) = self.origin(how, panic.as_ref());
+        let is_bare_abort = matches!((how, &panic), (FailureKind::Abort, None));
         let templates = match (how, &panic) {
             (FailureKind::Crash, _) | (FailureKind::Exit, None) => None,
             (_, Some(panic)) => Some(panic.templates.clone()),
-            (FailureKind::Abort, None) => {
-                Some(templates_of_abort(&printed)).filter(|lines| !lines.is_empty())
-            }
+            (FailureKind::Abort, None) => Some(templates_of_abort(&printed)),
         };
         let (kind, text, place) = match (how, panic) {
             (FailureKind::Exit, None) => return None,
@@ -165,15 +164,24 @@ impl FailureJson {
                 (EndKind::Crash, message_and_stack(&self.text), place)
             }
         };
-        Some(ProcessEnd {
+        let end = ProcessEnd {
             kind,
             text,
             place,
             source_line,
             code: Some(self.code),
             signature: Box::new(signature),
-            templates,
-        })
+            templates: None,
+            former: None,
+        };
+        let Some(templates) = templates else { return Some(end) };
+        let mut end = end.with_templates(templates);
+        // An abort without an error before it is identified by its stack, like a crash.
+        end.templates.take_if(|lines| lines.is_empty() && is_bare_abort);
+        if let Some(former) = &mut end.former {
+            former.templates.take_if(|lines| lines.is_empty() && is_bare_abort);
+        }
+        Some(end)
     }
 
     /// The line and the signature of its end. `panic` is what it has printed.

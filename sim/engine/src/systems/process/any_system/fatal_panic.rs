@@ -3,6 +3,7 @@
 //! Servers also print panics and exceptions that they have caught. So one counts only if the process has the exit code of its
 //! runtime's panics, or has printed nothing after it.
 
+use crate::base::log_template::DualTemplates;
 use crate::engine::panic_kind::common_words;
 use crate::engine::panic_signature::signature_of_text;
 use crate::engine::printed::python::TRACEBACK;
@@ -23,7 +24,7 @@ pub(super) struct FatalPanic {
     pub(super) place: String,
     pub(super) source_line: Option<String>,
     pub(super) signature: Signature,
-    pub(super) templates: Vec<String>,
+    pub(super) templates: DualTemplates,
     /// Scripts end by an exception where other programs exit with 1.
     pub(super) is_exception: bool,
     pub(super) is_of_sanitizer: bool,

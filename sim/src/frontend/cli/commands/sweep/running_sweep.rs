@@ -10,7 +10,7 @@ use crate::engine::report::{Reached, ReachedExt, RunReport};
 use crate::engine::run::ProcessUse;
 use crate::engine::trace::{InternalRecording, RecordingExt};
 use crate::frontend::cli::arguments::SweepArguments;
-use crate::frontend::cli::formats::failure::{save, save_first, warn_of_known};
+use crate::frontend::cli::formats::failure::{save, save_first, save_known, warn_of_known};
 use crate::frontend::cli::formats::kept_tests::note_sweep;
 use crate::frontend::cli::formats::marks_output::warn_of_unused;
 use crate::frontend::cli::terminal::interrupt;
@@ -21,9 +21,9 @@ use crate::scenarios::Scenario;
 use crate::search::protocol_coverage::Coverage;
 use crate::search::sweep::skipped_scenarios::skipped_scenarios;
 use crate::search::sweep::{
-    Batch, Branching, ExaminedRun, Failure, FailuresByCause, KnownFile, Limits, NumberedRuns, Outcome,
-    PlannedRun, RUNS_AHEAD, Runner, RunsInTurns, Summary, behind_assertion, branches_until, has_slow_runs,
-    run_seed, runs,
+    Batch, Branching, ExaminedRun, Failure, FailuresByCause, KnownExamples, KnownFile, Limits, NumberedRuns,
+    Outcome, PlannedRun, RUNS_AHEAD, Runner, RunsInTurns, Summary, behind_assertion, branches_until,
+    has_slow_runs, run_seed, runs,
 };
 use crate::simulator::Simulator;
 use std::io;
@@ -62,8 +62,15 @@ pub(super) fn run_batches<'a>(
     summary.skipped_scenarios = skipped_scenarios(simulator.system(), &arguments.scenarios, batches);
     let live = Mutex::new(LiveOutput::new(arguments, total, simulator.system().declaration.server.is_some()));
     let branching = arguments.branch.then(|| Mutex::new(Branching::new()));
-    let sweep =
-        RunningSweep { simulator, arguments, known, turns: RunsInTurns::new(batches), branching, live };
+    let sweep = RunningSweep {
+        simulator,
+        arguments,
+        known,
+        turns: RunsInTurns::new(batches),
+        branching,
+        live,
+        known_examples: Mutex::default(),
+    };
     let (mut failures, mut written) = (FailuresByCause::default(), Ok(()));
     // A signal may end the further process too.
     let check =
@@ -92,6 +99,8 @@ pub(super) fn run_batches<'a>(
         );
     }
     written.and_then(|()| check(further, &summary, &failures, true))?;
+    let known_examples = sweep.known_examples.into_inner().expect(NEVER_POISONED);
+    known_examples.save(&mut summary, &arguments.outcome.out, save_known);
     failures.finish(&mut summary, |run| record_smallest(run, arguments));
     if !limits.interrupt.load(Ordering::Relaxed) {
         observation.make_calm_runs(Some(summary.tally.runs).filter(|made| *made < total));
@@ -114,6 +123,7 @@ struct RunningSweep<'a> {
     turns: RunsInTurns<'a>,
     branching: Option<Mutex<Branching<'a>>>,
     live: Mutex<LiveOutput>,
+    known_examples: Mutex<KnownExamples<'a>>,
 }
 
 /// A run that has a verdict, and is not counted yet.
@@ -224,7 +234,9 @@ impl<'a> RunningSweep<'a> {
             && self.known.covers(report)
         {
             summary.count_known_run(position, &run.source, report);
-            return self.arguments.outcome.format.reporter().known_run(output, &run);
+            self.arguments.outcome.format.reporter().known_run(output, &run)?;
+            self.known_examples.lock().expect(NEVER_POISONED).add(run, summary);
+            return Ok(());
         }
         save_first(&mut run, &self.arguments.outcome.out);
         if let (Some(failure), Outcome::Finished(report)) = (run.failure(), &run.outcome) {

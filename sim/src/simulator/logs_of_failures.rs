@@ -1,18 +1,16 @@
-//! Gets the logs that tell one standstill of a server from another.
+//! Gets the logs that tell apart a server's standstills, failed tests and wrong answers.
 //!
-//! Hosts send their logs only in a recorded run, which is slower. So a run that has ended in a standstill is repeated.
+//! Hosts send their logs only in a recorded run, which is slower. So a failed run is repeated if its id can depend on them.
 
 use super::Simulator;
-use crate::base::property::Property;
 use crate::engine::report::{ReachedExt, RunReport, RunReportExt};
 use crate::engine::world::Options;
 use crate::scenarios::Scenario;
 
 impl Simulator {
     /// `report` is that of a run of `scenario` that was not recorded.
-    pub(super) fn with_logs_of_standstill(&self, scenario: &Scenario, mut report: RunReport) -> RunReport {
-        let is_server = self.system.declaration.server.is_some();
-        if is_server && report.fails() && report.violated() == Some(Property::Liveness) {
+    pub(super) fn with_evidence_from_logs(&self, scenario: &Scenario, mut report: RunReport) -> RunReport {
+        if report.fails() && report.evidence().depends_on_logs {
             let options = Options { details: false, ..Options::default() };
             let (recorded, _) = self.run_recorded_in_any_process(scenario, report.seed, options);
             if recorded == report {

@@ -1,0 +1,77 @@
+//! Recognizes words that look random by their spelling, but that a programmer wrote and that tell bugs apart.
+
+use super::is_among;
+use super::varying_words::{lasting_part, longest_consonants};
+
+/// The parts of identifiers that are too short, or have too few vowels, to be recognized as words.
+const SHORT_WORDS: &str =
+    "an as at by db do fd fs go id if in io ip is no of ok on or to tx up cfg cmd ctx msg txn";
+
+/// The longest acronym within an identifier, such as `HTTPS`.
+const ACRONYM_MAX: usize = 5;
+
+/// Whether a character is a letter of another script. The micro sign is not, because it belongs to units such as `12µs`.
+pub(super) fn is_non_latin(character: char) -> bool {
+    let is_latin = matches!(character, '\0'..='\u{2ff}' | '\u{1e00}'..='\u{1eff}');
+    character.is_alphabetic() && !is_latin && character != 'μ'
+}
+
+/// Masks only the numbers and ids within a word. Chinese, Japanese and Thai have no spaces, so one word can be a whole sentence.
+pub(super) fn with_non_latin_words(word: &str) -> String {
+    let mut result = String::new();
+    let mut rest = word;
+    while !rest.is_empty() {
+        let (latin, after) = rest.split_at(rest.find(is_non_latin).unwrap_or(rest.len()));
+        let (other, after) = after.split_at(after.find(|c| !is_non_latin(c)).unwrap_or(after.len()));
+        let kept = if is_identifier(latin) { latin } else { lasting_part(latin) };
+        result.extend([kept, if kept.len() < latin.len() { "#" } else { "" }, other]);
+        rest = after;
+    }
+    result
+}
+
+/// Whether a word is a name from the source code, such as `ErrBadCRC`, `getUserByID` or `TestS3Upload`.
+pub(super) fn is_identifier(word: &str) -> bool {
+    if !word.bytes().all(|byte| byte.is_ascii_alphanumeric()) {
+        return false;
+    }
+    let parts = parts(word);
+    let is_acronym = |part: &&str| part.len() <= ACRONYM_MAX && !part.contains(char::is_lowercase);
+    let words = parts.iter().filter(|part| is_word(part)).count();
+    let acronyms = parts.iter().copied().filter(is_acronym).count();
+    let names_error = matches!(parts[..], ["Err" | "err", _, ..] | [_, .., "Error" | "Exception"]);
+    let names_test = matches!(parts[..], ["Test" | "test", _, ..]);
+    // A number at the end usually counts something, as in `TestUser17`, but an error has a fixed one, as in `ErrBadCRC32`.
+    let is_counted = word.ends_with(|c: char| c.is_ascii_digit());
+    let letters_in_words: usize = parts.iter().filter(|part| is_word(part)).map(|part| part.len()).sum();
+    // A random id has an occasional syllable too, but not that many.
+    let is_readable =
+        2 <= words && words + acronyms == parts.len() && acronyms < words && 6 <= letters_in_words;
+    names_error || !is_counted && (is_readable || names_test && words + acronyms == parts.len() && 2 <= words)
+}
+
+fn is_word(part: &str) -> bool {
+    let has_small_letters = part.bytes().skip(1).all(|byte| byte.is_ascii_lowercase());
+    let is_pronounceable = 3 <= part.len() && longest_consonants(part) < part.len().min(5);
+    has_small_letters
+        && part.starts_with(char::is_alphabetic)
+        && (is_pronounceable || is_among(part, SHORT_WORDS))
+}
+
+/// Splits `getHTTP2Stream` into `get`, `HTTP2` and `Stream`.
+fn parts(word: &str) -> Vec<&str> {
+    let bytes = word.as_bytes();
+    let mut parts = Vec::new();
+    let mut start = 0;
+    for at in 1..bytes.len() {
+        let follows_word = bytes[at - 1].is_ascii_lowercase() && !bytes[at].is_ascii_lowercase();
+        let begins_word =
+            bytes[at].is_ascii_uppercase() && bytes.get(at + 1).is_some_and(u8::is_ascii_lowercase);
+        if follows_word || begins_word {
+            parts.push(&word[start..at]);
+            start = at;
+        }
+    }
+    parts.push(&word[start..]);
+    parts
+}
