@@ -8,8 +8,6 @@ use crate::base::catch_panic::catch_panic;
 use crate::engine::features::CollectedFeatures;
 use crate::engine::trace::RecordingExt;
 use crate::scenarios::Scenario;
-use crate::scenarios::model::Action;
-use crate::scenarios::scalar::Ppm;
 use crate::search::sweep::{Batch, runs};
 use crate::simulator::Simulator;
 
@@ -44,24 +42,7 @@ impl CalmRuns<'_> {
         self.batches.iter().filter(|batch| !batch.seeds.is_empty()).take(count).filter_map(|batch| {
             let seed = batch.seeds.at(0);
             let scenario = catch_panic(|| batch.source.scenario(seed).into_owned()).ok()?;
-            Some((without_faults(scenario), seed))
+            Some((scenario.without_faults(), seed))
         })
     }
-}
-
-fn without_faults(mut scenario: Scenario) -> Scenario {
-    // A node that is down at the beginning needs its `restart`.
-    scenario.timeline.retain(|event| {
-        matches!(event.action, Action::Invoke { .. } | Action::Test { .. })
-            || matches!(event.action, Action::Restart(_)) && !scenario.late_nodes.is_empty()
-    });
-    scenario.nemesis.clear();
-    scenario.rules.clear();
-    scenario.fault_points.clear();
-    scenario.expect.clear();
-    let network = &mut scenario.network;
-    (network.loss, network.duplicate, network.client_loss) = (Ppm::ZERO, Ppm::ZERO, Ppm::ZERO);
-    network.capacity = None;
-    network.links.iter_mut().for_each(|link| (link.loss, link.duplicate) = (None, None));
-    scenario
 }
