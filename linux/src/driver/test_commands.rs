@@ -40,6 +40,8 @@ struct RunningCommand {
     pipe: DriverPipe,
     last_output: Vec<u8>,
     output_bytes_max: usize,
+    /// Only its output shows whether a suite that passes has run any test.
+    is_suite: bool,
     /// A command that has ended can leave processes, which still print.
     has_ended: bool,
 }
@@ -99,6 +101,7 @@ impl TestCommands {
                     pipe,
                     last_output: Vec::new(),
                     output_bytes_max,
+                    is_suite: command == SUITE,
                     has_ended: false,
                 });
             }
@@ -139,7 +142,7 @@ impl RunningCommand {
         }
         let (code, text) = (exit.shell_code(), String::from_utf8_lossy(&self.last_output));
         let output = match text.trim().split_once('\n') {
-            _ if code == 0 => "",
+            _ if code == 0 && !self.is_suite => "",
             Some((_, whole_lines)) if self.last_output.len() == self.output_bytes_max => whole_lines,
             _ => text.trim(),
         };

@@ -103,7 +103,7 @@ pub enum TestReport {
     /// In the first step of each start of a node that has commands. `ignored` are the files that lack either a kind or the
     /// permission to execute.
     Found { commands: Vec<String>, ignored: Vec<String> },
-    /// The exit code is that which a shell would give. `output` has the last lines of a command that has failed.
+    /// The exit code is that which a shell would give. `output` has the last lines of a suite, or of a command that has failed.
     Ended { id: u64, code: i32, output: String },
     /// A process of a command has crashed. The text names its program and the signal.
     Crashed { id: u64, text: String },

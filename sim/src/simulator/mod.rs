@@ -5,6 +5,7 @@ mod second_run;
 mod standbys;
 mod one_shots;
 mod logs_of_failures;
+mod suite_controls;
 #[cfg(feature = "process")]
 mod survey_runs;
 pub(crate) mod skipped_starts;
@@ -37,6 +38,7 @@ pub struct Simulator {
     system: SystemDescription,
     run: Arc<Run>,
     visibility: Visibility,
+    makes_suite_controls: bool,
     determinism_check: Option<Arc<dyn DeterminismCheck>>,
     /// `None` unless the system is a file that allows it.
     #[cfg_attr(not(feature = "system-cli"), allow(dead_code))]
@@ -72,6 +74,7 @@ impl Simulator {
             system,
             run: Arc::new(run),
             visibility: Visibility::All,
+            makes_suite_controls: true,
             determinism_check: None,
             code_observer: None,
         }
@@ -254,6 +257,7 @@ impl Simulator {
     ) -> (RunReport, Recording) {
         let _noted = journal::begin(|| NotedRun::Whole(Box::new(Cow::Borrowed(scenario)), seed));
         let (report, recording) = self.run_knowing_one_shots(scenario, &random, settings);
+        let report = self.with_suite_controls(scenario, &random, settings.declaration, report);
         (RunReport { seed, system: self.system.name.clone(), ..report }, recording)
     }
 }

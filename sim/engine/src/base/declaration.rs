@@ -10,6 +10,7 @@ use crate::base::node_role::{FIXED_NODES_MAX, NodeRoles, name_of_node};
 use crate::base::property::{Need, Property, PropertyExt, Unchecked};
 use crate::base::server_design::DeclaredServer;
 use crate::base::service::{CalmEnds, CalmServices};
+use crate::base::suite_control::{KnownSuiteControls, SuiteControl};
 use crate::base::time::Span;
 use crate::base::workloads::{Kind, KindExt, Workload, WorkloadExt};
 use seaworthy_core::membership::Membership;
@@ -60,6 +61,9 @@ pub struct Declaration {
     /// What a server cannot declare, and runs without faults have shown.
     pub calm_services: CalmServices,
     pub calm_ends: CalmEnds,
+    pub known_suite_controls: KnownSuiteControls,
+    /// `None` unless this is a control run for a failed suite.
+    pub suite_control: Option<SuiteControl>,
     /// Whether a supervisor may skip starts that cannot succeed. The caller must then repeat a run whose report `doubts_skipped_starts`.
     pub may_skip_starts: bool,
 }
@@ -82,6 +86,8 @@ impl Declaration {
             is_linked: false,
             calm_services: CalmServices::default(),
             calm_ends: CalmEnds::default(),
+            known_suite_controls: KnownSuiteControls::default(),
+            suite_control: None,
             may_skip_starts: false,
             unchecked: Unchecked { by_system: capabilities.unchecked, ..Unchecked::default() },
         }

@@ -34,6 +34,7 @@ pub mod design;
 pub mod workloads;
 pub mod server_design;
 pub mod service;
+pub mod suite_control;
 pub mod version;
 pub mod quorums;
 pub(crate) mod node_sets;

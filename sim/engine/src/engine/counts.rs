@@ -4,6 +4,7 @@ use crate::base::fault::FaultKind;
 use crate::base::property::DiskFault;
 use crate::base::service::Tries;
 use crate::base::sorted_map::SortedMap;
+use crate::base::time::Span;
 use crate::engine::report::{MessageCounts, OperationCounts, SdkUse};
 use seaworthy_core::types::NodeId;
 
@@ -23,6 +24,8 @@ pub(crate) struct Counts {
     pub(crate) has_started_test: bool,
     /// Whether the first assertion was checked before the faults had ended; `None` before it.
     pub(crate) has_asserted_in_time: Option<bool>,
+    /// How long each Linux program took to start.
+    pub(crate) start_times: SortedMap<NodeId, Span>,
     pub(crate) operator_commands: SortedMap<String, Tries>,
 }
 

@@ -18,6 +18,7 @@ pub(in crate::output) fn subjects_of(report: &RunReport, recording: &Recording) 
     if let Some((wrong, others)) = evidence.operations.split_first() {
         operations = [wrong].into_iter().chain(others.iter().rev()).copied().collect();
     } else if operations.is_empty()
+        && evidence.late_answer_at.is_none()
         && let Some(HistoryEvent::Completed { operation, .. }) = recording.history.last()
     {
         operations.push(*operation);

@@ -45,6 +45,7 @@ impl Failure {
         }
         let (name, mut parts) = parts_of_id(self.subject()?, evidence);
         parts.push(("lasting_errors", evidence.lasting_cause()));
+        parts.push(("recovers_late", evidence.recovers_late.then(String::new)));
         Some(hashed(name, parts))
     }
 

@@ -112,6 +112,10 @@ fn applies(checked: &PropertyRule, declaration: &Declaration) -> bool {
         (rule::HEALTH_CHECKS_PASS, declaration.roles.any_deployment(|it| it.checks_readiness)),
         (rule::DRIVERS_END, declaration.has_machine()),
         (rule::CHECKS_END, declaration.has_machine()),
+        // These are only switches. What they find is reported under the suite or the workload.
+        (rule::SUITE_KEEPS_PASSING, false),
+        (rule::SUITE_RUNS_TESTS, false),
+        (rule::LATE_READS_ARE_RIGHT, false),
     ];
     let promises = promises(declaration.workloads());
     let is_waived = Rule::ALL.iter().any(|rule| rule.name() == checked.name && rule.is_waived_by(&promises));

@@ -33,6 +33,7 @@ pub(crate) fn compare_with_controls(
     recording: &mut Recording,
 ) {
     compare_with_one_version(simulator, scenario, report, recording);
+    let simulator = &simulator.without_suite_controls();
     let mut notes = Vec::from_iter(needed_interruption(simulator, scenario, (report, recording)));
     notes.extend(needed_faults(simulator, scenario, report));
     notes.extend(missing_fault(simulator, scenario, report));

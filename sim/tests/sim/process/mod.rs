@@ -24,6 +24,8 @@ mod limits;
 mod little_tested;
 mod log_lines;
 mod suites;
+mod suite_verdicts;
+mod late_answers;
 mod test_commands;
 mod sdk_assertions;
 mod opaque_messages_and_stacks;

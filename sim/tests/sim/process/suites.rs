@@ -3,10 +3,10 @@
 use super::test_commands::{STORE, Suite};
 use crate::amount::is_left_to_gate;
 
-const ASK: &str = "read -t 1 now </dev/tcp/10.0.0.1/7000";
+pub(super) const ASK: &str = "read -t 1 now </dev/tcp/10.0.0.1/7000";
 
 /// A trial, a kill of the store, load while it is down, and load after its restart.
-const OUTAGE: [(u32, &str); 5] =
+pub(super) const OUTAGE: [(u32, &str); 5] =
     [(1, "suite"), (12, r#"{"kill": [1]}"#), (13, "suite"), (14, r#"{"restart": [1]}"#), (16, "suite")];
 
 /// With the bug, the store says nothing after a restart.
@@ -17,7 +17,7 @@ fn application(keys: &str, script: &str, commands: &[(&str, &str)]) -> Suite {
     Suite::new(&file, &[&[("helper_suite", script)], commands].concat())
 }
 
-fn with_suite(script: &str) -> Suite {
+pub(super) fn with_suite(script: &str) -> Suite {
     application("suite = 'tests/helper_suite'", script, &[])
 }
 
@@ -63,13 +63,13 @@ fn a_suite_gets_further_attempts_and_must_end() {
     require!(linux_host);
     let after_four =
         |then: &str| format!("echo >>/data/runs; runs=$(wc -l </data/runs); [ $runs -le 4 ] || {then}");
-    with_suite(&after_four("[ $runs = 9 ]")).scenario(&OUTAGE).expect(
+    with_suite(&after_four(&format!("{{ [ $runs -ge 9 ] && {ASK}; }}"))).scenario(&OUTAGE).expect(
         "sweep x.json --seeds 1",
         0,
-        &["in 1 of 1 run."],
+        &["in 1 of 1 run.", "4 failures were excused as recovery"],
     );
-    with_suite(&after_four("sleep 9999")).scenario(&OUTAGE).expect(
-        "sweep x.json --seeds 1",
+    with_suite("read now </dev/tcp/10.0.0.1/7000").scenario(&OUTAGE).expect(
+        "sweep x.json --seeds 1 --inject forgets",
         1,
         &["`suite` has not ended within"],
     );
@@ -79,7 +79,11 @@ fn a_suite_gets_further_attempts_and_must_end() {
 fn a_suite_joins_the_commands_of_any_template() {
     require!(linux_host);
     let commands = [("t/first_a", "touch /data/a"), ("t/eventually_b", "true")];
-    let suite = application("suite = ['tests/helper_suite']\ntests = 'tests'", "[ -e /data/a ]", &commands);
+    let suite = application(
+        "suite = ['tests/helper_suite']\ntests = 'tests'",
+        &format!("[ -e /data/a ]; {ASK}"),
+        &commands,
+    );
     suite.expect("sweep windows --seeds 2 --jobs 1", 0, &["in 2 of 2 runs", "t/eventually_b 2 of 2"]);
 }
 

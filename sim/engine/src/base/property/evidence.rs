@@ -49,6 +49,9 @@ pub struct Evidence {
     /// The operations whose answers first showed that something was wrong. Empty if that only became clear with the violation.
     #[serde(skip)]
     pub first_signs: Vec<OperationId>,
+    /// When the wrong answer arrived, if its operation had already ended with another one.
+    #[serde(skip)]
+    pub late_answer_at: Option<Time>,
     /// In the standstill of a server, the last operation that has had no answer.
     #[serde(skip)]
     pub unanswered: Option<OperationId>,
@@ -73,6 +76,9 @@ pub struct Evidence {
     /// Whether no operation leads to the wrong answer.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub never_written: bool,
+    /// Whether a failed suite passes again in a run with a much longer wait.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub recovers_late: bool,
     /// The gravest fault of a server's disk before a wrong answer or a failed test command.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub disk_fault: Option<DiskFault>,
@@ -171,6 +177,7 @@ impl Evidence {
         expected: None,
         operations: Vec::new(),
         first_signs: Vec::new(),
+        late_answer_at: None,
         unanswered: None,
         orders: Vec::new(),
         cycle: Vec::new(),
@@ -179,6 +186,7 @@ impl Evidence {
         request: None,
         quotes_input: false,
         never_written: false,
+        recovers_late: false,
         disk_fault: None,
         kind_of_fact: None,
         depends_on_logs: false,
@@ -227,7 +235,9 @@ impl Evidence {
     /// What tells wrong answers of one rule apart, so that a frequent bug hides no rare one. Such as `after a failed sync`.
     pub fn circumstances(&self) -> Option<String> {
         let value = self.never_written.then_some("with a value that was never written");
-        let words = Vec::from_iter(value.into_iter().chain(self.disk_fault.map(|fault| fault.words().1)));
+        let late = self.recovers_late.then_some("until a late recovery");
+        let disk_fault = self.disk_fault.map(|fault| fault.words().1);
+        let words = Vec::from_iter([value, disk_fault, late].into_iter().flatten());
         (!words.is_empty()).then(|| words.join(", "))
     }
 }

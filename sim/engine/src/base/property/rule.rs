@@ -367,6 +367,8 @@ rules! {
         "After the last fault each running node of a server soon answers what all nodes answer without faults.";
     OLD_KEYS_CHANGE = Liveness, "liveness.old_keys",
         "After the last fault a server soon accepts updates of the keys that it has had before.";
+    LATE_READS_ARE_RIGHT = Liveness, "liveness.late_reads",
+        "A server's answer to a read is right even if it arrives after the client has repeated or given up that read.";
 }
 
 rules! {
@@ -380,6 +382,10 @@ rules! {
         "After the last fault each driver and `anytime_` command that has ended before can end again.";
     CHECKS_END = Liveness, "liveness.checks",
         "A `first_`, `eventually_` or `finally_` command ends within its time.";
+    SUITE_KEEPS_PASSING = Liveness, "liveness.suite_streak",
+        "A suite that fails after the last fault then passes several times in a row, and on each replica that took part in a failure.";
+    SUITE_RUNS_TESTS = Liveness, "liveness.suite_tests",
+        "A suite that passes after the last fault has run a test and reached a service. Otherwise the run is unchecked.";
 }
 
 rules! {

@@ -1,5 +1,6 @@
 //! Follows each operation from its client into the log, for the checkers that understand commands.
 
+use super::late_answers::{CheckerInput, LateAnswers};
 use crate::base::excuse::Excuse;
 use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
 use crate::base::property::{Property, Unchecked, Violation};
@@ -8,7 +9,7 @@ use crate::base::time::Time;
 use crate::checking::ApplicationChecker;
 use seaworthy_core::Application;
 use seaworthy_core::state_machine::{Operation, Request};
-use seaworthy_core::types::{Bytes, LogIndex, SessionId};
+use seaworthy_core::types::{Bytes, LogIndex, NodeId, SessionId, Token};
 use seaworthy_history::workloads::Rule;
 use std::collections::BTreeMap;
 
@@ -26,6 +27,8 @@ pub(crate) struct ClientOperations<A: Application> {
     /// The index of each of them.
     indexes: Vec<LogIndex>,
     pub(super) answered: Vec<(A::Command, A::Answer)>,
+    /// `None` unless the system is a server.
+    pub(super) late_answers: Option<Box<LateAnswers<A>>>,
 }
 
 struct OpenOperation<A: Application> {
@@ -50,6 +53,7 @@ impl<A: Application> ClientOperations<A> {
             executed: Vec::new(),
             indexes: Vec::new(),
             answered: Vec::new(),
+            late_answers: None,
         }
     }
 
@@ -68,10 +72,39 @@ impl<A: Application> ClientOperations<A> {
                 }
             }
         }
+        self.keep_input(|| CheckerInput::Client(event.clone()));
         self.check(|checker| checker.on_client(event))
     }
 
-    pub(crate) fn on_sent(&mut self, client: ClientId, request: &Request<A::Command>) {
+    /// Keeps what the checkers are told, in case a late answer needs a second check.
+    #[inline(always)]
+    fn keep_input(&mut self, input: impl FnOnce() -> CheckerInput<A>) {
+        if let Some(late_answers) = &mut self.late_answers {
+            late_answers.note(input());
+        }
+    }
+
+    /// A reply is about to reach its client. `answer` is `None` for a refusal.
+    #[inline(always)]
+    pub(crate) fn on_reply(&mut self, token: Token, from: NodeId, at: Time, answer: Option<&A::Answer>) {
+        if let Some(late_answers) = &mut self.late_answers {
+            late_answers.on_reply(token, from, at, answer);
+        }
+    }
+
+    /// Whether some attempt at a read of a server has no reply yet.
+    pub(crate) fn await_read(&self) -> bool {
+        self.late_answers.as_ref().is_some_and(|late_answers| late_answers.await_read())
+    }
+
+    pub(super) fn has_checkers(&self) -> bool {
+        !self.checkers.is_empty()
+    }
+
+    pub(crate) fn on_sent(&mut self, client: ClientId, token: Token, request: &Request<A::Command>) {
+        if let Some(late_answers) = &mut self.late_answers {
+            late_answers.on_sent(client, token);
+        }
         if let Some(open) = self.open.get_mut(&client).filter(|open| !open.is_sent)
             && let Operation::Command(command) = &request.operation
             && !A::is_read(command)
@@ -109,19 +142,23 @@ impl<A: Application> ClientOperations<A> {
 
     /// An operation without an answer can no longer take effect.
     pub(crate) fn on_expired(&mut self, operation: OperationId) {
+        self.keep_input(|| CheckerInput::Expired(operation));
         self.checkers.iter_mut().for_each(|checker| checker.on_expired(operation));
     }
 
     pub(super) fn waive(&mut self, rule: Rule) {
+        self.keep_input(|| CheckerInput::Waived(rule));
         self.checkers.iter_mut().for_each(|checker| checker.waive(rule));
     }
 
     pub(crate) fn on_power_loss(&mut self, at: Time) {
+        self.keep_input(|| CheckerInput::PowerLoss(at));
         self.checkers.iter_mut().for_each(|checker| checker.on_power_loss(at));
     }
 
     /// A clock of a node is so many nanoseconds ahead.
     pub(crate) fn on_clock(&mut self, ahead: i64) {
+        self.keep_input(|| CheckerInput::Clock(ahead));
         self.checkers.iter_mut().for_each(|checker| checker.on_clock(ahead));
     }
 

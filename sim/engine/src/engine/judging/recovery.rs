@@ -42,7 +42,7 @@ impl<R: Replica> Judge<R> {
             .and_then(|()| self.check_custom(run, When::Eventually))
             .and_then(|()| liveness(instruction.map(|text| (rule::OPERATORS_ARE_OBEYED, text))))
             .map_err(|violation| {
-                let within = run.scenario.liveness.within;
+                let within = run.time_to_recover();
                 let is_calm = run.declaration.server.is_some() && run.scenario.enabled_faults().is_empty();
                 let when = if is_calm { "the end of a run without faults" } else { "the last fault" };
                 let detail = format!("{within} after {when}: {}", violation.detail);

@@ -1,6 +1,7 @@
 //! Builds the checkers that a scenario and a system need.
 
 use super::client_operations::ClientOperations;
+use super::late_answers::LateAnswers;
 use crate::base::capabilities::Feature;
 use crate::base::declaration::Declaration;
 use crate::base::property::Property;
@@ -34,7 +35,13 @@ pub(super) fn operations<A: Application>(
             scenario.cluster.servers(),
         )));
     }
-    ClientOperations::new(checkers, declaration.unchecked.clone(), !specification.properties.is_empty())
+    let mut operations =
+        ClientOperations::new(checkers, declaration.unchecked.clone(), !specification.properties.is_empty());
+    if declaration.server.is_some() {
+        let late_answers = LateAnswers::new(specification, specification.carrier_for(declaration));
+        operations.late_answers = Some(Box::new(late_answers));
+    }
+    operations
 }
 
 /// Whether the checker of an application's mistakes applies. It follows commands by their sessions, and runs them on the application.

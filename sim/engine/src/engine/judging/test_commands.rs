@@ -28,6 +28,32 @@ pub(crate) struct TestChecks {
     pub(crate) has_run_check: Option<bool>,
 }
 
+/// The attempts of a suite after the faults, the last of which has failed.
+pub(crate) struct FailedAttempts {
+    pub(crate) count: u32,
+    pub(crate) failures: u32,
+    /// The replicas that took part in a failure, and in no pass since.
+    pub(crate) replicas: Vec<NodeId>,
+}
+
+impl FailedAttempts {
+    fn text(&self, name_of: &dyn Fn(NodeId) -> String) -> String {
+        let Self { count, failures, .. } = *self;
+        if failures == count {
+            return format!("failed {count} times after them");
+        }
+        let rate = match (count + failures / 2) / failures {
+            1 => "most of the time".to_owned(),
+            period => format!("1 in {period}"),
+        };
+        let place = match self.replicas[..] {
+            [replica] => format!(", and the last failure involved {}", name_of(replica)),
+            _ => String::new(),
+        };
+        format!("fails {rate} after them: {failures} of {count} attempts failed{place}")
+    }
+}
+
 impl<R: Replica> Judge<R> {
     /// A test command has ended by itself. `crash` is the sentence of one of its processes that has crashed.
     pub(crate) fn on_test_end(
@@ -48,17 +74,18 @@ impl<R: Replica> Judge<R> {
         })
     }
 
-    /// The suite has passed after the faults, or has failed in each of its `attempts`.
-    pub(crate) fn on_suite_verdict(
+    /// The suite still fails when the time to recover is over.
+    pub(crate) fn on_failed_suite(
         &mut self,
         run: &Situation<'_, R>,
         node: NodeId,
-        attempts: u32,
+        attempts: &FailedAttempts,
         (code, output): (i32, &str),
     ) -> Result<(), Violation> {
-        self.on_assertion(run, node.into(), SUITE.to_owned(), (code != 0).then_some("")).map_err(|violation| {
+        self.on_assertion(run, node.into(), SUITE.to_owned(), Some("")).map_err(|violation| {
             let detail = format!(
-                "the suite has passed before the faults, and has failed {attempts} times after them. It exits with {code} on {}{}",
+                "the suite passed before the faults, and {}. It exits with {code} on {}{}",
+                attempts.text(&|node| run.name_of(node.into())),
                 run.name_of(node.into()),
                 failures_of_suite(output)
             );
@@ -68,17 +95,24 @@ impl<R: Replica> Judge<R> {
 
     /// Why a run is undecided whose suite has failed without a fault. `end` is its exit code, or else its time limit.
     pub(crate) fn failed_trial(is_first: bool, end: Result<i32, Span>, output: &str) -> String {
-        let end = end.map_or_else(
-            |limit| format!("has not ended within {limit}"),
-            |code| format!("exits with {code}"),
-        );
         let what = match is_first {
             true => "the suite fails without any fault, so it cannot judge the application",
             false => {
                 "the suite passes once, and then fails without any fault. Let it use new data, or clean up first"
             }
         };
-        format!("{what}. It {end}{}", failures_of_suite(output))
+        format!("{what}. It {}{}", end_of_suite(end), failures_of_suite(output))
+    }
+
+    /// The same for a suite that has failed after the faults, and whose control run without them fails in this `execution`.
+    pub(crate) fn failed_control(execution: u32, end: Result<i32, Span>, output: &str) -> String {
+        format!(
+            "the suite fails after the faults, but it also fails without any fault once it has run {} times, so it cannot judge the \
+             application. Let it clean up first, or fix the flaky test. It {}{}",
+            execution - 1,
+            end_of_suite(end),
+            failures_of_suite(output)
+        )
     }
 
     /// A command that has met no fault was killed at its time limit.
@@ -119,6 +153,10 @@ fn with_output_of_suite(violation: Violation, output: &str) -> Violation {
         current: if tests.current.is_empty() { last_lines.current } else { tests.current },
         released: if tests.released.is_empty() { last_lines.released } else { tests.released },
     })
+}
+
+fn end_of_suite(end: Result<i32, Span>) -> String {
+    end.map_or_else(|limit| format!("has not ended within {limit}"), |code| format!("exits with {code}"))
 }
 
 /// The end of a sentence about a suite that has printed this.

@@ -10,6 +10,7 @@
 
 mod record;
 mod panic;
+mod test_tally;
 pub(crate) mod stack;
 pub(crate) mod vocabulary;
 pub(crate) mod python;
@@ -22,3 +23,4 @@ pub(crate) mod native;
 pub(crate) use panic::{Form, Panic, is_crash, panics};
 pub(crate) use record::{Record, Weight, begins_record, causes_in, grouped};
 pub use record::{is_alarm, without_stacks};
+pub(crate) use test_tally::TestTally;

@@ -11,6 +11,8 @@ mod activity;
 mod two_leaders;
 mod suspects;
 mod test_counts;
+mod suite_counts;
+mod late_answer_counts;
 mod text;
 
 #[cfg(test)]
@@ -25,6 +27,7 @@ pub(crate) use evidence::violation_by_panic;
 pub use evidence::{WithEvidence, evidence_of_panic, kind_of_panic, with_evidence};
 pub use json::check_schema_version;
 pub use json::{Fingerprint, RunRecord, SCHEMA_VERSION, VERSION};
+pub(crate) use late_answer_counts::LateAnswerCounts;
 pub use not_judged::{Gap, NotJudged};
 pub(crate) use old_evidence::violation_in_text;
 pub use old_evidence::{
@@ -36,6 +39,7 @@ use seaworthy_core::types::NodeId;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
+pub(crate) use suite_counts::EmptyPass;
 pub use suspects::{Suspect, Suspects, suspect_id};
 pub use test_counts::TestCounts;
 pub use text::{headline, property_name, run_identity};

@@ -6,6 +6,7 @@ use crate::base::fault::FaultKind;
 use crate::base::property::Evidence;
 use crate::base::service::FinalAnswers;
 use crate::base::shared_sort::tree_of;
+use crate::base::suite_control::SuiteCourse;
 use crate::scenarios::Unused;
 use seaworthy_core::types::NodeId;
 use serde::{Deserialize, Serialize};
@@ -69,6 +70,9 @@ pub struct InternalReached {
     /// Those of them that may be meant to keep running.
     #[serde(skip)]
     pub doubted_ends: Vec<NodeId>,
+    /// `None` unless the run has started a suite.
+    #[serde(skip)]
+    pub suite_course: Option<Box<SuiteCourse>>,
     /// Whether a supervisor has skipped a start that might have succeeded.
     #[serde(skip)]
     pub doubts_skipped_starts: bool,

@@ -1,6 +1,7 @@
 //! What the test commands have done in one run, or in several.
 
 use super::not_judged::Gap;
+use super::suite_counts::{SuiteCounts, counted};
 use crate::base::service::Tries;
 use crate::base::short_text::{first_items, grouped, printable};
 use seaworthy_protocol::test_commands::{SUITE, TestKind};
@@ -21,6 +22,19 @@ pub struct TestCounts {
     /// The runs in which the suite had to pass after the faults, and those in which it has.
     #[serde(skip_serializing_if = "is_unused")]
     pub suite_after_faults: Tries,
+    #[serde(skip_serializing_if = "SuiteCounts::is_empty")]
+    pub(crate) suite: SuiteCounts,
+    /// Whether no client and no other command checks what happens during the faults.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) has_only_suite: bool,
+    /// For each command, how often it was still running when the time to recover was over.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) killed_at_limit: BTreeMap<String, u64>,
+    /// For each command, how often it failed at the end of a run in which an earlier command had been killed.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) excused_failures: BTreeMap<String, u64>,
+    /// The runs whose `finally_` was left out for the same reason.
+    pub(crate) skipped_finally: u64,
     /// Whether a program has checked an assertion after the `first_` of a template without drivers.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) has_main_process_checked: bool,
@@ -56,6 +70,15 @@ impl TestCounts {
         }
         self.suite_as_load.add(other.suite_as_load);
         self.suite_after_faults.add(other.suite_after_faults);
+        self.suite.add(&other.suite);
+        self.has_only_suite |= other.has_only_suite;
+        for (sums, counts) in [
+            (&mut self.killed_at_limit, &other.killed_at_limit),
+            (&mut self.excused_failures, &other.excused_failures),
+        ] {
+            counts.iter().for_each(|(name, count)| *sums.entry(name.clone()).or_default() += count);
+        }
+        self.skipped_finally += other.skipped_finally;
         self.has_main_process_checked |= other.has_main_process_checked;
         self.ended += other.ended;
         self.after_fault += other.after_fault;
@@ -67,6 +90,8 @@ impl TestCounts {
     pub(super) fn why_unchecked(&self) -> Option<&'static str> {
         if self.commands.is_empty() {
             None
+        } else if let Some(why) = self.suite.why_empty().filter(|_| self.suite_after_faults.tried == 0) {
+            Some(why)
         } else if self.ended == 0 && self.commands.contains_key(SUITE) {
             Some("the suite has had no verdict after the faults")
         } else if self.ended == 0 && !self.has_main_process_checked {
@@ -79,12 +104,13 @@ impl TestCounts {
     }
 
     pub(super) fn gaps(&self) -> Vec<Gap> {
-        let mut gaps = Vec::new();
+        let mut gaps =
+            self.suite.gaps(self.suite_after_faults, self.has_only_suite.then_some(self.suite_as_load));
         let mut add = |what: String, remedy: &str| gaps.push(Gap { what, remedy: remedy.to_owned() });
         if 0 < self.incomplete_setups {
             add(
                 format!("the setup was never complete in {} of the runs", grouped(self.incomplete_setups)),
-                "they have had no fault and no test command. --trace shows which node is not ready.",
+                "These runs had no fault and no test command. `--trace` shows which node is not ready.",
             );
         }
         let without_success = |has_begun: bool| {
@@ -95,23 +121,52 @@ impl TestCounts {
         if let Some(names) = without_success(true) {
             add(
                 format!("{names} never ended with 0"),
-                "a command that is killed has no verdict. --trace shows what it prints.",
+                "A command that is killed has no verdict. `--trace` shows what it prints.",
             );
         }
         if let Some(names) = without_success(false) {
             add(
                 format!("{names} never began"),
-                "a run has only some of the commands, so make more runs. A last command needs a driver in its template, and `finally_` needs all other commands to end.",
+                "A run has only some of the commands, so make more runs. A last command needs a driver in its template, and `finally_` needs all other commands to end.",
             );
         }
         for (command, text) in &self.crashes {
             add(
                 format!("in `{}`, {}", printable(command, 100), printable(text, 300)),
-                "only the exit code of a command counts, so let it fail then. --trace shows the stack.",
+                "Only the exit code of a command counts, so let it fail then. `--trace` shows the stack.",
             );
         }
+        gaps.extend(self.gaps_of_kills());
         gaps.extend(self.gaps_of_folders());
         gaps
+    }
+
+    /// A command that is killed has no verdict, and may leave its work half done.
+    fn gaps_of_kills(&self) -> impl Iterator<Item = Gap> {
+        let times = |counts: &BTreeMap<String, u64>| counted(counts.values().sum(), "time", "times");
+        let overdue = names(self.killed_at_limit.keys()).map(|names| Gap {
+            what: format!(
+                "{names} had to be killed {} after the time to recover",
+                times(&self.killed_at_limit)
+            ),
+            remedy:
+                "A killed command has no verdict. Give its requests a timeout, and let it exit by itself."
+                    .into(),
+        });
+        let excused = names(self.excused_failures.keys()).map(|names| Gap {
+            what: format!("{names} failed {} at the end of a run, which was ignored", times(&self.excused_failures)),
+            remedy: "An earlier command had been killed, and may have left its work half done. Let each command exit by itself.".into(),
+        });
+        let skipped = (0 < self.skipped_finally).then(|| Gap {
+            what: format!("the `finally_` command was skipped in {}", counted(self.skipped_finally, "run", "runs")),
+            remedy: "It runs only if every other command exits by itself. Give their requests a timeout, or use `eventually_`.".into(),
+        });
+        [overdue, excused, skipped].into_iter().flatten()
+    }
+
+    /// Why a suite that has passed has tested nothing.
+    pub fn gaps_of_empty_passes(&self) -> impl Iterator<Item = Gap> {
+        self.suite.gaps_of_empty_passes()
     }
 
     /// Those that no further run can close.
@@ -122,7 +177,8 @@ impl TestCounts {
         });
         let spared = self.are_on_all_nodes.then(|| Gap {
             what: "no node is ever killed".into(),
-            remedy: "each has test commands. Give them to one role, and `tests = \"\"` to the others.".into(),
+            remedy: "Every node has test commands. Give them to one role, and `tests = \"\"` to the others."
+                .into(),
         });
         ignored.into_iter().chain(spared)
     }

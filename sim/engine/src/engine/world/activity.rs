@@ -58,6 +58,7 @@ impl<R: Replica> World<'_, R> {
             unplanned_faults: tree_of(unplanned),
             faults_of_services: self.faults_of_services(),
             tests: self.test_counts(),
+            late_answers: self.observers.judge.unjudged_late_answers(),
             ..Activity::default()
         };
         // With clients, the answers are checked while faults last.

@@ -84,9 +84,9 @@ impl<R: Replica> World<'_, R> {
         let timeouts =
             self.hosts.iter().filter_map(|it| self.declaration.roles.deployment_of(it.id).ready_timeout);
         // The first check may have begun too early.
-        let limit =
-            self.scenario.liveness.within.max(Span::micros(2 * timeouts.fold(READY_TIMEOUT, u64::max)));
+        let least = Span::micros(2 * timeouts.fold(READY_TIMEOUT, u64::max));
         let (judge, run) = self.judge();
+        let limit = run.scenario.liveness.within.max(least) + run.time_of_restarts();
         judge.check_ended_services(&run)?;
         let is_awaited = |host: &&Host<R>| unhealthy & only(host.id) != 0 && run.has_health_check(host);
         match Vec::from_iter(run.hosts.iter().filter(is_awaited)).as_slice() {

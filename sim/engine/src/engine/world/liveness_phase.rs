@@ -6,6 +6,7 @@ use crate::base::declaration::FINAL_READS_TIME_LIMIT;
 use crate::base::node_sets::{Nodes, only};
 use crate::base::property::{Property, Violation, rule};
 use crate::base::time::Span;
+use crate::engine::agenda::ServerEvent;
 use crate::engine::event::Event;
 use crate::engine::judging::{Judge, LastRequests};
 use crate::interface::replica::Replica;
@@ -24,10 +25,13 @@ impl<R: Replica> World<'_, R> {
         }
         self.heal_everything()?;
         self.give_command_after_faults()?;
-        self.queue.schedule_last(
-            self.now + self.clients.overtime_ahead() + if check { within } else { FINAL_READS_TIME_LIMIT },
-            Event::LivenessDeadline,
-        );
+        let run = self.judge().1;
+        let limit = run.time_of_restarts() + if check { within } else { FINAL_READS_TIME_LIMIT };
+        if let Some(end) = run.end_of_restarts() {
+            // The final reads wait for that moment, at which nothing else may happen.
+            self.queue.schedule_for_server(end.max(self.now), ServerEvent::Tests);
+        }
+        self.queue.schedule_last(self.now + self.clients.overtime_ahead() + limit, Event::LivenessDeadline);
         Ok(())
     }
 
@@ -37,6 +41,8 @@ impl<R: Replica> World<'_, R> {
         if self.members().is_some_and(Members::are_changing)
             || self.node_awaiting_command().is_some()
             || self.waits_for_tests()
+            || self.waits_for_slow_start()
+            || self.waits_for_late_read()
         {
             return Ok(true);
         }
@@ -60,6 +66,20 @@ impl<R: Replica> World<'_, R> {
             self.apply_client_effects()?;
         }
         Ok(self.clients.are_in_final_reads())
+    }
+
+    /// A node that is still starting would look stuck to the final reads.
+    fn waits_for_slow_start(&mut self) -> bool {
+        let now = self.now;
+        self.clients.await_final_reads() && self.judge().1.end_of_restarts().is_some_and(|end| now < end)
+    }
+
+    /// Without final reads, a run could end while a repeated read still has time for its answer.
+    fn waits_for_late_read(&self) -> bool {
+        !self.scenario.read_back
+            && self.declaration.has_machine()
+            && !self.declaration.unchecked.names(rule::LATE_READS_ARE_RIGHT)
+            && self.observers.judge.operations.await_read()
     }
 
     /// None does if the operator has had a command for it, unless it may refuse its damaged disk.

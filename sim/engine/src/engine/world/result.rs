@@ -109,6 +109,7 @@ impl<R: Replica> World<'_, R> {
             evidence,
             activity,
             final_answers,
+            suite_course: self.suite_course(),
             ended_nodes: self.hosts.iter().filter(|host| host.is_done()).map(|host| host.id).collect(),
             doubted_ends: std::mem::take(&mut self.observers.judge.doubted_ends),
             two_leaders: self.observers.judge.two_leaders(&self.declaration),
@@ -214,6 +215,7 @@ impl<R: Replica> World<'_, R> {
     fn end(&mut self) -> Result<(), Stop> {
         let (judge, run) = self.judge();
         judge.check_end(&run)?;
+        judge.check_late_answers(&run)?;
         judge.check_time_limits(&run, run.now).map_err(|stop| self.stop_between_events(stop))?;
         while let Some(position) = self.observers.judge.unchecked_expectation() {
             self.check_expectation(position)?;

@@ -21,6 +21,7 @@ mod services;
 mod exchanges;
 mod logs;
 mod client_errors;
+mod suite_retries;
 
 pub(crate) use data_path::PathItem;
 pub(crate) use exchanges::{TOLD_INTERRUPTIONS_MAX, interruptions};
@@ -133,6 +134,7 @@ pub(super) fn explain(
     story.add(lead.lines.iter().copied().chain(data_path::data_path(trace, &lead.trails, &operations).1));
     story.add_operations(&operations);
     story.add_disagreement(recording);
+    story.add_late_answer(report.evidence().late_answer_at);
     let failed_command = story.add_test_commands();
     notes.extend(failed_command.and_then(|(command, end)| advice_on_driver(command, &trace[..end])));
     let first = operations.iter().map(|operation| operation.began).min().unwrap_or(0);
@@ -189,7 +191,8 @@ pub(super) fn explain(
 /// A newcomer may have given an ordinary test the name of a driver.
 fn advice_on_driver(command: &str, before_end: &[EventLine<'_>]) -> Option<String> {
     let advice = "If this driver expects an answer even during a fault, make it a `suite` (docs/suites.md).";
-    (TestKind::of(command)?.is_driver() && before_end.iter().any(is_fault)).then(|| advice.to_owned())
+    let kind = TestKind::of(command).filter(|kind| *kind != TestKind::Suite)?;
+    (kind.is_driver() && before_end.iter().any(is_fault)).then(|| advice.to_owned())
 }
 
 impl<'a> Story<'a> {
@@ -225,8 +228,14 @@ impl<'a> Story<'a> {
     /// The last starts and ends. Those of a command that has just failed are the facts. Returns that command and the line of its end.
     fn add_test_commands(&mut self) -> Option<(&'a str, usize)> {
         let trace = self.trace;
-        let lines =
-            self.last(trace.len(), TEST_LINES_MAX, &|line| matches!(line.event, Some(TraceEvent::Test(_))));
+        let retries = suite_retries::crowding_lines(trace);
+        let is_wanted = |line: &usize| {
+            matches!(trace[*line].event, Some(TraceEvent::Test(_)))
+                && !retries.contains(line)
+                && !self.is_repetition(*line)
+        };
+        let lines = Vec::from_iter((0..trace.len()).rev().filter(is_wanted).take(TEST_LINES_MAX));
+        self.add(lines.iter().copied());
         let end = *lines.first()?;
         let TraceEvent::Test(TestEvent::Ended { id, command, code: Some(1..) }) = trace[end].event? else {
             return None;
@@ -234,6 +243,15 @@ impl<'a> Story<'a> {
         let began = TraceEvent::Test(TestEvent::Began { id: *id, command: command.clone() });
         self.add_facts(trace.iter().rposition(|line| line.event == Some(&began)).into_iter().chain([end]));
         Some((command, end))
+    }
+
+    fn add_late_answer(&mut self, at: Option<Time>) {
+        let is_its_arrival = |line: &EventLine| {
+            Some(line.at) == at && matches!(line.record, Some(Record::ReplyDelivered { .. }))
+        };
+        let line = self.trace.iter().position(is_its_arrival);
+        self.add_facts(line);
+        self.nodes.extend(line.and_then(|line| self.trace[line].node));
     }
 
     fn add_disagreement(&mut self, recording: &Recording) {

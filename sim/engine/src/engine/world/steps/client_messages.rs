@@ -38,6 +38,8 @@ impl<R: Replica> World<'_, R> {
         if let (Some((session, sequence)), Ok(Outcome::Answer(_))) = (writes, result) {
             self.observers.observe(&Fact::Acknowledged { session, sequence })?;
         }
+        let answer = if let Ok(Outcome::Answer(answer)) = result { Some(answer) } else { None };
+        self.observers.judge.operations.on_reply(token, from, now, answer);
         self.clients.reply(now, client, from, token, result, self.random, &mut self.client_effects);
         self.apply_client_effects()
     }
@@ -112,7 +114,7 @@ impl<R: Replica> World<'_, R> {
                     position(node) < self.hosts.len(),
                     "a client sent a request to {node}, which does not exist"
                 );
-                self.observers.judge.operations.on_sent(client, &request);
+                self.observers.judge.operations.on_sent(client, token, &request);
                 self.observers.note_detail(|| Detail::RequestSent(client, token));
                 // The client of a server sends its request itself, from its own host.
                 let arrival = match self.servers.is_some() {

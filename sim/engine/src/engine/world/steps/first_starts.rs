@@ -21,6 +21,9 @@ impl<R: Replica> World<'_, R> {
     }
 
     pub(super) fn reach(&mut self, node: NodeId, milestone: Milestone) {
+        if milestone == Milestone::Ready && self.hosts[position(node)].milestone < Some(milestone) {
+            self.measure_start(node);
+        }
         let host = &mut self.hosts[position(node)];
         host.milestone = host.milestone.max(Some(milestone));
         if Milestone::Ready <= milestone {
@@ -31,6 +34,15 @@ impl<R: Replica> World<'_, R> {
         }
         if self.awaits_first_starts() {
             self.queue.schedule_for_server(self.now, ServerEvent::FirstStarts);
+        }
+    }
+
+    /// A node has become ready for the first time, or listens on a socket. Its start lasts until the last of these before any fault.
+    pub(super) fn measure_start(&mut self, node: NodeId) {
+        let is_measured = self.counts.start_times.get(&node).is_some() && self.has_had_fault();
+        if self.declaration.has_machine() && !is_measured {
+            let length = self.now - self.hosts[position(node)].process.started_at;
+            self.counts.start_times.insert(node, length);
         }
     }
 

@@ -37,6 +37,7 @@ impl<R: Replica> World<'_, R> {
             self.note_for_survey(node, |_| SurveyEventKind::SocketCall { is_datagram });
             if matches!(call, Call::Listen { .. }) {
                 self.note_for_survey(node, |_| SurveyEventKind::Listens);
+                self.measure_start(node);
             }
         }
         let rest = match call {
@@ -188,6 +189,7 @@ impl<R: Replica> World<'_, R> {
         self.note_packet(&packet, facts.map(|message| Record::Delivered { message }), None);
         self.follow_packet(&packet, true);
         self.show_arrival(&packet);
+        self.show_arrival_to_suite(&packet);
         if let (Some(node), Some(client)) = (from.node(), self.servers().clients.get_mut(&to)) {
             client.peer = node;
         }

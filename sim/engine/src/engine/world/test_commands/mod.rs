@@ -3,6 +3,8 @@
 mod queue;
 mod time_limits;
 mod suite;
+mod attempts;
+mod replicas;
 
 use super::{Phase, Stop, World};
 use crate::base::fault::FaultKind;
@@ -225,6 +227,7 @@ impl<R: Replica> World<'_, R> {
         tests.repetition.on_end(start);
         if code != 0 && tests.repetition.has_begun() && tests.queue.has_lost_command {
             tests.repetition.is_excused = true;
+            *tests.counts.excused_failures.entry(command).or_default() += 1;
             return Ok(());
         }
         self.note_for_survey(node, |_| SurveyEventKind::TestEnded);
@@ -321,7 +324,7 @@ impl<R: Replica> World<'_, R> {
         self.counts.has_started_test |= kind != TestKind::First || self.tests().queue.template_has_load;
         self.tests().last_start = self.now;
         if kind == TestKind::Suite {
-            self.tests().suite.began_at = self.now;
+            self.on_suite_begin(node);
         }
         self.note_for_survey(node, |_| SurveyEventKind::TestBegan);
         self.tests().counts.commands.entry(command.clone()).or_default().tried += 1;
@@ -378,6 +381,9 @@ impl<R: Replica> World<'_, R> {
             after_fault: tests.counts.after_fault
                 + u64::from(tests.counts.has_main_process_checked && self.has_had_fault()),
             due_checks: checks.collect(),
+            has_only_suite: !self.declaration.has_clients
+                && tests.found.iter().all(|it| it.kind == TestKind::Suite),
+            skipped_finally: tests.queue.has_skipped_finally.into(),
             are_on_all_nodes: self.hosts.iter().all(|host| tests.are_at(host.id.into())),
             ..tests.counts.clone()
         })

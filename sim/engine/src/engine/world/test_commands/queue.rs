@@ -33,6 +33,8 @@ pub(super) struct Queue {
     begun: Vec<TestKind>,
     /// Whether a command has not ended by itself.
     pub(super) has_lost_command: bool,
+    /// Whether that has kept a `finally_` from beginning.
+    pub(super) has_skipped_finally: bool,
     pub(super) template_has_first: bool,
     pub(super) template_has_driver: bool,
     /// Whether it has a driver or an `anytime_`.
@@ -73,6 +75,9 @@ impl Queue {
         is_up: &dyn Fn(NodeId) -> bool,
     ) -> Option<(u64, Start)> {
         let mut waiting = std::mem::take(&mut self.waiting);
+        self.has_skipped_finally |= self.has_lost_command
+            && !self.has_begun_last()
+            && waiting.iter().any(|start| start.kind == TestKind::Finally);
         waiting.retain(|start| !self.rules_out(start.kind));
         self.waiting = waiting;
         // Drivers keep their order, or else parallel ones would keep a serial one waiting.

@@ -1,59 +1,93 @@
 //! An ordinary test suite, which expects each request to succeed. `docs/suites.md` is the guide.
 //!
 //! Its first start in a run is a trial without faults. Each later start is load, whose exit code is only counted. Last, when the
-//! application has recovered, the suite must pass.
+//! application has recovered, the suite must pass, and [`Attempts`] decides how often.
 
-use super::queue::{Running, Start};
+use super::attempts::{Attempts, Pace};
+use super::queue::Running;
+use super::replicas::Replicas;
 use super::{Stop, World};
+use crate::base::node_sets::members;
 use crate::base::property::rule;
+use crate::base::randomness::Stream;
+use crate::base::suite_control::{SuiteControl, SuiteCourse};
 use crate::base::time::{Span, Time};
-use crate::engine::judging::Judge;
+use crate::engine::host::connections::packet::Packet;
+use crate::engine::judging::{FailedAttempts, Judge};
+use crate::engine::printed::TestTally;
+use crate::engine::report::EmptyPass;
 use crate::interface::replica::Replica;
+use seaworthy_core::types::NodeId;
 use seaworthy_protocol::test_commands::{SUITE, TestKind};
 
 /// A suite that trips over its own data fails only at its second run, which must not look like the effect of a fault.
 pub(super) const TRIALS: u32 = 2;
 
-/// A slow suite gets so many attempts after the faults, even if the time to recover is over.
-const ATTEMPTS_MIN: u32 = 3;
-
-/// The least time between two attempts.
-const GAP_MIN: Span = Span::seconds(1);
+/// One random run in so many is thorough: its suite must reach every replica, and pass several times if it failed under the faults.
+/// More would cost a correct application over a tenth of its CPU time.
+const THOROUGH_ODDS: u64 = 16;
+const THOROUGH_PASSES: u32 = 4;
 
 #[derive(Debug, Default)]
 pub(super) struct SuiteRuns {
     /// The time of its last start.
-    pub(super) began_at: Time,
+    began_at: Time,
     /// How long its last trial has taken; `None` before that.
     pub(super) usual_length: Option<Span>,
-    verdict: Option<Verdict>,
-}
-
-/// The attempts after the faults. One may fail on a connection that a pool has kept since before a fault.
-#[derive(Clone, Copy, Debug)]
-struct Verdict {
-    began_at: Time,
-    attempts: u32,
-    /// `None` once the suite has passed.
-    next_attempt: Option<Time>,
+    /// How often it has begun, with the trials and the load.
+    executions: u32,
+    /// Its node, once it has begun, and whether that has sent anything since the last start.
+    node: Option<NodeId>,
+    has_sent: bool,
+    replicas: Replicas,
+    attempts: Option<Attempts>,
+    /// The number and the start of the execution that first failed after the faults.
+    first_failure: Option<(u32, Time)>,
+    pub(super) course: SuiteCourse,
 }
 
 impl<R: Replica> World<'_, R> {
+    pub(super) fn on_suite_begin(&mut self, node: NodeId) {
+        if self.tests().suite.node.is_none() {
+            let roles = self.declaration.roles;
+            let nodes = self.hosts.iter().map(|host| (roles.of(host.id).name, host.id));
+            self.tests().suite.replicas = Replicas::of(nodes);
+        }
+        let now = self.now;
+        let suite = &mut self.tests().suite;
+        suite.node = Some(node);
+        suite.began_at = now;
+        suite.has_sent = false;
+        suite.executions += 1;
+        suite.replicas.on_begin();
+    }
+
+    /// Notes which nodes the suite reaches, directly or through other services.
+    pub(crate) fn show_arrival_to_suite(&mut self, packet: &Packet) {
+        let Some(own) = self.tests().suite.node else { return };
+        let is_work = 0 < packet.bytes || packet.kind == "Connect";
+        if let Some(receiver) = packet.to.0.node().filter(|node| is_work && self.is_up(*node)) {
+            let suite = &mut self.tests().suite;
+            suite.has_sent |= packet.from.0.node() == Some(own);
+            suite.replicas.on_data(receiver);
+        }
+    }
+
     /// Returns whether the run must wait for the suite to pass.
     pub(crate) fn awaits_suite(&mut self) -> bool {
-        let (now, time_limit) = (self.now, self.time_without_faults());
+        let now = self.now;
         let is_off = self.declaration.unchecked.has_custom(SUITE);
         let tests = self.tests();
         let start = tests.found.iter().find(|it| it.kind == TestKind::Suite).cloned();
         let Some((start, usual)) = start.zip(tests.suite.usual_length).filter(|_| !is_off) else {
             return false;
         };
-        if tests.suite.verdict.is_none() {
-            tests.suite.verdict = Some(Verdict { began_at: now, attempts: 0, next_attempt: Some(now) });
-            self.end_drivers(|_| true);
+        if tests.suite.attempts.is_none() {
+            self.begin_attempts();
         }
+        let time_limit = self.time_without_faults();
         let tests = self.tests();
-        let Some(Verdict { next_attempt: Some(next), .. }) = tests.suite.verdict else { return false };
+        let Some(next) = tests.suite.attempts.and_then(|attempts| attempts.next_at) else { return false };
         let is_overdue = tests.last_start + time_limit + usual <= now;
         match tests.queue.running.first() {
             None if next <= now => {
@@ -67,6 +101,27 @@ impl<R: Replica> World<'_, R> {
         true
     }
 
+    fn begin_attempts(&mut self) {
+        let now = self.now;
+        let load = self.tests().counts.suite_as_load;
+        let has_failed_as_load = load.succeeded < load.tried;
+        let has_replicas = 1 < self.tests().suite.replicas.most();
+        let is_thorough = (has_failed_as_load || has_replicas) && self.has_had_fault() && self.is_thorough();
+        let passes = if is_thorough && has_failed_as_load { THOROUGH_PASSES } else { 1 };
+        let suite = &mut self.tests().suite;
+        suite.attempts = Some(Attempts::begin(now, passes));
+        if is_thorough {
+            suite.replicas.doubt_all();
+        }
+        self.end_drivers(|_| true);
+    }
+
+    /// A scenario that someone has written or shrunk may get only one run, so it cannot leave the check to another.
+    fn is_thorough(&mut self) -> bool {
+        let is_random = self.scenario.shared_start.is_some() && self.scenario.expect.is_empty();
+        !is_random || self.random.below(Stream::Swarm, THOROUGH_ODDS) == 0
+    }
+
     /// `code` is `None` if the suite was killed.
     pub(super) fn on_suite_end(
         &mut self,
@@ -75,22 +130,30 @@ impl<R: Replica> World<'_, R> {
         output: &str,
     ) -> Result<(), Stop> {
         let tests = self.tests();
-        tests.counts.commands.entry(SUITE.to_owned()).or_default().succeeded += u64::from(code == Some(0));
-        let (is_trial, verdict) = (0 < tests.queue.suite_trials, tests.suite.verdict);
-        match (verdict, ended.missed_limit, code) {
-            _ if is_trial => self.on_trial_end(ended, code, output),
-            (Some(_), Some(limit), _) => {
-                let command = (SUITE, TestKind::Suite);
-                let violation =
-                    Judge::overdue_test(&self.judge().1, ended.start.node, command, limit, output);
-                Err(match self.declaration.unchecked.excuses(rule::DRIVERS_END) {
-                    true => self.undecided(violation.detail),
-                    false => violation.into(),
-                })
+        let has_passed = code == Some(0);
+        tests.counts.commands.entry(SUITE.to_owned()).or_default().succeeded += u64::from(has_passed);
+        tests.suite.replicas.on_end(has_passed, tests.suite.attempts.is_some());
+        if 0 < tests.queue.suite_trials {
+            return self.on_trial_end(ended, code, output);
+        }
+        let attempts = tests.suite.attempts;
+        let end = code.map(Ok).or(ended.missed_limit.map(Err));
+        if let Some(SuiteControl::WithoutFaults { .. }) = self.declaration.suite_control
+            && let Some(end) = end.filter(|_| !has_passed)
+        {
+            let suite = &mut self.tests().suite;
+            let reason = Judge::<R>::failed_control(suite.executions, end, output);
+            suite.course.failure_without_faults = Some(reason.clone());
+            return Err(self.undecided(reason));
+        }
+        match (attempts, ended.missed_limit, code) {
+            (Some(_), Some(limit), _) => Err(self.on_overdue_attempt(ended.start.node, limit, output)),
+            (Some(attempts), None, Some(0)) => self.on_passed_attempt(attempts, ended.start.node, output),
+            (Some(attempts), None, Some(code)) => {
+                self.on_failed_attempt(attempts, ended.start.node, code, output)
             }
-            (Some(verdict), None, Some(code)) => self.on_attempt_end(verdict, &ended.start, code, output),
             _ => {
-                self.tests().counts.suite_as_load.count(code == Some(0));
+                self.tests().counts.suite_as_load.count(has_passed);
                 Ok(())
             }
         }
@@ -112,24 +175,124 @@ impl<R: Replica> World<'_, R> {
         Ok(())
     }
 
-    fn on_attempt_end(
-        &mut self,
-        verdict: Verdict,
-        start: &Start,
-        code: i32,
-        output: &str,
-    ) -> Result<(), Stop> {
-        let (now, within) = (self.now, self.scenario.liveness.within);
-        let (attempts, time) = (verdict.attempts + 1, now - verdict.began_at);
+    fn on_overdue_attempt(&mut self, node: NodeId, limit: Span, output: &str) -> Stop {
+        let violation = Judge::overdue_test(&self.judge().1, node, (SUITE, TestKind::Suite), limit, output);
+        if self.declaration.unchecked.excuses(rule::DRIVERS_END) {
+            return self.undecided(violation.detail);
+        }
+        let suite = &mut self.tests().suite;
+        suite.course.control =
+            Some(SuiteControl::WithoutFaults { executions: suite.executions, until: suite.began_at });
+        violation.into()
+    }
+
+    fn on_passed_attempt(&mut self, mut attempts: Attempts, node: NodeId, output: &str) -> Result<(), Stop> {
+        let tally = TestTally::in_output(output);
+        let empty_pass = self.why_pass_is_empty(node, tally);
+        let control = self.declaration.suite_control;
+        let needs_streak = !self.declaration.unchecked.names(rule::SUITE_KEEPS_PASSING);
+        let end_of_faults = Time::ZERO + self.scenario.duration;
+        attempts.on_pass(self.now);
         let tests = self.tests();
-        let next_attempt = (code != 0).then(|| now + (time / 2).max(GAP_MIN));
-        tests.suite.verdict = Some(Verdict { attempts, next_attempt, ..verdict });
-        if code != 0 && (attempts < ATTEMPTS_MIN || tests.suite.began_at < verdict.began_at + within) {
+        let suite = &mut tests.suite;
+        suite.course.recovery.get_or_insert(suite.began_at.max(end_of_faults) - end_of_faults);
+        let goes_on = match control {
+            _ if empty_pass.is_some() => false,
+            Some(SuiteControl::WithoutFaults { executions, until }) => {
+                if executions <= suite.executions + 1 {
+                    attempts.next_at = attempts.next_at.max(Some(until));
+                }
+                suite.executions < executions || suite.began_at < until
+            }
+            _ if !needs_streak => false,
+            _ => !attempts.have_passed_enough() || suite.replicas.need_attempt(attempts.streak),
+        };
+        attempts.next_at.take_if(|_| !goes_on);
+        suite.attempts = Some(attempts);
+        if goes_on {
+            return Ok(());
+        }
+        if let Some(why) = empty_pass {
+            tests.counts.suite.count_empty_pass(why);
             return Ok(());
         }
         tests.counts.ended += 1;
-        tests.counts.suite_after_faults.count(code == 0);
+        tests.counts.suite_after_faults.count(true);
+        tests.counts.suite.count_pass(
+            attempts.streak,
+            attempts.failures,
+            tally,
+            suite.replicas.partly_verified(),
+        );
         let (judge, run) = self.judge();
-        Ok(judge.on_suite_verdict(&run, start.node, attempts, (code, output))?)
+        Ok(judge.on_assertion(&run, node.into(), SUITE.to_owned(), None)?)
+    }
+
+    /// `None` if the execution that has just passed has tested the application.
+    fn why_pass_is_empty(&mut self, node: NodeId, tally: TestTally) -> Option<EmptyPass> {
+        if self.declaration.unchecked.names(rule::SUITE_RUNS_TESTS) {
+            return None;
+        }
+        // A suite can also reach a service through the files or sockets of a shared volume.
+        let shares_volume = !self.declaration.roles.deployment_of(node).shared_volumes.is_empty();
+        EmptyPass::of(tally, self.tests().suite.has_sent || shares_volume)
+    }
+
+    fn on_failed_attempt(
+        &mut self,
+        mut attempts: Attempts,
+        node: NodeId,
+        code: i32,
+        output: &str,
+    ) -> Result<(), Stop> {
+        let now = self.now;
+        let end_of_faults = Time::ZERO + self.scenario.duration;
+        let (end, pace) = self.limit_and_pace(attempts.began_at);
+        attempts.on_failure(now, pace);
+        if let Pace::Slow = pace {
+            attempts.next_at = attempts.next_at.min(Some(end.max(now)));
+        }
+        let tests = self.tests();
+        let suite = &mut tests.suite;
+        suite.attempts = Some(attempts);
+        suite.course.recovery = None;
+        suite.course.last_failure = Some(suite.began_at.max(end_of_faults) - end_of_faults);
+        let first_failure = *suite.first_failure.get_or_insert((suite.executions, suite.began_at));
+        if suite.began_at < end || !attempts.have_failed_enough(suite.replicas.most()) {
+            return Ok(());
+        }
+        // A suite that fails by chance needs as many executions without faults to show that.
+        let executions = if attempts.relapses == 0 { first_failure.0 } else { suite.executions };
+        suite.course.control = Some(SuiteControl::WithoutFaults { executions, until: first_failure.1 });
+        attempts.next_at = None;
+        suite.attempts = Some(attempts);
+        tests.counts.ended += 1;
+        tests.counts.suite_after_faults.count(false);
+        let replicas = members(suite.replicas.doubted()).collect();
+        let failed = FailedAttempts { count: attempts.count, failures: attempts.failures, replicas };
+        let (judge, run) = self.judge();
+        Ok(judge.on_failed_suite(&run, node, &failed, (code, output))?)
+    }
+
+    /// Until when attempts that began at this time may fail, and how soon the last one is retried.
+    fn limit_and_pace(&mut self, began_at: Time) -> (Time, Pace) {
+        let usual_end = began_at + self.judge().1.time_to_recover();
+        let Some(SuiteControl::LongerWait { wait, watch_from }) = self.declaration.suite_control else {
+            return (usual_end, Pace::Usual);
+        };
+        let end_of_faults = Time::ZERO + self.scenario.duration;
+        let pace = match self.tests().suite.began_at {
+            last if watch_from.is_some_and(|from| end_of_faults + from <= last) => Pace::Fast,
+            last if usual_end <= last => Pace::Slow,
+            _ => Pace::Usual,
+        };
+        (usual_end + wait, pace)
+    }
+
+    pub(crate) fn suite_course(&self) -> Option<Box<SuiteCourse>> {
+        let suite = &self.servers.as_ref()?.tests.suite;
+        let has_verdict = suite.attempts.is_some_and(|attempts| attempts.next_at.is_none());
+        let recovery = suite.course.recovery.filter(|_| has_verdict);
+        suite.node.map(|_| Box::new(SuiteCourse { recovery, ..suite.course.clone() }))
     }
 }

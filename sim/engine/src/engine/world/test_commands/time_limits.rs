@@ -52,8 +52,8 @@ impl Repetition {
 }
 
 impl<R: Replica> World<'_, R> {
-    pub(super) fn time_without_faults(&self) -> Span {
-        self.scenario.liveness.within.max(TIME_LIMIT)
+    pub(super) fn time_without_faults(&mut self) -> Span {
+        self.scenario.liveness.within.max(TIME_LIMIT) + self.judge().1.time_of_restarts()
     }
 
     /// The time to recover is over. Returns whether the commands get more.
@@ -66,7 +66,7 @@ impl<R: Replica> World<'_, R> {
         let of_suite = self.tests().suite.usual_length.unwrap_or_default();
         let limit = match is_alone || is_killed {
             true => self.time_without_faults(),
-            false => self.scenario.liveness.within + of_suite,
+            false => self.judge().1.time_to_recover() + of_suite,
         };
         if self.tests().last_start + limit <= self.now {
             match () {
@@ -76,11 +76,21 @@ impl<R: Replica> World<'_, R> {
                     )));
                 }
                 () if is_alone => self.kill_overdue_test(0),
-                () => self.end_drivers(|_| true),
+                () => self.end_overdue_drivers(),
             }
         }
         self.queue.schedule_last(self.now + Span::seconds(1), Event::LivenessDeadline);
         Ok(true)
+    }
+
+    fn end_overdue_drivers(&mut self) {
+        let tests = self.tests();
+        let overdue =
+            tests.queue.running.iter().filter(|it| !it.is_killed && it.start.kind != TestKind::Suite);
+        for running in overdue {
+            *tests.counts.killed_at_limit.entry(running.start.command.clone()).or_default() += 1;
+        }
+        self.end_drivers(|_| true);
     }
 
     /// Its node then reports its end, with its output.

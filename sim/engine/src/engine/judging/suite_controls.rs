@@ -1,0 +1,64 @@
+//! Corrects the verdict of a failed suite with what its [control runs](crate::base::suite_control) have shown.
+
+use crate::base::suite_control::SuiteControls;
+use crate::base::time::Span;
+use crate::engine::report::{Cutoff, ReachedExt, RunReport, Verdict};
+
+/// A random run has so many times `election_timeout_max` to recover.
+const TIMEOUTS_TO_RECOVER: u64 = 20;
+
+/// `failed` is the report of the run in which the suite blamed the application.
+pub fn judge_with_controls(mut failed: RunReport, controls: &SuiteControls) -> RunReport {
+    let internal = failed.reached.internal_mut();
+    // A scenario that expects the violation was written or kept for it.
+    if let Some(reason) = &controls.without_faults.failure_without_faults
+        && failed.verdict == Verdict::Violation
+    {
+        internal.unsupported = Some(reason.clone());
+        internal.evidence = None;
+        internal.not_judged.blame_limit();
+        return RunReport {
+            verdict: Verdict::Cutoff,
+            violation: None,
+            cutoff: Some(Cutoff::Steps),
+            ..failed
+        };
+    }
+    let sentence = match (controls.longer_wait.last_failure, controls.longer_wait.recovery) {
+        (Some(failure), Some(recovery)) => {
+            internal.evidence.iter_mut().for_each(|evidence| evidence.recovers_late = true);
+            late_recovery(failure, recovery)
+        }
+        (Some(failure), None) => {
+            format!("In a run with a longer wait, it still fails {}s after the faults.", seconds(failure))
+        }
+        (None, _) => return failed,
+    };
+    if let Some(found) = &mut failed.violation {
+        found.detail = format!("{}\n{sentence}", found.detail);
+    }
+    failed
+}
+
+fn late_recovery(last_failure: Span, recovery: Span) -> String {
+    // The cause may have begun long before the faults ended in this run, and just before that in another.
+    let allowed = (seconds(recovery) * 5 / 4).next_multiple_of(TIMEOUTS_TO_RECOVER);
+    format!(
+        "The application recovers after about {}s, which is too late: in a run with a longer wait, the suite last fails {}s after the \
+         faults, and then passes. To allow that, set `election_timeout_max = \"{}s\"` in the `timeouts` of the system file, or \
+         `liveness.within` to \"{allowed}s\" in a scenario.",
+        about(seconds(last_failure), seconds(recovery)),
+        seconds(last_failure),
+        allowed / TIMEOUTS_TO_RECOVER
+    )
+}
+
+/// The roundest number near a time that lies between these two. Leases and timeouts tend to be round.
+fn about(earliest: u64, latest: u64) -> u64 {
+    let mut rounded = [600, 300, 60, 30, 10].into_iter().map(|step| earliest.next_multiple_of(step));
+    rounded.find(|time| *time <= latest + latest / 10).unwrap_or(latest)
+}
+
+fn seconds(span: Span) -> u64 {
+    span.0 / Span::seconds(1).0
+}

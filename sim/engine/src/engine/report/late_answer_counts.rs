@@ -1,0 +1,43 @@
+//! The answers of a server that arrived after their operation had ended, and that no checker has seen.
+
+use super::not_judged::Gap;
+use super::suite_counts::counted;
+use serde::{Deserialize, Serialize};
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct LateAnswerCounts {
+    /// Answers to reads that differ from the answer which the client took.
+    pub(crate) reads: u64,
+    /// Answers to other operations, which their client had given up.
+    pub(crate) others: u64,
+}
+
+impl LateAnswerCounts {
+    pub(crate) fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+
+    pub(super) fn add(&mut self, other: Self) {
+        self.reads += other.reads;
+        self.others += other.others;
+    }
+
+    pub(super) fn gaps(self) -> impl Iterator<Item = Gap> {
+        let others = (0 < self.others).then(|| Gap {
+            what: format!(
+                "{} too late to be judged, after the client had given up",
+                counted(self.others, "answer arrived", "answers arrived")
+            ),
+            remedy: "Such an operation counts as one that may or may not have happened. Set `client_timeout` to let clients wait longer."
+                .into(),
+        });
+        let reads = (0 < self.reads).then(|| Gap {
+            what: format!("{} not judged", counted(self.reads, "late answer to a read was", "late answers to reads were")),
+            remedy: "Seaworthy judges them only for workloads and linearizable systems, in runs that reach their end with \
+                     `liveness.late_reads` on."
+                .into(),
+        });
+        others.into_iter().chain(reads)
+    }
+}

@@ -1,0 +1,212 @@
+//! What the passes of an ordinary suite have left untested, in one run or in several.
+
+use super::not_judged::Gap;
+use crate::base::service::Tries;
+use crate::base::short_text::{grouped, printable};
+use crate::engine::printed::TestTally;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// Each number counts runs, unless its comment says otherwise.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct SuiteCounts {
+    /// The suite exited with 0 after the faults, but tested nothing.
+    empty_passes: BTreeMap<EmptyPass, u64>,
+    /// The suite passed, but skipped some tests, or took their results from a cache.
+    partly_skipped: u64,
+    partly_cached: u64,
+    /// The most tests that one of these passes skipped.
+    most_skipped_tests: u64,
+    /// The suite ran only once after the faults.
+    single_passes: u64,
+    /// The suite failed after the faults before it passed, and the number of these failures.
+    recoveries: u64,
+    excused_failures: u64,
+    /// By service: some replica took part in no pass after the faults.
+    unreached_replicas: BTreeMap<String, u64>,
+}
+
+/// Why an exit code of 0 says nothing about the application. The most specific reason comes first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum EmptyPass {
+    Cached,
+    Skipped,
+    NoTests,
+    NothingSent,
+}
+
+impl EmptyPass {
+    /// `None` if the suite has tested something. `has_sent` says whether it can have reached another service.
+    pub(crate) fn of(tally: TestTally, has_sent: bool) -> Option<Self> {
+        match tally {
+            TestTally { passed: 0, cached: 1.., .. } => Some(Self::Cached),
+            TestTally { passed: 0, skipped: 1.., .. } => Some(Self::Skipped),
+            TestTally { passed: 0, has_summary: true, .. } => Some(Self::NoTests),
+            _ if has_sent => None,
+            TestTally { cached: 1.., .. } => Some(Self::Cached),
+            _ => Some(Self::NothingSent),
+        }
+    }
+
+    fn gap(self) -> Gap {
+        let remedy = format!("{} To accept this, pass `--without liveness.suite_tests`.", self.remedy());
+        Gap { what: self.reason().to_owned(), remedy }
+    }
+
+    fn reason(self) -> &'static str {
+        match self {
+            Self::Cached => "the suite reported cached results after the faults",
+            Self::Skipped => "the suite skipped all its tests after the faults",
+            Self::NoTests => "the suite ran no tests after the faults",
+            Self::NothingSent => "the suite sent nothing to any service after the faults",
+        }
+    }
+
+    fn remedy(self) -> &'static str {
+        match self {
+            Self::Cached => NO_CACHE,
+            Self::Skipped => {
+                "Set the variables that the tests need, and let them fail rather than skip when a service is unreachable."
+            }
+            Self::NoTests => "Check the suite's working directory and the filter that selects its tests.",
+            Self::NothingSent => {
+                "Point the tests at the services by name, and check that they are not mocked, skipped or cached."
+            }
+        }
+    }
+}
+
+const NO_CACHE: &str =
+    "Turn off the test runner's cache, for example with `go test -count=1` or `gradle test --rerun`.";
+
+impl SuiteCounts {
+    pub(crate) fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+
+    pub(crate) fn count_empty_pass(&mut self, why: EmptyPass) {
+        *self.empty_passes.entry(why).or_default() += 1;
+    }
+
+    /// The suite has ended with a `streak` of passes, after so many `failures`. `tally` is that of the last pass.
+    pub(crate) fn count_pass<'a>(
+        &mut self,
+        streak: u32,
+        failures: u32,
+        tally: TestTally,
+        partly_reached: impl Iterator<Item = &'a str>,
+    ) {
+        self.partly_skipped += u64::from(0 < tally.skipped);
+        self.partly_cached += u64::from(0 < tally.cached);
+        self.most_skipped_tests = self.most_skipped_tests.max(tally.skipped);
+        self.single_passes += u64::from(streak == 1);
+        self.recoveries += u64::from(0 < failures);
+        self.excused_failures += u64::from(failures);
+        for service in partly_reached {
+            *self.unreached_replicas.entry(service.to_owned()).or_default() += 1;
+        }
+    }
+
+    pub(super) fn add(&mut self, other: &Self) {
+        for (why, runs) in &other.empty_passes {
+            *self.empty_passes.entry(*why).or_default() += runs;
+        }
+        for (service, runs) in &other.unreached_replicas {
+            *self.unreached_replicas.entry(service.clone()).or_default() += runs;
+        }
+        self.partly_skipped += other.partly_skipped;
+        self.partly_cached += other.partly_cached;
+        self.most_skipped_tests = self.most_skipped_tests.max(other.most_skipped_tests);
+        self.single_passes += other.single_passes;
+        self.recoveries += other.recoveries;
+        self.excused_failures += other.excused_failures;
+    }
+
+    /// The reason for the verdict `UNCHECKED`, if no run has had a real verdict of the suite.
+    pub(super) fn why_empty(&self) -> Option<&'static str> {
+        self.empty_passes.keys().next().map(|why| why.reason())
+    }
+
+    pub(super) fn gaps_of_empty_passes(&self) -> impl Iterator<Item = Gap> {
+        self.empty_passes.keys().map(|why| why.gap())
+    }
+
+    /// `verdicts` are the runs in which the suite had a real verdict. `load` is `None` if other tests check the time of the faults.
+    pub(super) fn gaps(&self, verdicts: Tries, load: Option<Tries>) -> Vec<Gap> {
+        let runs = verdicts.tried + self.empty_passes.values().sum::<u64>();
+        let in_runs = |count: u64| match runs {
+            1 => String::new(),
+            _ => format!(" in {} of {} runs", grouped(count), grouped(runs)),
+        };
+        let mut gaps = Vec::new();
+        let mut add = |what: String, remedy: &str| gaps.push(Gap { what, remedy: remedy.to_owned() });
+        for (why, count) in &self.empty_passes {
+            let Gap { what, remedy } = why.gap();
+            add(what + &in_runs(*count), &remedy);
+        }
+        if 0 < self.partly_cached {
+            add(
+                format!("some results of the suite came from a cache{}", in_runs(self.partly_cached)),
+                NO_CACHE,
+            );
+        }
+        if 0 < self.partly_skipped {
+            let tests = grouped(self.most_skipped_tests);
+            add(
+                format!(
+                    "the suite skipped {tests} of its tests after the faults{}",
+                    in_runs(self.partly_skipped)
+                ),
+                "Run `replay --trace` to see its output, and check that no test skips itself because a service is unreachable.",
+            );
+        }
+        if let Some(load) = load.filter(|_| 0 < verdicts.succeeded) {
+            add(recovery_only(load), STRONGER_CHECK);
+        }
+        if 0 < self.recoveries {
+            add(
+                format!(
+                    "the suite failed after the faults and then passed{}, so {} excused as recovery",
+                    in_runs(self.recoveries),
+                    counted(self.excused_failures, "failure was", "failures were")
+                ),
+                "A pool with dead connections does this. If no request may fail once the health checks pass, check that with an `eventually_` command.",
+            );
+        }
+        for (service, count) in &self.unreached_replicas {
+            let service = printable(service, 100);
+            add(
+                format!(
+                    "the suite did not reach every replica of `{service}` after the faults{}",
+                    in_runs(*count)
+                ),
+                "Let the tests open several connections, or give the service a `ready` command that exercises its dependencies.",
+            );
+        }
+        if 0 < self.single_passes {
+            add(
+                format!("the suite ran only once after the faults{}", in_runs(self.single_passes)),
+                "An error that hits only some requests can slip through one pass, so let the tests repeat their requests.",
+            );
+        }
+        gaps
+    }
+}
+
+const STRONGER_CHECK: &str = "To find lost, duplicated or half-done work, add a driver and a `finally_` command that checks its results (docs/test-commands.md).";
+
+fn recovery_only(load: Tries) -> String {
+    let clause = "this suite shows recovery only, and not what happened to requests during the faults";
+    match load.tried - load.succeeded {
+        0 => clause.to_owned(),
+        failures => {
+            format!("{clause}, when it failed {} of {} times", grouped(failures), grouped(load.tried))
+        }
+    }
+}
+
+pub(super) fn counted(count: u64, one: &str, several: &str) -> String {
+    format!("{} {}", grouped(count), if count == 1 { one } else { several })
+}

@@ -1,0 +1,91 @@
+//! Makes the [control runs](crate::base::suite_control) for a suite that has failed after the faults.
+
+use super::Simulator;
+use super::second_run::Interrupted;
+use crate::base::declaration::Declaration;
+use crate::base::randomness::Randomness;
+use crate::base::suite_control::{SuiteControl, SuiteControls, SuiteCourse};
+use crate::base::time::Span;
+use crate::engine::judging::judge_with_controls;
+use crate::engine::report::{ReachedExt, RunReport, RunReportExt};
+use crate::engine::run::Settings;
+use crate::engine::world::Options;
+use crate::scenarios::Scenario;
+
+/// The longer wait lasts an hour, or so many times the time to recover.
+const LONGER_WAIT: Span = Span::seconds(3_600);
+const WAIT_FACTOR: u64 = 10;
+
+/// An application that is busy while it waits gets less: the steps of the failed run times this factor, and some more.
+const STEPS_FACTOR: u64 = 20;
+const MORE_STEPS: u64 = 100_000;
+
+impl Simulator {
+    /// The same for a caller that only asks whether variants of a failed run fail too.
+    pub(crate) fn without_suite_controls(&self) -> Self {
+        Self { makes_suite_controls: false, ..self.clone() }
+    }
+
+    /// `report` is that of the run of `scenario` with `random`.
+    pub(super) fn with_suite_controls(
+        &self,
+        scenario: &Scenario,
+        random: &Randomness,
+        declaration: &Declaration,
+        report: RunReport,
+    ) -> RunReport {
+        let control = report.reached.internal().suite_course.as_ref().and_then(|course| course.control);
+        let Some(control) = control.filter(|_| self.makes_suite_controls && report.violation.is_some())
+        else {
+            return report;
+        };
+        let question = (report.fingerprint, scenario.to_string());
+        let known = declaration.known_suite_controls.of(&question);
+        match known
+            .map_or_else(|| self.run_suite_controls(scenario, random, declaration, (&report, control)), Ok)
+        {
+            Ok(controls) => {
+                let report = judge_with_controls(report, &controls);
+                declaration.known_suite_controls.note(question, controls);
+                report
+            }
+            Err(interrupted) => *interrupted,
+        }
+    }
+
+    fn run_suite_controls(
+        &self,
+        scenario: &Scenario,
+        random: &Randomness,
+        declaration: &Declaration,
+        (failed, without_faults): (&RunReport, SuiteControl),
+    ) -> Result<SuiteControls, Interrupted> {
+        let run = |scenario: &Scenario, control: SuiteControl| -> Result<SuiteCourse, Interrupted> {
+            let declaration = Declaration { suite_control: Some(control), ..declaration.clone() };
+            let options =
+                Options { max_steps: STEPS_FACTOR * failed.steps + MORE_STEPS, ..Options::default() };
+            let settings = Settings { options, ..Settings::of(&declaration) };
+            let (report, _) = self.run_knowing_one_shots(scenario, random, settings);
+            if report.is_interrupted() {
+                return Err(Box::new(report));
+            }
+            Ok(report.reached.internal().suite_course.as_deref().cloned().unwrap_or_default())
+        };
+        let without_faults = run(&scenario.clone().without_faults(), without_faults)?;
+        // A suite that hangs has had ten minutes already.
+        let has_hung = failed.evidence().rule.is_some();
+        if has_hung || without_faults.failure_without_faults.is_some() {
+            return Ok(SuiteControls { without_faults, longer_wait: SuiteCourse::default() });
+        }
+        let wait = LONGER_WAIT.max(scenario.liveness.within * WAIT_FACTOR);
+        let mut longer_wait = run(scenario, SuiteControl::LongerWait { wait, watch_from: None })?;
+        if longer_wait.recovery.is_some() {
+            let watched =
+                run(scenario, SuiteControl::LongerWait { wait, watch_from: longer_wait.last_failure })?;
+            if watched.recovery.is_some() {
+                longer_wait = watched;
+            }
+        }
+        Ok(SuiteControls { without_faults, longer_wait })
+    }
+}
