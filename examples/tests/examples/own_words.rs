@@ -52,8 +52,8 @@ fn no_output_speaks_of_raft_and_keep_uses_the_result_of_shrink() {
     // The list of the checks that it does not get names those of Raft.
     let mut is_in_list = false;
     let is_outside = |line: &&str| {
-        is_in_list =
-            line.starts_with("checks that this system does not get") || is_in_list && line.starts_with("  ");
+        is_in_list = line.trim_start_matches("  - ").starts_with("checks that this system does not get")
+            || is_in_list && line.starts_with("  ");
         !is_in_list
     };
     let text = Vec::from_iter(text.lines().filter(is_outside)).join("\n");

@@ -40,7 +40,10 @@ fn a_sweep_and_the_list_of_properties_name_the_checks_that_a_system_does_not_get
     let opaque = env!("CARGO_BIN_EXE_opaque_raft");
     for command in ["list properties", "sweep staged --seeds 2"] {
         let text = run(&folder, opaque, command, 0);
-        assert!(names_missing(&text, "election_safety: show `role` and `term`"), "{text}");
+        assert!(
+            names_missing(&text, "election_safety") && text.contains(": show `role` and `term`"),
+            "{text}"
+        );
         assert!(names_missing(&text, "vote_once") && text.contains("docs/your-raft.md"), "{text}");
     }
     assert!(

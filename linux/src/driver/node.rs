@@ -144,6 +144,7 @@ impl Node {
                 .end(Ending::Exit { code: 128 + libc::SIGTERM, text: "stopped during `install`".into() });
         }
         self.watches.stop(kernel);
+        kernel.failures.last_exit_code = None;
         // A shell would not pass the signal on.
         match self.start {
             Some(CommandLine::Script(_)) | None => self.job.signal(kernel, self.stop_signal),
@@ -227,6 +228,12 @@ impl Node {
                 if matches!(self.start, Some(CommandLine::Script(_))) && self.job.has_processes(kernel) => {}
             (Phase::Running, Exit::Code(0)) if self.stays_ended => self.finish(kernel),
             (Phase::Installing, _) => self.end(kernel, exit, " (in `install`)"),
+            // The signal kills a shell at once, so the result of the stop is that of the server below it.
+            (Phase::Stopping, Exit::Signal(signal))
+                if signal == self.stop_signal && matches!(self.start, Some(CommandLine::Script(_))) =>
+            {
+                self.end(kernel, kernel.failures.last_exit_code.map_or(exit, Exit::Code), "")
+            }
             _ => self.end(kernel, exit, ""),
         }
     }

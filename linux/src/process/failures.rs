@@ -16,6 +16,8 @@ pub(crate) struct Failures {
     pub(crate) job: Pid,
     /// Each with its time.
     pub(crate) unreported: Vec<(u64, Failure)>,
+    /// The code of the job's last process that exited by itself, as opposed to being killed by a signal.
+    pub(crate) last_exit_code: Option<u8>,
     /// Each with its job, and a sentence that names its program.
     pub(crate) crashes_of_other_jobs: Vec<(Pid, String)>,
     /// The path of the last script of any job whose line with `#!` has a carriage return, so that its interpreter is not found.
@@ -113,6 +115,9 @@ impl Kernel {
 
     /// The current process is about to exit with this code.
     pub(super) fn note_exit(&mut self, code: u8) {
+        if self.reports_failures() {
+            self.failures.last_exit_code = Some(code);
+        }
         if let Some((signal, origin)) = self.handled_fault() {
             let text =
                 self.describe_failure(&format!("exited with code {code}{}", in_handler(signal, origin)));

@@ -18,7 +18,7 @@ pub enum CountedAs {
 }
 
 impl CountedAs {
-    pub(crate) fn of(name: &str) -> Self {
+    pub fn of(name: &str) -> Self {
         use FaultKind::{
             ClockDrift, Heal, LostName, LostWrites, RefusedDisk, RenameBeforeData, Restart, TornWrite,
             ZeroTail,

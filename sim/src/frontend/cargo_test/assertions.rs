@@ -5,13 +5,17 @@ use super::demanded_marks::DemandedMarks;
 use super::failure_message::failure_message;
 use super::repeated_assertion::Assertion;
 use crate::base::missing_checks::MissingChecks;
-use crate::base::program::test_name;
+use crate::base::program::{program, test_name};
 use crate::base::property::Property;
 use crate::base::safe_text::safe_text;
+use crate::base::short_text::listed;
 use crate::engine::report::{FoundViolation, ReachedExt, RunReport, RunReportExt, Verdict};
 use crate::output::artifact::out_of_environment;
 use crate::scenarios::Scenario;
-use crate::search::sweep::{Batch, Failure, KnownFile, Options, Outcome, RunsInTurns, Source, Summary, runs};
+use crate::search::sweep::{
+    Batch, Failure, KnownFile, Options, Outcome, RunsInTurns, Source, Summary, SuspectSources, SuspectText,
+    runs,
+};
 use crate::simulator::Simulator;
 use std::collections::BTreeSet;
 use std::io::{self, Write};
@@ -90,22 +94,36 @@ pub(super) fn find_violation(
     }
 }
 
+/// What a test demands besides that every run passes.
+#[derive(Default)]
+pub(super) struct Demands {
+    pub(super) marks: DemandedMarks,
+    pub(super) no_suspects: bool,
+}
+
 /// Runs all seeds until one fails. The error is the message for the test.
 #[track_caller]
 pub(super) fn check(
     simulator: &Simulator,
     batches: &[Batch],
-    marks: &DemandedMarks,
+    demands: &Demands,
     known: &KnownFile,
     out: &Path,
 ) -> Result<(), String> {
     let mut summary = Summary::of(batches);
     summary.add_known(known);
     let fails = |report: &RunReport| report.verdict != Verdict::Ok && !known.covers(report);
-    let first = first_run(simulator, batches, fails, |position, report| match known.covers(report) {
-        true => summary.count_known_run(position, &batches[position].source, report),
-        false => summary.count_reached(position, report),
+    let mut suspects = SuspectSources::default();
+    let first = first_run(simulator, batches, fails, |position, report| {
+        let source = &batches[position].source;
+        suspects.note(source, report);
+        match known.covers(report) {
+            true => summary.count_known_run(position, source, report),
+            false => summary.count_reached(position, source.argument(), report),
+        }
     })?;
+    summary.fail_on_suspects = demands.no_suspects;
+    summary.mark_known_suspects();
     let test = Some(test_name()).filter(|name| !name.is_empty()).map_or_else(String::new, |name| name + ": ");
     // After a failure, the other causes may not have had their runs.
     for (id, cause) in summary.known_causes.iter().filter(|(_, cause)| first.is_none() || 0 < cause.runs) {
@@ -120,7 +138,16 @@ pub(super) fn check(
             .into_iter()
             .for_each(print_once);
         for gap in summary.reached.gaps(runs(batches)) {
-            print_once(format!("warning: {test}{}: {}", gap.what, gap.remedy));
+            print_once(format!("warning: {test}{gap}"));
+        }
+        let warnings = suspects.save(simulator, &mut summary, out, &|| false);
+        let texts = summary.new_suspects().map(|suspect| SuspectText {
+            suspect,
+            program: program(),
+            runs: runs(batches),
+        });
+        for warning in warnings.into_iter().chain(texts.map(|text| format!("suspect: {}", text.whole()))) {
+            print_once(format!("warning: {test}{warning}"));
         }
     }
     // Generated scenarios often have parts without an effect, and each would repeat these lines.
@@ -138,7 +165,11 @@ pub(super) fn check(
         Some(run) => Err(failure_message(simulator, run, out, &mut print_now)),
         None => match summary.reached.why_unchecked() {
             Some(why) => Err(why.to_owned()),
-            None => marks.check(simulator.system().marks, &summary.reached),
+            None if summary.fails_for_suspects() => {
+                let ids = listed(summary.new_suspects().map(|suspect| &suspect.id));
+                Err(format!("the test fails on suspects, and the runs showed {ids}"))
+            }
+            None => demands.marks.check(simulator.system().marks, &summary.reached),
         },
     };
     assertion.end();

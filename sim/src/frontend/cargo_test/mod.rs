@@ -41,7 +41,7 @@ use crate::scenarios::model::frozen::{Scenario, ScenarioExt};
 use crate::search::generators::{MESSAGE_ORDERS, SWARM, TRANSITIONS};
 use crate::search::sweep::{Batch, KnownFile};
 use crate::simulator::Simulator;
-use assertions::{check, find_violation};
+use assertions::{Demands, check, find_violation};
 use demanded_marks::DemandedMarks;
 use scenarios::{Scenarios, batches, seed_of_environment, with_bugs};
 use std::ops::Range;
@@ -64,6 +64,7 @@ struct Runs {
     marks: DemandedMarks,
     bugs: Vec<String>,
     known: Option<PathBuf>,
+    fail_on_suspects: bool,
 }
 
 impl<S: Simulated> Sweep<S> {
@@ -126,8 +127,14 @@ impl<S: Simulated> Sweep<S> {
     }
 
     fn of(scenarios: Scenarios) -> Self {
-        let runs =
-            Runs { scenarios, seeds: 0..10, marks: DemandedMarks::default(), bugs: Vec::new(), known: None };
+        let runs = Runs {
+            scenarios,
+            seeds: 0..10,
+            marks: DemandedMarks::default(),
+            bugs: Vec::new(),
+            known: None,
+            fail_on_suspects: false,
+        };
         Self { system: System::new(), runs }
     }
 
@@ -227,6 +234,19 @@ impl<S: Simulated> Sweep<S> {
         self
     }
 
+    /// Makes [`assert_holds`](Self::assert_holds) fail if a run shows a suspect: something that is probably a bug, but that a correct
+    /// system might do too. By default, the test only prints a warning. List harmless suspects in the file of [known](Self::known) causes.
+    ///
+    /// ```
+    /// use seaworthy_sim::prelude::*;
+    ///
+    /// Sweep::<Raft>::bundled("elections/first-election").fail_on_suspects().assert_holds();
+    /// ```
+    pub fn fail_on_suspects(mut self) -> Self {
+        self.runs.fail_on_suspects = true;
+        self
+    }
+
     /// Runs all seeds. The scenarios and generators take turns.
     ///
     /// # Panics
@@ -283,7 +303,10 @@ impl Runs {
         let known = KnownFile::read(path.as_deref());
         // A closure would hide the caller from `check`.
         let result = match (batches, known) {
-            (Ok(batches), Ok(known)) => check(simulator, &batches, &marks, &known, &out_of_environment()),
+            (Ok(batches), Ok(known)) => {
+                let demands = Demands { marks, no_suspects: self.fail_on_suspects };
+                check(simulator, &batches, &demands, &known, &out_of_environment())
+            }
             (Err(mistake), _) | (_, Err(mistake)) => Err(mistake),
         };
         if let Err(failure) = result {

@@ -11,7 +11,7 @@ use seaworthy_engine::testing::{line, sample};
 use std::fs;
 
 fn check(simulator: &Simulator, batches: &[Batch], out: &Path) -> Result<(), String> {
-    assertions::check(simulator, batches, &DemandedMarks::default(), &Default::default(), out)
+    assertions::check(simulator, batches, &Demands::default(), &Default::default(), out)
 }
 
 fn scenario() -> Scenario {

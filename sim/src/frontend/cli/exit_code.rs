@@ -69,6 +69,7 @@ impl From<&Summary> for Exit {
             (tally.not_deterministic > 0, Self::NotDeterministic),
             (tally.violations + tally.expectations > 0, Self::Failed),
             (summary.hidden_failures().next().is_some(), Self::Failed),
+            (summary.fails_for_suspects(), Self::Failed),
             (tally.cutoffs > 0, Self::Undecided),
             (tally.runs == 0 || summary.reached.why_unchecked().is_some(), Self::NothingRan),
         ])

@@ -62,6 +62,9 @@ pub(crate) fn out_of_environment() -> PathBuf {
 
 pub(crate) const SCENARIO: &str = "scenario.json";
 pub(crate) const RESULT: &str = "result.json";
+
+/// The runs of suspects have a subfolder, so that they are not taken for failures.
+pub(crate) const SUSPECTS: &str = "suspects";
 const HISTORY: &str = "history.jsonl";
 const TRACE: &str = "trace.jsonl.zst";
 const REPRO: &str = "repro.txt";

@@ -109,7 +109,11 @@ pub struct ShownStep {
 
 /// Without the label, the definition would seem to contradict the verdict above it.
 fn labeled_statement(property: Property, report: &RunReport, recording: &Recording) -> String {
-    match report.evidence().rule.filter(|rule| OF_APPLICATIONS.contains(rule)) {
+    match report
+        .evidence()
+        .rule
+        .filter(|rule| OF_APPLICATIONS.contains(rule) || rule.property == Property::SUSPECT)
+    {
         _ if property.custom_name().is_some() => statement(property),
         Some(rule) => format!("Property: {}", rule.statement),
         None => format!("Property: {}", statement_for(property, !recording.internal().has_system_text)),

@@ -24,6 +24,10 @@ pub(super) fn harm_or_rule(report: &RunReport, declaration: Option<&str>) -> Opt
     property.definition()?;
     let is_harm = PropertyRule::is_harm(property, broken);
     match broken {
+        Some(PropertyRule { name, risk: Some(risk), .. }) if property == Property::SUSPECT => Some(format!(
+            "This is a suspect, which a correct system might show too. If it is a bug, {risk}. If it is not, list its id in \
+             `--known`, or use `--without {name}`."
+        )),
         Some(rule) if !is_harm => Some(format!("Broken rule: {}", rule_text(rule, declaration))),
         _ => is_harm.then(|| {
             let advice =

@@ -3,7 +3,9 @@
 use super::{MAX_CLIENT, MAX_TIMELINE_EVENTS, Validator};
 use crate::base::capabilities::{CapabilitiesExt, Feature};
 use crate::base::property::Property;
+use crate::base::property::rule::OF_SUSPECTS;
 use crate::base::time::Span;
+use crate::engine::report::is_name_of_suspects;
 use crate::interface::replica::MessageKind;
 use crate::scenarios::diagnostic::json_path::Path;
 use crate::scenarios::message_wording::{count, quoted};
@@ -14,6 +16,9 @@ impl Validator<'_> {
     pub(super) fn expectations(&mut self) {
         for (position, name) in self.scenario.needs_properties.iter().enumerate() {
             self.custom_property(&Path::ROOT.key("needs_properties").index(position), name);
+        }
+        for (position, name) in self.scenario.fail_on_suspects.iter().enumerate() {
+            self.suspect(&Path::ROOT.key("fail_on_suspects").index(position), name);
         }
         let root = Path::ROOT.key("expect");
         let expectations = &self.scenario.expect;
@@ -168,6 +173,16 @@ impl Validator<'_> {
                 _ => None,
             }
         })
+    }
+
+    /// A misspelled name would match nothing, and the run would pass.
+    fn suspect(&mut self, path: &Path<'_>, name: &str) {
+        if !is_name_of_suspects(name) {
+            let rules = Vec::from_iter(OF_SUSPECTS.iter().map(|rule| rule.name)).join(", ");
+            let help =
+                format!("copy the id that a sweep prints after `Suspect:`, or name one of the rules {rules}");
+            self.report("E0211", path, format!("there is no suspect {}", quoted(name)), help);
+        }
     }
 
     fn custom_property(&mut self, path: &Path<'_>, name: &str) {

@@ -36,6 +36,9 @@ mod features;
 #[cfg(feature = "system-cli")]
 mod branching;
 mod undecided;
+mod suspects;
+#[cfg(feature = "system-cli")]
+mod not_tested;
 mod failure_record;
 mod summary_record;
 mod causes;
@@ -92,6 +95,8 @@ pub(crate) use known_file::KnownFile;
 pub(crate) use limits::{Limits, NumberedRuns};
 pub use merge_shards::merge;
 pub(crate) use mix::Mix;
+#[cfg(feature = "system-cli")]
+pub(crate) use not_tested::{Lists, MARK_OF_HOST, fault_name_for};
 pub use parallel::run_parallel_ordered;
 pub(crate) use parallel::spawn_for_runs;
 pub use plan::{Plan, PlannedBatch};
@@ -111,6 +116,7 @@ pub(crate) use start_check::{difference_after_start, has_left_shared_start};
 pub use summary::{
     Failure, FailureCause, ScenarioFigures, Summary, Tally, UndecidedRun, replay_command, verify_command,
 };
+pub(crate) use suspects::{SuspectSources, SuspectText};
 
 use crate::engine::report::{RunReport, RunReportExt, Verdict};
 use crate::scenarios::Scenario;

@@ -21,8 +21,16 @@ impl Summary {
         self.checks.as_ref().map_or(&[], |checks| &checks.missing)
     }
 
-    pub(crate) fn count_reached(&mut self, position: usize, report: &RunReport) {
-        self.reached.add(&report.reached);
+    /// `argument` is that of the batch at `position`, unless the run is a branch.
+    pub(crate) fn count_reached(&mut self, position: usize, argument: &str, report: &RunReport) {
+        if report.reached.internal().suspects.ranked.is_empty() {
+            self.reached.add(&report.reached);
+        } else {
+            let mut reached = report.reached.clone();
+            reached.internal_mut().suspects =
+                report.reached.internal().suspects.found_in(argument, report.seed);
+            self.reached.add(&reached);
+        }
         self.checks.iter_mut().for_each(|checks| checks.count(report));
         // Such a run has ended early, and might have used the rest.
         let is_cut_short = report.violation.is_some() || report.cutoff.is_some();

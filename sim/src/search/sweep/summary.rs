@@ -86,6 +86,9 @@ pub struct Summary {
     /// The number of runs that were branches; `None` without `--branch`.
     #[serde(skip)]
     pub(crate) branches: Option<u64>,
+    /// Whether a new suspect makes the sweep fail.
+    #[serde(skip)]
+    pub(crate) fail_on_suspects: bool,
     #[serde(skip)]
     fingerprints: BTreeSet<u64>,
     #[serde(skip)]
@@ -245,6 +248,7 @@ impl Summary {
             checks: None,
             features: None,
             branches: None,
+            fail_on_suspects: false,
             fingerprints: BTreeSet::new(),
             running,
         }
@@ -288,7 +292,7 @@ impl Summary {
         self.scenarios[position].fingerprints.push(fingerprint);
         self.hash(fingerprint);
         if let Some(report) = report {
-            self.count_reached(position, report);
+            self.count_reached(position, argument, report);
         }
     }
 

@@ -33,8 +33,10 @@ fn the_default_mix_reaches_every_mark_of_our_raft() {
     if is_left_to_gate() {
         return;
     }
-    let summary =
-        TestDirectory::new().run("sweep --seeds 0..0 --swarm-seeds 12").expect(0, "log_truncated (").text();
+    let summary = TestDirectory::new()
+        .run("sweep --seeds 0..0 --swarm-seeds 12 --all-rows")
+        .expect(0, "log_truncated (")
+        .text();
     assert!(!summary.contains("never reached"), "{summary}");
 }
 
@@ -43,11 +45,15 @@ fn a_sweep_counts_marks_and_lists_those_never_reached() {
     let directory = TestDirectory::with_fields(
         r#""duration": "2s", "timeline": { "at": "1s", "do": { "isolate": "leader" } }"#,
     );
-    directory.run("sweep a.json --seeds 3").expect(
-        0,
-        "marks: quorum_lost (3)\nmarks never reached: compaction_held_back, and 16 more (see --all-rows)\n",
-    );
-    directory.run("sweep a.json --seeds 1 --all-rows").expect(0, " write_overload\n");
+    let short = directory
+        .run("sweep a.json --seeds 3")
+        .expect(0, "  - marks never reached: compaction_held_back, ")
+        .stdout;
+    assert!(short.contains(" more (see --all-rows)") && !short.contains("quorum_lost"), "{short}");
+    directory
+        .run("sweep a.json --seeds 3 --all-rows")
+        .expect(0, "marks: quorum_lost (3)\n")
+        .expect(0, " write_overload\n");
     let marks = |arguments: &str| json(&directory.run(arguments).stdout)["marks"].clone();
     let whole = marks("sweep a.json --seeds 3 --format json");
     assert_eq!([&whole["quorum_lost"], &whole["joint_left"]], [3, 0]);

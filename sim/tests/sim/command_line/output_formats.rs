@@ -87,9 +87,9 @@ fn a_junit_document_has_a_suite_per_scenario_and_a_case_per_failure() {
         let time = result.stdout.split(" time=\"").nth(1).unwrap().split('"').next().unwrap();
         let text =
             result.stdout.replace(time, "T").replace(directory.artifact().to_str().unwrap(), "ARTIFACT");
-        // The tests of excuses look into their suite.
-        let (text, excuses) = text.split_once("  <testsuite name=\"not judged\" tests=\"0\"").unwrap();
-        let text = format!("{text}{}", excuses.split_once("</testsuite>\n").unwrap().1);
+        // The tests of excuses look into the last two suites.
+        let (text, excuses) = text.split_once("  <testsuite name=\"not tested\" tests=\"0\"").unwrap();
+        let text = format!("{text}{}", excuses.rsplit_once("</testsuite>\n").unwrap().1);
         insta::allow_duplicates!(insta::assert_snapshot!(text, @r#"
             <?xml version="1.0" encoding="UTF-8"?>
             <testsuites name="seaworthy" tests="2" failures="1" errors="0" time="T">

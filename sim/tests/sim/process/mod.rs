@@ -26,6 +26,7 @@ mod log_lines;
 mod suites;
 mod suite_verdicts;
 mod late_answers;
+mod suspects;
 mod test_commands;
 mod sdk_assertions;
 mod opaque_messages_and_stacks;

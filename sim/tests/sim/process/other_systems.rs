@@ -48,7 +48,7 @@ fn the_default_sweep_finds_the_bug_of_the_example_and_it_is_kept() {
     seaworthy.expect(&fixed, "run kept.json", 0, &[]);
     seaworthy.expect(
         &fixed,
-        &format!("sweep swarm --seeds {}", short_or_full(2, 4)),
+        &format!("sweep swarm --seeds {} --all-rows", short_or_full(2, 4)),
         0,
         &["marks: ignored an older write", "fired: gossips one key"],
     );

@@ -76,7 +76,7 @@ fn a_server_whose_ready_never_succeeds_is_told_so() {
     let file = "start = 'exec sleep 1000'\ncluster_sizes = [1]\nready = 'echo no such page; exit 3'\noperations.ask = 'true'";
     system(file)
         .run("process check")
-        .expect(1, "`ready` never succeeds on n1: it exits with 3: no such page");
+        .expect(1, "`ready` never succeeds on n1. It exits with 3: no such page");
     run(&system(file), &timeline(1, &[]), "").expect(0, "`ready` never succeeds on n1");
 }
 

@@ -27,10 +27,12 @@ fn a_sweep_lists_what_is_declared_and_never_reached() {
         say sometimes true true true often; say sometimes true true false never
         say reachability true true true here; say reachability true false true elsewhere",
     );
-    (directory.run("sweep x.json --seeds 2").expect(0, "assertions checked: held (2), unreachable (2)\n"))
-        .expect(0, "here (2), often (2)")
-        .expect(0, "assertions never reached: missed\nmarks never reached: elsewhere, never\n")
-        .expect(0, "\"missed\" was never checked");
+    (directory
+        .run("sweep x.json --seeds 2 --all-rows")
+        .expect(0, "assertions checked: held (2), unreachable (2)\n"))
+    .expect(0, "here (2), often (2)")
+    .expect(0, "assertions never reached: missed\n")
+    .expect(0, "marks never reached: elsewhere, never\n");
     directory.run("process check").expect(0, "heard from Antithesis's Shell SDK 1.2");
 }
 

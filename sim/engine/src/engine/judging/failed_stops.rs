@@ -43,7 +43,9 @@ impl<R: Replica> Judge<R> {
             return Ok(());
         }
         let name = run.name_of(host.id.into());
-        let detail = format!("{name} failed to stop cleanly after SIGTERM: {}", end.text);
+        // The rest is a stack or the end of the log, and the trace has both.
+        let cause = end.text.lines().next().unwrap_or_default();
+        let detail = format!("{name} failed to stop cleanly after SIGTERM: {cause}");
         let mut templates = Vec::from_iter(end.code.map(|code| format!("exit code {code}")));
         match &end.templates {
             Some(of_panic) if end.kind != EndKind::Exit => {
@@ -52,7 +54,7 @@ impl<R: Replica> Judge<R> {
             // What a server logged before its last line differs from run to run.
             _ => templates.push(end.place.clone()),
         }
-        self.suspect_stop(run, host, detail.about(&[&Quoted(&end.text)]), templates)
+        self.suspect_stop(run, host, detail.about(&[&Quoted(cause)]), templates)
     }
 
     /// A node is about to be killed, because it is still running this long after SIGTERM.

@@ -33,6 +33,7 @@ impl<R: Replica> Judge<R> {
             argument: None,
             seed: None,
             artifact: None,
+            known: None,
         });
         Ok(())
     }

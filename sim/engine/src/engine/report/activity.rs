@@ -111,7 +111,7 @@ impl Activity {
         let failure = self.unready_nodes.values().next()?;
         Some(Gap {
             what: format!("the command `ready` never succeeds on {}", self.names_in(&self.unready_nodes)),
-            remedy: format!("it {}", printable(failure, 1_000)),
+            remedy: format!("It {}", printable(failure, 1_000)),
         })
     }
 
@@ -128,27 +128,24 @@ impl Activity {
         // Without any answer, another gap says that.
         let has_answer = self.operations.values().any(|tries| 0 < tries.succeeded);
         for (name, tried) in never_succeeded(&self.operations, TRIES_MIN).filter(|_| has_answer) {
-            add(
-                format!("no `{name}` was answered, in {tried}"),
-                "it is not tested. `process check` shows why it fails.",
-            );
+            add(format!("no `{name}` was answered, in {tried}"), "Run `process check` to see why it fails.");
         }
         for (name, tried) in never_succeeded(&self.operator_commands, 1) {
             add(
                 format!("the operator's command `{name}` has never succeeded, in {tried}"),
-                "it is not tested. --trace shows what it prints.",
+                "Replay a run with --trace to see what it prints.",
             );
         }
         if runs / 2 < self.late_starts {
             add(
                 format!("the planned faults were left out{}", of_runs(self.late_starts)),
-                "the first answer came only after them. Shorten the first start, or declare longer `timeouts`.",
+                "The first answer came only after them. Shorten the first start, or declare longer `timeouts`.",
             );
         }
         if 0 < self.runs_with_assertions.tried && self.runs_with_assertions.succeeded == 0 {
             add(
                 "no assertion was checked during a fault".into(),
-                "the first one came after all faults had ended. Write the line `ready` to /proc/seaworthy when the test begins.",
+                "The first one came after all faults had ended. Write the line `ready` to /proc/seaworthy when the test begins.",
             );
         }
         if 0 < self.unreliable_runs {
@@ -156,7 +153,7 @@ impl Activity {
             add(
                 format!("most requests had no answer after the last fault{}", of_runs(self.unreliable_runs)),
                 &format!(
-                    "nodes that served again have answered {} of {}. --trace shows how the others end.",
+                    "The nodes that were serving again answered {} of {}. Use --trace to see how the others end.",
                     grouped(succeeded),
                     grouped(tried)
                 ),
@@ -174,7 +171,7 @@ impl Activity {
                     "{} {verb} answered nothing after the last fault{when}",
                     self.names_in(&self.silent_nodes)
                 ),
-                "that is no violation for a standby, or after a fault of the node's disk. --trace shows what the node prints.",
+                "That is allowed for a standby, and after a fault of the node's disk. Use --trace to see what the node prints.",
             );
         }
         gaps

@@ -3,7 +3,6 @@
 mod gaps;
 
 pub use gaps::Gap;
-pub(super) use gaps::unreached_assertions;
 
 use crate::base::excuse::Excuse;
 use crate::base::property::PropertyRule;
@@ -116,16 +115,20 @@ impl NotJudged {
     /// The same as text, such as `catch_up, answer_rate (lost messages); availability (no working quorum)`. `None` if every
     /// property that applies was judged.
     pub fn text(&self) -> Option<String> {
-        let mut groups = SortedMap::<Excuse, Vec<&str>>::new();
-        for (name, excuse) in self.listed() {
-            groups.get_or_default(excuse).push(name);
-        }
-        let group = |(excuse, names): (&Excuse, &Vec<&str>)| match names.len() {
-            ..=NAMES_MAX => format!("{} ({})", names.join(", "), excuse.words()),
-            count => format!("{count} checks ({})", excuse.words()),
-        };
-        (!groups.is_empty()).then(|| Vec::from_iter(groups.iter().rev().map(group)).join("; "))
+        by_excuse(self.listed())
     }
+}
+
+fn by_excuse<'a>(checks: impl Iterator<Item = (&'a str, Excuse)>) -> Option<String> {
+    let mut groups = SortedMap::<Excuse, Vec<&str>>::new();
+    for (name, excuse) in checks {
+        groups.get_or_default(excuse).push(name);
+    }
+    let group = |(excuse, names): (&Excuse, &Vec<&str>)| match names.len() {
+        ..=NAMES_MAX => format!("{} ({})", names.join(", "), excuse.words()),
+        count => format!("{count} checks ({})", excuse.words()),
+    };
+    (!groups.is_empty()).then(|| Vec::from_iter(groups.iter().rev().map(group)).join("; "))
 }
 
 #[cfg(test)]

@@ -128,6 +128,7 @@ pub impl Reached {
         self.internal.unsupported = self.internal.unsupported.take().max(other.internal.unsupported.clone());
         self.internal.not_judged.add(&other.internal.not_judged);
         self.internal.excused_ends.add(&other.internal.excused_ends);
+        self.internal.suspects.add(&other.internal.suspects);
         let two_leaders = self.internal.two_leaders.into_iter().chain(other.internal.two_leaders);
         self.internal.two_leaders = two_leaders.reduce(TwoLeaders::add);
         if let Some(sdk) = &other.internal.sdk {

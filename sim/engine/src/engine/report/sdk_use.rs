@@ -1,6 +1,8 @@
 //! What programs have declared through the SDKs of Antithesis. Unlike the names of a system file, these are known only from runs.
 
-use super::not_judged::{Gap, unreached_assertions};
+use super::not_judged::Gap;
+use crate::base::excuse::Excuse;
+use crate::base::short_text::{first_items, printable};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -66,6 +68,10 @@ impl SdkUse {
     }
 
     pub(super) fn gap(&self) -> Option<Gap> {
-        self.unreached().next().map(|_| unreached_assertions(self.unreached()))
+        let names = Vec::from_iter(self.unreached().map(|name| printable(name, 60)));
+        (!names.is_empty()).then(|| Gap {
+            what: format!("assertions never reached: {}", first_items(&names, 400, "--format json")),
+            remedy: Excuse::NoOccasion.advice().to_owned(),
+        })
     }
 }

@@ -28,6 +28,9 @@ pub struct Suspect {
     /// The folder in which the example was saved, if it was.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub artifact: Option<String>,
+    /// The reason that the file of known causes gives for it, if it is listed there.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub known: Option<String>,
 }
 
 /// Suspects, the most likely bug first.
@@ -47,6 +50,14 @@ pub fn suspect_id(rule: &PropertyRule, evidence: &Evidence) -> String {
     format!("{}-{hash:08x}", rule.name)
 }
 
+/// Whether a text is the name of a rule for suspects, or has the form of an id.
+pub fn is_name_of_suspects(name: &str) -> bool {
+    let is_hash =
+        |text: &str| text.len() == 8 && text.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f'));
+    let mut endings = rule::OF_SUSPECTS.iter().filter_map(|rule| name.strip_prefix(rule.name));
+    endings.any(|ending| ending.is_empty() || ending.strip_prefix('-').is_some_and(is_hash))
+}
+
 impl Suspect {
     /// Orders two examples of one suspect, whatever the order in which their runs were counted.
     fn example(&self) -> (u64, &Option<String>, Option<u64>) {
@@ -62,7 +73,7 @@ impl Suspect {
 impl Suspects {
     /// Notes a suspect of one run, unless the run has already shown it.
     pub(crate) fn note(&mut self, suspect: Suspect) {
-        if self.ranked.iter().all(|known| known.id != suspect.id) {
+        if self.ranked.iter().all(|other| other.id != suspect.id) {
             self.ranked.push(suspect);
             self.limit_and_rank();
         }
@@ -75,13 +86,15 @@ impl Suspects {
             return;
         }
         for suspect in &other.ranked {
-            match self.ranked.iter_mut().find(|known| known.id == suspect.id) {
-                Some(known) => {
-                    let runs = known.runs.saturating_add(suspect.runs);
-                    if suspect.example() < known.example() {
-                        known.clone_from(suspect);
+            match self.ranked.iter_mut().find(|other| other.id == suspect.id) {
+                Some(sum) => {
+                    let runs = sum.runs.saturating_add(suspect.runs);
+                    let reason = sum.known.take().max(suspect.known.clone());
+                    if suspect.example() < sum.example() {
+                        sum.clone_from(suspect);
                     }
-                    known.runs = runs;
+                    sum.runs = runs;
+                    sum.known = reason;
                 }
                 None => self.ranked.push(suspect.clone()),
             }
@@ -138,6 +151,7 @@ mod tests {
                 argument: None,
                 seed: None,
                 artifact: None,
+                known: None,
             });
         }
         all.found_in("walk", seed)

@@ -20,7 +20,8 @@ pub fn headline(report: &RunReport) -> (&'static str, String) {
             None => ("ok", String::new()),
         },
         (Verdict::Violation, Some(found), _) if found.property == Property::SUSPECT => {
-            ("SUSPECT", violation(found))
+            let detail = found.detail.replace('\n', "\n  ");
+            ("SUSPECT", format!("at {} (step {}): {detail}", found.at.since_start(), found.step))
         }
         (Verdict::Violation, Some(found), _) => ("VIOLATION", violation(found)),
         (Verdict::Violation, None, _) => ("VIOLATION", "unknown property".to_owned()),

@@ -29,12 +29,13 @@ impl TwoLeaders {
             1 => example,
             _ => format!("a term had two leaders in {} of {} runs", grouped(self.runs), grouped(runs)),
         };
+        let what = format!("{what}: election_safety is off for this system");
         let line = match self.in_rust {
             true => "add `fn design() -> Design { Design::new().one_leader_per_term() }` to your `Replica`",
             false => "declare `one_leader_per_term` (docs/declarations.md)",
         };
         let remedy = format!(
-            "election_safety is off for this system. To make this a failure, {line}. If two leaders are legal, \
+            "To make this a failure, {line}. If two leaders are legal, \
              switch election_safety off by its name."
         );
         Gap { what, remedy }

@@ -239,6 +239,9 @@ pub(crate) struct OutcomeArguments {
     /// Run each seed twice, and compare the two runs
     #[arg(long, help_heading = CHECKS)]
     pub(crate) verify_determinism: bool,
+    /// Exit with 1 if there is a suspect: something that is probably a bug
+    #[arg(long, help_heading = CHECKS)]
+    pub(crate) fail_on_suspects: bool,
     /// Folder for failing runs
     #[arg(long, value_name = "DIR", default_value = DEFAULT_OUT, env = "SEAWORTHY_OUT", hide_env_values = true)]
     #[arg(help_heading = OUTPUT)]

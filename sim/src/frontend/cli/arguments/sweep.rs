@@ -101,7 +101,7 @@ pub(crate) struct SweepArguments {
     /// Show what the runs covered: messages by role, changes of role, terms, logs, faults, and the code of a system file's programs
     #[arg(long, conflicts_with = "verify_determinism", help_heading = OUTPUT)]
     pub(crate) coverage: bool,
-    /// Give each bundled scenario a row of the table, and list all that was not tested
+    /// Shorten no table or list, and also show the counts of marks and fault points
     #[arg(long, help_heading = OUTPUT)]
     pub(crate) all_rows: bool,
 }
@@ -121,6 +121,9 @@ pub(crate) struct MergeArguments {
     pub(crate) files: Vec<String>,
     #[command(flatten)]
     pub(crate) known: KnownArguments,
+    /// Exit with 1 if there is a suspect: something that is probably a bug
+    #[arg(long, help_heading = CHECKS)]
+    pub(crate) fail_on_suspects: bool,
     /// Output format
     #[arg(long, default_value = "human", help_heading = OUTPUT)]
     pub(crate) format: Format,
@@ -130,7 +133,7 @@ pub(crate) struct MergeArguments {
     /// Write the lines that all shards have reached to this file, in the format of lcov; the shards need --coverage
     #[arg(long, value_name = "FILE", help_heading = OUTPUT)]
     pub(crate) lcov: Option<PathBuf>,
-    /// Give each bundled scenario a row of the table, and list all that was not tested
+    /// Shorten no table or list, and also show the counts of marks and fault points
     #[arg(long, help_heading = OUTPUT)]
     pub(crate) all_rows: bool,
 }

@@ -11,7 +11,7 @@ use crate::base::serialized_name::serialized_name;
 use crate::base::short_text::printable;
 use crate::engine::report::SCHEMA_VERSION;
 use crate::frontend::cli::arguments::{HumanOrJson, ListArguments};
-use crate::frontend::cli::formats::not_judged_output::print_missing_checks;
+use crate::frontend::cli::formats::not_tested_output::print_missing_checks;
 use crate::frontend::cli::terminal::output::{GOOD, is_quiet, note};
 use crate::frontend::cli::{Error, Exit, Output, print_skipped};
 use crate::interface::custom_property::When;

@@ -3,7 +3,7 @@
 use super::{lcov, sweep_pages};
 use crate::base::program::program;
 use crate::base::short_text::printable;
-use crate::engine::report::RunReportExt;
+use crate::engine::report::{ReachedExt, RunReportExt};
 use crate::frontend::cli::arguments::MergeArguments;
 use crate::frontend::cli::formats::failure::warn_of_known;
 use crate::frontend::cli::formats::human_output::LINE_MAX;
@@ -49,12 +49,18 @@ pub(crate) fn merge(
         }
     };
     summary.add_known(&known);
+    summary.mark_known_suspects();
+    summary.fail_on_suspects = arguments.fail_on_suspects;
     warn_of_known(&known, &summary);
     // A failure that was saved on another machine is replayed by its seed.
     for failure in &mut summary.failures {
         failure.artifact.take_if(|folder| !folder.exists());
     }
-    if plan.system != simulator.system().name_with_unchecked() && summary.tally.ok < summary.tally.runs {
+    for suspect in &mut summary.reached.internal_mut().suspects.ranked {
+        suspect.artifact.take_if(|folder| !Path::new(folder).exists());
+    }
+    let has_commands = summary.tally.ok < summary.tally.runs || !summary.suspects().is_empty();
+    if plan.system != simulator.system().name_with_unchecked() && has_commands {
         let tested = printable(&plan.system, LINE_MAX);
         stderr_line!(
             "{UNSURE}warning:{UNSURE:#} these are runs of {tested}: replay them with its program, or its --system"

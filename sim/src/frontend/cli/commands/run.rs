@@ -43,6 +43,7 @@ pub(crate) fn run(
     let interrupted = interrupt::watch_and_end_long_runs();
     let started = Instant::now();
     let mut summary = Summary::of(&batches);
+    summary.fail_on_suspects = arguments.outcome.fail_on_suspects;
     for (position, batch) in batches.iter().enumerate() {
         if interrupted.load(Ordering::Relaxed) {
             summary.interrupted = true;

@@ -13,7 +13,7 @@ use crate::frontend::cli::arguments::SweepArguments;
 use crate::frontend::cli::formats::cpu_time_output;
 use crate::frontend::cli::formats::failure::{complete, print};
 use crate::frontend::cli::formats::human_output::grouped;
-use crate::frontend::cli::formats::not_judged_output;
+use crate::frontend::cli::formats::not_tested_output;
 use crate::frontend::cli::formats::sweep_page::SweepPage;
 use crate::frontend::cli::terminal::output::{UNSURE, is_quiet, note, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output, print_skipped, print_warnings};
@@ -100,7 +100,7 @@ pub(crate) fn sweep(
     }
     summary.features = observation.finish();
     if arguments.test_defaults && exit == Exit::Ok {
-        not_judged_output::note_for_test(simulator.system().name(), &summary);
+        not_tested_output::note_for_test(simulator.system().name(), &summary);
     }
     let mut causes = summary.causes();
     let explaining = Vec::from_iter(causes.iter_mut().map(|cause| failures.explaining_run(cause)));

@@ -7,8 +7,8 @@ use crate::frontend::cli::terminal::output::{BAD, Output, UNSURE, is_quiet, note
 use crate::output::explanation::Explanation;
 use crate::scenarios::{Scenario, journal};
 use crate::search::sweep::{
-    ExaminedRun, FailureRecord, KnownFile, Panic, Source, Summary, explanation, has_slow_controls,
-    has_slow_runs, panic_report,
+    ExaminedRun, FailureRecord, KnownFile, Panic, Source, Summary, SuspectSources, explanation,
+    has_slow_controls, has_slow_runs, panic_report,
 };
 use crate::simulator::Simulator;
 use std::io;
@@ -30,6 +30,19 @@ pub(crate) fn save_known(run: &mut ExaminedRun<'_>, out: &Path) {
 fn warn_if_unsaved(run: &ExaminedRun<'_>) {
     if let Some(Err(error)) = &run.artifact {
         stderr_line!("{BAD}warning:{BAD:#} the failing run could not be saved: {error}");
+    }
+}
+
+/// Saves a run of each suspect that is not known. After an interruption, the remaining ones are replayed by their seeds.
+pub(crate) fn save_suspects(
+    sources: &SuspectSources,
+    simulator: &Simulator,
+    summary: &mut Summary,
+    out: &Path,
+) {
+    summary.mark_known_suspects();
+    for warning in sources.save(simulator, summary, out, &is_interrupted) {
+        stderr_line!("{BAD}warning:{BAD:#} {warning}");
     }
 }
 

@@ -1,6 +1,6 @@
 //! `--format github`: workflow commands, which GitHub Actions shows as annotations of files.
 
-use super::human_output;
+use super::{human_output, suspects_output};
 use crate::base::short_text::printable_character;
 use crate::engine::report::WithEvidence;
 use crate::frontend::cli::Output;
@@ -21,10 +21,14 @@ pub(crate) fn error(
     output.flush()
 }
 
-/// Prints the known causes as warnings, and the verdict of the whole sweep as a notice.
+/// Prints the known causes and the suspects as warnings, and the verdict of the whole sweep as a notice.
 pub(crate) fn verdict(output: &mut Output, summary: &Summary) -> io::Result<()> {
     for (id, cause) in &summary.known_causes {
         output.workflow_command(&format!("warning title=seaworthy::{}", data(&cause.text(id))))?;
+    }
+    let level = if summary.fail_on_suspects { "error" } else { "warning" };
+    for text in suspects_output::texts(summary) {
+        output.workflow_command(&format!("{level} title=seaworthy suspect::{}", data(&text.whole())))?;
     }
     let (_, word, rest) = human_output::verdict_of(summary);
     output.workflow_command(&format!("notice title=seaworthy::{}", data(&format!("{word}{rest}"))))

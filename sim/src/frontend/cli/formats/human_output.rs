@@ -9,7 +9,7 @@ use crate::frontend::cli::terminal::output::{BAD, FAINT, GOOD, Output, Style, UN
 use crate::output::artifact::Difference;
 use crate::scenarios::{Scenario, SystemDescription};
 use crate::search::generators::language::claim::describe_for;
-use crate::search::sweep::{CountedAs, Summary};
+use crate::search::sweep::{CountedAs, Summary, fault_name_for};
 use std::collections::BTreeMap;
 use std::io;
 use std::time::Duration;
@@ -82,11 +82,6 @@ fn fault_name(name: &str) -> &str {
     fault_name_for(name, is_raft())
 }
 
-/// A system that is no Raft may have no elections.
-pub(super) fn fault_name_for(name: &str, is_raft: bool) -> &str {
-    if name == "campaign" && !is_raft { "early timeout" } else { name }
-}
-
 /// Prints the features of a random scenario, in the same form.
 pub(crate) fn swarm_features(
     output: &mut Output,
@@ -102,15 +97,6 @@ pub(crate) fn swarm_features(
 fn row(output: &mut Output, title: &str, counts: &[(&str, u64)]) -> io::Result<()> {
     let items: Vec<_> = counts.iter().map(|(name, count)| format!("{name} {}", grouped(*count))).collect();
     list(output, FAINT, &format!("  {title:10}"), &items)
-}
-
-/// Prints the faults that were enabled but never happened, or that no generator has chosen: the sweep has not tested them.
-pub(crate) fn untested_faults(output: &mut Output, summary: &Summary) -> io::Result<()> {
-    let faults = &summary.tally.never_fired;
-    let item = |(name, runs)| format!("{name} (enabled in {})", counted(runs, "run"));
-    let mut items: Vec<_> = faults.iter().map(|(name, runs)| (fault_name(name), *runs)).map(item).collect();
-    items.extend(summary.never_generated().map(|name| format!("{name} (never generated)")));
-    if items.is_empty() { Ok(()) } else { list(output, UNSURE, "untested faults:", &items) }
 }
 
 /// Prints how many runs `--branch` has made into branches.
@@ -179,7 +165,7 @@ pub(super) fn rate(rate: f64, whole: fn(u64) -> String) -> String {
     }
 }
 
-/// The last lines of a sweep: what it has skipped and its speed, and the verdict.
+/// The speed of a sweep, and its verdict.
 pub(crate) fn sweep_verdict(summary: &Summary) -> [String; 2] {
     let speed = &summary.speed;
     let speed = format!(
@@ -189,15 +175,8 @@ pub(crate) fn sweep_verdict(summary: &Summary) -> [String; 2] {
         rate(speed.virtual_per_wall, grouped),
         rate(speed.steps_per_second, short_number),
     );
-    let reasons = summary.skipped_scenarios.iter().map(|(reason, count)| format!("{count} for {reason}"));
-    let skipped = match summary.skipped_scenarios.values().sum() {
-        0 => String::new(),
-        all => {
-            format!("skipped {}: {}\n", counted(all, "bundled scenario"), Vec::from_iter(reasons).join(", "))
-        }
-    };
     let (style, word, rest) = verdict_of(summary);
-    [format!("{FAINT}{skipped}{speed}{FAINT:#}"), format!("{style}{word}{style:#}{rest}")]
+    [format!("{FAINT}{speed}{FAINT:#}"), format!("{style}{word}{style:#}{rest}")]
 }
 
 /// The verdict of a sweep: the style of its first words, these words, and the rest of the line.
@@ -205,6 +184,8 @@ pub(crate) fn verdict_of(summary: &Summary) -> (Style, String, String) {
     let tally = &summary.tally;
     let (style, word) = if tally.failed() > 0 {
         (BAD, format!("{} FAILED", grouped(tally.failed())))
+    } else if summary.fails_for_suspects() {
+        (BAD, "FAILED".to_owned())
     } else if tally.cutoffs > 0 {
         (UNSURE, format!("{} UNDECIDED", grouped(tally.cutoffs)))
     } else if summary.interrupted {
@@ -231,9 +212,13 @@ pub(crate) fn verdict_of(summary: &Summary) -> (Style, String, String) {
         }
     };
     let share = summary.shard.map_or_else(String::new, |shard| format!("; shard {shard}"));
+    let suspects = match summary.new_suspects().count() {
+        0 => String::new(),
+        count => format!("; {}", counted(count as u64, "suspect")),
+    };
     let runs = counted(tally.runs, "run");
     let distinct = grouped(summary.distinct_fingerprints as u64);
-    (style, word, format!(": {runs}{ok}{known}, {distinct} distinct{share}{missing}"))
+    (style, word, format!(": {runs}{ok}{known}, {distinct} distinct{suspects}{share}{missing}"))
 }
 
 /// `1 run`, `1,247 runs`, `3 searches`
@@ -424,25 +409,6 @@ pub(crate) mod tests {
         assert_eq!(text.lines().next(), Some("undecided, too many steps: seaworthy replay x.json --seed 7"));
         assert_eq!(text.lines().next_back(), Some("undecided: and 90 others"));
         assert_eq!(text.lines().count(), 11);
-    }
-
-    #[test]
-    fn a_fault_that_was_enabled_but_never_happened_is_named() {
-        let mut summary = Summary::of(&batches());
-        let text = |summary: &Summary| printed(|output| untested_faults(output, summary));
-        assert_eq!(text(&summary), "");
-        let one = report(Verdict::Ok);
-        for _ in 0..1_234 {
-            summary.count(0, 0, &Outcome::Finished(one.clone()));
-        }
-        insta::assert_snapshot!(text(&summary), @r#"
-            untested faults: clock_jump (enabled in 1,234 runs),
-                             wipe (enabled in 1,234 runs)
-        "#);
-        let kinds = crate::base::fault::frozen::FAULT_KINDS.iter().copied();
-        let all = RunReport { enabled_faults: kinds.collect(), ..one };
-        summary.count(0, 0, &Outcome::Finished(all));
-        assert!(text(&summary).lines().all(|line| line.chars().count() <= 80), "{}", text(&summary));
     }
 
     #[test]

@@ -6,7 +6,8 @@ use super::shrink_output::ShownSize;
 use crate::base::missing_checks::MissingChecks;
 use crate::base::safe_text::portable_path;
 use crate::engine::report::{
-    FoundViolation, Reached, ReachedExt, RunRecord, RunReport, RunReportExt, SCHEMA_VERSION, WithEvidence,
+    FoundViolation, Gap, Reached, ReachedExt, RunRecord, RunReport, RunReportExt, SCHEMA_VERSION,
+    WithEvidence,
 };
 use crate::engine::trace::TraceLine;
 use crate::frontend::cli::Output;
@@ -16,7 +17,7 @@ use crate::search::injected_bug_search::results::BugsReport;
 use crate::search::shrink::ShrunkScenario;
 use crate::search::sweep::ExaminedRun;
 use crate::search::sweep::{
-    CauseGroup, Failure, FailureRecord, Outcome, ShardResult, Summary, injected_faults,
+    CauseGroup, Failure, FailureRecord, Lists, Outcome, ShardResult, Summary, injected_faults,
 };
 use serde::Serialize;
 use serde_json::Value;
@@ -51,10 +52,15 @@ enum Line<'a> {
         causes: Vec<CauseGroup>,
         #[serde(skip_serializing_if = "<[_]>::is_empty")]
         missing_checks: &'a [MissingChecks],
+        not_tested: Vec<Gap>,
     },
     /// One shard of a sweep.
     #[serde(rename = "sweep")]
-    Shard(&'a ShardResult),
+    Shard {
+        #[serde(flatten)]
+        result: &'a ShardResult,
+        not_tested: Vec<Gap>,
+    },
     /// Either after [`name_unsupported`].
     #[serde(rename = "sweep")]
     UnsupportedSweep(Value),
@@ -75,6 +81,8 @@ pub(crate) struct RunObject<'a> {
     injected_faults: u64,
     #[serde(flatten)]
     reached: &'a Reached,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    not_tested: Vec<Gap>,
     #[serde(skip_serializing_if = "Option::is_none")]
     explanation: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -98,6 +106,7 @@ impl<'a> RunObject<'a> {
             record: report.record_with_evidence(),
             injected_faults: injected_faults(&report.faults),
             reached: &report.reached,
+            not_tested: if report.fails() { Vec::new() } else { report.reached.gaps(1) },
             explanation,
             artifact,
             cause_id: None,
@@ -252,13 +261,19 @@ pub(crate) fn failure(output: &mut Output, failure: &WithEvidence<Failure>) -> i
 
 /// Prints the summary of a sweep.
 pub(crate) fn sweep(output: &mut Output, summary: &Summary) -> io::Result<()> {
-    let line = Line::Sweep { summary, causes: summary.causes(), missing_checks: summary.missing_checks() };
+    let line = Line::Sweep {
+        summary,
+        causes: summary.causes(),
+        missing_checks: summary.missing_checks(),
+        not_tested: summary.not_tested(Lists::Whole),
+    };
     print_sweep(output, &line, summary)
 }
 
 /// Prints the summary of a shard, with the fields that `merge` needs.
 pub(crate) fn shard(output: &mut Output, result: &ShardResult) -> io::Result<()> {
-    print_sweep(output, &Line::Shard(result), &result.summary)
+    let line = Line::Shard { result, not_tested: result.summary.not_tested(Lists::Whole) };
+    print_sweep(output, &line, &result.summary)
 }
 
 /// Prints the verdict about a recorded history.

@@ -2,13 +2,14 @@
 //!
 //! Each scenario is a test suite. Each failed seed is a test case; all passed seeds together are one test case, and so
 //! are all undecided seeds. So the document stays small even for a sweep of a hundred thousand seeds. The suite
-//! `not judged` has no test case. Its properties count each excuse.
+//! `suspects` has a test case for each suspect. The suites `not tested` and `not judged` have none, so they change no count: the first
+//! lists the gaps in its output, and the properties of the second count each excuse.
 
-use super::human_output;
+use super::{human_output, suspects_output};
 use crate::base::serialized_name::serialized_name;
-use crate::engine::report::{NotJudged, ReachedExt, WithEvidence};
+use crate::engine::report::{Gap, NotJudged, ReachedExt, WithEvidence};
 use crate::frontend::cli::Output;
-use crate::search::sweep::{Failure, FailureCause, ScenarioFigures, Summary, UndecidedRun};
+use crate::search::sweep::{Failure, FailureCause, Lists, ScenarioFigures, Summary, UndecidedRun};
 use seaworthy_history::safe_text::with_escapes;
 use std::fmt::{self, Write};
 use std::io;
@@ -48,6 +49,9 @@ pub(crate) fn write(output: &mut Output, summary: &Summary) -> io::Result<()> {
         let undecided = undecided.by_ref().take(usize::try_from(figures.tally.cutoffs).unwrap_or(usize::MAX));
         suites += &all.enclose(&figures.argument, of_scenario(figures, summary, own, undecided));
     }
+    if summary.new_suspects().next().is_some() {
+        suites += &all.enclose("suspects", of_suspects(summary));
+    }
     if !summary.known_causes.is_empty() {
         suites += &all.enclose("known causes", of_known_causes(summary));
     }
@@ -61,6 +65,10 @@ pub(crate) fn write(output: &mut Output, summary: &Summary) -> io::Result<()> {
         let mut unchecked = Suite::default();
         unchecked.case("checks", "nothing was checked", &Case::Error, "unchecked", why);
         suites += &all.enclose("checks", unchecked);
+    }
+    let gaps = summary.not_tested(Lists::Whole);
+    if !gaps.is_empty() {
+        suites += &all.enclose("not tested", of_gaps(&gaps));
     }
     if !summary.reached.internal().not_judged.excuses.is_empty() {
         suites += &all.enclose("not judged", of_excuses(&summary.reached.internal().not_judged));
@@ -127,6 +135,20 @@ fn of_known_causes(summary: &Summary) -> Suite {
         suite.case("known causes", id, &Case::Skipped, kind, &cause.text(id));
     }
     suite
+}
+
+fn of_suspects(summary: &Summary) -> Suite {
+    let mut suite = Suite::default();
+    let case = if summary.fail_on_suspects { Case::Failure } else { Case::Skipped };
+    for text in suspects_output::texts(summary) {
+        suite.case("suspects", &text.suspect.id, &case, "suspect", &text.whole());
+    }
+    suite
+}
+
+fn of_gaps(gaps: &[Gap]) -> Suite {
+    let lines = Vec::from_iter(gaps.iter().map(Gap::to_string)).join("\n");
+    Suite { cases: format!("    <system-out>{}</system-out>\n", Xml(&lines)), ..Suite::default() }
 }
 
 fn of_excuses(not_judged: &NotJudged) -> Suite {

@@ -32,6 +32,27 @@ pub(crate) fn paragraph(output: &mut Output, style: Style, title: &str, text: &s
     wrapped(output, style, title, title.len() - title.trim_start().len() + 1, text.split(' '))
 }
 
+/// Prints a text. Its first line begins with `start`, and the others are indented to match.
+pub(super) fn indented(output: &mut Output, style: Option<Style>, start: &str, text: &str) -> io::Result<()> {
+    let room = COLUMNS.saturating_sub(start.len());
+    let mut lines = Vec::<String>::new();
+    for word in text.split(' ') {
+        match lines.last_mut() {
+            Some(line) if line.chars().count() + 1 + word.chars().count() <= room => line.extend([" ", word]),
+            _ => lines.push(word.to_owned()),
+        }
+    }
+    let margin = " ".repeat(start.len());
+    let mut starts = [start].into_iter();
+    lines.iter().try_for_each(|line| {
+        let start = starts.next().unwrap_or(&margin);
+        match style {
+            Some(style) => output.line(format_args!("{start}{style}{line}{style:#}")),
+            None => output.line(format_args!("{start}{line}")),
+        }
+    })
+}
+
 fn wrapped(
     output: &mut Output,
     style: Style,

@@ -6,7 +6,7 @@ use crate::engine::report::Fingerprint;
 use crate::frontend::cli::Error;
 use crate::frontend::cli::arguments::FailureArguments;
 use crate::frontend::cli::terminal::output::note;
-use crate::output::artifact::{RESULT, system_of};
+use crate::output::artifact::{RESULT, SUSPECTS, system_of};
 use crate::scenarios::SystemDescription;
 use std::path::{Path, PathBuf};
 
@@ -17,7 +17,7 @@ pub(crate) fn full_target(system: &SystemDescription, arguments: &FailureArgumen
         note("--out is the folder of the saved failures; `shrink` and `keep` take the file to write with -o");
     }
     let Some(target) = target else {
-        return last(system, out).ok_or_else(|| {
+        return last(system, out).or_else(|| last(system, &out.join(SUSPECTS))).ok_or_else(|| {
             Error::Input(format!(
                 "there is no saved failure in {}; `run` and `sweep` save those that they find",
                 out.display()

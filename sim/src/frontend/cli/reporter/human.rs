@@ -9,7 +9,7 @@ use crate::frontend::cli::formats::human_output::LINE_MAX;
 use crate::frontend::cli::formats::human_output::counted;
 use crate::frontend::cli::formats::{
     code_output, cpu_time_output, excused_ends_output, human_output, log_lines_output, marks_output,
-    not_judged_output, sweep_coverage, sweep_table, test_commands_output,
+    not_tested_output, suspects_output, sweep_coverage, sweep_table, test_commands_output,
 };
 use crate::frontend::cli::terminal::output::{BAD, is_quiet};
 use crate::search::sweep::{CauseGroup, ExaminedRun, Outcome, Plan, Source, Summary};
@@ -19,7 +19,7 @@ use std::io;
 const OTHERS_MAX: usize = 3;
 
 pub(super) struct Human {
-    /// Whether a sweep has a row for each bundled scenario, and lists all that it has not tested.
+    /// Whether a sweep has a row for each bundled scenario, whole lists, and the counts of its marks.
     pub(super) all_rows: bool,
 }
 
@@ -41,7 +41,8 @@ impl Reporter for Human {
         marks_output::print_run(output, &report.reached)?;
         test_commands_output::print(output, &report.reached, "  ")?;
         excused_ends_output::print(output, &report.reached, "  ", Some("--format json"))?;
-        not_judged_output::print_run(output, report)
+        not_tested_output::print_run(output, report)?;
+        suspects_output::print_run(output, report)
     }
 
     fn single_run(&self, output: &mut Output, run: &ExaminedRun<'_>, how: SingleRun) -> io::Result<()> {
@@ -97,7 +98,7 @@ impl Reporter for Human {
         Ok(())
     }
 
-    /// Prints the table, the warnings, and the verdict last.
+    /// Prints the table, the warnings, what was not tested, the verdict and the suspects.
     fn sweep(&self, output: &mut Output, summary: &Summary) -> io::Result<()> {
         if !is_quiet() {
             output.line(sweep_table::table(summary, self.all_rows))?;
@@ -114,13 +115,15 @@ impl Reporter for Human {
         }
         log_lines_output::print(output, summary, self.all_rows)?;
         human_output::branches(output, summary)?;
-        marks_output::print_sweep(output, &summary.reached, self.all_rows)?;
+        if self.all_rows {
+            marks_output::print_sweep(output, &summary.reached)?;
+        }
         test_commands_output::print(output, &summary.reached, "")?;
         excused_ends_output::print(output, &summary.reached, "", (!self.all_rows).then_some("--all-rows"))?;
-        human_output::untested_faults(output, summary)?;
-        not_judged_output::print_sweep(output, summary, self.all_rows)?;
+        not_tested_output::print_sweep(output, summary, self.all_rows)?;
         human_output::undecided(output, summary)?;
         human_output::known_causes(output, summary)?;
+        suspects_output::print_known(output, summary)?;
         hidden_failures(output, summary)?;
         let [speed, verdict] = human_output::sweep_verdict(summary);
         if !is_quiet() {
@@ -128,9 +131,11 @@ impl Reporter for Human {
             output.line(speed)?;
         }
         if summary.tally.failed() == 0 && summary.hidden_failures().next().is_some() {
-            return output.line(format_args!("{BAD}FAILED{BAD:#}: a known cause hides a new one"));
+            output.line(format_args!("{BAD}FAILED{BAD:#}: a known cause hides a new one"))?;
+        } else {
+            output.line(verdict)?;
         }
-        output.line(verdict)
+        suspects_output::print_sweep(output, summary, self.all_rows)
     }
 }
 

@@ -141,9 +141,8 @@ impl FirstRun<'_> {
             let run = Run::new(self.system, &self.system.description.scenario_until_setup(false));
             Some((gap(&run)?, run.report.virtual_time))
         });
-        failure.map_or(CheckResult::Passed, |(gap, time)| {
-            CheckResult::Failed(format!("within {time}, {}: {}", gap.what, gap.remedy))
-        })
+        failure
+            .map_or(CheckResult::Passed, |(gap, time)| CheckResult::Failed(format!("within {time}, {gap}")))
     }
 
     fn operations(&self) -> CheckResult {

@@ -49,7 +49,7 @@ pub(super) fn check(
         let counts =
             run.reached.internal().activity.as_ref().and_then(|it| it.tests.clone()).unwrap_or_default();
         let gaps = counts.gaps_of_folders().chain(counts.gaps_of_empty_passes());
-        warnings.extend(gaps.map(|gap| format!("{}: {}", gap.what, gap.remedy)));
+        warnings.extend(gaps.map(|gap| gap.to_string()));
         let tries = counts.commands.get(&command.name).copied().unwrap_or_default();
         let result = match (&run.violation, run.cutoff) {
             (Some(found), _) => CheckResult::Failed(format!(

@@ -1,6 +1,6 @@
 //! Of all that was not judged, the few gaps that make an "ok" worth little. Every run has many other excuses, which need no action.
 
-use super::NotJudged;
+use super::{NotJudged, by_excuse};
 use crate::base::excuse::Excuse;
 use crate::base::property::{Property, PropertyExt, PropertyRule, TABLE};
 use crate::base::short_text::{first_items, grouped, printable};
@@ -21,12 +21,19 @@ const OF_ANSWERS: [Property; 8] = [
 /// The most characters of a name, and about the most of the names in one gap.
 const NAMES_WIDTH: usize = 60;
 
-/// Something important that the runs have not tested.
+/// Something that the runs did not test: one item of the "Not tested" section.
+#[derive(serde::Serialize)]
 pub struct Gap {
-    /// A clause such as `no answer was checked`.
+    /// A clause without a full stop, such as `no answer was checked`.
     pub what: String,
-    /// The reason, and what to change.
+    /// What to change, in whole sentences.
     pub remedy: String,
+}
+
+impl std::fmt::Display for Gap {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{}. {}", self.what, self.remedy)
+    }
 }
 
 /// What is missing if a check is never judged, the most important first.
@@ -59,7 +66,7 @@ impl NotJudged {
             let (without, runs) = (grouped(self.runs_without_answer), grouped(runs));
             gaps.push(Gap {
                 what: format!("no client got an answer in {without} of {runs} runs"),
-                remedy: format!("these test little. {}", Excuse::NoAnswer.advice()),
+                remedy: Excuse::NoAnswer.advice().to_owned(),
             });
         }
         // Without answers, the line about recovery would only repeat the reason.
@@ -72,11 +79,18 @@ impl NotJudged {
 
     /// The names that no gap stands for, in about `width` characters; `None` if there are none. `hint` says what shows all.
     pub fn rest(&self, width: usize, hint: &str) -> Option<String> {
+        // These two say only what kind of system it is, and would be listed after nearly every run of a server.
+        let is_expected = |name: &str, excuse| {
+            excuse == Excuse::NotShown || (name, excuse) == (Property::FACTS_AGREE.name(), Excuse::NoOccasion)
+        };
         let rest = self.listed().filter(|(name, excuse)| self.missing(name, *excuse).is_none());
-        let names = Vec::from_iter(rest.map(|(name, _)| printable(name, NAMES_WIDTH)));
-        let with_excuses =
-            self.text().filter(|text| text.chars().count() <= width && names.len() == self.listed().count());
-        (!names.is_empty()).then(|| with_excuses.unwrap_or_else(|| first_items(&names, width, hint)))
+        let rest = Vec::from_iter(rest.filter(|(name, excuse)| !is_expected(name, *excuse)));
+        let with_excuses = by_excuse(rest.iter().copied())?;
+        if with_excuses.chars().count() <= width {
+            return Some(with_excuses);
+        }
+        let names = Vec::from_iter(rest.iter().map(|(name, _)| printable(name, NAMES_WIDTH)));
+        Some(first_items(&names, width, hint))
     }
 
     fn missing(&self, name: &str, excuse: Excuse) -> Option<Missing> {
@@ -103,11 +117,6 @@ impl NotJudged {
     }
 }
 
-pub(in crate::engine::report) fn unreached_assertions<'a>(names: impl Iterator<Item = &'a String>) -> Gap {
-    let names = Vec::from_iter(names.map(|name| format!("\"{}\"", printable(name, NAMES_WIDTH))));
-    gap(Missing::OwnCheck, Excuse::NoOccasion, &names)
-}
-
 fn is_of_clients(excuse: Excuse) -> bool {
     matches!(excuse, Excuse::NoClients | Excuse::NoAnswer)
 }
@@ -122,15 +131,18 @@ fn gap(missing: Missing, excuse: Excuse, names: &[String]) -> Gap {
         Missing::Recovery => "recovery from the faults was not checked".to_owned(),
         Missing::Exits => "exits of the server were not checked".to_owned(),
     };
-    let remedy = match (missing, excuse) {
-        (Missing::AllAnswers | Missing::SomeAnswers, Excuse::NoOccasion) => {
-            "no operation that a checker judges was answered. Run more seeds, or give the `workload` such operations.".to_owned()
+    let (reason, remedy) = match (missing, excuse) {
+        (Missing::AllAnswers | Missing::SomeAnswers, Excuse::NoOccasion) => (
+            "no operation that a checker judges was answered".to_owned(),
+            "Run more seeds, or give the `workload` such operations.",
+        ),
+        (Missing::AllAnswers, Excuse::SwitchedOff) => (format!("{list} is switched off"), excuse.advice()),
+        (Missing::OwnCheck, Excuse::NoOccasion) => {
+            ("no run has reached the assertion".to_owned(), excuse.advice())
         }
-        (Missing::AllAnswers, Excuse::SwitchedOff) => format!("{list} is switched off. {}", excuse.advice()),
-        (Missing::OwnCheck, Excuse::NoOccasion) => format!("no run has reached the assertion. {}", excuse.advice()),
-        _ => format!("{}. {}", excuse.words(), excuse.advice()),
+        _ => (excuse.words().to_owned(), excuse.advice()),
     };
-    Gap { what, remedy }
+    Gap { what: format!("{what}: {reason}"), remedy: remedy.to_owned() }
 }
 
 #[cfg(test)]
@@ -144,8 +156,7 @@ mod tests {
             let lacks_answer = excuses.iter().any(|(_, excuse)| *excuse == NoAnswer);
             sweep.add(&NotJudged::of_run(excuses.iter().copied(), lacks_answer));
         }
-        let gaps =
-            sweep.gaps(runs.len() as u64).into_iter().map(|gap| format!("{}: {}", gap.what, gap.remedy));
+        let gaps = sweep.gaps(runs.len() as u64).into_iter().map(|gap| gap.to_string());
         Vec::from_iter(gaps.chain(sweep.rest(50, "all"))).join("\n")
     }
 
@@ -179,7 +190,7 @@ mod tests {
         starts(&[&[("linearizability", SwitchedOff)]], "no answer was checked for linearizability: ");
         starts(
             &[&[("queue", NoAnswer)], &[("queue", NoAnswer)], &[]],
-            "no client got an answer in 2 of 3 runs: ",
+            "no client got an answer in 2 of 3 runs. ",
         );
         starts(&[&[("liveness", NoQuorum)]], "recovery from the faults was not checked: no working quorum. ");
         starts(

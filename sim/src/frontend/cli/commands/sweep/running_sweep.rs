@@ -10,7 +10,7 @@ use crate::engine::report::{Reached, ReachedExt, RunReport};
 use crate::engine::run::ProcessUse;
 use crate::engine::trace::{InternalRecording, RecordingExt};
 use crate::frontend::cli::arguments::SweepArguments;
-use crate::frontend::cli::formats::failure::{save, save_first, save_known, warn_of_known};
+use crate::frontend::cli::formats::failure::{save, save_first, save_known, save_suspects, warn_of_known};
 use crate::frontend::cli::formats::kept_tests::note_sweep;
 use crate::frontend::cli::formats::marks_output::warn_of_unused;
 use crate::frontend::cli::terminal::interrupt;
@@ -22,8 +22,8 @@ use crate::search::protocol_coverage::Coverage;
 use crate::search::sweep::skipped_scenarios::skipped_scenarios;
 use crate::search::sweep::{
     Batch, Branching, ExaminedRun, Failure, FailuresByCause, KnownExamples, KnownFile, Limits, NumberedRuns,
-    Outcome, PlannedRun, RUNS_AHEAD, Runner, RunsInTurns, Summary, behind_assertion, branches_until,
-    has_slow_runs, run_seed, runs,
+    Outcome, PlannedRun, RUNS_AHEAD, Runner, RunsInTurns, Summary, SuspectSources, behind_assertion,
+    branches_until, has_slow_runs, run_seed, runs,
 };
 use crate::simulator::Simulator;
 use std::io;
@@ -53,13 +53,7 @@ pub(super) fn run_batches<'a>(
         one_job_for: further.delay,
         runs_ahead: arguments.branch.then_some(RUNS_AHEAD),
     };
-    let mut summary = Summary::of(batches);
-    summary.shard = arguments.shard;
-    summary.coverage = arguments.coverage.then(Coverage::default);
-    summary.branches = arguments.branch.then_some(0);
-    summary.declare(simulator.system());
-    summary.add_known(known);
-    summary.skipped_scenarios = skipped_scenarios(simulator.system(), &arguments.scenarios, batches);
+    let mut summary = empty_summary(simulator, arguments, batches, known);
     let live = Mutex::new(LiveOutput::new(arguments, total, simulator.system().declaration.server.is_some()));
     let branching = arguments.branch.then(|| Mutex::new(Branching::new()));
     let sweep = RunningSweep {
@@ -71,7 +65,9 @@ pub(super) fn run_batches<'a>(
         live,
         known_examples: Mutex::default(),
     };
-    let (mut failures, mut written) = (FailuresByCause::default(), Ok(()));
+    let mut failures = FailuresByCause::default();
+    let mut suspects = SuspectSources::default();
+    let mut written = Ok(());
     // A signal may end the further process too.
     let check =
         |further: &mut FurtherProcesses, summary: &Summary, failures: &FailuresByCause<'_>, has_ended| {
@@ -83,6 +79,9 @@ pub(super) fn run_batches<'a>(
     limits.sweep(&sweep, total, threads(arguments.jobs), &mut |run| {
         observation
             .add_run((&run.planned, run.branches_until, &run.features), sweep.branching().as_deref_mut());
+        if let Outcome::Finished(report) = &run.outcome {
+            suspects.note(&run.planned.source, report);
+        }
         let can_use_checkpoints = further.note_run(&run.planned.source, run.planned.seed, &run.outcome);
         let recording = if can_use_checkpoints { ProcessUse::Any } else { ProcessUse::NewToRecord };
         written = (sweep.count(run, recording, &mut summary, &mut failures, output).map_err(Error::from))
@@ -102,6 +101,7 @@ pub(super) fn run_batches<'a>(
     let known_examples = sweep.known_examples.into_inner().expect(NEVER_POISONED);
     known_examples.save(&mut summary, &arguments.outcome.out, save_known);
     failures.finish(&mut summary, |run| record_smallest(run, arguments));
+    save_suspects(&suspects, simulator, &mut summary, &arguments.outcome.out);
     if !limits.interrupt.load(Ordering::Relaxed) {
         observation.make_calm_runs(Some(summary.tally.runs).filter(|made| *made < total));
     }
@@ -113,6 +113,23 @@ pub(super) fn run_batches<'a>(
     warn_of_known(known, &summary);
     note_sweep(&summary, batches);
     Ok((summary, failures))
+}
+
+fn empty_summary(
+    simulator: &Simulator,
+    arguments: &SweepArguments,
+    batches: &[Batch],
+    known: &KnownFile,
+) -> Summary {
+    let mut summary = Summary::of(batches);
+    summary.shard = arguments.shard;
+    summary.fail_on_suspects = arguments.outcome.fail_on_suspects;
+    summary.coverage = arguments.coverage.then(Coverage::default);
+    summary.branches = arguments.branch.then_some(0);
+    summary.declare(simulator.system());
+    summary.add_known(known);
+    summary.skipped_scenarios = skipped_scenarios(simulator.system(), &arguments.scenarios, batches);
+    summary
 }
 
 /// What the threads of a sweep share.

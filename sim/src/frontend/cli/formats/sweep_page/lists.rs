@@ -5,10 +5,11 @@ use super::markup::{LINE_MAX, NAME_MAX, Text, list_within};
 use crate::base::safe_text::path_argument;
 use crate::base::shared_sort::SharedSort;
 use crate::base::short_text::grouped;
-use crate::frontend::cli::formats::human_output::{counted, fault_name_for};
+use crate::frontend::cli::formats::human_output::counted;
 use crate::scenarios::UsedImage;
 use crate::search::sweep::{
-    CountedAs, KnownCause, ScenarioFigures, Summary, TestedFile, UndecidedRun, injected_faults,
+    CountedAs, KnownCause, ScenarioFigures, Summary, TestedFile, UndecidedRun, fault_name_for,
+    injected_faults,
 };
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -5,6 +5,7 @@
 
 mod markup;
 mod causes;
+mod caveats;
 mod plot;
 mod application;
 mod checks;
@@ -20,9 +21,7 @@ use crate::frontend::cli::terminal::output::{BAD, GOOD};
 use crate::search::sweep::{CauseGroup, Summary};
 pub(crate) use causes::{CAUSES_MAX, Link};
 pub(crate) use markup::is_sweep_page;
-use markup::{LINE_MAX, NAME_MAX, Text, document, list_within};
-
-const GAP_BYTES_MAX: usize = 50_000;
+use markup::{LINE_MAX, NAME_MAX, Text, document};
 
 /// A sweep, with what its summary does not know.
 pub(crate) struct SweepPage<'a> {
@@ -44,21 +43,22 @@ impl SweepPage<'_> {
         let (causes, shown) = causes::section(self, links, numbers.as_deref());
         let sections = [
             self.header(),
-            self.gaps(),
             self.lacks(),
             causes,
+            caveats::suspects(self),
+            caveats::not_tested(self),
             lists::known_causes(self),
             numbers.map_or_else(String::new, |numbers| plot::section(self, &numbers, shown)),
             lists::undecided(self),
-            lists::programs(self),
             application::test_commands(self),
             checks::section(self, shown),
-            application::faults_of_services(self),
-            lists::faults(self),
-            lists::marks(self.summary),
             features::log_lines(self),
             features::code(self),
+            application::faults_of_services(self),
             lists::scenarios(self.summary),
+            lists::programs(self),
+            lists::faults(self),
+            lists::marks(self.summary),
         ];
         let (_, word, _) = verdict_of(self.summary);
         document(&format!("{word}, {}", Text(self.system, NAME_MAX)), &sections.concat())
@@ -112,16 +112,6 @@ impl SweepPage<'_> {
             summary.fingerprint,
             Text(self.version, NAME_MAX),
         )
-    }
-
-    /// What matters of all that was not judged. If no run has passed, the failures are the reason for it.
-    fn gaps(&self) -> String {
-        let Summary { tally, reached, .. } = self.summary;
-        let gaps = if 0 < tally.ok { reached.gaps(tally.runs) } else { Vec::new() };
-        let items = gaps.iter().map(|gap| {
-            format!("<li><b>{}</b>: {}</li>\n", Text(&gap.what, LINE_MAX), Text(&gap.remedy, LINE_MAX))
-        });
-        list_within(GAP_BYTES_MAX, "<ul id=\"gaps\" class=\"warnings\">", items, "</ul>")
     }
 
     fn lacks(&self) -> String {

@@ -63,14 +63,17 @@ pub(super) fn section(page: &SweepPage<'_>, numbers: &[u64], shown: usize) -> St
     let mut firsts =
         Vec::from_iter(page.causes.iter().filter_map(|cause| first_run(&cause.failures)).zip(0..));
     firsts.sort_shared();
-    format!(
-        "<section id=\"plot\"><h2>Would more runs help?</h2>\n<p>{}</p>\n\
-         <svg viewBox=\"0 0 960 300\" role=\"group\" aria-label=\"New causes and failures over the runs\">\n{}{}{}</svg></section>\n",
-        outlook(page, firsts.last().map(|(run, _)| *run)),
-        axis(runs),
-        bars(numbers, runs),
-        steps(page, &firsts, shown),
-    )
+    let chart = match numbers {
+        [] => String::new(),
+        _ => format!(
+            "<svg viewBox=\"0 0 960 300\" role=\"group\" aria-label=\"New causes and failures over the runs\">\n{}{}{}</svg>",
+            axis(runs),
+            bars(numbers, runs),
+            steps(page, &firsts, shown),
+        ),
+    };
+    let outlook = outlook(page, firsts.last().map(|(run, _)| *run));
+    format!("<section id=\"plot\"><h2>Would more runs help?</h2>\n<p>{outlook}</p>\n{chart}</section>\n")
 }
 
 /// `last` is the run, counted from 1, in which the last new cause came.

@@ -1,0 +1,83 @@
+//! The "Suspects" section for people.
+
+use super::human_output::{counted, grouped, verdict_of};
+use crate::base::program::program;
+use crate::engine::report::{ReachedExt, RunReport};
+use crate::frontend::cli::terminal::output::{BAD, Output, UNSURE};
+use crate::search::sweep::{Summary, SuspectText};
+use std::io;
+
+pub(super) const TITLE: &str = "Suspects";
+pub(super) const MEANING: &str = "probably bugs, but a correct system might do this too";
+
+/// How many suspects a sweep shows without `--all-rows`.
+const SHOWN_MAX: usize = 10;
+
+/// The new suspects of a sweep, the most likely bug first.
+pub(super) fn texts(summary: &Summary) -> impl Iterator<Item = SuspectText<'_>> {
+    summary.new_suspects().map(|suspect| SuspectText {
+        suspect,
+        program: program(),
+        runs: summary.tally.runs,
+    })
+}
+
+/// Prints the suspects of a single run, below its figures.
+pub(crate) fn print_run(output: &mut Output, report: &RunReport) -> io::Result<()> {
+    let suspects = &report.reached.internal().suspects.ranked;
+    if !suspects.is_empty() {
+        print_title(output)?;
+    }
+    for suspect in suspects {
+        output.line(format_args!("  - {}", suspect.headline))?;
+        output.line(format_args!("    Suspect: {}", suspect.id))?;
+    }
+    Ok(())
+}
+
+/// Prints the suspects that `--known` lists, one line each.
+pub(crate) fn print_known(output: &mut Output, summary: &Summary) -> io::Result<()> {
+    for suspect in summary.suspects() {
+        if let Some(reason) = &suspect.known {
+            let runs = counted(suspect.runs, "run");
+            output.line(format_args!("{UNSURE}known suspect {}, {runs}: {reason}{UNSURE:#}", suspect.id))?;
+        }
+    }
+    Ok(())
+}
+
+/// Prints the new suspects below the verdict of a sweep. The last line repeats the verdict, because scripts look for it there.
+pub(crate) fn print_sweep(output: &mut Output, summary: &Summary, all_rows: bool) -> io::Result<()> {
+    let count = summary.new_suspects().count();
+    if count == 0 {
+        return Ok(());
+    }
+    let shown = if all_rows { count } else { count.min(SHOWN_MAX) };
+    output.line("")?;
+    print_title(output)?;
+    for (rank, text) in (1..).zip(texts(summary).take(shown)) {
+        output.line(format_args!("{rank:3}. {} ({})", text.suspect.headline, text.frequency()))?;
+        for (label, command) in text.commands() {
+            output.line(format_args!("     {label:8} {command}"))?;
+        }
+        output.line(format_args!("     Suspect: {}", text.suspect.id))?;
+    }
+    if shown < count {
+        output.line(format_args!("     and {} more (see --all-rows)", grouped((count - shown) as u64)))?;
+    }
+    let (style, word) = match verdict_of(summary) {
+        _ if summary.tally.failed() == 0 && summary.hidden_failures().next().is_some() => {
+            (BAD, "FAILED".to_owned())
+        }
+        (style, word, _) => (style, word),
+    };
+    let hint = match summary.fail_on_suspects {
+        true => "list the harmless ones in --known",
+        false => "pass --fail-on-suspects to fail for them",
+    };
+    output.line(format_args!("\n{style}{word}{style:#}: {}; {hint}", counted(count as u64, "suspect")))
+}
+
+fn print_title(output: &mut Output) -> io::Result<()> {
+    output.line(format_args!("{UNSURE}{TITLE}{UNSURE:#} ({MEANING}):"))
+}

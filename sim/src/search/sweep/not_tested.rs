@@ -1,0 +1,184 @@
+//! What a sweep did not test, each item with its remedy.
+//!
+//! Runs report their own gaps through `Reached::gaps`. This module adds those that only a whole sweep can know, such as a fault that
+//! never happened. Every output format prints this one list.
+
+use super::Summary;
+use crate::base::counted_faults::{CountedAs, injected_faults};
+use crate::base::missing_checks::MissingChecks;
+use crate::base::short_text::{first_items, grouped, printable};
+use crate::engine::report::{Gap, ReachedExt};
+use crate::interface::host::machine::ADVICE_ON_MARKS;
+use seaworthy_protocol::commands::STALL_POINTS;
+use std::collections::BTreeMap;
+
+/// How the host of Linux programs begins the name of a mark for a feature that it lacks.
+pub(crate) const MARK_OF_HOST: &str = "a program did without ";
+
+/// The most characters of a name.
+const NAME_MAX: usize = 60;
+
+/// Roughly how many characters a short list of names may have.
+const SHORT_WIDTH: usize = 120;
+
+/// Whether long lists of names are cut short.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Lists {
+    Short,
+    Whole,
+}
+
+impl Lists {
+    fn of(self, names: impl Iterator<Item = String>) -> Option<String> {
+        let names = Vec::from_iter(names);
+        match self {
+            _ if names.is_empty() => None,
+            Self::Short => Some(first_items(&names, SHORT_WIDTH, "--all-rows")),
+            Self::Whole => Some(names.join(", ")),
+        }
+    }
+}
+
+fn gap(what: String, remedy: &str) -> Gap {
+    Gap { what, remedy: remedy.to_owned() }
+}
+
+impl Summary {
+    /// The most important item comes first.
+    pub(crate) fn not_tested(&self, lists: Lists) -> Vec<Gap> {
+        if self.tally.runs == 0 {
+            return Vec::new();
+        }
+        let mut gaps = self.reached.gaps(self.tally.runs);
+        gaps.extend(self.known_causes.iter().filter_map(|(id, cause)| cause.gap(id)));
+        gaps.extend(self.missing_checks().iter().map(of_missing_checks));
+        gaps.extend(self.trouble_with_hosts());
+        gaps.extend(self.without_faults());
+        gaps.extend(self.untested_faults(lists));
+        gaps.extend(self.unreached_code(lists));
+        gaps.extend(self.scenarios_left_out(lists));
+        gaps.extend(self.never_judged(lists));
+        gaps
+    }
+
+    /// Whether the gaps say something about the system. If failures ended the sweep or all of its runs, they are the reason for most gaps.
+    pub(crate) fn has_telling_gaps(&self) -> bool {
+        self.tally.failed() == 0 || 0 < self.tally.ok && self.planned <= self.tally.runs
+    }
+
+    /// The faults that were enabled but never happened, or that no generator chose.
+    pub(crate) fn untested_faults(&self, lists: Lists) -> Option<Gap> {
+        let is_raft = self.checks.as_ref().is_none_or(|checks| checks.is_raft);
+        // A host's setting has no effect on a program that never makes the calls concerned, and the user cannot change that.
+        let is_listed = |name: &str| lists == Lists::Whole || CountedAs::of(name) != CountedAs::Setting;
+        let enabled =
+            self.tally.never_fired.iter().filter(|(name, _)| is_listed(name)).map(|(name, runs)| {
+                let noun = if *runs == 1 { "run" } else { "runs" };
+                format!("{} (enabled in {} {noun})", fault_name_for(name, is_raft), grouped(*runs))
+            });
+        let never_generated = self.never_generated().filter(|name| is_listed(name));
+        let names =
+            Lists::Whole.of(enabled.chain(never_generated.map(|name| format!("{name} (never generated)"))))?;
+        Some(gap(
+            format!("untested faults: {names}"),
+            "Make more runs, or write a scenario with these faults.",
+        ))
+    }
+
+    /// A program that cannot open a file or trust a certificate may spend the whole run on that error.
+    fn trouble_with_hosts(&self) -> impl Iterator<Item = Gap> {
+        let reached = ADVICE_ON_MARKS.into_iter().filter(|(mark, ..)| self.reached.marks.contains_key(*mark));
+        reached.map(|(mark, _, advice)| gap(mark.to_owned(), advice))
+    }
+
+    fn without_faults(&self) -> Option<Gap> {
+        let is_server = self.reached.internal().activity.is_some();
+        let has_fired = self.reached.fault_points_fired.values().any(|count| 0 < *count);
+        (is_server && injected_faults(&self.tally.faults) == 0 && !has_fired).then(|| {
+            gap("no run had a fault".to_owned(), "Sweep without naming a scenario to get random faults.")
+        })
+    }
+
+    fn unreached_code(&self, lists: Lists) -> impl Iterator<Item = Gap> {
+        let reached = &self.reached;
+        let marks = lists.of(zeros(&reached.marks).map(shown)).map(|names| {
+            gap(
+                format!("marks never reached: {names}"),
+                "Make more runs, or write a scenario that gets there.",
+            )
+        });
+        // Every system file has the stalls, even if its programs have only one thread to stall.
+        let is_listed = |name: &&str| lists == Lists::Whole || !STALL_POINTS.contains(name);
+        let points = zeros(&reached.fault_points_fired).filter(is_listed).map(|name| {
+            match reached.fault_points_asked.get(name) {
+                None | Some(0) => format!("{} (never asked)", shown(name)),
+                Some(_) => shown(name),
+            }
+        });
+        let points = lists.of(points).map(|names| {
+            gap(
+                format!("fault points never fired: {names}"),
+                "Make more runs, or list them in a scenario's `fault_points`.",
+            )
+        });
+        let lacking = reached.marks.keys().filter_map(|name| name.strip_prefix(MARK_OF_HOST));
+        let lacking = lists.of(lacking.map(shown)).map(|names| {
+            gap(
+                format!("a program did without {names}"),
+                "These parts of Linux are not simulated, so the code that uses them did not run.",
+            )
+        });
+        [marks, points, lacking].into_iter().flatten()
+    }
+
+    fn scenarios_left_out(&self, lists: Lists) -> impl Iterator<Item = Gap> {
+        // Other shards run what this one leaves out.
+        let idle = self.scenarios.iter().filter(|figures| figures.tally.runs == 0 && self.shard.is_none());
+        let idle = lists.of(idle.map(|figures| shown(&figures.argument))).map(|names| {
+            gap(format!("the sweep ended before any run of {names}"), "Give it more runs or more time.")
+        });
+        let reasons = self.skipped_scenarios.iter().map(|(reason, count)| format!("{count} for {reason}"));
+        let skipped = Lists::Whole.of(reasons).map(|reasons| {
+            let count = self.skipped_scenarios.values().copied().fold(0, u64::saturating_add);
+            let noun = if count == 1 { "scenario" } else { "scenarios" };
+            gap(
+                format!("skipped {} bundled {noun}: {reasons}", grouped(count)),
+                "They assume a design that differs from the one that the system declares.",
+            )
+        });
+        [idle, skipped].into_iter().flatten()
+    }
+
+    /// The checks that no run could judge, apart from those that have a gap of their own.
+    fn never_judged(&self, lists: Lists) -> Option<Gap> {
+        let not_judged = &self.reached.internal().not_judged;
+        let names = match lists {
+            Lists::Short => not_judged.rest(SHORT_WIDTH, "--all-rows"),
+            Lists::Whole => not_judged.text(),
+        };
+        Some(gap(
+            format!("never judged: {}", names?),
+            "No run had what these checks need. `explain NAME` describes each of them.",
+        ))
+    }
+}
+
+/// A system that is not a Raft may have no elections.
+pub(crate) fn fault_name_for(name: &str, is_raft: bool) -> &str {
+    if name == "campaign" && !is_raft { "early timeout" } else { name }
+}
+
+fn of_missing_checks(group: &MissingChecks) -> Gap {
+    Gap {
+        what: format!("{}: {}", MissingChecks::TITLE, group.properties.join(", ")),
+        remedy: format!("To get them: {}.", group.remedy),
+    }
+}
+
+fn zeros(counts: &BTreeMap<String, u64>) -> impl Iterator<Item = &str> {
+    counts.iter().filter(|(_, count)| **count == 0).map(|(name, _)| name.as_str())
+}
+
+fn shown(name: &str) -> String {
+    printable(name, NAME_MAX)
+}

@@ -1,0 +1,133 @@
+//! The suspects of a sweep: which of them are new, and the saved run of each.
+//!
+//! A suspect's run has passed, so there is no failure to save. Instead we repeat the run with the suspect's id in the scenario's
+//! `fail_on_suspects`. That run fails at the suspect, so `replay`, `shrink` and `keep` treat it like any other saved failure.
+
+use super::{Source, Summary, catch_panic};
+use crate::base::property::Property;
+use crate::base::safe_text::{path_argument, portable_path};
+use crate::base::short_text::grouped;
+use crate::engine::report::{ReachedExt, RunReport, Suspect};
+use crate::output::artifact::long_runs::WHOLE_HISTORY;
+use crate::output::artifact::{SUSPECTS, write_sparing};
+use crate::scenarios::journal;
+use crate::simulator::Simulator;
+use std::collections::BTreeMap;
+use std::path::Path;
+
+impl Summary {
+    /// The suspects that are not listed as known, the most likely bug first.
+    pub(crate) fn new_suspects(&self) -> impl Iterator<Item = &Suspect> + Clone {
+        self.suspects().iter().filter(|suspect| suspect.known.is_none())
+    }
+
+    pub(crate) fn suspects(&self) -> &[Suspect] {
+        &self.reached.internal().suspects.ranked
+    }
+
+    /// Whether the user asked to fail for suspects, and there is a new one.
+    pub(crate) fn fails_for_suspects(&self) -> bool {
+        self.fail_on_suspects && self.new_suspects().next().is_some()
+    }
+
+    /// Marks the suspects that are listed as known causes. Their ids leave that list, which would say that they did not appear.
+    pub(crate) fn mark_known_suspects(&mut self) {
+        for suspect in &mut self.reached.internal_mut().suspects.ranked {
+            let Some(cause) = self.known_causes.get(&suspect.id) else { continue };
+            suspect.known = Some(cause.reason.clone());
+            if cause.runs == 0 {
+                self.known_causes.remove(&suspect.id);
+            }
+        }
+    }
+}
+
+/// The lines that describe a suspect, for every format that is text.
+pub(crate) struct SuspectText<'a> {
+    pub(crate) suspect: &'a Suspect,
+    /// What the commands begin with.
+    pub(crate) program: &'a str,
+    /// The number of runs in the sweep.
+    pub(crate) runs: u64,
+}
+
+impl SuspectText<'_> {
+    /// For example, `in 3 of 100 runs`.
+    pub(crate) fn frequency(&self) -> String {
+        let noun = if self.runs == 1 { "run" } else { "runs" };
+        format!("in {} of {} {noun}", grouped(self.suspect.runs), grouped(self.runs))
+    }
+
+    /// Each command with its label. Without a saved run, the only command repeats the seed.
+    pub(crate) fn commands(&self) -> Vec<(&'static str, String)> {
+        let Self { suspect, program, .. } = self;
+        match (&suspect.artifact, &suspect.argument, suspect.seed) {
+            (Some(folder), ..) => vec![
+                ("Replay:", format!("{program} replay {}", path_argument(folder))),
+                ("Shrink:", format!("{program} shrink {}", path_argument(folder))),
+            ],
+            (None, Some(argument), Some(seed)) => {
+                vec![("Run:", format!("{program} run {} --seed {seed}", path_argument(argument)))]
+            }
+            (None, ..) => Vec::new(),
+        }
+    }
+
+    /// The headline, then the commands and the id on lines of their own.
+    pub(crate) fn whole(&self) -> String {
+        let commands = self.commands().into_iter().map(|(label, command)| format!("\n{label:8} {command}"));
+        let Suspect { headline, id, .. } = self.suspect;
+        format!("{headline} ({}){}\nSuspect: {id}", self.frequency(), String::from_iter(commands))
+    }
+}
+
+/// The scenarios of the runs that showed suspects, by their arguments.
+#[derive(Default)]
+pub(crate) struct SuspectSources(BTreeMap<String, Source>);
+
+impl SuspectSources {
+    pub(crate) fn note(&mut self, source: &Source, report: &RunReport) {
+        if !report.reached.internal().suspects.ranked.is_empty() && !self.0.contains_key(source.argument()) {
+            self.0.insert(source.argument().to_owned(), source.clone());
+        }
+    }
+
+    /// Saves a run of each new suspect below `out`, until `must_stop`. Returns a warning for each that could not be saved.
+    pub(crate) fn save(
+        &self,
+        simulator: &Simulator,
+        summary: &mut Summary,
+        out: &Path,
+        must_stop: &dyn Fn() -> bool,
+    ) -> Vec<String> {
+        let mut warnings = Vec::new();
+        for suspect in &mut summary.reached.internal_mut().suspects.ranked {
+            if suspect.known.is_some() || must_stop() {
+                continue;
+            }
+            match self.save_one(simulator, suspect, &out.join(SUSPECTS)) {
+                Ok(folder) => suspect.artifact = Some(folder),
+                Err(why) => warnings.push(format!("the run of {} could not be saved: {why}", suspect.id)),
+            }
+        }
+        warnings
+    }
+
+    fn save_one(&self, simulator: &Simulator, suspect: &Suspect, out: &Path) -> Result<String, String> {
+        let source = suspect.argument.as_ref().and_then(|argument| self.0.get(argument));
+        let (source, seed) = source.zip(suspect.seed).expect("each run with a suspect was noted");
+        let _noted = journal::begin_named(source.argument(), seed);
+        let mut scenario = source.scenario(seed).into_owned();
+        scenario.fail_on_suspects.push(suspect.id.clone());
+        let save = || {
+            let (report, recording) = simulator.run_recorded_within(WHOLE_HISTORY, &scenario, seed);
+            if report.violated() != Some(Property::SUSPECT) {
+                return Err("repeating the run did not show it again".to_owned());
+            }
+            let input = source.file().map(Path::new);
+            let folder = write_sparing(input, out, &scenario, &report, Some(&recording));
+            folder.map(portable_path).map_err(|error| error.to_string())
+        };
+        catch_panic(save).map_err(|panic| panic.to_string())?
+    }
+}
