@@ -18,8 +18,6 @@ pub struct Anomaly {
     pub value: Option<Value>,
     /// For an anomaly that a search has found: see [`Explanation::has_no_origin`](crate::Explanation::has_no_origin).
     pub has_no_origin: bool,
-    /// For a lost update, the first read that missed it, if the promises allowed no such read. The anomaly names the last one.
-    pub first_miss: Option<usize>,
     text: Sentence,
     /// For a cycle, why each of the first operations comes before the next.
     pub(super) reasons: Vec<Sentence>,
@@ -29,16 +27,8 @@ impl Anomaly {
     /// Its operations are those that the text names, in this order.
     pub(super) fn new(rule: Rule, text: Sentence) -> Self {
         let named = text.operations().collect();
-        Self {
-            rule,
-            operations: Vec::new(),
-            value: None,
-            has_no_origin: false,
-            first_miss: None,
-            text,
-            reasons: Vec::new(),
-        }
-        .with_operations(named)
+        Self { rule, operations: Vec::new(), value: None, has_no_origin: false, text, reasons: Vec::new() }
+            .with_operations(named)
     }
 
     /// Puts these operations before the ones that it has.

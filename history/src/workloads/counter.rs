@@ -93,12 +93,11 @@ impl Object for Counter {
     }
 
     fn decide_doubt(&self, record: &Record) -> Option<Anomaly> {
-        let Doubt { first_read, last_read: read } = self.doubt?;
-        let loss = record.anomaly(Rule::CounterLost, || {
+        let read = self.doubt?.last_read;
+        record.report(Rule::CounterLost, || {
             let miss = self.miss_text(record, read, record.call(read));
             sentence!("{}. No later read has the whole sum, so an addition is lost", miss)
         });
-        record.report_loss(loss, Some(first_read));
         None
     }
 
@@ -188,11 +187,10 @@ impl Counter {
         let is_below = |counter: &Self, time: u64| sum.max(0) < counter.floor(time).sum;
         if is_below(self, record.settled_before(read)) {
             self.is_wrong = true;
-            let loss = record.anomaly(Rule::CounterLost, || {
+            record.report(Rule::CounterLost, || {
                 let miss = self.miss_text(record, read, record.settled_before(read));
                 sentence!("{}. The system has had its time to settle, so an addition is lost", miss)
             });
-            record.report_loss(loss, self.doubt.map(|doubt| doubt.first_read));
         }
         let is_behind = is_below(self, record.call(read));
         match self.doubt {

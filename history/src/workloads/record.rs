@@ -181,14 +181,6 @@ impl Record {
         self.report_anomaly(self.anomaly_about(rule, value, text));
     }
 
-    /// Reports a lost update, with the [first read that missed it](Anomaly::first_miss).
-    pub(super) fn report_loss(&self, loss: Option<Anomaly>, first_miss: Option<usize>) {
-        if let Some(mut loss) = loss {
-            loss.first_miss = first_miss;
-            self.report_anomaly(Some(loss));
-        }
-    }
-
     pub(super) fn report_anomaly(&self, anomaly: Option<Anomaly>) {
         if let Some(anomaly) = anomaly {
             self.found.get_or_init(|| anomaly);

@@ -138,7 +138,7 @@ impl Object for Register {
                 )
             });
         } else {
-            report_loss(record, last_read, Some(first_read), missed, "No later read shows the update");
+            report_loss(record, last_read, missed, "No later read shows the update");
         }
         None
     }
@@ -271,14 +271,7 @@ impl Register {
         let Some(missed) = self.missed(record, read, record.call(read)) else { return false };
         if let Some(lost) = self.missed(record, read, record.settled_before(read)) {
             self.has_lost = true;
-            let doubt = self.doubt.as_ref().filter(|doubt| doubt.missed.update == lost.update);
-            report_loss(
-                record,
-                read,
-                doubt.map(|doubt| doubt.first_read),
-                lost,
-                "The system has had its time to settle",
-            );
+            report_loss(record, read, lost, "The system has had its time to settle");
         }
         if !Self::allows_stale_reads(record) {
             let same = self.doubt.as_ref().filter(|doubt| doubt.missed.update == missed.update);
@@ -465,13 +458,12 @@ fn report_stale(record: &Record, read: usize, missed: Effect, other: usize) {
     });
 }
 
-fn report_loss(record: &Record, read: usize, first_miss: Option<usize>, missed: Effect, proof: &str) {
+fn report_loss(record: &Record, read: usize, missed: Effect, proof: &str) {
     let (rule, harm) = match written(record, missed.update) {
         Some(Value::Nil) => (Rule::RegisterResurrected, "the value came back after its delete"),
         _ => (Rule::RegisterLost, "the write is lost"),
     };
-    let loss = record.anomaly_about(rule, missed.value(record), || {
+    record.report_about(rule, missed.value(record), || {
         sentence!("{}. {}, so {}", miss_text(record, read, missed), proof, harm)
     });
-    record.report_loss(loss, first_miss);
 }

@@ -6,7 +6,7 @@ use crate::kernel::Kernel;
 use crate::simulator::output::Ending;
 use seaworthy_protocol::commands::{CommandLine, Commands, NAME_RULE, is_name};
 use seaworthy_protocol::host::Call;
-use seaworthy_protocol::test_commands::{SUITE, TestKind, TestOrder, TestReport};
+use seaworthy_protocol::test_commands::{SUITE, SUITE_OUTPUT_BYTES_MAX, TestKind, TestOrder, TestReport};
 use std::time::Duration;
 
 /// Where an image has its templates.
@@ -14,9 +14,6 @@ const USUAL_FOLDER: &str = "/opt/antithesis/test/v1";
 
 /// The end of a command's output in which the simulator looks for the cause of its failure.
 const OUTPUT_BYTES_MAX: usize = 16 << 10;
-
-/// The same for a suite, which may name a failed test long before it ends.
-const SUITE_OUTPUT_BYTES_MAX: usize = 256 << 10;
 
 /// The most bytes of a wrong request that an error quotes.
 const QUOTED_BYTES_MAX: usize = 400;

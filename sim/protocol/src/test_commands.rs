@@ -7,6 +7,9 @@ use serde::{Deserialize, Serialize};
 /// The name of the command that the key `suite` gives. It belongs to each template.
 pub const SUITE: &str = "suite";
 
+/// How much of the end of a suite's output a host reports. A suite may name a failed test long before it ends.
+pub const SUITE_OUTPUT_BYTES_MAX: usize = 256 << 10;
+
 /// When a command runs, and beside which others. The start of its file's name says so.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TestKind {

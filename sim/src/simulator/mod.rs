@@ -130,8 +130,12 @@ impl Simulator {
 
     /// Runs `scenario`, which must be valid for the system, with the random numbers of `seed`.
     pub(crate) fn simulate(&self, scenario: &Scenario, seed: u64) -> RunReport {
-        let (report, _) = self.simulate_with(scenario, Randomness::seeded(seed), seed, Options::default());
-        self.with_evidence_from_logs(scenario, report)
+        self.with_evidence_from_logs(scenario, self.simulate_for_verdict(scenario, seed))
+    }
+
+    /// The same for a caller that needs no id. A failed run is not repeated to collect its logs.
+    pub(crate) fn simulate_for_verdict(&self, scenario: &Scenario, seed: u64) -> RunReport {
+        self.simulate_with(scenario, Randomness::seeded(seed), seed, Options::default()).0
     }
 
     /// The same with [`Settings::hides_refusals`].

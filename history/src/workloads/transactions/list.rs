@@ -325,11 +325,9 @@ impl List {
 
     fn report_loss(&self, record: &Record, reader: usize, element: usize, proof: &str) {
         if !self.elements[element].writers.is_empty() {
-            let loss = record.anomaly_about(Rule::TransactionsLost, self.value(element), || {
+            record.report_about(Rule::TransactionsLost, self.value(element), || {
                 sentence!("{}. {}, so the append is lost", self.miss_text(record, reader, element), proof)
             });
-            let doubt = self.doubt.filter(|doubt| doubt.element == element);
-            record.report_loss(loss, doubt.map(|doubt| doubt.first_reader));
         }
     }
 

@@ -3,7 +3,7 @@
 //! A suite may have one that fails in every run, because it ends no run of the hosted service. Here it does. So a sweep repeats such a
 //! run without that assertion, and lists what fails then.
 
-use super::known_runs::matches;
+use super::known_runs::listed_id;
 use super::{Failure, Outcome, Source, Summary, catch_panic};
 use crate::base::program::program;
 use crate::base::property::{Property, PropertyExt};
@@ -71,12 +71,8 @@ impl Summary {
     pub(crate) fn hidden_failures(&self) -> impl Iterator<Item = (&String, &HiddenFailure)> {
         let all = self.reached.internal().sdk.iter().flat_map(|sdk| &sdk.hidden_failures);
         all.filter(|(id, hidden)| {
-            !hidden
-                .former_id
-                .iter()
-                .chain(&hidden.older_ids)
-                .chain([*id])
-                .any(|id| matches(&self.known_causes, id))
+            let older = Vec::from_iter(hidden.older_ids.iter().chain(&hidden.former_id).cloned());
+            listed_id(&self.known_causes, id, &older).is_none()
         })
     }
 }

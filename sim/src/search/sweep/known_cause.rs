@@ -74,3 +74,21 @@ impl KnownCause {
         self.forms.truncate(FORMS_MAX);
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn forms_beyond_the_limit_are_reported() {
+        let mut cause = KnownCause::default();
+        for seed in 0..FORMS_MAX as u64 + 2 {
+            assert_eq!(cause.has_more_forms, FORMS_MAX < seed as usize);
+            let shortest = KnownRun { steps: 1, argument: "walk".into(), seed, artifact: None };
+            let form =
+                Form { id: "a".into(), text: seed.to_string(), from_rule_alone: false, runs: 1, shortest };
+            cause.add(&KnownCause { runs: 1, forms: vec![form], ..KnownCause::default() });
+        }
+        assert!(cause.text("a").ends_with("and 2 runs in other forms, which are neither listed nor saved"));
+    }
+}

@@ -10,7 +10,10 @@ use std::path::Path;
 
 const BYTES_MAX: u64 = 1 << 20;
 
-/// The reasons by their ids.
+/// Before an id, this keeps it from also covering the failures that only had it in an earlier release.
+pub(super) const EXACT: char = '=';
+
+/// The reasons by their ids, as the file spells them.
 #[derive(Debug, Default)]
 pub(crate) struct KnownFile(pub(super) BTreeMap<String, String>);
 
@@ -40,7 +43,7 @@ impl KnownFile {
 
     fn add(&mut self, line: &str) -> Result<(), String> {
         let (id, reason) = line.split_once(char::is_whitespace).unwrap_or((line, ""));
-        if !is_id(id) {
+        if !is_id(id.strip_prefix(EXACT).unwrap_or(id)) {
             let word = printable(id, 80);
             Err(format!(
                 "`{word}` is not an id such as no_panic-3fa91c07; a sweep prints that after `Cause:`"

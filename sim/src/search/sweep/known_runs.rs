@@ -5,6 +5,7 @@ use super::cause_id::is_wordless;
 use super::causes::with_lasting_error;
 use super::checks::violated_names;
 use super::known_cause::{Form, KnownCause, KnownRun};
+use super::known_file::EXACT;
 use super::{Failure, KnownFile, Outcome, Source, Summary, Tally};
 use crate::base::property::Evidence;
 use crate::base::short_text::listed;
@@ -40,9 +41,9 @@ impl KnownFile {
 }
 
 impl Failure {
-    /// The finest of its current and older ids that is `listed`.
+    /// See [`listed_id`].
     fn id_in<T>(&self, listed: &BTreeMap<String, T>, evidence: &Evidence) -> Option<String> {
-        self.cause_id(evidence).into_iter().chain(self.older_ids(evidence)).find(|id| matches(listed, id))
+        listed_id(listed, &self.cause_id(evidence)?, &self.older_ids(evidence))
     }
 
     /// Describes how the run failed, in words that all runs of one form share.
@@ -58,9 +59,10 @@ impl Failure {
     }
 }
 
-/// Whether a failure with this id is one of the `listed` causes.
-pub(super) fn matches<T>(listed: &BTreeMap<String, T>, id: &str) -> bool {
-    listed.contains_key(id) && !is_wordless(id)
+/// The finest of the `listed` ids that covers a failure with this current `id` and these `older` ones.
+pub(super) fn listed_id<T>(listed: &BTreeMap<String, T>, id: &str, older: &[String]) -> Option<String> {
+    let mut spellings = [format!("{EXACT}{id}"), id.to_owned()].into_iter().chain(older.iter().cloned());
+    spellings.find(|id| listed.contains_key(id) && !is_wordless(id))
 }
 
 impl KnownCause {

@@ -74,7 +74,7 @@ pub(super) fn missing_fault(
 ) -> Option<String> {
     let mut changed = lacks_real_machine(simulator, scenario, failed).then(|| scenario.clone())?;
     changed.host_faults.push(HostFault::RealMachine);
-    let report = catch_panic(|| simulator.simulate(&changed, failed.seed)).ok()?;
+    let report = catch_panic(|| simulator.simulate_for_verdict(&changed, failed.seed)).ok()?;
     has_passed(&report).then(|| {
         format!(
             "With `real_machine` among the `host_faults` of the scenario, this seed does not fail. {} If the server relies on that, \
@@ -99,7 +99,7 @@ fn run_without(simulator: &Simulator, scenario: &Scenario, kinds: &[FaultKind], 
     }
     match kinds.contains(&FaultKind::RefusedDatagram) {
         true => simulator.simulate_hiding_refusals(&kinder, seed),
-        false => simulator.simulate(&kinder, seed),
+        false => simulator.simulate_for_verdict(&kinder, seed),
     }
 }
 

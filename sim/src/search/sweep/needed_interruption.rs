@@ -27,7 +27,8 @@ pub(super) fn needed_interruption(
     }
     let passing = all.partition_point(|interruption| {
         let calmer = without_faults_from(interruption.at, scenario, &recording.internal().exchanges);
-        catch_panic(|| simulator.simulate(&calmer, failed.seed)).is_ok_and(|report| has_passed(&report))
+        catch_panic(|| simulator.simulate_for_verdict(&calmer, failed.seed))
+            .is_ok_and(|report| has_passed(&report))
     });
     // The faults of a nemesis cannot be left out.
     let Some(needed) = all[..passing].last() else {

@@ -41,7 +41,7 @@ fn seeds_to_try(system: &Declaration) -> u64 {
 fn result_of(simulator: &Simulator, scenario: &Scenario, failed: &RunReport) -> String {
     let (count, mut other) = (seeds_to_try(&simulator.system().declaration), None);
     for seed in (0..count).map(|offset| failed.seed.wrapping_add(offset)) {
-        let report = match catch_panic(|| simulator.simulate(scenario, seed)) {
+        let report = match catch_panic(|| simulator.simulate_for_verdict(scenario, seed)) {
             Ok(report) => report,
             Err(panic) => return format!("seed {seed} panics: {panic}"),
         };

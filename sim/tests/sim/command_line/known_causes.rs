@@ -40,7 +40,10 @@ fn a_known_cause_is_counted_in_each_format_and_is_not_ok() {
         directory.run(&format!("{sweep} {options}")).expect(0, part);
     }
     assert!(fs::read_to_string(directory.path("page.html")).unwrap().contains("too &lt;few&gt; elections"));
-    assert!(!directory.path("seaworthy.out").exists());
+    let saved = &result(&directory, &sweep, 0)["known_causes"][OF_EXPECTATION]["forms"][0]["shortest"];
+    directory.run(&format!("replay {}", saved["artifact"].as_str().unwrap())).expect(1, "same fingerprint");
+    assert_eq!(fs::read_dir(directory.path("seaworthy.out/known")).unwrap().count(), 1);
+    assert_eq!(fs::read_dir(directory.path("seaworthy.out")).unwrap().count(), 1);
     directory.scenario("calm", r#"{"elections_at_least": 999}"#);
     directory.run(&sweep).expect(1, "Cause:   expectation-");
 }
@@ -57,7 +60,10 @@ fn shards_with_and_without_the_file_merge_to_the_whole_sweep() {
     for merge in ["merge 1.json 2.json --known known.txt", "merge 1.json known.json"] {
         let merged = result(&directory, merge, 0);
         for key in ["known", "known_causes", "ok", "expectations", "failures", "fingerprint"] {
-            assert_eq!(merged[key], whole[key], "{merge}: {key}");
+            // A shard without the file has saved its runs as new failures.
+            let [merged, whole] =
+                [&merged, &whole].map(|sweep| sweep[key].to_string().replace("/known/", "/"));
+            assert_eq!(merged, whole, "{merge}: {key}");
         }
     }
 }
@@ -68,6 +74,9 @@ fn a_test_passes_with_a_known_cause_whose_rule_is_counted_as_violated() {
     let sweep = result(&directory, "sweep swarm --inject votes_twice --seeds 2 --known known.txt", 0);
     let cause = &sweep["known_causes"][OF_SECOND_VOTE];
     assert_eq!(cause["violated"]["vote_once"], sweep["known"]);
+    directory
+        .run("sweep swarm --inject votes_twice --seeds 2 --known known.txt")
+        .expect(0, "from a rule alone");
     let seed = cause["shortest"]["seed"].as_u64().unwrap();
     Sweep::<Raft>::swarm()
         .inject("votes_twice")

@@ -14,6 +14,23 @@ const OF_LAST_LINE: &str = "no_panic-5e6bfb93";
 const OF_STANDSTILL: &str = "liveness.answers-85e1515c";
 const OF_TEST: &str = "serial_driver_check-d07ff902";
 
+/// The ids that 0.1.6 gives the failures of the tests below, whose masks or missing logs made two bugs look alike.
+const OF_CHINESE_LINE: &str = "no_panic-0654cd37";
+const OF_MASKED_TEST: &str = "suite-d2041274";
+const OF_ORDER_TEST: &str = "suite-5cea4e9a";
+const OF_LOSS: &str = "register.lost-10386b58";
+const OF_LOSS_AND_FULL_DISK: &str = "register.lost-7aee055a";
+
+/// The API runs `./script` after a restart. The suite then fails with the output that the script leaves for it.
+const STUCK_AFTER_RESTART: &str = "cluster_sizes = [2]
+    [[roles]]\nname = 'api'\ncount = 1\nmounts = [{ target = '/shared', volume = 'shared' }]
+    start = '[ ! -e /data/started ] || ./script; touch /data/started; exec sleep 9999'
+    [[roles]]\nname = 'tests'\ncount = 1\nmounts = [{ target = '/shared', volume = 'shared' }]
+    suite = '[ ! -e /shared/output ] || { cat /shared/output; exit 1; }'";
+
+/// Every write is acknowledged, and every read finds nothing.
+const FORGETFUL_REGISTER: &str = "cluster_sizes = [1]\nworkloads = ['register']\noperations = { read = ': $KEY', write = ': $KEY $VALUE' }";
+
 /// Sets `$coin` to 0 or 1 and `$key` to a key of a workload, by the seed.
 const DRAW: &str =
     "n=$(($(od -An -N2 -tu2 /dev/urandom))); coin=$((n % 2)); key=k$(echo $((n + 1000000)) | tr 0-9 a-j)";
@@ -34,6 +51,16 @@ impl Program {
 
     fn exiting(script: &str) -> Self {
         Self::new("start = 'exec ./script'", script)
+    }
+
+    fn stuck_after_restart(script: &str) -> Self {
+        let program = Self::new(STUCK_AFTER_RESTART, script);
+        program.scenario(
+            2,
+            r#", "setup": {}, "liveness": {"within": "20s"}, "timeline": [{"at": "0s", "do": {"test": {"command": "suite"}}},
+            {"at": "500ms", "do": {"kill": [1]}}, {"at": "600ms", "do": {"restart": [1]}}]"#,
+        );
+        program
     }
 
     fn scenario(&self, nodes: u8, more: &str) {
@@ -79,7 +106,7 @@ impl Program {
         let ids = self.ids();
         let [one, other] = &ids[..] else { panic!("{ids:?}") };
         assert!(self.sweep(&[one], "", 1).contains(&format!("Cause:   {other}")));
-        assert!(!self.sweep(&[one, other], "", 0).contains("0.1.5"));
+        assert!(!self.sweep(&[one, other], "", 0).contains("too coarse"));
         let text = self.sweep(&[former], "", 0);
         let parts = forms.into_iter().chain([one, other, "Replace it with the ids"]);
         parts.for_each(|part| assert!(text.contains(part), "{part}: {text}"));
@@ -145,6 +172,93 @@ fn what_stuck_nodes_keep_logging_is_their_cause() {
     let program = Program::new(keys, script);
     program.scenario(1, r#", "workload": {"clients": 1}, "liveness": {"within": "8s"}"#);
     program.has_two_causes(OF_STANDSTILL, ["WARN snapshot # is stale", "WARN # is locked"]);
+}
+
+#[test]
+fn a_non_latin_sentence_with_a_number_keeps_its_words() {
+    require!(linux_host);
+    let script =
+        r#"[ $coin = 0 ] && echo "FATAL 第${n}条索引已损坏" || echo "FATAL 快照${n}比日志更新"; exit 1"#;
+    Program::exiting(script).has_two_causes(OF_CHINESE_LINE, ["第#条索引已损坏", "快照#比日志更新"]);
+}
+
+#[test]
+fn tests_whose_names_differ_in_a_number_are_two_causes() {
+    if is_left_to_gate() {
+        return;
+    }
+    require!(linux_host);
+    let script = "echo FAILED a.py::test_returns_$((200 + 204 * coin)) >/shared/output";
+    Program::stuck_after_restart(script)
+        .has_two_causes(OF_MASKED_TEST, ["test_returns_200", "test_returns_404"]);
+}
+
+#[test]
+fn the_lasting_error_tells_two_failures_of_one_test_apart_however_the_connection_failed() {
+    if is_left_to_gate() {
+        return;
+    }
+    require!(linux_host);
+    let script = r#"echo "not ok 1 - test_order" >/shared/output
+        peers=(db cache); errors=(BrokenPipeError OSError TimeoutError)
+        for i in 1 2 3; do echo "ERROR attempt $i to join has failed"; done
+        for i in {1..20}; do sleep 3; echo "ERROR cannot write to ${peers[coin]}: ${errors[n % 3]}"; done"#;
+    let program = Program::stuck_after_restart(script);
+    let forms = [
+        "lasting error: api: ERROR cannot write to db: #\n",
+        "lasting error: api: ERROR cannot write to cache: #\n",
+    ];
+    program.has_two_causes(OF_ORDER_TEST, forms);
+    let report = program.sweep(&[], "--max-failures 1", 1);
+    assert!(report.contains("kept logging this until the end: ERROR cannot write to"), "{report}");
+}
+
+#[test]
+fn the_lasting_error_tells_two_wrong_answers_apart() {
+    if is_left_to_gate() {
+        return;
+    }
+    require!(linux_host);
+    let script = r#"parts=(index journal); while sleep 1; do echo "ERROR the ${parts[coin]} is stale"; done"#;
+    let program = Program::new(&format!("start = 'exec ./script'\n{FORGETFUL_REGISTER}"), script);
+    let scenario = r#"{"name": "x", "claim": "It works.", "duration": "16s", "cluster": {"nodes": 1},
+        "workload": {"clients": 1, "start": "15s"}}"#;
+    fs::write(program.0.path("x.json"), scenario).unwrap();
+    program.has_two_causes(OF_LOSS, ["the index is stale", "the journal is stale"]);
+}
+
+#[test]
+fn an_exact_id_does_not_cover_the_finer_ones() {
+    if is_left_to_gate() {
+        return;
+    }
+    require!(linux_host);
+    let script = r#"echo "not ok 1 - test_order" >/shared/output
+        [ $coin = 0 ] || for i in {1..20}; do sleep 3; echo "ERROR the pool is exhausted"; done"#;
+    let program = Program::stuck_after_restart(script);
+    let exact = format!("={OF_ORDER_TEST}");
+    assert!(program.sweep(&[OF_ORDER_TEST], "", 0).contains(&format!("list it as {exact}")));
+    let text = program.sweep(&[&exact], "", 1);
+    assert!(
+        text.contains(&format!("known cause {exact} in ")) && text.contains("pool is exhausted"),
+        "{text}"
+    );
+}
+
+#[test]
+fn a_disk_fault_after_the_first_wrong_answer_is_not_part_of_the_cause() {
+    if is_left_to_gate() {
+        return;
+    }
+    require!(linux_host);
+    let program = Program::new(&format!("start = 'sleep 9999'\n{FORGETFUL_REGISTER}"), "");
+    let clients = r#", "workload": {"clients": 1}"#;
+    program.scenario(1, clients);
+    let without_fault = program.ids();
+    program.scenario(1, &format!(r#"{clients}, "timeline": [{{"at": "950ms", "do": {{"fill_disk": 1}}}}]"#));
+    assert_eq!(program.ids(), without_fault);
+    assert!(!program.sweep(&[], "", 1).contains("had been full"));
+    program.sweep(&[OF_LOSS_AND_FULL_DISK], "", 0);
 }
 
 #[test]

@@ -10,6 +10,9 @@ const SHORT_WORDS: &str =
 /// The longest acronym within an identifier, such as `HTTPS`.
 const ACRONYM_MAX: usize = 5;
 
+/// The fewest letters in the words of an identifier.
+const LETTERS_MIN: usize = 6;
+
 /// Whether a character is a letter of another script. The micro sign is not, because it belongs to units such as `12µs`.
 pub(super) fn is_non_latin(character: char) -> bool {
     let is_latin = matches!(character, '\0'..='\u{2ff}' | '\u{1e00}'..='\u{1eff}');
@@ -30,24 +33,30 @@ pub(super) fn with_non_latin_words(word: &str) -> String {
     result
 }
 
-/// Whether a word is a name from the source code, such as `ErrBadCRC`, `getUserByID` or `TestS3Upload`.
+/// Whether a word is the name of an error, or a name from the source code with an acronym in it, such as `getUserByID` or
+/// `TestS3Upload`. Plain camel case is not masked in the first place.
 pub(super) fn is_identifier(word: &str) -> bool {
     if !word.bytes().all(|byte| byte.is_ascii_alphanumeric()) {
         return false;
     }
     let parts = parts(word);
-    let is_acronym = |part: &&str| part.len() <= ACRONYM_MAX && !part.contains(char::is_lowercase);
-    let words = parts.iter().filter(|part| is_word(part)).count();
-    let acronyms = parts.iter().copied().filter(is_acronym).count();
-    let names_error = matches!(parts[..], ["Err" | "err", _, ..] | [_, .., "Error" | "Exception"]);
-    let names_test = matches!(parts[..], ["Test" | "test", _, ..]);
-    // A number at the end usually counts something, as in `TestUser17`, but an error has a fixed one, as in `ErrBadCRC32`.
-    let is_counted = word.ends_with(|c: char| c.is_ascii_digit());
-    let letters_in_words: usize = parts.iter().filter(|part| is_word(part)).map(|part| part.len()).sum();
+    if matches!(parts[..], ["Err" | "err", _, ..] | [_, .., "Error" | "Exception"]) {
+        return true;
+    }
+    // Outside the name of an error, a number at the end usually counts something, as in `TestUser17`.
+    if word.ends_with(|c: char| c.is_ascii_digit()) {
+        return false;
+    }
+    let (words, others): (Vec<&str>, Vec<&str>) = parts.into_iter().partition(|part| is_word(part));
     // A random id has an occasional syllable too, but not that many.
-    let is_readable =
-        2 <= words && words + acronyms == parts.len() && acronyms < words && 6 <= letters_in_words;
-    names_error || !is_counted && (is_readable || names_test && words + acronyms == parts.len() && 2 <= words)
+    let has_enough_words = others.len() < words.len() && LETTERS_MIN <= words.concat().len();
+    has_enough_words && !others.is_empty() && others.into_iter().all(is_acronym)
+}
+
+fn is_acronym(part: &str) -> bool {
+    (2..=ACRONYM_MAX).contains(&part.len())
+        && part.starts_with(char::is_uppercase)
+        && !part.contains(char::is_lowercase)
 }
 
 fn is_word(part: &str) -> bool {

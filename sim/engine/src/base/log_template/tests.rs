@@ -157,7 +157,7 @@ fn a_random_id_is_hardly_ever_taken_for_an_identifier() {
             String::from_iter((0..length).map(|at| char::from(ALPHABET[hash(at) % ALPHABET.len()])))
         };
         let mistaken = Vec::from_iter((0..10_000).map(id).filter(|id| telling_words::is_identifier(id)));
-        assert!(mistaken.len() <= 100, "{}: {mistaken:?}", mistaken.len());
+        assert!(mistaken.len() <= 30, "{}: {mistaken:?}", mistaken.len());
     }
 }
 

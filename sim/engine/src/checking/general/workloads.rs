@@ -32,6 +32,8 @@ pub(crate) struct WorkloadChecker<A: Application> {
     tested: Vec<Kind>,
     is_undecided: bool,
     has_lost_last_updates: bool,
+    /// The operation since whose end the checker has known of a wrong answer, but not yet which rule it breaks.
+    doubtful_since: Option<OperationId>,
 }
 
 /// What a new checker needs.
@@ -65,17 +67,6 @@ pub(crate) fn checker_without(declaration: &Declaration, off: impl Fn(&PropertyR
     Settings::new(declaration, off).checker()
 }
 
-fn first_signs(anomaly: &Anomaly) -> &[usize] {
-    match anomaly.rule {
-        _ if anomaly.first_miss.is_some() => anomaly.first_miss.as_slice(),
-        // The later read only shows that the update still exists.
-        Rule::RegisterStale | Rule::CounterStale | Rule::TransactionsStale => &anomaly.operations[..1],
-        // No answer is wrong here. The message could have been lost at any time.
-        Rule::QueueLost => &[],
-        _ => &anomaly.operations,
-    }
-}
-
 fn row_of(rule: Rule) -> &'static PropertyRule {
     PropertyRule::named(rule.name()).expect("the table has each rule of a workload")
 }
@@ -98,6 +89,7 @@ impl<A: Application> WorkloadChecker<A> {
             tested: Vec::new(),
             is_undecided: false,
             has_lost_last_updates: false,
+            doubtful_since: None,
         }
     }
 
@@ -130,12 +122,22 @@ impl<A: Application> WorkloadChecker<A> {
         Ok(())
     }
 
+    /// See [`Evidence::first_signs`].
+    fn first_signs(&self, anomaly: &Anomaly) -> Vec<OperationId> {
+        match self.doubtful_since {
+            Some(operation) => vec![operation],
+            // No answer is wrong here, and the message could have been lost at any time.
+            None if anomaly.rule == Rule::QueueLost => Vec::new(),
+            None => anomaly.operations.iter().map(|number| OperationId(*number as u64)).collect(),
+        }
+    }
+
     /// `more` is appended to its text.
     fn violation(&self, anomaly: &Anomaly, more: &str) -> Violation {
         let name = |operation| self.name(operation);
         let evidence = Evidence {
             operations: anomaly.operations.iter().map(|number| OperationId(*number as u64)).collect(),
-            first_signs: first_signs(anomaly).iter().map(|number| OperationId(*number as u64)).collect(),
+            first_signs: self.first_signs(anomaly),
             cycle: anomaly.cycle(&name),
             anomaly: Some(anomaly.rule),
             value: anomaly.value.as_ref().and_then(|value| match value {
@@ -184,7 +186,10 @@ impl<A: Application> ApplicationChecker<A> for WorkloadChecker<A> {
                     Some(losses) => losses.end(*at, number, outcome, &mut self.checker),
                     None => self.checker.end(number, outcome),
                 }
-                self.checker.check().map_err(|anomaly| self.violation(&anomaly, ""))
+                self.checker.check().map_err(|anomaly| self.violation(&anomaly, ""))?;
+                self.doubtful_since =
+                    self.doubtful_since.or(Some(*operation)).filter(|_| self.checker.has_doubt());
+                Ok(())
             }
         }
     }

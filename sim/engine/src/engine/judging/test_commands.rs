@@ -8,7 +8,7 @@ use crate::base::time::Span;
 use crate::engine::printed_cause::{failed_tests, templates_of_exit, templates_of_failed_tests};
 use crate::interface::replica::Replica;
 use seaworthy_core::types::NodeId;
-use seaworthy_protocol::test_commands::{SUITE, TestKind};
+use seaworthy_protocol::test_commands::{SUITE, SUITE_OUTPUT_BYTES_MAX, TestKind};
 
 /// The end of the output of a command that a violation quotes.
 const QUOTED_BYTES_MAX: usize = 400;
@@ -162,7 +162,7 @@ fn end_of_suite(end: Result<i32, Span>) -> String {
 /// The end of a sentence about a suite that has printed this.
 fn failures_of_suite(output: &str) -> String {
     let tests = Vec::from_iter(failed_tests(output).iter().map(|name| printable(name, NAME_CHARACTERS_MAX)));
-    match tests.len() {
+    let text = match tests.len() {
         0 => quoted(output),
         1 => format!("{}\nThis test fails: {}", quoted(output), tests[0]),
         _ => format!(
@@ -170,7 +170,15 @@ fn failures_of_suite(output: &str) -> String {
             quoted(output),
             first_items(&tests, NAMES_CHARACTERS_MAX, "result.json")
         ),
+    };
+    // The host drops the line that its limit cuts, so output that was shortened can be well below that limit.
+    if output.len() < SUITE_OUTPUT_BYTES_MAX / 2 {
+        return text;
     }
+    format!(
+        "{text}\nOnly the last {} KiB of the output are searched for failed tests",
+        SUITE_OUTPUT_BYTES_MAX >> 10
+    )
 }
 
 /// The end of a sentence about a command that has printed this.

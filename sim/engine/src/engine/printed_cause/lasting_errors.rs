@@ -26,10 +26,10 @@ const CONNECTION_FAILURES: &str = "pipe reset refused aborted closed unreachable
 /// Words that accompany them, and name no part of the application.
 const CONNECTION_WORDS: &str = "broken connection connect socket network host peer remote end dial read write recv send tcp unix I O io \
     os errno error err code kind message java net context exceeded unexpected unexpectedly operation object use cannot was is by from to of \
-    no out up without response";
+    no out up without response the server already";
 
 /// What separates the clauses of a template.
-const SEPARATORS: [&str; 6] = [": ", " | ", " (at ", "=", "\"", "'"];
+const SEPARATORS: [&str; 9] = [": ", ", ", "; ", " - ", " | ", "(", "=", "\"", "'"];
 
 /// The last part of a failed run.
 #[derive(Clone, Copy, Debug)]
@@ -119,7 +119,7 @@ fn clauses(template: &str) -> Vec<&str> {
 }
 
 fn words(clause: &str) -> impl Iterator<Item = &str> {
-    clause.trim_end_matches(" (at ").split(|c: char| !c.is_alphabetic()).filter(|word| !word.is_empty())
+    clause.split(|c: char| !c.is_alphabetic()).filter(|word| !word.is_empty())
 }
 
 #[cfg(test)]
@@ -146,13 +146,16 @@ mod tests {
     #[test]
     fn the_way_in_which_a_connection_failed_does_not_count_but_its_peer_does() {
         let pattern = |line: String| without_connection_failures(&template(&line));
-        for form in
-            ["ERROR cannot write to PEER: WHY", r#"level=error msg="cannot write to PEER" err="WHY" try=3"#]
-        {
+        for form in [
+            "ERROR cannot write to PEER: WHY",
+            "ERROR cannot write to PEER (WHY)",
+            r#"level=error msg="cannot write to PEER" err="WHY" try=3"#,
+        ] {
             let line = |peer, why| pattern(form.replace("PEER", peer).replace("WHY", why));
             for why in [
                 "OSError: cannot read from timed out object",
                 "[Errno 32] Broken pipe",
+                "BrokenPipeError(32, 'Broken pipe')",
                 "write tcp 10.0.0.3:4000->10.0.0.1:80: write: connection reset by peer",
                 "java.net.SocketTimeoutException: Read timed out",
                 "Connection refused (os error 111)",

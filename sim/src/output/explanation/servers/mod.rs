@@ -108,6 +108,13 @@ pub(super) fn place_of_wrong_answer(report: &RunReport, recording: &Recording) -
     Some((recording.trace[wrong.answer_left?.checked_sub(1)?].step, node))
 }
 
+/// The line of the trace at which the failure first showed. A later fault did not cause it, unless shrinking has kept that fault.
+fn end_of_causes(report: &RunReport, recording: &Recording) -> usize {
+    let signs = operations(recording, &report.evidence().first_signs);
+    let last_answer = signs.iter().filter_map(|operation| operation.ended).max();
+    last_answer.filter(|_| !recording.internal().is_shrunk).unwrap_or(recording.trace.len())
+}
+
 /// The explanation of a server's run. It has the `statement` and the `notes` that any system gets.
 pub(super) fn explain(
     statement: Option<String>,
@@ -146,7 +153,7 @@ pub(super) fn explain(
     }
     // What came before an update is no cause of its loss, unless shrinking has kept it, or it has harmed the disk.
     let since = if lead.tells_loss && !recording.internal().is_shrunk { trace[first].at } else { Time::ZERO };
-    story.last(trace.len(), FAULTS_MAX, &|line| since <= line.at && is_fault(line));
+    story.last(end_of_causes(report, recording), FAULTS_MAX, &|line| since <= line.at && is_fault(line));
     story.add_disk_faults(&lead, first);
     if recording.internal().is_shrunk || !lead.tells_loss {
         story.add_stalls(if recording.internal().is_shrunk || operations.is_empty() {
