@@ -32,6 +32,8 @@ pub(crate) struct HostNames {
     project: Option<String>,
     /// Whether the run has [`HostFault::ContainerDns`].
     has_container_dns: bool,
+    /// The addresses that the name server still has to put first in an answer.
+    preferred: Vec<Ipv4Addr>,
     /// `None` in a file without roles.
     pub(crate) name_server: Option<Ipv4Addr>,
 }
@@ -105,6 +107,7 @@ impl HostNames {
             chosen_addresses,
             project,
             has_container_dns,
+            preferred: Vec::new(),
             name_server: (!commands.roles.is_empty()).then_some(NAME_SERVER),
         }
     }
@@ -113,6 +116,17 @@ impl HostNames {
         for (number, host) in &mut self.hosts {
             host.is_absent = nodes.contains(&host_with_number(*number));
         }
+    }
+
+    pub(crate) fn set_preferred(&mut self, nodes: &[HostId]) {
+        self.preferred = Vec::from_iter(nodes.iter().map(|node| self.address_of(node.number())));
+    }
+
+    /// The position of the address record that should come first in this answer.
+    pub(crate) fn take_preferred(&mut self, records: &[Vec<u8>]) -> Option<usize> {
+        let position_of = |address: &Ipv4Addr| records.iter().position(|record| *record == address.octets());
+        let place = self.preferred.iter().position(|address| position_of(address).is_some())?;
+        position_of(&self.preferred.remove(place))
     }
 
     pub(crate) fn host_at(&self, address: Ipv4Addr) -> Option<&NamedHost> {

@@ -132,6 +132,7 @@ impl Kernel {
             | HostEvent::AfterFaults { .. } => self.hooks.on_order(self, event),
             HostEvent::Reseed { seed } => self.reseed(seed),
             HostEvent::Absent { nodes } => self.machine.names.set_absent(&nodes),
+            HostEvent::Preferred { nodes } => self.machine.names.set_preferred(&nodes),
             HostEvent::LateTimers => self.holds_timers = true,
             HostEvent::WallClock { offset } => {
                 self.clock.set_wall_offset(offset);

@@ -419,6 +419,9 @@ pub enum HostEvent {
     /// With the host fault `container_dns`: the names of these nodes do not resolve. It replaces the last such list.
     #[doc(hidden)]
     Absent { nodes: Vec<HostId> },
+    /// The name server puts each of these nodes first in one of its next answers, in this order. It replaces the last such list.
+    #[doc(hidden)]
+    Preferred { nodes: Vec<HostId> },
     /// A call of another node about a [shared volume](shared_volumes). It comes before any further step.
     #[doc(hidden)]
     Volume { node: u64, call: Box<Call> },

@@ -39,6 +39,9 @@ pub(super) fn reply(kernel: &mut Kernel, query: &[u8]) -> Option<Vec<u8>> {
     for last in (1..records.len()).rev() {
         records.swap(last, kernel.random.below(last as u64 + 1) as usize);
     }
+    if let Some(position) = kernel.machine.names.take_preferred(&records) {
+        records.swap(0, position);
+    }
     // It is authoritative, repeats the wish for recursion, and offers that.
     let mut reply =
         vec![id_high, id_low, 0x84 | flags & 1, 0x80 | code, 0, 1, 0, records.len() as u8, 0, 0, 0, 0];

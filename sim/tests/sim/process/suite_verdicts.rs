@@ -20,8 +20,8 @@ fn after_outage(check: &str) -> Suite {
     suite
 }
 
-/// The suite asks the replicas in turn. With the bug, a replica answers wrongly after its restart.
-fn replicas(count: u32) -> Suite {
+/// The suite connects to `host`, which can depend on `$runs`. With the bug, a replica answers wrongly after its restart.
+fn replicas(count: u32, host: &str) -> Suite {
     let file = format!(
         r#"
 name = "test"
@@ -43,8 +43,7 @@ start = "sleep 1; echo ready >/proc/seaworthy"
 suite = "tests/helper_suite"
 "#
     );
-    let script =
-        format!("{COUNT}; read answer </dev/tcp/10.0.0.$((runs % {count} + 1))/7000; [ $answer = good ]");
+    let script = format!("{COUNT}; read answer </dev/tcp/{host}/7000; [ $answer = good ]");
     let suite = Suite::new(&file, &[("helper_suite", &script)]);
     suite.scenario(&[(1, "suite"), (12, r#"{"kill": [1]}"#), (14, r#"{"restart": [1]}"#)]);
     suite.0.replace("x.json", r#""nodes": 2"#, &format!(r#""nodes": {}"#, count + 1));
@@ -63,13 +62,25 @@ fn a_pass_at_another_replica_does_not_hide_a_broken_one() {
     }
     require!(linux_host);
     for count in [2, 5] {
-        let suite = replicas(count);
+        let suite = replicas(count, &format!("10.0.0.$((runs % {count} + 1))"));
         let with_bug = format!("{SWEEP} --inject breaks");
         suite.expect(SWEEP, 0, &["shows recovery only"]);
         suite.expect(&with_bug, 1, &[&format!("fails 1 in {count} after them"), "involved api-1"]);
         let parts = ["did not reach every replica of `api`"];
         suite.expect(&format!("{with_bug} --without liveness.suite_streak"), 0, &parts);
     }
+}
+
+#[test]
+fn the_name_server_leads_the_suite_to_each_replica() {
+    if is_left_to_gate() {
+        return;
+    }
+    require!(linux_host);
+    let suite = replicas(5, "api");
+    let trace = suite.0.run("replay x.json --seed 1 --trace").expect(0, "").stdout;
+    assert_eq!(trace.matches("suite begins").count(), 2 + 5, "two trials, and one attempt per replica");
+    suite.expect(&format!("{SWEEP} --inject breaks"), 1, &["fails 1 in", "involved api-1"]);
 }
 
 #[test]

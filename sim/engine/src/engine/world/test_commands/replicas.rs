@@ -1,6 +1,6 @@
 //! Follows which replicas of a service the suite reaches. A pass says nothing about a replica that took no part in it.
 
-use crate::base::node_sets::{Nodes, only};
+use crate::base::node_sets::{Nodes, members, only};
 use seaworthy_core::types::NodeId;
 
 /// Random balancing misses a replica in about 2 % of the runs that make so many passes for each one.
@@ -52,7 +52,7 @@ impl Replicas {
     }
 
     pub(super) fn on_end(&mut self, has_passed: bool, is_attempt: bool) {
-        let reached = self.current & self.services.iter().map(|(_, nodes)| nodes).sum::<Nodes>();
+        let reached = self.current & self.all();
         self.ever |= reached;
         if !has_passed {
             self.doubted |= reached;
@@ -86,6 +86,15 @@ impl Replicas {
     /// The replicas that took part in a failed execution, and in no passing one since.
     pub(super) fn doubted(&self) -> Nodes {
         self.doubted
+    }
+
+    /// The replicas that the next attempt should reach: the doubted ones, and then those that a fault has `disturbed`.
+    pub(super) fn worth_reaching(&self, disturbed: Nodes) -> impl Iterator<Item = NodeId> {
+        members(self.doubted).chain(members(disturbed & self.all() & !self.doubted & !self.verified))
+    }
+
+    fn all(&self) -> Nodes {
+        self.services.iter().map(|(_, nodes)| nodes).sum()
     }
 
     fn in_use(&self) -> impl Iterator<Item = (&'static str, Nodes)> {

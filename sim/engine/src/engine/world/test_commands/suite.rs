@@ -7,7 +7,7 @@ use super::attempts::{Attempts, Pace};
 use super::queue::Running;
 use super::replicas::Replicas;
 use super::{Stop, World};
-use crate::base::node_sets::members;
+use crate::base::node_sets::{members, only};
 use crate::base::property::rule;
 use crate::base::randomness::Stream;
 use crate::base::suite_control::{SuiteControl, SuiteCourse};
@@ -16,6 +16,7 @@ use crate::engine::host::connections::packet::Packet;
 use crate::engine::judging::{FailedAttempts, Judge};
 use crate::engine::printed::TestTally;
 use crate::engine::report::EmptyPass;
+use crate::interface::host::{HostEvent, HostId};
 use crate::interface::replica::Replica;
 use seaworthy_core::types::NodeId;
 use seaworthy_protocol::test_commands::{SUITE, TestKind};
@@ -92,6 +93,7 @@ impl<R: Replica> World<'_, R> {
         match tests.queue.running.first() {
             None if next <= now => {
                 let id = tests.queue.begin(start.clone());
+                self.steer_attempt(start.node);
                 self.order_start(id, start);
             }
             Some(running) if is_overdue && running.is_killed => return false,
@@ -99,6 +101,19 @@ impl<R: Replica> World<'_, R> {
             _ => {}
         }
         true
+    }
+
+    /// The name server may order its answers in any way, so it sends the suite to the replicas in doubt. That saves most of the attempts
+    /// that chance would need. Retries after a failure are left to chance, because they measure how often the suite fails.
+    fn steer_attempt(&mut self, node: NodeId) {
+        let disturbed = self.counts.faults_of_nodes.keys().fold(0, |nodes, (node, _)| nodes | only(*node));
+        let suite = &self.tests().suite;
+        let is_steered = suite.attempts.is_some_and(|it| it.failures == 0 || it.have_passed_enough());
+        let nodes =
+            suite.replicas.worth_reaching(disturbed).filter(|_| is_steered).map(HostId::from).collect();
+        if 1 < suite.replicas.most() {
+            self.tell(node.into(), HostEvent::Preferred { nodes });
+        }
     }
 
     fn begin_attempts(&mut self) {
