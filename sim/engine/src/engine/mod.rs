@@ -7,6 +7,7 @@ pub mod world;
 pub mod judging;
 mod counts;
 pub mod host;
+mod requests;
 pub mod network;
 pub mod duration_sampler;
 pub mod workload;

@@ -1,11 +1,20 @@
-//! An exchange: what the node that has opened a connection sends, and what it gets back. No protocol is known.
+//! An exchange: what the node that has opened a connection sends, and what it gets back.
 
 use super::model::ExchangeFault;
-use crate::base::time::Time;
+use crate::base::time::{Span, Time};
 use seaworthy_core::types::NodeId;
 
 /// The first bytes of a request and of a reply that are kept.
 pub(crate) const KEPT_BYTES: usize = 256;
+
+/// The most bytes in the text of a request.
+pub(crate) const TEXT_BYTES: usize = 16 << 10;
+
+/// After a pause of this length, further data is a new request, even if the last one got no reply.
+pub(crate) const REQUEST_GAP: Span = Span::millis(50);
+
+/// If a service repeats a call for one request, as in a loop, this many repetitions are told apart.
+pub const REPETITIONS_MAX: u32 = 8;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Exchange {
@@ -18,6 +27,13 @@ pub struct Exchange {
     pub request: Vec<u8>,
     /// The request before it on its connection.
     pub previous: Vec<u8>,
+    /// The statements that the request executes or commits if it `is_decoded`, and otherwise its first bytes.
+    pub text: Vec<u8>,
+    /// Whether it goes to a database whose protocol is known.
+    pub is_decoded: bool,
+    pub effect: Effect,
+    /// The request that the caller was handling. `None` for background work.
+    pub cause: Option<Cause>,
     pub reply: Vec<u8>,
     /// When the first packet of its reply has arrived, and the bytes of that.
     pub replied: Option<(Time, usize)>,
@@ -26,12 +42,34 @@ pub struct Exchange {
     pub interruption: Option<(Time, ExchangeFault)>,
 }
 
+/// What a request does to the callee's data, from the least to the most.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Effect {
+    /// It executes nothing, like the step that prepares a statement.
+    #[default]
+    Preparation,
+    Read,
+    /// It writes inside a transaction.
+    Uncommitted,
+    Unknown,
+    /// It commits a transaction that has written, or writes outside a transaction.
+    Write,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Cause {
+    /// The number of the exchange that brought the request.
+    pub exchange: u64,
+    /// Such as `POST /orders`. `None` if the request is not text.
+    pub kind: Option<String>,
+}
+
 impl Exchange {
-    /// Whether its request and the one before have all the words of these texts.
-    pub fn has_words(&self, request: &str, previous: &str) -> bool {
+    /// Whether it contains the words that an `interrupt_exchange` asks for.
+    pub fn has_words(&self, request: &str, previous: &str, text: &str) -> bool {
         let has_all =
             |data: &[u8], wanted: &str| words(wanted.as_bytes()).all(|word| words(data).any(|it| it == word));
-        has_all(&self.request, request) && has_all(&self.previous, previous)
+        has_all(&self.request, request) && has_all(&self.previous, previous) && has_all(&self.text, text)
     }
 }
 

@@ -47,9 +47,9 @@ fn without_faults_from(time: Time, scenario: &Scenario, exchanges: &[Exchange]) 
     calmer.timeline.retain(|event| {
         let begin = Time::ZERO + event.at;
         match &event.action {
-            Action::InterruptExchange { fault, request, previous, .. } => exchanges.iter().any(|it| {
+            Action::InterruptExchange { fault, request, previous, text, .. } => exchanges.iter().any(|it| {
                 it.interruption.is_some_and(|(at, own)| own == *fault && begin <= at && at < time)
-                    && it.has_words(request, previous)
+                    && it.has_words(request, previous, text)
             }),
             action => {
                 begin < time

@@ -129,3 +129,76 @@ fn only_a_lost_reply_makes_a_retry_do_its_work_twice() {
         shop.expect("sweep x.json --seeds 1", code, &[part]);
     }
 }
+
+/// The API makes the `CALLS` for each order, all to one path, and repeats a call that gets no reply. The ledger counts repeated charges.
+const RPC: &str = r#"
+name = "shop"
+unsupported_faults = ["crash", "corrupt_disk", "fill_disk", "fail_sync", "stall"]
+
+[[roles]]
+name = "ledger"
+count = 1
+unsupported_faults = ["kill", "stop"]
+start = '''exec perl -MSocket -e '$SIG{PIPE} = "IGNORE"; socket S, PF_INET, SOCK_STREAM, 0; bind S, sockaddr_in(7000, INADDR_ANY); listen S, 9;
+    while (accept C, S) { sysread C, $_, 4096; $twice++ if /"charge", "order": (\d+)/ and $seen{$1}++;
+        syswrite C, "HTTP/1.0 200 OK\r\n\r\n" . ($twice + 0) . "\n"; close C }'
+'''
+
+[[roles]]
+name = "api"
+count = 1
+restart = "always"
+start = '''exec perl -MSocket -e '$SIG{PIPE} = "IGNORE"; socket S, PF_INET, SOCK_STREAM, 0; setsockopt S, SOL_SOCKET, SO_REUSEADDR, 1;
+    bind S, sockaddr_in(7000, INADDR_ANY); listen S, 9; $headers = "Accept: all of these types\r\n" x 20;
+    sub call { do { socket L, PF_INET, SOCK_STREAM, 0; connect L, sockaddr_in(7000, inet_aton "10.0.0.1");
+        syswrite L, qq(POST /rpc HTTP/1.0\r\n$headers\r\n{"method": "$_[0]", "order": $_[1]}) } until <L> }
+    if (!fork) { close S; while (1) { call "ping", 0; sleep 1 } }
+    while (accept C, S) { ($id) = <C> =~ /(\d+)/ or next; CALLS; close C }'
+'''
+
+[[roles]]
+name = "tester"
+count = 1
+tests = "tests"
+start = "sleep 1; echo ready >/proc/seaworthy"
+"#;
+
+const ORDER: &str = "(exec 3<>/dev/tcp/10.0.0.2/7000; echo ORDER $RANDOM$RANDOM >&3; read -t 20 <&3)";
+
+const CHARGED_ONCE: &str = "sleep 20; exec 3<>/dev/tcp/10.0.0.1/7000; echo COUNT >&3; read <&3; read <&3; read twice <&3; [ $twice = 0 ]";
+
+#[test]
+fn a_late_call_that_differs_from_others_only_in_its_body_is_interrupted() {
+    if is_left_to_gate() {
+        return;
+    }
+    require!(linux_host);
+    let calls = r#"call $_, $id for qw(price check); syswrite C, "done\n"; sleep 7; call "charge", $id"#;
+    let commands =
+        [("serial_driver_order", &*format!("{ORDER} || true")), ("finally_charged_once", CHARGED_ONCE)];
+    Suite::new(&RPC.replace("CALLS", calls), &commands).expect(
+        "sweep --exchanges --jobs 1 --max-failures 1",
+        1,
+        &["all of charge", "each-exchange seed 1 fails"],
+    );
+}
+
+#[test]
+fn the_first_window_of_a_suite_finds_a_half_done_request() {
+    if is_left_to_gate() {
+        return;
+    }
+    require!(linux_host);
+    let shop = |methods: &str| {
+        let calls = format!(r#"call $_, $id for qw({methods}); syswrite C, "done\n""#);
+        let file = RPC
+            .replace("CALLS", &calls)
+            .replace("tests = \"tests\"", &format!("suite = \"bash -c '{ORDER}'\""));
+        Suite::new(&file, &[]).0.run("sweep windows --seeds 1 --format jsonl").expect(0, "").stdout
+    };
+    let text = "api left `ORDER` half done: it made `POST /rpc reserve` in ledger, but not `POST /rpc charge` in ledger";
+    let broken = shop("price reserve charge");
+    assert!(broken.contains(text), "{broken}");
+    let correct = shop("price charge");
+    assert!(!correct.contains("half done"), "{correct}");
+}

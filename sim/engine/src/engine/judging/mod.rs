@@ -20,6 +20,7 @@ mod failed_stops;
 mod first_starts;
 mod slow_loops;
 mod services;
+mod half_done_requests;
 mod test_commands;
 mod suite_controls;
 mod damage;

@@ -1,6 +1,7 @@
 //! What the clients, the operator and the faults of a server have achieved. A run passes even if they have achieved little, so that is
 //! counted and said.
 
+use super::exchange_counts::ExchangeCounts;
 use super::late_answer_counts::LateAnswerCounts;
 use super::not_judged::Gap;
 use super::test_counts::TestCounts;
@@ -51,6 +52,8 @@ pub struct Activity {
     pub tests: Option<TestCounts>,
     #[serde(skip_serializing_if = "LateAnswerCounts::is_empty")]
     pub(crate) late_answers: LateAnswerCounts,
+    #[serde(skip_serializing_if = "ExchangeCounts::is_empty")]
+    pub(crate) exchanges: ExchangeCounts,
 }
 
 impl Activity {
@@ -87,6 +90,7 @@ impl Activity {
             self.tests.get_or_insert_default().add(tests);
         }
         self.late_answers.add(other.late_answers);
+        self.exchanges.add(&other.exchanges);
         self.unreliable_runs += other.unreliable_runs;
         self.unreliable_requests.add(other.unreliable_requests);
         self.late_starts += other.late_starts;
@@ -124,6 +128,7 @@ impl Activity {
         let mut gaps = Vec::from_iter(self.gap_of_readiness());
         gaps.extend(self.tests.iter().flat_map(TestCounts::gaps));
         gaps.extend(self.late_answers.gaps());
+        gaps.extend(self.exchanges.gaps());
         let mut add = |what: String, remedy: &str| gaps.push(Gap { what, remedy: remedy.to_owned() });
         // Without any answer, another gap says that.
         let has_answer = self.operations.values().any(|tries| 0 < tries.succeeded);

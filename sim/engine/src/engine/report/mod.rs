@@ -13,6 +13,7 @@ mod suspects;
 mod test_counts;
 mod suite_counts;
 mod late_answer_counts;
+mod exchange_counts;
 mod text;
 
 #[cfg(test)]
@@ -25,6 +26,7 @@ use crate::base::time::{Span, Time};
 pub use activity::Activity;
 pub(crate) use evidence::violation_by_panic;
 pub use evidence::{WithEvidence, evidence_of_panic, kind_of_panic, with_evidence};
+pub(crate) use exchange_counts::{ExchangeCounts, ExchangeKind};
 pub use json::check_schema_version;
 pub use json::{Fingerprint, RunRecord, SCHEMA_VERSION, VERSION};
 pub(crate) use late_answer_counts::LateAnswerCounts;

@@ -45,7 +45,7 @@ use crate::base::safe_text::in_one_line;
 use crate::base::short_text::printable;
 use crate::base::time::Time;
 use crate::interface::replica::{MessageKind, MessageName};
-use fingerprint_hasher::FingerprintHasher;
+pub(crate) use fingerprint_hasher::FingerprintHasher;
 use inner_kinds::{beginning_of, inner_kind};
 use seaworthy_core::encoding::Encoding;
 use seaworthy_core::types::NodeId;

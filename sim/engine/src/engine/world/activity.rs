@@ -59,6 +59,7 @@ impl<R: Replica> World<'_, R> {
             faults_of_services: self.faults_of_services(),
             tests: self.test_counts(),
             late_answers: self.observers.judge.unjudged_late_answers(),
+            exchanges: self.exchange_counts(),
             ..Activity::default()
         };
         // With clients, the answers are checked while faults last.

@@ -220,6 +220,9 @@ impl<R: Replica> World<'_, R> {
         while let Some(position) = self.observers.judge.unchecked_expectation() {
             self.check_expectation(position)?;
         }
+        if Self::MAY_BE_SERVER {
+            self.check_half_done_requests()?;
+        }
         let (judge, run) = self.judge();
         Ok(judge.suspect_two_leaders(&run)?)
     }

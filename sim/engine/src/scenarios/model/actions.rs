@@ -343,6 +343,10 @@ actions! {
         /// The same for the request before it on its connection.
         #[serde(default, skip_serializing_if = "String::is_empty")]
         previous: String,
+        /// Words that the request must contain anywhere in its first 16 KiB. For PostgreSQL and Redis, they are looked up in the
+        /// statements that the request executes or commits, so they also match a prepared statement. It needs a system file with roles.
+        #[serde(default, skip_serializing_if = "String::is_empty")]
+        text: String,
         /// Only a reply counts whose first packet has at least so many bytes. It does not apply to `lose_request`.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         min_reply_bytes: Option<u32>,

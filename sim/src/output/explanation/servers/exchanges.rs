@@ -7,7 +7,7 @@ use crate::engine::host::position;
 use crate::engine::trace::{
     Ending, EventLine, HostFaultEvent, Record, Recording, RecordingExt, TraceEvent, readable,
 };
-use crate::scenarios::exchange::Exchange;
+use crate::scenarios::exchange::{Effect, Exchange, words};
 use crate::scenarios::model::ExchangeFault;
 use seaworthy_core::types::NodeId;
 
@@ -109,7 +109,7 @@ impl Teller<'_> {
             let mut times = [it.at].into_iter().chain(it.replied.map(|(at, _)| at));
             it.caller == node && times.any(|time| time <= at && at <= time + BUSY)
         };
-        let is_busy = self.open_at(node, at).is_some() || self.all.iter().any(has_just_called);
+        let is_busy = self.handled_at(node, at).is_some() || self.all.iter().any(has_just_called);
         is_busy.then(|| {
             let (name, place) = (self.name(node), self.place(node, at, None));
             Interruption { at, note: format!("Interrupted at {}: {name} {what}.{place}", seconds(at)) }
@@ -117,24 +117,38 @@ impl Teller<'_> {
     }
 
     fn of_exchange(&self, exchange: &Exchange, at: Time, what: &str) -> Interruption {
-        let (text, place) = (self.text(exchange), self.place(exchange.caller, at, Some(exchange.number)));
+        let (text, place) = (self.text(exchange), self.place(exchange.caller, at, Some(exchange)));
         Interruption { at, note: format!("Interrupted at {}: {text}; {what}.{place}", seconds(at)) }
     }
 
-    /// The newest request that a node has not answered at this time.
-    fn open_at(&self, node: NodeId, at: Time) -> Option<&Exchange> {
-        self.all.iter().rfind(|it| it.callee == node && is_open(it, at))
+    fn cause_of(&self, exchange: &Exchange) -> Option<&Exchange> {
+        let number = exchange.cause.as_ref()?.exchange;
+        Some(&self.all[self.all.binary_search_by_key(&number, |it| it.number).ok()?])
     }
 
-    /// The sentences about what a node was doing. `own` is the number of the interrupted exchange.
-    fn place(&self, node: NodeId, at: Time, own: Option<u64>) -> String {
-        let outer = self.open_at(node, at);
-        let calls = || self.all.iter().filter(|it| it.caller == node && Some(it.number) != own);
-        let is_earlier =
-            |it: &&Exchange| it.at <= at && outer.map_or(at <= it.at + NEAR, |outer| outer.at <= it.at);
-        let mut before = Vec::from_iter(calls().rev().filter(is_earlier).take(2).map(|it| self.text(it)));
+    /// Among the requests that a node has not answered at this time, the one for which it has last made a call, or else the newest.
+    fn handled_at(&self, node: NodeId, at: Time) -> Option<&Exchange> {
+        let calls = self.all.iter().rev().filter(|it| it.caller == node && it.at <= at);
+        let mut causes = calls.take_while(|it| at <= it.at + NEAR).filter_map(|it| self.cause_of(it));
+        causes
+            .find(|it| is_open(it, at))
+            .or_else(|| self.all.iter().rfind(|it| it.callee == node && is_open(it, at)))
+    }
+
+    /// The sentences about what a node was doing. `own` is the interrupted exchange.
+    fn place(&self, node: NodeId, at: Time, own: Option<&Exchange>) -> String {
+        let outer = own.map_or_else(|| self.handled_at(node, at), |own| self.cause_of(own));
+        let is_other = |it: &&Exchange| it.caller == node && own.is_none_or(|own| own.number != it.number);
+        let calls = || self.all.iter().filter(is_other).filter(|it| it.effect != Effect::Preparation);
+        let is_for_outer =
+            |it: &&Exchange| it.cause.as_ref().map(|it| it.exchange) == outer.map(|it| it.number);
+        let is_earlier = |it: &&Exchange| it.at <= at && (outer.is_some() || at <= it.at + NEAR);
+        let earlier = calls().rev().filter(is_earlier).filter(is_for_outer);
+        let mut before = Vec::from_iter(earlier.take(2).map(|it| self.text(it)));
         before.reverse();
-        let after = calls().find(|it| at < it.at && it.at <= at + NEAR);
+        // If the request makes no further call, the next one may belong to a retry or to the service's recovery.
+        let later = || calls().filter(|it| at < it.at && it.at <= at + NEAR);
+        let after = later().find(is_for_outer).or_else(|| later().next());
         let sentences = [
             outer.map(|it| format!(" {} was handling {}.", self.name(node), self.text(it))),
             (!before.is_empty()).then(|| format!(" Before: {}.", before.join("; "))),
@@ -152,17 +166,28 @@ impl Teller<'_> {
         let reply = exchange
             .replied
             .map_or_else(String::new, |_| format!(" (reply {})", quoted(&exchange.reply, REPLY_MAX)));
+        // The bytes that execute a prepared statement do not say which one it is.
+        let request = if exchange.is_decoded && !shows_statement(exchange) {
+            &exchange.text
+        } else {
+            &exchange.request
+        };
         format!(
             "{} → {} {}{reply}",
             self.name(exchange.caller),
             self.name(exchange.callee),
-            quoted(&exchange.request, REQUEST_MAX)
+            quoted(request, REQUEST_MAX)
         )
     }
 
     fn name(&self, node: NodeId) -> &str {
         &self.names[position(node)]
     }
+}
+
+fn shows_statement(exchange: &Exchange) -> bool {
+    let mut beginning = words(&exchange.text).take(2);
+    beginning.all(|word| words(&exchange.request).any(|it| it.eq_ignore_ascii_case(word)))
 }
 
 /// Whether its request has arrived at this time, and has no reply yet.

@@ -25,6 +25,8 @@ pub(crate) fn write(script: &mut Script<'_>) {
 #[cfg(feature = "system-cli")]
 pub(crate) fn listing(system: &SystemDescription) -> (u64, Vec<String>) {
     use super::parts::outages::number_of;
+    use crate::base::short_text::printable;
+    const REQUEST_MAX: usize = 100;
     let (mut runs, mut lines) = (0, Vec::new());
     for start in starts(system) {
         let all = interruptions(&start);
@@ -36,8 +38,16 @@ pub(crate) fn listing(system: &SystemDescription) -> (u64, Vec<String>) {
                 let named = nodes.iter().filter_map(|node| names.get(number_of(*node)? as usize - 1));
                 Vec::from_iter(named.map(String::as_str)).join(", ")
             });
-            let request = if point.request.is_empty() { "a request without text" } else { &point.request };
+            let words = format!("{} {}", point.request, point.text);
+            let request = if words == " " { "a request without text" } else { words.trim() };
+            let request = printable(request, REQUEST_MAX);
             lines.push(format!("{}: {caller} → {callee}: {request}", ready.drivers[point.driver].0.name));
+        }
+        if 0 < ready.unlisted_exchanges {
+            let count = ready.unlisted_exchanges;
+            lines.push(format!(
+                "({count} more are left out, because a driver makes too many or repeats them too often)"
+            ));
         }
     }
     (runs, lines)

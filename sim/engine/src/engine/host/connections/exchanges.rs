@@ -1,13 +1,11 @@
 //! Divides what arrives on the connections between nodes into exchanges.
 
+use super::Streams;
 use super::arrivals::{Arrival, Content};
 use crate::base::shared_sort::SharedSort;
-use crate::base::time::{Span, Time};
-use crate::scenarios::exchange::{Exchange, KEPT_BYTES};
+use crate::base::time::Time;
+use crate::scenarios::exchange::{Effect, Exchange, KEPT_BYTES, REQUEST_GAP};
 use std::collections::{BTreeMap, VecDeque};
-
-/// After such a pause, further data is a new request, although the last one has had no reply.
-const REQUEST_GAP: Span = Span::millis(50);
 
 /// The most finished exchanges that are kept, besides those that were interrupted.
 const FINISHED_MAX: usize = 50_000;
@@ -19,6 +17,8 @@ pub(crate) struct Exchanges {
     finished: VecDeque<Exchange>,
     old_interrupted: Vec<Exchange>,
     count: u64,
+    /// Whether finished exchanges keep their whole text, which only a survey needs.
+    pub(crate) keeps_text: bool,
 }
 
 /// What a packet brings to its exchange.
@@ -75,6 +75,10 @@ impl Exchanges {
                     at: now,
                     request: data,
                     previous,
+                    text: Vec::new(),
+                    is_decoded: false,
+                    effect: Effect::Unknown,
+                    cause: None,
                     reply: Vec::new(),
                     replied: None,
                     closed_at: None,
@@ -91,6 +95,10 @@ impl Exchanges {
         self.count += 1;
         if let Some((mut finished, _)) = self.current.insert(connection, (exchange, at)) {
             finished.closed_at.get_or_insert(at);
+            if !self.keeps_text && finished.interruption.is_none() {
+                finished.text.truncate(KEPT_BYTES);
+                finished.text.shrink_to_fit();
+            }
             self.finished.push_back(finished);
         }
         if FINISHED_MAX < self.finished.len() {
@@ -102,11 +110,28 @@ impl Exchanges {
         &mut self.current.get_mut(&connection).expect("`follow` has returned the connection").0
     }
 
+    /// The number of the latest exchange on a connection.
+    pub(crate) fn latest_on(&self, connection: usize) -> Option<u64> {
+        self.current.get(&connection).map(|(exchange, _)| exchange.number)
+    }
+
     /// In the order of their requests.
     pub(crate) fn take_all(&mut self) -> Vec<Exchange> {
         let Self { current, finished, old_interrupted: mut all, .. } = std::mem::take(self);
         all.extend(finished.into_iter().chain(current.into_values().map(|(exchange, _)| exchange)));
         all.sort_shared_by_key(|exchange| exchange.number);
         all
+    }
+}
+
+impl Streams {
+    /// The number that the next connection will have.
+    pub(crate) fn next_connection(&self) -> usize {
+        self.ends.len() / 2
+    }
+
+    /// The number of the connection that a program has accepted as this stream.
+    pub(crate) fn accepted_connection(stream: u64) -> usize {
+        stream as usize / 2 - 1
     }
 }

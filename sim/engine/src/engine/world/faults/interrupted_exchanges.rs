@@ -32,6 +32,7 @@ impl AwaitedExchange {
             fault,
             request,
             previous,
+            text,
             min_reply_bytes,
             nth,
             duration,
@@ -49,7 +50,7 @@ impl AwaitedExchange {
             && callers.contains(&exchange.caller.into())
             && callees.contains(&exchange.callee.into())
             && !self.counted.contains(&exchange.number)
-            && exchange.has_words(request, previous);
+            && exchange.has_words(request, previous, text);
         self.counted.extend(counts.then_some(exchange.number));
         (counts && *nth as usize <= self.counted.len()).then_some((*fault, *duration))
     }
@@ -63,16 +64,26 @@ impl<R: Replica> World<'_, R> {
             .push(AwaitedExchange { action: action.clone(), counted: Vec::new() });
     }
 
+    pub(crate) fn may_interrupt_exchanges(&self) -> bool {
+        self.phase == Phase::Faults && !self.holds_faults_back()
+    }
+
     /// A packet is about to arrive. Returns whether a fault has taken its place.
     pub(crate) fn interrupts_exchange(&mut self, packet: &Packet) -> Result<bool, Stop> {
         let is_kept = self.options.record || self.observers.trace.records.is_some();
-        let (now, may_strike) = (self.now, self.phase == Phase::Faults && !self.holds_faults_back());
+        let is_survey = is_kept && !self.options.record;
+        let now = self.now;
+        let may_strike = self.may_interrupt_exchanges();
         let is_needed = self.servers().aims_at_exchanges || is_kept && self.declaration.has_services();
         if !is_needed {
             return Ok(false);
         }
         let servers = self.servers();
+        servers.exchanges.keeps_text = is_survey;
         let followed = servers.exchanges.follow(now, &servers.streams.arrivals(packet), packet.bytes);
+        if let Some((connection, Part::Request)) = followed {
+            servers.requests.describe(connection, servers.exchanges.of(connection));
+        }
         let Some((connection, part)) = followed.filter(|_| may_strike) else { return Ok(false) };
         let exchange = servers.exchanges.of(connection);
         let (caller, callee) = (exchange.caller, exchange.callee);
@@ -85,6 +96,7 @@ impl<R: Replica> World<'_, R> {
         };
         self.servers().awaited_exchanges.remove(place);
         self.servers().exchanges.of(connection).interruption = Some((now, fault));
+        self.servers().requests.on_interruption(connection);
         self.interrupt_exchange(packet, [caller, callee], fault, duration)?;
         // The host of a caller that was killed answers the packet with a reset.
         Ok(fault != ExchangeFault::KillCaller)

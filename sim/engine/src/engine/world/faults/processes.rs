@@ -107,6 +107,9 @@ impl<R: Replica> World<'_, R> {
         if Self::MAY_BE_SERVER {
             self.release_locks_of(node);
         }
+        if let Some(servers) = self.servers.as_mut() {
+            servers.requests.on_end_of(id.into());
+        }
         self.lose_tests_of(id);
         self.remove_names_of(id);
         if replica.is_none() && self.servers.is_some() {

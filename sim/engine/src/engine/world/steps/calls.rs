@@ -27,6 +27,7 @@ use crate::engine::network::Owner;
 use crate::engine::panic_kind::ProcessEndExt;
 use crate::engine::printed_cause::RecentLogs;
 use crate::engine::report::Cutoff;
+use crate::engine::requests::Requests;
 use crate::engine::trace::{HostFaultEvent, TraceEvent, logged_text};
 use crate::engine::world::Phase;
 use crate::engine::world::faults::interrupted_exchanges::AwaitedExchange;
@@ -68,6 +69,7 @@ pub(crate) struct Servers<R: Replica> {
     /// The faults that wait for the next start of a node.
     pub(crate) interruptions: SortedMap<NodeId, Interruption>,
     pub(crate) exchanges: Exchanges,
+    pub(crate) requests: Requests,
     /// Whether the scenario has an `interrupt_exchange`, and those that wait.
     pub(crate) aims_at_exchanges: bool,
     pub(crate) awaited_exchanges: Vec<AwaitedExchange>,
@@ -109,6 +111,7 @@ impl<R: Replica> ServersIfAny<R> {
                 absent: Nodes::MAX,
                 interruptions: SortedMap::new(),
                 exchanges: Exchanges::default(),
+                requests: Requests::default(),
                 aims_at_exchanges: scenario.enabled_faults().contains(&FaultKind::InterruptExchange),
                 awaited_exchanges: Vec::new(),
                 unsupported: None,
@@ -250,6 +253,7 @@ impl<R: Replica> World<'_, R> {
             return Ok(());
         }
         let events = self.take_events(id);
+        self.follow_events(id, &events);
         self.step_program(position(id), events, None, R::on_host_events)
     }
 
@@ -317,7 +321,10 @@ impl<R: Replica> World<'_, R> {
             calls.retain(|call| !has_effect(call) || left.checked_sub(1).map(|rest| left = rest).is_some());
         }
         let is_interrupted = calls.contains(&Call::Machine { change: MachineChange::MadeAwaitedCall });
-        if self.carry_out(id.into(), id, calls)? == Flow::ProcessEnded {
+        self.announce_sends(id, &calls);
+        let flow = self.carry_out(id.into(), id, calls);
+        self.servers().requests.end_step();
+        if flow? == Flow::ProcessEnded {
             return Ok(());
         }
         if crashes {

@@ -16,6 +16,7 @@ mod blocking_sync;
 mod background_work;
 pub(super) mod calls;
 mod packets;
+mod requests;
 mod file_calls;
 mod machine_calls;
 mod operator_results;

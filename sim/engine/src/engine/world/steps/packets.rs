@@ -40,6 +40,7 @@ impl<R: Replica> World<'_, R> {
                 self.measure_start(node);
             }
         }
+        self.follow_socket_call(host, &call);
         let rest = match call {
             Call::Datagram { to, port, from_port, data } => {
                 let (from, to, bytes) = ((host, from_port), (to, port), data.len());

@@ -323,6 +323,9 @@ impl<R: Replica> World<'_, R> {
     fn order_start(&mut self, id: u64, Start { command, node, kind }: Start) {
         self.counts.has_started_test |= kind != TestKind::First || self.tests().queue.template_has_load;
         self.tests().last_start = self.now;
+        if self.tests().queue.running.len() == 1 {
+            self.servers().requests.begin_round();
+        }
         if kind == TestKind::Suite {
             self.on_suite_begin(node);
         }

@@ -39,8 +39,10 @@ pub(crate) struct ReadySuite {
     pub(crate) end: Span,
     /// The commands of the template that drive the system.
     pub(crate) drivers: Vec<(TestCommand, Pace)>,
-    /// What those cause, in the order of each driver's work.
+    /// What those cause. Each driver's writes come first.
     pub(crate) exchanges: Vec<ExchangePoint>,
+    /// How many more exchanges did not fit into that list.
+    pub(crate) unlisted_exchanges: usize,
 }
 
 /// An exchange that a driver causes, in the terms of the action `interrupt_exchange`.
@@ -52,11 +54,31 @@ pub(crate) struct ExchangePoint {
     pub(crate) callees: Vec<Target>,
     pub(crate) request: String,
     pub(crate) previous: String,
+    pub(crate) text: String,
     pub(crate) min_reply_bytes: Option<u32>,
     pub(crate) nth: u32,
     pub(crate) has_reply: bool,
     /// The time from the start of the driver.
     pub(crate) delay: Span,
+    pub(crate) urgency: Urgency,
+    /// Whether the same request makes another write before this exchange, and another one after it.
+    pub(crate) follows_write: bool,
+    pub(crate) precedes_write: bool,
+    /// How many listed writes the same kind of request makes before it.
+    pub(crate) depth: usize,
+}
+
+/// How soon an exchange is interrupted, from first to last.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Urgency {
+    /// A commit, or a write outside a transaction.
+    Write,
+    /// A write that many kinds of requests make, such as the time of the last login.
+    CommonWrite,
+    /// Its protocol is unknown, so it may be a write.
+    Unknown,
+    /// It changes nothing by itself, or repeats an exchange that comes earlier in the list.
+    Other,
 }
 
 /// What a burst of one command does in a run without faults.

@@ -1,134 +1,274 @@
 //! Lists the exchanges between services that each driver causes.
 //!
-//! A driver runs twice. The words that both runs have name an exchange, whatever its ids. What the services also exchange while they
-//! are idle is left out, unless its reply is longer, as when a poll finds work.
+//! A driver runs twice, and the words that both runs have in common name an exchange, whatever its ids. What the services also
+//! exchange while they are idle is left out, unless its reply is longer, as when a poll finds work.
 
+use super::exchange_names::{Name, Names};
 use super::start::start_until;
+use crate::base::shared_sort::SharedSort;
 use crate::base::time::Span;
-use crate::scenarios::exchange::{Exchange, words};
+use crate::scenarios::exchange::{Effect, Exchange, REPETITIONS_MAX, words};
 use crate::scenarios::scalar::Target;
+use crate::scenarios::suite::TestCommand;
 use crate::scenarios::survey_event::{SurveyEvent, SurveyEventKind};
 use crate::scenarios::surveyor::Surveyor;
 use crate::search::generators::servers::parts::ServerRun;
-use crate::search::generators::servers::parts::survey_results::{ExchangePoint, ReadySuite};
+use crate::search::generators::servers::parts::survey_results::{ExchangePoint, ReadySuite, Urgency};
 use seaworthy_protocol::test_commands::TestKind;
-use std::collections::BTreeSet;
-use std::ops::RangeBounds;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::{Range, RangeBounds};
 
-/// The most words that name a request.
-const WORDS_MAX: usize = 6;
+/// If a driver repeats a request, the calls of this many of the repetitions are listed.
+const REQUESTS_MAX: usize = 2;
 
-/// Of exchanges with the same words, so many are listed.
-const REPETITIONS_MAX: u32 = 2;
-
-/// The most exchanges of one driver.
+/// The most exchanges of one driver. Writes are kept first.
 const POINTS_MAX: usize = 250;
 
-/// `of_start` has the trial of an ordinary suite, which needs no further run.
+/// A worker counts as idle once it has done nothing new for this many election timeouts.
+const QUIET_TIMEOUTS: u64 = 10;
+
+/// The survey follows a worker for at most this many election timeouts after a driver, and after the suite.
+const FOLLOWED_TIMEOUTS: u64 = 160;
+const SUITE_WORKER_TIMEOUTS: u64 = 30;
+
+/// A write counts as common if this many kinds of requests make it.
+const KINDS_OF_COMMON_WRITE: usize = 3;
+
+/// What the services have exchanged around two runs of a driver.
+struct Watch {
+    events: Vec<SurveyEvent>,
+    /// The run whose exchanges are listed, and the other one. Each includes the work that follows it.
+    own: Range<Span>,
+    other: Range<Span>,
+    /// A time without any driver.
+    idle: Range<Span>,
+}
+
+/// Fills in the exchanges of `ready`. `of_start` includes the trial of an ordinary suite.
 pub(super) fn list_exchanges(
     run: &ServerRun<'_>,
     surveyor: &Surveyor,
-    ready: &ReadySuite,
+    ready: &mut ReadySuite,
     of_start: &[SurveyEvent],
-) -> Vec<ExchangePoint> {
-    let mut points = Vec::new();
+) {
     let drivers = ready.drivers.iter().enumerate().filter(|(_, (_, pace))| !pace.packets.is_empty());
     for (driver, (command, pace)) in drivers.filter(|_| run.system.declaration.has_services()) {
-        let rest = run.election_timeouts(1);
-        let length = pace.length.unwrap_or(rest) + rest;
-        let (mut first, mut second) = (ready.end + rest, ready.end + rest + length);
-        let (events, idle) = if command.kind == TestKind::Suite {
-            let mut starts = of_start.iter().rev().filter(|it| it.kind == SurveyEventKind::TestBegan);
-            [second, first] = [(); 2].map(|()| starts.next().map_or(Span::ZERO, |it| it.at.since_start()));
-            (of_start.to_vec(), second + pace.length.unwrap_or_default() + rest / 4..ready.end)
-        } else {
-            let mut scenario = start_until(run, ready.end);
-            scenario.timeline.extend([first, second].map(|at| command.start(at, None)));
-            scenario.duration = second + length;
-            (surveyor.run(&scenario).events, ready.end..first)
+        let length = pace.length.unwrap_or(run.election_timeouts(1));
+        let watch = match command.kind {
+            TestKind::Suite => watch_suite(run, surveyor, ready.end, of_start),
+            _ => watch_driver(run, surveyor, ready.end, command, length),
         };
-        let other = between(&events, first..second);
-        // A singleton runs only once.
-        let (own, begin) = match command.kind {
-            TestKind::SingletonDriver => (other.clone(), first),
-            _ => (between(&events, second..), second),
-        };
-        points.extend(points_of(run, (driver, begin), &own, &other, &between(&events, idle)));
+        let (mut points, repetitions) = points_of(run, driver, &watch);
+        ready.unlisted_exchanges += repetitions + points.len().saturating_sub(POINTS_MAX);
+        points.sort_shared_by_key(|point| point.urgency);
+        points.truncate(POINTS_MAX);
+        ready.exchanges.extend(points);
     }
-    points
 }
 
-/// Those whose request or reply arrives at one of these times. A caller may have waited for its reply since long before.
+/// Runs a driver twice, with longer and longer pauses, until the services are idle at the end of a pause.
+fn watch_driver(
+    run: &ServerRun<'_>,
+    surveyor: &Surveyor,
+    begin: Span,
+    command: &TestCommand,
+    length: Span,
+) -> Watch {
+    let quiet = run.election_timeouts(QUIET_TIMEOUTS);
+    let mut pause = run.election_timeouts(1);
+    loop {
+        let first = begin + pause;
+        let second = first + length + pause;
+        let end = second + length + pause;
+        let mut scenario = start_until(run, begin);
+        scenario.timeline.extend([first, second].map(|at| command.start(at, None)));
+        scenario.duration = end + quiet;
+        // A singleton runs only once.
+        let own = if command.kind == TestKind::SingletonDriver { first..end } else { second..end };
+        let watch =
+            Watch { events: surveyor.run(&scenario).events, own, other: first..second, idle: begin..first };
+        let is_idle = !is_busy(&between(&watch.events, watch.idle.clone()), &between(&watch.events, end..));
+        if is_idle || run.election_timeouts(FOLLOWED_TIMEOUTS) <= pause {
+            return watch;
+        }
+        pause = quiet.max(pause * 4).min(run.election_timeouts(FOLLOWED_TIMEOUTS));
+    }
+}
+
+/// The start has already run the suite twice, so this only waits. If the services then still exchange something that they did not
+/// before the suite, it waits longer, and takes what remains for idle work.
+fn watch_suite(run: &ServerRun<'_>, surveyor: &Surveyor, begin: Span, of_start: &[SurveyEvent]) -> Watch {
+    let mut starts = of_start.iter().rev().filter(|it| it.kind == SurveyEventKind::TestBegan);
+    let [second, first] = [(); 2].map(|()| starts.next().map_or(Span::ZERO, |it| it.at.since_start()));
+    let watch_for = |busy_timeouts: u64, idle_timeouts: u64| {
+        let end = begin + run.election_timeouts(busy_timeouts);
+        let quiet = run.election_timeouts(idle_timeouts);
+        let mut scenario = start_until(run, begin);
+        scenario.duration = end + quiet;
+        let events = surveyor.run(&scenario).events;
+        Watch { events, own: second..end, other: first..second, idle: end..end + quiet }
+    };
+    let watch = watch_for(1, QUIET_TIMEOUTS);
+    match is_busy(&between(&watch.events, ..first), &between(&watch.events, watch.idle.clone())) {
+        true => watch_for(SUITE_WORKER_TIMEOUTS, SUITE_WORKER_TIMEOUTS),
+        false => watch,
+    }
+}
+
+/// Whether the `later` exchanges include one that the services do not make while they are `idle`.
+fn is_busy(idle: &[&Exchange], later: &[&Exchange]) -> bool {
+    // A word that only one exchange contains is probably a random id.
+    let mut counts = BTreeMap::<&[u8], u32>::new();
+    idle.iter()
+        .chain(later)
+        .flat_map(|it| names_in(it))
+        .for_each(|word| *counts.entry(word).or_default() += 1);
+    let form = |exchange: &Exchange| {
+        let names = names_in(exchange).into_iter().filter(|word| 1 < counts[word]);
+        (exchange.callee, Vec::from_iter(names.map(<[u8]>::to_vec)))
+    };
+    let usual = BTreeSet::from_iter(idle.iter().map(|it| form(it)));
+    later.iter().any(|exchange| !usual.contains(&form(exchange)))
+}
+
+/// The words without digits in a request that is text.
+fn names_in(exchange: &Exchange) -> BTreeSet<&[u8]> {
+    let is_text = str::from_utf8(&exchange.text).is_ok();
+    let is_name = |word: &&[u8]| is_text && 1 < word.len() && !word.iter().any(u8::is_ascii_digit);
+    words(&exchange.text).filter(is_name).collect()
+}
+
+/// The exchanges whose request or reply arrives at one of these times. A caller may have waited for its reply since long before.
+///
+/// A step that only prepares a statement is left out, because the step that executes the statement stands for both.
 fn between(events: &[SurveyEvent], times: impl RangeBounds<Span>) -> Vec<&Exchange> {
     let all = events.iter().filter_map(|it| match &it.kind {
         SurveyEventKind::Exchange(exchange) => Some(&**exchange),
         _ => None,
     });
-    all.filter(|it| times.contains(&time_of(it))).collect()
+    all.filter(|it| it.effect != Effect::Preparation && times.contains(&time_of(it))).collect()
 }
 
 fn time_of(exchange: &Exchange) -> Span {
     exchange.replied.map_or(exchange.at, |(at, _)| at).since_start()
 }
 
-/// `own` and `other` are the exchanges of two runs of a driver, and `idle` those of a time without any.
-fn points_of(
-    run: &ServerRun<'_>,
-    (driver, begin): (usize, Span),
-    own: &[&Exchange],
-    other: &[&Exchange],
-    idle: &[&Exchange],
-) -> Vec<ExchangePoint> {
-    let known =
-        BTreeSet::from_iter(other.iter().flat_map(|it| words(&it.request).chain(words(&it.previous))));
-    // A single letter is often a byte of a length, and a digit is part of an id or a time.
-    let name = |data: &[u8]| {
-        let is_stable =
-            |word: &&[u8]| 1 < word.len() && !word.iter().any(u8::is_ascii_digit) && known.contains(word);
-        Vec::from_iter(words(data).filter(is_stable).take(WORDS_MAX).map(String::from_utf8_lossy)).join(" ")
-    };
+/// Returns the points of a driver, and the number of repetitions that were left out.
+fn points_of(run: &ServerRun<'_>, driver: usize, watch: &Watch) -> (Vec<ExchangePoint>, usize) {
+    let [own, other, idle] =
+        [&watch.own, &watch.other, &watch.idle].map(|times| between(&watch.events, times.clone()));
+    let names = Names::new(&own, &other, &idle);
     let reply_bytes = |it: &Exchange| it.replied.map_or(0, |(_, bytes)| bytes as u32);
-    let mut points = Vec::new();
+    let mut listed = Vec::<(&Exchange, ExchangePoint)>::new();
+    let mut unlisted = 0;
     for (position, exchange) in own.iter().enumerate() {
         let [callers, callees] =
             [exchange.caller, exchange.callee].map(|node| run.service_of(Target::from(node)));
+        let is_rival =
+            |it: &Exchange| callers.contains(&it.caller.into()) && callees.contains(&it.callee.into());
         // What a connection of a pool has carried before the driver began is chance.
         let follows_own = own[..position].iter().any(|it| it.request == exchange.previous);
-        let (request, previous) =
-            (name(&exchange.request), name(if follows_own { &exchange.previous } else { &[] }));
-        let is_alike = |it: &&&Exchange| {
-            callers.contains(&it.caller.into())
-                && callees.contains(&it.callee.into())
-                && it.has_words(&request, &previous)
-        };
+        let name = names.of(exchange, if follows_own { &exchange.previous } else { &[] }, is_rival);
+        let is_alike = |it: &&&Exchange| is_rival(it) && name.matches(it);
         // Without words, as with TLS, only their order tells exchanges apart.
         let of_idle =
-            idle.iter().filter(is_alike).map(|it| reply_bytes(it)).max().filter(|_| !request.is_empty());
+            idle.iter().filter(is_alike).map(|it| reply_bytes(it)).max().filter(|_| !name.is_empty());
         let min_reply_bytes = of_idle.map(|bytes| bytes + 1);
         let is_long = |it: &Exchange| min_reply_bytes.unwrap_or(0) <= reply_bytes(it);
-        let nth = own[..=position].iter().filter(is_alike).filter(|it| is_long(it)).count() as u32;
-        let is_same = |it: &&ExchangePoint| {
-            (&it.callers, &it.callees, &it.request, &it.previous) == (&callers, &callees, &request, &previous)
-        };
-        if is_long(exchange)
-            && (request.is_empty() || (points.iter().filter(is_same).count() as u32) < REPETITIONS_MAX)
-        {
-            let (has_reply, delay) = (exchange.replied.is_some(), time_of(exchange) - begin);
-            points.push(ExchangePoint {
-                driver,
-                callers,
-                callees,
-                request,
-                previous,
-                min_reply_bytes,
-                nth,
-                has_reply,
-                delay,
-            });
+        if !is_long(exchange) {
+            continue;
         }
-        if POINTS_MAX <= points.len() {
-            break;
+        let nth = own[..=position].iter().filter(is_alike).filter(|it| is_long(it)).count() as u32;
+        let Name { request, previous, text } = name;
+        let mut point = ExchangePoint {
+            driver,
+            callers,
+            callees,
+            request,
+            previous,
+            text,
+            min_reply_bytes,
+            nth,
+            has_reply: exchange.replied.is_some(),
+            delay: time_of(exchange) - watch.own.start,
+            urgency: urgency_of(exchange, &own),
+            follows_write: own[..position].iter().any(|it| is_write_for_same_request(it, exchange)),
+            precedes_write: own[position + 1..].iter().any(|it| is_write_for_same_request(it, exchange)),
+            depth: listed
+                .iter()
+                .filter(|(it, point)| point.urgency == Urgency::Write && kind_of(it) == kind_of(exchange))
+                .count(),
+        };
+        match novelty(run, exchange, &point, &listed) {
+            Novelty::New => listed.push((exchange, point)),
+            Novelty::Repeated => {
+                point.urgency = Urgency::Other;
+                listed.push((exchange, point));
+            }
+            Novelty::TooOften => unlisted += 1,
         }
     }
-    points
+    (listed.into_iter().map(|(_, point)| point).collect(), unlisted)
+}
+
+enum Novelty {
+    New,
+    Repeated,
+    TooOften,
+}
+
+/// Compares an exchange with the listed ones that have the same words and serve the same kind of request.
+fn novelty(
+    run: &ServerRun<'_>,
+    exchange: &Exchange,
+    point: &ExchangePoint,
+    listed: &[(&Exchange, ExchangePoint)],
+) -> Novelty {
+    if point.request.is_empty() && point.text.is_empty() {
+        return Novelty::New;
+    }
+    let is_same = |(other, it): &&(&Exchange, ExchangePoint)| {
+        (&it.callers, &it.callees) == (&point.callers, &point.callees)
+            && (&it.request, &it.previous, &it.text) == (&point.request, &point.previous, &point.text)
+            && kind_of(other) == kind_of(exchange)
+    };
+    let same = Vec::from_iter(listed.iter().filter(is_same).map(|(it, _)| cause_of(it)));
+    let calls = same.iter().filter(|cause| **cause == cause_of(exchange)).count();
+    let other_requests = BTreeSet::from_iter(same.iter().filter(|cause| **cause != cause_of(exchange))).len();
+    // A test's own requests have no cause, and each is a repetition of the first.
+    let calls_max =
+        if run.has_test_commands_at(point.callers[0]) { REQUESTS_MAX } else { REPETITIONS_MAX as usize };
+    if REQUESTS_MAX <= other_requests || calls_max <= calls {
+        Novelty::TooOften
+    } else if 0 < other_requests || 2 <= calls {
+        Novelty::Repeated
+    } else {
+        Novelty::New
+    }
+}
+
+/// `all` are the exchanges of the driver's run.
+fn urgency_of(exchange: &Exchange, all: &[&Exchange]) -> Urgency {
+    match exchange.effect {
+        Effect::Write => {
+            let same = all.iter().filter(|it| it.callee == exchange.callee && it.text == exchange.text);
+            let kinds = BTreeSet::from_iter(same.filter_map(|it| kind_of(it)));
+            if kinds.len() < KINDS_OF_COMMON_WRITE { Urgency::Write } else { Urgency::CommonWrite }
+        }
+        Effect::Unknown => Urgency::Unknown,
+        Effect::Preparation | Effect::Read | Effect::Uncommitted => Urgency::Other,
+    }
+}
+
+fn is_write_for_same_request(other: &Exchange, exchange: &Exchange) -> bool {
+    other.effect == Effect::Write && other.cause.is_some() && cause_of(other) == cause_of(exchange)
+}
+
+fn cause_of(exchange: &Exchange) -> Option<u64> {
+    exchange.cause.as_ref().map(|cause| cause.exchange)
+}
+
+/// The kind of request for which the caller makes this exchange.
+fn kind_of(exchange: &Exchange) -> Option<&str> {
+    exchange.cause.as_ref()?.kind.as_deref()
 }

@@ -3,6 +3,7 @@
 pub(super) mod start;
 mod readiness;
 mod exchanges;
+mod exchange_names;
 pub(super) mod suites;
 pub(super) mod calibration;
 

@@ -48,6 +48,7 @@ pub(super) fn survey_suite(run: &mut ServerRun<'_>, surveyor: &Surveyor, suite: 
         end: earliest,
         drivers: Vec::new(),
         exchanges: Vec::new(),
+        unlisted_exchanges: 0,
     };
     run.survey.start.suite = Some(ready.clone());
     let has_load = !suite.select(template, TestKind::meets_faults).is_empty();
@@ -72,7 +73,7 @@ pub(super) fn survey_suite(run: &mut ServerRun<'_>, surveyor: &Surveyor, suite: 
         _ => measure_pace(run, surveyor, command, ready.end),
     };
     ready.drivers = drivers.into_iter().map(|it| (it.clone(), pace(it))).collect();
-    ready.exchanges = list_exchanges(run, surveyor, &ready, &events);
+    list_exchanges(run, surveyor, &mut ready, &events);
     // Drivers begin before the first fault.
     let faults_begin = ready.end + run.election_timeouts(has_load.into());
     run.survey.start.delay = faults_begin - run.election_timeouts(START);

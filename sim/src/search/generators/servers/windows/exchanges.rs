@@ -1,12 +1,13 @@
 //! A request that changes two things can be interrupted between them. So each fault meets each exchange of the drivers in turn.
 
 use crate::base::fault::FaultKind;
+use crate::base::shared_sort::SharedSort;
 use crate::base::time::Span;
 use crate::scenarios::model::{Action, ExchangeFault};
 use crate::scenarios::scalar::Target;
 use crate::search::generators::language::draw::whole_micros;
 use crate::search::generators::servers::parts::ServerRun;
-use crate::search::generators::servers::parts::survey_results::ExchangePoint;
+use crate::search::generators::servers::parts::survey_results::{ExchangePoint, ReadySuite, Urgency};
 use crate::search::generators::servers::parts::times::BEYOND_LEASES;
 use ExchangeFault::*;
 use seaworthy_protocol::test_commands::TestKind;
@@ -14,9 +15,37 @@ use seaworthy_protocol::test_commands::TestKind;
 /// They share the cost of the run and of its last check.
 const INTERRUPTIONS_PER_RUN: usize = 16;
 
+/// Many suites stop at their first failure, so the interruptions of writes get up to this many starts of the suite in one run.
+const SUITE_STARTS_MAX: usize = 4;
+
+/// A suite is started again only while all its starts together send fewer packets than this.
+const SUITE_PACKETS_MAX: usize = 2_000;
+
 pub(crate) type Interruption = (ExchangePoint, ExchangeFault);
 
-/// Each exchange with each fault that it can have.
+/// The interruptions that one run tries together, from the most promising to the least.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Tier {
+    /// It falls between two writes of one request.
+    BetweenWrites,
+    OfWrite,
+    Other,
+}
+
+fn tier((point, fault): &Interruption) -> Tier {
+    let splits_request = match fault {
+        KillCaller => point.precedes_write,
+        LoseRequest => point.follows_write,
+        LoseReply | DelayReply => false,
+    };
+    match point.urgency {
+        Urgency::Write if splits_request => Tier::BetweenWrites,
+        Urgency::Write | Urgency::CommonWrite | Urgency::Unknown => Tier::OfWrite,
+        Urgency::Other => Tier::Other,
+    }
+}
+
+/// Each exchange with each fault that it can have, the most promising first.
 pub(crate) fn interruptions(run: &ServerRun<'_>) -> Vec<Interruption> {
     let Some(ready) = &run.survey.start.suite else { return Vec::new() };
     let allows = |nodes: &[Target], kind| run.system.supports(kind) && !run.is_exempt(nodes[0], kind);
@@ -37,61 +66,111 @@ pub(crate) fn interruptions(run: &ServerRun<'_>) -> Vec<Interruption> {
     let all = [KillCaller, LoseReply, LoseRequest, DelayReply]
         .into_iter()
         .flat_map(|fault| ready.exchanges.iter().map(move |point| (point, fault)));
-    all.filter(is_possible).map(|(point, fault)| (point.clone(), fault)).collect()
+    let mut all = Vec::from_iter(all.filter(is_possible).map(|(point, fault)| (point.clone(), fault)));
+    // Each kind of request is split once before any is split twice. A kill comes first, because no retry can hide it.
+    all.sort_shared_by_key(|it @ (point, fault)| match tier(it) {
+        Tier::BetweenWrites => (Tier::BetweenWrites, point.urgency, *fault != KillCaller, point.depth),
+        tier => (tier, point.urgency, false, 0),
+    });
+    all
 }
 
 pub(super) fn some_exchanges(run: &mut ServerRun<'_>) {
-    let all = interruptions(run);
-    let groups = all.len().div_ceil(INTERRUPTIONS_PER_RUN);
-    // Neighbours often break the same thing, so each run has exchanges from all parts of the list.
-    let first = run.draw.in_turn(&Vec::from_iter(0..groups));
+    let mut groups = groups(run);
+    let turn = run.draw.in_turn(&Vec::from_iter(0..groups.len()));
     let longest = run.election_timeouts(3);
     let delay = run.draw.of(&[(longest, 2), (BEYOND_LEASES.max(longest), 1)]);
-    interrupt(run, all.into_iter().skip(first).step_by(groups), delay);
+    interrupt(run, groups.swap_remove(turn), delay);
+}
+
+/// Divides the interruptions among runs.
+fn groups(run: &ServerRun<'_>) -> Vec<Vec<Interruption>> {
+    let all = interruptions(run);
+    let drivers = run.survey.start.suite.as_ref().map_or(&[][..], |ready| &ready.drivers);
+    let has_suite = drivers.iter().any(|(command, _)| command.kind == TestKind::Suite);
+    let (splitting, rest) =
+        all.split_at(all.partition_point(|it| has_suite && tier(it) == Tier::BetweenWrites));
+    let mut groups = Vec::from_iter(splitting.chunks(SUITE_STARTS_MAX).map(<[_]>::to_vec));
+    // Other interruptions fill up the last run that has writes.
+    let urgent = rest.partition_point(|it| tier(it) != Tier::Other).next_multiple_of(INTERRUPTIONS_PER_RUN);
+    let (writes, others) = rest.split_at(urgent.min(rest.len()));
+    for part in [writes, others] {
+        // Neighbours often break the same thing, so each run has exchanges from all over its part of the list.
+        let count = part.len().div_ceil(INTERRUPTIONS_PER_RUN);
+        groups.extend((0..count).map(|first| part.iter().skip(first).step_by(count).cloned().collect()));
+    }
+    groups
 }
 
 /// At most this interruption, and no other fault.
 pub(crate) fn one_exchange(run: &mut ServerRun<'_>, interruption: Option<Interruption>) {
-    interrupt(run, interruption, BEYOND_LEASES.max(run.election_timeouts(3)));
+    interrupt(run, Vec::from_iter(interruption), BEYOND_LEASES.max(run.election_timeouts(3)));
 }
 
 /// Starts a driver for each interruption, and lets the services recover in between. A reply is held back for the time `delay`.
-fn interrupt(run: &mut ServerRun<'_>, chosen: impl IntoIterator<Item = Interruption>, delay: Span) {
+fn interrupt(run: &mut ServerRun<'_>, chosen: Vec<Interruption>, delay: Span) {
     let Some(ready) = run.survey.start.suite.clone() else { return };
-    let (rest, mut started) = (run.election_timeouts(1), Vec::new());
+    let rest = run.election_timeouts(1);
     run.starts_own_drivers = true;
     let mut end = run.schedule.now;
-    for (point, fault) in chosen {
-        let ExchangePoint { driver, callers, callees, request, previous, min_reply_bytes, nth, .. } = point;
+    let mut warm_drivers = Vec::new();
+    for (driver, interruptions) in starts(&ready, chosen) {
         let (command, pace) = &ready.drivers[driver];
-        let duration = if fault == DelayReply { delay } else { rest / 4 };
-        // A suite is costly and a singleton runs once, so their interruptions share one start.
-        let has_one_start = matches!(command.kind, TestKind::Suite | TestKind::SingletonDriver);
-        let earlier = started.iter().find(|(it, _)| *it == driver).map(|(_, at)| *at);
-        let (shared, length) = (earlier.filter(|_| has_one_start), pace.length.unwrap_or_default());
-        if earlier.is_none() && !has_one_start {
-            // The survey has listed a second run too. The first one opens connections and fills caches.
+        // A worker may go on long after the driver has exited.
+        let delays = ready.exchanges.iter().filter(|point| point.driver == driver).map(|point| point.delay);
+        let length = whole_micros(delays.chain(pace.length).max().unwrap_or_default());
+        // The survey has listed a second run too. The first one opens connections and fills caches.
+        if !matches!(command.kind, TestKind::Suite | TestKind::SingletonDriver)
+            && !warm_drivers.contains(&driver)
+        {
+            warm_drivers.push(driver);
             run.schedule.now = end;
             run.act(command.start(end, None).action);
-            end += whole_micros(length) + rest;
+            end += length + rest;
         }
-        run.schedule.now = shared.unwrap_or(end);
-        run.act(Action::InterruptExchange {
-            callers,
-            callees,
-            fault,
-            request,
-            previous,
-            min_reply_bytes,
-            nth,
-            duration,
-        });
-        if shared.is_none() {
-            started.push((driver, end));
-            run.act(command.start(end, None).action);
-            end += whole_micros(length.max(point.delay));
+        let start = end;
+        run.schedule.now = start;
+        for (point, fault) in interruptions {
+            let ExchangePoint { callers, callees, request, previous, text, min_reply_bytes, nth, .. } = point;
+            let duration = if fault == DelayReply { delay } else { rest / 4 };
+            run.act(Action::InterruptExchange {
+                callers,
+                callees,
+                fault,
+                request,
+                previous,
+                text,
+                min_reply_bytes,
+                nth,
+                duration,
+            });
+            end += duration + rest;
         }
-        end += duration + rest;
+        run.act(command.start(start, None).action);
+        end += length;
     }
     run.schedule.now = end;
+}
+
+/// The starts of drivers, each with its interruptions. A suite is costly and a singleton runs once, so theirs must share starts.
+fn starts(ready: &ReadySuite, chosen: Vec<Interruption>) -> Vec<(usize, Vec<Interruption>)> {
+    let mut starts = Vec::<(usize, Vec<Interruption>)>::new();
+    for interruption in chosen {
+        let driver = interruption.0.driver;
+        let (command, pace) = &ready.drivers[driver];
+        let affordable = (SUITE_PACKETS_MAX / pace.packets.len().max(1)).min(SUITE_STARTS_MAX);
+        let most = match (command.kind, tier(&interruption)) {
+            (TestKind::Suite, Tier::BetweenWrites) => affordable.max(2),
+            (TestKind::Suite, Tier::OfWrite) => affordable.max(1),
+            (TestKind::Suite | TestKind::SingletonDriver, _) => 1,
+            _ => usize::MAX,
+        };
+        let own = Vec::from_iter(starts.iter_mut().filter(|(it, _)| *it == driver));
+        let is_full = most <= own.len();
+        match own.into_iter().min_by_key(|(_, interruptions)| interruptions.len()).filter(|_| is_full) {
+            Some((_, interruptions)) => interruptions.push(interruption),
+            None => starts.push((driver, vec![interruption])),
+        }
+    }
+    starts
 }

@@ -1,0 +1,132 @@
+//! Which exchanges between services no fault has interrupted, and which work the check for half-done requests could not follow.
+
+use super::not_judged::Gap;
+use crate::base::shared_sort::SharedSort;
+use crate::base::short_text::{first_items, grouped, printable};
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The most names in one list. Requests with random words in their paths could make it endless.
+const NAMES_MAX: usize = 2_000;
+
+/// About the most characters of the names in one gap.
+const NAMES_WIDTH: usize = 300;
+
+/// The counts of one run, or the sum of several.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct ExchangeCounts {
+    /// The kinds of exchanges that services have made while faults were allowed.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    kinds: BTreeMap<String, ExchangeKind>,
+    /// The traffic in which writes cannot be recognized, such as `api → db`.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    unreadable: BTreeSet<String>,
+    /// The kinds of requests that have failed after a write, in a run in which no comparable request succeeded.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    uncompared: BTreeSet<String>,
+    /// The services that have made writes for no request.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    background_writers: BTreeSet<String>,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct ExchangeKind {
+    pub(crate) writes: bool,
+    pub(crate) was_interrupted: bool,
+}
+
+impl ExchangeCounts {
+    pub(crate) fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+
+    pub(crate) fn note_exchange(&mut self, name: String, kind: ExchangeKind) {
+        let known = self.kinds.entry(name).or_default();
+        known.writes |= kind.writes;
+        known.was_interrupted |= kind.was_interrupted;
+        // Keeping the first names in the alphabet makes a sum independent of the order of its runs.
+        if NAMES_MAX < self.kinds.len() {
+            self.kinds.pop_last();
+        }
+    }
+
+    pub(crate) fn note_unreadable(&mut self, traffic: String) {
+        self.unreadable.insert(traffic);
+    }
+
+    pub(crate) fn note_uncompared(&mut self, (service, kind): (&str, &str)) {
+        insert_within_limit(&mut self.uncompared, format!("`{}` at {service}", printable(kind, 100)));
+    }
+
+    pub(crate) fn note_background_writes(&mut self, service: &str) {
+        self.background_writers.insert(service.to_owned());
+    }
+
+    /// Forgets what only matters to the check for half-done requests.
+    pub(crate) fn forget_unchecked_writes(&mut self) {
+        *self = Self { kinds: std::mem::take(&mut self.kinds), ..Self::default() };
+    }
+
+    pub(super) fn add(&mut self, other: &Self) {
+        other.kinds.iter().for_each(|(name, kind)| self.note_exchange(name.clone(), *kind));
+        other.uncompared.iter().for_each(|name| insert_within_limit(&mut self.uncompared, name.clone()));
+        self.unreadable.extend(other.unreadable.iter().cloned());
+        self.background_writers.extend(other.background_writers.iter().cloned());
+    }
+
+    pub(crate) fn gaps(&self) -> Vec<Gap> {
+        let mut gaps = Vec::from_iter(self.gap_of_interruptions());
+        let mut add = |names: &BTreeSet<String>, what: &str, remedy: &str| {
+            let names = Vec::from_iter(names.iter().cloned());
+            if !names.is_empty() {
+                gaps.push(Gap {
+                    what: format!("{what}: {}", first_items(&names, NAMES_WIDTH, "")),
+                    remedy: remedy.into(),
+                });
+            }
+        };
+        add(
+            &self.unreadable,
+            "half-done requests could not be detected in this traffic",
+            "Seaworthy recognizes writes only in unencrypted PostgreSQL, Redis and HTTP/1. Turn TLS off for the test, or check \
+             the data in a test command.",
+        );
+        add(
+            &self.uncompared,
+            "these requests failed after a write, and no successful request showed whether they were half done",
+            "Let your tests make each of these requests several times.",
+        );
+        add(
+            &self.background_writers,
+            "the background work of these services was not checked for half-done jobs",
+            "Add a test command that checks that each job is done completely, and only once.",
+        );
+        gaps
+    }
+
+    fn gap_of_interruptions(&self) -> Option<Gap> {
+        let mut spared = Vec::from_iter(self.kinds.iter().filter(|(_, kind)| !kind.was_interrupted));
+        spared.sort_shared_by_key(|(_, kind)| !kind.writes);
+        let names = Vec::from_iter(spared.iter().map(|(name, _)| (*name).clone()));
+        let at_least = if self.kinds.len() == NAMES_MAX { "at least " } else { "" };
+        (!names.is_empty()).then(|| Gap {
+            what: format!(
+                "no run interrupted {at_least}{} of the {} kinds of exchanges between services: {}",
+                grouped(names.len() as u64),
+                grouped(self.kinds.len() as u64),
+                first_items(&names, NAMES_WIDTH, "")
+            ),
+            remedy: "Run `sweep --exchanges`, which interrupts each exchange that a driver or the suite causes. If it does not \
+                     list an exchange, give that request a driver of its own, or use `interrupt_exchange` in a scenario."
+                .into(),
+        })
+    }
+}
+
+fn insert_within_limit(names: &mut BTreeSet<String>, name: String) {
+    names.insert(name);
+    if NAMES_MAX < names.len() {
+        names.pop_last();
+    }
+}

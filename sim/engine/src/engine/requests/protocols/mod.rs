@@ -1,0 +1,132 @@
+//! Reads the bytes of a connection, to learn what a client asks for and which of its writes take effect.
+
+pub(super) mod plain_text;
+mod postgres;
+mod sql;
+mod redis;
+mod reader;
+
+#[cfg(test)]
+mod tests;
+
+use crate::scenarios::exchange::Effect;
+use postgres::Postgres;
+use redis::Redis;
+
+/// The most writes that the label of a commit names.
+const NAMED_WRITES_MAX: usize = 4;
+
+/// A connection to a database whose protocol is known.
+#[derive(Debug)]
+pub(super) enum Database {
+    Postgres(Box<Postgres>),
+    Redis(Box<Redis>),
+}
+
+/// What a write changes, without its values.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Change {
+    /// Such as `INSERT INTO orders`.
+    pub(super) label: String,
+    /// The table or the pattern of the key. Empty for HTTP, where any request may undo any other.
+    pub(super) object: String,
+    /// Whether making it twice may be the same as making it once.
+    pub(super) is_repeatable: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Outcome {
+    /// The write or its commit has not reached the server.
+    Sent,
+    /// The server has received all that it needs, and has not said what it did.
+    Possible,
+    Done,
+    /// The server has rejected it or rolled it back.
+    Refused,
+    /// It found nothing to change.
+    NoEffect,
+}
+
+/// One thing that a client asks a database to do.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Statement {
+    /// A short name for reports. `None` for housekeeping, such as `BEGIN`.
+    pub(super) label: Option<String>,
+    /// The words by which a scenario can select it.
+    pub(super) text: String,
+    pub(super) effect: Effect,
+}
+
+/// What one piece of data has shown. Writes are numbered across all connections of a run.
+#[derive(Debug, Default)]
+pub(super) struct Decoded {
+    /// The number of the first of the `changes`.
+    pub(super) first_number: usize,
+    pub(super) changes: Vec<Change>,
+    pub(super) statements: Vec<Statement>,
+    /// The writes that can take effect once the server receives this data.
+    pub(super) committing: Vec<usize>,
+    pub(super) outcomes: Vec<(usize, Outcome)>,
+}
+
+impl Database {
+    /// Recognizes the protocol by the first bytes that a client sends.
+    pub(super) fn of(data: &[u8], port: u16) -> Option<Self> {
+        if Postgres::begins_with(data) {
+            Some(Self::Postgres(Box::default()))
+        } else {
+            Redis::begins_with(data, port).then(|| Self::Redis(Box::default()))
+        }
+    }
+
+    pub(super) fn read_request(&mut self, data: &[u8], decoded: &mut Decoded) {
+        match self {
+            Self::Postgres(postgres) => postgres.read_request(data, decoded),
+            Self::Redis(redis) => redis.read_request(data, decoded),
+        }
+    }
+
+    pub(super) fn read_reply(&mut self, data: &[u8], decoded: &mut Decoded) {
+        match self {
+            Self::Postgres(postgres) => postgres.read_reply(data, decoded),
+            Self::Redis(redis) => redis.read_reply(data, decoded),
+        }
+    }
+
+    pub(super) fn is_in_transaction(&self) -> bool {
+        match self {
+            Self::Postgres(postgres) => postgres.is_in_transaction(),
+            Self::Redis(redis) => redis.is_in_transaction(),
+        }
+    }
+
+    pub(super) fn is_encrypted(&self) -> bool {
+        matches!(self, Self::Postgres(postgres) if postgres.is_encrypted())
+    }
+}
+
+impl Statement {
+    /// A commit is named after its writes, because all commits look the same.
+    fn commit(verb: &str, labels: impl Iterator<Item = String>) -> Self {
+        let mut named = Vec::new();
+        for label in labels {
+            if named.len() < NAMED_WRITES_MAX && !named.contains(&label) {
+                named.push(label);
+            }
+        }
+        let text = format!("{verb} ({})", named.join(", "));
+        Self { label: Some(text.clone()), text, effect: Effect::Write }
+    }
+}
+
+impl Decoded {
+    /// Returns the number of the new write.
+    pub(super) fn add(&mut self, change: Change) -> usize {
+        self.changes.push(change);
+        self.first_number + self.changes.len() - 1
+    }
+
+    pub(super) fn settle(&mut self, writes: impl IntoIterator<Item = usize>, outcome: Outcome) {
+        self.outcomes.extend(writes.into_iter().map(|number| (number, outcome)));
+    }
+}

@@ -1,0 +1,163 @@
+//! Reads the requests and replies of HTTP/1, including JSON-RPC and GraphQL, and names those of other protocols that use plain text.
+
+use super::Change;
+
+const METHODS: [&str; 7] = ["GET", "HEAD", "OPTIONS", "POST", "PUT", "PATCH", "DELETE"];
+
+/// The keys under which a JSON body names its operation.
+const OPERATION_KEYS: [&str; 6] = ["operationName", "method", "action", "op", "command", "cmd"];
+
+/// A `POST` counts as a read if the name of its operation begins with one of these words.
+const READING_VERBS: [&str; 22] = [
+    "auth",
+    "authenticate",
+    "calculate",
+    "check",
+    "count",
+    "describe",
+    "fetch",
+    "find",
+    "get",
+    "health",
+    "introspect",
+    "list",
+    "lookup",
+    "ping",
+    "price",
+    "query",
+    "quote",
+    "read",
+    "search",
+    "token",
+    "validate",
+    "verify",
+];
+
+/// A longer segment of a path is taken for an id.
+const NAME_MAX: usize = 30;
+
+/// What the beginning of a request says about it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct RequestText {
+    /// Such as `POST /orders/#/items` or `POST /rpc charge`.
+    pub(crate) kind: String,
+    pub(crate) is_http: bool,
+    /// `None` unless it is an HTTP request that may change something.
+    pub(crate) change: Option<Change>,
+    /// The request without its headers, which may differ when a client retries it.
+    pub(crate) content: String,
+}
+
+/// What a reply says about its request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Answer {
+    Success,
+    /// The server has declined the request, as with a status of 4xx.
+    Refusal,
+    Error,
+}
+
+/// `None` if the data is not text.
+pub(crate) fn read_request(data: &[u8]) -> Option<RequestText> {
+    let first_line = data.split(|byte| *byte == b'\n').next()?;
+    let is_control = |byte: &u8| byte.is_ascii_control() && !byte.is_ascii_whitespace();
+    // HTTP/2 begins with a line of text too.
+    if first_line.iter().any(is_control) || !data.first()?.is_ascii() || data.starts_with(b"PRI * ") {
+        return None;
+    }
+    let text = String::from_utf8_lossy(data);
+    let line = text.lines().next().unwrap_or_default();
+    let mut words = line.split(' ');
+    let method = words.next().unwrap_or_default();
+    let Some(target) = words.next().filter(|it| METHODS.contains(&method) && it.contains('/')) else {
+        let kind = operation(&text).map_or_else(|| leading_name(line).to_owned(), |(name, _)| name);
+        return Some(RequestText { kind, is_http: false, change: None, content: text.into_owned() });
+    };
+    let body = body_of(&text);
+    let path = path_pattern(target);
+    let last_name = path.rsplit('/').next().unwrap_or_default();
+    let (kind, only_reads) =
+        match operation(body).filter(|_| !path.contains('#') && is_endpoint(last_name, body)) {
+            Some((name, only_reads)) => (format!("{method} {path} {name}"), only_reads),
+            None => (format!("{method} {path}"), method == "POST" && is_reading_verb(last_name)),
+        };
+    let writes = !only_reads && !matches!(method, "GET" | "HEAD" | "OPTIONS");
+    // The service that receives a write may recognize a repetition in many ways.
+    let change = writes.then(|| Change { label: kind.clone(), object: String::new(), is_repeatable: true });
+    Some(RequestText { kind, is_http: true, change, content: format!("{line}{body}") })
+}
+
+/// `data` is the beginning of the reply. `None` for a status such as `100 Continue`, which the real reply follows.
+pub(crate) fn read_reply(data: &[u8]) -> Option<Answer> {
+    let text = String::from_utf8_lossy(data);
+    let status = text.strip_prefix("HTTP/").and_then(|rest| rest.split(' ').nth(1)?.get(..3));
+    Some(match status.map(str::as_bytes) {
+        Some(b"100" | b"102" | b"103") => return None,
+        Some([b'4', ..]) => Answer::Refusal,
+        Some([b'5', ..]) => Answer::Error,
+        // JSON-RPC and GraphQL report errors with the status 200.
+        Some(_) if has_error(body_of(&text)) => Answer::Refusal,
+        Some(_) => Answer::Success,
+        None => {
+            let word = leading_name(&text).to_ascii_lowercase();
+            let is_error = word.starts_with("err") || word.starts_with("fail") || has_error(&text);
+            if is_error { Answer::Refusal } else { Answer::Success }
+        }
+    })
+}
+
+fn body_of(message: &str) -> &str {
+    message.split_once("\r\n\r\n").or_else(|| message.split_once("\n\n")).map_or("", |(_, body)| body)
+}
+
+fn has_error(body: &str) -> bool {
+    let is_empty = |value: &str| ["null", "false", "\"\"", "[]", "0"].iter().any(|it| value.starts_with(it));
+    ["error", "errors"].iter().filter_map(|key| json_value(body, key)).any(|value| !is_empty(value))
+}
+
+/// Whether one path serves many operations. Elsewhere, a key such as `method` is data, as in a payment by card.
+fn is_endpoint(last_name: &str, body: &str) -> bool {
+    let is_collection = last_name.ends_with('s');
+    !is_collection || json_value(body, "jsonrpc").is_some()
+}
+
+/// The operation that a JSON body names, and whether it only reads.
+fn operation(body: &str) -> Option<(String, bool)> {
+    let string = |key: &str| json_value(body, key)?.strip_prefix('"')?.split('"').next();
+    if let Some(query) = string("query").filter(|query| query.contains('{')) {
+        let query = query.replace("\\n", " ");
+        let (keywords, fields) = query.split_once('{')?;
+        return Some((leading_name(fields).to_owned(), leading_name(keywords) != "mutation"));
+    }
+    let name = OPERATION_KEYS.iter().find_map(|key| string(key)).filter(|name| name.len() <= 2 * NAME_MAX)?;
+    Some((name.to_owned(), name.rsplit(['.', '/']).next().is_some_and(is_reading_verb)))
+}
+
+/// The text that follows a key and its colon.
+fn json_value<'a>(body: &'a str, key: &str) -> Option<&'a str> {
+    let (_, rest) = body.split_once(&format!("\"{key}\""))?;
+    Some(rest.trim_start().strip_prefix(':')?.trim_start())
+}
+
+fn leading_name(text: &str) -> &str {
+    let name =
+        text.trim_start().split(|it: char| !it.is_alphabetic() && it != '_').next().unwrap_or_default();
+    if name.len() <= 2 * NAME_MAX { name } else { "" }
+}
+
+/// Whether a name such as `getUser`, `_search` or `list_orders` begins with one of the [`READING_VERBS`].
+fn is_reading_verb(name: &str) -> bool {
+    let name = name.trim_start_matches('_');
+    let end =
+        name.char_indices().skip(1).find(|(_, it)| !it.is_lowercase()).map_or(name.len(), |(end, _)| end);
+    READING_VERBS.iter().any(|verb| verb.eq_ignore_ascii_case(&name[..end]))
+}
+
+/// The path of a request's target, with `#` for each segment that looks like an id.
+fn path_pattern(target: &str) -> String {
+    let is_version = |it: &str| it.len() <= 3 && it.starts_with('v');
+    let is_id =
+        |it: &str| NAME_MAX < it.len() || it.contains(|it: char| it.is_ascii_digit() || "%@".contains(it));
+    let segments = target.split('?').next().unwrap_or_default().split('/');
+    Vec::from_iter(segments.map(|it| if is_id(it) && !is_version(it) { "#" } else { it })).join("/")
+}

@@ -1,0 +1,246 @@
+//! Follows a connection to PostgreSQL, in the simple and in the extended protocol, to learn which writes it commits.
+
+use super::reader::Reader;
+use super::sql::{Sql, SqlKind, statements};
+use super::{Decoded, Outcome, Statement};
+use crate::scenarios::exchange::Effect;
+use std::collections::{BTreeMap, VecDeque};
+
+/// The codes with which a client asks for TLS or GSSAPI encryption.
+const ENCRYPTION_REQUESTS: [u32; 2] = [80_877_103, 80_877_104];
+
+/// The major version of the protocol, which is the upper half of a startup message's code.
+const VERSION: u32 = 3;
+
+/// How much of a query is read. Only a query with very many statements can have a write after that.
+const QUERY_MAX: usize = 1 << 20;
+
+#[derive(Debug, Default)]
+pub(crate) struct Postgres {
+    stage: Stage,
+    requests: Reader,
+    replies: Reader,
+    prepared: BTreeMap<String, Sql>,
+    portals: BTreeMap<String, Sql>,
+    /// Whether a transaction is open once the server has executed all that the client has sent.
+    in_transaction: bool,
+    /// The numbers and labels of the writes that the client has sent in that transaction.
+    sent_writes: Vec<(usize, String)>,
+    /// What the server has yet to answer, in order.
+    pending: VecDeque<Pending>,
+    /// The writes that the server has executed and not yet committed.
+    uncommitted: Vec<usize>,
+    /// The name of each savepoint, with the number of uncommitted writes before it.
+    savepoints: Vec<(String, usize)>,
+    /// Whether the server has reported an error since it was last ready for a query.
+    has_failed: bool,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum Stage {
+    #[default]
+    Startup,
+    AsksForEncryption,
+    Encrypted,
+    Queries,
+}
+
+#[derive(Debug)]
+enum Pending {
+    Write(usize),
+    Statement(SqlKind),
+    /// The end of a query, or a `Sync` message.
+    Ready,
+}
+
+impl Postgres {
+    /// Whether a connection that begins with these bytes speaks this protocol.
+    pub(super) fn begins_with(data: &[u8]) -> bool {
+        let is_known = |code| ENCRYPTION_REQUESTS.contains(&code) || code >> 16 == VERSION;
+        data.starts_with(&[0, 0]) && number_at(data, 4).is_some_and(is_known)
+    }
+
+    pub(super) fn is_encrypted(&self) -> bool {
+        self.stage == Stage::Encrypted
+    }
+
+    pub(super) fn is_in_transaction(&self) -> bool {
+        self.in_transaction
+    }
+
+    pub(super) fn read_request(&mut self, data: &[u8], decoded: &mut Decoded) {
+        self.requests.push(data);
+        while self.read_client_message(decoded).is_some() {}
+    }
+
+    pub(super) fn read_reply(&mut self, data: &[u8], decoded: &mut Decoded) {
+        if self.stage == Stage::AsksForEncryption {
+            self.stage = if data.starts_with(b"N") { Stage::Startup } else { Stage::Encrypted };
+            return;
+        }
+        self.replies.push(data);
+        while self.read_server_message(decoded).is_some() {}
+    }
+
+    /// `None` if no complete message is left.
+    fn read_client_message(&mut self, decoded: &mut Decoded) -> Option<()> {
+        if self.stage != Stage::Queries {
+            let length = number_at(self.requests.unread(), 0)?.max(8);
+            let code = number_at(&self.requests.take(length as usize, 8)?, 4)?;
+            if ENCRYPTION_REQUESTS.contains(&code) {
+                self.stage = Stage::AsksForEncryption;
+            } else {
+                self.stage = Stage::Queries;
+                self.pending.push_back(Pending::Ready);
+                decoded.statements.push(Statement {
+                    label: None,
+                    text: "login".into(),
+                    effect: Effect::Read,
+                });
+            }
+            return Some(());
+        }
+        let kept = |kind| match kind {
+            b'Q' | b'P' => QUERY_MAX,
+            b'B' | b'E' => 256,
+            _ => 0,
+        };
+        let (kind, body) = next_message(&mut self.requests, kept)?;
+        let mut strings = body.split(|byte| *byte == 0).map(String::from_utf8_lossy);
+        let first = strings.next().unwrap_or_default().into_owned();
+        let second = strings.next().unwrap_or_default();
+        match kind {
+            b'Q' => {
+                statements(&first).into_iter().for_each(|sql| self.execute(sql, decoded));
+                self.pending.push_back(Pending::Ready);
+            }
+            b'P' => match statements(&second).pop() {
+                Some(sql) => _ = self.prepared.insert(first, sql),
+                None => _ = self.prepared.remove(&first),
+            },
+            b'B' => self.portals.extend(self.prepared.get(&*second).map(|sql| (first, sql.clone()))),
+            b'E' => match self.portals.remove(&first) {
+                Some(sql) => self.execute(sql, decoded),
+                // The client fetches more rows, or the statement is empty.
+                None => self.pending.push_back(Pending::Statement(SqlKind::Other)),
+            },
+            b'S' => self.pending.push_back(Pending::Ready),
+            _ => {}
+        }
+        Some(())
+    }
+
+    fn execute(&mut self, sql: Sql, decoded: &mut Decoded) {
+        let prepared = if let SqlKind::Execute(name) = &sql.kind { self.prepared.get(name) } else { None };
+        let Sql { kind, label, text } = prepared.cloned().unwrap_or(sql);
+        let mut statement = Statement { label: None, text, effect: Effect::Read };
+        let mut write = None;
+        match &kind {
+            SqlKind::Write(change) => {
+                let number = decoded.add(change.clone());
+                write = Some(number);
+                if self.in_transaction {
+                    self.sent_writes.push((number, label.clone()));
+                    statement.effect = Effect::Uncommitted;
+                } else {
+                    decoded.committing.push(number);
+                    statement.effect = Effect::Write;
+                }
+                statement.label = Some(label);
+            }
+            SqlKind::Begin => self.in_transaction = true,
+            SqlKind::Commit => {
+                self.in_transaction = false;
+                decoded.committing.extend(self.sent_writes.iter().map(|(number, _)| *number));
+                if !self.sent_writes.is_empty() {
+                    statement = Statement::commit("COMMIT", self.sent_writes.drain(..).map(|(_, it)| it));
+                }
+            }
+            SqlKind::Rollback => {
+                self.in_transaction = false;
+                self.sent_writes.clear();
+            }
+            SqlKind::Prepare(name, sql) => _ = self.prepared.insert(name.clone(), (**sql).clone()),
+            SqlKind::Savepoint(_) | SqlKind::RollbackTo(_) => {}
+            // Statements without a table, such as `SET` or a pool's `SELECT 1`, are housekeeping.
+            SqlKind::Execute(_) | SqlKind::Other => statement.label = label.contains(' ').then_some(label),
+        }
+        self.pending.push_back(write.map_or(Pending::Statement(kind), Pending::Write));
+        decoded.statements.push(statement);
+    }
+
+    /// `None` if no complete message is left.
+    fn read_server_message(&mut self, decoded: &mut Decoded) -> Option<()> {
+        let kept = |kind| if matches!(kind, b'C' | b'Z') { 64 } else { 0 };
+        let (kind, body) = next_message(&mut self.replies, kept)?;
+        match kind {
+            // CommandComplete, EmptyQueryResponse and PortalSuspended each end one execution.
+            b'C' | b'I' | b's' if !matches!(self.pending.front(), Some(Pending::Ready)) => {
+                self.complete(&body, decoded);
+            }
+            b'E' => self.has_failed = true,
+            b'Z' => self.become_ready(body == b"I", decoded),
+            _ => {}
+        }
+        Some(())
+    }
+
+    /// `tag` is the server's summary of the statement, such as `UPDATE 3`.
+    fn complete(&mut self, tag: &[u8], decoded: &mut Decoded) {
+        match self.pending.pop_front() {
+            Some(Pending::Write(number)) if tag.ends_with(b" 0\0") => {
+                decoded.settle([number], Outcome::NoEffect)
+            }
+            Some(Pending::Write(number)) => self.uncommitted.push(number),
+            // The server answers `ROLLBACK` to the commit of a transaction that has failed.
+            Some(Pending::Statement(SqlKind::Commit | SqlKind::Rollback)) => {
+                self.end_transaction(tag.starts_with(b"COMMIT"), decoded);
+            }
+            Some(Pending::Statement(SqlKind::Savepoint(name))) => {
+                self.savepoints.push((name, self.uncommitted.len()));
+            }
+            Some(Pending::Statement(SqlKind::RollbackTo(name))) => {
+                if let Some(place) = self.savepoints.iter().rposition(|(it, _)| *it == name) {
+                    self.savepoints.truncate(place + 1);
+                    decoded.settle(self.uncommitted.split_off(self.savepoints[place].1), Outcome::Refused);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn become_ready(&mut self, is_idle: bool, decoded: &mut Decoded) {
+        // After an error, the server skips the remaining statements.
+        while let Some(skipped) = self.pending.pop_front().filter(|it| !matches!(it, Pending::Ready)) {
+            if let Pending::Write(number) = skipped {
+                decoded.settle([number], Outcome::Refused);
+            }
+        }
+        let has_failed = std::mem::take(&mut self.has_failed);
+        if is_idle {
+            self.end_transaction(!has_failed, decoded);
+        }
+        if self.pending.is_empty() {
+            self.in_transaction = !is_idle;
+        }
+    }
+
+    fn end_transaction(&mut self, is_committed: bool, decoded: &mut Decoded) {
+        decoded
+            .settle(self.uncommitted.drain(..), if is_committed { Outcome::Done } else { Outcome::Refused });
+        self.savepoints.clear();
+    }
+}
+
+/// The type of the next message, and as much of its body as `kept` asks for that type.
+fn next_message(reader: &mut Reader, kept: impl Fn(u8) -> usize) -> Option<(u8, Vec<u8>)> {
+    const HEADER: usize = 5;
+    let kind = *reader.unread().first()?;
+    let length = (number_at(reader.unread(), 1)? as usize).saturating_add(1).max(HEADER);
+    let mut message = reader.take(length, HEADER + kept(kind))?;
+    Some((kind, message.split_off(HEADER)))
+}
+
+fn number_at(data: &[u8], place: usize) -> Option<u32> {
+    Some(u32::from_be_bytes(*data.get(place..)?.first_chunk()?))
+}

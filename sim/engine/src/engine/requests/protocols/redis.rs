@@ -1,0 +1,190 @@
+//! Follows a connection to Redis, to learn which writes it carries out.
+
+use super::reader::Reader;
+use super::{Change, Decoded, Outcome, Statement};
+use crate::scenarios::exchange::Effect;
+use std::collections::VecDeque;
+
+/// A client that sends plain lines instead of arrays is recognized only on this port.
+const PORT: u16 = 6379;
+
+/// How much of a command is read.
+const ARGUMENTS_MAX: usize = 8;
+const ARGUMENT_BYTES_MAX: usize = 128;
+
+/// The writes that change nothing when they are repeated.
+const REPEATABLE_WRITES: &str = "SET SETNX MSET MSETNX GETSET GETDEL SETBIT SETRANGE DEL UNLINK EXPIRE PEXPIRE EXPIREAT \
+    PEXPIREAT PERSIST RENAME RENAMENX COPY HSET HSETNX HMSET HDEL SADD SREM SMOVE ZADD ZREM ZREMRANGEBYSCORE \
+    ZREMRANGEBYRANK LSET LREM LTRIM XACK XDEL XTRIM PFADD GEOADD JSON.SET JSON.DEL";
+
+/// The other writes. A script counts as one, because it probably writes.
+const OTHER_WRITES: &str = "INCR INCRBY INCRBYFLOAT DECR DECRBY APPEND HINCRBY HINCRBYFLOAT ZINCRBY ZPOPMIN ZPOPMAX \
+    BZPOPMIN BZPOPMAX SPOP LPUSH RPUSH LPUSHX RPUSHX LINSERT LPOP RPOP BLPOP BRPOP LMOVE BLMOVE RPOPLPUSH BRPOPLPUSH \
+    XADD EVAL EVALSHA FCALL";
+
+/// The commands with which a client sets up or checks its connection.
+const HOUSEKEEPING: &str = "AUTH CLIENT COMMAND DISCARD EXEC HELLO INFO MULTI PING QUIT SELECT UNWATCH";
+
+/// A counter with one of these words in its key hands out ids, and a gap in those does no harm.
+const ID_WORDS: [&str; 7] = ["id", "ids", "next", "nextid", "seq", "sequence", "serial"];
+
+#[derive(Debug, Default)]
+pub(crate) struct Redis {
+    requests: Values,
+    replies: Values,
+    /// The numbers and labels of the writes since `MULTI`. `None` outside a transaction.
+    queued: Option<Vec<(usize, String)>>,
+    /// For each command without a reply, the writes that it carries out.
+    pending: VecDeque<Vec<usize>>,
+}
+
+/// Reads the values of one direction.
+#[derive(Debug, Default)]
+struct Values {
+    reader: Reader,
+    /// The first line of the value that is being read.
+    head: String,
+    /// The first strings in that value.
+    strings: Vec<String>,
+    /// How many of its parts, at any depth, have yet to arrive.
+    missing: usize,
+}
+
+impl Redis {
+    /// Whether a connection that begins with these bytes speaks this protocol.
+    pub(super) fn begins_with(data: &[u8], port: u16) -> bool {
+        matches!(data, [b'*', b'1'..=b'9', ..])
+            || port == PORT && data.first().is_some_and(u8::is_ascii_alphabetic)
+    }
+
+    pub(super) fn is_in_transaction(&self) -> bool {
+        self.queued.is_some()
+    }
+
+    pub(super) fn read_request(&mut self, data: &[u8], decoded: &mut Decoded) {
+        self.requests.reader.push(data);
+        while let Some((head, mut arguments)) = self.requests.next_value() {
+            if !head.starts_with('*') {
+                arguments = head.split_whitespace().map(str::to_owned).collect();
+            }
+            if let Some((command, arguments)) = arguments.split_first() {
+                self.execute(&command.to_ascii_uppercase(), arguments, decoded);
+            }
+        }
+    }
+
+    pub(super) fn read_reply(&mut self, data: &[u8], decoded: &mut Decoded) {
+        self.replies.reader.push(data);
+        while let Some((head, _)) = self.replies.next_value() {
+            let outcome = match head.as_bytes() {
+                // The server pushes this value unasked.
+                [b'>', ..] => continue,
+                [b'-' | b'!', ..] => Outcome::Refused,
+                b"$-1" | b"*-1" | b"_" => Outcome::NoEffect,
+                _ => Outcome::Done,
+            };
+            decoded.settle(self.pending.pop_front().unwrap_or_default(), outcome);
+        }
+    }
+
+    fn execute(&mut self, command: &str, arguments: &[String], decoded: &mut Decoded) {
+        let is_script = matches!(command, "EVAL" | "EVALSHA" | "FCALL");
+        let key = arguments.get(if is_script { 2 } else { 0 }).map_or("", String::as_str);
+        // A client sends the text of a script only if the server does not know its hash yet.
+        let name = if command == "EVALSHA" { "EVAL" } else { command };
+        let label = format!("{name} {}", key_pattern(key)).trim_end().to_owned();
+        let mut statement = Statement {
+            label: (!is_among(command, HOUSEKEEPING)).then(|| label.clone()),
+            text: label.clone(),
+            effect: Effect::Read,
+        };
+        let mut carried_out = Vec::new();
+        match command {
+            "MULTI" => self.queued = Some(Vec::new()),
+            "DISCARD" => self.queued = None,
+            "EXEC" => {
+                let writes = self.queued.take().unwrap_or_default();
+                carried_out.extend(writes.iter().map(|(number, _)| *number));
+                if !writes.is_empty() {
+                    statement = Statement::commit("EXEC", writes.into_iter().map(|(_, label)| label));
+                }
+            }
+            _ if is_lasting_write(command, key, arguments) => {
+                let is_repeatable = is_among(command, REPEATABLE_WRITES);
+                let number =
+                    decoded.add(Change { label: label.clone(), object: key_pattern(key), is_repeatable });
+                statement.effect = if self.queued.is_some() { Effect::Uncommitted } else { Effect::Write };
+                match &mut self.queued {
+                    Some(queued) => queued.push((number, label)),
+                    None => carried_out.push(number),
+                }
+            }
+            _ => {}
+        }
+        decoded.committing.extend(&carried_out);
+        self.pending.push_back(carried_out);
+        decoded.statements.push(statement);
+    }
+}
+
+impl Values {
+    /// The first line and the first strings of the next complete value.
+    fn next_value(&mut self) -> Option<(String, Vec<String>)> {
+        loop {
+            let line_length = self.reader.unread().iter().position(|byte| *byte == b'\n')? + 1;
+            let line = String::from_utf8_lossy(&self.reader.unread()[..line_length]).trim_end().to_owned();
+            let count = line.get(1..).and_then(|digits| digits.parse::<u32>().ok()).map(|it| it as usize);
+            let mut parts = 0;
+            match (line.as_bytes().first(), count) {
+                (Some(b'$' | b'=' | b'!'), Some(length)) => {
+                    let kept = line_length + length.min(ARGUMENT_BYTES_MAX);
+                    let string = self.reader.take(length.saturating_add(line_length + 2), kept)?;
+                    if self.strings.len() < ARGUMENTS_MAX {
+                        self.strings.push(String::from_utf8_lossy(&string[line_length..]).into_owned());
+                    }
+                }
+                (kind, count) => {
+                    self.reader.take(line_length, 0)?;
+                    parts = match kind {
+                        Some(b'*' | b'~' | b'>') => count.unwrap_or(0),
+                        Some(b'%') => count.unwrap_or(0).saturating_mul(2),
+                        _ => 0,
+                    };
+                }
+            }
+            if self.missing == 0 {
+                self.head = line;
+            }
+            self.missing = self.missing.saturating_sub(1).saturating_add(parts);
+            if self.missing == 0 {
+                return Some((std::mem::take(&mut self.head), std::mem::take(&mut self.strings)));
+            }
+        }
+    }
+}
+
+/// A value that expires is a lock or a cache entry, which nobody has to complete or undo.
+fn is_lasting_write(command: &str, key: &str, arguments: &[String]) -> bool {
+    let is_expiry = |option: &String| is_among(&option.to_ascii_uppercase(), "EX PX EXAT PXAT");
+    let expires = command == "SET" && arguments.iter().skip(2).any(is_expiry);
+    let mut words_of_key = key.split(|it: char| !it.is_ascii_alphanumeric());
+    let draws_id = command == "INCR" && words_of_key.any(|word| ID_WORDS.contains(&word));
+    (is_among(command, REPEATABLE_WRITES) || is_among(command, OTHER_WRITES)) && !expires && !draws_id
+}
+
+/// `order:*` for `order:17:items`. All but the beginning of a key may differ from one request to the next.
+fn key_pattern(key: &str) -> String {
+    let is_name = |it: char| it.is_alphabetic() || it == '_';
+    let first = key.split([':', '/', '.', '-']).next().unwrap_or_default();
+    match key.find(|it| !is_name(it)) {
+        None => key.to_owned(),
+        Some(end) if end == first.len() => format!("{}*", &key[..=end]),
+        // The letters before a digit may be part of a random id.
+        Some(_) if first.chars().all(|it| it.is_ascii_hexdigit()) => "*".to_owned(),
+        Some(end) => format!("{}*", &key[..end]),
+    }
+}
+
+fn is_among(command: &str, commands: &str) -> bool {
+    commands.split(' ').any(|it| it == command)
+}

@@ -1,0 +1,219 @@
+use super::half_done::WriteCount;
+use super::*;
+use crate::interface::host::StreamError;
+use seaworthy_core::types::NodeId;
+
+const TESTS: u64 = 1;
+const API: u64 = 2;
+const REDIS: u64 = 3;
+
+const ORDER: [&str; 3] = ["HSET order:1 a 1", "DECR stock", "RPUSH jobs 1"];
+
+/// An API between its tests and Redis. Each request and each command has its own connection.
+#[derive(Default)]
+struct Application {
+    requests: Requests,
+    links: usize,
+}
+
+fn host(number: u64) -> HostId {
+    NodeId::new(number).into()
+}
+
+/// The streams of a connection, at its caller and at its callee.
+fn streams(link: usize) -> [u64; 2] {
+    [2 * link as u64 + 1, 2 * link as u64 + 2]
+}
+
+impl Application {
+    /// Sends data on a new connection, in the current step of the caller.
+    fn send(&mut self, [from, to]: [u64; 2], data: &str) -> usize {
+        let link = self.links;
+        self.links += 1;
+        let party = |node| Party {
+            host: host(node),
+            service: [None, Some("api"), Some("redis")][node as usize - 1].map(Rc::from),
+        };
+        self.requests.on_connect(
+            Time::ZERO,
+            link,
+            streams(link)[0],
+            [party(from), party(to)],
+            6379 * u16::from(to == REDIS),
+        );
+        self.requests.on_accept(host(to), streams(link)[1], link);
+        self.requests.on_send(Time::ZERO, host(from), streams(link)[0], data.as_bytes(), true);
+        link
+    }
+
+    fn step(&mut self, node: u64, event: HostEvent) {
+        self.requests.end_step();
+        self.requests.on_event(Time::ZERO, host(node), &event, &|link| Some(link as u64));
+    }
+
+    fn receive(&mut self, node: u64, stream: u64) {
+        self.step(node, HostEvent::Received { stream, data: Vec::new() });
+    }
+
+    fn begin(&mut self, request: &str) -> usize {
+        self.requests.end_step();
+        let link = self.send([TESTS, API], &format!("{request} HTTP/1.1\r\n\r\n"));
+        self.receive(API, streams(link)[1]);
+        link
+    }
+
+    fn call(&mut self, command: &str) -> usize {
+        self.send([API, REDIS], &format!("{command}\r\n"))
+    }
+
+    fn complete(&mut self, link: usize) {
+        self.receive(REDIS, streams(link)[1]);
+        self.requests.on_send(Time::ZERO, host(REDIS), streams(link)[1], b":1\r\n", true);
+        self.receive(API, streams(link)[0]);
+    }
+
+    /// A command is lost if it begins with `!`, and gets no reply if it begins with `?`.
+    fn execute(&mut self, commands: &[&str]) {
+        for command in commands {
+            let link = self.call(command.trim_start_matches(['!', '?']));
+            if command.starts_with('?') {
+                self.receive(REDIS, streams(link)[1]);
+            }
+            match command.starts_with(['!', '?']) {
+                true => {
+                    self.step(API, HostEvent::Failed { stream: streams(link)[0], error: StreamError::Reset })
+                }
+                false => self.complete(link),
+            }
+        }
+    }
+
+    fn answer(&mut self, link: usize, status: u16) {
+        let reply = format!("HTTP/1.1 {status} X\r\n\r\n");
+        self.requests.on_send(Time::ZERO, host(API), streams(link)[1], reply.as_bytes(), true);
+    }
+
+    fn handle(&mut self, request: &str, commands: &[&str], status: u16) -> &mut Self {
+        let link = self.begin(request);
+        self.execute(commands);
+        self.answer(link, status);
+        self
+    }
+
+    fn with_one_order() -> Self {
+        let mut application = Self::default();
+        application.handle("POST /orders/1", &ORDER, 200);
+        application
+    }
+
+    /// For each half-done request, its kind and its missing writes.
+    fn verdict(&mut self) -> Vec<String> {
+        let labels =
+            |writes: &[WriteCount]| Vec::from_iter(writes.iter().map(|it| it.label.as_str())).join(", ");
+        self.requests
+            .half_done(Time::ZERO)
+            .iter()
+            .map(|it| format!("{}: {}", it.kind, labels(&it.missing)))
+            .collect()
+    }
+}
+
+#[test]
+fn a_failed_request_is_half_done_only_if_one_write_is_certainly_made_and_another_certainly_not() {
+    let [insert, take, _] = ORDER;
+    for (commands, missing) in [
+        (&[insert, "!DECR stock"][..], Some("DECR stock, RPUSH jobs")),
+        (&[insert, "?DECR stock"], Some("RPUSH jobs")),
+        (&["!HSET order:2 a 1"], None),
+        (&[insert, take, "?RPUSH jobs 2"], None),
+        (&[insert, "!DECR stock", "DEL order:1"], None),
+    ] {
+        let verdict = Application::with_one_order().handle("POST /orders/2", commands, 500).verdict();
+        assert_eq!(
+            verdict,
+            Vec::from_iter(missing.map(|it| format!("POST /orders/#: {it}"))),
+            "{commands:?}"
+        );
+    }
+}
+
+#[test]
+fn each_call_belongs_to_the_request_whose_packet_caused_it() {
+    let mut application = Application::with_one_order();
+    application.begin("POST /orders/2");
+    let of_order = application.call(ORDER[0]);
+    application.begin("POST /notes");
+    application.call("GET notes");
+    application.complete(of_order);
+    application.execute(&ORDER[1..2]);
+    application.requests.on_end_of(host(API));
+    assert_eq!(application.verdict(), ["POST /orders/#: RPUSH jobs"]);
+}
+
+#[test]
+fn a_request_goes_on_after_a_sleep() {
+    let mut application = Application::with_one_order();
+    let link = application.begin("POST /orders/2");
+    application.execute(&ORDER[..1]);
+    application.requests.end_step();
+    application.execute(&ORDER[1..2]);
+    application.answer(link, 500);
+    assert_eq!(application.verdict(), ["POST /orders/#: RPUSH jobs"]);
+}
+
+#[test]
+fn a_write_that_every_kind_of_request_makes_is_ignored() {
+    let mut application = Application::default();
+    application.handle("GET /orders", &["INCR visits"], 200).handle(
+        "POST /notes",
+        &["INCR visits", "SADD notes 1"],
+        200,
+    );
+    assert!(application.handle("POST /notes", &["INCR visits", "!SADD notes 2"], 500).verdict().is_empty());
+}
+
+#[test]
+fn a_retry_completes_a_request_unless_it_doubles_a_write() {
+    for (made, is_completed) in [(1, true), (2, false)] {
+        let mut application = Application::with_one_order();
+        application.handle("POST /orders/2", &ORDER[..made], 500).handle("POST /orders/2", &ORDER, 200);
+        assert_eq!(application.verdict().is_empty(), is_completed);
+    }
+    let mut application = Application::with_one_order();
+    application.handle("POST /orders/2", &ORDER[..1], 500).requests.begin_round();
+    assert_eq!(application.handle("POST /orders/2", &ORDER, 200).verdict().len(), 1);
+}
+
+#[test]
+fn background_work_can_complete_a_request() {
+    let mut application = Application::with_one_order();
+    application.handle("POST /orders/2", &ORDER[..2], 500).requests.end_step();
+    application.execute(&ORDER[2..]);
+    assert!(application.verdict().is_empty());
+}
+
+#[test]
+fn a_name_in_a_path_counts_as_an_id_if_it_keeps_changing() {
+    let mut application = Application::default();
+    application.handle("POST /users/ann/orders", &ORDER, 200).handle("POST /users/bob/orders", &ORDER, 200);
+    application.handle("POST /users/eve/orders", &ORDER[..2], 500);
+    assert_eq!(application.verdict(), ["POST /users/#/orders: RPUSH jobs"]);
+}
+
+#[test]
+fn what_cannot_be_judged_is_reported() {
+    let mut application = Application::default();
+    application.handle("POST /orders", &ORDER[..1], 500).begin("POST /notes");
+    let link = application.send([API, REDIS], "\x16\x03\x01");
+    application.complete(link);
+    assert!(application.verdict().is_empty());
+    let gaps = Vec::from_iter(application.requests.counts.gaps().into_iter().map(|gap| gap.what));
+    assert!(
+        gaps[0].contains(
+            "2 of the 2 kinds of exchanges between services: api → redis `HSET order:*` for `POST /orders`"
+        ),
+        "{gaps:?}"
+    );
+    assert!(gaps[1].ends_with("in this traffic: api → redis"), "{gaps:?}");
+    assert!(gaps[2].ends_with("half done: `POST /orders` at api"), "{gaps:?}");
+}

@@ -1,0 +1,97 @@
+//! Shows the steps of an application's programs to the [`Requests`](crate::engine::requests::Requests).
+
+use super::{Stop, World};
+use crate::base::fault::FaultKind;
+use crate::base::property::rule;
+use crate::engine::host::connections::Streams;
+use crate::engine::host::position;
+use crate::engine::judging::Judge;
+use crate::engine::report::ExchangeCounts;
+use crate::engine::requests::Party;
+use crate::interface::host::{Call, HostEvent, HostId};
+use crate::interface::replica::Replica;
+use seaworthy_core::types::NodeId;
+
+impl<R: Replica> World<'_, R> {
+    /// Comes before the step in which a node handles these events.
+    pub(super) fn follow_events(&mut self, node: NodeId, events: &[HostEvent]) {
+        let Some(servers) = self.servers.as_mut().filter(|_| self.declaration.has_services()) else { return };
+        for event in events {
+            if let HostEvent::Accepted { stream, .. } = event {
+                servers.requests.on_accept(node.into(), *stream, Streams::accepted_connection(*stream));
+            }
+            servers
+                .requests
+                .on_event(self.now, node.into(), event, &|link| servers.exchanges.latest_on(link));
+        }
+    }
+
+    /// Comes before the calls of a node's step are carried out.
+    pub(super) fn announce_sends(&mut self, node: NodeId, calls: &[Call]) {
+        let Some(servers) = self.servers.as_mut().filter(|_| self.declaration.has_services()) else { return };
+        let streams = calls.iter().filter_map(|call| match call {
+            Call::Send { stream, .. } => Some(*stream),
+            _ => None,
+        });
+        servers.requests.expect_sends(node.into(), streams);
+    }
+
+    /// Comes before a call about a socket is carried out.
+    pub(super) fn follow_socket_call(&mut self, host: HostId, call: &Call) {
+        if !self.declaration.has_services() {
+            return;
+        }
+        let now = self.now;
+        match call {
+            Call::Connect { stream, to, port, .. } => {
+                let ends = [self.party(host), self.party(*to)];
+                let servers = self.servers();
+                servers.requests.on_connect(now, servers.streams.next_connection(), *stream, ends, *port);
+            }
+            Call::Send { stream, data } => {
+                let is_exposed = self.is_exposed_to_interruptions(host, *stream);
+                self.servers().requests.on_send(now, host, *stream, data, is_exposed);
+            }
+            Call::Close { stream } | Call::Reset { stream } => {
+                self.servers().requests.on_close(now, host, *stream)
+            }
+            _ => {}
+        }
+    }
+
+    fn party(&mut self, host: HostId) -> Party {
+        let node = host.node().filter(|node| position(*node) < self.hosts.len());
+        let node = node.filter(|node| !self.servers().tests.are_at((*node).into()));
+        Party { host, service: node.map(|node| self.declaration.roles.of(node).name.into()) }
+    }
+
+    /// Whether a sweep is expected to interrupt the exchanges on this stream. A written scenario tests only what it names.
+    fn is_exposed_to_interruptions(&mut self, host: HostId, stream: u64) -> bool {
+        let ends = [Some(host), self.servers().streams.peer(host, stream)];
+        let allows = |node: NodeId| !self.is_exempt(node, FaultKind::InterruptExchange);
+        self.scenario.shared_start.is_some()
+            && !self.scenario.is_shrunk()
+            && self.may_interrupt_exchanges()
+            && self.declaration.supports(FaultKind::InterruptExchange)
+            && ends.into_iter().all(|end| end.and_then(HostId::node).is_some_and(allows))
+    }
+
+    /// Reports the requests that the run has left half done. Only its end shows whether one was completed later.
+    pub(crate) fn check_half_done_requests(&mut self) -> Result<(), Stop> {
+        let Some(servers) = self.servers.as_mut() else { return Ok(()) };
+        for request in servers.requests.half_done(self.now) {
+            let (judge, run) = self.judge();
+            judge.suspect(&run, Judge::half_done_request(&run, &request))?;
+        }
+        Ok(())
+    }
+
+    pub(crate) fn exchange_counts(&self) -> ExchangeCounts {
+        let mut counts =
+            self.servers.as_ref().map(|servers| servers.requests.counts.clone()).unwrap_or_default();
+        if self.declaration.unchecked.excuses(rule::HALF_DONE_REQUEST) {
+            counts.forget_unchecked_writes();
+        }
+        counts
+    }
+}
