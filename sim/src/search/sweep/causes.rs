@@ -116,7 +116,7 @@ impl Failure {
             _ => self.cause_name(evidence),
         };
         let lasting = evidence.lasting_cause().unwrap_or_default();
-        format!("{name}\n{}\n{:?}\n{lasting}", evidence.functions().join("\n"), evidence.disk_fault)
+        format!("{name}\n{}\n{:?}\n{lasting}", evidence.functions().join("\n"), evidence.circumstances())
     }
 
     fn cause_name(&self, evidence: &Evidence) -> String {

@@ -3,6 +3,7 @@
 //! A suspect's run has passed, so there is no failure to save. Instead we repeat the run with the suspect's id in the scenario's
 //! `fail_on_suspects`. That run fails at the suspect, so `replay`, `shrink` and `keep` treat it like any other saved failure.
 
+use super::known_runs::listed_id;
 use super::{Source, Summary, catch_panic};
 use crate::base::property::Property;
 use crate::base::safe_text::{path_argument, portable_path};
@@ -33,10 +34,11 @@ impl Summary {
     /// Marks the suspects that are listed as known causes. Their ids leave that list, which would say that they did not appear.
     pub(crate) fn mark_known_suspects(&mut self) {
         for suspect in &mut self.reached.internal_mut().suspects.ranked {
-            let Some(cause) = self.known_causes.get(&suspect.id) else { continue };
+            let Some(id) = listed_id(&self.known_causes, &suspect.id, &[]) else { continue };
+            let cause = &self.known_causes[&id];
             suspect.known = Some(cause.reason.clone());
             if cause.runs == 0 {
-                self.known_causes.remove(&suspect.id);
+                self.known_causes.remove(&id);
             }
         }
     }

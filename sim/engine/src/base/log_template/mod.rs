@@ -13,6 +13,7 @@ mod telling_words;
 
 pub use level::Level;
 pub(crate) use masks::SOURCE_EXTENSIONS;
+pub(crate) use telling_words::{is_non_latin, with_non_latin_words};
 
 use super::short_text::{printable, without_colors};
 use fields::Fields;

@@ -145,6 +145,7 @@ impl FormerFailure {
             || self.property != Property::NoPanic && former.rule != violation.named_rule()
             || former.templates.0 != current.templates.0
             || former.signature != current.signature
+            || former.kind_of_fact != current.kind_of_fact
             || former.role != current.role
             || former.disk_fault != current.disk_fault
     }

@@ -1,5 +1,6 @@
 //! Facts agree: all nodes state the same value for a key, for the whole run.
 
+use crate::base::log_template::{Masks, is_non_latin, with_non_latin_words};
 use crate::base::property::{About, Evidence, Property, Quoted, Violation};
 use crate::base::short_text::printable;
 use crate::base::time::Time;
@@ -106,18 +107,33 @@ impl Disagreement {
             earlier.text(&self.key)
         )
         .about(&[&Quoted(&later.text(&self.key)), &earlier.node, &Quoted(&earlier.text(&self.key))]);
-        let evidence = Evidence { kind_of_fact: Some(kind_of_fact(&self.key)), ..Evidence::default() };
-        violation(Property::FACTS_AGREE, later.node, detail).with_evidence(evidence)
+        let violation = violation(Property::FACTS_AGREE, later.node, detail);
+        let [current, released] = [Masks::Current, Masks::Released].map(|masks| {
+            let kind_of_fact = Some(kind_of_fact(&self.key, masks));
+            violation.clone().with_evidence(Evidence { kind_of_fact, ..Evidence::default() })
+        });
+        if current == released { current } else { current.formerly(released) }
     }
 }
 
 /// What the keys of one kind have in common: `the leader of term #`. Numbers, quoted words and single letters tell the facts of a
 /// kind apart.
-pub(crate) fn kind_of_fact(key: &str) -> String {
+pub(crate) fn kind_of_fact(key: &str, masks: Masks) -> String {
     let key = printable(key, LENGTH_MAX);
     let is_fixed =
         |word: &str| 1 < word.len() && !word.contains(|c: char| c.is_ascii_digit() || "\"'`".contains(c));
-    let mut words = Vec::from_iter(key.split(' ').map(|word| if is_fixed(word) { word } else { "#" }));
+    let masked = |word: &str| {
+        if is_fixed(word) {
+            word.to_owned()
+        } else if masks == Masks::Current && word.contains(is_non_latin) {
+            // In a language without spaces, the whole key is one word.
+            let unquoted = word.split(['"', '\'', '`']).step_by(2).map(with_non_latin_words);
+            Vec::from_iter(unquoted).join("#")
+        } else {
+            "#".to_owned()
+        }
+    };
+    let mut words = Vec::from_iter(key.split(' ').map(masked));
     words.dedup();
     words.join(" ")
 }
@@ -130,6 +146,8 @@ mod tests {
     fn the_kind_of_a_fact_is_its_key_without_what_varies() {
         for (key, kind) in [
             ("the leader of term 7", "the leader of term #"),
+            ("第7任期的领导者", "第#任期的领导者"),
+            ("the cart of '张三'", "the cart of #"),
             ("applyCh index 12", "applyCh index #"),
             (r#"the owner of "my lock" in epoch 3"#, "the owner of # in epoch #"),
             ("version 4 of b", "version # of #"),

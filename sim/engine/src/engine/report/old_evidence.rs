@@ -2,6 +2,7 @@
 //! 0.1.4. The words here are those of these releases, and never change.
 
 use super::{FoundViolation, WithEvidence, with_evidence};
+use crate::base::log_template::Masks;
 use crate::base::property::{DiskFault, Evidence, Property, Quoted, Subjects, Violation, reported};
 use crate::base::workloads::{Kind, KindExt};
 use crate::checking::kind_of_fact;
@@ -58,7 +59,7 @@ pub fn evidence_in_old_text(found: &FoundViolation) -> Evidence {
     );
     if found.property == Property::FACTS_AGREE {
         let statement = text.split_once(" stated that ").map_or("", |(_, statement)| statement);
-        evidence.kind_of_fact = statement.split(" is ").next().map(kind_of_fact);
+        evidence.kind_of_fact = statement.split(" is ").next().map(|key| kind_of_fact(key, Masks::Released));
     } else if found.property == Property::Linearizability || Kind::of(found.property).is_some() {
         evidence.never_written = text.contains("no operation that began before its end leads to this answer");
         evidence.disk_fault =
