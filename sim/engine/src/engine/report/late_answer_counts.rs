@@ -29,7 +29,8 @@ impl LateAnswerCounts {
                 "{} too late to be judged, after the client had given up",
                 counted(self.others, "answer arrived", "answers arrived")
             ),
-            remedy: "Such an operation counts as one that may or may not have happened. Set `client_timeout` to let clients wait longer."
+            remedy: "Such an operation counts as one that may or may not have happened. To let clients wait longer, set `client_timeout` in \
+                     a system file, or raise the timeouts of a scenario's `workload`."
                 .into(),
         });
         let reads = (0 < self.reads).then(|| Gap {
