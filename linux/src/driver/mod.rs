@@ -12,6 +12,7 @@ mod test_commands;
 mod assertions;
 mod forbidden_lines;
 mod new_lines;
+mod excerpts;
 mod sdk_messages;
 mod certificates;
 mod answer;
@@ -28,6 +29,7 @@ use crate::kernel::Kernel;
 use crate::machine::OPERATOR;
 use crate::simulator::protocol::{Request, Start};
 use crate::time::clock::SECOND;
+use excerpts::Excerpts;
 use forbidden_lines::ForbiddenLines;
 use line_client::LineClient;
 use new_lines::NewLines;
@@ -48,6 +50,7 @@ pub(crate) struct Driver {
     forbidden_lines: RefCell<ForbiddenLines>,
     /// `None` on a host that is no node.
     new_lines: RefCell<Option<NewLines>>,
+    excerpts: RefCell<Excerpts>,
     sdk_messages: RefCell<sdk_messages::SdkMessages>,
 }
 
@@ -167,6 +170,7 @@ impl Hooks for Driver {
         self.forbidden_lines.borrow_mut().on_print(kernel, stream, bytes);
         if let Some(lines) = &mut *self.new_lines.borrow_mut() {
             lines.on_write(kernel, stream, None, bytes);
+            self.excerpts.borrow_mut().on_write(kernel, stream, bytes);
         }
         certificates::on_logged(kernel, bytes);
     }
@@ -183,6 +187,7 @@ impl Hooks for Driver {
             forbidden_lines.on_log_write(kernel, file, &path, bytes);
             if let Some(lines) = &mut *self.new_lines.borrow_mut() {
                 lines.on_write(kernel, file, Some(&path), bytes);
+                self.excerpts.borrow_mut().on_write(kernel, file, bytes);
             }
             certificates::on_logged(kernel, bytes);
         }

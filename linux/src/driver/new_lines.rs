@@ -1,39 +1,60 @@
 //! Reports the lines of a node's log whose shapes are new. A run that is not recorded sends no others.
+//!
+//! Lines with random words always have a new shape, so there are caps. Errors have caps of their own, which a flood of ordinary lines
+//! cannot use up, and the simulator is told when a cap drops a line.
 
 use crate::kernel::Kernel;
-use seaworthy_protocol::log_lines::{NewLine, Shape};
+use seaworthy_protocol::log_lines::{LineClass, NewLine, Shape};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The rest of a longer line is dropped.
 const LONGEST_LINE: usize = 4 << 10;
-/// Of one start.
+/// For each class of lines, in one start of the node.
 const MOST_LINES: usize = 4_096;
-/// A line with a random word always has a new shape, but the same punctuation. It must leave room for the others.
-const MOST_PER_PUNCTUATION: usize = 128;
+/// Once a family has this many shapes, a line must have an unusual word to be reported.
+const MOST_PER_FAMILY: usize = 128;
+/// If one position in a family has had this many different words, it holds data, and no word there is unusual.
+const MOST_PER_POSITION: usize = 64;
 
 #[derive(Default)]
 pub(super) struct NewLines {
     /// By the id of a file or an output stream.
     open_lines: BTreeMap<u64, Vec<u8>>,
-    /// The words of the shapes, by their punctuation.
-    shapes: BTreeMap<u64, BTreeSet<u64>>,
-    reported: usize,
+    /// The shapes that were reported.
+    shapes: BTreeSet<Shape>,
+    families: BTreeMap<(LineClass, u64), Family>,
+    reported: BTreeMap<LineClass, usize>,
+    /// The classes of which a cap has dropped a line.
+    dropped: BTreeSet<LineClass>,
     /// The file or stream of the last line, if that was reported.
     last_source: Option<u64>,
+}
+
+/// The lines of one class that have the same punctuation.
+#[derive(Default)]
+struct Family {
+    shapes: usize,
+    /// The hashes of the words that have appeared at each position.
+    words: Vec<BTreeSet<u64>>,
 }
 
 impl NewLines {
     /// `file` is the path of a log file.
     pub(super) fn on_write(&mut self, kernel: &mut Kernel, source: u64, file: Option<&[u8]>, bytes: &[u8]) {
+        let dropped_before = self.dropped.len();
         for text in self.add(source, bytes) {
             let file = file.map(|path| String::from_utf8_lossy(path).into_owned());
             kernel.output.push_uncounted("new_lines", &NewLine { text, file });
         }
+        if dropped_before < self.dropped.len() {
+            self.dropped.iter().for_each(|class| kernel.output.push_uncounted("dropped_lines", class));
+        }
     }
 
     fn add(&mut self, source: u64, mut bytes: &[u8]) -> Vec<String> {
-        let (mut line, mut new) = (self.open_lines.remove(&source).unwrap_or_default(), Vec::new());
-        while !bytes.is_empty() && self.reported < MOST_LINES {
+        let mut line = self.open_lines.remove(&source).unwrap_or_default();
+        let mut new = Vec::new();
+        while !bytes.is_empty() {
             let end = memchr::memchr(b'\n', bytes);
             line.extend_from_slice(&bytes[..end.unwrap_or(bytes.len()).min(LONGEST_LINE - line.len())]);
             let Some(end) = end else {
@@ -48,17 +69,43 @@ impl NewLines {
     }
 
     fn end_line(&mut self, source: u64, line: &[u8]) -> Option<String> {
-        // Only the place below it tells a function in a stack of Go from a message.
+        // Only the place below it tells a function in a Go stack from a message.
         let continues = self.last_source.take() == Some(source) && line.starts_with(b"\t");
         // A file with the name of a log may hold a database.
         if line.is_empty() || line.iter().any(|byte| byte.is_ascii_control() && !b"\t\r\x1b".contains(byte)) {
             return None;
         }
-        let Shape { punctuation, words } = Shape::of(line);
-        let known = self.shapes.entry(punctuation).or_default();
-        (known.len() < MOST_PER_PUNCTUATION && known.insert(words) || continues).then(|| {
-            (self.reported, self.last_source) = (self.reported + 1, Some(source));
-            String::from_utf8_lossy(line).into_owned()
-        })
+        let shape = Shape::of(line);
+        if !continues && self.shapes.contains(&shape) {
+            return None;
+        }
+        let class = LineClass::of(line);
+        let reported = self.reported.entry(class).or_default();
+        let has_room = *reported < MOST_LINES
+            && (continues || self.families.entry((class, shape.punctuation)).or_default().admits(line));
+        if !has_room {
+            self.dropped.insert(class);
+            return None;
+        }
+        *reported += 1;
+        self.shapes.insert(shape);
+        self.last_source = Some(source);
+        Some(String::from_utf8_lossy(line).into_owned())
+    }
+}
+
+impl Family {
+    /// Decides whether to report a line with a new shape.
+    fn admits(&mut self, line: &[u8]) -> bool {
+        let mut has_unusual_word = false;
+        for (position, word) in Shape::of_each_word(line).enumerate() {
+            if self.words.len() == position {
+                self.words.push(BTreeSet::new());
+            }
+            let known = &mut self.words[position];
+            has_unusual_word |= known.len() < MOST_PER_POSITION && known.insert(word);
+        }
+        self.shapes += 1;
+        self.shapes <= MOST_PER_FAMILY || has_unusual_word
     }
 }

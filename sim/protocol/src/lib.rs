@@ -18,5 +18,6 @@ pub mod inputs;
 pub mod inspection;
 pub mod blocks;
 pub mod log_lines;
+pub mod mistakes;
 pub mod stalls;
 pub mod test_commands;

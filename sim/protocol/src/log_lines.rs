@@ -1,5 +1,6 @@
 //! The lines of a node's log that its host reports in every run, so that a sweep can tell which are rare.
 
+use crate::mistakes::contains_phrase;
 use serde::{Deserialize, Serialize};
 
 /// A short number after one of these says which error it is.
@@ -27,10 +28,47 @@ pub struct Shape {
     pub words: u64,
 }
 
+/// Hosts cap the lines of each class separately, so that ordinary lines never crowd out an error.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum LineClass {
+    /// The line may be an error. The simulator decides its real severity.
+    PossibleError,
+    /// Any other line.
+    Ordinary,
+}
+
+impl LineClass {
+    /// A quick guess, which prefers [`Self::PossibleError`] when in doubt.
+    pub fn of(line: &[u8]) -> Self {
+        const PARTS: [&[u8; 3]; 9] = [b"err", b"fat", b"ftl", b"pan", b"cri", b"sev", b"fai", b"exc", b"eme"];
+        let begins_alarm = |word: &[u8]| {
+            // The `m` ends the code of a color.
+            let word = word.strip_prefix(b"m").unwrap_or(word);
+            word.first_chunk::<3>()
+                .is_some_and(|start| PARTS.iter().any(|part| start.eq_ignore_ascii_case(*part)))
+        };
+        // klog begins with the initial of the level, and pino uses the numbers 50 and 60.
+        let has_coded_level = matches!(line, [b'E' | b'F', b'0'..=b'9', ..])
+            || line.array_windows().any(|part| [b"vel\":50", b"vel\":60"].contains(&part));
+        let mut words = line.split(|byte| !byte.is_ascii_alphabetic());
+        if has_coded_level || words.any(begins_alarm) || contains_phrase(line) {
+            Self::PossibleError
+        } else {
+            Self::Ordinary
+        }
+    }
+}
+
 impl Shape {
+    /// A hash for each word of a line. All words with a digit have the same hash.
+    pub fn of_each_word(line: &[u8]) -> impl Iterator<Item = u64> {
+        let words = line.split(|byte| !is_in_word(byte)).filter(|word| !word.is_empty());
+        words.map(|word| with_bytes(0, if word.iter().any(u8::is_ascii_digit) { b"#" } else { word }))
+    }
+
     /// That of a line without its line break.
     pub fn of(line: &[u8]) -> Self {
-        let is_in_word = |byte: &u8| byte.is_ascii_alphanumeric() || *byte == b'_' || !byte.is_ascii();
         let (mut shape, mut previous) = (Self { punctuation: 0, words: 0 }, &line[..0]);
         // A language without spaces puts numbers right between its words.
         let kind = |byte: &u8| (is_in_word(byte), byte.is_ascii());
@@ -46,6 +84,10 @@ impl Shape {
         }
         shape
     }
+}
+
+fn is_in_word(byte: &u8) -> bool {
+    byte.is_ascii_alphanumeric() || *byte == b'_' || !byte.is_ascii()
 }
 
 fn may_name_code(word: &[u8]) -> bool {

@@ -1,6 +1,6 @@
 //! The **features** of a run: what its programs have shown, each with its first appearance. Collecting them changes no run.
 
-use super::printed::Weight;
+use super::printed::{Weight, mistakes};
 use super::printed_cause::messages;
 use crate::base::time::Time;
 use crate::interface::replica::StepFeatures;
@@ -76,7 +76,7 @@ impl RunFeatures {
         Self { fills_after_fault: collected == CollectedFeatures::AlsoAfterFault, ..Self::default() }
     }
 
-    pub(crate) fn add(&mut self, StepFeatures { lines, blocks }: StepFeatures, appearance: Appearance) {
+    pub(crate) fn add(&mut self, StepFeatures { lines, blocks, .. }: StepFeatures, appearance: Appearance) {
         for report in blocks {
             match report {
                 BlockReport::Started(name, kind) => drop(self.programs.insert((name, kind))),
@@ -94,6 +94,7 @@ impl RunFeatures {
         let is_new = |text: &str| self.shapes.insert((Shape::of(text.as_bytes()), is_noted));
         for (position, text, weight) in messages(&texts, is_new) {
             let severity = match weight {
+                _ if !mistakes(&texts[position..=position]).is_empty() => Severity::Error,
                 Weight::Error => Severity::Error,
                 Weight::Warning => Severity::Warning,
                 Weight::Unknown | Weight::Routine => Severity::Info,

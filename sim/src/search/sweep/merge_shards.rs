@@ -40,7 +40,7 @@ pub fn merge(results: &[(String, ShardResult)]) -> Result<(&Plan, Summary), Vec<
         whole.failures[first..].sort_shared_by_key(|failure| batch.order(failure.seed));
     }
     whole.checks = Checks::merged(shards.iter().map(|result| result.summary.checks.as_ref()));
-    whole.features = SweepFeatures::merged(shards.iter().map(|result| result.summary.features.as_ref()));
+    whole.set_features(SweepFeatures::merged(shards.iter().map(|result| result.summary.features.as_ref())));
     let mut slowest = Duration::ZERO;
     for ShardResult { summary, .. } in shards {
         whole.planned = whole.planned.saturating_add(summary.planned);

@@ -64,3 +64,31 @@ fn merged_shards_have_those_of_the_whole_sweep_with_any_number_of_jobs() {
         format!("for k in 2 1; do {sweep} --jobs 1 --shard $k/2; done | seaworthy merge - --format json");
     assert_eq!(lines(&shards), whole);
 }
+
+#[test]
+fn a_flood_of_lines_hides_no_error_and_is_reported() {
+    require!(linux_host);
+    let directory = system(
+        r#"start = '''
+[ -e /data/started ] || { touch /data/started; sleep 999; }
+seq -f 'INFO replays key k%07g' 5000 | tr 0-9 a-j
+seq -f 'ERROR skips key k%07g' 200 | tr 0-9 a-j
+echo 'ERROR index is stale'; echo 'WARN disk is slow'; echo 'INFO skipped: KeyError(7)'
+'''"#,
+    );
+    let events = r#"{"at": "300ms", "do": {"kill": [1]}}, {"at": "400ms", "do": {"restart": 1}}"#;
+    write_scenario(&directory, &format!(r#""timeline": [{events}]"#));
+    let sweep = json(&directory.run("sweep x.json --seeds 1 --format json").expect(0, "").stdout);
+    let lines = sweep["lines_under_faults"].as_array().unwrap();
+    assert_eq!(
+        Vec::from_iter(lines.iter().map(|line| line["template"].as_str().unwrap())),
+        [
+            "INFO skipped: KeyError(7)",
+            "ERROR index is stale",
+            "ERROR skips key #",
+            "WARN disk is slow",
+            "INFO replays key #"
+        ]
+    );
+    directory.run("sweep x.json --seeds 1").expect(0, "some log lines, including errors, were not compared");
+}

@@ -23,6 +23,7 @@ mod cause_ids;
 mod limits;
 mod little_tested;
 mod log_lines;
+mod logged_mistakes;
 mod suites;
 mod suite_verdicts;
 mod late_answers;

@@ -356,6 +356,8 @@ rules! {
         "A node that ends after a disk fault has met that fault, and ends soon after it.";
     NO_FAILED_CHILD = NoPanic, "no_panic.child",
         "No process of a running node crashes, and none panics without SIGTERM or a disk fault.";
+    NO_SURVIVED_CRASH = NoPanic, "no_panic.survived_crash",
+        "No program logs a crash such as a nil dereference, even if it recovers and keeps running.";
     NO_DEADLOCK = NoPanic, "no_panic.deadlock",
         "Something can always wake a program that tests itself.";
 }

@@ -14,6 +14,7 @@ mod faults_in_force;
 mod grading;
 mod stuck_nodes;
 mod exits;
+mod logged_mistakes;
 mod early_answers;
 mod suspects;
 mod failed_stops;
@@ -36,6 +37,7 @@ mod verdict;
 use early_answers::EarlyAnswers;
 pub(crate) use excuses::LastRequests;
 pub(crate) use exits::Exit;
+pub(crate) use logged_mistakes::Moment;
 pub(crate) use services::ServiceChecks;
 pub use setup::patience;
 pub(crate) use situation::Situation;
@@ -62,6 +64,7 @@ use custom_properties::CustomProperties;
 use exits::Exits;
 use expectations::Expectations;
 use grading::Grading;
+use logged_mistakes::LoggedMistakes;
 use scenario_use::ScenarioUse;
 use seaworthy_core::Application;
 use seaworthy_core::config::Config;
@@ -94,6 +97,7 @@ pub(crate) struct Judge<R: Replica> {
     /// Whether a client has begun an operation.
     was_asked: bool,
     exits: Exits,
+    logged_mistakes: LoggedMistakes,
     suspects: Suspects,
     failures: SortedMap<NodeId, Failures>,
     /// The services that have ended with 0 after a fault, and were down at the end.
@@ -143,6 +147,7 @@ impl<R: Replica> Judge<R> {
             last_completions: SortedMap::new(),
             was_asked: false,
             exits: Exits::default(),
+            logged_mistakes: LoggedMistakes::default(),
             suspects: Suspects::default(),
             failures: SortedMap::new(),
             doubted_ends: Vec::new(),

@@ -1,6 +1,9 @@
 //! Go's panics and stacks. Each frame takes two lines: the function, and below it the place, indented with a tab.
 
+use super::mistake::Site;
 use super::panic::{Form, Panic};
+use super::stack::{is_in_package, place_in};
+use seaworthy_protocol::mistakes::contains_phrase;
 
 /// Parts of the messages with which the runtime reports a mistake.
 pub(super) const CRASHES: [&str; 13] = [
@@ -21,6 +24,18 @@ pub(super) const CRASHES: [&str; 13] = [
 
 /// Standard packages that panic on behalf of their callers. We go by the package, because a user may also have a `src/log` folder.
 const LIBRARY_PACKAGES: [&str; 7] = ["runtime", "internal", "log", "sync", "time", "reflect", "sort"];
+
+/// The most lines between a message and the first place of its stack.
+const HEADER_LINES_MAX: usize = 4;
+
+/// The file, relative to the standard library's folder, that appears in the stack of every recovered panic.
+const PANIC_FILE: &str = "runtime/panic.go:";
+
+struct Frame<'a> {
+    /// Empty if the stack has another layout than the runtime's, as Gin's has.
+    function: &'a str,
+    place: &'a str,
+}
 
 pub(super) fn panic<'a>(first: &'a str, rest: &'a [&'a str]) -> Option<Panic<'a>> {
     let is_panic = first.starts_with("panic: ") || first.starts_with("fatal error: ");
@@ -70,4 +85,100 @@ pub(super) fn is_library_call(call: &str) -> bool {
     let call = call.trim_start().trim_start_matches("created by ");
     let package = call.split_once('/').or(call.split_once('.'));
     package.is_some_and(|(package, _)| LIBRARY_PACKAGES.contains(&package))
+}
+
+/// The first of these lines and the stack below it, or nothing if no stack follows.
+pub(super) fn stack_below<'a, 'b>(lines: &'b [&'a str]) -> &'b [&'a str] {
+    let mut end = 0;
+    for (at, line) in lines.iter().enumerate().skip(1) {
+        let allowed_gap = if end == 0 { HEADER_LINES_MAX } else { 0 };
+        if starts_with_place(line.trim_start()) {
+            end = at + 1;
+        } else if end + allowed_gap < at || contains_phrase(line.as_bytes()) {
+            break;
+        }
+    }
+    &lines[..end]
+}
+
+/// The stack with which these lines end, if any.
+pub(super) fn stack_above<'a, 'b>(lines: &'b [&'a str]) -> &'b [&'a str] {
+    let frames = lines.rchunks_exact(2).take_while(|frame| is_place(frame[1])).count();
+    &lines[lines.len() - 2 * frames..]
+}
+
+/// Where the panic with this stack began. `None` if it is no stack of a panic, because it then shows only who logged the error.
+pub(super) fn site(lines: &[&str]) -> Option<Site> {
+    let places = (0..lines.len()).filter(|at| starts_with_place(lines[*at].trim_start()));
+    let frames = Vec::from_iter(places.map(|at| Frame {
+        function: if 0 < at && is_place(lines[at]) { lines[at - 1] } else { "" },
+        place: lines[at].trim_start(),
+    }));
+    // The frames above the panic belong to the handler that recovered from it. The runtime hides them when it ends a program.
+    let panic_frame = frames.iter().rposition(|frame| frame.place.contains(PANIC_FILE));
+    let is_printed_by_runtime = lines.first().is_some_and(|first| panic(first, &[]).is_some());
+    let start = panic_frame.or(is_printed_by_runtime.then_some(0))?;
+    let library = frames.get(start)?.place.split_once(PANIC_FILE).map_or("", |(folder, _)| folder);
+    let is_standard = |frame: &Frame<'_>| {
+        !library.is_empty() && frame.place.starts_with(library)
+            || is_library_call(frame.function)
+            || frame.place.contains(PANIC_FILE)
+    };
+    let frames = &frames[start..];
+    let own = frames.iter().position(|frame| !is_standard(frame) && !is_in_package(frame.place));
+    let frames = &frames[own.or_else(|| frames.iter().position(|frame| !is_standard(frame))).unwrap_or(0)..];
+    let place = place_in(frames[0].place)?;
+    let stack = Vec::from_iter(
+        frames.iter().flat_map(|frame| [frame.function, frame.place]).filter(|it| !it.is_empty()),
+    );
+    Some(Site::new(place.clone(), origin(frames, place), &stack))
+}
+
+/// The function of the first frame, and the offset of the instruction. Unlike a line number, the offset survives edits to other
+/// functions. An inlined call has none, so the offset in its caller counts.
+fn origin(frames: &[Frame<'_>], place: String) -> String {
+    let function = frames[0].function;
+    let name =
+        function.strip_suffix(')').and_then(|call| call.rsplit_once('(')).map_or(function, |(name, _)| name);
+    let offset = frames.iter().find_map(|frame| frame.place.split(' ').find(|word| word.starts_with("+0x")));
+    match offset {
+        Some(offset) if !name.is_empty() => format!("{name}{offset}"),
+        _ => format!("{name} {place}").trim_start().to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::engine::printed::samples::Samples;
+
+    const SAMPLES: Samples = Samples(include_str!("samples/go.txt"));
+
+    #[test]
+    fn the_last_panic_has_its_message_and_its_place() {
+        for (sample, expected) in [
+            ("nil", "panic: runtime error: invalid memory address or nil pointer dereference at main.go:12"),
+            ("panic", "panic: bad entry 7 at main.go:24"),
+            ("fatal", "no space left on device"),
+        ] {
+            assert_eq!(SAMPLES.last_panic(sample), expected, "{sample}");
+        }
+    }
+
+    #[test]
+    fn a_mistake_has_the_site_at_which_it_began() {
+        for (sample, expected) in [
+            (
+                "nil",
+                "runtime error: invalid memory address or nil pointer dereference at main.(*store).size+0x9e",
+            ),
+            (
+                "recovered",
+                "runtime error: invalid memory address or nil pointer dereference at main.(*store).size+0x12",
+            ),
+            ("logfmt", "assignment to entry in nil map at main.(*store).put+0x42"),
+            ("panic", ""),
+        ] {
+            assert_eq!(SAMPLES.mistakes(sample), expected, "{sample}");
+        }
+    }
 }

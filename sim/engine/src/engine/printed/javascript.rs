@@ -3,9 +3,6 @@
 use super::panic::{Form, Panic};
 use super::stack::is_at_frame;
 
-/// The errors that stand for a mistake.
-pub(super) const MISTAKES: [&str; 3] = ["TypeError", "ReferenceError", "RangeError"];
-
 /// The messages with which `fetch` reports a failed connection. Its standard requires the `TypeError`.
 pub(super) const FAILED_FETCHES: [&str; 3] =
     ["TypeError: fetch failed", "TypeError: terminated", "TypeError: Failed to fetch"];
@@ -37,6 +34,57 @@ pub(super) fn is_cause(line: &str) -> bool {
     line.trim_start().starts_with("[cause]: ")
 }
 
+/// Whether the members of an `AggregateError` are listed below this line.
+pub(super) fn begins_members(line: &str) -> bool {
+    line.starts_with("[errors]: [") || line.starts_with("errors: [")
+}
+
+/// The message of the error that begins on this line of such a list. An error without a stack is in brackets.
+pub(super) fn member(line: &str) -> Option<&str> {
+    let message = line.strip_prefix('[').map_or(line, |inner| inner.trim_end_matches([']', ',']));
+    message.split([':', ' ']).next()?.ends_with("Error").then_some(message)
+}
+
+/// Whether a log line mentions one of [`FAILED_FETCHES`], perhaps with the type and the message in separate fields.
+pub(super) fn reports_failed_fetch(line: &str) -> bool {
+    FAILED_FETCHES
+        .iter()
+        .filter_map(|error| error.split_once(": "))
+        .any(|(name, message)| line.contains(name) && line.contains(message))
+}
+
 pub(super) fn closes_object(line: &str) -> bool {
     line.starts_with(['}', ']'])
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::engine::printed::samples::Samples;
+
+    const SAMPLES: Samples = Samples(include_str!("samples/javascript.txt"));
+
+    #[test]
+    fn the_last_panic_has_its_message_and_its_place() {
+        for (sample, expected) in [
+            ("plain", "TypeError: Cannot read properties of undefined (reading 'price') at app.js:1"),
+            ("cause", "Error: cannot load at app.js:5"),
+        ] {
+            assert_eq!(SAMPLES.last_panic(sample), expected, "{sample}");
+        }
+    }
+
+    #[test]
+    fn a_mistake_has_the_site_at_which_it_began() {
+        for (sample, expected) in [
+            ("plain", "TypeError at price in app.js"),
+            ("cause", "TypeError at price in app.js"),
+            ("aggregate", "TypeError at price in app.js"),
+            ("any", "TypeError at price in app.js"),
+            ("logged", "TypeError at price in app.js"),
+            ("json", "TypeError at price in app.js"),
+            ("wrapped", ""),
+        ] {
+            assert_eq!(SAMPLES.mistakes(sample), expected, "{sample}");
+        }
+    }
 }

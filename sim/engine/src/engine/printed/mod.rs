@@ -2,8 +2,9 @@
 //! what a stack frame or an exception looks like.
 //!
 //! A log is a series of [`Record`]s: a line together with its stack and its causes. A [`Panic`] is a record in the form that a
-//! language runtime prints. Everything that is specific to one language lives in that language's file, next to samples of its real
-//! output.
+//! language runtime prints, an [`Exception`] also has the exceptions that it wraps, and a [`Mistake`] is a crash or an exception that
+//! points to a bug, wherever it appears in a log. Everything that is specific to one language lives in that language's file, and
+//! `samples` holds the real output that the tests use.
 //!
 //! Users commit ids that are made from these results, so a change to how existing output is parsed needs an upgrade step.
 #![cfg_attr(not(feature = "process"), allow(dead_code))]
@@ -11,16 +12,26 @@
 mod record;
 mod panic;
 mod test_tally;
+mod exception;
+mod mistake;
+mod quotes;
 pub(crate) mod stack;
 pub(crate) mod vocabulary;
 pub(crate) mod python;
+mod traceback;
 pub(crate) mod go;
 pub(crate) mod rust;
 pub(crate) mod jvm;
 pub(crate) mod javascript;
 pub(crate) mod native;
 
+pub(crate) use exception::Exception;
+pub(crate) use mistake::{Mistake, mistakes};
 pub(crate) use panic::{Form, Panic, is_crash, panics};
 pub(crate) use record::{Record, Weight, begins_record, causes_in, grouped};
 pub use record::{is_alarm, without_stacks};
 pub(crate) use test_tally::TestTally;
+pub(crate) use traceback::without_ignored_exceptions;
+
+#[cfg(test)]
+mod samples;

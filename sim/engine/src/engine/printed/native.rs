@@ -1,5 +1,6 @@
 //! What C and C++ programs print when they fail: failed assertions, the C library's complaints, and sanitizer findings.
 
+use super::mistake::Site;
 use super::panic::{Form, Panic, is_crash};
 use super::stack::place_in;
 
@@ -46,4 +47,43 @@ pub(crate) fn announces_abort(line: &str) -> bool {
 
 pub(super) fn is_first_frame(line: &str) -> bool {
     line.trim_start().starts_with("#0 ")
+}
+
+/// The site of the sanitizer finding that begins at `offset` in the first of these lines.
+pub(super) fn site(lines: &[&str], offset: usize) -> Option<Site> {
+    let (first, rest) = lines.split_first()?;
+    // UndefinedBehaviorSanitizer begins with the file, the line and the column.
+    let prefix =
+        first[..offset].strip_suffix(": ").filter(|it| !it.contains(' ') && it.matches(':').count() == 2);
+    let place = prefix.and_then(place_in).or_else(|| sanitizer_finding(first, rest)?.place)?;
+    Some(Site::new(place.clone(), place, &[]))
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::engine::printed::samples::Samples;
+
+    const SAMPLES: Samples = Samples(include_str!("samples/native.txt"));
+
+    #[test]
+    fn the_last_panic_has_its_message_and_its_place() {
+        for (sample, expected) in [
+            ("assert", "Assertion `arguments[1][0] != 'a'' failed. at a.c:5"),
+            ("asan", "AddressSanitizer: attempting double-free at a.c:8"),
+        ] {
+            assert_eq!(SAMPLES.last_panic(sample), expected, "{sample}");
+        }
+    }
+
+    #[test]
+    fn a_mistake_has_the_site_at_which_it_began() {
+        for (sample, expected) in [
+            ("free", "free(): double free"),
+            ("asan", "ERROR: AddressSanitizer:  at a.c:8"),
+            ("ubsan", "runtime error: signed integer overflow:  at a.c:6"),
+            ("assert", ""),
+        ] {
+            assert_eq!(SAMPLES.mistakes(sample), expected, "{sample}");
+        }
+    }
 }

@@ -1,5 +1,6 @@
 //! A panic or an exception, in the form that its runtime prints.
 
+use super::exception::mistake_name;
 use super::stack::{is_indented, place_in_stack};
 use super::{go, javascript, jvm, native, python, rust};
 
@@ -41,10 +42,7 @@ pub(crate) fn panics<'a>(lines: &'a [&'a str]) -> impl Iterator<Item = Panic<'a>
 /// Whether a panic with this first line is a [crash](seaworthy_protocol::process_end::EndKind::Crash).
 pub(crate) fn is_crash(message: &str) -> bool {
     let mut parts = go::CRASHES.iter().chain(&rust::CRASHES).chain(&native::CRASHES);
-    let name = message.split([':', ' ']).next().and_then(|name| name.rsplit('.').next());
-    let mut names = python::MISTAKES.iter().chain(&jvm::MISTAKES).chain(&javascript::MISTAKES);
-    parts.any(|part| message.contains(part))
-        || names.any(|known| Some(*known) == name) && !javascript::FAILED_FETCHES.contains(&message)
+    parts.any(|part| message.contains(part)) || mistake_name(message).is_some()
 }
 
 impl<'a> Panic<'a> {

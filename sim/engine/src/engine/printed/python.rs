@@ -4,20 +4,10 @@ use super::panic::{Form, Panic};
 
 pub(crate) const TRACEBACK: &str = "Traceback (most recent call last):";
 
+const GROUP_TRACEBACK: &str = "Exception Group Traceback";
+
 /// Part of the path of every file in the standard library.
 pub(super) const STANDARD_LIBRARY: &str = "/lib/python3";
-
-/// The exceptions that stand for a mistake.
-pub(super) const MISTAKES: [&str; 8] = [
-    "AttributeError",
-    "TypeError",
-    "NameError",
-    "UnboundLocalError",
-    "IndexError",
-    "KeyError",
-    "ZeroDivisionError",
-    "RecursionError",
-];
 
 pub(super) fn panic<'a>(first: &'a str, rest: &'a [&'a str]) -> Option<Panic<'a>> {
     if first != TRACEBACK {
@@ -36,9 +26,41 @@ pub(super) fn links_cause(line: &str) -> bool {
     line.starts_with("The above exception was the direct cause")
 }
 
-/// Whether a frame is the outermost one of a program. The stack of a caught exception begins at its handler instead.
-pub(crate) fn is_outermost(frame: &str) -> bool {
-    frame.ends_with("in <module>") || frame.ends_with("in _run_module_as_main")
+/// Whether the exception above this line was being handled when the next one was raised.
+pub(super) fn links_context(line: &str) -> bool {
+    line.starts_with("During handling of the above exception")
+}
+
+/// Whether the interpreter printed the last traceback in these writes, which has this stack. The stack of a caught exception begins at
+/// its handler, and `logging` writes it together with a message.
+pub(crate) fn is_uncaught(stack: &[&str], writes: &[String]) -> bool {
+    let is_outermost =
+        |frame: &&str| frame.ends_with("in <module>") || frame.ends_with("in _run_module_as_main");
+    let is_bare = |write: &String| {
+        write.starts_with(TRACEBACK)
+            || write.trim_start_matches([' ', '+', '|']).starts_with(GROUP_TRACEBACK)
+            || write.starts_with(' ') && write.trim_start_matches([' ', '|']).starts_with(TRACEBACK)
+    };
+    stack.first().is_some_and(is_outermost)
+        && writes.iter().rfind(|write| write.contains(TRACEBACK)).is_some_and(is_bare)
+}
+
+/// Whether the next traceback comes from a destructor, an `atexit` callback or another place from which Python cannot raise it.
+pub(super) fn announces_ignored(line: &str) -> bool {
+    line.starts_with("Exception ignored ") || line.starts_with("Error in atexit.")
+}
+
+/// Whether the next traceback has ended a thread or a task, but not the program. Java puts the thread's name in quotes.
+pub(super) fn announces_background_failure(line: &str) -> bool {
+    line.strip_prefix("Exception in thread ").is_some_and(|name| !name.starts_with('"'))
+        || line.ends_with(" exception was never retrieved")
+}
+
+/// Whether this is one of the warnings that the interpreter prints while it cleans up.
+pub(super) fn is_shutdown_warning(line: &str) -> bool {
+    let parts =
+        ["RuntimeWarning: ", "ResourceWarning: ", "Task was destroyed but it is pending", "task: <Task "];
+    parts.iter().any(|part| line.contains(part))
 }
 
 /// The source text of the innermost frame in the program's own code, such as one of several `assert` statements.
@@ -55,4 +77,59 @@ pub(crate) fn message_position(lines: &[String]) -> Option<usize> {
     lines.first().filter(|first| *first == TRACEBACK)?;
     let last_frame = lines.iter().rposition(|line| line.starts_with("  File ")).unwrap_or(0);
     (last_frame..lines.len()).find(|position| !lines[*position].starts_with(' '))
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::engine::printed::samples::Samples;
+
+    const SAMPLES: Samples = Samples(include_str!("samples/python.txt"));
+
+    #[test]
+    fn the_last_panic_has_its_message_and_its_place() {
+        for (sample, expected) in
+            [("plain", "KeyError: 'price' at app.py:2"), ("cause", "RuntimeError: cannot load at app.py:10")]
+        {
+            assert_eq!(SAMPLES.last_panic(sample), expected, "{sample}");
+        }
+    }
+
+    #[test]
+    fn a_mistake_has_the_site_at_which_it_began() {
+        for (sample, expected) in [
+            ("plain", r#"KeyError at price in app.py | def price(): return {}["price"]"#),
+            ("cause", r#"KeyError at price in app.py | def price(): return {}["price"]"#),
+            ("logged", r#"KeyError at price in app.py | def price(): return {}["price"]"#),
+            ("json", r#"KeyError at price in app.py | def price(): return {}["price"]"#),
+            ("nested groups", r#"KeyError at price in app.py | def price(): return {}["price"]"#),
+            ("lost task", r#"KeyError; KeyError at price in app.py | def price(): return {}["price"]"#),
+            (
+                "group as cause",
+                r#"KeyError at bare in app.py | def bare(): raise ExceptionGroup("two", [ValueError(1), KeyError("a")])"#,
+            ),
+        ] {
+            assert_eq!(SAMPLES.mistakes(sample), expected, "{sample}");
+        }
+    }
+
+    #[test]
+    fn a_handled_mistake_and_a_wrapped_connection_error_are_no_mistakes() {
+        for (sample, expected) in [("context", ""), ("wrapped connection", ""), ("group of connections", "")]
+        {
+            assert_eq!(SAMPLES.mistakes(sample), expected, "{sample}");
+        }
+    }
+
+    #[test]
+    fn ignored_exceptions_are_cut_off_the_end() {
+        for (sample, expected) in [
+            ("destructor", "EOFError: the index is empty"),
+            ("thread", "ValueError: invalid literal for int() with base 10: 'x'"),
+            ("atexit", "no configuration"),
+            ("lost task", "KeyError: 'price'"),
+            ("plain", "KeyError: 'price'"),
+        ] {
+            assert_eq!(SAMPLES.last_relevant_line(sample), expected, "{sample}");
+        }
+    }
 }

@@ -1,5 +1,6 @@
 //! Rust's panics. The place comes first and the message below it. A backtrace follows only if the environment asks for one.
 
+use super::mistake::Site;
 use super::panic::{Form, Panic};
 use super::stack::{is_in_package, place_in};
 
@@ -81,4 +82,46 @@ pub(crate) fn functions<'a>(stack: &[&'a str]) -> Option<Vec<&'a str>> {
         (number.trim().parse::<u32>().is_ok() && !is_foreign).then_some(function)
     });
     Some(functions.collect())
+}
+
+/// The site that a line names, as the default panic hook or a logging hook prints it. Nothing but its line number tells a panic of
+/// the standard library from the others in its file.
+pub(super) fn site(line: &str) -> Option<Site> {
+    let (_, rest) = line.split_once("panicked at ").or(line.split_once("location"))?;
+    let mut words = rest.split(['=', ' ', '"', '\\']);
+    let place = words.find(|word| word.contains(".rs:")).and_then(place_in)?;
+    Some(Site::new(place.clone(), place, &[]))
+}
+
+/// Whether a message with this phrase begins with other words, as in `range end index 5 out of range for slice of length 3`.
+pub(super) fn may_follow_values(phrase: &str) -> bool {
+    ["out of range for", "does not match", "is not a char"].iter().any(|start| phrase.starts_with(start))
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::engine::printed::samples::Samples;
+
+    const SAMPLES: Samples = Samples(include_str!("samples/rust.txt"));
+
+    #[test]
+    fn the_last_panic_has_its_message_and_its_place() {
+        for (sample, expected) in [
+            ("backtrace", "called `Option::unwrap()` on a `None` value at main.rs:1"),
+            ("other", "no log at main.rs:7"),
+        ] {
+            assert_eq!(SAMPLES.last_panic(sample), expected, "{sample}");
+        }
+    }
+
+    #[test]
+    fn a_mistake_has_the_site_at_which_it_began() {
+        for (sample, expected) in [
+            ("none", "called `Option::unwrap()` on a `None` value at main.rs:1"),
+            ("backtrace", "called `Option::unwrap()` on a `None` value at main.rs:1"),
+            ("other", ""),
+        ] {
+            assert_eq!(SAMPLES.mistakes(sample), expected, "{sample}");
+        }
+    }
 }

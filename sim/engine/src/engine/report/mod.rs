@@ -14,6 +14,7 @@ mod test_counts;
 mod suite_counts;
 mod late_answer_counts;
 mod exchange_counts;
+mod dropped_lines;
 mod text;
 
 #[cfg(test)]
@@ -24,6 +25,7 @@ use crate::base::property::reported::Violation;
 use crate::base::property::{Evidence, Property, PropertyRule};
 use crate::base::time::{Span, Time};
 pub use activity::Activity;
+pub use dropped_lines::DroppedLines;
 pub(crate) use evidence::violation_by_panic;
 pub use evidence::{WithEvidence, evidence_of_panic, kind_of_panic, with_evidence};
 pub(crate) use exchange_counts::{ExchangeCounts, ExchangeKind};

@@ -1,5 +1,6 @@
 //! What a run has reached in the code of the system, what it has not used of its scenario, and what it has not judged.
 
+use super::dropped_lines::DroppedLines;
 use super::excused_ends::ExcusedEnds;
 use super::{Activity, Cutoff, Gap, NotJudged, SdkUse, Suspects, TwoLeaders};
 use crate::base::fault::FaultKind;
@@ -50,6 +51,8 @@ pub struct InternalReached {
     pub not_judged: NotJudged,
     #[serde(default, skip_serializing_if = "ExcusedEnds::is_empty")]
     pub excused_ends: ExcusedEnds,
+    #[serde(default, skip_serializing_if = "DroppedLines::is_empty")]
+    pub dropped_lines: DroppedLines,
     #[serde(flatten)]
     pub suspects: Suspects,
     /// `None` unless a term has had two leaders, and that was not checked.
@@ -112,6 +115,7 @@ pub impl Reached {
         gaps.extend(self.internal.suspects.gap());
         gaps.extend(self.internal.sdk.as_ref().and_then(|sdk| sdk.gap()));
         gaps.extend(self.internal.activity.iter().flat_map(|activity| activity.gaps(runs)));
+        gaps.extend(self.internal.dropped_lines.gap());
         gaps
     }
 
@@ -127,6 +131,7 @@ pub impl Reached {
             self.internal.cutoff_detail.take().max(other.internal.cutoff_detail.clone());
         self.internal.unsupported = self.internal.unsupported.take().max(other.internal.unsupported.clone());
         self.internal.not_judged.add(&other.internal.not_judged);
+        self.internal.dropped_lines.add(&other.internal.dropped_lines);
         self.internal.excused_ends.add(&other.internal.excused_ends);
         self.internal.suspects.add(&other.internal.suspects);
         let two_leaders = self.internal.two_leaders.into_iter().chain(other.internal.two_leaders);

@@ -8,7 +8,7 @@ use crate::base::property::Evidence;
 use crate::base::shared_sort::tree_of;
 use crate::base::system_kind::SystemKind;
 use crate::base::time::Time;
-use crate::engine::judging::until_panic;
+use crate::engine::judging::{Moment, until_panic};
 use crate::engine::report::{Cutoff, FoundViolation, InternalReached, RunReport, with_evidence};
 use crate::engine::trace::{InternalRecording, Recording};
 use crate::interface::replica::Replica;
@@ -73,6 +73,7 @@ impl<R: Replica> World<'_, R> {
         // A step that has panicked was not observed.
         self.observe_marks_and_firings();
         let stop = self.final_stop(stop);
+        let (stop, logged_at) = self.with_logged_mistakes(stop);
         self.describe_end();
         let last_requests = self.last_requests();
         let final_answers = last_requests.final_answers.clone();
@@ -94,7 +95,8 @@ impl<R: Replica> World<'_, R> {
         let (violation, evidence) = violation.map(with_evidence).unzip();
         let (missed, of_missed) = missed.map(|missed| (missed.text, missed.evidence)).unzip();
         let evidence = evidence.or(of_missed.map(|evidence| self.with_condition(evidence)));
-        let found = violation.map(|violation| FoundViolation::new(violation, at, step));
+        let (found_at, found_step) = logged_at.map_or((at, step), |moment| (moment.at, moment.step));
+        let found = violation.map(|violation| FoundViolation::new(violation, found_at, found_step));
         let enabled = self.scenario.enabled_faults();
         let unsupported = self.servers.as_mut().and_then(|servers| servers.unsupported.take());
         let cutoff_detail =
@@ -103,6 +105,7 @@ impl<R: Replica> World<'_, R> {
         let mut reached = self.take_reached();
         reached.internal = InternalReached {
             cutoff_detail,
+            dropped_lines: self.servers.as_ref().map(|it| it.dropped_lines.clone()).unwrap_or_default(),
             unsupported,
             not_judged,
             added_faults,
@@ -147,6 +150,15 @@ impl<R: Replica> World<'_, R> {
         let of_machine =
             self.scenario.host_faults.iter().filter(|fault| fault.needs_machine()).map(|fault| fault.kind());
         enabled.filter(|kind| kind.frozen().is_none()).chain(of_machine).collect()
+    }
+
+    /// Lets the judge decide on the mistakes that the servers have logged, unless the run was interrupted.
+    fn with_logged_mistakes(&mut self, stop: Stop) -> (Stop, Option<Moment>) {
+        if !self.servers.is_some() || self.is_interrupted {
+            return (stop, None);
+        }
+        let (judge, run) = self.judge();
+        judge.judge_logged_mistakes(&run, stop)
     }
 
     /// Makes the checks that belong to the end of a run.

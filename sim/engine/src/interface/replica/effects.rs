@@ -12,7 +12,8 @@ use seaworthy_core::raft::{AppliedEntry, Refusal};
 use seaworthy_core::state_machine::Outcome;
 use seaworthy_core::types::{NodeId, Token, WriteSeq};
 use seaworthy_protocol::blocks::BlockReport;
-use seaworthy_protocol::log_lines::NewLine;
+use seaworthy_protocol::log_lines::{LineClass, NewLine};
+use seaworthy_protocol::mistakes::Excerpt;
 use std::fmt::{Debug, Display};
 
 /// The reply of the replica `R` to a client or an operator.
@@ -59,6 +60,10 @@ pub struct Effects<R: Replica> {
 /// What the Linux programs of a node have shown in one step, for the first time since its start.
 pub(crate) struct StepFeatures {
     pub(crate) lines: Vec<NewLine>,
+    /// The classes of the new lines that a cap has kept out of `lines`.
+    pub(crate) dropped_lines: Vec<LineClass>,
+    /// The output around anything that may report a programming mistake, whether or not it is new.
+    pub(crate) excerpts: Vec<Excerpt>,
     pub(crate) blocks: Vec<BlockReport>,
 }
 

@@ -130,7 +130,8 @@ pub(super) fn explain(
     notes.extend(lasting_errors::notes(report.evidence()));
     notes.extend(client_errors::note(report, recording));
     notes.extend(recording.internal().needed_faults.iter().cloned().chain(omission(recording)));
-    let (trace, nodes) = (&Vec::from_iter(recording.lines())[..], subjects.nodes.iter().copied().collect());
+    let trace = &lines_until_failure(report, recording)[..];
+    let nodes = subjects.nodes.iter().copied().collect();
     let mut story = Story { trace, chosen: SortedMap::new(), nodes, loops: exit_loops(recording, trace) };
     let names = &recording.internal().services;
     let loops = story.loops.iter().rev().take(LOOPS_MAX).rev();
@@ -178,7 +179,7 @@ pub(super) fn explain(
     story.leave_out_setup(recording);
     let mut steps =
         Vec::from_iter(story.chosen.iter().map(|(line, is_fact)| story.step(*line, *is_fact, names)));
-    steps.extend(actions(recording));
+    steps.extend(actions(recording).into_iter().filter(|step| step.line <= trace.len()));
     steps.sort_shared_by_key(|step| (step.line, !step.lines.is_empty()));
     notes.extend(exchanges::notes(recording).into_iter().chain(services::note(names)));
     let state = |line: &EventLine| match line.event? {
@@ -193,6 +194,12 @@ pub(super) fn explain(
         states: trace.iter().filter_map(state).collect(),
         operations: subjects.operations.clone(),
     }
+}
+
+/// A run goes on after a crash that its server survives, but the rest of the run does not explain that crash.
+fn lines_until_failure<'a>(report: &RunReport, recording: &'a Recording) -> Vec<EventLine<'a>> {
+    let earlier_step = report.violation.as_ref().map(|found| found.step).filter(|step| *step < report.steps);
+    recording.lines().take_while(|line| earlier_step.is_none_or(|step| line.step <= step)).collect()
 }
 
 /// A newcomer may have given an ordinary test the name of a driver.

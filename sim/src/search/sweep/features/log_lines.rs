@@ -5,6 +5,7 @@ use crate::base::shared_sort::SharedSort;
 use crate::base::short_text::printable;
 use crate::base::time::{Span, Time};
 use crate::engine::features::{RunFeatures, Severity, Template};
+use seaworthy_protocol::mistakes::contains_phrase;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use xxhash_rust::xxh3::xxh3_64;
@@ -15,10 +16,13 @@ const TEMPLATES_MAX: usize = 2_000;
 /// The most characters of an example.
 const EXAMPLE_MAX: usize = 300;
 
-/// By their severity, and the hash of their text.
+/// By their rank, and the hash of their text.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(from = "Vec<CountedTemplate>", into = "Vec<CountedTemplate>")]
-pub(crate) struct LogLines(BTreeMap<(Severity, u64), CountedTemplate>);
+pub(crate) struct LogLines(BTreeMap<(Rank, u64), CountedTemplate>);
+
+/// The severity, and whether the line is free of crash messages and exceptions such as `KeyError`. The lowest rank is the gravest.
+type Rank = (Severity, bool);
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 struct CountedTemplate {
@@ -107,13 +111,15 @@ impl LogLines {
         }
     }
 
-    /// Errors first, and among lines of one severity the rarest.
+    /// Crashes first, then other errors, and among lines of one rank the rarest.
     pub(crate) fn under_faults(&self) -> Vec<LineUnderFaults<'_>> {
         let lines = self.0.values().filter_map(|CountedTemplate { severity, template, under_faults }| {
             Some(LineUnderFaults { severity: *severity, template, seen: under_faults.as_ref()? })
         });
         let mut lines = Vec::from_iter(lines);
-        lines.sort_shared_by_key(|line| (line.severity, line.seen.runs, line.template));
+        lines.sort_shared_by_key(|line| {
+            (rank_of(line.severity, line.template), line.seen.runs, line.template)
+        });
         lines
     }
 
@@ -123,8 +129,12 @@ impl LogLines {
     }
 }
 
-fn key_of(severity: Severity, template: &str) -> (Severity, u64) {
-    (severity, xxh3_64(template.as_bytes()))
+fn key_of(severity: Severity, template: &str) -> (Rank, u64) {
+    (rank_of(severity, template), xxh3_64(template.as_bytes()))
+}
+
+fn rank_of(severity: Severity, template: &str) -> Rank {
+    (severity, !contains_phrase(template.as_bytes()))
 }
 
 impl LineUnderFaults<'_> {

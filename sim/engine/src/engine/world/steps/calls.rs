@@ -26,7 +26,7 @@ use crate::engine::judging::Judge;
 use crate::engine::network::Owner;
 use crate::engine::panic_kind::ProcessEndExt;
 use crate::engine::printed_cause::RecentLogs;
-use crate::engine::report::Cutoff;
+use crate::engine::report::{Cutoff, DroppedLines};
 use crate::engine::requests::Requests;
 use crate::engine::trace::{HostFaultEvent, TraceEvent, logged_text};
 use crate::engine::world::Phase;
@@ -86,6 +86,7 @@ pub(crate) struct Servers<R: Replica> {
     pub(crate) logs: RecentLogs,
     /// `None` unless they are collected.
     pub(crate) features: Option<RunFeatures>,
+    pub(crate) dropped_lines: DroppedLines,
 }
 
 /// The hosts, if the system is a server. A Raft is none.
@@ -121,6 +122,7 @@ impl<R: Replica> ServersIfAny<R> {
                 values: KnownValues::default(),
                 logs: RecentLogs::default(),
                 features: None,
+                dropped_lines: DroppedLines::default(),
             })
         }))
     }
@@ -420,6 +422,9 @@ impl<R: Replica> World<'_, R> {
 
     fn on_report(&mut self, host: HostId, report: ProcessReport) -> Result<Flow, Stop> {
         let (judge, run) = self.judge();
+        if let ProcessReport::End(end) | ProcessReport::ChildEnd(end) = &report {
+            judge.note_process_end(&run, host.node(), end);
+        }
         match report {
             ProcessReport::End(end) => return self.on_exit(host, &end).map(|()| Flow::ProcessEnded),
             ProcessReport::ChildEnd(end) => judge.on_child_end(&run, host, &end)?,

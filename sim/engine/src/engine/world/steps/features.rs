@@ -16,7 +16,10 @@ impl<R: Replica> World<'_, R> {
 
     /// Takes those of the step that `node` has just made.
     pub(super) fn note_features(&mut self, node: NodeId) {
-        let Some(shown) = self.effects.features.take() else { return };
+        let Some(mut shown) = self.effects.features.take() else { return };
+        let (judge, run) = self.judge();
+        shown.excerpts.drain(..).for_each(|excerpt| judge.on_excerpt(&run, node, excerpt));
+        shown.dropped_lines.iter().for_each(|class| self.servers().dropped_lines.note(*class));
         let appearance = self.appearance_on(node);
         if let Some(features) = &mut self.servers().features {
             features.add(*shown, appearance);

@@ -1,10 +1,12 @@
 //! The fields of an output that say how the processes of a server have ended.
 
 use super::fatal_panic::{FatalPanic, fatal_panic};
+use super::wrapped_exception::innermost_fatal_panic;
 use crate::base::short_text::{printable, without_colors};
 use crate::engine::panic_kind::{ProcessEndExt, common_words};
 use crate::engine::panic_signature::{innermost, signature_of, signature_of_text};
 use crate::engine::printed::stack::{EARLIER_LINES, place_of_panic};
+use crate::engine::printed::without_ignored_exceptions;
 use crate::engine::printed_cause::{templates_of_abort, templates_of_exit};
 use crate::interface::host::Call;
 use crate::interface::process_end::{EndKind, Frame, ProcessEnd, ProcessReport, Signature};
@@ -55,6 +57,14 @@ enum FailureKind {
     Crash,
 }
 
+/// How to read what a process has printed.
+#[derive(Clone, Copy)]
+enum Reading {
+    Current,
+    /// Release 0.1.6 took the last exception for the cause, even if it only wrapped another one or Python had ignored it.
+    Released,
+}
+
 /// The codes that stand for SIGILL, SIGTRAP and SIGABRT, with which programs end themselves.
 const ABORT_CODES: [i64; 3] = [132, 133, 134];
 
@@ -75,10 +85,13 @@ impl Ends {
             let end = ProcessEnd::of_panic(message_and_stack(&error));
             ProcessEnd { kind: if is_setup_error { EndKind::SetupError } else { end.kind }, ..end }
         });
-        if let Some(end) = of_error.or_else(|| exit.map(|exit| exit.end(&failures))) {
+        if let Some(end) = of_error
+            .or_else(|| exit.and_then(|exit| with_former(|reading| Some(exit.end(&failures, reading)))))
+        {
             return vec![Call::Report(ProcessReport::End(end))];
         }
-        let of_children = failures.iter().filter_map(|failure| failure.end(None));
+        let of_children =
+            failures.iter().filter_map(|failure| with_former(|reading| failure.end(None, reading)));
         let stacks = Vec::from_iter(deadlock.iter().map(|stack| message_and_stack(stack)));
         let deadlock = (!stacks.is_empty()).then_some(ProcessReport::Deadlock { stacks });
         let reports = of_children.map(ProcessReport::ChildEnd).chain(deadlock);
@@ -86,13 +99,47 @@ impl Ends {
     }
 }
 
+/// Reads an end in both ways, so that the id from 0.1.6 keeps matching.
+fn with_former(read: impl Fn(Reading) -> Option<ProcessEnd>) -> Option<ProcessEnd> {
+    let end = read(Reading::Current)?;
+    let released = read(Reading::Released).map(|mut end| end.former.take().unwrap_or_else(|| Box::new(end)));
+    let differs =
+        |former: &ProcessEnd| former.signature != end.signature || former.templates != end.templates;
+    Some(ProcessEnd { former: released.filter(|former| differs(former)), ..end })
+}
+
+impl Reading {
+    /// The part of these writes that can say why a process ended, without colors.
+    fn relevant(self, writes: &[String]) -> Vec<String> {
+        let mut writes = Vec::from_iter(writes.iter().map(|write| without_colors(write)));
+        if matches!(self, Self::Current) {
+            let mut left = without_ignored_exceptions(&writes.concat()).len();
+            for write in &mut writes {
+                write.truncate(left);
+                left -= write.len();
+            }
+        }
+        writes
+    }
+
+    fn fatal_panic(self, writes: &[String], code: i64) -> Option<FatalPanic> {
+        match self {
+            Self::Current => innermost_fatal_panic(writes, code),
+            Self::Released => fatal_panic(writes, code),
+        }
+    }
+}
+
 impl ExitJson {
     /// Its cause is the first of the gravest `failures`, which a shell or a parent has only passed on.
-    fn end(&self, failures: &[FailureJson]) -> ProcessEnd {
-        let cause =
-            failures.iter().filter_map(|failure| failure.end(Some(self))).rev().max_by_key(|end| end.kind);
+    fn end(&self, failures: &[FailureJson], reading: Reading) -> ProcessEnd {
+        let cause = failures
+            .iter()
+            .filter_map(|failure| failure.end(Some(self), reading))
+            .rev()
+            .max_by_key(|end| end.kind);
         cause.unwrap_or_else(|| {
-            let text = without_colors(&self.text);
+            let text = reading.relevant(std::slice::from_ref(&self.text)).concat();
             // The cause is in the last line.
             let (earlier, last) = text.trim_end().rsplit_once('\n').unwrap_or(("", text.trim_end()));
             let kind = match self.code {
@@ -101,7 +148,7 @@ impl ExitJson {
                 _ => EndKind::Exit,
             };
             // A long stack has pushed its message out of the last lines, but not out of what its process has printed.
-            let printed = failures.iter().map(|failure| without_colors(&failure.printed.concat()));
+            let printed = failures.iter().map(|failure| reading.relevant(&failure.printed).concat());
             let longer = printed.rev().find(|printed| printed.trim_end().ends_with(text.trim_end()));
             ProcessEnd {
                 kind,
@@ -123,9 +170,10 @@ impl ExitJson {
 
 impl FailureJson {
     /// `None` if it is a plain exit. `exit` is that of its node, if that has ended with it.
-    fn end(&self, exit: Option<&ExitJson>) -> Option<ProcessEnd> {
-        let writes = Vec::from_iter(self.printed.iter().map(|write| without_colors(write)));
-        let (panic, printed) = (fatal_panic(&writes, self.code), writes.concat());
+    fn end(&self, exit: Option<&ExitJson>, reading: Reading) -> Option<ProcessEnd> {
+        let writes = reading.relevant(&self.printed);
+        let panic = reading.fatal_panic(&writes, self.code);
+        let printed = writes.concat();
         let lines = Vec::from_iter(printed.trim_end().lines());
         let last_lines = lines[lines.len().saturating_sub(LAST_LINES)..].join("\n");
         // A sanitizer may abort after its finding, whose stacks say more than that of the abort.

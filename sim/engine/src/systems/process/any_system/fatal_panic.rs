@@ -6,7 +6,6 @@
 use crate::base::log_template::DualTemplates;
 use crate::engine::panic_kind::common_words;
 use crate::engine::panic_signature::signature_of_text;
-use crate::engine::printed::python::TRACEBACK;
 use crate::engine::printed::vocabulary::is_connection_error;
 use crate::engine::printed::{self, Form, go, is_crash, javascript, jvm, native, panics, python, rust};
 use crate::engine::printed_cause::templates_of_text;
@@ -89,7 +88,7 @@ pub(super) fn fatal_panic(writes: &[String], code: i64) -> Option<FatalPanic> {
 }
 
 /// Whether the runtime has printed it, and has then ended the process.
-fn is_uncaught(panic: &printed::Panic<'_>, writes: &[String], code: i64) -> bool {
+pub(super) fn is_uncaught(panic: &printed::Panic<'_>, writes: &[String], code: i64) -> bool {
     let has_line = |is_wanted: fn(&str) -> bool| panic.rest.iter().any(|line| is_wanted(line));
     match panic.form {
         Form::Rust => [101, ABORTED].contains(&code),
@@ -97,14 +96,7 @@ fn is_uncaught(panic: &printed::Panic<'_>, writes: &[String], code: i64) -> bool
         Form::Assertion => code == ABORTED,
         Form::JavaThread { is_main } => is_main && code == 1 || panic.is_last_output(),
         Form::Exception => has_line(javascript::is_version_line),
-        // The stack of a caught exception begins at its handler, and `logging` writes it together with a message.
-        Form::Python => {
-            let last_write = writes.iter().rfind(|write| write.contains(TRACEBACK));
-            code == 1
-                && panic.is_last_output()
-                && panic.rest.first().is_some_and(|frame| python::is_outermost(frame))
-                && last_write.is_some_and(|write| write.starts_with(TRACEBACK))
-        }
+        Form::Python => code == 1 && panic.is_last_output() && python::is_uncaught(panic.rest, writes),
         Form::Sanitizer => true,
         Form::GoLog => false,
     }
@@ -114,6 +106,7 @@ fn is_uncaught(panic: &printed::Panic<'_>, writes: &[String], code: i64) -> bool
 mod tests {
     use super::EndKind::{Crash, Panic};
     use super::*;
+    use crate::engine::printed::python::TRACEBACK;
 
     fn kind(writes: &[&str], code: i64) -> Option<EndKind> {
         fatal_panic(&Vec::from_iter(writes.iter().map(ToString::to_string)), code).map(|panic| panic.kind)

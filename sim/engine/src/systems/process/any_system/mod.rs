@@ -3,6 +3,7 @@
 mod output;
 mod exit;
 mod fatal_panic;
+mod wrapped_exception;
 mod replica;
 
 pub use output::NodeOutput;

@@ -14,7 +14,8 @@ use crate::systems::process::own_properties::Unmet;
 use crate::systems::process::shared_fields::{Number, or_default};
 use seaworthy_protocol::inputs::Lookup;
 use seaworthy_protocol::inspection::Observed;
-use seaworthy_protocol::log_lines::NewLine;
+use seaworthy_protocol::log_lines::{LineClass, NewLine};
+use seaworthy_protocol::mistakes::Excerpt;
 use seaworthy_protocol::stalls::StallReport;
 use serde::de::Error;
 use serde::{Deserialize, Deserializer};
@@ -60,6 +61,10 @@ pub struct NodeOutput {
     pub(super) log: Vec<String>,
     #[serde(default, deserialize_with = "or_default")]
     pub(super) new_lines: Vec<NewLine>,
+    #[serde(default, deserialize_with = "or_default")]
+    pub(super) dropped_lines: Vec<LineClass>,
+    #[serde(default, deserialize_with = "or_default")]
+    pub(super) log_excerpts: Vec<Excerpt>,
     /// Only a host that has got marked copies reports them, so any other process may have a field of this name.
     pub(super) blocks: Option<Box<RawValue>>,
     #[serde(default, deserialize_with = "or_default")]
@@ -137,6 +142,7 @@ impl NodeOutput {
         observed.into_iter().for_each(|item| inspector.on_observed(host, item));
         if inspector.has_left_run() {
             self.calls.retain(|call| !matches!(call, Call::Assert { .. } | Call::MembersChanged { .. }));
+            self.log_excerpts.clear();
             (self.exit, self.error) = (None, None);
             (self.facts, self.failures, self.deadlock, self.replies) = Default::default();
         }

@@ -321,10 +321,16 @@ impl AnyReplica {
             let stalls = output.stalls.into_iter().filter_map(|report| take_stall(report, effects));
             self.connection.borrow_mut().stalls.extend(stalls);
             let blocks = output.blocks.filter(|_| self.connection.borrow().marked_copies.is_some());
-            if !output.new_lines.is_empty() || blocks.is_some() {
+            let has_lines = !output.new_lines.is_empty() || !output.dropped_lines.is_empty();
+            if has_lines || !output.log_excerpts.is_empty() || blocks.is_some() {
                 let blocks = blocks.map(|json| serde_json::from_str(json.get())).transpose();
                 let blocks = blocks.map_err(|error| error.to_string())?.unwrap_or_default();
-                effects.features = Some(Box::new(StepFeatures { lines: output.new_lines, blocks }));
+                effects.features = Some(Box::new(StepFeatures {
+                    lines: output.new_lines,
+                    dropped_lines: output.dropped_lines,
+                    excerpts: output.log_excerpts,
+                    blocks,
+                }));
             }
             effects.calls.extend(output.log.into_iter().map(|line| Call::Print { line }));
             effects.calls.extend(output.hash.map(|hash| Call::Fingerprint { hash: hash.0 }));

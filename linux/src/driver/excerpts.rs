@@ -1,0 +1,66 @@
+//! Sends the simulator the parts of a server's output that may report a programming mistake, such as a `KeyError` and its traceback.
+
+use crate::kernel::Kernel;
+use seaworthy_protocol::mistakes::{Excerpt, PHRASE_BYTES_MAX, contains_phrase};
+use std::collections::VecDeque;
+
+/// At least this much output is sent before and after each phrase. Python prints a stack before its message, and the others after it.
+const CONTEXT_BYTES: usize = 32 << 10;
+
+/// Only the sources that wrote most recently keep their context, because a script can start any number of processes.
+const SOURCES_MAX: usize = 64;
+
+/// The most recent writer comes first.
+#[derive(Default)]
+pub(super) struct Excerpts(VecDeque<Source>);
+
+#[derive(Default)]
+struct Source {
+    id: (u64, u64),
+    unsent: Vec<u8>,
+    /// How many more bytes belong to the context of the last phrase.
+    bytes_due: usize,
+    has_gap: bool,
+}
+
+impl Excerpts {
+    /// The current process has written to the output stream or log file with this id.
+    pub(super) fn on_write(&mut self, kernel: &mut Kernel, target: u64, bytes: &[u8]) {
+        // Test commands and health checks are not under test, and a file that is named like a log may hold a database.
+        if !kernel.reports_failures() || memchr::memchr(0, bytes).is_some() {
+            return;
+        }
+        if let Some(excerpt) = self.source((kernel.pid() as u64, target)).add(bytes) {
+            kernel.output.push_uncounted("log_excerpts", &excerpt);
+        }
+    }
+
+    fn source(&mut self, id: (u64, u64)) -> &mut Source {
+        let known = self.0.iter().position(|source| source.id == id).and_then(|at| self.0.remove(at));
+        self.0.truncate(SOURCES_MAX - 1);
+        self.0.push_front(known.unwrap_or_else(|| Source { id, ..Source::default() }));
+        &mut self.0[0]
+    }
+}
+
+impl Source {
+    fn add(&mut self, bytes: &[u8]) -> Option<Excerpt> {
+        // A phrase can be split between two writes.
+        let unsearched = self.unsent.len().saturating_sub(PHRASE_BYTES_MAX);
+        self.unsent.extend_from_slice(bytes);
+        if contains_phrase(&self.unsent[unsearched..]) {
+            self.bytes_due = CONTEXT_BYTES;
+        } else if 0 < self.bytes_due {
+            self.bytes_due = self.bytes_due.saturating_sub(bytes.len());
+        } else {
+            if 2 * CONTEXT_BYTES < self.unsent.len() {
+                self.unsent.drain(..self.unsent.len() - CONTEXT_BYTES);
+                self.has_gap = true;
+            }
+            return None;
+        }
+        let text = String::from_utf8_lossy(&self.unsent).into_owned();
+        self.unsent.clear();
+        Some(Excerpt { source: self.id, follows_gap: std::mem::take(&mut self.has_gap), text })
+    }
+}

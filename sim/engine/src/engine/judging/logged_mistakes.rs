@@ -1,0 +1,204 @@
+//! Judges the programming mistakes that a server logs and survives. A crash in Go, Rust or C is a violation. An exception such as
+//! `KeyError` is only a suspect, because correct programs sometimes catch and log one.
+//!
+//! The verdict waits until the run ends. By then every stack is complete, and we know which mistakes have ended their processes and
+//! were judged as such. Any other failure of the run also keeps its id that way.
+
+use super::{Judge, Situation, Stop};
+use crate::base::log_template::template;
+use crate::base::property::{About, PropertyRule, Quoted, Violation, rule};
+use crate::base::short_text::{printable, without_colors};
+use crate::base::time::{Span, Time};
+use crate::engine::host::position;
+use crate::engine::printed::{Mistake, mistakes};
+use crate::interface::process_end::{EndKind, ProcessEnd, Signature};
+use crate::interface::replica::Replica;
+use seaworthy_core::types::NodeId;
+use seaworthy_protocol::mistakes::Excerpt;
+use std::collections::BTreeMap;
+
+/// Two reports on one node that are at most this far apart can be about the same event. A host keeps a process's last second of output.
+const SAME_EVENT: Span = Span::millis(1_100);
+
+/// Output is parsed once this much of it has piled up.
+const UNPARSED_BYTES_MAX: usize = 256 << 10;
+
+/// How many characters of a line, and how many lines of a stack, a report quotes.
+const QUOTED_MAX: usize = 300;
+const STACK_LINES_MAX: usize = 40;
+
+#[derive(Default)]
+pub(super) struct LoggedMistakes {
+    /// By the node, its incarnation, and the source of the excerpts.
+    unparsed: BTreeMap<(NodeId, u32, (u64, u64)), Output>,
+    /// The first occurrence of each mistake, by its node and its templates.
+    found: BTreeMap<(NodeId, Vec<String>), (Moment, Mistake)>,
+    /// The processes that have panicked or crashed.
+    ends: Vec<(NodeId, Time, ProcessEnd)>,
+}
+
+/// When a line was printed.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Moment {
+    pub(crate) at: Time,
+    pub(crate) step: u64,
+}
+
+/// Consecutive excerpts from one source.
+#[derive(Default)]
+struct Output {
+    text: String,
+    /// For each excerpt, where it ends in `text`, and when it arrived.
+    arrivals: Vec<(usize, Moment)>,
+}
+
+impl LoggedMistakes {
+    fn parse(&mut self, node: NodeId, output: &Output) {
+        let mut lines = Vec::new();
+        let mut ends = Vec::new();
+        let mut end = 0;
+        for line in output.text.split_inclusive('\n') {
+            end += line.len();
+            if !line.trim().is_empty() {
+                lines.push(without_colors(line.trim_end()));
+                ends.push(end);
+            }
+        }
+        for mistake in mistakes(&Vec::from_iter(lines.iter().map(String::as_str))) {
+            let arrival = output.arrivals.partition_point(|(end, _)| *end < ends[mistake.line]);
+            let (_, moment) = output.arrivals[arrival];
+            let key = (node, templates_of(&mistake));
+            let is_first = self.found.get(&key).is_none_or(|(known, _)| moment < *known);
+            if is_first && !self.has_ended_process(node, moment.at, &mistake) {
+                self.found.insert(key, (moment, mistake));
+            }
+        }
+    }
+
+    fn has_ended_process(&self, node: NodeId, logged_at: Time, mistake: &Mistake) -> bool {
+        self.ends.iter().any(|(ended, at, end)| {
+            *ended == node
+                && (logged_at..=logged_at + SAME_EVENT).contains(at)
+                && (end.kind == EndKind::Crash || end.text.contains(mistake.phrase))
+        })
+    }
+
+    /// Every different mistake of the run, the earliest first.
+    fn all(&mut self) -> Vec<(Moment, NodeId, &Mistake)> {
+        for ((node, ..), output) in std::mem::take(&mut self.unparsed) {
+            self.parse(node, &output);
+        }
+        let mut all = Vec::from_iter(self.found.iter().map(|((node, _), (moment, it))| (*moment, *node, it)));
+        // Programs often report one mistake twice, once with its stack and once without.
+        let with_site = Vec::from_iter(all.iter().copied().filter(|(.., mistake)| mistake.site.is_some()));
+        all.retain(|(moment, node, mistake)| {
+            let repeats = |(other_moment, other_node, other): &(Moment, NodeId, &Mistake)| {
+                other_node == node
+                    && other.phrase == mistake.phrase
+                    && moment.at.max(other_moment.at) - moment.at.min(other_moment.at) <= SAME_EVENT
+            };
+            mistake.site.is_some() || !with_site.iter().any(repeats)
+        });
+        all.sort_by_key(|(moment, node, mistake)| (*moment, *node, mistake.line));
+        all
+    }
+}
+
+/// What tells a mistake from others. The values in its message count only if nothing says where it happened.
+fn templates_of(mistake: &Mistake) -> Vec<String> {
+    vec![match &mistake.site {
+        Some(site) => format!(
+            "{} (at {})",
+            mistake.phrase.trim_end_matches([':', ' ']),
+            printable(&site.origin, QUOTED_MAX)
+        ),
+        None => template(&mistake.message),
+    }]
+}
+
+impl<R: Replica> Judge<R> {
+    /// A node's program has printed something near a phrase that may report a mistake.
+    pub(crate) fn on_excerpt(&mut self, run: &Situation<'_, R>, node: NodeId, excerpt: Excerpt) {
+        let logged = &mut self.logged_mistakes;
+        let key = (node, run.hosts[position(node)].incarnation, excerpt.source);
+        let mut output = logged.unparsed.remove(&key).unwrap_or_default();
+        // A stack is usually printed in one go, so a pause is the safest place to cut.
+        let has_paused = output.arrivals.last().is_some_and(|(_, last)| last.at < run.now);
+        if excerpt.follows_gap
+            || has_paused && output.text.ends_with('\n') && UNPARSED_BYTES_MAX < output.text.len()
+        {
+            logged.parse(node, &std::mem::take(&mut output));
+        }
+        output.text += &excerpt.text;
+        output.arrivals.push((output.text.len(), Moment { at: run.now, step: run.step }));
+        logged.unparsed.insert(key, output);
+    }
+
+    /// A process of this node has ended. If a mistake ended it, the rules for exits judge that mistake.
+    pub(crate) fn note_process_end(
+        &mut self,
+        run: &Situation<'_, R>,
+        node: Option<NodeId>,
+        end: &ProcessEnd,
+    ) {
+        if let Some(node) = node.filter(|_| end.kind != EndKind::Exit) {
+            self.logged_mistakes.ends.push((node, run.now, end.clone()));
+        }
+    }
+
+    /// Returns how the run ends, given that it would otherwise end with `stop`. If a mistake fails it, also returns when that was logged.
+    pub(crate) fn judge_logged_mistakes(
+        &mut self,
+        run: &Situation<'_, R>,
+        mut stop: Stop,
+    ) -> (Stop, Option<Moment>) {
+        let mut failed_at = None;
+        let mut logged = std::mem::take(&mut self.logged_mistakes);
+        let own_failure =
+            if let Stop::Violation(violation) = &stop { violation.detail.clone() } else { String::new() };
+        for (moment, node, mistake) in logged.all() {
+            let is_allowed = mistake.is_crash() && run.declaration.unchecked.excuses(rule::NO_SURVIVED_CRASH);
+            if self.checkers.is_none() || is_allowed || own_failure.contains(&mistake.message) {
+                continue;
+            }
+            if mistake.is_crash() && matches!(stop, Stop::Ended | Stop::Cutoff(_)) {
+                stop = violation_by(run, rule::NO_SURVIVED_CRASH, node, mistake).into();
+                failed_at = Some(moment);
+                continue;
+            }
+            // A run has only one violation. A further crash becomes a suspect, so that a known failure cannot hide it.
+            let suspect = violation_by(run, rule::LOGGED_EXCEPTION, node, mistake);
+            if let Err(violation) = self.suspect(&Situation { step: moment.step, ..*run }, suspect) {
+                return (violation.into(), Some(moment));
+            }
+        }
+        (stop, failed_at)
+    }
+}
+
+fn violation_by<R: Replica>(
+    run: &Situation<'_, R>,
+    rule: &'static PropertyRule,
+    node: NodeId,
+    mistake: &Mistake,
+) -> Violation {
+    let mut quoted = printable(&mistake.message, QUOTED_MAX);
+    if let Some(site) = &mistake.site {
+        quoted += &format!(" ({})", printable(&site.place, QUOTED_MAX));
+        for line in site.stack.iter().take(STACK_LINES_MAX) {
+            quoted += &format!("\n    {}", printable(&line.replace('\t', "  "), QUOTED_MAX));
+        }
+    }
+    let what = if mistake.is_crash() { "survived a crash" } else { "logged an exception" };
+    let detail = format!("{} {what}: {quoted}", run.name_of(node.into()));
+    let templates = templates_of(mistake);
+    let mut violation = rule
+        .violation(node, detail.about(&[&Quoted(&quoted)]))
+        .at_place(mistake.site.as_ref().map(|site| site.place.clone()))
+        .with_message(templates.concat())
+        .with_signature(Signature { words: templates.concat(), ..Signature::default() })
+        .with_templates(templates);
+    let role = run.declaration.roles.of(node).name;
+    violation.evidence.role = (!role.is_empty()).then(|| role.to_owned());
+    violation
+}

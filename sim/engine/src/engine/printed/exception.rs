@@ -1,0 +1,125 @@
+//! An exception in Python, JavaScript or a JVM language, with the exceptions that it wraps.
+
+use super::stack::{indentation, is_at_frame, is_in_package, place_in_stack};
+use super::vocabulary::is_connection_error;
+use super::{javascript, jvm, traceback};
+use seaworthy_protocol::mistakes::EXCEPTIONS;
+
+/// Causes and members that are nested more deeply are ignored.
+pub(super) const DEPTH_MAX: usize = 64;
+
+#[derive(Debug, Default)]
+pub(crate) struct Exception<'a> {
+    /// Such as `KeyError: 'price'`.
+    pub(crate) message: &'a str,
+    /// The lines of its own stack, in the order in which they were printed.
+    pub(crate) stack: Vec<&'a str>,
+    /// The exception that the program named as its cause. One that was merely being handled does not count.
+    pub(crate) cause: Option<Box<Self>>,
+    /// The members of a Python exception group or an `AggregateError`, or the exceptions that Java suppressed.
+    pub(crate) members: Vec<Self>,
+}
+
+/// If an exception with this message stands for a mistake, its name without any package.
+pub(super) fn mistake_name(message: &str) -> Option<&'static str> {
+    let name = message.split([':', ' ']).next()?.rsplit('.').next()?;
+    EXCEPTIONS.into_iter().find(|known| *known == name && !javascript::FAILED_FETCHES.contains(&message))
+}
+
+impl<'a> Exception<'a> {
+    /// Reads a JVM or JavaScript exception, whose `message` is on the first of these lines. Also returns how many lines it takes.
+    pub(crate) fn below(message: &'a str, lines: &[&'a str]) -> (Self, usize) {
+        Self::nested(message, lines, 0)
+    }
+
+    fn nested(message: &'a str, lines: &[&'a str], depth: usize) -> (Self, usize) {
+        let mut exception = Self { message, ..Self::default() };
+        let margin = indentation(lines[0]);
+        let mut lists_members = false;
+        let mut at = 1;
+        while let Some(&line) = lines.get(at).filter(|_| depth < DEPTH_MAX) {
+            let text = line.trim_start();
+            let is_inside = margin < indentation(line);
+            let cause = match is_inside {
+                true => javascript::cause(text),
+                false => jvm::cause(text).filter(|_| indentation(line) == margin),
+            };
+            let member = jvm::suppressed(text).or(javascript::member(text).filter(|_| lists_members));
+            let mut length = 1;
+            if let Some(message) = cause {
+                let inner;
+                (inner, length) = Self::nested(message, &lines[at..], depth + 1);
+                exception.cause = Some(Box::new(inner));
+            } else if !is_inside {
+                break;
+            } else if let Some(message) = member {
+                let inner;
+                (inner, length) = Self::nested(message, &lines[at..], depth + 1);
+                exception.members.push(inner);
+            } else if is_at_frame(line) {
+                exception.stack.push(line);
+            }
+            lists_members |= javascript::begins_members(text);
+            at += length;
+        }
+        (exception, at)
+    }
+
+    /// The last Python exception in these lines, with the positions of its first line and of the line after it.
+    pub(crate) fn last_of_python(lines: &[&'a str]) -> Option<(Self, std::ops::Range<usize>)> {
+        let mut last = None;
+        let mut at = 0;
+        while at < lines.len() {
+            match traceback::read(&lines[at..]) {
+                Some((exception, length)) => {
+                    last = Some((exception, at..at + length));
+                    at += length;
+                }
+                None => at += 1,
+            }
+        }
+        last
+    }
+
+    /// The outermost exception that stands for a mistake, among this one and everything that it wraps.
+    pub(crate) fn mistake(&self) -> Option<&Self> {
+        if mistake_name(self.message).is_some() && !self.wraps_failed_connection() {
+            return Some(self);
+        }
+        self.wrapped().find_map(Self::mistake)
+    }
+
+    /// A library may wrap the error of a connection in an exception of any type.
+    fn wraps_failed_connection(&self) -> bool {
+        let root = std::iter::successors(self.cause.as_deref(), |cause| cause.cause.as_deref()).last();
+        root.is_some_and(|root| is_connection_error(root.message) && mistake_name(root.message).is_none())
+    }
+
+    /// The first exception in a group that is not a group itself.
+    pub(crate) fn first_member(&self) -> Option<&Self> {
+        std::iter::successors(self.members.first(), |member| member.members.first()).last()
+    }
+
+    /// The stack of an exception inside this one. If it was never raised, it has none, and the stack around it stands in.
+    pub(crate) fn stack_of(&self, inner: &Self) -> &[&'a str] {
+        self.search_stack(inner).unwrap_or_default()
+    }
+
+    fn search_stack(&self, inner: &Self) -> Option<&[&'a str]> {
+        if std::ptr::eq(self, inner) {
+            return Some(&self.stack);
+        }
+        let stack = self.wrapped().find_map(|wrapped| wrapped.search_stack(inner))?;
+        Some(if stack.is_empty() { &self.stack } else { stack })
+    }
+
+    fn wrapped(&self) -> impl Iterator<Item = &Self> {
+        self.cause.as_deref().into_iter().chain(&self.members)
+    }
+}
+
+/// The place of the innermost frame that is neither in a standard library nor in a package, if there is such a frame.
+pub(super) fn own_place(stack: &[&str]) -> Option<String> {
+    let own = Vec::from_iter(stack.iter().copied().filter(|line| !is_in_package(line)));
+    place_in_stack(&own).or_else(|| place_in_stack(stack))
+}

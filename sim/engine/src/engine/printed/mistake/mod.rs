@@ -1,0 +1,270 @@
+//! Finds the programming mistakes that a program has reported in its log: crashes that it recovered from, and exceptions such as
+//! `KeyError` that it caught.
+
+use super::exception::{Exception, mistake_name, own_place};
+use super::quotes::{Content, Quote, content_after, field_before, quotes, reports_catching};
+use super::stack::{function_in, indentation, is_at_frame, place_in};
+use super::vocabulary::is_connection_error;
+use super::{go, javascript, native, python, rust, traceback};
+use crate::base::log_template::{Level, LogLine, is_among};
+use seaworthy_protocol::mistakes::{AMBIGUOUS_MESSAGES, EXCEPTIONS, contains_phrase, phrases_in};
+
+/// A message inside a field inside a message is followed to this depth.
+const NESTING_MAX: usize = 3;
+
+/// Only this many phrases in one line are examined. A line with more is a dump of data.
+const PHRASES_MAX: usize = 16;
+
+/// After one of these words, the name of an exception is part of source code.
+const KEYWORDS: &str = "new raise except catch instanceof throws";
+
+#[derive(Debug)]
+pub(crate) struct Mistake {
+    /// The position of its first line.
+    pub(crate) line: usize,
+    /// The name of the exception, or the fixed part of the crash's message.
+    pub(crate) phrase: &'static str,
+    pub(crate) message: String,
+    /// `None` if the program printed neither a stack nor a place.
+    pub(crate) site: Option<Site>,
+}
+
+/// Where in the program's own code a mistake happened.
+#[derive(Debug)]
+pub(crate) struct Site {
+    /// Such as `worker.py:7`.
+    pub(crate) place: String,
+    /// What tells the site from others, as far as possible without line numbers. Such as `price in worker.py`.
+    pub(crate) origin: String,
+    pub(crate) stack: Vec<String>,
+}
+
+impl Mistake {
+    /// Whether a Go, Rust or C runtime reported it. Otherwise it is an exception.
+    pub(crate) fn is_crash(&self) -> bool {
+        !EXCEPTIONS.contains(&self.phrase)
+    }
+}
+
+/// The mistakes in these lines, none of which is blank.
+pub(crate) fn mistakes(lines: &[&str]) -> Vec<Mistake> {
+    Search { lines, nesting: 0, floor: 0 }.all()
+}
+
+struct Search<'a> {
+    lines: &'a [&'a str],
+    /// How many fields these lines are inside.
+    nesting: usize,
+    /// The lines before this one belong to an earlier mistake.
+    floor: usize,
+}
+
+impl Search<'_> {
+    fn all(mut self) -> Vec<Mistake> {
+        let mut found = Vec::new();
+        let mut at = 0;
+        while at < self.lines.len() {
+            let lines = &self.lines[at..];
+            let mut length = 1;
+            if let Some(crash) = self.crash_at(at) {
+                found.push(crash);
+            } else if let Some((exception, taken)) =
+                traceback::read(lines).or_else(|| exception_with_stack(lines))
+            {
+                found.extend(mistake_in(&exception, at));
+                length = taken;
+            } else {
+                found.extend(self.exception_in_line(at));
+            }
+            at += length;
+        }
+        found
+    }
+
+    fn crash_at(&mut self, at: usize) -> Option<Mistake> {
+        let line = self.lines[at];
+        let phrases = phrases_in(line.as_bytes()).take(PHRASES_MAX);
+        for (offset, phrase) in phrases.filter(|(_, phrase)| !EXCEPTIONS.contains(phrase)) {
+            let words = own_words(line, offset, phrase);
+            let is_data =
+                quotes(line).iter().any(|it| it.range.contains(&offset) && it.content == Content::Data);
+            let site = if is_data { None } else { self.site_of_crash(at, offset, words.is_some()) };
+            let needs_site = AMBIGUOUS_MESSAGES.contains(&phrase) || phrase.contains("signed integer");
+            if site.is_some() || words.is_some() && !needs_site {
+                let words = words.unwrap_or_else(|| line.to_owned());
+                let start = words.find(phrase).filter(|_| site.is_some() && !rust::may_follow_values(phrase));
+                let message = words[start.unwrap_or(0)..].trim().to_owned();
+                return Some(Mistake { line: at, phrase, message, site });
+            }
+        }
+        None
+    }
+
+    /// Looks for a stack or a place in the line's fields, and in the lines around it.
+    fn site_of_crash(&mut self, at: usize, offset: usize, is_own_words: bool) -> Option<Site> {
+        let line = self.lines[at];
+        let of_fields = inner_texts(line).into_iter().find_map(|text| {
+            let lines = Vec::from_iter(text.lines());
+            go::site(&lines).or_else(|| lines.iter().find_map(|line| rust::site(line)))
+        });
+        if of_fields.is_some() {
+            return of_fields;
+        }
+        let above = &self.lines[self.floor.min(at)..at];
+        let of_rust =
+            above.last().filter(|line| rust::announces_message(line)).and_then(|line| rust::site(line));
+        let below = go::stack_below(&self.lines[at..]);
+        // `debug.PrintStack` may come before the message.
+        let site = of_rust.or_else(|| go::site(go::stack_above(above)).filter(|_| is_own_words));
+        if site.is_some() {
+            self.floor = at + 1;
+            return site;
+        }
+        self.floor = self.floor.max(at + below.len());
+        let of_line = || rust::site(line).or_else(|| native::site(&self.lines[at..], offset));
+        go::site(below).or_else(|| of_line().filter(|_| is_own_words))
+    }
+
+    /// An exception in one of the line's fields, or one that the line names without a stack.
+    fn exception_in_line(&self, at: usize) -> Option<Mistake> {
+        let line = self.lines[at];
+        let phrases = phrases_in(line.as_bytes()).take(PHRASES_MAX);
+        let phrases = Vec::from_iter(phrases.filter(|(_, phrase)| EXCEPTIONS.contains(phrase)));
+        if phrases.is_empty() {
+            return None;
+        }
+        let mut site = None;
+        for text in inner_texts(line).into_iter().filter(|_| self.nesting < NESTING_MAX) {
+            let lines = Vec::from_iter(text.lines().map(str::trim_end).filter(|line| !line.is_empty()));
+            if !lines.iter().any(|line| is_at_frame(line) || python::is_frame(line)) {
+                continue;
+            }
+            if !contains_phrase(text.as_bytes()) {
+                // The field has only the frames, and another one names the exception.
+                site = site.or_else(|| site_of_stack(&lines));
+                continue;
+            }
+            let search = Search { lines: &lines, nesting: self.nesting + 1, floor: 0 };
+            let inner = search.all().into_iter().min_by_key(|mistake| mistake.site.is_none());
+            // Some loggers put the cause into a field of its own.
+            let is_wrapper = line.contains("cause\"") && is_connection_error(line);
+            return inner.filter(|_| !is_wrapper).map(|mistake| Mistake { line: at, ..mistake });
+        }
+        if is_connection_error(line) || javascript::reports_failed_fetch(line) {
+            return None;
+        }
+        phrases.into_iter().find_map(|(offset, phrase)| {
+            let words = own_words(line, offset, phrase)?;
+            // A field with nothing but the name would give every such exception the same id.
+            let message = if words.trim().ends_with(phrase) && !words.contains(' ') { line } else { &words };
+            Some(Mistake { line: at, phrase, message: message.trim().to_owned(), site: site.take() })
+        })
+    }
+}
+
+/// The values of a line's fields that span several lines, unless they are data.
+fn inner_texts(line: &str) -> Vec<String> {
+    let is_wanted =
+        |quote: &Quote| quote.content != Content::Data && line[quote.range.clone()].contains("\\n");
+    quotes(line).iter().filter(|quote| is_wanted(quote)).map(|quote| quote.text(line)).collect()
+}
+
+/// A JVM or JavaScript exception whose message ends the first of these lines.
+fn exception_with_stack<'a>(lines: &[&'a str]) -> Option<(Exception<'a>, usize)> {
+    let [first, second, ..] = lines else { return None };
+    let has_stack = is_at_frame(second) || javascript::begins_members(second.trim_start());
+    if !has_stack || indentation(second) <= indentation(first) {
+        return None;
+    }
+    // A log's header, or other words, may come before the name.
+    let is_title = |(offset, name): &(usize, &str)| {
+        is_whole_name(first, *offset, name) && mistake_name(&first[*offset..]).is_some() && {
+            let after = &first[offset + name.len()..];
+            after.is_empty() || after.starts_with(':') || after.starts_with(" [")
+        }
+    };
+    let start = phrases_in(first.as_bytes()).find(is_title).map_or(0, |(offset, _)| offset);
+    Some(Exception::below(first[start..].trim_start(), lines))
+}
+
+fn mistake_in(exception: &Exception<'_>, line: usize) -> Option<Mistake> {
+    let mistake = exception.mistake()?;
+    let site = site_of_stack(exception.stack_of(mistake));
+    Some(Mistake { line, phrase: mistake_name(mistake.message)?, message: mistake.message.to_owned(), site })
+}
+
+/// The innermost frame of the program's own code in an exception's stack. Python also prints the statement that failed.
+fn site_of_stack(stack: &[&str]) -> Option<Site> {
+    let place = own_place(stack)?;
+    let mut frames = stack.iter().filter(|frame| place_in(frame).as_ref() == Some(&place));
+    let function = frames.next().and_then(|frame| function_in(frame)).unwrap_or("a function");
+    let (file, _) = place.rsplit_once(':')?;
+    let statement = python::failing_statement(stack).map(|statement| format!(" | {}", statement.trim()));
+    let origin = format!("{function} in {file}{}", statement.unwrap_or_default());
+    Some(Site::new(place, origin, stack))
+}
+
+impl Site {
+    pub(super) fn new(place: String, origin: String, stack: &[&str]) -> Self {
+        Self { place, origin, stack: stack.iter().map(ToString::to_string).collect() }
+    }
+}
+
+/// Whether the name at `offset` is not just a part of a word such as `DuplicateKeyError`, or of a path.
+fn is_whole_name(text: &str, offset: usize, name: &str) -> bool {
+    let is_in_word = |c: char| c.is_alphanumeric() || "_/".contains(c);
+    !text[..offset].ends_with(is_in_word) && !text[offset + name.len()..].starts_with(is_in_word)
+}
+
+/// If the program itself says the phrase at `offset`, the text that contains it: the line, or the value of one of its fields.
+/// `None` if the line only repeats someone's data.
+fn own_words(line: &str, offset: usize, phrase: &str) -> Option<String> {
+    let mut level = LogLine::read(line).level;
+    let mut text = line.to_owned();
+    let mut offset = offset;
+    for _ in 0..NESTING_MAX {
+        let Some(quote) = quotes(&text).into_iter().find(|quote| quote.range.contains(&offset)) else {
+            return is_stated(&text, offset, phrase, level).then_some(text);
+        };
+        let (before, after) = (&text[..quote.range.start], &text[quote.range.end..]);
+        let is_caught =
+            content_after(before) != Content::Data && reports_catching(&format!("{before} {after}"));
+        match quote.content {
+            Content::Message => {}
+            Content::Error => level = Some(Level::Error),
+            Content::Unknown if is_caught => level = Some(Level::Error),
+            Content::Unknown | Content::Data => return None,
+        }
+        text = quote.text(&text).lines().find(|line| line.contains(phrase))?.to_owned();
+        offset = text.find(phrase)?;
+    }
+    None
+}
+
+/// The same decision for a phrase that is not in quotes.
+fn is_stated(text: &str, offset: usize, phrase: &str, level: Option<Level>) -> bool {
+    // Data that looks like a crash often includes this word.
+    let before = text[..offset].trim_end_matches("panic: ");
+    let is_exception = EXCEPTIONS.contains(&phrase);
+    let last_word = before.split_whitespace().next_back().unwrap_or_default();
+    if is_exception && (!is_whole_name(text, offset, phrase) || is_among(last_word, KEYWORDS)) {
+        return false;
+    }
+    let field = field_before(before.trim_end_matches(|c: char| c.is_ascii_lowercase() || c == '.'));
+    let of_field = Some(Content::of_field(field)).filter(|it| matches!(it, Content::Error | Content::Data));
+    match of_field.unwrap_or_else(|| content_after(before)) {
+        Content::Data => false,
+        Content::Error => true,
+        Content::Message | Content::Unknown => {
+            let is_mention = is_exception
+                && !text[offset + phrase.len()..].starts_with([':', '('])
+                && !before.ends_with(['.', '\'']);
+            // A user is unlikely to send the text of Python's `repr`.
+            let is_repr = is_exception && text[offset + phrase.len()..].starts_with('(');
+            is_repr || level.map_or(!is_mention, |level| Level::Info < level)
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;
