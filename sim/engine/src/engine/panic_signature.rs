@@ -2,7 +2,8 @@
 //!
 //! It is frozen, because users commit ids that are made from it. Its `words` are only in the ids of 0.1.5.
 
-use super::printed::stack::{function_in, is_assertion, place_in, place_of_panic};
+use super::printed::frame::{function_in, is_assertion, place_in};
+use super::printed::stack::place_of_panic;
 use seaworthy_protocol::process_end::{Frame, Signature};
 
 /// So many functions tell the callers of a small helper apart.

@@ -339,6 +339,13 @@ impl Summary {
             virtual_per_wall: rate(self.tally.virtual_time.as_secs_f64()),
         };
     }
+
+    /// Adds what the runs have shown, and notes whether the list of log lines is incomplete.
+    pub(crate) fn set_features(&mut self, features: Option<SweepFeatures>) {
+        let is_sample = features.as_ref().is_some_and(|features| features.lines.is_sample());
+        self.reached.internal_mut().dropped_lines.is_sample = is_sample;
+        self.features = features;
+    }
 }
 
 impl Tally {

@@ -1,8 +1,9 @@
 //! An exception in Python, JavaScript or a JVM language, with the exceptions that it wraps.
 
-use super::stack::{indentation, is_at_frame, is_in_package, place_in_stack};
+use super::frame::{indentation, is_at_frame, is_in_package};
+use super::stack::place_in_stack;
 use super::vocabulary::is_connection_error;
-use super::{javascript, jvm, traceback};
+use super::{javascript, jvm};
 use seaworthy_protocol::mistakes::EXCEPTIONS;
 
 /// Causes and members that are nested more deeply are ignored.
@@ -63,22 +64,6 @@ impl<'a> Exception<'a> {
             at += length;
         }
         (exception, at)
-    }
-
-    /// The last Python exception in these lines, with the positions of its first line and of the line after it.
-    pub(crate) fn last_of_python(lines: &[&'a str]) -> Option<(Self, std::ops::Range<usize>)> {
-        let mut last = None;
-        let mut at = 0;
-        while at < lines.len() {
-            match traceback::read(&lines[at..]) {
-                Some((exception, length)) => {
-                    last = Some((exception, at..at + length));
-                    at += length;
-                }
-                None => at += 1,
-            }
-        }
-        last
     }
 
     /// The outermost exception that stands for a mistake, among this one and everything that it wraps.

@@ -1,8 +1,7 @@
 //! Go's panics and stacks. Each frame takes two lines: the function, and below it the place, indented with a tab.
 
-use super::mistake::Site;
-use super::panic::{Form, Panic};
-use super::stack::{is_in_package, place_in};
+use super::frame::{is_in_package, place_in};
+use super::{Form, Panic, Site};
 use seaworthy_protocol::mistakes::contains_phrase;
 
 /// Parts of the messages with which the runtime reports a mistake.
@@ -39,7 +38,7 @@ struct Frame<'a> {
 
 pub(super) fn panic<'a>(first: &'a str, rest: &'a [&'a str]) -> Option<Panic<'a>> {
     let is_panic = first.starts_with("panic: ") || first.starts_with("fatal error: ");
-    is_panic.then(|| Panic::with_stack(Form::Go, first, first, rest))
+    is_panic.then(|| Panic { form: Form::Go, message: first, place: None, first, rest })
 }
 
 /// `log.Fatal` prints the date, the time and a message, and nothing after that.

@@ -1,7 +1,7 @@
 //! JavaScript's errors, as Node.js prints them. The stack looks like Java's, and the error's fields follow it in braces.
 
-use super::panic::{Form, Panic};
-use super::stack::is_at_frame;
+use super::frame::is_at_frame;
+use super::{Form, Panic};
 
 /// The messages with which `fetch` reports a failed connection. Its standard requires the `TypeError`.
 pub(super) const FAILED_FETCHES: [&str; 3] =
@@ -14,8 +14,13 @@ pub(super) const STANDARD_LIBRARY: &str = "node:";
 pub(super) fn exception<'a>(first: &'a str, rest: &'a [&'a str]) -> Option<Panic<'a>> {
     let name = first.split([':', ' ']).next()?;
     let is_exception = name.ends_with("Error") || name.ends_with("Exception") || first.contains(" [Error]: ");
-    (is_exception && rest.iter().any(|line| is_at_frame(line)))
-        .then(|| Panic::with_stack(Form::Exception, first, first, rest))
+    (is_exception && rest.iter().any(|line| is_at_frame(line))).then(|| Panic {
+        form: Form::Exception,
+        message: first,
+        place: None,
+        first,
+        rest,
+    })
 }
 
 /// Node.js prints its version after an uncaught exception.

@@ -1,13 +1,13 @@
 //! The exceptions of Java, Kotlin and other JVM languages. The message comes first, then the innermost frame, and the causes last.
 
-use super::panic::{Form, Panic};
+use super::{Form, Panic};
 
 /// How the frames of the standard libraries begin.
 pub(super) const STANDARD_LIBRARIES: [&str; 4] = ["at java.", "at jdk.", "at sun.", "at kotlin."];
 
 pub(super) fn uncaught_exception<'a>(first: &'a str, rest: &'a [&'a str]) -> Option<Panic<'a>> {
     let (thread, message) = first.strip_prefix("Exception in thread \"")?.split_once("\" ")?;
-    Some(Panic::with_stack(Form::JavaThread { is_main: thread == "main" }, message, first, rest))
+    Some(Panic { form: Form::JavaThread { is_main: thread == "main" }, message, place: None, first, rest })
 }
 
 /// The message of the cause that begins on this line.

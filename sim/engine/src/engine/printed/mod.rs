@@ -16,6 +16,7 @@ mod exception;
 mod mistake;
 mod quotes;
 pub(crate) mod stack;
+pub(crate) mod frame;
 pub(crate) mod vocabulary;
 pub(crate) mod python;
 mod traceback;
@@ -27,11 +28,58 @@ pub(crate) mod native;
 
 pub(crate) use exception::Exception;
 pub(crate) use mistake::{Mistake, mistakes};
-pub(crate) use panic::{Form, Panic, is_crash, panics};
+pub(crate) use panic::{is_crash, panics};
 pub(crate) use record::{Record, Weight, begins_record, causes_in, grouped};
 pub use record::{is_alarm, without_stacks};
 pub(crate) use test_tally::TestTally;
-pub(crate) use traceback::without_ignored_exceptions;
+pub(crate) use traceback::{last_traceback, without_ignored_exceptions};
+
+/// A panic or an exception, in the form that its runtime prints.
+pub(crate) struct Panic<'a> {
+    pub(crate) form: Form,
+    pub(crate) message: &'a str,
+    /// Such as `raft.py:12`.
+    pub(crate) place: Option<String>,
+    /// The line on which the panic begins.
+    pub(crate) first: &'a str,
+    /// Everything that was printed after that line.
+    pub(crate) rest: &'a [&'a str],
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Form {
+    Python,
+    Rust,
+    /// A failed `assert` in C or C++.
+    Assertion,
+    Go,
+    /// A line from Go's `log` package.
+    GoLog,
+    /// An exception that ended a Java thread.
+    JavaThread {
+        is_main: bool,
+    },
+    /// Any other Java or JavaScript exception.
+    Exception,
+    /// An AddressSanitizer finding.
+    Sanitizer,
+}
+
+/// Where in the program's own code a mistake happened.
+#[derive(Debug)]
+pub(crate) struct Site {
+    /// Such as `worker.py:7`.
+    pub(crate) place: String,
+    /// What tells the site from others, as far as possible without line numbers. Such as `price in worker.py`.
+    pub(crate) origin: String,
+    pub(crate) stack: Vec<String>,
+}
+
+impl Site {
+    fn new(place: String, origin: String, stack: &[&str]) -> Self {
+        Self { place, origin, stack: stack.iter().map(ToString::to_string).collect() }
+    }
+}
 
 #[cfg(test)]
 mod samples;

@@ -1,8 +1,7 @@
 //! What C and C++ programs print when they fail: failed assertions, the C library's complaints, and sanitizer findings.
 
-use super::mistake::Site;
-use super::panic::{Form, Panic, is_crash};
-use super::stack::place_in;
+use super::frame::place_in;
+use super::{Form, Panic, Site};
 
 /// Parts of the messages with which the C and C++ libraries report a mistake.
 pub(super) const CRASHES: [&str; 9] = [
@@ -38,11 +37,11 @@ pub(super) fn sanitizer_finding<'a>(first: &'a str, rest: &'a [&'a str]) -> Opti
     Some(Panic { form: Form::Sanitizer, message: message.trim_end_matches(':'), place, first: finding, rest })
 }
 
-/// Whether the C or C++ library printed this line because it is about to abort after a mistake. It prints no stack.
-pub(crate) fn announces_abort(line: &str) -> bool {
+/// Whether the line begins like the complaint that the C or C++ library prints, without a stack, before it aborts.
+pub(crate) fn may_announce_abort(line: &str) -> bool {
     let starts =
         ["free()", "malloc()", "realloc()", "munmap_chunk()", "double free", "corrupted", "***", "terminate"];
-    starts.iter().any(|start| line.starts_with(start)) && is_crash(line)
+    starts.iter().any(|start| line.starts_with(start))
 }
 
 pub(super) fn is_first_frame(line: &str) -> bool {

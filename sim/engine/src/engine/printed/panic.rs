@@ -1,38 +1,9 @@
-//! A panic or an exception, in the form that its runtime prints.
+//! Finds the panics in a log, in any language.
 
 use super::exception::mistake_name;
-use super::stack::{is_indented, place_in_stack};
-use super::{go, javascript, jvm, native, python, rust};
-
-pub(crate) struct Panic<'a> {
-    pub(crate) form: Form,
-    pub(crate) message: &'a str,
-    /// Such as `raft.py:12`.
-    pub(crate) place: Option<String>,
-    /// The line on which the panic begins.
-    pub(crate) first: &'a str,
-    /// Everything that was printed after that line.
-    pub(crate) rest: &'a [&'a str],
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Form {
-    Python,
-    Rust,
-    /// A failed `assert` in C or C++.
-    Assertion,
-    Go,
-    /// A line from Go's `log` package.
-    GoLog,
-    /// An exception that ended a Java thread.
-    JavaThread {
-        is_main: bool,
-    },
-    /// Any other Java or JavaScript exception.
-    Exception,
-    /// An AddressSanitizer finding.
-    Sanitizer,
-}
+use super::frame::is_indented;
+use super::stack::place_in_stack;
+use super::{Form, Panic, go, javascript, jvm, native, python, rust};
 
 /// The panics in these lines, from the last one to the first.
 pub(crate) fn panics<'a>(lines: &'a [&'a str]) -> impl Iterator<Item = Panic<'a>> {
@@ -49,19 +20,18 @@ impl<'a> Panic<'a> {
     /// The panic that begins on the first of these lines.
     fn at(lines: &'a [&'a str]) -> Option<Self> {
         let (&first, rest) = lines.split_first()?;
-        python::panic(first, rest)
+        let mut panic = python::panic(first, rest)
             .or_else(|| native::sanitizer_finding(first, rest))
             .or_else(|| rust::panic(first, rest))
             .or_else(|| native::failed_assertion(first, rest))
             .or_else(|| go::last_log_line(first, rest))
             .or_else(|| jvm::uncaught_exception(first, rest))
             .or_else(|| go::panic(first, rest))
-            .or_else(|| javascript::exception(first, rest))
-    }
-
-    /// A panic whose place is in the stack below its first line.
-    pub(super) fn with_stack(form: Form, message: &'a str, first: &'a str, rest: &'a [&'a str]) -> Self {
-        Self { form, message, place: place_in_stack(rest), first, rest }
+            .or_else(|| javascript::exception(first, rest))?;
+        if panic.is_exception() || panic.form == Form::Go {
+            panic.place = place_in_stack(rest);
+        }
+        Some(panic)
     }
 
     pub(crate) fn is_exception(&self) -> bool {

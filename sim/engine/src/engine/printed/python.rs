@@ -1,6 +1,6 @@
 //! Python's tracebacks. They begin with the outermost frame, and end with the exception's message.
 
-use super::panic::{Form, Panic};
+use super::{Form, Panic};
 
 pub(crate) const TRACEBACK: &str = "Traceback (most recent call last):";
 
@@ -14,7 +14,7 @@ pub(super) fn panic<'a>(first: &'a str, rest: &'a [&'a str]) -> Option<Panic<'a>
         return None;
     }
     let message = rest.iter().find(|line| !line.starts_with(' '))?;
-    Some(Panic::with_stack(Form::Python, message, first, rest))
+    Some(Panic { form: Form::Python, message, place: None, first, rest })
 }
 
 pub(super) fn is_frame(line: &str) -> bool {
@@ -66,7 +66,7 @@ pub(super) fn is_shutdown_warning(line: &str) -> bool {
 /// The source text of the innermost frame in the program's own code, such as one of several `assert` statements.
 pub(crate) fn failing_statement<'a>(stack: &[&'a str]) -> Option<&'a str> {
     let is_own = |line: &&str| {
-        is_frame(line) && !super::stack::is_in_package(line) && !line.contains(STANDARD_LIBRARY)
+        is_frame(line) && !super::frame::is_in_package(line) && !line.contains(STANDARD_LIBRARY)
     };
     let frame = stack.iter().rposition(is_own).or_else(|| stack.iter().rposition(|line| is_frame(line)))?;
     stack.get(frame + 1).copied().filter(|line| line.starts_with("    "))

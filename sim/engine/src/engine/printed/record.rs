@@ -1,6 +1,6 @@
 //! Divides a log into **records**: a line together with the lines that continue it, such as its stack and its causes.
 
-use super::{go, javascript, jvm, native, python, rust, stack, vocabulary};
+use super::{frame, go, javascript, jvm, native, python, rust, vocabulary};
 use crate::base::log_template::{Level, LogLine};
 use crate::base::short_text::without_colors;
 
@@ -34,8 +34,8 @@ impl<'a> Record<'a> {
             is_in_rust_stack |= rust::begins_stack(line);
             let is_go_function = go::is_function(&lines[at..]);
             let is_frame = is_in_rust_stack
-                || stack::is_indented(line)
-                    && (is_in_python_stack || stack::is_at_frame(line) || jvm::is_omission(line))
+                || frame::is_indented(line)
+                    && (is_in_python_stack || frame::is_at_frame(line) || jvm::is_omission(line))
                 || words.starts_with(python::TRACEBACK)
                 || go::is_stack_header(words)
                 || rust::is_backtrace_hint(words)
@@ -47,7 +47,7 @@ impl<'a> Record<'a> {
             if is_go_function && !line.ends_with(')') {
                 // zap leaves out the arguments, and we need the parentheses to recognize a function.
                 record.stack.push(format!("{line}()"));
-            } else if is_frame || stack::is_cause(line) {
+            } else if is_frame || frame::is_cause(line) {
                 record.stack.push(line.to_owned());
             }
         }
@@ -80,7 +80,7 @@ pub(crate) fn grouped(lines: &[&str]) -> Vec<Vec<String>> {
     let lines = lines.iter().map(|line| without_colors(line.trim_end()));
     let lines = Vec::from_iter(lines.filter(|line| !line.trim().is_empty()));
     // Some test runners indent everything that they print.
-    let margin = lines.iter().map(|line| stack::indentation(line)).min().unwrap_or(0);
+    let margin = lines.iter().map(|line| frame::indentation(line)).min().unwrap_or(0);
     let lines = Vec::from_iter(lines.iter().map(|line| &line[margin..]));
     let mut groups = Vec::<Vec<String>>::new();
     for (at, line) in lines.iter().enumerate() {
@@ -111,7 +111,7 @@ fn continues(group: &[String], line: &str) -> bool {
 /// Whether a line continues the line above it, whatever that line is.
 fn is_continuation(line: &str) -> bool {
     // `tracing` pads its levels on the left.
-    stack::is_indented(line)
+    frame::is_indented(line)
         && (LogLine::read(line).level.is_none() || !line[1..].starts_with(char::is_uppercase))
         || jvm::continues_record(line)
         || rust::continues_record(line)
@@ -123,7 +123,7 @@ fn is_continuation(line: &str) -> bool {
 pub(crate) fn causes_in<'a>(lines: &[&'a str]) -> Vec<&'a str> {
     let mut causes = Vec::new();
     for (at, &line) in lines.iter().enumerate() {
-        if stack::is_cause(line) || javascript::is_cause(line) {
+        if frame::is_cause(line) || javascript::is_cause(line) {
             causes.push(line);
         }
         causes.extend(rust::listed_causes(&lines[at..]));
@@ -138,7 +138,7 @@ pub fn without_stacks<'a>(texts: &[(usize, &'a str)]) -> Vec<(usize, &'a str)> {
     for &(position, text) in texts {
         let is_go_place = go::starts_with_place(text.trim_start());
         let is_frame = is_go_place
-            || stack::is_at_frame(text)
+            || frame::is_at_frame(text)
             || python::is_frame(text)
             || native::is_first_frame(text)
             || rust::is_first_frame(text)

@@ -1,8 +1,7 @@
 //! Rust's panics. The place comes first and the message below it. A backtrace follows only if the environment asks for one.
 
-use super::mistake::Site;
-use super::panic::{Form, Panic};
-use super::stack::{is_in_package, place_in};
+use super::frame::{is_in_package, place_in};
+use super::{Form, Panic, Site};
 
 /// Parts of the messages with which the standard library reports a mistake.
 pub(super) const CRASHES: [&str; 14] = [

@@ -1,9 +1,10 @@
 //! Reads a whole Python traceback, including its chained exceptions and exception groups, and finds those that Python ignored.
 
 use super::exception::{DEPTH_MAX, Exception};
+use super::frame::indentation;
 use super::python::{self, TRACEBACK};
-use super::stack::indentation;
 use super::vocabulary::reports_trouble;
+use std::ops::Range;
 
 /// Python draws a box around each group, and indents it by this much more than the box around it.
 const BOX_INDENTATION: usize = 2;
@@ -39,6 +40,22 @@ pub(super) fn read<'a>(lines: &[&'a str]) -> Option<(Exception<'a>, usize)> {
     let margin = if first.trim_start() == TRACEBACK { indentation(first) } else { 0 };
     let mut reader = Reader { lines, margin, at: 0 };
     Some((reader.chain(0)?, reader.at))
+}
+
+/// The last Python exception in these lines, and the positions of its lines.
+pub(crate) fn last_traceback<'a>(lines: &[&'a str]) -> Option<(Exception<'a>, Range<usize>)> {
+    let mut last = None;
+    let mut at = 0;
+    while at < lines.len() {
+        match read(&lines[at..]) {
+            Some((exception, length)) => {
+                last = Some((exception, at..at + length));
+                at += length;
+            }
+            None => at += 1,
+        }
+    }
+    last
 }
 
 impl<'a> Reader<'a, '_> {

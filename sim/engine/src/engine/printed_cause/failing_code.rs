@@ -3,7 +3,8 @@
 use crate::base::log_template::is_among;
 use crate::base::short_text::printable;
 use crate::engine::panic_signature::{is_own, signature_of};
-use crate::engine::printed::stack::{is_in_package, place_in, place_in_stack};
+use crate::engine::printed::frame::{is_in_package, place_in};
+use crate::engine::printed::stack::place_in_stack;
 use crate::engine::printed::{jvm, python, rust};
 
 /// The most characters of one part.

@@ -25,9 +25,7 @@ pub(crate) use marked_programs::MarkedPrograms;
 #[cfg(feature = "system-cli")]
 pub(crate) use rare_features::{Moment, RareFeatures};
 
-use super::Summary;
 use crate::engine::features::RunFeatures;
-use crate::engine::report::ReachedExt;
 use log_lines::LogLines;
 use reached_code::ReachedCode;
 use serde::{Deserialize, Serialize};
@@ -38,15 +36,6 @@ pub(crate) struct SweepFeatures {
     /// `None` unless the sweep observes blocks.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) code: Option<ReachedCode>,
-}
-
-impl Summary {
-    /// Adds what the runs have shown, and notes whether the list of log lines is incomplete.
-    pub(crate) fn set_features(&mut self, features: Option<SweepFeatures>) {
-        let is_sample = features.as_ref().is_some_and(|features| features.lines.is_sample());
-        self.reached.internal_mut().dropped_lines.is_sample = is_sample;
-        self.features = features;
-    }
 }
 
 impl SweepFeatures {

@@ -2,10 +2,10 @@
 //! `KeyError` that it caught.
 
 use super::exception::{Exception, mistake_name, own_place};
+use super::frame::{function_in, indentation, is_at_frame, place_in};
 use super::quotes::{Content, Quote, content_after, field_before, quotes, reports_catching};
-use super::stack::{function_in, indentation, is_at_frame, place_in};
 use super::vocabulary::is_connection_error;
-use super::{go, javascript, native, python, rust, traceback};
+use super::{Site, go, javascript, native, python, rust, traceback};
 use crate::base::log_template::{Level, LogLine, is_among};
 use seaworthy_protocol::mistakes::{AMBIGUOUS_MESSAGES, EXCEPTIONS, contains_phrase, phrases_in};
 
@@ -27,16 +27,6 @@ pub(crate) struct Mistake {
     pub(crate) message: String,
     /// `None` if the program printed neither a stack nor a place.
     pub(crate) site: Option<Site>,
-}
-
-/// Where in the program's own code a mistake happened.
-#[derive(Debug)]
-pub(crate) struct Site {
-    /// Such as `worker.py:7`.
-    pub(crate) place: String,
-    /// What tells the site from others, as far as possible without line numbers. Such as `price in worker.py`.
-    pub(crate) origin: String,
-    pub(crate) stack: Vec<String>,
 }
 
 impl Mistake {
@@ -202,12 +192,6 @@ fn site_of_stack(stack: &[&str]) -> Option<Site> {
     let statement = python::failing_statement(stack).map(|statement| format!(" | {}", statement.trim()));
     let origin = format!("{function} in {file}{}", statement.unwrap_or_default());
     Some(Site::new(place, origin, stack))
-}
-
-impl Site {
-    pub(super) fn new(place: String, origin: String, stack: &[&str]) -> Self {
-        Self { place, origin, stack: stack.iter().map(ToString::to_string).collect() }
-    }
 }
 
 /// Whether the name at `offset` is not just a part of a word such as `DuplicateKeyError`, or of a path.

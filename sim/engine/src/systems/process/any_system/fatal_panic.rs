@@ -32,8 +32,11 @@ pub(super) struct FatalPanic {
 pub(super) fn fatal_panic(writes: &[String], code: i64) -> Option<FatalPanic> {
     let printed = writes.concat();
     let lines = Vec::from_iter(printed.lines().filter(|line| !line.trim().is_empty()));
-    if let Some(line) =
-        lines.iter().rev().take(2).find(|line| code == ABORTED && native::announces_abort(line))
+    if let Some(line) = lines
+        .iter()
+        .rev()
+        .take(2)
+        .find(|line| code == ABORTED && native::may_announce_abort(line) && is_crash(line))
     {
         let (text, place) = ((*line).to_owned(), common_words(line, None));
         return Some(FatalPanic {

@@ -4,7 +4,7 @@
 use super::fatal_panic::{FatalPanic, fatal_panic, is_uncaught};
 use crate::engine::panic_kind::common_words;
 use crate::engine::printed::stack::place_in_stack;
-use crate::engine::printed::{Exception, Form, Panic, panics, python};
+use crate::engine::printed::{Exception, Form, Panic, last_traceback, panics, python};
 use crate::interface::process_end::EndKind;
 
 /// The exception that a process printed last, with the lines that it takes.
@@ -35,8 +35,7 @@ pub(super) fn innermost_fatal_panic(writes: &[String], code: i64) -> Option<Fata
 }
 
 fn last_of_python<'a>(lines: &'a [&'a str], writes: &[String], code: i64) -> Option<LastException<'a>> {
-    let (exception, range) =
-        Exception::last_of_python(lines).filter(|(_, range)| range.end == lines.len())?;
+    let (exception, range) = last_traceback(lines).filter(|(_, range)| range.end == lines.len())?;
     let is_uncaught = code == 1 && python::is_uncaught(&exception.stack, writes);
     Some(LastException { exception, form: Form::Python, lines: &lines[range], is_uncaught })
 }
