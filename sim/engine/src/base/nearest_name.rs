@@ -4,14 +4,29 @@
 const NEGATIONS: [&str; 11] =
     ["un", "no", "non", "not", "dis", "never", "disable", "skip", "without", "stop", "end"];
 
-const OPPOSITES: [[&str; 2]; 7] = [
+/// Prefixes that reverse the meaning of the word that they are part of.
+const NEGATING_PREFIXES: [&str; 6] = ["un", "non", "no", "dis", "mis", "in"];
+
+/// The beginnings of words with opposite meanings.
+const OPPOSITES: [[&str; 2]; 18] = [
     ["min", "max"],
     ["least", "most"],
     ["minority", "majority"],
     ["read", "write"],
-    ["reads", "writes"],
     ["slow", "fast"],
     ["up", "down"],
+    ["pre", "post"],
+    ["before", "after"],
+    ["first", "last"],
+    ["old", "new"],
+    ["allow", "forbid"],
+    ["enable", "disable"],
+    ["encode", "decode"],
+    ["include", "exclude"],
+    ["import", "export"],
+    ["increment", "decrement"],
+    ["promote", "demote"],
+    ["sync", "async"],
 ];
 
 /// The name that is most similar to `given`, and not its opposite; `None` if there is none.
@@ -19,7 +34,12 @@ pub fn nearest<'a>(given: &str, names: impl IntoIterator<Item = &'a str>) -> Opt
     nearest_of(given, &mut names.into_iter(), &|_| true)
 }
 
-/// The same, but a name that only has a part in common with `given` must also be plausible.
+/// Like [`nearest`], but only for a typing error. Sharing a part with `given` is not enough.
+pub fn right_spelling<'a>(given: &str, names: &[&'a str]) -> Option<&'a str> {
+    nearest_of(given, &mut names.iter().copied(), &|_| false)
+}
+
+/// Like [`nearest`], but a name that only has a part in common with `given` must also be plausible.
 pub fn nearest_of<'a>(
     given: &str,
     names: &mut dyn Iterator<Item = &'a str>,
@@ -30,7 +50,7 @@ pub fn nearest_of<'a>(
         return None;
     }
     let plain = |name: &str| name.to_lowercase().replace(['-', ' '], "_");
-    let names: Vec<&str> = names.filter(|name| !reverses(given, name) && !reverses(name, given)).collect();
+    let names: Vec<&str> = names.filter(|name| !are_opposites(given, name)).collect();
     let given = plain(given);
     let distance = |name: &str| strsim::damerau_levenshtein(&given, &plain(name));
     let near = names.iter().map(|name| (distance(name), *name)).min_by_key(|(distance, _)| *distance);
@@ -44,17 +64,33 @@ pub fn nearest_of<'a>(
     })
 }
 
-/// Whether `one` negates `other`, or has the opposite of one of its words.
-fn reverses(one: &str, other: &str) -> bool {
-    let (one, other) = (words(one), words(other));
-    let only = |word: &str, has: &[String], lacks: &[String]| {
-        has.iter().any(|it| it == word) && !lacks.iter().any(|it| it.starts_with(word))
-    };
+/// Whether two names that look alike mean opposite things, so that neither may be suggested for the other.
+pub fn are_opposites(one: &str, other: &str) -> bool {
+    let one = words(one);
+    let other = words(other);
+    reverses(&one, &other) || reverses(&other, &one)
+}
+
+/// Whether the words in `one` negate those in `other`, or include the opposite of one of them.
+fn reverses(one: &[String], other: &[String]) -> bool {
+    let has_start = |words: &[String], start: &str| words.iter().any(|word| word.starts_with(start));
+    let is_only_in = |start: &str, has, lacks| has_start(has, start) && !has_start(lacks, start);
     let negates = |negation: &&str| {
-        only(negation, &one, &other) || one.concat().strip_prefix(negation) == Some(&other.concat())
+        one.iter().any(|word| word == negation) && !has_start(other, negation)
+            || one.concat().strip_prefix(negation) == Some(&other.concat())
     };
     NEGATIONS.iter().any(negates)
-        || OPPOSITES.iter().any(|[a, b]| only(a, &one, &other) && only(b, &other, &one))
+        || one.iter().any(|word| !other.contains(word) && other.iter().any(|it| is_negation_of(word, it)))
+        || OPPOSITES.iter().any(|[a, b]| is_only_in(a, one, other) && is_only_in(b, other, one))
+}
+
+/// Whether `word` is `other` with a negating prefix. `other` may be misspelled, or have another ending.
+fn is_negation_of(word: &str, other: &str) -> bool {
+    let mut stems = NEGATING_PREFIXES.iter().filter_map(|prefix| word.strip_prefix(prefix));
+    stems.any(|stem| {
+        let distance = strsim::damerau_levenshtein(stem, other);
+        2 < stem.len() && distance <= stem.len() / 4 && distance < strsim::damerau_levenshtein(word, other)
+    })
 }
 
 /// The words of a name in any style, in lower case: `preVote`, `pre-vote`, `PRE_VOTE`.
@@ -82,10 +118,18 @@ mod tests {
             ("min_batch_entries", "max_batch_entries"),
             ("commits_at_most", "commits_at_least"),
             ("does_lead", "does_not_lead"),
+            ("suported_faults", "unsupported_faults"),
+            ("supported", "unsupported_faults"),
+            ("set_variable", "unset_variables"),
+            ("minimum_nodes_down", "max_nodes_down"),
+            ("pre_start", "post_start"),
+            ("encode", "decode"),
         ] {
             assert_eq!(nearest(given, [opposite]), None, "{given}");
         }
         assert_eq!(nearest("nopanic", ["no_panic"]), Some("no_panic"));
+        assert_eq!(nearest("unsuported_faults", ["unsupported_faults"]), Some("unsupported_faults"));
+        assert_eq!(right_spelling("JAVA_HOME", &["HOME"]), None);
         assert_eq!(nearest("explode", names), None);
         assert_eq!(nearest("the leader", ["leader", "followers"]), Some("leader"));
         assert_eq!(nearest(&"crash".repeat(1000), names), None);

@@ -3,6 +3,7 @@
 use super::edits::{COMMANDS, OPTIONS, synonyms, without_error};
 use super::misplaced_arguments::corrected;
 use super::typed_command::TypedCommand;
+use crate::base::nearest_name::are_opposites;
 use crate::frontend::cli::arguments::definition::definition;
 use crate::frontend::cli::arguments::examples::examples;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
@@ -21,6 +22,13 @@ const KEYS: [(&[&str], &str); 2] = [
 
 /// Adds the right command to the error, or else what helps to find it.
 pub(crate) fn add_tips(error: &mut clap::Error, typed: &TypedCommand<'_>) {
+    if let Some((given, suggested)) =
+        error.get(ContextKind::InvalidArg).zip(error.get(ContextKind::SuggestedArg))
+        && are_opposites(&given.to_string(), &suggested.to_string())
+    {
+        error.remove(ContextKind::SuggestedArg);
+        error.remove(ContextKind::Usage);
+    }
     let tip = match without_error(typed, error) {
         Some(right) => Some(format!("try: {}", corrected(right))),
         None if error.kind() == ErrorKind::UnknownArgument => place_of_option(typed, error),

@@ -2,6 +2,7 @@
 
 use super::Mistake;
 use super::schema::{SCHEMA, example, is_of_top, takes_text};
+use crate::base::nearest_name::right_spelling;
 use seaworthy_protocol::commands::RestartPolicy;
 use serde_json::{Map, Value};
 use std::ops::Range;
@@ -23,16 +24,6 @@ pub(super) fn convert(document: &DeTable<'_>) -> Result<Value, Vec<Mistake>> {
 /// The remedy for a key of the top level in a table. In TOML, all keys below a header belong to its table.
 pub(super) fn move_up(key: &str) -> String {
     format!("move `{key}` above the first header in brackets")
-}
-
-/// The name that a misspelled one probably stands for.
-pub(super) fn closest<'a>(name: &str, names: &[&'a str]) -> Option<&'a str> {
-    let distance = |other: &str| strsim::osa_distance(&name.to_lowercase(), &other.to_lowercase());
-    names
-        .iter()
-        .copied()
-        .min_by_key(|other| distance(other))
-        .filter(|other| distance(other) <= name.len().div_ceil(4))
 }
 
 struct Converter {
@@ -135,8 +126,8 @@ impl Converter {
             let is_of_top = !path.is_empty() && is_of_top(name);
             let is_no_text = takes_text(of_value) && !value.get_ref().is_str();
             if *of_value == false || is_of_top && is_no_text && !known.contains(&name) {
-                misspelled.extend(closest(name, &known));
-                let help = match closest(name, &known) {
+                misspelled.extend(right_spelling(name, &known));
+                let help = match right_spelling(name, &known) {
                     _ if ["tls", "ssl", "https"].iter().any(|start| name.starts_with(start)) => {
                         "requests do not support TLS; switch it off in the server, or use commands or a `client`".into()
                     }

@@ -1,7 +1,7 @@
 //! A system file whose keys have the right types, with the place of each key in the text.
 
 use super::Mistake;
-use super::conversion::{closest, convert};
+use super::conversion::convert;
 use super::keys::Keys;
 use crate::base::fault::FaultKind;
 use seaworthy_protocol::commands::Guarantee;
@@ -84,9 +84,11 @@ impl<'a> Document<'a> {
 
 /// That of a file with these operations. A misspelled name must not switch the check of registers off.
 fn usual_guarantee(names: &[&str]) -> Guarantee {
-    let updates_register = |name: &&str| {
-        ["write", "cas"].contains(name) || names.contains(&"read") && closest(name, &["write"]).is_some()
-    };
+    // This decides how released files are judged, so it must not follow changes to the spelling hints.
+    let resembles_write =
+        |name: &str| strsim::osa_distance(&name.to_lowercase(), "write") <= name.len().div_ceil(4);
+    let updates_register =
+        |name: &&str| ["write", "cas"].contains(name) || names.contains(&"read") && resembles_write(name);
     if names.iter().any(updates_register) || names.iter().all(|name| *name == "read") {
         Guarantee::Linearizability
     } else {

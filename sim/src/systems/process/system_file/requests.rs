@@ -1,10 +1,10 @@
 //! What the requests of a system file must keep besides its schema.
 
 use super::Mistake;
-use super::conversion::closest;
 use super::declaration::fields_of;
 use super::document::Document;
 use super::schema::example;
+use crate::base::nearest_name::right_spelling;
 use seaworthy_protocol::requests::{Body, Message, Protocol, Request, Statement, SyntaxError, Template};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -244,7 +244,7 @@ impl Checker<'_> {
             let declared = self.document.keys.host.declared_variables();
             let known = Vec::from_iter(self.given.iter().chain(declared).map(String::as_str).chain(OF_ALL));
             if self.used.insert(name.to_owned()) && !known.contains(&name) {
-                let help = match closest(name, &known) {
+                let help = match right_spelling(name, &known) {
                     Some(meant) => format!("write `${meant}`"),
                     None => format!("`${{$}}` is a dollar sign. This request has: {}", known.join(", ")),
                 };

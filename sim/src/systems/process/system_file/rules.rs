@@ -1,7 +1,7 @@
 //! What a system file must keep besides its schema: the keys that need or exclude each other.
 
 use super::Mistake;
-use super::conversion::{closest, move_up};
+use super::conversion::move_up;
 use super::declaration::{BUILT_IN, command_types, starts_processes};
 use super::document::Document;
 use super::keys::Keys;
@@ -10,6 +10,7 @@ use super::services;
 use super::warnings::OF_ALL;
 use super::workloads::{declared, operation_named, with_commands};
 use crate::base::fault::FAULT_KINDS;
+use crate::base::nearest_name::right_spelling;
 use crate::systems::process::hello::check_unchecked;
 use seaworthy_protocol::commands::services::SuiteCommand;
 use seaworthy_protocol::commands::{Commands, Guarantee, NAME_RULE, Role, STALL_POINTS, is_name};
@@ -137,7 +138,7 @@ impl Rules<'_> {
         }
         let (declared, all) = (declared(&self.keys.workloads, self.commands), operation_names());
         let misspelled = operations.keys().filter(|name| operation_named(name).is_none());
-        let meant = Vec::from_iter(misspelled.filter_map(|name| closest(name, &all)));
+        let meant = Vec::from_iter(misspelled.filter_map(|name| right_spelling(name, &all)));
         for operation @ Operation { name, workload, is_optional, .. } in with_commands() {
             let workload = workload.name();
             let Some(options) = declared.get(&workload) else { continue };
@@ -166,7 +167,7 @@ impl Rules<'_> {
                     "remove it: `subscribe` runs on, and prints a line for each entry".into(),
                 ),
                 None if is_of_top(name) => (unknown, move_up(name)),
-                None if let Some(right) = closest(name, &all) => (unknown, format!("write `{right}`")),
+                None if let Some(right) = right_spelling(name, &all) => (unknown, format!("write `{right}`")),
                 None => (unknown, format!("the operations are: {}", all.join(", "))),
             };
             self.add(self.inner_key("operations", name), message, help);
@@ -202,7 +203,7 @@ impl Rules<'_> {
         let (built_in, listed) = (BUILT_IN.map(|(name, _)| name), &self.keys.commands);
         let as_table =
             |name: &str| format!("commands = [\"read\", {{ type = {name:?}, value = \"$random\" }}]");
-        let unknown = |name: &str| match closest(name, &built_in) {
+        let unknown = |name: &str| match right_spelling(name, &built_in) {
             Some(right) => format!("write `{right}`"),
             None if *guarantee == Some(Guarantee::Convergence) => {
                 format!("describe it, as in: {}", as_table(name))

@@ -1,10 +1,10 @@
 //! The roles of a system file as services: what their keys must keep, and what the simulator learns of them.
 
 use super::Mistake;
-use super::conversion::closest;
 use super::document::Document;
 use crate::base::deployment::{Deployment, NETWORK};
 use crate::base::fault::FAULT_KINDS;
+use crate::base::nearest_name::right_spelling;
 use crate::base::quorums::MAX_NODES;
 use seaworthy_protocol::commands::services::{Milestone, Service};
 use seaworthy_protocol::commands::{Commands, RestartPolicy, Role, STALL_POINTS};
@@ -179,7 +179,7 @@ impl RoleRules<'_> {
         let names = Vec::from_iter(self.host.roles.iter().map(|role| role.name.as_str()));
         for (name, milestone) in &self.role.service.after {
             let Some(other) = self.host.roles.iter().find(|other| other.name == *name) else {
-                let help = closest(name, &names).map_or_else(
+                let help = right_spelling(name, &names).map_or_else(
                     || format!("the roles are: {}", names.join(", ")),
                     |it| format!("write `{it}`"),
                 );

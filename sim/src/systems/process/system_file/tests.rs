@@ -375,7 +375,7 @@ fn a_file_is_the_same_however_it_was_saved() {
         utf16(&windows, u16::to_be_bytes),
         utf16(REDIS, u16::to_le_bytes),
     ] {
-        assert_eq!(text::decode(&bytes).as_deref(), Some(REDIS));
+        assert_eq!(text::decode(&bytes).unwrap(), REDIS);
     }
-    assert_eq!(text::decode(b"name = '\xe9'"), None);
+    assert_eq!(text::decode(b"# caf\xe9").unwrap(), "# café");
 }

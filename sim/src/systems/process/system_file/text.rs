@@ -1,8 +1,9 @@
 //! Reads the text of a system file, however an editor has saved it.
 
 use super::Mistake;
+use seaworthy_history::formats::decode_text;
 use std::fs::File;
-use std::io::Read;
+use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 /// Each start of a host reads all commands again.
@@ -18,7 +19,7 @@ pub(super) fn read(path: &Path) -> Result<(String, PathBuf), Mistake> {
     let mut bytes = Vec::new();
     File::open(path).and_then(|file| file.take(BYTES_MAX + 1).read_to_end(&mut bytes)).map_err(unreadable)?;
     check_size(&bytes)?;
-    let text = decode(&bytes).ok_or_else(|| mistake("the file is not a text".into(), "save it as UTF-8"))?;
+    let text = decode(&bytes).map_err(|error| mistake(error.to_string(), "save it as UTF-8"))?;
     let folder = path.parent().filter(|folder| *folder != Path::new("")).unwrap_or(Path::new("."));
     let folder = folder.canonicalize().map_err(unreadable)?;
     if folder.to_str().is_none() {
@@ -36,15 +37,6 @@ pub(super) fn check_size(bytes: &[u8]) -> Result<(), Mistake> {
 }
 
 /// A shell would take the carriage return of a line break for a part of the last word.
-pub(super) fn decode(bytes: &[u8]) -> Option<String> {
-    let utf16 = |unit: fn([u8; 2]) -> u16| {
-        let (pairs, rest) = bytes.as_chunks();
-        String::from_utf16(&Vec::from_iter(pairs.iter().copied().map(unit))).ok().filter(|_| rest.is_empty())
-    };
-    let text = match bytes {
-        [0xff, 0xfe, ..] | [1..=255, 0, ..] => utf16(u16::from_le_bytes)?,
-        [0xfe, 0xff, ..] | [0, 1..=255, ..] => utf16(u16::from_be_bytes)?,
-        _ => String::from_utf8(bytes.to_vec()).ok()?,
-    };
-    Some(text.trim_start_matches('\u{feff}').replace("\r\n", "\n"))
+pub(super) fn decode(bytes: &[u8]) -> io::Result<String> {
+    Ok(decode_text(bytes)?.replace("\r\n", "\n"))
 }

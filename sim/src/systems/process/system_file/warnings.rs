@@ -1,11 +1,12 @@
 //! What is probably a mistake in a valid system file. Each has a legal reading too, so the file runs as it is written.
 
 use super::Mistake;
-use super::conversion::closest;
 use super::declaration::fields_of;
 use super::document::Document;
+use super::overridden_settings;
 use super::shell_text::{NamedFile, named_files, needed_variables, words};
 use super::workloads::operation_named;
+use crate::base::nearest_name::right_spelling;
 use seaworthy_protocol::commands::{CommandLine, Commands, Guarantee, Role};
 use seaworthy_protocol::requests::Task;
 use std::ops::Range;
@@ -108,7 +109,7 @@ fn unset_variables(command: &Command<'_>, host: &Commands) -> Vec<Mistake> {
     let known = Vec::from_iter(own.iter().copied().chain(OF_ALL.split(' ')).chain(of_images));
     let warning = |name: &str| {
         let unused = command.required.iter().find(|field| words(command.script).all(|word| word != *field));
-        let help = match closest(name, &known).or(unused.map(String::as_str)) {
+        let help = match right_spelling(name, &known).or(unused.map(String::as_str)) {
             Some(meant) => format!("write `${meant}`"),
             None => format!(
                 "set it in `variables`, or write `${{{name}-}}`. This command has: {}",
