@@ -11,6 +11,7 @@ use crate::simulator::connection::Connection;
 use crate::simulator::output::Ending;
 use crate::simulator::protocol::{Input, InputKind, Inspect, Start};
 use seaworthy_protocol::inspection::Order;
+use seaworthy_protocol::platform::{EXPLAINED_FAILURE, rejection};
 use serde_json::json;
 use std::process::ExitCode;
 
@@ -85,10 +86,10 @@ pub fn main() -> ExitCode {
 
 /// Under an emulator, whichever check fails first is only a symptom, so the user is told about the emulator instead.
 fn reject_machine(error: String) -> ExitCode {
-    fail(&emulator::explanation().unwrap_or(error))
+    fail(&rejection(&emulator::explanation().unwrap_or(error)))
 }
 
 fn fail(error: &str) -> ExitCode {
     eprintln!("error: {error}");
-    ExitCode::from(2)
+    ExitCode::from(EXPLAINED_FAILURE)
 }

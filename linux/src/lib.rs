@@ -46,9 +46,9 @@ cfg_if::cfg_if! {
 
         #[doc(hidden)]
         pub fn main() -> std::process::ExitCode {
-            let (system, processor) = (std::env::consts::OS, std::env::consts::ARCH);
-            eprintln!("error: a system file needs Linux on x86-64, and this is {system} on {processor}");
-            std::process::ExitCode::from(2)
+            use seaworthy_protocol::platform::{EXPLAINED_FAILURE, rejection_of_platform};
+            eprintln!("error: {}", rejection_of_platform());
+            std::process::ExitCode::from(EXPLAINED_FAILURE)
         }
     }
 }

@@ -107,6 +107,7 @@ fn a_machine_that_forbids_seccomp_gets_a_clear_error() {
     let output = Command::new(compile("without_seccomp", &[])).args(line).output().expect("it runs");
     let error = String::from_utf8_lossy(&output.stderr);
     assert!(error.starts_with("error: this machine forbids the seccomp filter"), "{error}");
+    assert!(error.contains("You can still test a protocol here"), "{error}");
     assert_eq!(output.status.code(), Some(2));
 }
 

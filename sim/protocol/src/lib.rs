@@ -21,3 +21,4 @@ pub mod log_lines;
 pub mod mistakes;
 pub mod stalls;
 pub mod test_commands;
+pub mod platform;

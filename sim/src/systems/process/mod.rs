@@ -105,12 +105,12 @@ impl ProcessSystem {
     /// If it gives no valid answer.
     pub fn start(command: &str, timeout: Duration) -> Result<Self, StartError> {
         Self::start_named(command, command, timeout)
+            .map_err(|Violation { detail, .. }| StartError { command: command.to_owned(), detail })
     }
 
     /// The same, with what messages show in place of the command.
-    fn start_named(name: &str, command: &str, timeout: Duration) -> Result<Self, StartError> {
-        let (child, hello) = Child::start(command, timeout, Hello::parse)
-            .map_err(|Violation { detail, .. }| StartError { command: name.to_owned(), detail })?;
+    fn start_named(name: &str, command: &str, timeout: Duration) -> Result<Self, Violation> {
+        let (child, hello) = Child::start(command, timeout, Hello::parse)?;
         let (description, kind) = Self::describe(&hello);
         let pool = Arc::new(Pool::new(name, command, timeout, Hello::parse, child));
         Ok(Self {

@@ -30,18 +30,9 @@ fn an_emulator_is_named() {
 }
 
 #[test]
-fn only_a_rejected_machine_leads_to_the_alternatives() {
+fn the_user_sees_the_whole_rejection_of_a_host() {
     require!(bash);
-    let failing =
-        |error: &str| sweep_with_host(&format!("echo 'error: {error}' >&2; exit 2")).expect(2, error);
-    for error in [
-        "a system file needs Linux on x86-64, and this is macos on aarch64",
-        "the host needs Linux 5.9 or later",
-        "this machine forbids the seccomp filter",
-    ] {
-        failing(error)
-            .expect(2, "An amd64 container on Apple Silicon")
-            .expect(2, "You can still test a protocol");
-    }
-    assert!(!failing("the host cannot map its clock").stderr.contains("You can still"));
+    let rejection = seaworthy_protocol::platform::rejection("the host needs Linux 5.9 or later");
+    let result = sweep_with_host(&format!("echo '{rejection}' >&2; exit 2"));
+    rejection.lines().fold(result, |result, line| result.expect(2, line));
 }

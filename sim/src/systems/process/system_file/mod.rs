@@ -15,7 +15,7 @@ mod rules;
 mod requests;
 mod shell_text;
 mod warnings;
-mod platform;
+mod overridden_settings;
 
 #[cfg(test)]
 mod tests;
@@ -25,10 +25,12 @@ use super::code_observer::HostObserver;
 use super::hello::Hello;
 use crate::base::invalid_field::InvalidField;
 use crate::base::safe_text::Shell;
+use crate::engine::report::with_evidence;
 use crate::scenarios::{Diagnostics, Problem};
 use document::Document;
 use seaworthy_protocol::commands::{COMMANDS_VARIABLE, Commands, HELLO_VARIABLE, TRACE_VARIABLE};
 use seaworthy_protocol::images::Image;
+use seaworthy_protocol::platform::{EXPLAINED_FAILURE, rejection_of_platform};
 use serde_json::Value;
 use std::io;
 use std::ops::Range;
@@ -114,8 +116,9 @@ impl SystemFile {
 
     pub(crate) fn start(&self) -> Result<ProcessSystem, FileError> {
         let content = Content::read(&self.path, self.packed.as_ref())?;
-        if let Some(detail) = platform::rejection_without_unix() {
-            return Err(FileError::NoHost { path: self.path.clone(), detail });
+        // Windows cannot even start a host to ask it.
+        if cfg!(not(unix)) {
+            return Err(FileError::NoHost { path: self.path.clone(), detail: rejection_of_platform() });
         }
         let named = || std::env::var_os("SEAWORTHY").filter(|name| !name.is_empty()).map(PathBuf::from);
         let program = OWN_PROGRAM.get().cloned().or_else(named).unwrap_or_else(|| "seaworthy".into());
@@ -133,14 +136,12 @@ impl SystemFile {
         let [program, path] = [&*program.to_string_lossy(), &self.path].map(|word| Shell::Posix.word(word));
         let command = format!("{variables}exec {program} {HOST_ARGUMENT} {path}");
         let mut system = ProcessSystem::start_named(&self.path, &command, self.timeout).map_err(|error| {
-            let install =
-                "The host is the program `seaworthy`. Install it, or name it in the variable SEAWORTHY";
-            let remedy =
-                platform::alternatives(&error.detail).or(OWN_PROGRAM.get().is_none().then_some(install));
-            let detail = match remedy {
-                Some(remedy) => format!("{}\n{remedy}", error.detail),
-                None => error.detail,
-            };
+            let (error, evidence) = with_evidence(error);
+            let mut detail = error.detail;
+            if OWN_PROGRAM.get().is_none() && evidence.exit_code != Some(EXPLAINED_FAILURE.into()) {
+                detail +=
+                    "\nThe host is the program `seaworthy`. Install it, or name it in the variable SEAWORTHY";
+            }
             FileError::NoHost { path: self.path.clone(), detail }
         })?;
         system.description.images = containers::used_images(&content.commands);
