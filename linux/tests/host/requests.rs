@@ -232,6 +232,22 @@ fn the_keys_of_a_request_say_what_a_reply_means() {
 }
 
 #[test]
+fn a_reply_is_an_error_if_any_of_several_pointers_finds_one() {
+    let mut client = Client::new(
+        "write = { http = 'PUT /', error = ['/error', '/results/0/error'], refused = ['no leader'] }",
+    );
+    let success = client.write().respond("200 OK", "{}").outcome();
+    for (body, outcome) in [
+        (r#"{"error":"timeout"}"#, "unknown"),
+        (r#"{"error":null,"results":[{"error":"timeout"}]}"#, "unknown"),
+        (r#"{"error":7,"results":[{"error":"no leader"}]}"#, "refused"),
+        (r#"{"error":"","results":[{}]}"#, &success),
+    ] {
+        assert_eq!(client.write().respond("200 OK", body).outcome(), outcome, "{body}");
+    }
+}
+
+#[test]
 fn an_update_follows_only_a_redirect_that_is_a_refusal() {
     let redirect = "307 X\r\nLocation: http://n1:81/b";
     let mut client = Client::new(HTTP);

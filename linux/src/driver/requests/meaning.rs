@@ -41,13 +41,21 @@ pub(super) struct Meaning<'a> {
 }
 
 impl Meaning<'_> {
-    /// The error that a successful reply has at the place `error`.
+    /// The error that a successful reply reports at the `error` pointers. If several of them find something, such as a code and a
+    /// message, the error includes all of it.
     pub(super) fn error_within(&self, reply: &Value) -> Option<ServerError> {
-        let pointer = self.request.error.as_ref().or(self.connection.error.as_ref())?;
-        let error = part(reply.clone(), pointer).ok()?;
-        let is_empty = ["null", "false", "0", "\"\"", "[]", "{}"].contains(&error.to_string().as_str());
-        let code = if error.is_number() { error.to_string() } else { "error".into() };
-        (!is_empty).then(|| ServerError { code, message: as_text(error), redirect: None })
+        let pointers = self.request.error.as_ref().or(self.connection.error.as_ref())?;
+        let is_empty =
+            |error: &Value| ["null", "false", "0", "\"\"", "[]", "{}"].contains(&error.to_string().as_str());
+        let found = pointers.all().iter().filter_map(|pointer| part(reply.clone(), pointer).ok());
+        let errors = Vec::from_iter(found.filter(|error| !is_empty(error)));
+        if errors.is_empty() {
+            return None;
+        }
+        let code =
+            errors.iter().find(|error| error.is_number()).map_or_else(|| "error".into(), Value::to_string);
+        let message = Vec::from_iter(errors.into_iter().map(as_text)).join(" ");
+        Some(ServerError { code, message, redirect: None })
     }
 
     /// `Refused` holds only for the statement that has failed.

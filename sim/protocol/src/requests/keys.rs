@@ -48,9 +48,9 @@ pub struct Request {
     /// update is done. By default, `true`, 1 and Redis's `OK` mean that.
     #[schemars(extend("examples" = ["master"]))]
     pub equals: Option<String>,
-    /// The place of an error in the reply, as a JSON Pointer. The default is `connection.error`.
-    #[schemars(extend("format" = "json-pointer", "examples" = ["/error"]))]
-    pub error: Option<String>,
+    /// Where the reply reports an error: a JSON Pointer, or a list of them. The default is `connection.error`.
+    #[schemars(extend("examples" = ["/error", ["/error", "/results/0/error"]]))]
+    pub error: Option<Pointers>,
     /// The errors which mean that this request has certainly had no effect, in addition to `connection.refused`.
     #[schemars(extend("examples" = [[503, "not the leader"]]))]
     pub refused: Vec<ErrorPattern>,
@@ -114,10 +114,10 @@ pub struct Connection {
     /// The headers of each HTTP request, such as a token.
     #[schemars(extend("examples" = [{"Authorization": "Bearer secret"}]))]
     pub headers: BTreeMap<String, String>,
-    /// A JSON Pointer, for a server that reports errors with the status 200. A reply is an error if it has something there that is
-    /// not empty, `null`, `false` or 0. By default, only the status tells an error.
-    #[schemars(extend("format" = "json-pointer", "examples" = ["/error"]))]
-    pub error: Option<String>,
+    /// A JSON Pointer or a list of them, for a server that reports errors with the status 200. A reply is an error if any of these
+    /// places contains something that is not empty, `null`, `false` or 0. By default, only the status indicates an error.
+    #[schemars(extend("examples" = ["/error", ["/error", "/results/0/error"]]))]
+    pub error: Option<Pointers>,
     /// The errors which mean that a request has certainly had no effect: codes, or parts of messages. After any other error, the
     /// outcome is unknown.
     #[schemars(extend("examples" = [[503, "not the leader"]]))]
@@ -131,6 +131,15 @@ pub struct Connection {
 pub enum ErrorPattern {
     Number(u32),
     Text(String),
+}
+
+/// One JSON Pointer, or several.
+#[allow(missing_docs)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(untagged)]
+pub enum Pointers {
+    One(String),
+    Several(Vec<String>),
 }
 
 /// A way to write bytes as text.
@@ -150,6 +159,16 @@ impl Task {
     /// `None` for a command.
     pub fn request(&self) -> Option<&Request> {
         if let Self::Request(request) = self { Some(request) } else { None }
+    }
+}
+
+impl Pointers {
+    /// In the order in which the file lists them.
+    pub fn all(&self) -> &[String] {
+        match self {
+            Self::One(pointer) => std::slice::from_ref(pointer),
+            Self::Several(pointers) => pointers,
+        }
     }
 }
 
@@ -174,5 +193,18 @@ impl JsonSchema for ErrorPattern {
 
     fn json_schema(_: &mut SchemaGenerator) -> Schema {
         schemars::json_schema!({"type": ["string", "integer"], "minLength": 1, "minimum": 300, "maximum": 99_999})
+    }
+}
+
+impl JsonSchema for Pointers {
+    fn schema_name() -> Cow<'static, str> {
+        "Pointers".into()
+    }
+
+    fn json_schema(_: &mut SchemaGenerator) -> Schema {
+        schemars::json_schema!({
+            "type": ["string", "array"], "format": "json-pointer",
+            "minItems": 1, "items": {"type": "string", "format": "json-pointer"}
+        })
     }
 }
