@@ -54,6 +54,23 @@ fn each_service_becomes_a_role_and_no_file_is_overwritten() {
 }
 
 #[test]
+fn overlapping_bind_mounts_get_a_note_if_one_is_writable() {
+    require!(unix);
+    for (inner, read_only, has_note) in
+        [("data/out", false, true), ("data/out", true, false), ("database", false, false)]
+    {
+        let service = |source: &str| {
+            let mount = json!({"type": "bind", "source": format!("HERE/{source}"), "target": "/files", "read_only": read_only});
+            json!({"image": "a", "command": ["serve"], "volumes": [mount]})
+        };
+        let printed =
+            convert(&TestDirectory::new(), json!({"web": service("data"), "worker": service(inner)}));
+        let note = "web, worker: the mounts of ./data and ./data/out overlap, but are not shared";
+        assert_eq!(printed.expect(0, "").stdout.contains(note), has_note, "{inner}");
+    }
+}
+
+#[test]
 fn the_json_may_have_a_byte_order_mark_or_utf_16() {
     require!(unix);
     let directory = TestDirectory::new();

@@ -23,6 +23,7 @@ pub(super) fn mounts(project: &Project, name: &str, folder: &Path, remarks: &mut
             remarks.leave_out(name, "the time zone of the real machine");
             continue;
         }
+        note_nested_binds(project, name, volume, folder, remarks);
         match content(project, name, volume, folder, remarks) {
             Ok(content) => add(&volume.target, &content, volume.read_only),
             Err(reason) => remarks.refuse(name, format!("the mount at {}: {reason}", volume.target)),
@@ -49,6 +50,45 @@ pub(super) fn mounts(project: &Project, name: &str, folder: &Path, remarks: &mut
         }
     }
     mounts
+}
+
+/// Each bind mount becomes a separate copy of its source. If one source lies inside another, a container engine would share the
+/// writes between the two mounts, but a run does not.
+fn note_nested_binds(project: &Project, name: &str, volume: &Volume, folder: &Path, remarks: &mut Remarks) {
+    let Some(source) = bind_source(volume) else { return };
+    let path = real_path(source);
+    for other in project.running().flat_map(|(_, service)| &service.volumes) {
+        let Some(other_source) = bind_source(other).filter(|other_source| *other_source != source) else {
+            continue;
+        };
+        let other_path = real_path(other_source);
+        if volume.read_only && other.read_only
+            || !path.starts_with(&other_path) && !other_path.starts_with(&path)
+        {
+            continue;
+        }
+        // Both services get the same note, in whichever order they come.
+        let mut sources = [source, other_source].map(|source| relative(source, folder));
+        sources.sort_unstable();
+        let [first, second] = sources;
+        let note = format!(
+            "the mounts of {first} and {second} overlap, but are not shared: a write through one is not visible through the \
+             other. To share the files, mount the same folder or volume in both places"
+        );
+        remarks.note(name, note);
+    }
+}
+
+fn bind_source(volume: &Volume) -> Option<&str> {
+    volume.source.as_deref().filter(|_| volume.kind == "bind" && !is_time_zone(volume))
+}
+
+/// The path without symbolic links, as far as it exists.
+fn real_path(source: &str) -> PathBuf {
+    let path = Path::new(source);
+    let resolved =
+        |ancestor: &Path| Some(ancestor.canonicalize().ok()?.join(path.strip_prefix(ancestor).ok()?));
+    path.ancestors().find_map(resolved).unwrap_or_else(|| path.to_owned())
 }
 
 /// The key for a secret or a config that no real file has.
