@@ -18,6 +18,7 @@ fn a_mistake_in_a_request_is_named_at_its_line() {
         ("operations.write = { http = 'PUT /', json = '{v: $VALUE}' }", "is not JSON"),
         ("operations.write = { http = 'PUT /', body = '[\"$VALUE\"]' }", "write `json`"),
         ("operations.write = { http = 'PUT /', answer = '.v' }", "answer = \"/items/0/value\""),
+        ("operations.write = { http = 'PUT /', error = ['/error', 'message'] }", "needs a JSON Pointer"),
         ("operations.write = { http = 'PUT /', mismatch = [412] }", "it is for: cas"),
         ("operations.write.postgresql = 'insert into t_$KEY'", "a part of a name"),
         ("operations.write.postgresql = 'do $$ $KEY $$'", "cannot stand within"),
@@ -52,4 +53,24 @@ fn the_check_shows_why_leads_has_never_succeeded() {
     let printed = system(keys).run("process check").text();
     let (_, reasons) = printed.split_once("`leads` has succeeded on no node").expect(&printed);
     assert!(reasons.lines().nth(1).unwrap().ends_with("it exits with 3: replica"), "{printed}");
+}
+
+#[test]
+fn the_check_tries_to_add_and_to_remove_a_member() {
+    require!(linux_host);
+    for (remove, result) in [("true", "ok       members"), ("false", "has not been able to remove n2")] {
+        let keys = format!(
+            "cluster_sizes = [1]\nstart = 'exec sleep 1000'\nmembers = {{ add = 'true', remove = '{remove}' }}"
+        );
+        system(&keys).run("process check").expect(0, result);
+    }
+}
+
+#[test]
+fn no_hint_suggests_the_opposite() {
+    require!(linux_host);
+    let directory = system("start = 'true'\nsupported_faults = ['kill']\nmin_nodes_down = 1");
+    let printed = directory.run("sweep").expect(2, "no key `supported_faults`").text();
+    assert!(!printed.contains("write `"), "{printed}");
+    assert!(!directory.run("sweep --min-failures 1").expect(2, "").text().contains("--max-failures"));
 }

@@ -4,6 +4,7 @@
 use super::CheckResult;
 use super::transcribed_run::Run;
 use crate::base::deployment::Deployment;
+use crate::base::fault::FaultKind;
 use crate::base::property::Property;
 use crate::base::short_text::listed;
 use crate::base::time::Span;
@@ -11,9 +12,9 @@ use crate::engine::report::{ReachedExt, RunReportExt};
 use crate::engine::run::Settings;
 use crate::interface::host::HostId;
 use crate::interface::host::machine::ADVICE_ON_MARKS;
-use crate::scenarios::Scenario;
 use crate::scenarios::model::{Action, TimelineEvent};
 use crate::scenarios::scalar::Target;
+use crate::scenarios::{MAX_NODES, Scenario};
 use crate::systems::process::ProcessSystem;
 use crate::systems::process::line::quote;
 use crate::systems::process::system_file::SystemFile;
@@ -71,6 +72,15 @@ pub(super) fn check(
         let result = failed.map_or_else(check, CheckResult::after);
         failed = failed.or(matches!(result, CheckResult::Failed(_)).then_some(name));
         report(name, result);
+    }
+    if declaration.changes_members() {
+        report("members", failed.map_or_else(|| first.members(), CheckResult::after));
+    }
+    if declaration.server.iter().flat_map(|server| server.settings.values()).any(|values| 1 < values.len()) {
+        report(
+            "settings",
+            CheckResult::Skipped("only their first values were tried; a sweep tries the others".into()),
+        );
     }
     let mut calls = run.steps.iter().flat_map(|step| step.list("calls"));
     // The service with the tests may start after the end of the first run.
@@ -302,6 +312,33 @@ impl FirstRun<'_> {
                 if failed.len() == 1 { "has" } else { "have" },
                 run.last_lines(HostId::OPERATOR)
             )),
+        }
+    }
+
+    /// Lets a new node join the cluster, and removes it again.
+    fn members(&self) -> CheckResult {
+        let joiner = self.scenario.cluster.nodes + 1;
+        if MAX_NODES < joiner || !self.system.description.supports(FaultKind::ChangeMembership) {
+            return CheckResult::Skipped("not tried, because this cluster cannot get another node".into());
+        }
+        let pause = self.scenario.cluster.election_timeout_max.max(Span::seconds(1));
+        let at = Span(self.run.first_answer().unwrap_or(pause).0 + pause.0);
+        let nodes = vec![Target::Node(joiner)];
+        let action =
+            Action::ChangeMembership { add: nodes.clone(), learn: Vec::new(), remove: nodes, node: None };
+        let mut scenario = Scenario { duration: Span(at.0 + pause.0), ..self.scenario.clone() };
+        scenario.cluster.spares = 1;
+        scenario.timeline.push(TimelineEvent { at, action });
+        let run = Run::new(self.system, &scenario);
+        match (&run.report.violation, run.report.cutoff) {
+            (Some(found), _) => CheckResult::Warning(format!(
+                "adding and removing a node without any other fault violates {}: {}{}",
+                found.property,
+                found.detail,
+                run.last_lines(HostId::OPERATOR)
+            )),
+            (None, Some(cutoff)) => CheckResult::Warning(format!("the run is undecided: {}", cutoff.words())),
+            (None, None) => CheckResult::Passed,
         }
     }
 
