@@ -20,6 +20,7 @@ mod harm;
 mod inspection;
 mod known_causes;
 mod cause_ids;
+mod late_replies;
 mod limits;
 mod little_tested;
 mod log_lines;

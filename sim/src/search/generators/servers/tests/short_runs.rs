@@ -96,6 +96,7 @@ fn each_window_makes_its_faults_and_names_itself() {
             "catch-up" => &[Operate, LimitBandwidth, KillAt],
             "transactions" => &[],
             "late-messages" => &[Rule],
+            "late-replies" => &[InterruptExchange],
             "unsynced-data" => &[KillAt, CrashAt],
             "torn-record" => &[TearWrite],
             "relay" => &[Isolate, Partition, Crash],

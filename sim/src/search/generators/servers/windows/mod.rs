@@ -5,6 +5,7 @@ pub(crate) mod disks;
 pub(super) mod returns;
 mod long_outage;
 mod late_messages;
+mod late_replies;
 mod rival_updates;
 mod services;
 pub(super) mod exchanges;
@@ -24,7 +25,7 @@ pub(crate) struct Window {
     pub(super) write: fn(&mut ServerRun<'_>),
 }
 
-pub(crate) static WINDOWS: [Window; 14] = [
+pub(crate) static WINDOWS: [Window; 15] = [
     Window {
         name: "windows/service-outage",
         description: "Each service of an application with tests has each kind of outage in turn.",
@@ -87,6 +88,13 @@ pub(crate) static WINDOWS: [Window; 14] = [
         weight: 1,
         needs: |run| run.allows(&LATE_PACKETS),
         write: late_messages::late_messages,
+    },
+    Window {
+        name: "windows/late-replies",
+        description: "A single reply between two nodes is late, while clients keep writing and reading.",
+        weight: 3,
+        needs: late_replies::can_delay_replies,
+        write: late_replies::late_replies,
     },
     Window {
         name: "windows/torn-record",
