@@ -52,6 +52,8 @@ pub struct DeclaredServer {
     pub mount: String,
     /// The values of each variable that varies between runs. The first is the default.
     pub settings: BTreeMap<String, Vec<String>>,
+    /// For each of those variables, the parts of the system file that replace its value, such as ``the `variables` of `db` ``.
+    pub overridden_settings: BTreeMap<String, Vec<String>>,
 }
 
 impl Default for DeclaredServer {
@@ -81,6 +83,7 @@ impl Default for DeclaredServer {
             has_costly_operations: false,
             mount: String::new(),
             settings: BTreeMap::new(),
+            overridden_settings: BTreeMap::new(),
         }
     }
 }

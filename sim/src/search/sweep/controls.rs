@@ -2,6 +2,7 @@
 
 use super::needed_faults::{lacks_real_machine, missing_fault, needed_faults, suspects};
 use super::needed_interruption::needed_interruption;
+use super::needed_settings::{alternatives, needed_settings};
 use super::one_version::compare_with_one_version;
 use crate::engine::report::RunReport;
 use crate::engine::trace::{Recording, RecordingExt};
@@ -22,6 +23,7 @@ pub(crate) fn has_slow_controls(simulator: &Simulator, scenario: &Scenario, repo
     declaration.server.is_some()
         && (!suspects(report).is_empty()
             || lacks_real_machine(simulator, scenario, report)
+            || !alternatives(simulator, scenario).is_empty() && report.violation.is_some()
             || (scenario.has_old_version() || declaration.has_services()) && report.violation.is_some())
 }
 
@@ -37,5 +39,6 @@ pub(crate) fn compare_with_controls(
     let mut notes = Vec::from_iter(needed_interruption(simulator, scenario, (report, recording)));
     notes.extend(needed_faults(simulator, scenario, report));
     notes.extend(missing_fault(simulator, scenario, report));
+    notes.extend(needed_settings(simulator, scenario, report));
     recording.internal_mut().needed_faults = notes;
 }

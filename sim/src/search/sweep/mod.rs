@@ -20,6 +20,7 @@ mod controls;
 mod one_version;
 mod needed_faults;
 mod needed_interruption;
+mod needed_settings;
 #[cfg(feature = "system-cli")]
 mod start_check;
 mod turns;

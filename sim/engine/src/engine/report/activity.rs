@@ -5,6 +5,7 @@ use super::exchange_counts::ExchangeCounts;
 use super::late_answer_counts::LateAnswerCounts;
 use super::not_judged::Gap;
 use super::test_counts::TestCounts;
+use super::tried_settings::TriedSettings;
 use crate::base::service::{FinalAnswers, Tries};
 use crate::base::short_text::{grouped, listed, printable};
 use serde::{Deserialize, Serialize};
@@ -54,6 +55,9 @@ pub struct Activity {
     pub(crate) late_answers: LateAnswerCounts,
     #[serde(skip_serializing_if = "ExchangeCounts::is_empty")]
     pub(crate) exchanges: ExchangeCounts,
+    /// `None` unless the system file lists settings.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) settings: Option<TriedSettings>,
 }
 
 impl Activity {
@@ -91,6 +95,9 @@ impl Activity {
         }
         self.late_answers.add(other.late_answers);
         self.exchanges.add(&other.exchanges);
+        if let Some(settings) = &other.settings {
+            self.settings.get_or_insert_default().add(settings);
+        }
         self.unreliable_runs += other.unreliable_runs;
         self.unreliable_requests.add(other.unreliable_requests);
         self.late_starts += other.late_starts;
@@ -129,6 +136,7 @@ impl Activity {
         gaps.extend(self.tests.iter().flat_map(TestCounts::gaps));
         gaps.extend(self.late_answers.gaps());
         gaps.extend(self.exchanges.gaps());
+        gaps.extend(self.settings.iter().flat_map(TriedSettings::gaps));
         let mut add = |what: String, remedy: &str| gaps.push(Gap { what, remedy: remedy.to_owned() });
         // Without any answer, another gap says that.
         let has_answer = self.operations.values().any(|tries| 0 < tries.succeeded);

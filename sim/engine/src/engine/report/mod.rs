@@ -15,6 +15,7 @@ mod suite_counts;
 mod late_answer_counts;
 mod exchange_counts;
 mod dropped_lines;
+mod tried_settings;
 mod text;
 
 #[cfg(test)]
@@ -47,6 +48,7 @@ pub(crate) use suite_counts::EmptyPass;
 pub use suspects::{Suspect, Suspects, is_name_of_suspects, suspect_id};
 pub use test_counts::TestCounts;
 pub use text::{headline, property_name, run_identity};
+pub(crate) use tried_settings::TriedSettings;
 pub use two_leaders::TwoLeaders;
 
 /// How a run ended.

@@ -1,11 +1,11 @@
 //! Collects what the clients, the operator and the faults of a server have achieved in a run.
 
-use super::World;
+use super::{Stop, World};
 use crate::base::fault::FaultKind;
 use crate::base::host_fault::HostFault;
 use crate::base::service::FinalAnswers;
 use crate::base::shared_sort::tree_of;
-use crate::engine::report::Activity;
+use crate::engine::report::{Activity, TriedSettings};
 use crate::interface::replica::Replica;
 use seaworthy_protocol::commands::services::Milestone;
 use std::collections::BTreeMap;
@@ -31,7 +31,7 @@ const MAIN_FAULTS: [(FaultKind, u64); 14] = [
 
 impl<R: Replica> World<'_, R> {
     /// `None` unless the system is a server.
-    pub(super) fn server_activity(&self, final_answers: &FinalAnswers) -> Option<Box<Activity>> {
+    pub(super) fn server_activity(&self, final_answers: &FinalAnswers, stop: &Stop) -> Option<Box<Activity>> {
         self.servers.as_ref()?;
         let (counts, planned) = (&self.counts, self.scenario.enabled_faults());
         let largest = self.declaration.design.cluster_sizes.iter().copied().max().unwrap_or(u64::MAX);
@@ -60,6 +60,11 @@ impl<R: Replica> World<'_, R> {
             tests: self.test_counts(),
             late_answers: self.observers.judge.unjudged_late_answers(),
             exchanges: self.exchange_counts(),
+            settings: self
+                .declaration
+                .server
+                .as_ref()
+                .and_then(|server| TriedSettings::of_run(server, &self.scenario.settings)),
             ..Activity::default()
         };
         // With clients, the answers are checked while faults last.
@@ -69,6 +74,9 @@ impl<R: Replica> World<'_, R> {
             && !counts.has_started_test
         {
             activity.runs_with_assertions.count(is_in_time);
+        }
+        if let (Some(settings), Stop::Cutoff(_)) = (&mut activity.settings, stop) {
+            settings.note_undecided();
         }
         activity.note_final_answers(final_answers);
         Some(Box::new(activity))

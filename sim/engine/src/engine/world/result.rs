@@ -77,7 +77,7 @@ impl<R: Replica> World<'_, R> {
         self.describe_end();
         let last_requests = self.last_requests();
         let final_answers = last_requests.final_answers.clone();
-        let activity = self.server_activity(&final_answers);
+        let activity = self.server_activity(&final_answers, &stop);
         let (judge, run) = self.judge();
         let not_judged = judge.not_judged(&run, &stop, last_requests);
         let verdict = stop.verdict(&self.scenario);

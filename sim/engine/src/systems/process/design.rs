@@ -75,8 +75,9 @@ pub struct ServerJson {
     shared_extents: Option<bool>,
     costly_operations: Option<bool>,
     mount: Option<String>,
-    /// Only the host of a system file says it.
+    /// Only the host of a system file sends this field and the next.
     varied_variables: Option<BTreeMap<String, Vec<String>>>,
+    overridden_variables: Option<BTreeMap<String, Vec<String>>>,
     /// The shell command for the process of a start.
     pub(super) command: Option<String>,
 }
@@ -101,6 +102,7 @@ impl ServerJson {
             has_costly_operations: self.costly_operations.unwrap_or(false),
             mount: self.mount.as_deref().unwrap_or_default().trim_end_matches('/').to_owned(),
             settings: self.varied_variables.clone().unwrap_or_default(),
+            overridden_settings: self.overridden_variables.clone().unwrap_or_default(),
             workloads: self.workloads.clone(),
             assertions: self.assertions.clone().unwrap_or_default(),
             changes_members: self.members.unwrap_or(false),

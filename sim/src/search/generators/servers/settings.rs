@@ -1,38 +1,124 @@
-//! Draws the values of the settings that a system file lists.
+//! Chooses the values of the settings that a system file lists.
+//!
+//! Many bugs need two particular values at once, and a short sweep starts only a few clusters. So the starts go through a table of
+//! combinations in turn. Its first rows include every value, and the whole table includes every pair of values.
 
 use crate::search::generators::language::draw::Draw;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-/// Those of the start with this seed. They have draws of their own, so that a new setting leaves the rest of each scenario as it is.
-///
-/// A short sweep has few starts. So the values of a setting take turns, in an order that is drawn anew after each pass.
-pub(super) fn draw_settings(declared: &BTreeMap<String, Vec<String>>, seed: u64) -> BTreeMap<String, String> {
-    // A server that starts slowly has only the starts with even seeds.
-    let turn = seed.div_ceil(2);
-    let draw = |(name, values): (&String, &Vec<String>)| {
-        let count = values.len() as u64;
-        let mut draw = Draw::seeded(xxh3_64_with_seed(name.as_bytes(), turn.checked_div(count)?));
-        Some((name.clone(), values[((draw.below(count) + turn % count) % count) as usize].clone()))
+/// The starts of a round, in the order in which they take rows from the table. A server that starts slowly uses mostly the even ones.
+pub(super) const START_ORDER: [u64; 6] = [0, 2, 4, 1, 3, 5];
+
+/// No rows are added for pairs beyond this number, which takes a sweep thousands of runs to get through.
+const ROWS_MAX: usize = 256;
+
+type Declared = BTreeMap<String, Vec<String>>;
+
+/// The position of a setting, and the position of one of its values.
+type Choice = (usize, usize);
+
+/// The values for the start with this seed. They take no random numbers from the rest of the scenario.
+pub(super) fn draw_settings(declared: &Declared, seed: u64) -> BTreeMap<String, String> {
+    let number = seed % START_ORDER.len() as u64;
+    let place = START_ORDER.iter().position(|start| *start == number).expect("each start has a place");
+    let turn = (seed - number).wrapping_add(place as u64);
+    let rows = table(declared);
+    let pass = turn / rows.len() as u64;
+    let row = &rows[(turn % rows.len() as u64) as usize];
+    // Each pass rotates each list differently, so that a long sweep also reaches combinations of three or more values.
+    let value = |((name, values), position): ((&String, &Vec<String>), &usize)| {
+        let count = Some(values.len()).filter(|count| 0 < *count)?;
+        let rotation = Draw::seeded(xxh3_64_with_seed(name.as_bytes(), pass)).below(count as u64) as usize;
+        Some((name.clone(), values[(position + rotation) % count].clone()))
     };
-    declared.iter().filter_map(draw).collect()
+    declared.iter().zip(row).filter_map(value).collect()
+}
+
+/// The start for the run at this place of a round, if it is one of the first runs, which each try another row of the table.
+pub(super) fn start_for_early_run(declared: &Declared, place: u64) -> Option<u64> {
+    let place = place as usize;
+    START_ORDER.get(place).copied().filter(|_| place < table(declared).len())
+}
+
+/// At least one row. Each has the position of a value for each setting.
+fn table(declared: &Declared) -> Vec<Vec<usize>> {
+    let counts = Vec::from_iter(declared.values().map(|values| values.len().max(1)));
+    let longest = counts.iter().copied().max().unwrap_or(1);
+    let mut rows =
+        Vec::from_iter((0..longest).map(|row| Vec::from_iter(counts.iter().map(|count| row % count))));
+    let mut covered = BTreeSet::from_iter(rows.iter().flat_map(|row| pairs_in(row)));
+    while rows.len() < ROWS_MAX
+        && let Some(missing) = first_missing_pair(&counts, &covered)
+    {
+        let row = row_with(missing, &counts, &covered);
+        covered.extend(pairs_in(&row));
+        rows.push(row);
+    }
+    rows
+}
+
+fn pairs_in(row: &[usize]) -> impl Iterator<Item = [Choice; 2]> {
+    (0..row.len())
+        .flat_map(move |second| (0..second).map(move |first| [(first, row[first]), (second, row[second])]))
+}
+
+fn first_missing_pair(counts: &[usize], covered: &BTreeSet<[Choice; 2]>) -> Option<[Choice; 2]> {
+    let choices_from = |first: usize| {
+        (first..counts.len()).flat_map(|setting| (0..counts[setting]).map(move |value| (setting, value)))
+    };
+    let mut pairs = choices_from(0).flat_map(|one| choices_from(one.0 + 1).map(move |other| [one, other]));
+    pairs.find(|pair| !covered.contains(pair))
+}
+
+/// A row that includes `pair`. Each other setting gets the value that adds the most missing pairs.
+fn row_with(pair: [Choice; 2], counts: &[usize], covered: &BTreeSet<[Choice; 2]>) -> Vec<usize> {
+    let mut chosen = BTreeMap::from(pair);
+    for setting in (0..counts.len()).filter(|setting| pair.iter().all(|(fixed, _)| fixed != setting)) {
+        let new_pairs = |value: &usize| {
+            let own = (setting, *value);
+            let others = chosen.iter().map(|(setting, value)| (*setting, *value));
+            others.filter(|other| !covered.contains(&[own.min(*other), own.max(*other)])).count()
+        };
+        let value = (0..counts[setting]).max_by_key(new_pairs).expect("a setting has a value");
+        chosen.insert(setting, value);
+    }
+    chosen.into_values().collect()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::collections::BTreeSet;
+
+    fn declared(counts: &[usize]) -> Declared {
+        let values = |count: usize| Vec::from_iter((0..count).map(|value| value.to_string()));
+        counts.iter().enumerate().map(|(name, count)| (format!("S{name}"), values(*count))).collect()
+    }
+
+    /// The values of the first starts, in the order in which a sweep uses them.
+    fn first_starts(declared: &Declared, count: usize) -> Vec<Vec<usize>> {
+        let seeds = (0..).flat_map(|round| START_ORDER.map(|start| 6 * round + start)).take(count);
+        seeds
+            .map(|seed| draw_settings(declared, seed).values().map(|it| it.parse().unwrap()).collect())
+            .collect()
+    }
 
     #[test]
-    fn the_first_starts_have_each_value_and_later_ones_each_combination() {
-        let values = |count: usize| Vec::from_iter((0..count).map(|value| value.to_string()));
-        let declared = BTreeMap::from(
-            [("A", 2), ("B", 2), ("C", 3)].map(|(name, count)| (name.to_owned(), values(count))),
-        );
-        let seen = |name: &str, seeds: &[u64]| {
-            BTreeSet::from_iter(seeds.iter().map(|seed| draw_settings(&declared, *seed)[name].clone())).len()
-        };
-        assert_eq!([seen("A", &[0, 1]), seen("B", &[0, 2]), seen("C", &[0, 2, 4])], [2, 2, 3]);
-        assert_eq!(BTreeSet::from_iter((0..200).map(|seed| draw_settings(&declared, seed))).len(), 12);
+    fn the_first_starts_include_each_value_and_then_each_pair() {
+        for (counts, starts) in
+            [(&[5][..], 5), (&[2, 2], 4), (&[2, 2, 3], 7), (&[2; 8], 10), (&[3, 3, 3, 3], 13)]
+        {
+            let rows = first_starts(&declared(counts), starts);
+            for (setting, count) in counts.iter().enumerate() {
+                assert_eq!(BTreeSet::from_iter(rows[..*count].iter().map(|row| row[setting])).len(), *count);
+            }
+            let covered = rows.iter().flat_map(|row| pairs_in(row)).collect();
+            assert_eq!(first_missing_pair(counts, &covered), None, "{counts:?}");
+        }
+    }
+
+    #[test]
+    fn later_starts_include_every_combination() {
+        assert_eq!(BTreeSet::from_iter(first_starts(&declared(&[2, 2, 3]), 200)).len(), 12);
     }
 }

@@ -11,6 +11,7 @@ use super::cluster::{choose_cluster_of, cluster_sizes};
 use super::hosts::{choose_fault_points, choose_host_faults};
 use super::parts::ServerRun;
 use super::self_tests::many_stalls_without_clients;
+use super::settings::{START_ORDER, start_for_early_run};
 use super::starts::after_start;
 use super::survey::calibration::calibrate;
 use super::survey::suites::time_of_first_fault;
@@ -29,7 +30,7 @@ use seaworthy_protocol::commands::STALL;
 pub(crate) const RUNS_PER_ROUND: u64 = 45;
 
 /// A server that starts slowly has only every second one.
-const STARTS_PER_ROUND: u64 = 6;
+const STARTS_PER_ROUND: u64 = START_ORDER.len() as u64;
 
 /// These starts of a round have another size of the cluster, if there is any.
 const UNUSUAL_STARTS: [u64; 2] = [1, 4];
@@ -87,7 +88,9 @@ fn write(script: &mut Script<'_>, faults: impl FnOnce(&mut ServerRun<'_>)) {
         let calibrated = start_of_short_runs(run.system, first_start);
         run.survey.calibration = calibrate(&calibrated);
         let step = if run.survey.calibration.starts_slowly() { 2 } else { 1 };
-        let number = place * STARTS_PER_ROUND / RUNS_PER_ROUND / step * step;
+        let server = run.system.declaration.server.as_ref();
+        let early = server.and_then(|server| start_for_early_run(&server.settings, place));
+        let number = early.unwrap_or(place * STARTS_PER_ROUND / RUNS_PER_ROUND / step * step);
         let start = start_of_short_runs(run.system, first_start + number);
         if let Some(update) = &mut run.survey.calibration.update {
             *update = (*update + time_in_transit(&start) - time_in_transit(&calibrated))

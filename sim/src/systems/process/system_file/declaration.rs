@@ -1,6 +1,7 @@
 //! Turns the keys of a valid system file into the fields of `hello`.
 
 use super::keys::Keys;
+use super::overridden_settings;
 use super::{services, workloads};
 use seaworthy_protocol::commands::services::JOB_FINISHED;
 use seaworthy_protocol::commands::{Commands, Guarantee, Property, READY, STALL_POINTS};
@@ -74,6 +75,7 @@ fn server(keys: &Keys) -> Value {
     }
     if !host.settings.is_empty() {
         server["varied_variables"] = json!(host.settings);
+        server["overridden_variables"] = json!(overridden_settings::places(host));
     }
     if host.has_workloads {
         server["workloads"] = workloads::declared(&keys.workloads, host).into();

@@ -93,8 +93,8 @@ pub(super) struct HelloKeys {
     /// The names of deliberate bugs that the program can switch on, to test the checks. $BUGS lists those that a run injects.
     #[schemars(extend("items" = {"type": "string", "format": "word"}, "examples" = [["no_sync"]]))]
     bugs: Option<Vec<String>>,
-    /// The names of the marks that programs state. A mark is a coverage point, or "sometimes" assertion. A sweep lists those that
-    /// no run has reached.
+    /// The names of the marks that programs state. A mark, or "sometimes" assertion, names a situation that some run should reach.
+    /// A sweep lists the marks that no run has reached.
     #[schemars(extend("examples" = [["redirected"]]))]
     pub(super) marks: Option<Vec<String>>,
 }

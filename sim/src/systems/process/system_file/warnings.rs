@@ -29,6 +29,7 @@ pub(super) fn check(document: &Document<'_>) -> Vec<Mistake> {
     let host = &document.keys.host;
     let mut warnings = patterns(document);
     warnings.extend(unjudged_operation(document));
+    warnings.extend(overridden_settings::warnings(document));
     for command in commands(document) {
         let files = named_files(command.script, &host.folder);
         let unset = unset_variables(&command, host);

@@ -1,0 +1,52 @@
+//! Finds out which settings the failure of a server needs, by repeating the run with one value changed at a time.
+
+use super::needed_faults::has_passed;
+use crate::base::catch_panic::catch_panic;
+use crate::base::short_text::listed;
+use crate::engine::report::RunReport;
+use crate::scenarios::Scenario;
+use crate::simulator::Simulator;
+use std::collections::BTreeMap;
+
+/// Each setting costs one run. With more settings than this, the search is left to `shrink`.
+const SETTINGS_MAX: usize = 8;
+
+/// Each setting with its value in the scenario, and another value to compare with: the default, or else the second one.
+pub(super) fn alternatives<'a>(simulator: &'a Simulator, scenario: &'a Scenario) -> Vec<[&'a String; 3]> {
+    let declared = simulator.system().declaration.server.iter().flat_map(|server| &server.settings);
+    let all = Vec::from_iter(declared.filter_map(|(name, values)| {
+        let used = scenario.settings.get(name)?;
+        Some([name, used, values.iter().find(|value| *value != used)?])
+    }));
+    if all.len() <= SETTINGS_MAX { all } else { Vec::new() }
+}
+
+/// The note about the settings without which a failing run passes; `None` if there are none.
+pub(super) fn needed_settings(
+    simulator: &Simulator,
+    scenario: &Scenario,
+    failed: &RunReport,
+) -> Option<String> {
+    failed.violation.as_ref()?;
+    let mut needed = BTreeMap::new();
+    let mut passing = BTreeMap::new();
+    for [name, used, other] in alternatives(simulator, scenario) {
+        let mut changed = scenario.clone();
+        changed.settings.insert(name.clone(), other.clone());
+        if catch_panic(|| simulator.simulate_for_verdict(&changed, failed.seed))
+            .is_ok_and(|report| has_passed(&report))
+        {
+            needed.insert(name.clone(), used.clone());
+            passing.insert(name.clone(), other.clone());
+        }
+    }
+    let named = |settings| Scenario { settings, ..scenario.clone() }.named_settings();
+    // Another value also shifts the timing of the run, which can hide a failure by chance.
+    (!needed.is_empty()).then(|| {
+        format!(
+            "The failure seems to need {}: this seed does not fail with {}.",
+            listed(named(needed)),
+            named(passing).join(", or with ")
+        )
+    })
+}
