@@ -15,7 +15,7 @@ use std::rc::Rc;
 pub(super) fn open(copies: &MarkedCopies, file: &MappedFile, program: ProgramId) -> io::Result<MarkedCopy> {
     let path = marked_copy(&copies.folder, program, copies.is_after_fault);
     if rustix::fs::statvfs(&copies.folder)?.f_flag.contains(StatVfsMountFlags::NOEXEC) {
-        return Err(io::Error::other("that forbids programs; TMPDIR can name another"));
+        return Err(io::Error::other("it is mounted with noexec"));
     }
     if !path.exists() {
         write_both(&copies.folder, file, program)?;
@@ -35,12 +35,14 @@ fn write_both(folder: &Path, file: &MappedFile, program: ProgramId) -> io::Resul
     }
     let unfinished = folder.join(std::process::id().to_string());
     for is_after_fault in [true, false] {
-        fs::write(&unfinished, &marked)?;
-        let linked = fs::hard_link(&unfinished, marked_copy(folder, program, is_after_fault));
-        fs::remove_file(&unfinished)?;
+        let linked = fs::write(&unfinished, &marked)
+            .and_then(|()| fs::hard_link(&unfinished, marked_copy(folder, program, is_after_fault)));
+        // A partial copy would keep the disk full.
+        let removed = fs::remove_file(&unfinished);
         linked.or_else(
             |error| if error.kind() == io::ErrorKind::AlreadyExists { Ok(()) } else { Err(error) },
         )?;
+        removed?;
     }
     Ok(())
 }
@@ -49,5 +51,7 @@ pub(crate) fn describe_code(DescribeCode { path, program, result }: &DescribeCod
     let bytes = FileView::of(File::open(path)?.as_fd())?;
     let code = Code::parse(&bytes).filter(|_| id_of(&bytes) == *program);
     let code = code.ok_or_else(|| io::Error::other("its file has changed during the sweep"))?;
-    fs::write(result, serde_json::to_vec(&code.describe(path))?)
+    fs::write(result, serde_json::to_vec(&code.describe(path))?).map_err(|error| {
+        io::Error::other(format!("cannot write its description: {error}. Set TMPDIR to another folder"))
+    })
 }

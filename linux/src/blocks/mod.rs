@@ -18,7 +18,7 @@ use std::rc::Rc;
 pub(crate) struct Blocks {
     /// `None` unless the sweep observes blocks.
     copies: Option<MarkedCopies>,
-    /// By their inodes: the programs that were loaded, each with the file to map. A tool has no kind.
+    /// By their inodes: the programs that were loaded, each with the file to map. A shell has no kind.
     programs: BTreeMap<u64, (Option<ProgramKind>, Option<Rc<MappedFile>>)>,
     /// The inodes and names that are reported.
     started: BTreeSet<(u64, String)>,
@@ -56,8 +56,9 @@ impl Kernel {
                     (kind, Some(Rc::new(MappedFile { marked: Some(copy), ..MappedFile::clone(file) })))
                 }
                 Err(error) => {
-                    let why = format!("its copy in the folder for temporary files cannot be used: {error}");
-                    (Some(ProgramKind::Unmarked(why)), None)
+                    let folder = copies.folder.parent().unwrap_or(&copies.folder).display();
+                    let why = format!("cannot copy it to {folder}: {error}. Set TMPDIR to another folder");
+                    (Some(ProgramKind::CopyFailed(why)), None)
                 }
             }
         });
@@ -69,6 +70,21 @@ impl Kernel {
         }
         self.memory.has_marked_code |= marked.is_some();
         Rc::clone(marked.as_ref().unwrap_or(file))
+    }
+
+    /// Reports a file that the current process maps as code, if the process runs a server's observed program.
+    pub(crate) fn note_library(&mut self, file: &MappedFile) {
+        if self.blocks.copies.is_none()
+            || self.process().job != self.server_job
+            || !self.memory.runs_marked_program()
+        {
+            return;
+        }
+        let name = programs::name_of(&file.path);
+        let is_library = name.contains(".so") && !programs::is_runtime_library(&name);
+        if is_library && self.blocks.started.insert((file.inode, name.clone())) {
+            self.blocks.reports.push(BlockReport::Started(name, ProgramKind::Library));
+        }
     }
 
     /// Returns whether the breakpoint at which the current thread has trapped marks a block. The thread then stands at its start.

@@ -8,31 +8,69 @@ use seaworthy_protocol::blocks::{ProgramId, ProgramKind};
 use std::os::fd::{AsFd, AsRawFd};
 use xxhash_rust::xxh3::xxh3_64;
 
-/// Their names, without a version.
-const INTERPRETERS: &str =
-    "python pypy node nodejs bun deno java ruby perl php php-fpm lua luajit dotnet beam.smp";
+/// The names of interpreters, without a version, and texts of which their files contain at least one. The name alone is not enough,
+/// because a user's server may be called `node1`.
+const INTERPRETERS: [(&[&str], &[&str]); 12] = [
+    (&["python"], &["Py_BytesMain", "Py_Main", "Py_Initialize", "PYTHONHOME"]),
+    (&["pypy"], &["pypy_main_startup"]),
+    (&["node", "nodejs"], &["_ZN4node5StartEiPPc", "libnode.so", "NODE_OPTIONS"]),
+    (&["bun"], &["BUN_INSTALL"]),
+    (&["deno"], &["DENO_DIR"]),
+    (&["java"], &["JLI_Launch"]),
+    (&["ruby"], &["ruby_sysinit", "RUBYOPT"]),
+    (&["perl"], &["perl_parse", "PERL5LIB"]),
+    (&["php", "php-fpm"], &["zend_"]),
+    (&["lua", "luajit"], &["LUA_INIT"]),
+    (&["dotnet"], &["hostfxr"]),
+    (&["beam.smp"], &["erts_"]),
+];
 
-/// A program in one of these is a tool such as the shell, unless it may be a server.
+/// A program in one of these is a tool such as `sleep`, unless it may be a server.
 const SYSTEM_FOLDERS: [&str; 4] = ["/bin/", "/sbin/", "/usr/bin/", "/usr/sbin/"];
 
-/// `None` for a tool.
+/// Nearly every node runs one of these, so a report does not mention them.
+const SHELLS: [&str; 3] = ["sh", "dash", "bash"];
+
+/// The same for the libraries of the C and C++ runtimes. These are the beginnings of their names.
+const RUNTIME_LIBRARIES: &str =
+    "ld- libc. libc- libc++ libdl. libgcc_s. libm. libnss_ libpthread. libresolv. librt. libstdc++. libutil.";
+
+/// `None` for a program that is not worth mentioning.
 pub(super) fn kind_of(file: &MappedFile) -> Option<ProgramKind> {
     let name = name_of(&file.path);
-    let unversioned = name.trim_end_matches(|last: char| last.is_ascii_digit() || last == '.');
-    if INTERPRETERS.split(' ').any(|interpreter| interpreter == unversioned) {
+    if is_interpreter(file, &name) {
         return Some(ProgramKind::Interpreter);
-    } else if name == "busybox" {
+    }
+    let is_of_system = SYSTEM_FOLDERS.iter().any(|folder| file.path.starts_with(folder.as_bytes()));
+    if name == "busybox" || is_of_system && SHELLS.contains(&&*name) {
         return None;
     } else if !file.is_input {
         return Some(ProgramKind::Unmarked("a command has written its file during the run".into()));
     }
     let program = search_cache::remembered(file, &[], || {
         let bytes = FileView::of(file.real.as_fd()).ok()?;
-        let is_of_system = SYSTEM_FOLDERS.iter().any(|folder| file.path.starts_with(folder.as_bytes()));
         (!is_of_system || may_serve(&Code::parse(&bytes)?)).then(|| id_of(&bytes))
-    })?;
+    });
+    let Some(program) = program else { return Some(ProgramKind::Tool) };
     let path = std::fs::read_link(format!("/proc/self/fd/{}", file.real.as_raw_fd())).unwrap_or_default();
     Some(ProgramKind::Native(program, path.to_string_lossy().into_owned()))
+}
+
+pub(super) fn is_runtime_library(name: &str) -> bool {
+    RUNTIME_LIBRARIES.split(' ').any(|start| name.starts_with(start))
+}
+
+fn is_interpreter(file: &MappedFile, name: &str) -> bool {
+    let unversioned = name.trim_end_matches(|last: char| last.is_ascii_digit() || last == '.');
+    let Some((_, signs)) = INTERPRETERS.iter().find(|(names, _)| names.contains(&unversioned)) else {
+        return false;
+    };
+    let has_sign =
+        |bytes: &[u8]| signs.iter().any(|sign| memchr::memmem::find(bytes, sign.as_bytes()).is_some());
+    // Any number will do that no other search asks about this file.
+    search_cache::remembered(file, &[u64::MAX], || {
+        FileView::of(file.real.as_fd()).is_ok_and(|bytes| has_sign(&bytes))
+    })
 }
 
 pub(super) fn id_of(program: &[u8]) -> ProgramId {

@@ -1,5 +1,6 @@
-//! Divides the functions of a program into blocks. A thread that begins a block runs all of it, unless a call does not return.
+//! Divides the functions of a program into blocks. A block ends at each jump, and at each call, because a call may never return.
 
+use super::omissions::Omissions;
 use super::{Code, decode, is_all_code};
 use crate::memory::Address;
 use iced_x86::{FlowControl, Instruction, Mnemonic};
@@ -17,9 +18,11 @@ impl Code<'_> {
     /// The offsets of the blocks in the file. Of a program in Go, only those in its own packages.
     pub(crate) fn block_offsets(&self) -> Vec<u32> {
         let functions = match self.go_table() {
-            Some(table) => {
-                Vec::from_iter(self.own_go_functions(table).into_iter().map(|function| function.range))
-            }
+            Some(table) => Vec::from_iter(
+                self.own_go_functions(table, &mut Omissions::default())
+                    .into_iter()
+                    .map(|function| function.range),
+            ),
             None => self.native_functions(),
         };
         let blocks = functions.iter().flat_map(|function| self.blocks_in(function));
@@ -51,35 +54,46 @@ impl Code<'_> {
         }
         let mut targets = Vec::from_iter(instructions.iter().map(Instruction::near_branch_target));
         targets.retain(|target| function.contains(target));
+        targets.push(function.start);
         targets.sort_unstable();
-        let (mut blocks, mut before) = (Vec::<Range<Address>>::new(), FlowControl::Return);
-        for instruction in &instructions {
-            let (start, end) = (instruction.ip(), instruction.next_ip());
-            let is_target = start == function.start || targets.binary_search(&start).is_ok();
-            // Whatever follows a jump begins a block. That finds most targets of jump tables without reading these.
-            let is_reached_from_before = !matches!(
-                before,
+        let is_target = |instruction: &Instruction| targets.binary_search(&instruction.ip()).is_ok();
+        let mut blocks = Vec::<Range<Address>>::new();
+        let mut before = FlowControl::Return;
+        for (position, instruction) in instructions.iter().enumerate() {
+            let is_skipped = match before {
+                _ if is_target(instruction) => false,
+                // A compiler may put padding or a trap after a call that it knows will not return.
+                FlowControl::Call | FlowControl::IndirectCall => {
+                    let mut block = instructions[position..].iter().take_while(|it| !is_target(it));
+                    block.all(|it| is_padding(it) || it.mnemonic() == Mnemonic::Ud2)
+                }
                 FlowControl::UnconditionalBranch
-                    | FlowControl::IndirectBranch
-                    | FlowControl::Return
-                    | FlowControl::Exception
-            );
-            if !is_reached_from_before
-                && !is_target
-                && matches!(instruction.mnemonic(), Mnemonic::Nop | Mnemonic::Int3)
-            {
+                | FlowControl::IndirectBranch
+                | FlowControl::Return
+                | FlowControl::Exception => is_padding(instruction),
+                _ => false,
+            };
+            if is_skipped {
                 continue;
             }
+            // Whatever follows a jump begins a block. That finds most targets of jump tables without reading these.
+            let goes_on =
+                matches!(before, FlowControl::Next | FlowControl::Interrupt | FlowControl::XbeginXabortXend);
             match blocks.last_mut() {
-                Some(block)
-                    if is_reached_from_before && !is_target && before != FlowControl::ConditionalBranch =>
-                {
-                    block.end = end;
-                }
-                _ => blocks.push(start..end),
+                Some(block) if goes_on && !is_target(instruction) => block.end = instruction.next_ip(),
+                _ => blocks.push(instruction.ip()..instruction.next_ip()),
             }
             before = instruction.flow_control();
         }
         blocks
     }
+
+    /// Whether [`Self::blocks_in`] covers only the first instruction of this function.
+    pub(super) fn may_contain_data(&self, function: &Range<Address>) -> bool {
+        !is_all_code(&Vec::from_iter(decode(self, function.clone())), function)
+    }
+}
+
+fn is_padding(instruction: &Instruction) -> bool {
+    matches!(instruction.mnemonic(), Mnemonic::Nop | Mnemonic::Int3)
 }

@@ -1,19 +1,22 @@
 //! Names the functions and the lines from which each block of a program comes.
 
 use super::debug_files::borrowed;
+use super::declarations::{Declaration, Declarations};
 use super::go::{GoFunction, GoRow};
-use super::lines::is_own_source;
-use super::{Code, Section, demangle};
+use super::lines::{is_own_source, is_standard_source};
+use super::omissions::Omissions;
+use super::{Code, Section, demangle, signature};
 use crate::memory::Address;
 use elf::abi::STT_FUNC;
-use seaworthy_protocol::blocks::{BlockCode, Function, ProgramCode};
+use seaworthy_protocol::blocks::{BlockCode, Function, Omission, ProgramCode};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::path::Path;
+use std::sync::Arc;
 
-/// Without debug information, a function whose name begins so belongs to a runtime or a standard library.
-const STANDARD_NAMES: [&str; 8] =
-    ["_", "std::", "core::", "alloc::", "<std::", "<core::", "<alloc::", "<T as "];
+/// Without debug information, a function whose name begins so belongs to a runtime or a standard library. Rust's standard library
+/// uses the last few crates for its backtraces and hash maps.
+const STANDARD_NAMES: &str = "_ std:: core:: alloc:: addr2line:: adler2:: gimli:: hashbrown:: miniz_oxide:: panic_unwind:: rustc_demangle::";
 
 /// The functions that a linker adds to each program in C.
 const STARTUP_NAMES: [&str; 3] = ["deregister_tm_clones", "register_tm_clones", "frame_dummy"];
@@ -21,38 +24,44 @@ const STARTUP_NAMES: [&str; 3] = ["deregister_tm_clones", "register_tm_clones", 
 #[derive(Default)]
 struct Description {
     code: ProgramCode,
-    /// Of the functions, by their files and by what tells them apart within these.
-    numbers: BTreeMap<(String, String), u32>,
+    /// The number of each function, by its file and its identity.
+    numbers: BTreeMap<(String, Identity), u32>,
+    omissions: Omissions,
+}
+
+/// What tells a function apart from the others in its file. All copies of a function have the same identity.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+enum Identity {
+    /// In C++, this includes the parameters.
+    Name(String),
+    Declared(String, Declaration),
+    /// For a function whose symbol is not unique, such as a static one.
+    Address(Address),
+    /// In Go, the instances of a generic function begin on the same line, and so do the copies of a closure.
+    FirstLine(u32),
+}
+
+/// What a program that is not in Go says about its sources.
+struct DebugInformation<'a> {
+    context: addr2line::Context<Section<'a>>,
+    declarations: Declarations<'a>,
+    symbols: &'a BTreeMap<Address, &'a str>,
+    /// The name and the signature for each mangled name so far.
+    names: BTreeMap<String, [String; 2]>,
 }
 
 impl Code<'_> {
     /// `path` is the real one of the program.
     pub(crate) fn describe(&self, path: &Path) -> ProgramCode {
         let mut description = Description::default();
-        if let Some(table) = self.go_table() {
-            description.add_go(self, &self.own_go_functions(table));
-            return description.code;
-        }
-        let own_sections = self.line_sections();
-        let bytes = if own_sections.is_none() { self.debug_file(path) } else { None };
-        let separate = bytes.as_deref().and_then(Code::parse);
-        let mut symbols = BTreeMap::from_iter(self.function_symbols());
-        symbols.extend(separate.iter().flat_map(Code::function_symbols));
-        let shared_bytes =
-            separate.as_ref().map_or_else(|| self.shared_debug_file(path), |it| it.shared_debug_file(path));
-        let shared = shared_bytes.as_deref().and_then(Code::parse).map(|code| code.debug_sections());
-        let sections = own_sections.or_else(|| separate.as_ref()?.line_sections());
-        if let Some(mut dwarf) = sections.as_ref().map(borrowed) {
-            shared.iter().for_each(|shared| dwarf.set_sup(borrowed(shared)));
-            if let Ok(context) = addr2line::Context::from_dwarf(dwarf) {
-                description.add_lines(self, &context, &symbols);
+        match self.go_table() {
+            Some(table) => {
+                let functions = self.own_go_functions(table, &mut description.omissions);
+                description.add_go(self, &functions, &table.standard_folder());
             }
+            None => description.add_native(self, path),
         }
-        // Only its standard library may have debug information.
-        if description.code.blocks.is_empty() {
-            description.add_symbols(self, &symbols);
-        }
-        description.code
+        ProgramCode { left_out: description.omissions.summary(), ..description.code }
     }
 }
 
@@ -69,84 +78,159 @@ impl<'a> Code<'a> {
 }
 
 impl Description {
-    /// A compiler adds a suffix such as `.cold` to each part or variant that it makes of a function in C.
+    fn add_native(&mut self, code: &Code<'_>, path: &Path) {
+        let own_sections = code.line_sections();
+        let bytes = if own_sections.is_none() { code.debug_file(path) } else { None };
+        let separate = bytes.as_deref().and_then(Code::parse);
+        let mut symbols = BTreeMap::from_iter(code.function_symbols());
+        symbols.extend(separate.iter().flat_map(Code::function_symbols));
+        let shared_bytes =
+            separate.as_ref().map_or_else(|| code.shared_debug_file(path), |it| it.shared_debug_file(path));
+        let shared = shared_bytes.as_deref().and_then(Code::parse).map(|code| code.debug_sections());
+        let sections = own_sections.or_else(|| separate.as_ref()?.line_sections());
+        if let Some(mut dwarf) = sections.as_ref().map(borrowed) {
+            shared.iter().for_each(|shared| dwarf.set_sup(borrowed(shared)));
+            let dwarf = Arc::new(dwarf);
+            if let Ok(context) = addr2line::Context::from_arc_dwarf(Arc::clone(&dwarf)) {
+                let declarations = Declarations::new(&dwarf);
+                let names = BTreeMap::new();
+                self.add_lines(
+                    code,
+                    &mut DebugInformation { context, declarations, symbols: &symbols, names },
+                );
+            }
+        }
+        // Only its standard library may have debug information.
+        if self.code.blocks.is_empty() {
+            self.omissions = Omissions::default();
+            self.add_symbols(code, &symbols);
+        }
+    }
+
     fn add_symbols(&mut self, code: &Code<'_>, symbols: &BTreeMap<Address, &str>) {
+        let mut counts = BTreeMap::<&str, u32>::new();
+        symbols.values().for_each(|symbol| *counts.entry(symbol).or_default() += 1);
         for range in code.native_functions() {
             let symbol = symbols.get(&range.start).copied().unwrap_or_default();
-            let is_rust = rustc_demangle::try_demangle(symbol).is_ok();
-            let name = demangle(if is_rust { symbol } else { symbol.split('.').next().unwrap_or(symbol) });
-            if STANDARD_NAMES.iter().any(|start| name.starts_with(start)) || STARTUP_NAMES.contains(&&*name) {
+            let name = demangle(without_suffix(symbol));
+            if is_standard_name(&name) {
                 continue;
             }
-            let function = self.function("", &name, &name, 0, range.end - range.start);
-            for block in code.blocks_in(&range) {
+            let is_ambiguous = name.ends_with("{{closure}}") || Some(&1) < counts.get(symbol);
+            let identity = match is_ambiguous {
+                true => Identity::Address(range.start),
+                false => Identity::Name(signature(without_suffix(symbol))),
+            };
+            let function = self.function("", identity, &name, 0, range.end - range.start);
+            let blocks = code.blocks_in(&range);
+            self.note_if_undivided(code, &range, &blocks, &name);
+            for block in blocks {
                 self.add_block(code, &block, vec![(function, 0)]);
             }
         }
     }
 
-    /// An inlined instruction counts for its function, and for each line that has called that.
-    fn add_lines(
-        &mut self,
-        code: &Code<'_>,
-        context: &addr2line::Context<Section<'_>>,
-        symbols: &BTreeMap<Address, &str>,
-    ) {
-        let mut names = BTreeMap::<String, String>::new();
+    fn add_lines(&mut self, code: &Code<'_>, debug: &mut DebugInformation<'_>) {
         for range in code.native_functions() {
-            for block in code.blocks_in(&range) {
-                let mut lines = Vec::new();
-                for (start, size, _) in
-                    context.find_location_range(block.start, block.end).into_iter().flatten()
-                {
-                    let part = start.max(block.start)..start.saturating_add(size).min(block.end);
-                    let Ok(mut frames) = context.find_frames(part.start).skip_all_loads() else { continue };
-                    while let Ok(Some(frame)) = frames.next() {
-                        let place = frame.location.and_then(|place| place.file.zip(place.line));
-                        let Some((file, line)) = place.filter(|(file, _)| is_own_source(file)) else {
-                            continue;
-                        };
-                        let raw = frame.function.as_ref().and_then(|function| function.raw_name().ok());
-                        let raw = raw.as_deref().or(symbols.get(&range.start).copied()).unwrap_or_default();
-                        let name = names.entry(raw.to_owned()).or_insert_with(|| demangle(raw));
-                        lines.push((
-                            self.function(file, name, name, line, part.end.saturating_sub(part.start)),
-                            line,
-                        ));
-                    }
+            let name = demangle(without_suffix(debug.symbols.get(&range.start).copied().unwrap_or_default()));
+            let blocks = code.blocks_in(&range);
+            let count_before = self.code.blocks.len();
+            for block in &blocks {
+                let lines = self.lines_of(block, &name, debug);
+                self.add_block(code, block, lines);
+            }
+            if count_before < self.code.blocks.len() {
+                self.note_if_undivided(code, &range, &blocks, &name);
+            } else if !name.is_empty() && !is_standard_name(&name) {
+                match debug.outermost_file(range.start) {
+                    Some(file) if is_standard_source(file) => {}
+                    Some(_) => self.omissions.add(Omission::NotOwn, &name, &range),
+                    None => self.omissions.add(Omission::NoDebugInformation, &name, &range),
                 }
-                self.add_block(code, &block, lines);
             }
         }
     }
 
+    /// The functions and lines of a block in the function whose symbol is `outer_name`. An inlined instruction counts for its own
+    /// function, and for each line that has called that.
+    fn lines_of(
+        &mut self,
+        block: &Range<Address>,
+        outer_name: &str,
+        debug: &mut DebugInformation<'_>,
+    ) -> Vec<(u32, u32)> {
+        let DebugInformation { context, declarations, names, .. } = debug;
+        let mut lines = Vec::new();
+        for (start, size, _) in context.find_location_range(block.start, block.end).into_iter().flatten() {
+            let part = start.max(block.start)..start.saturating_add(size).min(block.end);
+            let Ok(mut frames) = context.find_frames(part.start).skip_all_loads() else { continue };
+            let mut frames = std::iter::from_fn(|| frames.next().ok()?).peekable();
+            while let Some(frame) = frames.next() {
+                let place = frame.location.and_then(|place| place.file.zip(place.line));
+                let Some((file, line)) = place.filter(|(file, _)| is_own_source(file)) else { continue };
+                let raw = frame.function.as_ref().and_then(|function| function.raw_name().ok());
+                let raw = raw.as_deref().unwrap_or(outer_name);
+                let [name, signature] =
+                    names.entry(raw.to_owned()).or_insert_with(|| [demangle(raw), signature(raw)]);
+                let declaration = || {
+                    let unit = context.find_dwarf_and_unit(part.start).skip_all_loads()?;
+                    declarations.of(frame.dw_die_offset?.to_debug_info_offset(&unit.header)?)
+                };
+                // Only a mangled C++ name has parameters, and it is unique in its file.
+                let identity = match (name == signature).then(declaration).flatten() {
+                    Some(declaration) => Identity::Declared(name.clone(), declaration),
+                    None => Identity::Name(signature.clone()),
+                };
+                let number = self.function(file, identity, name, line, part.end.saturating_sub(part.start));
+                // GCC omits the scope from the name of a local function, but the symbol includes it.
+                if frames.peek().is_none()
+                    && outer_name.strip_suffix(raw).is_some_and(|scope| scope.ends_with("::"))
+                {
+                    outer_name.clone_into(&mut self.code.functions[number as usize].name);
+                }
+                lines.push((number, line));
+            }
+        }
+        lines
+    }
+
     /// The tables do not name an inlined function in a way that lasts between versions of Go. But its lines tell it.
-    fn add_go(&mut self, code: &Code<'_>, functions: &[GoFunction<'_>]) {
-        let (mut owners, mut folders) = (BTreeMap::new(), BTreeSet::new());
-        let folder_of = |file: &str| file.rsplit_once('/').map_or("", |(folder, _)| folder).to_owned();
+    fn add_go(&mut self, code: &Code<'_>, functions: &[GoFunction<'_>], standard_folder: &str) {
+        let mut owners = BTreeMap::new();
+        let mut folders = BTreeSet::new();
         let mut described = Vec::new();
         for function in functions {
             let rows = Vec::from_iter(function.rows());
             let Some(first) = rows.iter().find(|row| !row.is_inlined) else { continue };
-            // The instances of a generic function are one function, and so are the copies of a closure.
-            let (name, bytes) =
-                (function.name().unwrap_or_default(), function.range.end - function.range.start);
-            let number = self.function(first.file, &first.line.to_string(), name, first.line, bytes);
+            let name = function.name().unwrap_or_default();
+            let bytes = function.range.end - function.range.start;
+            let number = self.function(first.file, Identity::FirstLine(first.line), name, first.line, bytes);
             for row in rows.iter().filter(|row| !row.is_inlined && row.file == first.file) {
                 owners.entry((row.file, row.line)).or_insert(number);
             }
-            folders.insert(folder_of(first.file));
+            folders.extend(Path::new(first.file).parent());
             described.push((function, number, first.file, rows));
         }
+        // A package whose functions are all inlined has none in the table, so it is recognized by a folder above it.
+        let is_own_file = |file: &str| {
+            let mut parents = Path::new(file).ancestors().skip(1);
+            let is_in_own_folder = parents.next().is_some_and(|folder| folders.contains(folder));
+            let may_be_below =
+                !file.contains('@') && (standard_folder.is_empty() || !file.starts_with(standard_folder));
+            is_own_source(file)
+                && (is_in_own_folder || may_be_below && parents.any(|folder| folders.contains(folder)))
+        };
         for (function, number, own_file, rows) in described {
-            for block in code.blocks_in(&function.range) {
+            let blocks = code.blocks_in(&function.range);
+            self.note_if_undivided(code, &function.range, &blocks, function.name().unwrap_or_default());
+            for block in blocks {
                 let later = &rows[rows.partition_point(|row| row.range.end <= block.start)..];
                 let line_of =
                     |&GoRow { file, line, is_inlined, .. }: &GoRow<'_>| match owners.get(&(file, line)) {
                         _ if !is_inlined && file == own_file => Some((number, line)),
                         Some(owner) => Some((*owner, line)),
-                        None => (folders.contains(&folder_of(file)) && is_own_source(file))
-                            .then(|| (self.function(file, "", "", line, 0), line)),
+                        None => is_own_file(file)
+                            .then(|| (self.function(file, Identity::Name(String::new()), "", line, 0), line)),
                     };
                 let lines =
                     later.iter().take_while(|row| row.range.start < block.end).filter_map(line_of).collect();
@@ -156,15 +240,28 @@ impl Description {
     }
 
     /// Adds so many bytes to a function. Returns its number.
-    fn function(&mut self, file: &str, identity: &str, name: &str, line: u32, bytes: u64) -> u32 {
+    fn function(&mut self, file: &str, identity: Identity, name: &str, line: u32, bytes: u64) -> u32 {
         let functions = &mut self.code.functions;
-        let number = *self.numbers.entry((file.to_owned(), identity.to_owned())).or_insert_with(|| {
+        let number = *self.numbers.entry((file.to_owned(), identity)).or_insert_with(|| {
             functions.push(Function { name: name.to_owned(), file: file.to_owned(), line, bytes: 0 });
             functions.len() as u32 - 1
         });
         let function = &mut functions[number as usize];
-        (function.line, function.bytes) = (function.line.min(line), function.bytes + bytes);
+        function.line = function.line.min(line);
+        function.bytes += bytes;
         number
+    }
+
+    fn note_if_undivided(
+        &mut self,
+        code: &Code<'_>,
+        range: &Range<Address>,
+        blocks: &[Range<Address>],
+        name: &str,
+    ) {
+        if blocks.len() <= 1 && code.may_contain_data(range) {
+            self.omissions.add(Omission::MixedWithData, name, range);
+        }
     }
 
     fn add_block(&mut self, code: &Code<'_>, block: &Range<Address>, mut lines: Vec<(u32, u32)>) {
@@ -174,4 +271,28 @@ impl Description {
             self.code.blocks.push(BlockCode(offset, (block.end - block.start) as u32, lines));
         }
     }
+}
+
+impl DebugInformation<'_> {
+    /// The source of the function at an address, and not that of a function which is inlined there.
+    fn outermost_file(&self, address: Address) -> Option<&str> {
+        let mut frames = self.context.find_frames(address).skip_all_loads().ok()?;
+        std::iter::from_fn(|| frames.next().ok()?).last()?.location?.file
+    }
+}
+
+/// A compiler adds a suffix such as `.cold` to each part or variant that it makes of a function in C or C++.
+fn without_suffix(symbol: &str) -> &str {
+    if rustc_demangle::try_demangle(symbol).is_ok() {
+        symbol
+    } else {
+        symbol.split('.').next().unwrap_or(symbol)
+    }
+}
+
+fn is_standard_name(name: &str) -> bool {
+    let path = name.strip_prefix('<').unwrap_or(name);
+    STANDARD_NAMES.split(' ').any(|start| path.starts_with(start))
+        || name.starts_with("<T as ")
+        || STARTUP_NAMES.contains(&name)
 }

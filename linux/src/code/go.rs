@@ -101,6 +101,13 @@ impl<'a> GoTable<'a> {
         std::iter::successors(before(Address::MAX), move |next| before(next.range.start))
     }
 
+    /// The folder with the sources of the standard library. It is empty if the program was built with `-trimpath`.
+    pub(super) fn standard_folder(&self) -> String {
+        let main = self.all_functions().find(|function| function.name() == Some("runtime.main"));
+        let file = main.and_then(|function| function.rows().next()).map(|row| row.file);
+        file.and_then(|file| file.strip_suffix("runtime/proc.go")).unwrap_or_default().to_owned()
+    }
+
     pub(super) fn function_at(&self, address: Address) -> Option<GoFunction<'_>> {
         self.function_from(address).filter(|function| function.range.contains(&address))
     }

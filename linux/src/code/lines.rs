@@ -20,6 +20,10 @@ pub(super) fn is_generated(file: &str) -> bool {
     GENERATED_FILES.iter().any(|end| file.ends_with(end))
 }
 
+pub(super) fn is_standard_source(file: &str) -> bool {
+    STANDARD_FOLDERS.iter().any(|folder| file.contains(folder))
+}
+
 /// Whether the authors of a program that is not in Go have written this file.
 pub(super) fn is_own_source(file: &str) -> bool {
     !is_generated(file)
@@ -60,7 +64,7 @@ impl<'a> Code<'a> {
         let mut frames = context.find_frames(address).skip_all_loads().ok()?;
         let lines = std::iter::from_fn(|| frames.next().ok()?).filter_map(|frame| {
             let (file, line) = frame.location.and_then(|place| place.file.zip(place.line))?;
-            if STANDARD_FOLDERS.iter().any(|folder| file.contains(folder)) {
+            if is_standard_source(file) {
                 return None;
             }
             let named = frame.function.and_then(|function| Some(demangle(&function.raw_name().ok()?)));

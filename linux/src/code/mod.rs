@@ -8,6 +8,8 @@ mod places;
 mod blocks;
 mod own_go;
 mod debug_files;
+mod declarations;
+mod omissions;
 mod description;
 pub(crate) mod stack;
 pub(crate) mod sanitizers;
@@ -178,10 +180,19 @@ impl<'a> Code<'a> {
 }
 
 fn demangle(name: &str) -> String {
+    demangle_with(name, cpp_demangle::DemangleOptions::new().no_params().no_return_type())
+}
+
+/// Like [`demangle`], but a C++ name includes its parameters, which tell overloads apart.
+fn signature(name: &str) -> String {
+    demangle_with(name, cpp_demangle::DemangleOptions::new())
+}
+
+fn demangle_with(name: &str, cpp_options: cpp_demangle::DemangleOptions) -> String {
     let of_rust = rustc_demangle::try_demangle(name).ok().map(|name| format!("{name:#}"));
     let of_cpp = || {
         let symbol = cpp_demangle::Symbol::new(name.strip_prefix("_Z").and(Some(name))?).ok()?;
-        symbol.demangle_with_options(&cpp_demangle::DemangleOptions::new().no_params().no_return_type()).ok()
+        symbol.demangle_with_options(&cpp_options).ok()
     };
     of_rust.or_else(of_cpp).unwrap_or_else(|| name.to_owned())
 }

@@ -99,6 +99,9 @@ pub(crate) fn mmap(
     {
         kernel.does_without("the refusal of an allocation beyond the size of the memory");
     }
+    if let Some(file) = file.as_ref().filter(|_| protection & PROT_EXEC != 0) {
+        kernel.note_library(file);
+    }
     let offset = if file.is_some() { offset } else { 0 };
     if is_shared && file.is_none() {
         file = Some(kernel.memory.new_anonymous_file("/dev/zero (deleted)", length)?);

@@ -30,6 +30,12 @@ impl Memory {
         Some((program, Block(offset as u32, own[1])))
     }
 
+    /// Whether the current space maps the marked copy of a program.
+    pub(crate) fn runs_marked_program(&self) -> bool {
+        let mut files = self.space().layout.map.iter().filter_map(|(_, mapping)| mapping.file.as_ref());
+        files.any(|file| file.marked.is_some())
+    }
+
     /// Gives bytes that were read at `address` the values that they have in the program itself.
     pub(super) fn hide_marks(&self, address: Address, bytes: &mut [u8]) {
         if memchr::memchr(INT3, bytes).is_none() {

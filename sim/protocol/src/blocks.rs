@@ -42,6 +42,12 @@ pub enum ProgramKind {
     Interpreter,
     /// Only its logs, for this reason.
     Unmarked(String),
+    /// Only its logs, because the real machine has failed to make its copies, with this error.
+    CopyFailed(String),
+    /// Nothing, because it is one of the system's tools.
+    Tool,
+    /// Nothing, because it is a shared library that a program has loaded.
+    Library,
 }
 
 /// The offset of a block in its file, and the byte that its breakpoint replaces.
@@ -66,6 +72,34 @@ pub struct ProgramCode {
     pub functions: Vec<Function>,
     /// By their offsets.
     pub blocks: Vec<BlockCode>,
+    /// The code that the other fields leave out, apart from the standard library.
+    #[serde(default)]
+    pub left_out: Vec<LeftOut>,
+}
+
+/// The functions of a program that are left out for one reason.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct LeftOut {
+    /// Why they are left out.
+    pub reason: Omission,
+    /// How many they are.
+    pub functions: u64,
+    /// The names of the largest ones. For the dependencies of a Go program, these are packages.
+    pub examples: Vec<String>,
+}
+
+/// Why a report leaves out a function.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Omission {
+    /// It belongs to a dependency, or a tool has generated it.
+    NotOwn,
+    /// It lacks the debug information that other parts of the program have.
+    NoDebugInformation,
+    /// It is written in C, and called from Go.
+    Cgo,
+    /// It may contain data that a breakpoint would damage, so only its first instruction is observed.
+    MixedWithData,
 }
 
 /// A function of the source.

@@ -50,6 +50,8 @@ pub struct Simulator {
 pub(crate) trait CodeObserver: Send + Sync {
     /// The runs of a sweep from now on use the marked copies in this folder, or none.
     fn use_copies_in(&self, folder: Option<&Path>);
+    /// Whether they do. The system stops using the copies by itself if their breakpoints make a run fail.
+    fn uses_copies(&self) -> bool;
     /// The error says why a program cannot be described.
     fn describe(&self, request: &DescribeCode) -> Result<ProgramCode, String>;
 }

@@ -302,6 +302,13 @@ fn not_deterministic(
         lines.extend(failed.map(headline).map(|(word, rest)| format!("{word} {rest}")));
         lines.push(SHARED_STATE.to_owned());
     }
+    if simulator.code_observer.as_ref().is_some_and(|observer| observer.uses_copies()) {
+        lines.push(
+            "This sweep sets breakpoints to measure coverage. If the program reads its own code, write `code_coverage = false` \
+             in the system file."
+                .to_owned(),
+        );
+    }
     let scenario = source.scenario(seed);
     let compare = || {
         let [one, other] =

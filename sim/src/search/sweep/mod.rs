@@ -85,6 +85,7 @@ pub(crate) use failures_by_cause::FailuresByCause;
 #[cfg(feature = "system-cli")]
 pub(crate) use features::{
     CalmRuns, CodeReport, FunctionReport, LineUnderFaults, MarkedPrograms, ProgramReport, SweepFeatures,
+    remove_abandoned_copies,
 };
 #[cfg(feature = "system-cli")]
 pub(crate) use hidden_failures::behind_assertion;

@@ -28,6 +28,10 @@ impl CodeObserver for HostObserver {
         *self.folder.lock().unwrap_or_else(PoisonError::into_inner) = folder.map(Path::to_owned);
     }
 
+    fn uses_copies(&self) -> bool {
+        self.folder().is_some()
+    }
+
     fn describe(&self, request: &DescribeCode) -> Result<ProgramCode, String> {
         let mut input = serde_json::to_value(request).map_err(|error| error.to_string())?;
         input["type"] = json!("describe_code");

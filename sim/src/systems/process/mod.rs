@@ -33,7 +33,7 @@ use crate::engine::run::{ProcessUse, Settings};
 use crate::engine::trace::{Recording, RecordingExt};
 use crate::interface::replica::InjectedBug;
 use crate::scenarios::{Diagnostics, Scenario, SystemDescription};
-use crate::simulator::Simulator;
+use crate::simulator::{CodeObserver, Simulator};
 use child::Child;
 use code_observer::HostObserver;
 pub use connection::Exchange;
@@ -174,17 +174,7 @@ impl ProcessSystem {
             if let Some(result) = kept.or_else(|| system.run_in_batches(scenario, random, settings)) {
                 return result;
             }
-            // A failure is recorded as `replay` will run it. If it needs state of earlier runs, the two runs differ.
-            let is_new = settings.options.record
-                && settings.options.details
-                && matches!(settings.process_use, ProcessUse::NewToRecord);
-            let placement = if is_new { Placement::NewProcess } else { Placement::OneProcess };
-            let cached = if is_new { None } else { system.run_with_checkpoints(scenario, random, settings) };
-            cached.unwrap_or_else(|| {
-                let mut connection = system.connect(scenario, placement);
-                connection.marked_copies = system.marked_copies().filter(|_| settings.features.is_some());
-                system.run(connection, scenario, random, settings)
-            })
+            system.run_observed(scenario, random, settings)
         });
         let mut simulator = simulator.with_determinism_check(self.clone());
         simulator.code_observer = self.code_observer.clone().map(|observer| observer as _);
@@ -259,10 +249,64 @@ impl ProcessSystem {
         (!has_failed).then_some((report, recording))
     }
 
+    /// A run with the breakpoints for coverage, if a sweep has asked for them. A program that reads its own code can fail because of
+    /// them, so a sweep's failing run counts only if it is the same without them.
+    fn run_observed(
+        &self,
+        scenario: &Scenario,
+        random: &mut Randomness,
+        settings: Settings<'_>,
+    ) -> (RunReport, Recording) {
+        let copies = self.code_observer.as_ref().and_then(|observer| observer.folder());
+        if copies.is_none() || settings.features.is_none() {
+            return self.run_with_copies(copies, scenario, random, settings);
+        }
+        let unused_random = random.clone();
+        let marked = self.run_with_copies(copies, scenario, random, settings);
+        if !marked.0.fails() {
+            return marked;
+        }
+        let plain = self.run_with_copies(None, scenario, &mut unused_random.clone(), settings);
+        if plain.0.fingerprint == marked.0.fingerprint || plain.0.cutoff.is_some() {
+            return marked;
+        }
+        // If two runs without breakpoints differ too, the program is not deterministic, and the sweep must get to see that.
+        let connection = self.connect(scenario, Placement::OneProcess);
+        let (again, _) = self.run(connection, scenario, &mut unused_random.clone(), settings);
+        if again.fingerprint != plain.0.fingerprint {
+            return marked;
+        }
+        self.code_observer.iter().for_each(|observer| observer.use_copies_in(None));
+        plain
+    }
+
+    /// `copies` is the folder with the marked copies of the programs.
+    fn run_with_copies(
+        &self,
+        copies: Option<PathBuf>,
+        scenario: &Scenario,
+        random: &mut Randomness,
+        settings: Settings<'_>,
+    ) -> (RunReport, Recording) {
+        // A failure is recorded as `replay` will run it. If it needs state of earlier runs, the two runs differ.
+        let is_new = settings.options.record
+            && settings.options.details
+            && matches!(settings.process_use, ProcessUse::NewToRecord);
+        let placement = if is_new { Placement::NewProcess } else { Placement::OneProcess };
+        let cached =
+            if is_new { None } else { self.run_with_checkpoints(copies.clone(), scenario, random, settings) };
+        cached.unwrap_or_else(|| {
+            let mut connection = self.connect(scenario, placement);
+            connection.marked_copies = copies.filter(|_| settings.features.is_some());
+            self.run(connection, scenario, random, settings)
+        })
+    }
+
     /// A run that skips the steps which it has in common with earlier ones. `None` if the hosts cannot be copied, or if one
     /// has not repeated its steps: only a run from nothing shows why.
     fn run_with_checkpoints(
         &self,
+        copies: Option<PathBuf>,
         scenario: &Scenario,
         random: &Randomness,
         settings: Settings<'_>,
@@ -273,7 +317,7 @@ impl ProcessSystem {
         let shared_start = scenario.shared_start.map(|start| start.seed);
         let mut connection = self.connect(scenario, Placement::OneProcess).with_checkpoints(shared_start);
         // Also for a survey, from whose checkpoints the runs of a sweep go on.
-        connection.marked_copies = self.marked_copies();
+        connection.marked_copies = copies;
         let connection = Rc::new(RefCell::new(connection));
         let result = self.run_on(&connection, scenario, &mut random.clone(), settings);
         let connection = connection.borrow();
@@ -281,10 +325,6 @@ impl ProcessSystem {
             internal_error::fail(text);
         }
         (!connection.has_diverged()).then_some(result)
-    }
-
-    fn marked_copies(&self) -> Option<PathBuf> {
-        self.code_observer.as_ref()?.folder()
     }
 
     fn connect(&self, scenario: &Scenario, placement: Placement) -> Connection {

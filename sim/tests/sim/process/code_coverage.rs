@@ -2,6 +2,7 @@
 
 use super::system_files::{system, write_scenario};
 use crate::amount::is_left_to_gate;
+use crate::program::PROGRAM;
 use crate::test_directory::{TestDirectory, json};
 use serde_json::Value;
 use std::fs;
@@ -96,9 +97,167 @@ fn a_sweep_says_of_which_programs_it_sees_only_the_logs() {
         ),
         ("start = 'cp server /tmp; /tmp/server'", "Of server, only the logs are seen: a command has written"),
         ("start = 'exec ./python3.11'", "Of python3.11, only the logs are seen"),
+        ("start = 'exec ./node1'", "code of node1: reached"),
+        ("start = 'sleep 1'", "System tools are not counted: sleep."),
     ] {
-        fs::copy(directory.path("server"), directory.path("python3.11")).unwrap();
+        directory
+            .shell("cp server node1; (cat server; echo Py_BytesMain) >python3.11; chmod +x python3.11")
+            .expect(0, "");
         fs::write(directory.path("seaworthy.toml"), format!("name = 'test'\n{keys}")).unwrap();
         directory.run(command).expect(0, message);
     }
+}
+
+/// A system whose node runs `./server`, which `build` makes from these files. `None` if the compiler is missing.
+fn built(files: &[(&str, &str)], build: &str) -> Option<TestDirectory> {
+    let directory = system("start = 'echo always true it starts >/proc/seaworthy; exec ./server'");
+    let compiler = build.split(' ').next().unwrap();
+    if directory.shell(&format!("command -v {compiler}")).code != 0 {
+        crate::skip::needs(compiler);
+        return None;
+    }
+    for (name, text) in files {
+        fs::create_dir_all(directory.path(name).parent().unwrap()).unwrap();
+        fs::write(directory.path(name), text).unwrap();
+    }
+    directory.shell(build).expect(0, "");
+    write_scenario(&directory, "");
+    Some(directory)
+}
+
+#[test]
+fn overloads_and_lambdas_are_separate_functions() {
+    require!(linux_host);
+    let source = "
+        volatile int state;
+        void handle(int) { state += 1; }
+        void handle(char) { state += 2; }
+        namespace {
+        struct Reader { void close() { state += 3; } };
+        struct Writer { void close() { state += 4; } };
+        }
+        int main(int count, char **) {
+            auto answer = [] { state += 5; };
+            auto timeout = [] { state += 6; };
+            handle(1), Reader().close(), answer();
+            if (5 < count) handle('a'), Writer().close(), timeout();
+        }";
+    for options in ["", "-g", "-g -O2", "-g -O2 -flto"] {
+        let Some(directory) =
+            built(&[("server.cpp", source)], &format!("g++ {options} server.cpp -o server"))
+        else {
+            return;
+        };
+        directory.run("sweep x.json --seeds 1 --coverage").expect(0, "reached 4 of 7 functions");
+    }
+}
+
+#[test]
+fn code_after_a_call_that_never_returns_is_unreached_and_a_branch_counts_its_whole_run() {
+    require!(linux_host);
+    let source = "
+        #include <unistd.h>
+        volatile int stops;
+        __attribute__((noinline)) void serve(void) { while (!stops) sleep(1); }
+        static void flush(void) { sync(); }
+        int main(void) { serve(); flush(); }";
+    let Some(directory) = built(&[("server.c", source)], "cc -g -O2 server.c -o server") else { return };
+    for scenario in ["x.json", "walk#branch=0,n1,5000000us"] {
+        let result =
+            directory.run(&format!("sweep {scenario} --seeds 1 --coverage --format json")).expect(0, "");
+        assert_eq!(names(&json(&result.stdout)["code"]["programs"][0]["unreached"]), ["flush"]);
+    }
+}
+
+#[test]
+fn a_go_program_that_is_built_by_file_includes_the_packages_of_its_module() {
+    if is_left_to_gate() {
+        return;
+    }
+    require!(linux_host);
+    let files = [
+        ("go.mod", "module example.com/kv\ngo 1.21\n"),
+        ("main.go", "package main\nimport \"example.com/kv/store\"\nfunc main() { store.Run(false) }\n"),
+        (
+            "store/store.go",
+            "package store\n//go:noinline\nfunc Run(fails bool) { if fails { Recover() } }\n//go:noinline\nfunc Recover() { println() }\n",
+        ),
+    ];
+    let Some(directory) = built(&files, "go build -o server main.go") else { return };
+    let result = sweep(&directory, "--seeds 1 --coverage");
+    assert_eq!(names(&result["code"]["programs"][0]["unreached"]), ["example.com/kv/store.Recover"]);
+}
+
+#[test]
+fn the_report_names_the_code_that_it_leaves_out() {
+    require!(linux_host);
+    let files = [
+        (
+            "server.c",
+            "void store(void), parse(void), pack(void); int main(void) { store(); parse(); pack(); }",
+        ),
+        ("store.c", "void store(void) {}"),
+        ("parse.c", "void parse(void) {}"),
+        ("vendor/pack.c", "void pack(void) {}"),
+    ];
+    let build = "cc -shared -fPIC store.c -o libstore.so && cc -c parse.c && \
+                 cc -g server.c vendor/pack.c parse.o -L. -lstore '-Wl,-rpath,$ORIGIN' -o server";
+    let Some(directory) = built(&files, build) else { return };
+    directory
+        .run("sweep x.json --seeds 1 --coverage")
+        .expect(0, "Shared libraries are not counted: libstore.so.")
+        .expect(0, "1 function without debug information (parse)")
+        .expect(0, "1 function from dependencies or generated files (pack)");
+}
+
+#[test]
+fn breakpoints_never_make_a_run_fail() {
+    require!(linux_host);
+    // It checks its code only in its third start, which the first comparison of a sweep does not reach.
+    let source = r#"
+        #include <fcntl.h>
+        #include <unistd.h>
+        void unused(void) {}
+        int main(void) {
+            int starts = open("/data/starts", O_CREAT | O_APPEND | O_WRONLY, 0600);
+            write(starts, "x", 1);
+            if (lseek(starts, 0, SEEK_END) == 3 && *(volatile unsigned char *)unused == 0xcc) return 1;
+            pause();
+        }"#;
+    let Some(directory) = built(&[("server.c", source)], "cc -g server.c -o server") else { return };
+    let events = [(300, "kill"), (400, "restart"), (700, "kill"), (800, "restart")]
+        .map(|(time, action)| format!(r#"{{"at": "{time}ms", "do": {{"{action}": [1]}}}}"#));
+    write_scenario(&directory, &format!(r#""timeline": [{}]"#, events.join(",")));
+    directory.run("sweep x.json --seeds 2 --html page.html").expect(0, "breakpoints have changed a run");
+    assert!(
+        fs::read_to_string(directory.path("page.html")).unwrap().contains("breakpoints have changed a run")
+    );
+}
+
+#[test]
+fn a_full_disk_is_an_error_for_lcov() {
+    require!(linux_host);
+    let directory = server("start = 'exec ./server'");
+    if directory.shell("mkdir small && unshare -rm mount -t tmpfs none small").code != 0 {
+        return crate::skip::needs("the permission to mount a tmpfs");
+    }
+    let sweep = "mount -t tmpfs -o size=4k none small && TMPDIR=$PWD/small \"$0\" sweep x.json --seeds 1 --lcov lines.info";
+    directory.shell(&format!("unshare -rm sh -c '{sweep}' {PROGRAM}")).expect(2, "No space left on device");
+    assert!(!directory.path("lines.info").exists());
+}
+
+#[test]
+fn a_sweep_removes_the_copies_of_a_killed_sweep_but_not_those_of_a_running_one() {
+    require!(linux_host);
+    let directory = server("start = 'exec ./server'");
+    let locks = ["killed", "running"].map(|name| {
+        let folder = directory.path(&format!("tmp/seaworthy-coverage-{name}"));
+        fs::create_dir_all(&folder).unwrap();
+        fs::File::create(folder.join("lock")).unwrap()
+    });
+    locks[1].lock().unwrap();
+    let left = directory
+        .shell("TMPDIR=$PWD/tmp seaworthy sweep x.json --seeds 1 --coverage >&2 && ls tmp")
+        .expect(0, "");
+    assert_eq!(left.stdout, "seaworthy-coverage-running\n");
 }

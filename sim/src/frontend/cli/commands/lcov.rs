@@ -1,17 +1,26 @@
 //! Writes the lines that a sweep has reached in the format of lcov.
 
+use crate::base::short_text::printable;
 use crate::frontend::cli::Error;
+use crate::frontend::cli::formats::code_output;
 use crate::frontend::cli::output_file::{LCOV_START, OutputKind};
 use crate::search::sweep::Summary;
 use std::path::Path;
 
-/// Returns the line for the user. A line of the source has the count 1 if any run has reached it.
+/// Returns the message for the user. A line of the source has the count 1 if any run has reached it.
 pub(super) fn write(path: &Path, summary: &Summary) -> Result<String, Error> {
-    let Some(code) = summary.features.as_ref().and_then(|features| features.code.as_ref()) else {
-        let why = "the code of the programs was not observed; each shard of a system file needs --coverage";
-        return Err(Error::Input(format!("cannot write {}: {why}", path.display())));
+    let cannot_write = |why: &str| Error::Input(format!("cannot write {}: {why}", path.display()));
+    let features = summary.features.as_ref();
+    let Some(code) = features.and_then(|features| features.code.as_ref()) else {
+        let why = features.and_then(|features| features.why_no_code.as_deref());
+        let why = why.unwrap_or("each shard of a system file needs --coverage");
+        return Err(cannot_write(&format!("the code of the programs was not observed; {why}")));
     };
-    let (files, mut text) = (code.lines_by_file(), LCOV_START.to_owned());
+    if let Some((program, error)) = code.errors.first() {
+        return Err(cannot_write(&printable(&format!("{program} was not observed: {error}"), 1_000)));
+    }
+    let files = code.lines_by_file();
+    let mut text = LCOV_START.to_owned();
     for (file, lines) in &files {
         text += &format!("SF:{}\n", file.replace(['\n', '\r'], "?"));
         text.extend(lines.iter().map(|(line, is_reached)| format!("DA:{line},{}\n", u8::from(*is_reached))));
@@ -19,10 +28,13 @@ pub(super) fn write(path: &Path, summary: &Summary) -> Result<String, Error> {
         text += &format!("LF:{}\nLH:{reached}\nend_of_record\n", lines.len());
     }
     OutputKind::Lcov.write(path, &text)?;
-    let remark = if files.is_empty() {
-        "it is empty, because no native program has debug information"
-    } else {
-        "`genhtml` makes pages of it"
+    let report = code.report();
+    let remark = match (files.is_empty(), report.programs.is_empty()) {
+        (true, true) => "it is empty, because no native program was observed",
+        (true, false) => "it is empty, because no native program has debug information",
+        (false, _) => "`genhtml` makes pages of it",
     };
-    Ok(format!("wrote {}; {remark}", path.display()))
+    let mut lines = vec![format!("wrote {}; {remark}", path.display())];
+    lines.extend(code_output::missing_from_lcov(&report));
+    Ok(lines.join("\n"))
 }

@@ -2,9 +2,11 @@
 
 use super::human_output::{counted, grouped};
 use super::rows::wrapped_row;
-use crate::base::short_text::{listed, printable};
+use crate::base::short_text::{first_items, listed, printable};
 use crate::frontend::cli::terminal::output::{FAINT, Output, UNSURE};
 use crate::search::sweep::{CodeReport, FunctionReport, ProgramReport};
+use seaworthy_protocol::blocks::{LeftOut, Omission};
+use std::collections::BTreeSet;
 use std::io;
 
 /// Of each list, without `--all-rows`.
@@ -15,6 +17,9 @@ const LINES_MAX: usize = 6;
 
 /// The most characters of a name.
 const NAME_MAX: usize = 160;
+
+/// Roughly the most characters of a list of names.
+const NAMES_WIDTH: usize = 400;
 
 pub(super) const UNREACHED: &str = "never reached, largest first";
 pub(super) const UNDER_FAULTS: &str = "reached only under faults";
@@ -92,7 +97,31 @@ pub(super) fn remarks(program: &ProgramReport<'_>, runs: u64) -> Vec<String> {
              has run.{names} Build it with -g, or install its debug file."
         )
     });
-    growth.into_iter().chain(lack).collect()
+    growth.into_iter().chain(lack).chain(program.left_out.iter().map(of_left_out)).collect()
+}
+
+fn of_left_out(LeftOut { reason, functions, examples }: &LeftOut) -> String {
+    let (start, kind) = match reason {
+        Omission::NotOwn => ("Not counted", "from dependencies or generated files"),
+        Omission::NoDebugInformation => ("Not counted", "without debug information"),
+        Omission::Cgo => ("Not counted", "in C, and the code behind it"),
+        Omission::MixedWithData => ("Observed only on entry", "with data among the instructions"),
+    };
+    let names = listed(examples.iter().map(|name| printable(name, NAME_MAX)));
+    let examples = match examples.len() as u64 {
+        0 => String::new(),
+        count if count == *functions => format!(" ({names})"),
+        _ => format!(" (largest: {names})"),
+    };
+    format!("{start}: {} {kind}{examples}.", counted(*functions, "function"))
+}
+
+/// Sentences about the code that an lcov file lacks.
+pub(crate) fn missing_from_lcov(report: &CodeReport<'_>) -> Vec<String> {
+    let without_lines = report.programs.iter().filter(|program| program.lines.all == 0);
+    let without_lines = without_lines
+        .map(|program| format!("{} has no debug information. Build it with -g.", name_of(program)));
+    without_lines.chain(of_other_programs(report)).collect()
 }
 
 /// Sentences about the programs whose code is not seen.
@@ -106,6 +135,21 @@ pub(super) fn of_other_programs(report: &CodeReport<'_>) -> Vec<String> {
     }
     if remarks.is_empty() && report.programs.is_empty() {
         remarks.push("The nodes have run only tools of the system, such as the shell.".into());
+    }
+    let names = |all: &BTreeSet<String>| {
+        first_items(&Vec::from_iter(all.iter().map(|name| printable(name, NAME_MAX))), NAMES_WIDTH, "")
+    };
+    if !report.libraries.is_empty() {
+        remarks.push(format!(
+            "Shared libraries are not counted: {}. To include one, link it statically.",
+            names(report.libraries)
+        ));
+    }
+    if !report.tools.is_empty() {
+        remarks.push(format!(
+            "System tools are not counted: {}. To include one, move it out of /bin, /sbin, /usr/bin and /usr/sbin.",
+            names(report.tools)
+        ));
     }
     remarks
 }

@@ -2,7 +2,7 @@
 
 use super::reached_code::{ReachedCode, ReachedProgram, Visits};
 use crate::base::shared_sort::SharedSort;
-use seaworthy_protocol::blocks::{BlockCode, Function};
+use seaworthy_protocol::blocks::{BlockCode, Function, LeftOut};
 use serde::Serialize;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,6 +17,9 @@ pub(crate) struct CodeReport<'a> {
     pub(crate) interpreters: &'a BTreeSet<String>,
     /// The same for other programs, each with the reason.
     pub(crate) unseen: BTreeMap<&'a str, &'a str>,
+    /// The system's tools and the shared libraries that servers have used. Their code is not counted.
+    pub(crate) tools: &'a BTreeSet<String>,
+    pub(crate) libraries: &'a BTreeSet<String>,
 }
 
 /// It counts only the program's own code.
@@ -35,6 +38,7 @@ pub(crate) struct ProgramReport<'a> {
     pub(crate) unreached: Vec<FunctionReport<'a>>,
     /// The functions with code that has run only after a fault, those with the most first.
     pub(crate) under_faults: Vec<FunctionReport<'a>>,
+    pub(crate) left_out: &'a [LeftOut],
 }
 
 #[derive(Clone, Copy, Default, Serialize)]
@@ -70,7 +74,14 @@ impl ReachedCode {
         let mut programs = Vec::from_iter(self.of_servers().map(ReachedProgram::report));
         programs.sort_shared_by_key(|program| (Reverse(program.blocks.all), program.names));
         let unseen = self.unseen.iter().map(|(name, why)| (name.as_str(), why.as_str())).collect();
-        CodeReport { runs: self.runs, programs, interpreters: &self.interpreters, unseen }
+        CodeReport {
+            runs: self.runs,
+            programs,
+            interpreters: &self.interpreters,
+            unseen,
+            tools: &self.tools,
+            libraries: &self.libraries,
+        }
     }
 
     /// For each file of the source, whether a run has reached each of its lines with code.
@@ -149,6 +160,7 @@ impl ReachedProgram {
             blocks_of_one_run: visits().filter(|visits| visits.0 == 1).count() as u64,
             unreached: largest_first(unreached),
             under_faults: largest_first(under_faults),
+            left_out: &self.code.left_out,
         }
     }
 }

@@ -1,19 +1,25 @@
 //! The folder with the [marked copies](seaworthy_protocol::blocks) of the programs, for as long as a sweep lasts.
 
+use super::copy_folder::CopyFolder;
 use super::reached_code::ReachedCode;
 use crate::base::catch_panic::catch_panic;
+use crate::base::time::Span;
 use crate::engine::features::{CollectedFeatures, RunFeature, RunFeatures};
 use crate::engine::report::RunReportExt;
+use crate::scenarios::Scenario;
+use crate::scenarios::model::{Action, TimelineEvent};
+use crate::scenarios::scalar::Target;
 use crate::simulator::{CodeObserver, Simulator};
 use seaworthy_protocol::blocks::{Block, DescribeCode, ProgramCode, ProgramId, marked_copy};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::io::{self, Seek, SeekFrom, Write};
-use tempfile::TempDir;
+
+const CHANGED_RUN: &str = "breakpoints have changed a run; if the program reads its own code, write `code_coverage = false` in the system file";
 
 pub(crate) struct MarkedPrograms<'a> {
     observer: &'a dyn CodeObserver,
-    folder: TempDir,
+    folder: CopyFolder,
     /// The blocks that have lost their breakpoints, each with the `is_after_fault` of that copy.
     unmarked: BTreeSet<(ProgramId, bool, u32)>,
     /// The descriptions that were needed during the runs. Making one reads all debug information of the program.
@@ -26,8 +32,8 @@ impl<'a> MarkedPrograms<'a> {
         let observer =
             simulator.code_observer.as_deref().ok_or("the system file has `code_coverage = false`")?;
         let folder =
-            tempfile::tempdir().map_err(|error| format!("cannot make a temporary folder: {error}"))?;
-        let scenario = simulator.system().calm_scenario(1);
+            CopyFolder::create().map_err(|error| format!("cannot make a temporary folder: {error}"))?;
+        let scenario = trial_scenario(simulator);
         let fingerprint = || {
             let run = || simulator.run_for_sweep(&scenario, 0, CollectedFeatures::First, false);
             let (report, _) = catch_panic(run).ok()?;
@@ -37,11 +43,15 @@ impl<'a> MarkedPrograms<'a> {
         observer.use_copies_in(Some(folder.path()));
         let marked = Self { observer, folder, unmarked: BTreeSet::new(), described: BTreeMap::new() };
         if plain.zip(fingerprint()).is_some_and(|(plain, marked)| plain != marked) {
-            return Err("breakpoints have changed a run; if the program reads its own code, write \
-                        `code_coverage = false` in the system file"
-                .into());
+            return Err(CHANGED_RUN.into());
         }
+        marked.check()?;
         Ok(marked)
+    }
+
+    /// Fails if the system has noticed the breakpoints in some run, after which the runs have gone on without them.
+    pub(crate) fn check(&self) -> Result<(), String> {
+        if self.observer.uses_copies() { Ok(()) } else { Err(CHANGED_RUN.into()) }
     }
 
     /// Removes the breakpoints that are needless since `code` has counted this run, except those that `stays` names.
@@ -82,16 +92,15 @@ impl<'a> MarkedPrograms<'a> {
 
     /// Gives each program of a server its functions and lines.
     pub(crate) fn describe(&mut self, code: &mut ReachedCode) {
+        let mut errors = Vec::new();
         for (id, program) in code.programs.iter_mut().filter(|(_, program)| !program.names.is_empty()) {
             match self.take_code(*id, &program.real_path) {
                 Ok(described) => program.code = described,
-                Err(why) => {
-                    code.unseen.extend(
-                        std::mem::take(&mut program.names).into_iter().map(|name| (name, why.clone())),
-                    );
-                }
+                Err(why) => errors
+                    .extend(std::mem::take(&mut program.names).into_iter().map(|name| (name, why.clone()))),
             }
         }
+        errors.into_iter().for_each(|(name, why)| code.add_error(name, why));
     }
 }
 
@@ -99,6 +108,21 @@ impl Drop for MarkedPrograms<'_> {
     fn drop(&mut self) {
         self.observer.use_copies_in(None);
     }
+}
+
+/// The run that shows whether the programs notice breakpoints. It includes a restart, because a program may check itself only when it
+/// recovers, and the surveys of a sweep restart it too.
+fn trial_scenario(simulator: &Simulator) -> Scenario {
+    let mut scenario = simulator.system().calm_scenario(1);
+    let all = || vec![Target::All];
+    let is_supported = |end: &Action| end.fault_kind().is_some_and(|kind| simulator.system().supports(kind));
+    if let Some(end) = [Action::Kill(all()), Action::Crash(all())].into_iter().find(is_supported) {
+        let at = scenario.duration;
+        let restart = TimelineEvent { at: Span(at.0 + at.0 / 8), action: Action::Restart(all()) };
+        scenario.timeline.extend([TimelineEvent { at, action: end }, restart]);
+        scenario.duration = Span(2 * at.0);
+    }
+    scenario
 }
 
 fn restore<'b>(mut copy: File, mut blocks: impl Iterator<Item = &'b Block>) -> io::Result<()> {

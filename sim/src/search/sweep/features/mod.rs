@@ -10,6 +10,8 @@ mod code_report;
 #[cfg(feature = "system-cli")]
 mod rare_features;
 #[cfg(feature = "system-cli")]
+mod copy_folder;
+#[cfg(feature = "system-cli")]
 mod marked_programs;
 #[cfg(feature = "system-cli")]
 mod calm_runs;
@@ -19,6 +21,8 @@ pub(crate) use calm_runs::CalmRuns;
 pub(crate) use code_report::CodeReport;
 #[cfg(feature = "system-cli")]
 pub(crate) use code_report::{FunctionReport, ProgramReport};
+#[cfg(feature = "system-cli")]
+pub(crate) use copy_folder::remove_abandoned_copies;
 pub(crate) use log_lines::LineUnderFaults;
 #[cfg(feature = "system-cli")]
 pub(crate) use marked_programs::MarkedPrograms;
@@ -26,6 +30,7 @@ pub(crate) use marked_programs::MarkedPrograms;
 pub(crate) use rare_features::{Moment, RareFeatures};
 
 use crate::engine::features::RunFeatures;
+use crate::engine::report::Gap;
 use log_lines::LogLines;
 use reached_code::ReachedCode;
 use serde::{Deserialize, Serialize};
@@ -36,17 +41,33 @@ pub(crate) struct SweepFeatures {
     /// `None` unless the sweep observes blocks.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) code: Option<ReachedCode>,
+    /// Why `code` is `None` although the user has asked for it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) why_no_code: Option<String>,
 }
 
 impl SweepFeatures {
     pub(crate) fn new(observes_blocks: bool) -> Self {
-        Self { lines: LogLines::default(), code: observes_blocks.then(ReachedCode::default) }
+        Self {
+            lines: LogLines::default(),
+            code: observes_blocks.then(ReachedCode::default),
+            why_no_code: None,
+        }
     }
 
     /// Adds the run of a sweep that `argument` and `seed` select.
     pub(crate) fn add_run(&mut self, argument: &str, seed: u64, features: &RunFeatures) {
         self.lines.add_run(argument, seed, features);
         self.code.iter_mut().for_each(|code| code.add_run(features));
+    }
+
+    /// `None` unless the user has asked for code coverage, and the sweep had to do without it.
+    pub(super) fn gap_of_code(&self) -> Option<Gap> {
+        Some(Gap {
+            what: format!("code coverage was not measured: {}", self.why_no_code.as_ref()?),
+            remedy: "The verdicts do not depend on it. Use the log lines to see what the runs reached."
+                .to_owned(),
+        })
     }
 
     /// Adds a run without faults that does not count as one of the sweep.
@@ -68,6 +89,7 @@ impl SweepFeatures {
             let shard = shard?;
             sum.lines.add(&shard.lines);
             sum.code = sum.code.zip(shard.code.as_ref()).map(|(sum, code)| sum.with(code));
+            sum.why_no_code = sum.why_no_code.max(shard.why_no_code.clone());
             Some(sum)
         })
     }

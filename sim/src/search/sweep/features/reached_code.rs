@@ -21,6 +21,14 @@ pub(crate) struct ReachedCode {
     pub(super) interpreters: BTreeSet<String>,
     /// The names of the other programs whose code is not seen, each with the reason.
     pub(super) unseen: BTreeSet<(String, String)>,
+    /// The items of `unseen` whose reason is an error of the real machine, such as a full disk.
+    #[serde(default)]
+    pub(crate) errors: BTreeSet<(String, String)>,
+    /// The names of the system's tools and of the shared libraries that servers have used. Their code is not counted.
+    #[serde(default)]
+    pub(super) tools: BTreeSet<String>,
+    #[serde(default)]
+    pub(super) libraries: BTreeSet<String>,
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -63,6 +71,9 @@ impl ReachedCode {
                 }
                 ProgramKind::Interpreter => drop(self.interpreters.insert(name.clone())),
                 ProgramKind::Unmarked(why) => drop(self.unseen.insert((name.clone(), why.clone()))),
+                ProgramKind::CopyFailed(error) => self.add_error(name.clone(), error.clone()),
+                ProgramKind::Tool => drop(self.tools.insert(name.clone())),
+                ProgramKind::Library => drop(self.libraries.insert(name.clone())),
             }
         }
         for (id, blocks) in &features.blocks {
@@ -71,6 +82,11 @@ impl ReachedCode {
                 program.add(block.0, Visits(1, !appearance.is_after_fault));
             }
         }
+    }
+
+    pub(super) fn add_error(&mut self, program: String, error: String) {
+        self.unseen.insert((program.clone(), error.clone()));
+        self.errors.insert((program, error));
     }
 
     pub(super) fn add_calm_run(&mut self, features: &RunFeatures) {
@@ -93,6 +109,9 @@ impl ReachedCode {
         self.runs = self.runs.saturating_add(other.runs);
         self.interpreters.extend(other.interpreters.iter().cloned());
         self.unseen.extend(other.unseen.iter().cloned());
+        self.errors.extend(other.errors.iter().cloned());
+        self.tools.extend(other.tools.iter().cloned());
+        self.libraries.extend(other.libraries.iter().cloned());
         for (id, theirs) in &other.programs {
             let program = self.programs.entry(*id).or_default();
             program.names.extend(theirs.names.iter().cloned());

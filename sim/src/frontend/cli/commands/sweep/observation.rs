@@ -5,7 +5,9 @@ use crate::engine::features::RunFeatures;
 use crate::frontend::cli::arguments::SweepArguments;
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::note;
-use crate::search::sweep::{Batch, Branching, CalmRuns, MarkedPrograms, PlannedRun, SweepFeatures};
+use crate::search::sweep::{
+    Batch, Branching, CalmRuns, MarkedPrograms, PlannedRun, SweepFeatures, remove_abandoned_copies,
+};
 use crate::simulator::Simulator;
 use seaworthy_protocol::blocks::ProgramKind;
 
@@ -25,11 +27,25 @@ impl<'a> Observation<'a> {
             || (arguments.html.is_some() || arguments.branch) && simulator.code_observer.is_some();
         // A signal without a handler would leave the folder of the marked copies behind.
         interrupt::watch_and_end_long_runs();
-        let marked = (is_file && is_wanted).then(|| MarkedPrograms::begin(simulator)).and_then(|marked| {
-            marked.map_err(|why| note(format_args!("the code of the programs is not observed: {why}"))).ok()
-        });
-        let features = is_file.then(|| SweepFeatures::new(marked.is_some()));
-        Self { calm_runs: CalmRuns { simulator, batches }, marked, features }
+        let mut observation =
+            Self { calm_runs: CalmRuns { simulator, batches }, marked: None, features: None };
+        if is_file {
+            remove_abandoned_copies();
+            observation.features = Some(SweepFeatures::new(is_wanted));
+            match is_wanted.then(|| MarkedPrograms::begin(simulator)).transpose() {
+                Ok(marked) => observation.marked = marked,
+                Err(why) => observation.give_up_code(why),
+            }
+        }
+        observation
+    }
+
+    fn give_up_code(&mut self, why: String) {
+        note(format_args!("the code of the programs is not observed: {why}"));
+        if let Some(features) = &mut self.features {
+            features.code = None;
+            features.why_no_code = Some(why);
+        }
     }
 
     /// `branching` learns from the run too, and keeps the breakpoints that it needs.
@@ -61,6 +77,9 @@ impl<'a> Observation<'a> {
 
     /// Later runs have no breakpoints, and cannot use the checkpoints of those that had.
     pub(super) fn finish(mut self) -> Option<SweepFeatures> {
+        if let Some(Err(why)) = self.marked.as_ref().map(MarkedPrograms::check) {
+            self.give_up_code(why);
+        }
         let mut features = self.features?;
         if let Some((marked, code)) = self.marked.as_mut().zip(features.code.as_mut()) {
             marked.describe(code);

@@ -26,6 +26,7 @@ use crate::search::sweep::{
     branches_until, has_slow_runs, run_seed, runs,
 };
 use crate::simulator::Simulator;
+use std::borrow::Cow;
 use std::io;
 use std::ops::ControlFlow;
 use std::sync::atomic::Ordering;
@@ -191,8 +192,10 @@ impl<'a> NumberedRuns for RunningSweep<'a> {
         let (coverage, mut features, until) = covered.into_inner().unwrap_or_default();
         // A second run may have differed from the first.
         let branches_until = until.filter(|_| matches!(outcome, Outcome::Finished(_)));
-        // Those of the parent are counted already.
-        source.branch_point().into_iter().for_each(|point| features.keep_after(Time::ZERO + point.at));
+        // The sweep has counted the parent of a branch that it has planned itself, but not that of one which the user has named.
+        if let Some(point) = source.branch_point().filter(|_| matches!(planned.source, Cow::Owned(_))) {
+            features.keep_after(Time::ZERO + point.at);
+        }
         Some(EndedRun { planned, outcome, failure, behind, coverage, features, branches_until })
     }
 
