@@ -106,7 +106,7 @@ mod tests {
     #[test]
     fn the_first_starts_include_each_value_and_then_each_pair() {
         for (counts, starts) in
-            [(&[5][..], 5), (&[2, 2], 4), (&[2, 2, 3], 7), (&[2; 8], 10), (&[3, 3, 3, 3], 13)]
+            [(&[5][..], 5), (&[2, 2], 4), (&[2, 2, 3], 7), (&[2; 8], 10), (&[3, 3, 3, 3], 15)]
         {
             let rows = first_starts(&declared(counts), starts);
             for (setting, count) in counts.iter().enumerate() {
