@@ -41,6 +41,8 @@ struct Watch {
     timeout_max: u64,
     /// Only a new complaint goes into the log.
     last_complaint: String,
+    /// The last report of how the check of a property ended. Only a change is reported.
+    last_report: Option<TestReport>,
 }
 
 /// What is watched, with the last finding.
@@ -104,6 +106,7 @@ impl Watches {
                 timeout,
                 timeout_max,
                 last_complaint,
+                last_report: None,
             }
         };
         let all = leads.into_iter().chain(value).chain(properties).chain(ready).map(watch).collect();
@@ -260,6 +263,16 @@ impl Watch {
         self.last_complaint = complaint;
     }
 
+    /// Lets a sweep warn about a check that is neither true nor false at the end of a run.
+    fn report_check(&mut self, kernel: &mut Kernel, exit: Option<Exit>) {
+        let Subject::Property { name, .. } = &self.subject else { return };
+        let checked = TestReport::Checked { property: name.clone(), code: exit.map(Exit::shell_code) };
+        if self.last_report.as_ref() != Some(&checked) {
+            report(kernel, checked.clone());
+            self.last_report = Some(checked);
+        }
+    }
+
     /// `exit` is `None` if the command has taken too long.
     fn finish(&mut self, kernel: &mut Kernel, shell: &Shell, look: &Look, exit: Option<Exit>) {
         look.job.signal(kernel, libc::SIGKILL);
@@ -274,6 +287,7 @@ impl Watch {
             tell_why_not_leader(kernel, &Vec::from_iter(parts).join(": "));
         }
         self.complain(kernel, complaint.clone());
+        self.report_check(kernel, exit);
         if let (Subject::Property { name, .. }, Some(Exit::Code(0 | 1))) = (&self.subject, exit) {
             // This only says that it was reached. The simulator judges it by `unmet`.
             Assertion { name: name.clone(), holds: true, text: String::new() }.state(kernel);

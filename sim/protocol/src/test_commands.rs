@@ -112,6 +112,8 @@ pub enum TestReport {
     Crashed { id: u64, text: String },
     /// The command `ready` has failed in another way than the last time.
     Unready(FailedCheck),
+    /// The `check` of a property has ended differently than the last time in this start. `code` is `None` if it timed out.
+    Checked { property: String, code: Option<i32> },
     /// A program says that the setup is complete.
     Ready,
     /// A program asks for a time without faults.

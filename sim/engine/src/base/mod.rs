@@ -30,6 +30,7 @@ pub mod invalid_field;
 pub mod declaration;
 pub mod system_kind;
 pub mod missing_checks;
+pub mod ruled_out_faults;
 pub mod design;
 pub mod workloads;
 pub mod server_design;

@@ -27,6 +27,8 @@ pub(crate) struct Counts {
     /// How long each Linux program took to start.
     pub(crate) start_times: SortedMap<NodeId, Span>,
     pub(crate) operator_commands: SortedMap<String, Tries>,
+    /// The exit code of the latest `check` of each property on each node; `None` if it timed out.
+    pub(crate) last_checks: SortedMap<(NodeId, String), Option<i32>>,
 }
 
 impl Counts {

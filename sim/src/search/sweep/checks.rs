@@ -5,6 +5,7 @@ use crate::base::declaration::Declaration;
 use crate::base::missing_checks::MissingChecks;
 use crate::base::program::program;
 use crate::base::property::{Evidence, Property, PropertyExt, PropertyRule, rule};
+use crate::base::ruled_out_faults::RuledOutFaults;
 use crate::base::workloads::promises;
 use crate::engine::report::{FoundViolation, ReachedExt, RunReport, RunReportExt, Verdict};
 use crate::scenarios::{SystemDescription, UsedImage};
@@ -21,6 +22,8 @@ pub(crate) struct Checks {
     /// Those that the system does not get.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) missing: Vec<MissingChecks>,
+    #[serde(default, skip_serializing_if = "RuledOutFaults::is_empty")]
+    pub(super) ruled_out: RuledOutFaults,
     /// Whether the system shows the state of a Raft.
     pub(crate) is_raft: bool,
     /// What the commands begin with that repeat the runs.
@@ -56,6 +59,7 @@ impl Checks {
             names,
             expected_violations: BTreeMap::new(),
             missing,
+            ruled_out: RuledOutFaults::of(&system.declaration),
             is_raft,
             program,
             files: BTreeSet::new(),

@@ -22,6 +22,7 @@ pub fn merge(results: &[(String, ShardResult)]) -> Result<(&Plan, Summary), Vec<
     let plan = &shards[0].plan;
     let mut whole = Summary::of(&[]);
     whole.skipped_scenarios.clone_from(&shards[0].summary.skipped_scenarios);
+    whole.scenarios_beyond_runs = shards[0].summary.scenarios_beyond_runs;
     let mut failures: Vec<_> = shards.iter().map(|result| result.summary.failures.iter()).collect();
     for (position, batch) in plan.batches.iter().enumerate() {
         let mut figures = merge_scenario(&shards, position, batch);

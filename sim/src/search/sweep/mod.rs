@@ -40,8 +40,11 @@ mod undecided;
 mod suspects;
 #[cfg(feature = "system-cli")]
 mod not_tested;
+#[cfg(feature = "system-cli")]
+mod spared_nodes;
 mod failure_record;
 mod summary_record;
+mod speed;
 mod causes;
 mod cause_id;
 mod known_file;
@@ -113,6 +116,7 @@ pub(crate) use selection::{Origin, RandomSelection};
 pub use shard_result::ShardResult;
 pub use source_lookup::SourceError;
 pub(crate) use source_lookup::{bundled_name, bundled_sources, find_sources, refuse_topic, skipped_paths};
+use speed::Speed;
 #[cfg(feature = "system-cli")]
 pub(crate) use start_check::{difference_after_start, has_left_shared_start};
 pub use summary::{

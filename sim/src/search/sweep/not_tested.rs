@@ -50,10 +50,12 @@ impl Summary {
             return Vec::new();
         }
         let mut gaps = self.reached.gaps(self.tally.runs);
+        gaps.extend(self.ended_by_known_causes());
         gaps.extend(self.known_causes.iter().filter_map(|(id, cause)| cause.gap(id)));
         gaps.extend(self.missing_checks().iter().map(of_missing_checks));
         gaps.extend(self.trouble_with_hosts());
         gaps.extend(self.without_faults());
+        gaps.extend(self.spared_nodes());
         gaps.extend(self.untested_faults(lists));
         gaps.extend(self.unreached_code(lists));
         gaps.extend(self.features.as_ref().and_then(|features| features.gap_of_code()));
@@ -84,6 +86,21 @@ impl Summary {
             format!("untested faults: {names}"),
             "Make more runs, or write a scenario with these faults.",
         ))
+    }
+
+    /// A run stops at its first failure, so a frequent known cause hides whatever would have gone wrong later.
+    fn ended_by_known_causes(&self) -> Option<Gap> {
+        let known = self.tally.known();
+        (self.tally.runs / 2 < known).then(|| {
+            gap(
+                format!(
+                    "{} of {} runs stopped at a known cause, which hides any later failure",
+                    grouped(known),
+                    grouped(self.tally.runs)
+                ),
+                "Fix the most frequent cause, or sweep again with the fault that triggers it in `unsupported_faults`.",
+            )
+        })
     }
 
     /// A program that cannot open a file or trust a certificate may spend the whole run on that error.
@@ -138,6 +155,13 @@ impl Summary {
         let idle = lists.of(idle.map(|figures| shown(&figures.argument))).map(|names| {
             gap(format!("the sweep ended before any run of {names}"), "Give it more runs or more time.")
         });
+        let beyond_runs = (0 < self.scenarios_beyond_runs).then(|| {
+            let count = grouped(self.scenarios_beyond_runs);
+            gap(
+                format!("--runs left out {count} of the scenarios and generators"),
+                &format!("Add at least {count} to --runs, so that each of them gets a run."),
+            )
+        });
         let reasons = self.skipped_scenarios.iter().map(|(reason, count)| format!("{count} for {reason}"));
         let skipped = Lists::Whole.of(reasons).map(|reasons| {
             let count = self.skipped_scenarios.values().copied().fold(0, u64::saturating_add);
@@ -147,7 +171,7 @@ impl Summary {
                 "They assume a design that differs from the one that the system declares.",
             )
         });
-        [idle, skipped].into_iter().flatten()
+        [idle, beyond_runs, skipped].into_iter().flatten()
     }
 
     /// The checks that no run could judge, apart from those that have a gap of their own.

@@ -39,10 +39,15 @@ impl Summary {
         self.scenarios[position].unused.get_or_insert_with(|| unused.clone()).intersect(unused);
     }
 
+    #[cfg(feature = "system-cli")]
+    pub(super) fn has_random_scenarios(&self) -> bool {
+        self.scenarios.iter().any(|figures| Generator::named(&figures.argument).is_some())
+    }
+
     /// The faults that a server supports, and that none of its random scenarios has had. The author of a written one knows its faults.
     #[cfg(feature = "system-cli")]
     pub(crate) fn never_generated(&self) -> impl Iterator<Item = &str> {
-        let is_random = self.scenarios.iter().any(|figures| Generator::named(&figures.argument).is_some());
+        let is_random = self.has_random_scenarios();
         let activity =
             self.reached.internal().activity.as_ref().filter(|_| is_random && self.tally.failed() == 0);
         activity.into_iter().flat_map(|activity| &activity.unplanned_faults).map(String::as_str)

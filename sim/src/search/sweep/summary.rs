@@ -2,7 +2,7 @@
 
 use super::checks::Checks;
 use super::features::SweepFeatures;
-use super::{Batch, KnownCause, Outcome, Shard, difference, runs};
+use super::{Batch, KnownCause, Outcome, Shard, Speed, difference, runs};
 use crate::base::program::program;
 use crate::base::property::Evidence;
 use crate::base::safe_text::path_argument;
@@ -56,6 +56,9 @@ pub struct Summary {
     /// The numbers of bundled scenarios that need another design, by the part of the declaration that differs.
     #[serde(default)]
     pub skipped_scenarios: BTreeMap<String, u64>,
+    /// The number of scenarios and generators for which `--runs` left no run.
+    #[serde(default)]
+    pub(crate) scenarios_beyond_runs: u64,
     /// Whether it has ended early because its runs were all undecided for one cause.
     #[serde(default)]
     pub(super) stopped_undecided: bool,
@@ -149,17 +152,6 @@ pub struct Tally {
     pub never_fired: BTreeMap<&'static str, u64>,
 }
 
-/// Real time and speed. They depend on the machine, and have no influence on the runs.
-#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
-pub struct Speed {
-    /// Real time, in seconds.
-    pub wall_seconds: f64,
-    /// Checked steps per second of real time.
-    pub steps_per_second: f64,
-    /// Virtual seconds per second of real time.
-    pub virtual_per_wall: f64,
-}
-
 /// The counts of one scenario.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct ScenarioFigures {
@@ -239,6 +231,7 @@ impl Summary {
             failures: Vec::new(),
             undecided: Vec::new(),
             skipped_scenarios: BTreeMap::new(),
+            scenarios_beyond_runs: 0,
             stopped_undecided: false,
             known_causes: BTreeMap::new(),
             unsupported_by_run: BTreeMap::new(),
@@ -326,18 +319,6 @@ impl Summary {
             self.running.word(fingerprint);
         }
         self.fingerprint = Fingerprint(self.running.value());
-    }
-
-    /// Sets the real time of the sweep, and calculates its speed.
-    #[allow(clippy::float_arithmetic, reason = "the rates are only printed; no run sees them")]
-    pub fn set_wall_time(&mut self, wall: Duration) {
-        let wall = wall.as_secs_f64();
-        let rate = |amount: f64| if wall > 0.0 { amount / wall } else { 0.0 };
-        self.speed = Speed {
-            wall_seconds: wall,
-            steps_per_second: rate(self.tally.steps as f64),
-            virtual_per_wall: rate(self.tally.virtual_time.as_secs_f64()),
-        };
     }
 
     /// Adds what the runs have shown, and notes whether the list of log lines is incomplete.

@@ -1,8 +1,7 @@
 //! A [`Summary`] as JSON. It is not derived, because each failure is written with its evidence, which is another field.
 
 use super::features::{CodeReport, LineUnderFaults};
-use super::summary::Speed;
-use super::{FailureRecord, KnownCause, ScenarioFigures, Shard, Summary, Tally, UndecidedRun};
+use super::{FailureRecord, KnownCause, ScenarioFigures, Shard, Speed, Summary, Tally, UndecidedRun};
 use crate::base::counted_faults::injected_faults;
 use crate::engine::report::{Fingerprint, Reached};
 use crate::search::protocol_coverage::Coverage;
@@ -37,6 +36,8 @@ struct SummaryRecord<'a> {
     undecided: &'a [UndecidedRun],
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     skipped_scenarios: &'a BTreeMap<String, u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    scenarios_beyond_runs: Option<u64>,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     stopped_undecided: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -70,6 +71,7 @@ impl Serialize for Summary {
                 .collect(),
             undecided: &self.undecided,
             skipped_scenarios: &self.skipped_scenarios,
+            scenarios_beyond_runs: Some(self.scenarios_beyond_runs).filter(|count| 0 < *count),
             stopped_undecided: self.stopped_undecided,
             known: (!self.known_causes.is_empty()).then(|| self.tally.known()),
             known_causes: &self.known_causes,

@@ -23,6 +23,7 @@ mod cause_ids;
 mod late_replies;
 mod limits;
 mod little_tested;
+mod not_tested;
 mod log_lines;
 mod logged_mistakes;
 mod suites;

@@ -1,18 +1,24 @@
-//! What the clients, the operator and the faults of a server have achieved. A run passes even if they have achieved little, so that is
-//! counted and said.
+//! What the clients, the operator and the faults of a server achieved. A run passes even if they achieved little, so these counts
+//! tell the user how much its "ok" is worth.
 
 use super::exchange_counts::ExchangeCounts;
 use super::late_answer_counts::LateAnswerCounts;
 use super::not_judged::Gap;
 use super::test_counts::TestCounts;
 use super::tried_settings::TriedSettings;
+use super::unclear_checks::UnclearChecks;
 use crate::base::service::{FinalAnswers, Tries};
 use crate::base::short_text::{grouped, listed, printable};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// With fewer tries, faults may explain that none has succeeded.
+/// With fewer tries, faults alone may explain why none succeeded.
 const TRIES_MIN: u64 = 3;
+
+/// An operation is hardly tested if it takes more than this many tries per answer, over at least `RARE_TRIES_MIN` tries. Faults and
+/// standbys that refuse requests stay well below that.
+const TRIES_PER_ANSWER_MAX: u64 = 10;
+const RARE_TRIES_MIN: u64 = 100;
 
 /// A node that serves is unreliable if it leaves at least so many requests without an answer, and more than this many per answer.
 const UNANSWERED_MIN: u64 = 20;
@@ -21,7 +27,7 @@ const UNANSWERED_PER_ANSWER: u64 = 3;
 /// The most characters of the name of a command.
 const NAME_MAX: usize = 60;
 
-/// That of one run, or the sum of several.
+/// The counts of one run, or their sum over several runs.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Activity {
@@ -29,18 +35,18 @@ pub struct Activity {
     pub operations: BTreeMap<String, Tries>,
     /// The commands of the operator whose result is known, by name.
     pub operator_commands: BTreeMap<String, Tries>,
-    /// For each node, the runs in which it was asked after the last fault, and has answered nothing.
+    /// For each node, the runs in which it received requests after the last fault but answered none.
     pub(crate) silent_nodes: BTreeMap<String, u64>,
-    /// The runs in which nodes that served again after the last fault have left most requests without an answer, and those requests.
+    /// The runs in which nodes that served again after the last fault left most requests unanswered, and those requests.
     pub(crate) unreliable_runs: u64,
     pub(crate) unreliable_requests: Tries,
     /// The runs whose faults were all left out, because the first answer came after them.
     pub(crate) late_starts: u64,
-    /// The runs with faults that have checked an assertion, and those of them that did so before the faults had ended.
+    /// The runs with faults that checked an assertion, and how many of them did so before the faults ended.
     pub(crate) runs_with_assertions: Tries,
-    /// The faults that the system supports, and that no run has planned.
+    /// The faults that the system supports, but that no run planned.
     pub unplanned_faults: BTreeSet<String>,
-    /// The nodes on which the command `ready` has failed in each run, and never succeeded. Each has how it has ended in one run.
+    /// The nodes on which the `ready` command failed in every run, each with how it ended in one of them.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub unready_nodes: BTreeMap<String, String>,
     /// The name of each node that is a service, such as `db` for `n1`.
@@ -49,6 +55,11 @@ pub struct Activity {
     /// For each service, how often each fault was aimed at one of its nodes.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub faults_of_services: BTreeMap<String, BTreeMap<String, u64>>,
+    /// The services that no fault may end because the tests run there, and whether each also listens on a port.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub test_hosts: BTreeMap<String, bool>,
+    #[serde(skip_serializing_if = "UnclearChecks::is_empty")]
+    pub(crate) unclear_checks: UnclearChecks,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tests: Option<TestCounts>,
     #[serde(skip_serializing_if = "LateAnswerCounts::is_empty")]
@@ -90,6 +101,10 @@ impl Activity {
             let sums = self.faults_of_services.entry(service.clone()).or_default();
             faults.iter().for_each(|(name, count)| *sums.entry(name.clone()).or_default() += count);
         }
+        for (service, is_listening) in &other.test_hosts {
+            *self.test_hosts.entry(service.clone()).or_default() |= is_listening;
+        }
+        self.unclear_checks.add(&other.unclear_checks);
         if let Some(tests) = &other.tests {
             self.tests.get_or_insert_default().add(tests);
         }
@@ -108,7 +123,7 @@ impl Activity {
         self.unplanned_faults.retain(|name| other.unplanned_faults.contains(name));
     }
 
-    /// What a text calls a node such as `n1`.
+    /// The name by which reports refer to a node such as `n1`.
     pub fn name_of<'a>(&'a self, node: &'a str) -> &'a str {
         self.services.get(node).map_or(node, String::as_str)
     }
@@ -117,7 +132,7 @@ impl Activity {
         listed(of_nodes.keys().map(|node| self.name_of(node)))
     }
 
-    /// `None` if the command `ready` has succeeded on each node that has run it.
+    /// `None` if the `ready` command succeeded on every node that ran it.
     pub fn gap_of_readiness(&self) -> Option<Gap> {
         let failure = self.unready_nodes.values().next()?;
         Some(Gap {
@@ -126,7 +141,7 @@ impl Activity {
         })
     }
 
-    /// What so many runs have hardly tested.
+    /// What these counts show to be hardly tested. They are the sum over `runs` runs.
     pub fn gaps(&self, runs: u64) -> Vec<Gap> {
         let of_runs = |count: u64| match runs {
             1 => String::new(),
@@ -137,22 +152,13 @@ impl Activity {
         gaps.extend(self.late_answers.gaps());
         gaps.extend(self.exchanges.gaps());
         gaps.extend(self.settings.iter().flat_map(TriedSettings::gaps));
+        gaps.extend(self.unclear_checks.gaps(&of_runs));
+        gaps.extend(self.failing_requests());
         let mut add = |what: String, remedy: &str| gaps.push(Gap { what, remedy: remedy.to_owned() });
-        // Without any answer, another gap says that.
-        let has_answer = self.operations.values().any(|tries| 0 < tries.succeeded);
-        for (name, tried) in never_succeeded(&self.operations, TRIES_MIN).filter(|_| has_answer) {
-            add(format!("no `{name}` was answered, in {tried}"), "Run `process check` to see why it fails.");
-        }
-        for (name, tried) in never_succeeded(&self.operator_commands, 1) {
-            add(
-                format!("the operator's command `{name}` has never succeeded, in {tried}"),
-                "Replay a run with --trace to see what it prints.",
-            );
-        }
         if runs / 2 < self.late_starts {
             add(
                 format!("the planned faults were left out{}", of_runs(self.late_starts)),
-                "The first answer came only after them. Shorten the first start, or declare longer `timeouts`.",
+                "They were due before the first answer arrived. Shorten the first start, or declare longer `timeouts`.",
             );
         }
         if 0 < self.runs_with_assertions.tried && self.runs_with_assertions.succeeded == 0 {
@@ -184,14 +190,46 @@ impl Activity {
                     "{} {verb} answered nothing after the last fault{when}",
                     self.names_in(&self.silent_nodes)
                 ),
-                "That is allowed for a standby, and after a fault of the node's disk. Use --trace to see what the node prints.",
+                "A standby may stay silent, and so may a node whose disk has failed. Use --trace to see what the node prints.",
+            );
+        }
+        gaps
+    }
+
+    /// The operations and operator commands that never or hardly ever succeeded.
+    fn failing_requests(&self) -> Vec<Gap> {
+        let mut gaps = Vec::new();
+        let mut add = |what: String, remedy: &str| gaps.push(Gap { what, remedy: remedy.to_owned() });
+        // If nothing at all was answered, another gap says so.
+        let has_answer = self.operations.values().any(|tries| 0 < tries.succeeded);
+        for (name, tried) in never_succeeded(&self.operations, TRIES_MIN).filter(|_| has_answer) {
+            add(format!("no `{name}` was answered, in {tried}"), "Run `process check` to see why it fails.");
+        }
+        for (name, Tries { tried, succeeded }) in &self.operations {
+            let expected_max = succeeded.saturating_mul(TRIES_PER_ANSWER_MAX);
+            if 0 < *succeeded && RARE_TRIES_MIN <= *tried && expected_max < *tried {
+                let name = printable(name, NAME_MAX);
+                add(
+                    format!(
+                        "`{name}` was answered in only {} of {} tries",
+                        grouped(*succeeded),
+                        grouped(*tried)
+                    ),
+                    "The checkers learn little from the other tries. Replay a run with --trace to see how they end.",
+                );
+            }
+        }
+        for (name, tried) in never_succeeded(&self.operator_commands, 1) {
+            add(
+                format!("the operator's command `{name}` has never succeeded, in {tried}"),
+                "Replay a run with --trace to see what it prints.",
             );
         }
         gaps
     }
 }
 
-/// Each name with the number of its tries in words.
+/// The names that were tried at least `least` times without success, each with its number of tries in words.
 fn never_succeeded(all: &BTreeMap<String, Tries>, least: u64) -> impl Iterator<Item = (String, String)> {
     let failed = all.iter().filter(move |(_, tries)| least <= tries.tried && tries.succeeded == 0);
     failed.map(|(name, Tries { tried, .. })| {

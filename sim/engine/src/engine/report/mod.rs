@@ -16,6 +16,7 @@ mod late_answer_counts;
 mod exchange_counts;
 mod dropped_lines;
 mod tried_settings;
+mod unclear_checks;
 mod text;
 
 #[cfg(test)]

@@ -5,6 +5,7 @@ use crate::base::fault::FaultKind;
 use crate::base::host_fault::HostFault;
 use crate::base::service::FinalAnswers;
 use crate::base::shared_sort::tree_of;
+use crate::engine::host::Host;
 use crate::engine::report::{Activity, TriedSettings};
 use crate::interface::replica::Replica;
 use seaworthy_protocol::commands::services::Milestone;
@@ -57,6 +58,7 @@ impl<R: Replica> World<'_, R> {
             late_starts: (counts.has_started_late && !planned.is_empty()).into(),
             unplanned_faults: tree_of(unplanned),
             faults_of_services: self.faults_of_services(),
+            test_hosts: self.test_hosts(),
             tests: self.test_counts(),
             late_answers: self.observers.judge.unjudged_late_answers(),
             exchanges: self.exchange_counts(),
@@ -78,8 +80,28 @@ impl<R: Replica> World<'_, R> {
         if let (Some(settings), Stop::Cutoff(_)) = (&mut activity.settings, stop) {
             settings.note_undecided();
         }
+        for ((_, property), code) in
+            counts.last_checks.iter().filter(|(_, code)| !matches!(code, Some(0 | 1)))
+        {
+            activity.unclear_checks.note(property, *code);
+        }
         activity.note_final_answers(final_answers);
         Some(Box::new(activity))
+    }
+
+    fn test_hosts(&self) -> BTreeMap<String, bool> {
+        let mut services = BTreeMap::<String, bool>::new();
+        let Some(servers) = self.servers.as_ref().filter(|_| self.declaration.has_services()) else {
+            return services;
+        };
+        let has_tests = |host: &&Host<R>| servers.tests.are_at(host.id.into());
+        // If every node has tests, another gap already says that none is killed.
+        let is_exception = !self.hosts.iter().all(|host| has_tests(&host));
+        for host in self.hosts.iter().filter(has_tests) {
+            *services.entry(self.declaration.roles.of(host.id).name.to_owned()).or_default() |=
+                is_exception && servers.streams.is_listening(host.id.into());
+        }
+        services
     }
 
     fn faults_of_services(&self) -> BTreeMap<String, BTreeMap<String, u64>> {

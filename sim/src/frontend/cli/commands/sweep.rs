@@ -57,7 +57,7 @@ pub(crate) fn sweep(
     let known = arguments.known.read().map_err(Error::Input)?;
     let requested = requested(simulator, arguments)?;
     let is_endless = arguments.runs.is_none() && requested.iter().any(|(_, seeds)| *seeds == ALL_SEEDS);
-    let planned_runs = planned_runs(arguments, requested);
+    let (planned_runs, scenarios_beyond_runs) = planned_runs(arguments, requested);
     let batches = planned_runs.batches(arguments.shard);
     if runs(&batches) == 0 {
         let shard = arguments.shard.map_or_else(String::new, |shard| format!(" of shard {shard}"));
@@ -72,11 +72,9 @@ pub(crate) fn sweep(
     let mut observation = Observation::begin(simulator, arguments, &of_all_shards);
     let (mut summary, mut failures) =
         run_batches(simulator, arguments, (&batches, &mut observation), &known, &mut further, output)?;
+    summary.scenarios_beyond_runs = scenarios_beyond_runs;
     if arguments.time_limit.is_some() && is_endless {
-        // No number of runs was requested, but the verdict must show scenarios that had no turn.
-        let planned =
-            |(figures, batch): (&ScenarioFigures, &Batch)| figures.tally.runs.max(1).min(batch.seeds.len());
-        summary.planned = summary.scenarios.iter().zip(&batches).map(planned).sum();
+        summary.planned = planned_of_endless_sweep(&summary.scenarios, &batches);
     }
     let exit = Exit::from(&summary);
     for mut cause in summary.causes() {
@@ -222,11 +220,19 @@ fn with_crash_points(
     Ok(requested)
 }
 
-fn planned_runs(arguments: &SweepArguments, requested: Vec<(Source, Range<u64>)>) -> PlannedRuns {
-    let (sources, mut planned) = (requested.len() as u64, PlannedRuns::new(requested));
-    if let Some(runs) = arguments.runs
-        && let left_out @ 1.. = planned.limit(runs.get())
-    {
+/// No number of runs was requested, but the verdict must show scenarios that had no turn.
+fn planned_of_endless_sweep(scenarios: &[ScenarioFigures], batches: &[Batch]) -> u64 {
+    let planned =
+        |(figures, batch): (&ScenarioFigures, &Batch)| figures.tally.runs.max(1).min(batch.seeds.len());
+    scenarios.iter().zip(batches).map(planned).sum()
+}
+
+/// Also returns the number of sources for which `--runs` leaves no run.
+fn planned_runs(arguments: &SweepArguments, requested: Vec<(Source, Range<u64>)>) -> (PlannedRuns, u64) {
+    let sources = requested.len() as u64;
+    let mut planned = PlannedRuns::new(requested);
+    let left_out = arguments.runs.map_or(0, |runs| planned.limit(runs.get()));
+    if let Some(runs) = arguments.runs.filter(|_| 0 < left_out) {
         note(format_args!(
             "--runs {runs} leaves out {} of {} scenarios and generators",
             grouped(left_out),
@@ -236,7 +242,7 @@ fn planned_runs(arguments: &SweepArguments, requested: Vec<(Source, Range<u64>)>
     if arguments.runs.is_some() || arguments.crash_points {
         planned.balance_shards();
     }
-    planned
+    (planned, left_out)
 }
 
 fn plan(simulator: &Simulator, arguments: &SweepArguments, runs: PlannedRuns) -> Plan {

@@ -3,6 +3,7 @@
 #![allow(clippy::disallowed_methods, reason = "the environment selects runs, but does not influence them")]
 
 mod counters;
+mod undecided_runs;
 mod flags;
 pub(crate) mod corpus;
 
@@ -21,6 +22,7 @@ use arbitrary::{Arbitrary, Unstructured};
 use std::fmt;
 use std::path::Path;
 use std::sync::atomic::AtomicU64;
+use undecided_runs::UndecidedRuns;
 
 /// The whole of a target for `cargo fuzz`, in a file that begins with `#![no_main]`. Its crate needs `libfuzzer-sys`.
 ///
@@ -80,6 +82,7 @@ pub struct MessageOrders {
     invalid_inputs: Option<u32>,
     /// The inputs that have passed; `None` if none is to be repeated.
     passed: Option<u64>,
+    undecided: UndecidedRuns,
 }
 
 /// The bytes of an input. `cargo fuzz` ends its report with their `Debug` form, which says what to do with them.
@@ -102,6 +105,7 @@ impl MessageOrders {
                 has_warned_of_length: false,
                 invalid_inputs: Some(0),
                 passed: repeats.then_some(0),
+                undecided: UndecidedRuns::default(),
             },
             Err(error) => {
                 eprintln!("error: {error}");
@@ -150,6 +154,7 @@ impl MessageOrders {
             }
         };
         let report = self.search.run(&input, reach);
+        self.undecided.count(report.cutoff).inspect(|text| eprintln!("warning: {text}"));
         match report.verdict {
             Verdict::Violation => {
                 Err(save(&self.search.simulator, FuzzInput::clone(&input), report, &out_of_environment()))

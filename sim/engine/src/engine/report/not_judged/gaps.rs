@@ -21,6 +21,9 @@ const OF_ANSWERS: [Property; 8] = [
 /// The most characters of a name, and about the most of the names in one gap.
 const NAMES_WIDTH: usize = 60;
 
+/// In a sweep with fewer runs, a check may be excused in most of them by chance.
+const RUNS_MIN: u64 = 10;
+
 /// Something that the runs did not test: one item of the "Not tested" section.
 #[derive(serde::Serialize)]
 pub struct Gap {
@@ -74,7 +77,40 @@ impl NotJudged {
             !(lacks_answers && *missing == Missing::Recovery && is_of_clients(*excuse))
         });
         gaps.extend(groups.iter().map(|((missing, excuse), names)| gap(*missing, *excuse, names)));
+        gaps.extend(self.seldom_judged(runs));
         gaps
+    }
+
+    /// The checks of answers, losses and recovery that some run judged, but that over three quarters of the runs excused.
+    fn seldom_judged(&self, runs: u64) -> Vec<Gap> {
+        let mut groups = SortedMap::<(Excuse, u64), Vec<String>>::new();
+        for (name, counts) in self.excuses.iter().filter(|_| RUNS_MIN <= runs) {
+            // Scenarios without clients are meant for other checks, and runs without answers have a gap of their own.
+            let matters = |excuse: Excuse| {
+                !is_of_clients(excuse)
+                    && excuse != Excuse::NotApplicable
+                    && !matches!(self.missing(name, excuse), None | Some(Missing::OwnCheck | Missing::Exits))
+            };
+            let counts = Vec::from_iter(counts.iter().filter(|(excuse, _)| matters(**excuse)));
+            let excused = counts.iter().map(|(_, count)| **count).fold(0, u64::saturating_add);
+            if let Some((excuse, _)) = counts.iter().max_by_key(|(_, count)| **count)
+                && runs.saturating_sub(excused).saturating_mul(4) < runs
+                && self.never().all(|(other, _)| other != name)
+            {
+                groups.get_or_default((**excuse, excused)).push(printable(name, NAMES_WIDTH));
+            }
+        }
+        let gap = |((excuse, excused), names): (&(Excuse, u64), &Vec<String>)| Gap {
+            what: format!(
+                "{} of {} runs did not judge {}: {}",
+                grouped(*excused),
+                grouped(runs),
+                first_items(names, NAMES_WIDTH, ""),
+                excuse.words()
+            ),
+            remedy: excuse.advice().to_owned(),
+        };
+        groups.iter().map(gap).collect()
     }
 
     /// The names that no gap stands for, in about `width` characters; `None` if there are none. `hint` says what shows all.
@@ -180,6 +216,27 @@ mod tests {
             exits of the server were not checked: a server has exited, and has a supervisor. Replay a run with --trace to see why it exits.
             answer_rate, availability, and 3 more (see all)
         "#);
+    }
+
+    #[test]
+    fn an_important_check_that_few_runs_judged_is_a_gap() {
+        let sweep = |excuse: (&'static str, Excuse), excused: usize| {
+            let with_excuse = [excuse];
+            let mut runs = vec![&with_excuse[..]; excused];
+            runs.resize(20, &[]);
+            text(&runs)
+        };
+        assert_eq!(
+            sweep(("liveness", NoQuorum), 16),
+            "16 of 20 runs did not judge liveness: no working quorum. Let the faults spare a majority of the nodes."
+        );
+        assert!(
+            sweep(("queue.lost", UnknownTake), 19).starts_with("19 of 20 runs did not judge queue.lost: ")
+        );
+        assert_eq!(sweep(("liveness", NoQuorum), 20).lines().count(), 1);
+        assert_eq!(sweep(("liveness", NoQuorum), 15), "");
+        assert_eq!(sweep(("catch_up", CutLink), 19), "");
+        assert_eq!(sweep(("linearizability", NoClients), 19), "");
     }
 
     #[test]

@@ -187,6 +187,10 @@ impl<R: Replica> World<'_, R> {
                 self.hosts[position(node)].failed_check = Some(Box::new(check));
                 return Ok(());
             }
+            TestReport::Checked { property, code } => {
+                self.counts.last_checks.insert((node, property), code);
+                return Ok(());
+            }
             TestReport::Ready if self.tests().has_ready_line => return Ok(()),
             TestReport::Ready => {
                 self.tests().has_ready_line = true;

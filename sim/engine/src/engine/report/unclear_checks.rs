@@ -1,0 +1,63 @@
+//! The properties of a system file whose last `check` in a run was neither true nor false.
+//!
+//! Such a check leaves the previous result standing. That is right during a fault, but a check that keeps failing with another exit
+//! code, as `curl` does, would otherwise pass without a word.
+
+use super::not_judged::Gap;
+use crate::base::short_text::printable;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// The most characters of a property's name.
+const NAME_MAX: usize = 60;
+
+/// By the name of the property.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct UnclearChecks(BTreeMap<String, UnclearCheck>);
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+struct UnclearCheck {
+    runs: u64,
+    /// The highest exit code in those runs; `None` if the check always timed out.
+    code: Option<i32>,
+}
+
+impl UnclearChecks {
+    /// Notes the last check on one node of a run. `code` is `None` if it timed out.
+    pub(crate) fn note(&mut self, property: &str, code: Option<i32>) {
+        let check = self.0.entry(property.to_owned()).or_default();
+        *check = UnclearCheck { runs: 1, code: check.code.max(code) };
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    pub(super) fn add(&mut self, other: &Self) {
+        for (property, check) in &other.0 {
+            let sum = self.0.entry(property.clone()).or_default();
+            sum.runs = sum.runs.saturating_add(check.runs);
+            sum.code = sum.code.max(check.code);
+        }
+    }
+
+    /// `of_runs` puts a number of runs into words.
+    pub(super) fn gaps(&self, of_runs: &dyn Fn(u64) -> String) -> Vec<Gap> {
+        let gap = |(property, check): (&String, &UnclearCheck)| {
+            Gap {
+            what: format!(
+                "the last check of the property \"{}\" was neither true nor false{}",
+                printable(property, NAME_MAX),
+                of_runs(check.runs)
+            ),
+            remedy: match check.code {
+                Some(code) => format!(
+                    "It exited with {code}, and only 0 and 1 count. Append `|| exit 1` if any failure means that the property is false."
+                ),
+                None => "It timed out. Give the command a time limit of its own and exit with 1, or raise `client_timeout`.".into(),
+            },
+        }
+        };
+        self.0.iter().map(gap).collect()
+    }
+}

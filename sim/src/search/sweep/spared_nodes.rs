@@ -1,0 +1,84 @@
+//! The faults that the random scenarios of a sweep kept away from a server, or from some of its services.
+
+use super::Summary;
+use crate::base::fault::FaultKind;
+use crate::base::ruled_out_faults::RuledOutFaults;
+use crate::base::short_text::listed;
+use crate::engine::report::{Activity, Gap, ReachedExt};
+use std::collections::BTreeMap;
+
+/// The plain ways to end a process.
+const ENDINGS: [FaultKind; 3] = [FaultKind::Crash, FaultKind::Kill, FaultKind::Stop];
+
+/// The faults that may end a process at a chosen moment.
+const AIMED_ENDINGS: [FaultKind; 4] =
+    [FaultKind::CrashAt, FaultKind::KillAt, FaultKind::InterruptStart, FaultKind::InterruptExchange];
+
+impl Summary {
+    /// Empty unless the sweep has random scenarios of a server. The author of a written scenario knows its faults.
+    pub(super) fn spared_nodes(&self) -> Vec<Gap> {
+        let activity = self.reached.internal().activity.as_deref().filter(|_| self.has_random_scenarios());
+        let Some((activity, checks)) = activity.zip(self.checks.as_ref()) else { return Vec::new() };
+        let ruled_out = &checks.ruled_out;
+        let gaps = [
+            services_with_tests(activity),
+            never_ended(activity, ruled_out),
+            ruled_out_for_roles(activity, ruled_out),
+            ruled_out_for_system(ruled_out),
+        ];
+        gaps.into_iter().flatten().collect()
+    }
+}
+
+/// A node that only runs the tests is not part of the application, so it is left out.
+fn services_with_tests(activity: &Activity) -> Option<Gap> {
+    let servers = activity.test_hosts.iter().filter(|(_, is_listening)| **is_listening);
+    let names = Vec::from_iter(servers.map(|(name, _)| name));
+    (!names.is_empty()).then(|| Gap {
+        what: format!("no fault may end {}, because the tests run there", listed(names)),
+        remedy: "Move the tests to a role of their own.".into(),
+    })
+}
+
+fn never_ended(activity: &Activity, ruled_out: &RuledOutFaults) -> Option<Gap> {
+    let is_spared = |(service, faults): &(&String, &BTreeMap<String, u64>)| {
+        !activity.test_hosts.contains_key(*service)
+            && ENDINGS.iter().any(|fault| !ruled_out.covers(service, *fault))
+            && ENDINGS.iter().chain(&AIMED_ENDINGS).all(|fault| !faults.contains_key(fault.name()))
+    };
+    let names = Vec::from_iter(activity.faults_of_services.iter().filter(is_spared).map(|(name, _)| name));
+    (!names.is_empty()).then(|| Gap {
+        what: format!("no run aimed a kill, a stop or a power loss at {}", listed(names)),
+        remedy: "Make more runs, or write a scenario with these faults.".into(),
+    })
+}
+
+fn ruled_out_for_roles(activity: &Activity, ruled_out: &RuledOutFaults) -> Option<Gap> {
+    let mut roles_by_faults = BTreeMap::<&[String], Vec<&str>>::new();
+    for (role, faults) in &ruled_out.of_roles {
+        if !activity.test_hosts.contains_key(role) {
+            roles_by_faults.entry(faults).or_default().push(role);
+        }
+    }
+    let groups =
+        roles_by_faults.iter().map(|(faults, roles)| format!("{} for {}", in_words(faults), listed(roles)));
+    let groups = Vec::from_iter(groups);
+    (!groups.is_empty()).then(|| Gap {
+        what: format!("the system file rules out {}", groups.join("; ")),
+        remedy:
+            "If a service should survive such a fault, remove it from the `unsupported_faults` of its role."
+                .into(),
+    })
+}
+
+fn ruled_out_for_system(ruled_out: &RuledOutFaults) -> Option<Gap> {
+    (!ruled_out.of_system.is_empty()).then(|| Gap {
+        what: format!("the system rules out {}", in_words(&ruled_out.of_system)),
+        remedy: "If it should survive such a fault, remove the fault wherever `unsupported_faults` lists it."
+            .into(),
+    })
+}
+
+fn in_words(faults: &[String]) -> String {
+    listed(faults.iter().map(|name| RuledOutFaults::in_words(name)))
+}

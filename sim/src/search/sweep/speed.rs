@@ -1,0 +1,30 @@
+//! How fast a sweep ran.
+
+use super::Summary;
+use serde::{Deserialize, Serialize};
+use std::time::Duration;
+
+/// Real time and speed. They depend on the machine, and have no influence on the runs.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+pub struct Speed {
+    /// Real time, in seconds.
+    pub wall_seconds: f64,
+    /// Checked steps per second of real time.
+    pub steps_per_second: f64,
+    /// Virtual seconds per second of real time.
+    pub virtual_per_wall: f64,
+}
+
+impl Summary {
+    /// Sets the real time of the sweep, and calculates its speed.
+    #[allow(clippy::float_arithmetic, reason = "the rates are only printed; no run sees them")]
+    pub fn set_wall_time(&mut self, wall: Duration) {
+        let wall = wall.as_secs_f64();
+        let rate = |amount: f64| if wall > 0.0 { amount / wall } else { 0.0 };
+        self.speed = Speed {
+            wall_seconds: wall,
+            steps_per_second: rate(self.tally.steps as f64),
+            virtual_per_wall: rate(self.tally.virtual_time.as_secs_f64()),
+        };
+    }
+}
