@@ -53,6 +53,7 @@ fn delay_one_reply(run: &mut ServerRun<'_>, duration: Span) {
         fault: ExchangeFault::DelayReply,
         request: String::new(),
         previous: String::new(),
+        text: String::new(),
         min_reply_bytes: None,
         nth,
         duration,
