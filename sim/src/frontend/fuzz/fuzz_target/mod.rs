@@ -257,8 +257,13 @@ mod tests {
     fn run_invalid_inputs(is_mutated: bool) -> bool {
         let search =
             GuidedSearch::new(Simulator::default(), Options { injected: None, starts_calm: true }, &[]);
-        let mut target =
-            MessageOrders { search, has_warned_of_length: false, invalid_inputs: Some(0), passed: None };
+        let mut target = MessageOrders {
+            search,
+            has_warned_of_length: false,
+            invalid_inputs: Some(0),
+            passed: None,
+            undecided: UndecidedRuns::default(),
+        };
         if is_mutated {
             target.mutate(&mut [0; 4096], 0, 4096, 1);
         }
@@ -280,8 +285,13 @@ mod tests {
                 (RunReport { fingerprint, ..sample(0, Verdict::Ok) }, Default::default())
             });
             let search = GuidedSearch::new(simulator, Options::default(), &[]);
-            let mut target =
-                MessageOrders { search, has_warned_of_length: false, invalid_inputs: None, passed };
+            let mut target = MessageOrders {
+                search,
+                has_warned_of_length: false,
+                invalid_inputs: None,
+                passed,
+                undecided: UndecidedRuns::default(),
+            };
             target.try_run(&InputBytes(br#"{"name": "a", "claim": "B."}"#.into()), &mut |_| ())
         };
         assert!(fuzz(1, Some(0)).unwrap_err().contains("not deterministic"));
