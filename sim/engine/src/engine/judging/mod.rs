@@ -7,6 +7,7 @@ mod situation;
 mod setup;
 mod client_operations;
 mod late_answers;
+mod late_answer_check;
 mod convergence;
 mod custom_properties;
 mod assertions;
