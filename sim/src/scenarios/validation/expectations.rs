@@ -3,9 +3,8 @@
 use super::{MAX_CLIENT, MAX_TIMELINE_EVENTS, Validator};
 use crate::base::capabilities::{CapabilitiesExt, Feature};
 use crate::base::property::Property;
-use crate::base::property::rule::OF_SUSPECTS;
+use crate::base::property::rule::{OF_SUSPECTS, is_name_of_suspects};
 use crate::base::time::Span;
-use crate::engine::report::is_name_of_suspects;
 use crate::interface::replica::MessageKind;
 use crate::scenarios::diagnostic::json_path::Path;
 use crate::scenarios::message_wording::{count, quoted};

@@ -341,7 +341,7 @@ rules! {
 }
 
 rules! {
-    /// The parts of `no_panic` after whose violation a server can go on. Scripts know the violations of the first two by the
+    /// The parts of `no_panic` after whose violation a server can go on. Scripts know the violations of the first three by the
     /// name of the property, so those do not name their rule.
     OF_PROCESSES:
     NODE_KEEPS_RUNNING = NoPanic, "no_panic.exit",
@@ -401,6 +401,14 @@ rules! {
         "After SIGTERM, a server soon exits without an error.", or("a routine restart can lose work");
     TWO_LEADERS_OF_TERM = Property::SUSPECT, "suspect.two_leaders",
         "A term has one leader, even if the system does not declare that.", or(OTHER_ENTRIES);
+}
+
+/// Whether a text is the name of a rule for suspects, or has the form of an id.
+pub fn is_name_of_suspects(name: &str) -> bool {
+    let is_hash =
+        |text: &str| text.len() == 8 && text.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f'));
+    let mut endings = OF_SUSPECTS.iter().filter_map(|rule| name.strip_prefix(rule.name));
+    endings.any(|ending| ending.is_empty() || ending.strip_prefix('-').is_some_and(is_hash))
 }
 
 #[cfg(test)]

@@ -302,5 +302,5 @@ impl<R: Replica> Judge<R> {
 /// `last` is what the last exit would have been without a supervisor.
 pub(super) fn exit_loop(last: &Violation) -> Violation {
     let detail = format!("a supervisor keeps starting a node again, and {}", last.detail);
-    Violation { detail, rule: Some(rule::NO_EXIT_LOOP), ..last.clone() }
+    Violation { detail, ..last.clone() }
 }

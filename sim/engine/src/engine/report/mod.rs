@@ -46,7 +46,7 @@ use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 pub(crate) use suite_counts::EmptyPass;
-pub use suspects::{Suspect, Suspects, is_name_of_suspects, suspect_id};
+pub use suspects::{Suspect, Suspects, suspect_id};
 pub use test_counts::TestCounts;
 pub use text::{headline, property_name, run_identity};
 pub(crate) use tried_settings::TriedSettings;

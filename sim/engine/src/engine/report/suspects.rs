@@ -50,14 +50,6 @@ pub fn suspect_id(rule: &PropertyRule, evidence: &Evidence) -> String {
     format!("{}-{hash:08x}", rule.name)
 }
 
-/// Whether a text is the name of a rule for suspects, or has the form of an id.
-pub fn is_name_of_suspects(name: &str) -> bool {
-    let is_hash =
-        |text: &str| text.len() == 8 && text.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f'));
-    let mut endings = rule::OF_SUSPECTS.iter().filter_map(|rule| name.strip_prefix(rule.name));
-    endings.any(|ending| ending.is_empty() || ending.strip_prefix('-').is_some_and(is_hash))
-}
-
 impl Suspect {
     /// Orders two examples of one suspect, whatever the order in which their runs were counted.
     fn example(&self) -> (u64, &Option<String>, Option<u64>) {
