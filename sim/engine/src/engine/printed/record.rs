@@ -72,7 +72,9 @@ impl Weight {
 /// Whether a line deserves attention in a report, because it is a warning or an error, or says that data was thrown away.
 pub fn is_alarm(line: &str) -> bool {
     let LogLine { template, level, .. } = LogLine::read(line);
-    Weight::Warning <= Weight::of(level, &template, false) || vocabulary::reports_discarding(&template)
+    matches!(level, Some(Level::Warning | Level::Error | Level::Fatal))
+        || vocabulary::names_error(&template)
+        || vocabulary::reports_discarding(&template)
 }
 
 /// The lines of each record, without colors.

@@ -50,14 +50,16 @@ pub(super) fn reports_discarding(text: &str) -> bool {
 }
 
 pub(crate) fn reports_trouble(text: &str) -> bool {
+    names_error(text) || words(text).any(|word| is_among(word, TROUBLE))
+}
+
+/// Like [`reports_trouble`], but everyday words such as "no" and "full" are not enough.
+pub(super) fn names_error(text: &str) -> bool {
     words(text).any(|word| {
         let lower = word.to_ascii_lowercase();
         let is_errno =
             3 <= word.len() && word.starts_with('E') && word.bytes().all(|it| it.is_ascii_uppercase());
-        TROUBLE_STARTS.split(' ').any(|start| lower.starts_with(start))
-            || is_among(word, TROUBLE)
-            || is_errno
-            || is_exception(word)
+        TROUBLE_STARTS.split(' ').any(|start| lower.starts_with(start)) || is_errno || is_exception(word)
     })
 }
 
