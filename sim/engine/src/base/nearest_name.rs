@@ -68,7 +68,8 @@ pub fn nearest_of<'a>(
 pub fn are_opposites(one: &str, other: &str) -> bool {
     let one = words(one);
     let other = words(other);
-    reverses(&one, &other) || reverses(&other, &one)
+    // `nopanic` is `no_panic` without its underscore, although it looks like a negation of the word `panic`.
+    one.concat() != other.concat() && (reverses(&one, &other) || reverses(&other, &one))
 }
 
 /// Whether the words in `one` negate those in `other`, or include the opposite of one of them.
