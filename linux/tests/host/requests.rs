@@ -236,15 +236,15 @@ fn a_reply_is_an_error_if_any_of_several_pointers_finds_one() {
     let mut client = Client::new(
         "write = { http = 'PUT /', error = ['/error', '/results/0/error'], refused = ['no leader'] }",
     );
-    let success = client.write().respond("200 OK", "{}").outcome();
     for (body, outcome) in [
         (r#"{"error":"timeout"}"#, "unknown"),
         (r#"{"error":null,"results":[{"error":"timeout"}]}"#, "unknown"),
         (r#"{"error":7,"results":[{"error":"no leader"}]}"#, "refused"),
-        (r#"{"error":"","results":[{}]}"#, &success),
     ] {
         assert_eq!(client.write().respond("200 OK", body).outcome(), outcome, "{body}");
     }
+    let without_error = r#"{"error":"","results":[{}]}"#;
+    assert_eq!(client.write().respond("200 OK", without_error).outcome(), format!("{without_error:?}"));
 }
 
 #[test]

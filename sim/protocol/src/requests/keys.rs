@@ -204,7 +204,7 @@ impl JsonSchema for Pointers {
     fn json_schema(_: &mut SchemaGenerator) -> Schema {
         schemars::json_schema!({
             "type": ["string", "array"], "format": "json-pointer",
-            "minItems": 1, "items": {"type": "string", "format": "json-pointer"}
+            "items": {"type": "string", "format": "json-pointer"}
         })
     }
 }
