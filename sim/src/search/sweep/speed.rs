@@ -1,6 +1,5 @@
 //! How fast a sweep ran.
 
-use super::Summary;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -15,16 +14,16 @@ pub struct Speed {
     pub virtual_per_wall: f64,
 }
 
-impl Summary {
-    /// Sets the real time of the sweep, and calculates its speed.
+impl Speed {
+    /// The speed of a sweep that made these `steps` and covered this `virtual_time` in the real time `wall`.
     #[allow(clippy::float_arithmetic, reason = "the rates are only printed; no run sees them")]
-    pub fn set_wall_time(&mut self, wall: Duration) {
+    pub(super) fn of(wall: Duration, steps: u64, virtual_time: Duration) -> Self {
         let wall = wall.as_secs_f64();
         let rate = |amount: f64| if wall > 0.0 { amount / wall } else { 0.0 };
-        self.speed = Speed {
+        Self {
             wall_seconds: wall,
-            steps_per_second: rate(self.tally.steps as f64),
-            virtual_per_wall: rate(self.tally.virtual_time.as_secs_f64()),
-        };
+            steps_per_second: rate(steps as f64),
+            virtual_per_wall: rate(virtual_time.as_secs_f64()),
+        }
     }
 }

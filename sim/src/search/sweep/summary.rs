@@ -301,6 +301,11 @@ impl Summary {
         }
     }
 
+    /// Sets the real time of the sweep, and calculates its speed.
+    pub fn set_wall_time(&mut self, wall: Duration) {
+        self.speed = Speed::of(wall, self.tally.steps, self.tally.virtual_time);
+    }
+
     /// Calculates the fingerprint again, scenario by scenario, for runs that were counted in another order.
     pub fn hash_in_order(&mut self) {
         self.running = Default::default();
