@@ -359,7 +359,8 @@ fn properties() -> Vec<Property> {
 
 #[test]
 fn every_property_is_the_first_to_find_some_injected_bug() {
-    for property in properties() {
+    // Suspects do not fail a run. The tests in `sim/tests/sim/process` plant a mistake for each kind.
+    for property in properties().into_iter().filter(|property| *property != P::SUSPECT) {
         match proof(property) {
             // The test above checks that the scenario does violate the property.
             Proof::Scenario(name) => {

@@ -101,7 +101,7 @@ fn a_fault_lands_in_a_start_that_only_reads() {
     require!(linux_host);
     let directory = script(
         "echo always true it starts >/proc/seaworthy
-        trap 'echo = term; exit' TERM; for i in a b c; do echo = $i; [ -e /data/$i ] || :; done",
+        trap 'echo = term; exit 0' TERM; for i in a b c; do echo = $i; [ -e /data/$i ] || :; done",
     );
     let printed = |fault, nth, duration| {
         let fields = format!(r#""duration": "{duration}", {}"#, timeline(&[(0, &interruption(fault, nth))]));

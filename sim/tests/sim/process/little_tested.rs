@@ -122,7 +122,7 @@ fn faults_that_come_before_the_first_answer_or_the_first_assertion_get_a_warning
 }
 
 #[test]
-fn a_fault_that_no_generator_has_chosen_is_untested() {
+fn a_fault_that_never_happened_or_was_never_generated_is_untested() {
     require!(linux_host);
     let sweep = |keys: &str, options: &str| {
         output(
@@ -132,8 +132,11 @@ fn a_fault_that_no_generator_has_chosen_is_untested() {
             0,
         )
     };
-    has(&sweep("", ""), &["corrupt_disk (never generated)", "leftovers (", "reused_inodes ("]);
-    assert!(!sweep("unsupported_faults = ['corrupt_disk']", "").contains("corrupt_disk"));
+    has(&sweep("", ""), &["Not tested:", "kill_at (enabled in 1 run)", "corrupt_disk (never generated)"]);
+    has(&sweep("", " --all-rows"), &["leftovers (", "reused_inodes ("]);
+    let ruled_out = sweep("unsupported_faults = ['corrupt_disk']", "");
+    has(&ruled_out, &["the system rules out damaged disks"]);
+    assert!(!ruled_out.contains("corrupt_disk ("), "{ruled_out}");
     let unplanned = json(&sweep("", " --format json"))["activity"]["unplanned_faults"].clone();
     assert!(unplanned.as_array().unwrap().contains(&"corrupt_disk".into()), "{unplanned}");
     let of_hosts = ["zero_tail", "split_read", "short_write", "time_wait", "range_sync"];

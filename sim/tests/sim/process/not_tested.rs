@@ -71,10 +71,11 @@ fn an_operation_that_is_hardly_ever_answered_is_named() {
         workloads.register.without = ["delete"]
         max_value_size = 0
         start = "exec sleep 1000"
-        operations.read = 'read value </run/$KEY; printf %s "$value"'
-        operations.write = '[ ! -e /run/used ] || exit 111; : >/run/used; echo $VALUE >/run/$KEY'"#,
+        operations.read = '[ ! -e /run/$KEY ] || read value </run/$KEY; printf %s "$value"'
+        operations.write = '[ ! -e /run/used ] || exit 1; : >/run/used; echo $VALUE >/run/$KEY'"#,
     );
-    write_scenario(&directory, r#""duration": "6s", "workload": {"clients": 1, "think_time": "5ms"}"#);
+    let workload = r#""workload": {"clients": 1, "think_time": "5ms", "attempt_timeout": "10ms", "operation_timeout": "10ms"}"#;
+    write_scenario(&directory, &format!(r#""duration": "3s", "liveness": {{"check": false}}, {workload}"#));
     let text = gaps(&directory, "sweep x.json --seeds 1");
     has(&text, "`write` was answered in only 1 of ");
     assert!(!text.contains("`read`"), "{text}");
@@ -87,7 +88,7 @@ fn a_known_cause_that_stops_most_runs_is_named() {
     write_scenario(&directory, "");
     let output = directory.run("sweep x.json --seeds 1 --format json").expect(1, "").stdout;
     let id = json(output.lines().last().unwrap())["failures"][0]["cause_id"].clone();
-    fs::write(directory.path("known.txt"), id.as_str().unwrap()).unwrap();
+    fs::write(directory.path("known.txt"), format!("{} not fixed yet", id.as_str().unwrap())).unwrap();
     has(
         &gaps(&directory, "sweep x.json --seeds 2 --known known.txt"),
         "2 of 2 runs stopped at a known cause",

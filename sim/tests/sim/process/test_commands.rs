@@ -283,7 +283,7 @@ fn the_first_check_tries_each_command_of_each_template() {
         "early | it is wrong",
         "ok a/first_x ok a/singleton_driver_x ok b/anytime_x",
         "FAILED c/eventually_x: it never runs",
-        "leave out `a/paralel_driver_x`:",
+        "leave out `a/paralel_driver_x`. Rename",
     ];
     Suite::new(STORE, &commands).expect("process check", 1, &parts);
     Suite::new(STORE, &[]).expect("process check", 1, &["tests, which is no folder"]);

@@ -173,7 +173,10 @@ impl TestCounts {
     pub fn gaps_of_folders(&self) -> impl Iterator<Item = Gap> {
         let ignored = names(self.ignored_files.iter()).map(|names| Gap {
             what: format!("the tests leave out {names}"),
-            remedy: format!("{}. Begin other names with helper_.", TestKind::rule()),
+            remedy: format!(
+                "Rename each with the prefix helper_, or make it a command: {}.",
+                TestKind::rule()
+            ),
         });
         let spared = self.are_on_all_nodes.then(|| Gap {
             what: "no node is ever killed".into(),

@@ -316,6 +316,9 @@ mod tests {
                   <skipped type="not_started" message="2 FAILED: 4,000 runs, 3,997 ok, 1 distinct; shard 2/3; stopped, 2,000 runs not started">2 FAILED: 4,000 runs, 3,997 ok, 1 distinct; shard 2/3; stopped, 2,000 runs not started</skipped>
                 </testcase>
               </testsuite>
+              <testsuite name="not tested" tests="0" failures="0" errors="0" skipped="0">
+                <system-out>untested faults: clock_jump (enabled in 3,999 runs), wipe (enabled in 3,999 runs). Make more runs, or write a scenario with these faults.</system-out>
+              </testsuite>
             </testsuites>
         "#);
     }

@@ -154,9 +154,8 @@ pub(super) fn explain(
     }
     // What came before an update is no cause of its loss, unless shrinking has kept it, or it has harmed the disk.
     let since = if lead.tells_loss && !recording.internal().is_shrunk { trace[first].at } else { Time::ZERO };
-    story.last(end_of_causes(report, recording).min(trace.len()), FAULTS_MAX, &|line| {
-        since <= line.at && is_fault(line)
-    });
+    let end = end_of_causes(report, recording).min(trace.len());
+    story.last(end, FAULTS_MAX, &|line| since <= line.at && is_fault(line));
     story.add_disk_faults(&lead, first);
     if recording.internal().is_shrunk || !lead.tells_loss {
         story.add_stalls(if recording.internal().is_shrunk || operations.is_empty() {

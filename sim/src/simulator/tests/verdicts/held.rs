@@ -11,11 +11,16 @@ use crate::search::sweep::Mix;
 use crate::simulator::Simulator;
 use std::collections::BTreeSet;
 
+/// The properties that the system checks. A run without suspects makes no claim that anything holds, so they are left out.
+fn checked(simulator: &Simulator) -> impl Iterator<Item = &'static str> {
+    let claims = TABLE.iter().filter(|row| row.property != Property::SUSPECT);
+    claims.filter(|row| simulator.system().checks(row.property)).map(|row| row.name)
+}
+
 /// The properties of the system that a run does not list.
 fn held(simulator: &Simulator, report: &RunReport) -> Vec<&'static str> {
     assert_eq!(report.verdict, Verdict::Ok, "{:?}", report.violation);
-    let checked = TABLE.iter().filter(|row| simulator.system().checks(row.property));
-    checked.map(|row| row.name).filter(|name| excuse(report, name).is_none()).collect()
+    checked(simulator).filter(|name| excuse(report, name).is_none()).collect()
 }
 
 fn held_in(simulator: &Simulator, fields: &str) -> Vec<&'static str> {
@@ -122,9 +127,7 @@ fn of_a_process_that_forgets_every_update_only_what_was_tested_holds() {
 fn random_runs_of_our_raft_judge_all_that_it_can_be_judged_by() {
     let simulator = Simulator::default();
     let mix = Mix::random(simulator.system());
-    let mut never = BTreeSet::from_iter(
-        TABLE.iter().filter(|row| simulator.system().checks(row.property)).map(|row| row.name),
-    );
+    let mut never = BTreeSet::from_iter(checked(&simulator));
     for number in 0..short_or_full(300, 2_000) {
         let (source, seed) = mix.locate(0, number);
         let held = held(&simulator, &simulator.simulate(&source.scenario(seed), seed));
